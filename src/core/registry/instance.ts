@@ -143,19 +143,26 @@ export function becomes(
 /** Whether a registration says nothing new: clients repeat it, some every few seconds. */
 export function isSameInstance(a: Instance, b: Instance): boolean {
   return (
+    isSameInTraffic(a, b) &&
+    a.connection === b.connection &&
+    isSameOverride(a.override, b.override) &&
+    isSameTimes(a.times, b.times) &&
+    isSameMetadata(a.metadata, b.metadata)
+  )
+}
+
+/** Whether both get the same traffic, for the same reasons. DNS is compiled anew if they do not. */
+export function isSameInTraffic(a: Instance, b: Instance): boolean {
+  return (
     a.weight === b.weight &&
     a.enabled === b.enabled &&
     a.healthy === b.healthy &&
     a.down === b.down &&
     a.healthSaid === b.healthSaid &&
     a.drain === b.drain &&
-    a.connection === b.connection &&
     a.yields === b.yields &&
     a.copiedFrom === b.copiedFrom &&
-    a.far === b.far &&
-    isSameOverride(a.override, b.override) &&
-    isSameTimes(a.times, b.times) &&
-    isSameMetadata(a.metadata, b.metadata)
+    a.far === b.far
   )
 }
 

@@ -9,7 +9,7 @@ import { addressIdOf, hostLabelOf, octetsOf, type AddressId } from './address.ts
 import { Ancestors } from './ancestors.ts'
 import { INFRASTRUCTURE_TTL } from './apex.ts'
 import { buildHostNode, type ZoneId } from './host-node.ts'
-import { changeUses, type Use } from './host-uses.ts'
+import { changeUses, useOf, type Use } from './host-uses.ts'
 import { reverseName } from './reverse-name.ts'
 import { ShardedMap } from './sharded-map.ts'
 import type { TableWriter } from './table-writer.ts'
@@ -95,7 +95,7 @@ export class HostNames {
     if (id === undefined || come === undefined) return undefined
     // Lists have room for what they begin with; one that is pushed to gets room for seventeen.
     const names = this.#homes.map(() => 0)
-    const made = { id, ip, uses: [{ ref, instance: come }], names, hasPointers: false }
+    const made = { id, ip, uses: [useOf(ref, come)], names, hasPointers: false }
     this.#hosts.set(id, made)
     return made
   }

@@ -62,13 +62,13 @@ export function buildHostNode(
 }
 
 /** `"svc=GROUP@@name" "ns=public" "port=8080" "cluster=DEFAULT" "weight=1" "healthy=true"`. */
-function pushText(builder: BlockBuilder, { ref, instance }: Use): void {
+function pushText(builder: BlockBuilder, { ref, port, cluster, weight, isUp }: Use): void {
   builder.pushU16(POINTER_TO_QNAME)
   const start = beginTextRecord(builder, INFRASTRUCTURE_TTL)
   pushServiceName(builder, ref)
-  pushPair(builder, 'port=', String(instance.port))
-  pushPair(builder, 'cluster=', instance.cluster)
-  pushPair(builder, 'weight=', String(instance.weight))
-  builder.pushText(instance.healthy && instance.enabled ? 'healthy=true' : 'healthy=false')
+  pushPair(builder, 'port=', String(port))
+  pushPair(builder, 'cluster=', cluster)
+  pushPair(builder, 'weight=', String(weight))
+  builder.pushText(isUp ? 'healthy=true' : 'healthy=false')
   endTextRecord(builder, start)
 }

@@ -3,10 +3,15 @@ import type { Instance } from '../../registry/instance.ts'
 import type { ServiceRef } from '../../registry/state.ts'
 import { byCodePoint } from '../../registry/step.ts'
 
-/** An instance on an address, and the service it belongs to. */
-export interface Use {
+/** What the name of an address shows of an instance on it. It keeps no metadata alive. */
+export interface Use extends Pick<Instance, 'key' | 'port' | 'cluster' | 'weight'> {
   readonly ref: ServiceRef
-  readonly instance: Instance
+  readonly isUp: boolean
+}
+
+export function useOf(ref: ServiceRef, instance: Instance): Use {
+  const { key, port, cluster, weight, healthy, enabled } = instance
+  return { ref, key, port, cluster, weight, isUp: healthy && enabled }
 }
 
 /**
@@ -21,11 +26,13 @@ export function changeUses(
 ): void {
   const instance = come ?? gone
   if (instance === undefined) return
-  const at = placeOf(uses, { ref, instance })
-  const isKnown = gone !== undefined && uses[at]?.instance === gone
+  const use = useOf(ref, instance)
+  const at = placeOf(uses, use)
+  const found = uses[at]
+  const isKnown = found !== undefined && compareUses(found, use) === 0
   if (come === undefined) uses.splice(at, isKnown ? 1 : 0)
-  else if (isKnown) uses[at] = { ref, instance: come }
-  else uses.splice(at, 0, { ref, instance: come })
+  else if (isKnown) uses[at] = use
+  else uses.splice(at, 0, use)
 }
 
 /** Thousands of services may share one address, and each change looks here. */
@@ -34,9 +41,7 @@ function placeOf(uses: readonly Use[], use: Use): number {
 }
 
 function compareUses(a: Use, b: Use): number {
-  return (
-    (a.ref === b.ref ? 0 : compareRefs(a.ref, b.ref)) || byCodePoint(a.instance.key, b.instance.key)
-  )
+  return (a.ref === b.ref ? 0 : compareRefs(a.ref, b.ref)) || byCodePoint(a.key, b.key)
 }
 
 function compareRefs(a: ServiceRef, b: ServiceRef): number {

@@ -1,10 +1,10 @@
-import type { ClusterName } from '../../registry/ids.ts'
 import type { Instance } from '../../registry/instance.ts'
 import { standingOf } from '../table/standing.ts'
 import { ROW, ROW_FAMILY, ROW_FAR, SERVICE } from '../table/layout.ts'
 import { ipv4Of, otherHostOf } from './address.ts'
 import type { BlockBuilder } from './block-builder.ts'
 import { protocolToken } from './candidates.ts'
+import { sectionOf, type SrvOptions } from './srv-table.ts'
 
 /**
  * Writes every instance of the service, answered or not, with what reasons are made of. 40 octets
@@ -13,7 +13,7 @@ import { protocolToken } from './candidates.ts'
 export function buildRows(
   builder: BlockBuilder,
   instances: readonly Instance[],
-  sections: ReadonlyMap<ClusterName, number>,
+  options: SrvOptions,
 ): void {
   builder.align()
   const rows = builder.skip(instances.length * ROW.SIZE)
@@ -28,9 +28,9 @@ export function buildRows(
     builder.setInt32(at + ROW.PORT, instance.port)
     const far = instance.far === true ? ROW_FAR : 0
     builder.setInt32(at + ROW.STANDING, standingOf(instance) | far)
-    builder.setInt32(at + ROW.SECTION, sections.get(instance.cluster) ?? 0)
+    builder.setInt32(at + ROW.SECTION, sectionOf(instance, options))
     buildHost(builder, at, instance.ip)
-    const token = protocolToken(instance.metadata)
+    const token = options.hasTokens ? protocolToken(instance.metadata) : undefined
     if (token !== undefined) builder.setInt32(at + ROW.TOKEN, builder.pushText(token))
   }
 }

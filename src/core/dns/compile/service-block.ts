@@ -77,7 +77,7 @@ export function buildService(
     unpublished = skipped
   }
   buildText(builder, service, whole, hashLabel, ttl)
-  buildRows(builder, instances, sections)
+  buildRows(builder, instances, sectionOptions)
   return { unpublished, isLive: whole.chosen.length > 0 }
 }
 
@@ -155,8 +155,6 @@ function buildCluster(builder: BlockBuilder, at: number, label: string | undefin
 }
 
 interface SectionOptions extends SrvOptions {
-  /** Some instance of the service, healthy or not, says what it speaks. */
-  readonly hasTokens: boolean
   readonly side: Side
 }
 

@@ -41,8 +41,9 @@ export function buildSrvGroups(
   section: number,
   whole: number,
   rows: readonly SrvRow[],
+  hasTokens: boolean,
 ): void {
-  const groups = groupsOf(rows)
+  const groups = groupsOf(rows, hasTokens)
   builder.align()
   const at = builder.skip(groups.length * SRV_SET.SIZE)
   builder.setInt32(section + SECTION.GROUP_COUNT, groups.length)
@@ -61,10 +62,10 @@ export function buildSrvGroups(
 type Group = readonly [key: string, members: readonly SrvRow[]]
 
 /** Groups in the order of their keys' octets. */
-function groupsOf(rows: readonly SrvRow[]): readonly Group[] {
+function groupsOf(rows: readonly SrvRow[], hasTokens: boolean): readonly Group[] {
   const port = rows[0]?.instance.port
   // Nearly always there is one port, and no word of a protocol.
-  if (port !== undefined && rows.every(({ instance }) => isPlain(instance, port))) {
+  if (port !== undefined && !hasTokens && rows.every(({ instance }) => instance.port === port)) {
     return [[String(port), rows]]
   }
   const ports = Map.groupBy(rows, ({ instance }) => instance.port)
@@ -78,8 +79,4 @@ function groupsOf(rows: readonly SrvRow[]): readonly Group[] {
     .filter(({ octets }) => octets.length <= KEY_MAX)
     .toSorted((a, b) => (a.octets < b.octets ? -1 : 1))
     .map(({ group }) => group)
-}
-
-function isPlain({ port, metadata }: Instance, first: number): boolean {
-  return port === first && protocolToken(metadata) === undefined
 }

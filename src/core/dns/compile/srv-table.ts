@@ -17,6 +17,8 @@ export interface SrvOptions {
   readonly apex: Uint8Array
   /** Numbers of the clusters' sections; where there is one section, none. */
   readonly sections: ReadonlyMap<ClusterName, number>
+  /** Some instance of the service, healthy or not, says what it speaks. */
+  readonly hasTokens: boolean
 }
 
 /** Writes the SRV records of one section; the answer is how many hosts cannot be targets. */
@@ -34,20 +36,25 @@ export function buildSrvs(
   const rows = inClusters(merged, options).map(({ instance, host, weight }): SrvRow => {
     const record = buildSrv(builder, instance, srvWeight(weight, scale), options)
     builder.setInt32(record + SRV.HOST, host)
-    builder.setInt32(record + SRV.SECTION, options.sections.get(instance.cluster) ?? 0)
+    builder.setInt32(record + SRV.SECTION, sectionOf(instance, options))
     return { instance, record, weight }
   })
   builder.setInt32(section + SECTION.SRV_COUNT, rows.length)
   fillSrvTable(builder, table, rows)
   builder.setInt32(section + SECTION.SRV_TABLE, table)
-  buildSrvGroups(builder, section, table, rows)
+  buildSrvGroups(builder, section, table, rows, options.hasTokens)
   return chosen.length - targets.length
 }
 
+/** The number of the section of its cluster. */
+export function sectionOf({ cluster }: Instance, { sections }: SrvOptions): number {
+  return sections.size === 0 ? 0 : (sections.get(cluster) ?? 0)
+}
+
 /** Targets in the order of the clusters' sections: a client's own stand together. */
-function inClusters(targets: readonly Target[], { sections }: SrvOptions): readonly Target[] {
-  if (sections.size === 0) return targets
-  const clusters = Map.groupBy(targets, ({ instance }) => sections.get(instance.cluster) ?? 0)
+function inClusters(targets: readonly Target[], options: SrvOptions): readonly Target[] {
+  if (options.sections.size === 0) return targets
+  const clusters = Map.groupBy(targets, ({ instance }) => sectionOf(instance, options))
   return [...clusters].toSorted(([a], [b]) => a - b).flatMap(([, members]) => members)
 }
 

@@ -13,6 +13,7 @@ import type { AnswerPolicy } from './answer-policy.ts'
 import { putDynamicApex, putNameServer, type ApexContent, type NameServers } from './apex.ts'
 import type { Published } from './dynamic-zone.ts'
 import { memberNames, putMemberList, putMemberServers, type DnsMember } from './members.ts'
+import { hasSameAnswers } from './same-answers.ts'
 import { ShardedMap } from './sharded-map.ts'
 import { openHiddenShelf, Shelf } from './shelf.ts'
 import { StaticZone, type ZoneChange } from './static-zone.ts'
@@ -38,6 +39,8 @@ interface Known {
   /** The snapshot that was published last: shows which instances changed. */
   service: Service | undefined
   inZones: (Published | undefined)[]
+  /** False: the table was full, and some zones may have another state than `service`. */
+  isWhole: boolean
 }
 
 /**
@@ -161,9 +164,14 @@ export class ZoneTable {
   publish(ref: ServiceRef, snapshot: Snapshot): void {
     const id = serviceId(ref)
     const after = findService(snapshot, ref)
-    const known = this.#services.get(id) ?? { service: undefined, inZones: [] }
+    const known = this.#services.get(id) ?? { service: undefined, inZones: [], isWhole: false }
     const before = known.service
     if (before === after && (after !== undefined || known.inZones.length === 0)) return
+    if (known.isWhole && before && after && hasSameAnswers(before, after)) {
+      known.service = after
+      return
+    }
+    known.isWhole = false
     if (known.inZones.length === 0) {
       known.inZones = this.#dynamic.names.map(() => undefined)
       this.#services.set(id, known)
@@ -176,6 +184,7 @@ export class ZoneTable {
       this.#writer.setNsTaken(snapshot.namespaces.has(ref.namespace))
     }
     shelf.publishHosts(before, after)
+    known.isWhole = true
   }
 
   #shelfOf({ namespace }: ServiceRef): Shelf {

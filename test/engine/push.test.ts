@@ -168,6 +168,25 @@ test('who subscribes again gets what stands now, though nothing changes', () => 
   expect([client.heard, late.heard]).toEqual([['20:1', '10020:2'], ['10020:2']])
 })
 
+test('a connection that repeats a subscription gets no list twice, unless it has missed one', () => {
+  const built = build()
+  register(built, 1)
+  const client = new Client(built)
+  const grant = ownGrant({ action: 'read', service: ORDERS })
+  const { subscriptions } = built.member
+  const first = subscriptions.renew(grant, client)
+  built.clock.pass(1_000)
+  expect(subscriptions.renew(grant, client, first)).toBe(first)
+  built.clock.pass(1_000)
+  expect(client.heard).toEqual(['20:1'])
+  const ofCluster = Object.assign(new Client(built), { clustersText: 'east' })
+  expect(subscriptions.renew(grant, ofCluster, first)).not.toBe(first)
+  client.outcome = 'lost'
+  register(built, 2)
+  built.clock.pass(100)
+  expect(subscriptions.renew(grant, client, first)).not.toBe(first)
+})
+
 test('a service that is not known yet takes no list from its clients for 15 s', () => {
   const built = build()
   const [patient, lucky] = [new Client(built), new Client(built)]

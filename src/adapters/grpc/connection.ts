@@ -118,10 +118,16 @@ export class Connection {
     this.#line?.push(push, now, end)
   }
 
-  /** What ends with the connection, by name; one of the same name ends now. */
+  kept(name: string): Disposable | undefined {
+    return this.#ends.get(name)
+  }
+
+  /** What ends with the connection, by name; another one of the same name ends now. */
   keep(name: string, thing: Disposable | undefined): void {
+    const known = this.kept(name)
+    if (known === thing) return
     const before = this.#ends.size
-    this.#ends.get(name)?.[Symbol.dispose]()
+    known?.[Symbol.dispose]()
     if (thing === undefined) this.#ends.delete(name)
     else this.#ends.set(name, thing)
     this.#shared.watches += this.#ends.size - before

@@ -34,6 +34,10 @@ class ListSubscriber implements Subscriber {
     return this.#connection.described
   }
 
+  get clustersText(): string {
+    return this.#spelling.clustersText
+  }
+
   push(service: Service, end: End): void {
     this.#lists.push(this.#connection, service, this.#spelling, end)
   }

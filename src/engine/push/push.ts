@@ -17,6 +17,8 @@ import type { Clock } from '../ports.ts'
 /** A client that subscribes to a service, and how it is reached: the port of every front. */
 export interface Subscriber {
   readonly client: Client
+  /** The clusters that it asks for, as it spells them. */
+  readonly clustersText?: string
   /** Sends the present list. */
   push(service: Service, end: End): void
 }
@@ -62,6 +64,8 @@ class Subscribed implements Delivery, Subscription, OpenSubscription {
   isBehind = false
   lostInRow = 0
   retry: Disposable | undefined = undefined
+  /** A list was not sent, for want of a right. */
+  #hasMissed = false
 
   #grant: Grant<ReadService>
 
@@ -90,7 +94,8 @@ class Subscribed implements Delivery, Subscription, OpenSubscription {
   send(end: End): boolean {
     this.watched.renewed.delete(this)
     // The client's right was taken away: it keeps the last list, and hears nothing new.
-    if (!this.#grant.isValid) return false
+    this.#hasMissed = !this.#grant.isValid
+    if (this.#hasMissed) return false
     this.#subscriber.push(this.#of.find(this.ref), end)
     return true
   }
@@ -98,6 +103,14 @@ class Subscribed implements Delivery, Subscription, OpenSubscription {
   takeOver(grant: Grant<ReadService>): void {
     const { account } = grant
     if (account !== ANONYMOUS && account !== this.#grant.account) this.#grant = grant
+  }
+
+  /** Goes on with this grant, if the client asks for the same again and has missed nothing. */
+  goesOnFor(grant: Grant<ReadService>, { clustersText }: Subscriber): boolean {
+    const isCurrent = this.state !== 'over' && this.lostInRow === 0 && !this.#hasMissed
+    if (!isCurrent || clustersText !== this.#subscriber.clustersText) return false
+    this.#grant = grant
+    return true
   }
 
   [Symbol.dispose](): void {
@@ -147,9 +160,11 @@ export class Subscriptions {
 
   /**
    * The same, and what stands now is pushed, too. A client that subscribes again, because it has
-   * lost its connection, may not read the answer: Java and Rust do not.
+   * lost its connection, may not read the answer: Java and Rust do not. `before`: what the same
+   * connection has for this service. If that is the answer, the client has all lists already.
    */
-  renew(grant: Grant<ReadService>, subscriber: Subscriber): Disposable {
+  renew(grant: Grant<ReadService>, subscriber: Subscriber, before?: Disposable): Disposable {
+    if (before instanceof Subscribed && before.goesOnFor(grant, subscriber)) return before
     const subscribed = this.#subscribe(grant, subscriber)
     const { watched } = subscribed
     if (watched.renewed.size === 0) {

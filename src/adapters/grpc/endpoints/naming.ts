@@ -115,8 +115,9 @@ function subscribe({ naming, subscriptions }: GrpcFront, lists: ListPushes): Ser
     access: reads,
     answer({ ref, query: asked, isWanted }, grant, connection) {
       const subscriber = lists.subscriber(connection, asked)
-      const subscription = isWanted ? subscriptions.renew(grant, subscriber) : undefined
-      connection.keep(subscriptions.nameOf(ref), subscription)
+      const name = subscriptions.nameOf(ref)
+      const before = connection.kept(name)
+      connection.keep(name, isWanted ? subscriptions.renew(grant, subscriber, before) : undefined)
       if (isWanted) connection.goOnWith(grant)
       const info = serviceInfo(naming.find(grant), asked, lists.now())
       return success(`,"message":"success","serviceInfo":${info}`)

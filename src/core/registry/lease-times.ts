@@ -19,6 +19,8 @@ const REMOVE = 'preserved.ip.delete.timeout'
  * values with a unit that contradict others: Nacos ignores them, and takes the instance.
  */
 export function parseLeaseTimes(metadata: Metadata): LeaseTimes {
+  const isSaid = metadata.has(INTERVAL) || metadata.has(UNHEALTHY) || metadata.has(REMOVE)
+  if (!isSaid) return DEFAULT_TIMES
   const times = readTimes(metadata, (text) => parseDuration(text, 1))
   if (isPossible(times)) return times
   const plain = readTimes(metadata, (text) => (/^\d+$/.test(text) ? Number(text) : undefined))

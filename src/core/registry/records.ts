@@ -51,11 +51,11 @@ export const INSTANCE_RECORD_BYTES_MAX: number =
   2 * METADATA_BYTES_MAX + PAIR_BYTES * METADATA_KEYS_MAX + REST_BYTES
 
 export function serviceRecordKey(ref: ServiceRef): string {
-  return SERVICES + pathOf([ref.namespace, ref.group, ref.name])
+  return SERVICES + pathOf(ref)
 }
 
 export function instanceRecordKey(ref: ServiceRef, key: InstanceKey): string {
-  return INSTANCES + pathOf([ref.namespace, ref.group, ref.name, key])
+  return `${INSTANCES}${pathOf(ref)}/${writeName(key)}`
 }
 
 export function encodeSettings(settings: ServiceSettings): string {
@@ -229,11 +229,14 @@ function readRef(path: string): ServiceRef {
   }
 }
 
+/** Namespaces and groups have neither a slash nor a percent sign. */
+function pathOf({ namespace, group, name }: ServiceRef): string {
+  return `${namespace}/${group}/${writeName(name)}`
+}
+
 /** Names may hold a slash, which here stands between them. */
-function pathOf(names: readonly string[]): string {
-  return names
-    .map((name) => (/[%/]/.test(name) ? name.replaceAll('%', '%25').replaceAll('/', '%2F') : name))
-    .join('/')
+function writeName(name: string): string {
+  return /[%/]/.test(name) ? name.replaceAll('%', '%25').replaceAll('/', '%2F') : name
 }
 
 function readName(name: string): string {

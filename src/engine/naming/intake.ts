@@ -37,6 +37,32 @@ const UNSAID = {
   far: undefined,
 }
 
+/**
+ * A new instance begins as a copy of this, so that V8 keeps these fields in the object itself.
+ * Fields that come later stand in a second one, and reading an instance waits for memory twice.
+ */
+const PLACES = {
+  key: undefined,
+  kind: undefined,
+  ip: undefined,
+  port: undefined,
+  cluster: undefined,
+  weight: undefined,
+  enabled: undefined,
+  healthy: undefined,
+  metadata: undefined,
+  times: undefined,
+  since: undefined,
+  drain: undefined,
+  connection: undefined,
+  yields: undefined,
+  down: undefined,
+  healthSaid: undefined,
+  override: undefined,
+  copiedFrom: undefined,
+  far: undefined,
+}
+
 /** Decides what becomes of an instance, and whether there is room for that. */
 export class Intake {
   readonly #registry: Registry
@@ -106,9 +132,10 @@ export class Intake {
 
   /** The instance as it will stand; its metadata may begin or end a drain. */
   change(ref: ServiceRef, before: Instance | undefined, said: Said): Instance {
-    const now = { ...said, drain: this.#drains.next(ref, before, said.metadata) }
+    const drain = this.#drains.next(ref, before, said.metadata)
     const wall = this.#clock.wall()
-    return before === undefined ? { ...now, since: wall } : becomes(before, now, wall)
+    if (before === undefined) return { ...PLACES, ...said, drain, since: wall }
+    return becomes(before, { ...said, drain }, wall)
   }
 
   /** Throws `too_large` when there is no room for what changes of a service come to. */

@@ -1,8 +1,8 @@
 import { ANONYMOUS, type AccountName } from '../core/access/ids.ts'
 import { CairnError } from '../kernel/errors.ts'
-import { md5 } from '../kernel/hash.ts'
 import { millis } from '../kernel/ids.ts'
 import type { Rng } from '../kernel/rng.ts'
+import { guard } from '../core/durable/guard.ts'
 import { ABSENT, newWriteId, type Revision } from '../core/durable/ids.ts'
 import type { StoreEntry, StoreNews, StorePage } from '../core/durable/news.ts'
 import {
@@ -105,7 +105,7 @@ export class Durable implements Disposable {
   #unseen: Set<string> | undefined
   #applied: Revision = ABSENT
   readonly #queues = new WriteQueues()
-  /** What entries are being written for, by key. */
+  /** What entries outside of the archive are being written for, by key. */
   readonly #wishes = new Map<string, Wish>()
   readonly #waiting = new Set<Waiting>()
   #following: Disposable | undefined
@@ -138,6 +138,7 @@ export class Durable implements Disposable {
   hold<Read>(holder: EntryHolder<Read>): void {
     this.#holders.push((changes, isNews) => {
       const own = changes.filter(({ key }) => key.startsWith(holder.prefix))
+      if (own.length === 0) return
       const read = this.readable(own, (change) => holder.read(change, isNews))
       if (read.length > 0) holder.apply(read)
     })
@@ -231,7 +232,7 @@ export class Durable implements Disposable {
     decide: () => Decision<Outcome>,
     wish: Wish,
   ): Promise<Outcome> {
-    const keys = first.changes.map(({ key }) => key)
+    const keys = first.changes.map(({ key }) => key).filter((key) => !isArchived(key))
     for (const key of keys) this.#wishes.set(key, wish)
     let decision = first
     try {
@@ -255,19 +256,11 @@ export class Durable implements Disposable {
     }
   }
 
-  /**
-   * A write may come late, for etcd may stand still as well. A key that is free then may have been
-   * taken and freed again meanwhile: each removal leaves a mark, and what is new expects the mark.
-   */
   #writeOf(changes: readonly EntryChange[]): StoreWrite {
-    const present = changes.filter(isExpecting)
-    const isNew = ({ key }: EntryChange): boolean => !this.#revisions.has(key) && !isArchived(key)
-    const keys = [...present.map(({ key }) => key), ...marksOf(present.filter(isNew))]
-    if (this.#notes !== undefined) keys.push(this.#notes.own)
-    const expect = keys.map((key) => ({ key, revision: this.#revisions.get(key) ?? ABSENT }))
-    const removed = present.filter(({ value }) => value === undefined)
-    const marks = marksOf(removed).map((key) => ({ key, value: '' }))
-    const all = [...changes, ...marks, ...(this.#notes?.next() ?? [])]
+    const guarded = guard(changes, (key) => this.#revisions.has(key))
+    const keys = this.#notes === undefined ? guarded.keys : [...guarded.keys, this.#notes.own]
+    const expect = keys.map((key) => ({ key, revision: this.#revisionOf(key) }))
+    const all = [...changes, ...guarded.marks, ...(this.#notes?.next() ?? [])]
     return { id: newWriteId(this.#parts.rng), expect, changes: all }
   }
 
@@ -296,7 +289,11 @@ export class Durable implements Disposable {
   }
 
   #holds({ key, revision }: Expectation): boolean {
-    return (this.#revisions.get(key) ?? ABSENT) === revision
+    return this.#revisionOf(key) === revision
+  }
+
+  #revisionOf(key: string): Revision {
+    return isArchived(key) ? ABSENT : (this.#revisions.get(key) ?? ABSENT)
   }
 
   /** Once an answer was lost, a refusal says nothing of the first try: only an outcome does. */
@@ -387,14 +384,4 @@ export class Durable implements Disposable {
       waiting.end(true)
     }
   }
-}
-
-/** The marks of these keys: few, so that they stay few for ever. */
-function marksOf(changes: readonly EntryChange[]): readonly string[] {
-  return [...new Set(changes.map(({ key }) => `removed/${md5(key).slice(0, 2)}`))]
-}
-
-/** What is archived is written once: its key must be free, and may be gone when it is deleted. */
-function isExpecting({ key, value }: EntryChange): boolean {
-  return value !== undefined || !isArchived(key)
 }

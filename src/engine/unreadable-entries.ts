@@ -36,7 +36,7 @@ export class UnreadableEntries {
 
   /** The entry was changed or deleted. */
   forget(key: string): void {
-    this.#keys.delete(key)
+    if (this.#keys.size > 0) this.#keys.delete(key)
   }
 
   #add(key: string, error: unknown): void {

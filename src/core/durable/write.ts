@@ -71,16 +71,16 @@ export interface StoreWrite {
 /** Throws `too_large` for a write that some store could not take. */
 export function checkWrite({ expect, changes }: StoreWrite): void {
   assert(changes.length > 0, 'a write changes something')
-  assert(new Set(changes.map(({ key }) => key)).size === changes.length, 'a write has a key once')
   if (Math.max(changes.length, expect.length) > WRITE_ENTRIES_MAX) {
     throw new CairnError('too_large', `a write has at most ${WRITE_ENTRIES_MAX} entries`)
   }
-  const texts = changes.flatMap(({ key, value }) => [key, value ?? ''])
-  assert(
-    texts.every((text) => text.isWellFormed()),
-    'keys and values are well-formed text',
-  )
-  if (sizeOf(changes) * BYTES_PER_CHARACTER > WRITE_BYTES_MAX && bytesOf(texts) > WRITE_BYTES_MAX) {
+  const keys = changes.map(({ key }) => key)
+  for (const [i, { key, value = '' }] of changes.entries()) {
+    assert(keys.indexOf(key) === i, 'a write has a key once')
+    assert(key.isWellFormed() && value.isWellFormed(), 'keys and values are well-formed text')
+  }
+  const mayBeLong = sizeOf(changes) * BYTES_PER_CHARACTER > WRITE_BYTES_MAX
+  if (mayBeLong && bytesOf(changes) > WRITE_BYTES_MAX) {
     throw new CairnError('too_large', `a write has at most ${WRITE_BYTES_MAX} bytes`)
   }
 }
@@ -90,7 +90,7 @@ export function sizeOf(changes: readonly EntryChange[]): number {
   return changes.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0)
 }
 
-function bytesOf(texts: readonly string[]): number {
+function bytesOf(changes: readonly EntryChange[]): number {
   const encoder = new TextEncoder()
-  return texts.reduce((sum, text) => sum + encoder.encode(text).length, 0)
+  return changes.reduce((sum, { key, value = '' }) => sum + encoder.encode(key + value).length, 0)
 }

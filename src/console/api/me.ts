@@ -86,7 +86,7 @@ export const otherSpaces = computed(() =>
   (me.value?.namespaces ?? []).filter((one) => one !== namespace.value && one.mayReadConfigs),
 )
 
-function isPublic(...ids: readonly string[]): boolean {
+export function isPublic(...ids: readonly string[]): boolean {
   return ids.every((id) => id === '' || id === 'public')
 }
 

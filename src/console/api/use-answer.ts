@@ -17,7 +17,6 @@ const GONE: ReadonlySet<number> = new Set([403, 404])
 export interface Asked<Answer> {
   readonly value: Answer | undefined
   readonly refusal: Refusal | undefined
-  readonly isLoading: boolean
   /** Whether `value` answers the question before this one. */
   readonly isEarlier: boolean
   /** Asks again now. */
@@ -52,7 +51,6 @@ export function useAnswer<Answer>(
   const url = path === undefined ? undefined : urlOf(path, params)
   const [known, setKnown] = useState<Known<Answer>>()
   const [refusal, setRefusal] = useState<Refusal>()
-  const [isLoading, setLoading] = useState(true)
   const latest = useRef<Latest>({ concerns, count: 0, tookMs: 0 })
   latest.current.concerns = concerns
 
@@ -60,7 +58,6 @@ export function useAnswer<Answer>(
     if (url === undefined) return
     const number = ++latest.current.count
     const isLatest = (): boolean => number === latest.current.count
-    setLoading(true)
     const started = performance.now()
     ask<Answer>(url).then(
       (answer) => {
@@ -68,14 +65,12 @@ export function useAnswer<Answer>(
         if (!isLatest()) return
         setKnown({ url, value: answer })
         setRefusal(undefined)
-        setLoading(false)
       },
       (error: unknown) => {
         if (!isLatest()) return
         const refused = error instanceof Refusal ? error : new Refusal(0, String(error))
         setRefusal(refused)
         setKnown((now) => (now?.url === url && !GONE.has(refused.status) ? now : undefined))
-        setLoading(false)
       },
     )
   }
@@ -96,10 +91,9 @@ export function useAnswer<Answer>(
   const put = (next: Answer): void => {
     latest.current.count++
     if (url !== undefined) setKnown({ url, value: next })
-    setLoading(false)
   }
   const isEarlier = known !== undefined && known.url !== url
-  return { value: known?.value, refusal, isLoading, isEarlier, again, put }
+  return { value: known?.value, refusal, isEarlier, again, put }
 }
 
 /** Asks again after news that matter. Returns how to stop. */

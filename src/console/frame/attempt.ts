@@ -19,3 +19,8 @@ export function wordsOf(error: unknown): string {
   if (error.status === 0) return texts.noAnswer
   return error.status === 403 ? texts.mayOnlyRead : `${texts.notDone} ${error.message}`
 }
+
+/** The reason that a grey button gives; undefined: it may be used. */
+export function whyNotWrite(mayWrite: boolean): string | undefined {
+  return mayWrite ? undefined : frameTexts().mayOnlyRead
+}

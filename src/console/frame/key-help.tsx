@@ -1,6 +1,7 @@
 import { signal } from '@preact/signals'
 import { useEffect, useRef } from 'preact/hooks'
 import { PAGES } from '../pages.tsx'
+import { Button } from '../parts/button.tsx'
 import { keep, recall } from './memory.ts'
 import { frameTexts } from './texts.ts'
 
@@ -58,9 +59,7 @@ export function KeyHelp() {
         {texts.keysOn}
       </label>
       <div class="actions">
-        <button type="button" class="button" onClick={close}>
-          {texts.close}
-        </button>
+        <Button text={texts.close} onClick={close} />
       </div>
     </dialog>
   )

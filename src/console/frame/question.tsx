@@ -1,5 +1,6 @@
 import { signal } from '@preact/signals'
 import { useEffect, useRef } from 'preact/hooks'
+import { Button } from '../parts/button.tsx'
 import { frameTexts } from './texts.ts'
 
 interface Question {
@@ -42,12 +43,8 @@ export function Questioner() {
       <h2 id="question">{value.title}</h2>
       <p>{value.text}</p>
       <div class="actions">
-        <button type="button" class="button" onClick={() => value.answer(false)}>
-          {frameTexts().cancel}
-        </button>
-        <button type="button" class="button main" onClick={() => value.answer(true)}>
-          {value.yes}
-        </button>
+        <Button text={frameTexts().cancel} onClick={() => value.answer(false)} />
+        <Button look="main" text={value.yes} onClick={() => value.answer(true)} />
       </div>
     </dialog>
   )

@@ -3,6 +3,8 @@ import { isPaused, liveness } from '../api/live.ts'
 import { me, signOut } from '../api/me.ts'
 import { NewPassword } from '../pages/sign-in/new-password.tsx'
 import { signInTexts } from '../pages/sign-in/texts.ts'
+import { Button } from '../parts/button.tsx'
+import { spaceOptions } from '../parts/choice.tsx'
 import { Icon } from '../parts/icon.tsx'
 import { Menu } from '../parts/menu.tsx'
 import { shortTime } from '../parts/time.tsx'
@@ -61,9 +63,7 @@ function LooksButtons() {
   return (
     <>
       <OtherLanguage />
-      <button type="button" class="button small plain" onClick={turnTheme}>
-        {frameTexts().theme}
-      </button>
+      <Button look="small plain" text={frameTexts().theme} onClick={turnTheme} />
     </>
   )
 }
@@ -76,13 +76,9 @@ function Account({ name }: { name: string }) {
     <>
       <Menu label={frameTexts().account(name)} letter={name.slice(0, 1).toUpperCase()}>
         <p>{name}</p>
-        <button type="button" class="button small plain" onClick={() => setChanging(true)}>
-          {texts.change}
-        </button>
+        <Button look="small plain" text={texts.change} onClick={() => setChanging(true)} />
         {isPhone.value && <LooksButtons />}
-        <button type="button" class="button small plain" onClick={() => void attempt(signOut())}>
-          {texts.signOut}
-        </button>
+        <Button look="small plain" text={texts.signOut} onClick={() => attempt(signOut())} />
       </Menu>
       {isChanging && <NewPassword name={name} onClose={() => setChanging(false)} />}
     </>
@@ -105,11 +101,7 @@ function Namespaces() {
         onChange={({ currentTarget }) => goTo(path.slice(0, 1), { namespace: currentTarget.value })}
       >
         {!isKnown && <option value={here}>{here}</option>}
-        {spaces.map(({ id, name }) => (
-          <option key={id} value={id}>
-            {name || id}
-          </option>
-        ))}
+        {spaceOptions(spaces)}
       </select>
       <Icon name="down" />
     </label>

@@ -1,3 +1,4 @@
+import { Button } from '../parts/button.tsx'
 import { Icon } from '../parts/icon.tsx'
 import { frameTexts } from './texts.ts'
 
@@ -8,9 +9,7 @@ export function Updated() {
     <p class="note warn above" role="status">
       <Icon name="warn" />
       <span>{texts.updated}</span>
-      <button type="button" class="button small" onClick={() => location.reload()}>
-        {texts.reload}
-      </button>
+      <Button look="small" text={texts.reload} onClick={() => location.reload()} />
     </p>
   )
 }

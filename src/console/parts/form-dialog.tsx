@@ -1,7 +1,8 @@
-import type { ComponentChildren } from 'preact'
+import type { ComponentChildren, JSX } from 'preact'
 import { useEffect, useId, useRef, useState } from 'preact/hooks'
 import { wordsOf } from '../frame/attempt.ts'
 import { frameTexts } from '../frame/texts.ts'
+import { Button } from './button.tsx'
 
 /** What was typed, by the names of the fields. */
 export type Typed = Readonly<Record<string, string>>
@@ -50,9 +51,7 @@ export function FormDialog({ title, yes, isReady = true, save, onClose, children
           </p>
         )}
         <div class="actions">
-          <button type="button" class="button" onClick={() => dialog.current?.close()}>
-            {frameTexts().cancel}
-          </button>
+          <Button text={frameTexts().cancel} onClick={() => dialog.current?.close()} />
           <button type="submit" class="button main" disabled={isBusy || !isReady}>
             {yes}
           </button>
@@ -68,4 +67,14 @@ function typedIn(form: HTMLFormElement): Typed {
     if (typeof value === 'string') typed[name] = value
   }
   return typed
+}
+
+/** A field of a dialog, below its name. */
+export function Field({ label, ...input }: JSX.IntrinsicElements['input'] & { label: string }) {
+  return (
+    <label class="asked">
+      {label}
+      <input autocomplete="off" {...input} />
+    </label>
+  )
 }

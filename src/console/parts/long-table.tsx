@@ -6,36 +6,40 @@ import {
 } from '@tanstack/virtual-core'
 import type { ComponentChildren } from 'preact'
 import { useCallback, useLayoutEffect, useReducer, useRef, useState } from 'preact/hooks'
+import { TableTop, type TableProps } from './table.tsx'
 
 /** Shorter lists are in the page as a whole, so that the browser finds all of their words. */
 const WHOLE_MAX = 100
 /** Rows beyond both edges of the window. */
 const BEYOND = 12
+/** The height of most rows. */
+const ROW_PX = 40
 
-interface Rows<Item> {
+interface Rows<Item> extends TableProps {
   readonly items: readonly Item[]
-  /** The height of most rows; px. */
-  readonly height: number
-  readonly columns: number
+  readonly heads: NonNullable<TableProps['heads']>
   readonly keyOf: (item: Item) => string
   /** Items that may be higher than the others, and are measured. */
   readonly isHigh?: (item: Item) => boolean
   readonly row: (item: Item) => ComponentChildren
 }
 
-/** The body of a table: one `tbody` for each item, and of long lists those that can be seen. */
-export function LongBody<Item>(rows: Rows<Item>) {
-  if (rows.items.length > WHOLE_MAX) return <Window {...rows} />
+/** A table with one `tbody` for each item, and of long lists those that can be seen. */
+export function LongTable<Item>(rows: Rows<Item>) {
+  const { items, keyOf, row } = rows
   return (
-    <>
-      {rows.items.map((item) => (
-        <tbody key={rows.keyOf(item)}>{rows.row(item)}</tbody>
-      ))}
-    </>
+    <table aria-rowcount={items.length + 1}>
+      <TableTop {...rows} />
+      {items.length > WHOLE_MAX ? (
+        <Window {...rows} />
+      ) : (
+        items.map((item) => <tbody key={keyOf(item)}>{row(item)}</tbody>)
+      )}
+    </table>
   )
 }
 
-function Window<Item>({ items, height, columns, keyOf, isHigh, row }: Rows<Item>) {
+function Window<Item>({ items, heads, keyOf, isHigh, row }: Rows<Item>) {
   const top = useRef<HTMLTableSectionElement>(null)
   const [scrollMargin, setMargin] = useState(0)
   const [, draw] = useReducer((count: number) => count + 1, 0)
@@ -46,7 +50,7 @@ function Window<Item>({ items, height, columns, keyOf, isHigh, row }: Rows<Item>
   )
   const options = {
     count: items.length,
-    estimateSize: () => height,
+    estimateSize: () => ROW_PX,
     getItemKey,
     getScrollElement: () => window,
     observeElementRect: observeWindowRect,
@@ -73,7 +77,7 @@ function Window<Item>({ items, height, columns, keyOf, isHigh, row }: Rows<Item>
   return (
     <>
       <tbody ref={top} aria-hidden="true">
-        <Gap {...{ columns, height: before }} />
+        <Gap columns={heads.length} height={before} />
       </tbody>
       {shown.map(({ index, key }) => {
         const item = items[index]
@@ -88,7 +92,7 @@ function Window<Item>({ items, height, columns, keyOf, isHigh, row }: Rows<Item>
         )
       })}
       <tbody aria-hidden="true">
-        <Gap {...{ columns, height: after }} />
+        <Gap columns={heads.length} height={after} />
       </tbody>
     </>
   )

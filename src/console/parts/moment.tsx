@@ -1,5 +1,6 @@
 import { address, refine } from '../frame/address.ts'
 import { frameTexts } from '../frame/texts.ts'
+import { Button } from './button.tsx'
 
 /** The time that somebody asks for, as an ISO text; '' is now. */
 export function momentAsked(): string {
@@ -25,9 +26,7 @@ export function Moment({ label }: { readonly label: string }) {
         />
       </label>
       {at !== '' && (
-        <button type="button" class="button small" onClick={() => refine({ at: '' })}>
-          {frameTexts().backToNow}
-        </button>
+        <Button look="small" text={frameTexts().backToNow} onClick={() => refine({ at: '' })} />
       )}
     </>
   )

@@ -4,6 +4,7 @@ import { cutSince } from '../api/live.ts'
 import type { Asked } from '../api/use-answer.ts'
 import { namespaceId } from '../frame/address.ts'
 import { frameTexts } from '../frame/texts.ts'
+import { Button } from './button.tsx'
 
 /** An answer that comes sooner needs no grey lines before it; ms. */
 const LATE_MS = 300
@@ -52,9 +53,7 @@ export function Refused({
         <b>{status === 0 ? texts.noAnswer : texts.notLoaded}</b> {message}
       </span>
       <span class="end">
-        <button type="button" class="button small" onClick={again}>
-          {texts.tryAgain}
-        </button>
+        <Button look="small" text={texts.tryAgain} onClick={again} />
       </span>
     </div>
   )

@@ -1,25 +1,37 @@
+import type { ComponentChildren } from 'preact'
 import type { State } from '../api/answers.ts'
 import { inBoth } from '../texts.ts'
-import { Icon, type IconName } from './icon.tsx'
+import { Icon } from './icon.tsx'
 
 export const stateTexts = inBoth<Readonly<Record<State, string>>>(
   { well: 'healthy', unhealthy: 'unhealthy', draining: 'draining', off: 'off' },
   { well: '健康', unhealthy: '不健康', draining: '摘流中', off: '已下线' },
 )
 
-const LOOKS: Readonly<Record<State, readonly [IconName, string]>> = {
-  well: ['well', ''],
-  unhealthy: ['bad', 'bad'],
-  draining: ['away', 'warn'],
-  off: ['off', 'off'],
-}
+const ICONS = { well: 'well', unhealthy: 'bad', draining: 'away', off: 'off' } as const
+const LOOKS = { well: '', warn: 'warn', away: 'warn', clock: 'warn', bad: 'bad', off: 'off' }
 
 export function StateWord({ state }: { state: State }) {
-  const [icon, look] = LOOKS[state]
+  const icon = ICONS[state]
   return (
-    <span class={`state capital ${look}`}>
+    <Status icon={icon} look={`capital ${LOOKS[icon]}`} text={<span>{stateTexts()[state]}</span>} />
+  )
+}
+
+interface Props {
+  readonly icon: keyof typeof LOOKS
+  readonly text: ComponentChildren
+  /** Its classes; by default the colour of the picture. */
+  readonly look?: string | undefined
+  readonly role?: 'status'
+}
+
+/** A state is a picture and words, never a colour alone. */
+export function Status({ icon, text, look = LOOKS[icon], role }: Props) {
+  return (
+    <span class={`state ${look}`} role={role}>
       <Icon name={icon} />
-      <span>{stateTexts()[state]}</span>
+      {text}
     </span>
   )
 }

@@ -1,4 +1,4 @@
-import type { ServiceRow } from '../api/answers.ts'
+import type { ServiceRow, State } from '../api/answers.ts'
 import { number } from '../texts.ts'
 import { stateTexts } from './state.tsx'
 
@@ -11,7 +11,7 @@ const BAR_PX = 124
 const PART_PX = 5
 
 /** One stone for each instance: a shape and a word for each state, never a colour alone. */
-export function Stones(counts: Pick<ServiceRow, 'well' | 'unhealthy' | 'draining' | 'off'>) {
+export function Stones(counts: Pick<ServiceRow, State>) {
   const texts = stateTexts()
   const { well, unhealthy, draining, off } = counts
   const kinds = [
@@ -20,7 +20,7 @@ export function Stones(counts: Pick<ServiceRow, 'well' | 'unhealthy' | 'draining
     { count: draining, look: 'away', word: texts.draining },
     { count: off, look: 'off', word: texts.off },
   ].filter(({ count }) => count > 0)
-  const all = well + unhealthy + draining + off
+  const all = countOf(counts)
   const words = kinds.map(({ count, word }) => `${number(count)} ${word}`).join(', ')
   const isBar = all > STONES_MAX
   return (
@@ -36,4 +36,9 @@ export function Stones(counts: Pick<ServiceRow, 'well' | 'unhealthy' | 'draining
           )}
     </span>
   )
+}
+
+/** The instances of a service in all states. */
+export function countOf({ well, unhealthy, draining, off }: Pick<ServiceRow, State>): number {
+  return well + unhealthy + draining + off
 }

@@ -2,15 +2,17 @@ import { useMemo, useState } from 'preact/hooks'
 import type { Change, Changes } from '../../api/answers.ts'
 import { useAnswer } from '../../api/use-answer.ts'
 import { address, namespaceId, refine } from '../../frame/address.ts'
+import { Button } from '../../parts/button.tsx'
+import { Choice } from '../../parts/choice.tsx'
 import { ChangeSentence, together } from '../../parts/feed.tsx'
 import { Filter } from '../../parts/filter.tsx'
-import { LongBody } from '../../parts/long-table.tsx'
+import { Head } from '../../parts/head.tsx'
+import { LongTable } from '../../parts/long-table.tsx'
 import { Moment, momentAsked } from '../../parts/moment.tsx'
 import { Shown } from '../../parts/shown.tsx'
 import { Time } from '../../parts/time.tsx'
 import { changesTexts } from './texts.ts'
 
-const ROW_PX = 40
 /** The latest ones; and all that the server keeps, for those who look further back. */
 const FIRST = 500
 const ALL = 10_000
@@ -30,12 +32,7 @@ export function ChangesPage() {
   )
   return (
     <>
-      <div class="head">
-        <div>
-          <h1>{texts.title}</h1>
-          <p>{at === '' ? texts.since : texts.upToThen}</p>
-        </div>
-      </div>
+      <Head title={texts.title} note={at === '' ? texts.since : texts.upToThen} />
       <section class="panel">
         <Filters />
         <Shown asked={asked}>
@@ -45,9 +42,7 @@ export function ChangesPage() {
               {at === '' && changes.length === FIRST && limit === FIRST && (
                 <p class="foot">
                   {texts.onlyLast(FIRST)}
-                  <button type="button" class="button small" onClick={() => setLimit(ALL)}>
-                    {texts.lookBack}
-                  </button>
+                  <Button look="small" text={texts.lookBack} onClick={() => setLimit(ALL)} />
                 </p>
               )}
             </>
@@ -65,18 +60,13 @@ function Filters() {
     <div class="filters">
       <Filter label={texts.name} hint={texts.name} />
       <Filter name="who" label={texts.who} hint={texts.whoHint} />
-      <div class="choice" role="group" aria-label={texts.what}>
-        {SUBJECTS.map((one) => (
-          <button
-            key={one}
-            type="button"
-            aria-pressed={one === what}
-            onClick={() => refine({ what: one })}
-          >
-            {texts.subjects[one]}
-          </button>
-        ))}
-      </div>
+      <Choice
+        label={texts.what}
+        all={SUBJECTS}
+        value={what}
+        choose={(one) => refine({ what: one })}
+        textOf={(one) => texts.subjects[one]}
+      />
       <Moment label={texts.upTo} />
     </div>
   )
@@ -102,33 +92,23 @@ function List({ changes }: Changes) {
     return <p class="empty-page">{changes.length === 0 ? nothing : texts.nothingFits}</p>
   }
   return (
-    <table aria-rowcount={rows.length + 1}>
-      <caption class="hidden">{texts.title}</caption>
-      <thead>
+    <LongTable
+      caption={texts.title}
+      heads={[texts.when, texts.what, texts.who]}
+      items={rows}
+      keyOf={keyOf}
+      row={(change) => (
         <tr>
-          <th>{texts.when}</th>
-          <th>{texts.what}</th>
-          <th>{texts.who}</th>
+          <td class="quiet nowrap">
+            <Time at={change.at} seconds isWhole />
+          </td>
+          <td class="sentence">
+            <ChangeSentence change={change} isNamed />
+          </td>
+          <td class={`quiet ${isAddress(change.by) ? 'nowrap' : 'sentence'}`}>{change.by}</td>
         </tr>
-      </thead>
-      <LongBody
-        items={rows}
-        height={ROW_PX}
-        columns={3}
-        keyOf={keyOf}
-        row={(change) => (
-          <tr>
-            <td class="quiet nowrap">
-              <Time at={change.at} seconds isWhole />
-            </td>
-            <td class="sentence">
-              <ChangeSentence change={change} isNamed />
-            </td>
-            <td class={`quiet ${isAddress(change.by) ? 'nowrap' : 'sentence'}`}>{change.by}</td>
-          </tr>
-        )}
-      />
-    </table>
+      )}
+    />
   )
 }
 

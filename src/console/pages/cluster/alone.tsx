@@ -1,6 +1,7 @@
 import type { Cluster } from '../../api/answers.ts'
 import { me } from '../../api/me.ts'
 import { Copyable } from '../../parts/copyable.tsx'
+import { Panel } from '../../parts/panel.tsx'
 import { BackupPanel } from './backups.tsx'
 import { MemberCard } from './member-card.tsx'
 import { clusterTexts } from './texts.ts'
@@ -10,8 +11,15 @@ export function Alone({ members }: Pick<Cluster, 'members'>) {
   const texts = clusterTexts()
   const host = me.value?.server.replace(/:\d+$/, '') ?? ''
   const own = /^(?:127\.|localhost|\[::1\])/.test(host) || host === '' ? '10.0.0.1' : host
+  const steps = [
+    [texts.install, 'apt install etcd-server'],
+    [texts.init, `cairn cluster init a=${own} b=10.0.0.2 c=10.0.0.3`],
+    [texts.join, 'cairn cluster join b.cairn-member.json'],
+    [texts.restart, 'systemctl restart cairn'],
+  ] as const
   return (
     <>
+      {' '}
       <div class="head">
         <div>
           <h1>{texts.alone}</h1>
@@ -22,29 +30,16 @@ export function Alone({ members }: Pick<Cluster, 'members'>) {
         {members.map((member) => (
           <MemberCard key={member.name} member={member} />
         ))}
-        <section class="panel">
-          <header>
-            <h2>{texts.make}</h2>
-          </header>
+        <Panel title={texts.make}>
           <ol class="steps">
-            <li>
-              <b>{texts.install}</b>
-              <Copyable text="apt install etcd-server" isShown />
-            </li>
-            <li>
-              <b>{texts.init}</b>
-              <Copyable text={`cairn cluster init a=${own} b=10.0.0.2 c=10.0.0.3`} isShown />
-            </li>
-            <li>
-              <b>{texts.join}</b>
-              <Copyable text="cairn cluster join b.cairn-member.json" isShown />
-            </li>
-            <li>
-              <b>{texts.restart}</b>
-              <Copyable text="systemctl restart cairn" isShown />
-            </li>
+            {steps.map(([what, command]) => (
+              <li key={command}>
+                <b>{what}</b>
+                <Copyable text={command} isShown />
+              </li>
+            ))}
           </ol>
-        </section>
+        </Panel>
         <BackupPanel />
       </div>
     </>

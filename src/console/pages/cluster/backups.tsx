@@ -1,7 +1,9 @@
 import type { Backups } from '../../api/administration.ts'
 import { urlOf } from '../../api/client.ts'
 import { useAnswer } from '../../api/use-answer.ts'
+import { Panel } from '../../parts/panel.tsx'
 import { Shown } from '../../parts/shown.tsx'
+import { Table } from '../../parts/table.tsx'
 import { Time } from '../../parts/time.tsx'
 import { backupTexts } from './backup-texts.ts'
 import { sizeOf } from './size.ts'
@@ -14,36 +16,27 @@ export function BackupPanel() {
   const asked = useAnswer<Backups>('cairn/v1/backups', { limit: SHOWN_MAX })
   const { value } = asked
   return (
-    <section class="panel">
-      <header>
-        <h2>{texts.title}</h2>
-        {typeof value?.dailyAt === 'string' && (
-          <span class="end">{texts.everyDay(value.dailyAt)}</span>
-        )}
-      </header>
-      <table>
-        <caption class="hidden">{texts.title}</caption>
-        <tbody>
-          <tr>
-            <td>{texts.now}</td>
-            <td />
+    <Panel title={texts.title} end={value?.dailyAt && texts.everyDay(value.dailyAt)}>
+      <Table caption={texts.title}>
+        <tr>
+          <td>{texts.now}</td>
+          <td />
+          <td class="num">
+            <Download label={texts.now} name={undefined} />
+          </td>
+        </tr>
+        {value?.backups.map(({ name, at, bytes }) => (
+          <tr key={name}>
+            <td>
+              <Time at={at} isWhole />
+            </td>
+            <td class="num">{sizeOf(bytes)}</td>
             <td class="num">
-              <Download label={texts.now} name={undefined} />
+              <Download label={name} name={name} />
             </td>
           </tr>
-          {value?.backups.map(({ name, at, bytes }) => (
-            <tr key={name}>
-              <td>
-                <Time at={at} isWhole />
-              </td>
-              <td class="num">{sizeOf(bytes)}</td>
-              <td class="num">
-                <Download label={name} name={name} />
-              </td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
+        ))}
+      </Table>
       <Shown asked={asked}>
         {({ count, folder, dailyAt }) => (
           <p class="foot">
@@ -51,7 +44,7 @@ export function BackupPanel() {
           </p>
         )}
       </Shown>
-    </section>
+    </Panel>
   )
 }
 

@@ -3,6 +3,7 @@ import { me } from '../../api/me.ts'
 import { useAnswer } from '../../api/use-answer.ts'
 import { usePulse } from '../../api/use-pulse.ts'
 import { Copyable } from '../../parts/copyable.tsx'
+import { Head } from '../../parts/head.tsx'
 import { Icon } from '../../parts/icon.tsx'
 import { Shown } from '../../parts/shown.tsx'
 import { Alone } from './alone.tsx'
@@ -25,9 +26,7 @@ export function ClusterPage() {
   if (me.value?.isAdmin === true) return <Members />
   return (
     <>
-      <div class="head">
-        <h1>{texts.title}</h1>
-      </div>
+      <Head title={texts.title} />
       <p class="note">{texts.onlyAdmins}</p>
     </>
   )
@@ -73,12 +72,10 @@ function Members() {
 function Mood(cluster: Cluster) {
   const { leader, isFull, members } = cluster
   return (
-    <div class="head">
-      <div>
-        <h1>{sentenceOf(cluster)}</h1>
-        <p>{leader === null || isFull ? clusterTexts().stillWorks : mayStop(members)}</p>
-      </div>
-    </div>
+    <Head
+      title={sentenceOf(cluster)}
+      note={leader === null || isFull ? clusterTexts().stillWorks : mayStop(members)}
+    />
   )
 }
 

@@ -1,4 +1,6 @@
 import { Copyable } from '../../parts/copyable.tsx'
+import { Panel } from '../../parts/panel.tsx'
+import { Table } from '../../parts/table.tsx'
 import { clusterTexts } from './texts.ts'
 
 /** Certificates have to be copied to other machines, so no button can do this. */
@@ -10,24 +12,17 @@ export function Commands() {
     [texts.renew, 'cairn cluster renew'],
   ] as const
   return (
-    <section class="panel">
-      <header>
-        <h2>{texts.changeMembers}</h2>
-        <span class="end">{texts.where}</span>
-      </header>
-      <table>
-        <caption class="hidden">{texts.changeMembers}</caption>
-        <tbody>
-          {rows.map(([what, command]) => (
-            <tr key={command}>
-              <td>{what}</td>
-              <td>
-                <Copyable text={command} isShown />
-              </td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
-    </section>
+    <Panel title={texts.changeMembers} end={texts.where}>
+      <Table caption={texts.changeMembers}>
+        {rows.map(([what, command]) => (
+          <tr key={command}>
+            <td>{what}</td>
+            <td>
+              <Copyable text={command} isShown />
+            </td>
+          </tr>
+        ))}
+      </Table>
+    </Panel>
   )
 }

@@ -3,6 +3,7 @@ import { useAnswer } from '../../api/use-answer.ts'
 import { linkTo, namespaceId } from '../../frame/address.ts'
 import { Feed } from '../../parts/feed.tsx'
 import { feedTexts } from '../../parts/feed-texts.ts'
+import { Panel } from '../../parts/panel.tsx'
 import { Shown } from '../../parts/shown.tsx'
 import { clusterTexts } from './texts.ts'
 
@@ -19,13 +20,7 @@ export function Happened() {
     ({ subject }) => subject === 'member',
   )
   return (
-    <section class="panel">
-      <header>
-        <h2>{texts.happened}</h2>
-        <a class="end" href={linkTo(['changes'], { what: 'member' })}>
-          {feedTexts().all}
-        </a>
-      </header>
+    <Panel title={texts.happened} link={[feedTexts().all, linkTo(['changes'], { what: 'member' })]}>
       <Shown asked={asked}>
         {({ changes }) => {
           const ofMembers = changes.filter(({ subject }) => subject === 'member')
@@ -36,6 +31,6 @@ export function Happened() {
           )
         }}
       </Shown>
-    </section>
+    </Panel>
   )
 }

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import type { Member } from '../../api/answers.ts'
-import { Icon } from '../../parts/icon.tsx'
+import { Status } from '../../parts/state.tsx'
 import { Day, Time } from '../../parts/time.tsx'
 import { MemberState } from './member-state.tsx'
 import { nameOf, worryOf } from './members.ts'
@@ -34,77 +34,51 @@ export function MemberCard({ member }: { member: Member }) {
 function Facts(member: Member) {
   const texts = clusterTexts()
   const { address, services, instances, answersPerSecond, lag } = member
-  const { diskBytes, freeBytes, certificateEndsAt, startedAt } = member
+  const { diskBytes, freeBytes, certificateEndsAt: endsAt, startedAt } = member
   const worry = worryOf(member)
   return (
     <dl>
-      {address !== '' && (
-        <>
-          <dt>{texts.address}</dt>
-          <dd class="mono">{address}</dd>
-        </>
-      )}
+      {address !== '' && <Fact name={texts.address} value={address} look="mono" />}
       {answersPerSecond !== null && (
-        <>
-          <dt>{texts.answers}</dt>
-          <dd>{number(answersPerSecond, answersPerSecond < 10 ? 1 : 0)}</dd>
-        </>
+        <Fact
+          name={texts.answers}
+          value={number(answersPerSecond, answersPerSecond < 10 ? 1 : 0)}
+        />
       )}
       {services !== null && instances !== null && (
-        <>
-          <dt>{texts.looksAfter}</dt>
-          <dd>{texts.owned(services, instances)}</dd>
-        </>
+        <Fact name={texts.looksAfter} value={texts.owned(services, instances)} />
       )}
-      {lag !== null && (
-        <>
-          <dt>{texts.behind}</dt>
-          <dd>{texts.changes(lag)}</dd>
-        </>
-      )}
-      {diskBytes !== null && (
-        <>
-          <dt>{texts.data}</dt>
-          <dd>{sizeOf(diskBytes)}</dd>
-        </>
-      )}
+      {lag !== null && <Fact name={texts.behind} value={texts.changes(lag)} />}
+      {diskBytes !== null && <Fact name={texts.data} value={sizeOf(diskBytes)} />}
       {freeBytes !== null && (
-        <>
-          <dt>{texts.free}</dt>
-          <dd>
-            <Worry isOn={worry === 'disk'}>{sizeOf(freeBytes)}</Worry>
-          </dd>
-        </>
+        <Fact name={texts.free} value={sizeOf(freeBytes)} isWorry={worry === 'disk'} />
       )}
-      {certificateEndsAt !== null && (
-        <>
-          <dt>{texts.certificate}</dt>
-          <dd>
-            <Worry isOn={worry === 'certificate'}>
-              <Day at={certificateEndsAt} />
-            </Worry>
-          </dd>
-        </>
+      {endsAt !== null && (
+        <Fact
+          name={texts.certificate}
+          value={<Day at={endsAt} />}
+          isWorry={worry === 'certificate'}
+        />
       )}
       {startedAt !== null && (
-        <>
-          <dt>{texts.runningSince}</dt>
-          <dd>
-            <Time at={startedAt} isWhole />
-          </dd>
-        </>
+        <Fact name={texts.runningSince} value={<Time at={startedAt} isWhole />} />
       )}
     </dl>
   )
 }
 
-/** Somebody should do something about it soon. */
-function Worry({ isOn, children }: { isOn: boolean; children: ComponentChildren }) {
-  if (!isOn) return <>{children}</>
+interface FactProps {
+  readonly name: string
+  readonly value: ComponentChildren
+  readonly look?: string
+  readonly isWorry?: boolean
+}
+
+function Fact({ name, value, look, isWorry = false }: FactProps) {
   return (
-    <span class="state warn">
-      <Icon name="warn" />
-      {children}
-    </span>
+    <>
+      <dt>{name}</dt>
+      <dd class={look}>{isWorry ? <Status icon="warn" text={value} /> : value}</dd>
+    </>
   )
 }

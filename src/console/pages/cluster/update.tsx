@@ -1,5 +1,7 @@
 import type { Cluster } from '../../api/answers.ts'
 import { Copyable } from '../../parts/copyable.tsx'
+import { Panel } from '../../parts/panel.tsx'
+import { Table } from '../../parts/table.tsx'
 import { nameOf, orderOf } from './members.ts'
 import { clusterTexts } from './texts.ts'
 
@@ -9,41 +11,34 @@ export function Update({ members }: Cluster) {
   const order = orderOf(members.filter(({ server }) => server !== null))
   const isSafe = order[0]?.mayStop === true && order.every(({ server }) => server === 'UP')
   return (
-    <section class="panel">
-      <header>
-        <h2>{texts.update}</h2>
-        <span class="end">{texts.oneByOne}</span>
-      </header>
+    <Panel title={texts.update} end={texts.oneByOne}>
       {isSafe ? (
-        <table>
-          <caption class="hidden">{texts.update}</caption>
-          <tbody>
-            {order.map((member, i) => {
-              const before = order[i - 1]
-              return (
-                <tr key={nameOf(member)}>
-                  <td>
-                    <b>{i + 1}</b>
-                  </td>
-                  <td>{texts.member(nameOf(member))}</td>
-                  <td class="quiet">
-                    {before === undefined ? texts.safeNow : texts.when(nameOf(before))}
-                  </td>
-                  <td class="num">
-                    <Copyable
-                      label={texts.copyCommand}
-                      text={`ssh root@${member.address} systemctl restart cairn`}
-                      isShown
-                    />
-                  </td>
-                </tr>
-              )
-            })}
-          </tbody>
-        </table>
+        <Table caption={texts.update}>
+          {order.map((member, i) => {
+            const before = order[i - 1]
+            return (
+              <tr key={nameOf(member)}>
+                <td>
+                  <b>{i + 1}</b>
+                </td>
+                <td>{texts.member(nameOf(member))}</td>
+                <td class="quiet">
+                  {before === undefined ? texts.safeNow : texts.when(nameOf(before))}
+                </td>
+                <td class="num">
+                  <Copyable
+                    label={texts.copyCommand}
+                    text={`ssh root@${member.address} systemctl restart cairn`}
+                    isShown
+                  />
+                </td>
+              </tr>
+            )
+          })}
+        </Table>
       ) : (
         <p class="inset quiet">{texts.notNow}</p>
       )}
-    </section>
+    </Panel>
   )
 }

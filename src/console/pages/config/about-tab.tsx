@@ -1,6 +1,7 @@
 import { Fragment } from 'preact'
 import { mayWriteConfigs } from '../../api/me.ts'
 import { goOnFromHere } from '../../frame/address.ts'
+import { Button } from '../../parts/button.tsx'
 import { Copyable } from '../../parts/copyable.tsx'
 import { removeIt } from '../configs/remove.ts'
 import { configsTexts } from '../configs/texts.ts'
@@ -55,9 +56,7 @@ export function AboutTab({ work }: { work: Work }) {
       </dl>
       {published !== null && mayWriteConfigs.value && (
         <div class="foot">
-          <button type="button" class="button small" onClick={() => void remove()}>
-            {texts.remove}
-          </button>
+          <Button look="small" text={texts.remove} onClick={remove} />
         </div>
       )}
     </section>

@@ -1,6 +1,7 @@
 import { Fragment } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import { keep, recall } from '../../frame/memory.ts'
+import { isPhone } from '../../frame/phone.ts'
 import type { Comparison, Range, Row } from './changes.ts'
 import { colourLines, type Piece } from './code.ts'
 import { configTexts } from './texts.ts'
@@ -9,8 +10,6 @@ type Lines = readonly (readonly Piece[])[]
 
 /** Lines that are shown around a change. */
 const AROUND = 8
-/** The width in the styles below which there is no room for two columns. */
-const NARROW = '(max-width: 760px)'
 
 interface Sides {
   readonly before: string
@@ -32,7 +31,7 @@ export function useLayout(): readonly [Layout, (next: Layout) => void] {
     keep('layout', next)
     setLayout(next)
   }
-  return [matchMedia(NARROW).matches ? 'one' : layout, choose]
+  return [isPhone.value ? 'one' : layout, choose]
 }
 
 export function LayoutChoice({ layout, choose }: { layout: Layout; choose: (to: Layout) => void }) {
@@ -79,7 +78,7 @@ export function ChangesView({ layout, ...sides }: Sides & { layout: Layout }) {
             role="group"
             aria-label={`${old.title}, ${next.title}`}
           >
-            <OneColumn rows={rows} linesA={linesA} linesB={linesB} />
+            <OneColumn rows={rows} lines={[linesA, linesB]} />
           </div>
         ) : (
           <>
@@ -144,15 +143,8 @@ function Column({ rows, lines, side }: { rows: readonly Row[]; lines: Lines; sid
 
 const LOOKS = { a: 'gone', b: 'come' } as const
 
-function OneColumn({
-  rows,
-  linesA,
-  linesB,
-}: {
-  rows: readonly Row[]
-  linesA: Lines
-  linesB: Lines
-}) {
+function OneColumn({ rows, lines }: { rows: readonly Row[]; lines: readonly [Lines, Lines] }) {
+  const [linesA, linesB] = lines
   return (
     <>
       {rows.map((row, i) => {

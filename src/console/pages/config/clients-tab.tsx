@@ -1,13 +1,12 @@
 import { Copyable } from '../../parts/copyable.tsx'
-import { Icon } from '../../parts/icon.tsx'
-import { LongBody } from '../../parts/long-table.tsx'
+import { LongTable } from '../../parts/long-table.tsx'
 import { Shown } from '../../parts/shown.tsx'
+import { Status } from '../../parts/state.tsx'
 import { Time } from '../../parts/time.tsx'
 import { versionName } from './side.tsx'
 import { configTexts } from './texts.ts'
 import type { Work } from './work.ts'
 
-const ROW_PX = 40
 const ORDER = new Intl.Collator('en', { numeric: true })
 
 /** Who has which version, those with an old one first. */
@@ -29,46 +28,36 @@ export function ClientsTab({ work }: { work: Work }) {
           return (
             <>
               <header>
-                <span class={current === clients.length ? 'state' : 'state warn'} role="status">
-                  <Icon name={current === clients.length ? 'well' : 'clock'} />
-                  {texts.haveIt(current, clients.length)}
-                </span>
+                <Status
+                  icon={current === clients.length ? 'well' : 'clock'}
+                  text={texts.haveIt(current, clients.length)}
+                  role="status"
+                />
               </header>
               {missing}
-              <table aria-rowcount={clients.length + 1}>
-                <caption class="hidden">{texts.whoHas}</caption>
-                <thead>
+              <LongTable
+                caption={texts.whoHas}
+                heads={[
+                  texts.client,
+                  texts.versionOf,
+                  [texts.program, 'narrow'],
+                  [texts.askedAt, 'narrow'],
+                ]}
+                items={sorted}
+                keyOf={({ address, program, md5 }) => `${address} ${program ?? ''} ${md5}`}
+                row={({ address, program, md5, isCurrent, askedAt }) => (
                   <tr>
-                    <th>{texts.client}</th>
-                    <th>{texts.versionOf}</th>
-                    <th class="narrow">{texts.program}</th>
-                    <th class="narrow">{texts.askedAt}</th>
+                    <td>
+                      <Copyable text={address} />
+                    </td>
+                    <td>
+                      <Status icon={isCurrent ? 'well' : 'warn'} text={versionName(md5, work)} />
+                    </td>
+                    <td class="narrow quiet">{program}</td>
+                    <td class="narrow quiet nowrap">{askedAt && <Time at={askedAt} seconds />}</td>
                   </tr>
-                </thead>
-                <LongBody
-                  items={sorted}
-                  height={ROW_PX}
-                  columns={4}
-                  keyOf={({ address, program, md5 }) => `${address} ${program ?? ''} ${md5}`}
-                  row={({ address, program, md5, isCurrent, askedAt }) => (
-                    <tr>
-                      <td>
-                        <Copyable text={address} />
-                      </td>
-                      <td>
-                        <span class={isCurrent ? 'state' : 'state warn'}>
-                          <Icon name={isCurrent ? 'well' : 'warn'} />
-                          {versionName(md5, work)}
-                        </span>
-                      </td>
-                      <td class="narrow quiet">{program}</td>
-                      <td class="narrow quiet nowrap">
-                        {askedAt && <Time at={askedAt} seconds />}
-                      </td>
-                    </tr>
-                  )}
-                />
-              </table>
+                )}
+              />
             </>
           )
         }}

@@ -18,7 +18,7 @@ export function Compared({ before, after, type }: { before: Titled; after: Title
   )
   const { added, removed, changed } = comparison
   return (
-    <section class={layout === 'one' ? 'panel single' : 'panel'}>
+    <section class="panel">
       <header>
         <h2 class={layout === 'one' ? '' : 'hidden'}>
           {before.title} → {after.title}

@@ -4,6 +4,8 @@ import { goOnFromHere, goTo, linkTo, namespaceId } from '../../frame/address.ts'
 import { isTyping } from '../../frame/typing.ts'
 import { frameTexts } from '../../frame/texts.ts'
 import { toast } from '../../frame/toast.tsx'
+import { Button } from '../../parts/button.tsx'
+import { Head, Trail } from '../../parts/head.tsx'
 import { Icon } from '../../parts/icon.tsx'
 import { Shown } from '../../parts/shown.tsx'
 import { number } from '../../texts.ts'
@@ -50,17 +52,13 @@ function OneConfig({ which, tab }: { which: Which; tab: Tab }) {
   const isWriting = tab === '' || tab === 'review'
   return (
     <>
-      <div class="head">
-        <div>
-          <p class="trail">
-            <a href={linkTo(['configs'])}>{texts.configs}</a> /{' '}
-            <a href={linkTo(['configs'], { group: groupName })}>{groupName}</a>
-          </p>
-          <h1>{dataId}</h1>
-          {work !== undefined && <p>{stateOf(work)}</p>}
-        </div>
+      <Head
+        title={dataId}
+        note={work && stateOf(work)}
+        trail={<Trail page="configs" text={texts.configs} group={groupName} />}
+      >
         {work !== undefined && <Actions work={work} tab={tab} />}
-      </div>
+      </Head>
       <Tabs which={which} tab={tab} work={work} />
       <Shown asked={asked}>
         {() =>
@@ -164,11 +162,7 @@ function Actions({ work, tab }: { work: Work; tab: Tab }) {
       {isReview && draft !== undefined && (
         <Why value={draft.message} write={(message) => write({ message })} />
       )}
-      {draft !== undefined && (
-        <button type="button" class="button plain" onClick={discard}>
-          {texts.discard}
-        </button>
-      )}
+      {draft !== undefined && <Button look="plain" text={texts.discard} onClick={discard} />}
       {isReady && isReview && !isEmpty && <TryIt work={work} />}
       <button
         key={tab}

@@ -1,5 +1,6 @@
 import { mayWriteConfigs } from '../../api/me.ts'
 import { goTo } from '../../frame/address.ts'
+import { Select } from '../../parts/choice.tsx'
 import { TYPES } from './code.ts'
 import { Editor } from './editor.tsx'
 import { Health } from './health.tsx'
@@ -17,21 +18,17 @@ export function EditTab({ work }: { work: Work }) {
   const checked = useCheck(which.dataId, type, content)
   // Nobody has begun to write.
   const mistakes = (content.trim() !== '' && checked?.mistakes) || NONE
-  const types = new Set<string>([...TYPES, type])
   return (
     <section class="panel writing">
       <header>
-        <select
-          class="button small"
-          aria-label={texts.type}
+        <Select
+          label={texts.type}
+          look="small"
+          all={[...TYPES, type]}
           value={type}
           disabled={!mayWriteConfigs.value}
-          onChange={({ currentTarget }) => write({ type: currentTarget.value })}
-        >
-          {[...types].map((one) => (
-            <option key={one}>{one}</option>
-          ))}
-        </select>
+          choose={(one) => write({ type: one })}
+        />
         <Health checked={checked} type={type} content={content} />
         <span class="end narrow">{draft === undefined ? texts.leave : isKept && texts.isKept}</span>
       </header>

@@ -1,5 +1,5 @@
 import type { Checked } from '../../api/answers.ts'
-import { Icon } from '../../parts/icon.tsx'
+import { Status } from '../../parts/state.tsx'
 import { configTexts } from './texts.ts'
 
 const NAMES: Readonly<Record<string, string>> = {
@@ -22,19 +22,9 @@ export function Health({
   const texts = configTexts()
   if (content.trim() === '') return null
   if (checked !== undefined && checked.mistakes.length > 0) {
-    return (
-      <span class="state bad" role="status">
-        <Icon name="bad" />
-        {texts.mistakes(checked.mistakes.length)}
-      </span>
-    )
+    return <Status icon="bad" text={texts.mistakes(checked.mistakes.length)} role="status" />
   }
   const name = NAMES[type]
   if (checked?.isChecked !== true || name === undefined) return null
-  return (
-    <span class="state">
-      <Icon name="well" />
-      {texts.valid(name)}
-    </span>
-  )
+  return <Status icon="well" text={texts.valid(name)} />
 }

@@ -5,7 +5,8 @@ import { useAnswer } from '../../api/use-answer.ts'
 import { address, goOnFromHere, linkTo, refine } from '../../frame/address.ts'
 import { attempt } from '../../frame/attempt.ts'
 import { toast } from '../../frame/toast.tsx'
-import { LongBody } from '../../parts/long-table.tsx'
+import { Button } from '../../parts/button.tsx'
+import { LongTable } from '../../parts/long-table.tsx'
 import { Shown } from '../../parts/shown.tsx'
 import { Time } from '../../parts/time.tsx'
 import { CONFIG } from '../configs/publish.ts'
@@ -15,7 +16,6 @@ import { configTexts } from './texts.ts'
 import { currentOf } from './words.ts'
 import type { Work } from './work.ts'
 
-const ROW_PX = 40
 const NOW = 'now'
 
 /** Who, when, why. Two versions in the address are compared. */
@@ -39,54 +39,45 @@ function Versions({ work }: { work: Work }) {
   const from = Number(query.get('from') ?? versions[1]?.number)
   const to = Number(query.get('to') ?? versions[0]?.number)
   const readable = versions.filter(({ what }) => what === 'published').length
+  const picks = [texts.from, texts.to].map((text) => [text, 'narrow pick'] as const)
+  const last = (
+    <th class="num">
+      <span class="hidden">{texts.bringBackShort}</span>
+      {readable > 1 && (
+        <Button
+          look="small narrow"
+          text={texts.compareTwo}
+          onClick={() => refine({ from: `${from}`, to: `${to}`, view: '' })}
+        />
+      )}
+    </th>
+  )
   return (
     <section class="panel">
-      <table aria-rowcount={versions.length + 1}>
-        <caption class="hidden">{texts.tabs.history}</caption>
-        <thead>
+      <LongTable
+        caption={texts.tabs.history}
+        heads={[
+          ...(readable > 1 ? picks : []),
+          texts.versionOf,
+          texts.who,
+          texts.when,
+          [texts.why, 'narrow'],
+          last,
+        ]}
+        items={versions}
+        keyOf={({ number }) => String(number)}
+        row={(version) => (
           <tr>
             {readable > 1 && (
               <>
-                <th class="narrow pick">{texts.from}</th>
-                <th class="narrow pick">{texts.to}</th>
+                <Choice name="from" version={version} chosen={from} />
+                <Choice name="to" version={version} chosen={to} />
               </>
             )}
-            <th>{texts.versionOf}</th>
-            <th>{texts.who}</th>
-            <th>{texts.when}</th>
-            <th class="narrow">{texts.why}</th>
-            <th class="num">
-              <span class="hidden">{texts.bringBackShort}</span>
-              {readable > 1 && (
-                <button
-                  type="button"
-                  class="button small narrow"
-                  onClick={() => refine({ from: `${from}`, to: `${to}`, view: '' })}
-                >
-                  {texts.compareTwo}
-                </button>
-              )}
-            </th>
+            <VersionCells version={version} work={work} />
           </tr>
-        </thead>
-        <LongBody
-          items={versions}
-          height={ROW_PX}
-          columns={7}
-          keyOf={({ number }) => String(number)}
-          row={(version) => (
-            <tr>
-              {readable > 1 && (
-                <>
-                  <Choice name="from" version={version} chosen={from} />
-                  <Choice name="to" version={version} chosen={to} />
-                </>
-              )}
-              <VersionCells version={version} work={work} />
-            </tr>
-          )}
-        />
-      </table>
+        )}
+      />
       {otherSpaces.value.length > 0 && (
         <div class="foot">
           <a href={linkTo(['configs', 'compare'], { config: `${groupName}/${dataId}` })}>
@@ -146,14 +137,12 @@ function VersionCells({ version, work }: { version: ConfigVersion; work: Work })
       <td class="narrow reason">{message}</td>
       <td class="num nowrap">
         {what === 'published' && !isNow && mayWriteConfigs.value && (
-          <button
-            type="button"
-            class="button small plain"
-            aria-label={texts.bringBack(number)}
-            onClick={() => void bringBack(work, number)}
-          >
-            {texts.bringBackShort}
-          </button>
+          <Button
+            look="small plain"
+            text={texts.bringBackShort}
+            label={texts.bringBack(number)}
+            onClick={() => bringBack(work, number)}
+          />
         )}
       </td>
     </>
@@ -192,9 +181,11 @@ function Comparing({ work, from, to }: { work: Work; from: string; to: string })
           {texts.backToList}
         </a>
         {mayWriteConfigs.value && (
-          <button type="button" class="button small" onClick={() => void bringBack(work, number)}>
-            {texts.bringBack(number)}
-          </button>
+          <Button
+            look="small"
+            text={texts.bringBack(number)}
+            onClick={() => bringBack(work, number)}
+          />
         )}
       </div>
       <Shown asked={before}>

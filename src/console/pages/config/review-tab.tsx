@@ -22,7 +22,7 @@ export function ReviewTab({ work }: { work: Work }) {
   const version = texts.version(numberOf(now.md5, versions, config.published)).toLowerCase()
   return (
     <div class="columns with-side">
-      <section class={layout === 'one' ? 'panel single' : 'panel'}>
+      <section class="panel">
         <header>
           <Health checked={checked} type={type} content={content} />
           <span class="faint narrow">{texts.counts(added, removed, changed)}</span>

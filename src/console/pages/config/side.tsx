@@ -1,6 +1,8 @@
 import type { ConfigVersion } from '../../api/answers.ts'
 import { linkTo } from '../../frame/address.ts'
-import { Icon } from '../../parts/icon.tsx'
+import { Panel } from '../../parts/panel.tsx'
+import { Status } from '../../parts/state.tsx'
+import { Table } from '../../parts/table.tsx'
 import { Time } from '../../parts/time.tsx'
 import { configTexts } from './texts.ts'
 import { currentOf, numberOf } from './words.ts'
@@ -17,20 +19,14 @@ export function Side({ work }: { work: Work }) {
   const current = currentOf(versions, now.md5)
   return (
     <div class="stack">
-      <section class="panel">
-        <header>
-          <h2>{texts.whoHas}</h2>
-        </header>
+      <Panel title={texts.whoHas}>
         <Spread work={work} />
-      </section>
+      </Panel>
       {versions.length > 0 && (
-        <section class="panel">
-          <header>
-            <h2>{texts.tabs.history}</h2>
-            <a class="end" href={linkTo([...at, 'history'])}>
-              {texts.all(versions.length)}
-            </a>
-          </header>
+        <Panel
+          title={texts.tabs.history}
+          link={[texts.all(versions.length), linkTo([...at, 'history'])]}
+        >
           <ol class="past">
             {draft !== undefined && (
               <li>
@@ -51,7 +47,7 @@ export function Side({ work }: { work: Work }) {
               />
             ))}
           </ol>
-        </section>
+        </Panel>
       )}
     </div>
   )
@@ -120,28 +116,22 @@ function Spread({ work }: { work: Work }) {
           ))}
         </div>
       </div>
-      <table>
-        <caption class="hidden">{texts.whoHas}</caption>
-        <tbody>
-          {sorted.map(([md5, count]) => (
-            <tr key={md5}>
-              <td>
-                {isNow(md5) ? (
-                  versionName(md5, work)
-                ) : (
-                  <span class="state warn">
-                    <Icon name="warn" />
-                    {versionName(md5, work)}
-                  </span>
-                )}
-              </td>
-              <td class="num">
-                {isNow(md5) ? texts.clients(count) : <a href={link}>{texts.clients(count)}</a>}
-              </td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
+      <Table caption={texts.whoHas}>
+        {sorted.map(([md5, count]) => (
+          <tr key={md5}>
+            <td>
+              {isNow(md5) ? (
+                versionName(md5, work)
+              ) : (
+                <Status icon="warn" text={versionName(md5, work)} />
+              )}
+            </td>
+            <td class="num">
+              {isNow(md5) ? texts.clients(count) : <a href={link}>{texts.clients(count)}</a>}
+            </td>
+          </tr>
+        ))}
+      </Table>
     </>
   )
 }

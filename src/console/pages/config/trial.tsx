@@ -6,6 +6,8 @@ import { goTo } from '../../frame/address.ts'
 import { attempt } from '../../frame/attempt.ts'
 import { frameTexts } from '../../frame/texts.ts'
 import { toast } from '../../frame/toast.tsx'
+import { Button } from '../../parts/button.tsx'
+import { Field } from '../../parts/form-dialog.tsx'
 import { Icon } from '../../parts/icon.tsx'
 import { CONFIG, endTrial, publish } from '../configs/publish.ts'
 import { configTexts } from './texts.ts'
@@ -32,9 +34,7 @@ export function TryIt({ work }: { work: Work }) {
   }
   return (
     <>
-      <button type="button" class="button" onClick={() => dialog.current?.showModal()}>
-        {texts.tryIt}
-      </button>
+      <Button text={texts.tryIt} onClick={() => dialog.current?.showModal()} />
       <dialog ref={dialog} aria-labelledby="trial">
         <form onSubmit={(event) => void begin(event)}>
           <h2 id="trial">{texts.trialTitle}</h2>
@@ -55,20 +55,15 @@ export function TryIt({ work }: { work: Work }) {
               ))}
             </ul>
           )}
-          <label class="asked">
-            {texts.addresses}
-            <input
-              required
-              value={text}
-              spellcheck={false}
-              autocomplete="off"
-              onInput={({ currentTarget }) => setText(currentTarget.value)}
-            />
-          </label>
+          <Field
+            label={texts.addresses}
+            required
+            value={text}
+            spellcheck={false}
+            onInput={({ currentTarget }) => setText(currentTarget.value)}
+          />
           <div class="actions">
-            <button type="button" class="button" onClick={() => dialog.current?.close()}>
-              {frameTexts().cancel}
-            </button>
+            <Button text={frameTexts().cancel} onClick={() => dialog.current?.close()} />
             <button type="submit" class="button main">
               {texts.begin}
             </button>
@@ -125,12 +120,8 @@ export function TrialNote({ work }: { work: Work }) {
       <span>{texts.trialRuns(texts.version(trial.number), trial.addresses.join(', '))}</span>
       {mayWriteConfigs.value && (
         <span class="end">
-          <button type="button" class="button small" onClick={() => void end()}>
-            {texts.endTrial}
-          </button>
-          <button type="button" class="button small" onClick={toAll}>
-            {texts.toAll}
-          </button>
+          <Button look="small" text={texts.endTrial} onClick={() => end()} />
+          <Button look="small" text={texts.toAll} onClick={toAll} />
         </span>
       )}
     </div>

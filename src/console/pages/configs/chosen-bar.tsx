@@ -5,6 +5,8 @@ import { mayWriteConfigs, otherSpaces } from '../../api/me.ts'
 import { goTo, linkTo, namespaceId } from '../../frame/address.ts'
 import { attempt } from '../../frame/attempt.ts'
 import { toast } from '../../frame/toast.tsx'
+import { Button } from '../../parts/button.tsx'
+import { spaceOptions } from '../../parts/choice.tsx'
 import { FormDialog, type Typed } from '../../parts/form-dialog.tsx'
 import { chooseNone } from './chosen.ts'
 import { RemoveMany } from './remove-many.tsx'
@@ -30,11 +32,7 @@ export function ManyConfigs({ hasSome }: { hasSome: boolean }) {
           {texts.compare}
         </a>
       )}
-      {hasSome && (
-        <button type="button" class="button" onClick={() => exportThem([])}>
-          {texts.export}
-        </button>
-      )}
+      {hasSome && <Button text={texts.export} onClick={() => exportThem([])} />}
       <a class="button" href={linkTo(['configs', 'import'])}>
         {texts.import}
       </a>
@@ -52,21 +50,11 @@ export function ChosenBar({ rows }: { rows: readonly ConfigRow[] }) {
     <div class="filters">
       <b>{texts.chosen(rows.length)}</b>
       {otherSpaces.value.length > 0 && (
-        <button type="button" class="button" onClick={() => setOpen('copy')}>
-          {texts.copyTo}
-        </button>
+        <Button text={texts.copyTo} onClick={() => setOpen('copy')} />
       )}
-      <button type="button" class="button" onClick={() => exportThem(rows.map(({ id }) => id))}>
-        {texts.export}
-      </button>
-      {mayWriteConfigs.value && (
-        <button type="button" class="button" onClick={() => setOpen('remove')}>
-          {texts.removeAll}
-        </button>
-      )}
-      <button type="button" class="button plain" onClick={chooseNone}>
-        {texts.chooseNone}
-      </button>
+      <Button text={texts.export} onClick={() => exportThem(rows.map(({ id }) => id))} />
+      {mayWriteConfigs.value && <Button text={texts.removeAll} onClick={() => setOpen('remove')} />}
+      <Button look="plain" text={texts.chooseNone} onClick={chooseNone} />
       {open === 'copy' && <WhereTo count={rows.length} onClose={close} />}
       {open === 'remove' && <RemoveMany rows={rows} onClose={close} />}
     </div>
@@ -84,13 +72,7 @@ function WhereTo({ count, onClose }: { count: number; onClose: () => void }) {
     <FormDialog title={texts.copyMany(count)} yes={texts.compare} save={go} onClose={onClose}>
       <label class="asked">
         {texts.namespace}
-        <select name="to">
-          {otherSpaces.value.map(({ id, name }) => (
-            <option key={id} value={id}>
-              {name || id}
-            </option>
-          ))}
-        </select>
+        <select name="to">{spaceOptions(otherSpaces.value)}</select>
       </label>
     </FormDialog>
   )

@@ -3,20 +3,23 @@ import type { ConfigRow, Configs } from '../../api/answers.ts'
 import { hasOthers, mayWriteConfigs, namespace } from '../../api/me.ts'
 import { useAnswer } from '../../api/use-answer.ts'
 import { address, linkTo, namespaceId, refine } from '../../frame/address.ts'
+import { Button } from '../../parts/button.tsx'
+import { Select } from '../../parts/choice.tsx'
 import { Filter } from '../../parts/filter.tsx'
-import { LongBody } from '../../parts/long-table.tsx'
+import { Head } from '../../parts/head.tsx'
+import { LongTable } from '../../parts/long-table.tsx'
 import { Menu } from '../../parts/menu.tsx'
 import { Shown } from '../../parts/shown.tsx'
+import { sortable } from '../../parts/table.tsx'
 import { Time } from '../../parts/time.tsx'
 import { number } from '../../texts.ts'
 import { ChosenBar, ManyConfigs } from './chosen-bar.tsx'
 import { choose, chosenIn } from './chosen.ts'
 import { NewConfig } from './new-config.tsx'
 import { removeIt } from './remove.ts'
-import { fitting, keyOf, sort, sortedBy, type Column } from './rows.ts'
+import { fitting, keyOf, sort, sortedBy } from './rows.ts'
 import { configsTexts } from './texts.ts'
 
-const ROW_PX = 40
 /** The server lists no more. */
 const LISTED_MAX = 10_000
 
@@ -42,16 +45,12 @@ export function ConfigsPage() {
   )
   return (
     <>
-      <div class="head">
-        <div>
-          <h1>{texts.title}</h1>
-          <p>{asked.value !== undefined && texts.count(asked.value.count)}</p>
-        </div>
+      <Head title={texts.title} note={asked.value !== undefined && texts.count(asked.value.count)}>
         <div class="actions">
           <ManyConfigs hasSome={configs.length > 0} />
           <NewConfig groups={groups} />
         </div>
-      </div>
+      </Head>
       <section class="panel">
         <Filters groups={groups} />
         <Shown asked={asked}>{(answer) => <List {...answer} again={asked.again} />}</Shown>
@@ -63,22 +62,17 @@ export function ConfigsPage() {
 function Filters({ groups }: { groups: readonly string[] }) {
   const texts = configsTexts()
   const group = address.value.query.get('group') ?? ''
-  const known = new Set([...groups, group].filter(Boolean))
   return (
     <div class="filters">
       <Filter label={texts.filter} hint={texts.hint} />
       <Filter name="text" label={texts.textFilter} hint={texts.textHint} />
-      <select
-        class="button"
-        aria-label={texts.group}
+      <Select
+        label={texts.group}
+        none={texts.allGroups}
+        all={[...groups, group]}
         value={group}
-        onChange={({ currentTarget }) => refine({ group: currentTarget.value })}
-      >
-        <option value="">{texts.allGroups}</option>
-        {[...known].map((one) => (
-          <option key={one}>{one}</option>
-        ))}
-      </select>
+        choose={(one) => refine({ group: one })}
+      />
     </div>
   )
 }
@@ -92,63 +86,40 @@ function List({ count, configs, again }: Configs & { again: () => void }) {
   const rows = useMemo(() => fitting(sorted, search, group), [sorted, search, group])
   const chosen = chosenIn(namespaceId.value)
   const isChosen = (row: ConfigRow): boolean => chosen.has(keyOf(row))
+  const clients = hasOthers.value ? texts.clientsHere : texts.clients
   if (rows.length === 0) return <Nothing />
   return (
     <>
       <ChosenBar rows={configs.filter(isChosen)} />
       <div class="scroll">
-        <table aria-rowcount={rows.length + 1}>
-          <caption class="hidden">{texts.caption}</caption>
-          <thead>
-            <tr>
-              <th class="pick narrow">
-                <input
-                  type="checkbox"
-                  aria-label={texts.chooseAll}
-                  checked={rows.every(isChosen)}
-                  onChange={({ currentTarget }) => choose(rows.map(keyOf), currentTarget.checked)}
-                />
-              </th>
-              <Heading column="name" text={texts.config} />
-              <th class="narrow">{texts.type}</th>
-              <Heading column="size" text={texts.size} look="num narrow" />
-              <Heading column="changed" text={texts.lastChange} />
-              <Heading
-                column="clients"
-                text={hasOthers.value ? texts.clientsHere : texts.clients}
-                look="num narrow"
+        <LongTable
+          caption={texts.caption}
+          heads={[
+            <th class="pick narrow">
+              <input
+                type="checkbox"
+                aria-label={texts.chooseAll}
+                checked={rows.every(isChosen)}
+                onChange={({ currentTarget }) => choose(rows.map(keyOf), currentTarget.checked)}
               />
-              <th>
-                <span class="hidden">{texts.remove}</span>
-              </th>
-            </tr>
-          </thead>
-          <LongBody
-            items={rows}
-            height={ROW_PX}
-            columns={7}
-            keyOf={keyOf}
-            row={(row) => <Row row={row} isChosen={isChosen(row)} again={again} />}
-          />
-        </table>
+            </th>,
+            sortable(column, 'name', texts.config),
+            [texts.type, 'narrow'],
+            sortable(column, 'size', texts.size, 'num narrow'),
+            sortable(column, 'changed', texts.lastChange),
+            sortable(column, 'clients', clients, 'num narrow'),
+            [texts.remove, 'hidden'],
+          ]}
+          items={rows}
+          keyOf={keyOf}
+          row={(row) => <Row row={row} isChosen={isChosen(row)} again={again} />}
+        />
       </div>
       <div class="foot">
         <span>{texts.shown(rows.length, count)}</span>
         {count > configs.length && <span>{texts.more(configs.length)}</span>}
       </div>
     </>
-  )
-}
-
-function Heading({ column, text, look = '' }: { column: Column; text: string; look?: string }) {
-  const isHere = sortedBy(address.value.query) === column
-  const order = column === 'name' ? 'ascending' : 'descending'
-  return (
-    <th class={look} aria-sort={isHere ? order : undefined}>
-      <button type="button" onClick={() => refine({ sort: column })}>
-        {text}
-      </button>
-    </th>
   )
 }
 
@@ -189,9 +160,7 @@ function Row({ row, isChosen, again }: { row: ConfigRow; isChosen: boolean; agai
       <td class="num">
         {mayWriteConfigs.value && (
           <Menu label={texts.menu(name)}>
-            <button type="button" class="button small plain" onClick={() => void remove()}>
-              {texts.remove}
-            </button>
+            <Button look="small plain" text={texts.remove} onClick={remove} />
           </Menu>
         )}
       </td>
@@ -211,9 +180,7 @@ function Nothing() {
   return (
     <div class="empty-page">
       {texts.nothingFits}
-      <button type="button" class="button small" onClick={clear}>
-        {texts.clear}
-      </button>
+      <Button look="small" text={texts.clear} onClick={clear} />
     </div>
   )
 }

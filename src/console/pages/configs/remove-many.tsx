@@ -4,7 +4,7 @@ import { send } from '../../api/client.ts'
 import { hasOthers } from '../../api/me.ts'
 import { namespaceId } from '../../frame/address.ts'
 import { toast } from '../../frame/toast.tsx'
-import { FormDialog } from '../../parts/form-dialog.tsx'
+import { Field, FormDialog } from '../../parts/form-dialog.tsx'
 import { chooseNone } from './chosen.ts'
 import { keyOf } from './rows.ts'
 import { configsTexts } from './texts.ts'
@@ -42,16 +42,13 @@ export function RemoveMany({ rows, onClose }: { rows: readonly ConfigRow[]; onCl
           <li key={keyOf(row)}>{row.name}</li>
         ))}
       </ul>
-      <label class="asked">
-        {texts.typeCount(rows.length)}
-        <input
-          autofocus
-          inputMode="numeric"
-          autocomplete="off"
-          value={typed}
-          onInput={({ currentTarget }) => setTyped(currentTarget.value)}
-        />
-      </label>
+      <Field
+        label={texts.typeCount(rows.length)}
+        autofocus
+        inputMode="numeric"
+        value={typed}
+        onInput={({ currentTarget }) => setTyped(currentTarget.value)}
+      />
     </FormDialog>
   )
 }

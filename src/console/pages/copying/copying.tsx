@@ -1,11 +1,13 @@
-import type { ComponentChildren } from 'preact'
+import type { ComponentChildren, ComponentProps } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import type { Configs } from '../../api/answers.ts'
 import { mayWriteConfigs, spaceName } from '../../api/me.ts'
 import { useAnswer } from '../../api/use-answer.ts'
 import { address, linkTo, namespaceId, refine } from '../../frame/address.ts'
-import { frameTexts } from '../../frame/texts.ts'
+import { whyNotWrite } from '../../frame/attempt.ts'
 import { toast } from '../../frame/toast.tsx'
+import { Button } from '../../parts/button.tsx'
+import { Head } from '../../parts/head.tsx'
 import { Shown } from '../../parts/shown.tsx'
 import { Why } from '../config/why.tsx'
 import { configsTexts } from '../configs/texts.ts'
@@ -61,14 +63,14 @@ export function Copying({ title, source, children }: Props) {
   const isCut = source.isCut || count > (configs?.length ?? 0)
   return (
     <>
-      <Head
+      <CopyHead
         title={one?.split('/')[1] ?? title}
         note={one === null ? configs && texts.summary(countsOf(plan.steps), plan.same) : title}
       >
         <Actions note={one === null ? texts.replaces(replaced) : ''} targets={targets}>
           {one === null && <Turned {...source} />}
         </Actions>
-      </Head>
+      </CopyHead>
       <Progress />
       {isCut && <p class="note warn above">{texts.notAll}</p>}
       {one === null ? (
@@ -146,27 +148,8 @@ function countsOf(steps: readonly Step[]): readonly [number, number, number] {
   return [added, steps.length - added - onlyHere, onlyHere]
 }
 
-export function Head({
-  title,
-  note,
-  children,
-}: {
-  title: string
-  note?: string | undefined
-  children?: ComponentChildren
-}) {
-  return (
-    <div class="head">
-      <div>
-        <p class="trail">
-          <a href={linkTo(['configs'])}>{configsTexts().title}</a>
-        </p>
-        <h1>{title}</h1>
-        <p>{note}</p>
-      </div>
-      {children}
-    </div>
-  )
+export function CopyHead(props: ComponentProps<typeof Head>) {
+  return <Head trail={<a href={linkTo(['configs'])}>{configsTexts().title}</a>} {...props} />
 }
 
 interface Target {
@@ -200,7 +183,7 @@ function Actions({
             type="button"
             class={i === targets.length - 1 ? 'button main' : 'button'}
             aria-disabled={!isReady}
-            title={mayWrite ? undefined : frameTexts().mayOnlyRead}
+            title={whyNotWrite(mayWrite)}
             onClick={() => isReady && void copy(message)}
           >
             {label}
@@ -220,9 +203,7 @@ function Progress() {
       <progress value={value.done} max={value.all} aria-label={texts.progress} />
       <span>{texts.doneOf(value.done, value.all)}</span>
       <span class="end">
-        <button type="button" class="button small" onClick={stopCopying}>
-          {texts.stop}
-        </button>
+        <Button look="small" text={texts.stop} onClick={stopCopying} />
       </span>
     </div>
   )

@@ -3,10 +3,9 @@ import type { Unpacked } from '../../api/answers.ts'
 import { upload, urlOf } from '../../api/client.ts'
 import { mayWriteConfigs } from '../../api/me.ts'
 import { namespaceId } from '../../frame/address.ts'
-import { attempt } from '../../frame/attempt.ts'
-import { frameTexts } from '../../frame/texts.ts'
+import { attempt, whyNotWrite } from '../../frame/attempt.ts'
 import { keyOf } from '../configs/rows.ts'
-import { Copying, Head } from './copying.tsx'
+import { Copying, CopyHead } from './copying.tsx'
 import type { Source } from './plan.ts'
 import { copyingTexts } from './texts.ts'
 
@@ -48,7 +47,7 @@ export function FromArchive() {
   if (value === undefined) {
     return (
       <>
-        <Head title={texts.import} />
+        <CopyHead title={texts.import} />
         <section class="panel empty-page">
           {texts.whichFile}
           <FileField />
@@ -80,7 +79,7 @@ export function FromArchive() {
 function FileField() {
   const mayWrite = mayWriteConfigs.value
   return (
-    <label class="button" title={mayWrite ? undefined : frameTexts().mayOnlyRead}>
+    <label class="button" title={whyNotWrite(mayWrite)}>
       {copyingTexts().file}
       <input
         class="hidden"

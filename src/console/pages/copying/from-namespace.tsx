@@ -3,9 +3,10 @@ import type { Configs, Me } from '../../api/answers.ts'
 import { otherSpaces } from '../../api/me.ts'
 import { useAnswer } from '../../api/use-answer.ts'
 import { address, linkTo, namespaceId, refine } from '../../frame/address.ts'
+import { spaceOptions } from '../../parts/choice.tsx'
 import { Shown } from '../../parts/shown.tsx'
 import { chosenIn } from '../configs/chosen.ts'
-import { Copying, Head } from './copying.tsx'
+import { Copying, CopyHead } from './copying.tsx'
 import { readerOf } from './copy.ts'
 import type { Source } from './plan.ts'
 import { copyingTexts } from './texts.ts'
@@ -19,7 +20,7 @@ export function FromNamespace() {
   if (from === undefined) {
     return (
       <>
-        <Head title={texts.compare} />
+        <CopyHead title={texts.compare} />
         <section class="panel empty-page">{texts.noOther}</section>
       </>
     )
@@ -58,11 +59,7 @@ function FromOne({ id, name, mayWriteConfigs }: Me['namespaces'][number]) {
         value={id}
         onChange={({ currentTarget }) => refine({ from: currentTarget.value, chosen: '' })}
       >
-        {otherSpaces.value.map((space) => (
-          <option key={space.id} value={space.id}>
-            {space.name || space.id}
-          </option>
-        ))}
+        {spaceOptions(otherSpaces.value)}
       </select>
     </label>
   )
@@ -75,7 +72,7 @@ function FromOne({ id, name, mayWriteConfigs }: Me['namespaces'][number]) {
   }
   return (
     <>
-      <Head title={texts.compare} />
+      <CopyHead title={texts.compare} />
       <Shown asked={there}>{() => null}</Shown>
     </>
   )

@@ -1,12 +1,10 @@
 import { address, linkTo } from '../../frame/address.ts'
-import { Icon } from '../../parts/icon.tsx'
-import { LongBody } from '../../parts/long-table.tsx'
+import { LongTable } from '../../parts/long-table.tsx'
+import { Status } from '../../parts/state.tsx'
 import { Time } from '../../parts/time.tsx'
 import { configsTexts } from '../configs/texts.ts'
 import { isSecret, type Plan, type Source, type Step } from './plan.ts'
 import { copyingTexts } from './texts.ts'
-
-const ROW_PX = 40
 
 export interface Choice {
   readonly isTicked: (step: Step) => boolean
@@ -32,34 +30,28 @@ export function Steps({ plan, source, failed, choice }: Props) {
   return (
     <>
       {isSomeSecret && <p class="note">{texts.encryptedWhy}</p>}
-      <table aria-rowcount={steps.length + 1}>
-        <caption class="hidden">{texts.caption}</caption>
-        <thead>
-          <tr>
-            <th class="pick">
-              <input
-                type="checkbox"
-                aria-label={configsTexts().chooseAll}
-                checked={offered.length > 0 && offered.every(isTicked)}
-                disabled={offered.length === 0}
-                onChange={({ currentTarget }) => tick(offered, currentTarget.checked)}
-              />
-            </th>
-            <th>{configsTexts().config}</th>
-            <th>{texts.here}</th>
-            <th class="narrow">{source.name}</th>
-          </tr>
-        </thead>
-        <LongBody
-          items={steps}
-          height={ROW_PX}
-          columns={4}
-          keyOf={({ key }) => key}
-          row={(step) => (
-            <Row step={step} why={failed.get(step.key)} isTicked={isTicked(step)} tick={tick} />
-          )}
-        />
-      </table>
+      <LongTable
+        caption={texts.caption}
+        heads={[
+          <th class="pick">
+            <input
+              type="checkbox"
+              aria-label={configsTexts().chooseAll}
+              checked={offered.length > 0 && offered.every(isTicked)}
+              disabled={offered.length === 0}
+              onChange={({ currentTarget }) => tick(offered, currentTarget.checked)}
+            />
+          </th>,
+          configsTexts().config,
+          texts.here,
+          [source.name, 'narrow'],
+        ]}
+        items={steps}
+        keyOf={({ key }) => key}
+        row={(step) => (
+          <Row step={step} why={failed.get(step.key)} isTicked={isTicked(step)} tick={tick} />
+        )}
+      />
     </>
   )
 }
@@ -108,10 +100,7 @@ function Row({
             {here !== undefined && <Changed {...here} />}
           </>
         ) : (
-          <span class="state bad">
-            <Icon name="bad" />
-            {why}
-          </span>
+          <Status icon="bad" text={why} />
         )}
       </td>
       <td class="narrow">{offer !== undefined && <Changed {...offer} />}</td>

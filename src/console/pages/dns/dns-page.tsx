@@ -3,6 +3,7 @@ import type { Explained } from '../../api/dns.ts'
 import { me } from '../../api/me.ts'
 import { useAnswer, type Asked } from '../../api/use-answer.ts'
 import { address, linkTo, namespaceId } from '../../frame/address.ts'
+import { Head } from '../../parts/head.tsx'
 import { Shown } from '../../parts/shown.tsx'
 import { Answer } from './answer.tsx'
 import { ForwardingPanel } from './forwarding.tsx'
@@ -21,12 +22,7 @@ export function DnsPage() {
   const name = query.get('name') ?? ''
   return (
     <>
-      <div class="head">
-        <div>
-          <h1>{texts.title}</h1>
-          <p>{texts.what}</p>
-        </div>
-      </div>
+      <Head title={texts.title} note={texts.what} />
       {name === '' ? (
         <>
           <Question key="" again={() => undefined} />

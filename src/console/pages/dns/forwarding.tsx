@@ -1,15 +1,17 @@
 import type { Forwarding } from '../../api/dns.ts'
 import { useAnswer } from '../../api/use-answer.ts'
 import { usePulse } from '../../api/use-pulse.ts'
-import { Icon } from '../../parts/icon.tsx'
+import { Panel } from '../../parts/panel.tsx'
 import { Shown } from '../../parts/shown.tsx'
+import { Status } from '../../parts/state.tsx'
+import { Table } from '../../parts/table.tsx'
 import { number } from '../../texts.ts'
 import { forwardingTexts } from './texts.tsx'
 
 /** A server that is silent is seen while somebody looks; ms. */
 const PULSE_MS = 5_000
 
-const LOOKS = { well: 'well', unused: 'off', silent: 'bad', looping: 'bad' } as const
+const ICONS = { well: 'well', unused: 'off', silent: 'bad', looping: 'bad' } as const
 
 /** The servers that this one asks for names of others, and how they do. */
 export function ForwardingPanel() {
@@ -18,28 +20,21 @@ export function ForwardingPanel() {
   usePulse(asked.again, PULSE_MS)
   const { hits = 0, misses = 0 } = asked.value?.cache ?? {}
   return (
-    <section class="panel">
-      <header>
-        <h2>{texts.title}</h2>
-        {hits + misses > 0 && <span class="end">{texts.cached(hits / (hits + misses))}</span>}
-      </header>
+    <Panel title={texts.title} end={hits + misses > 0 && texts.cached(hits / (hits + misses))}>
       <Shown asked={asked}>
         {({ servers, routes }) =>
           servers.length === 0 ? (
             <p class="inset quiet">{texts.nobody}</p>
           ) : (
-            <table>
-              <caption class="hidden">{texts.title}</caption>
-              <tbody>
-                {servers.map((one) => (
-                  <Server key={one.server} {...one} suffixes={suffixesOf(one.server, routes)} />
-                ))}
-              </tbody>
-            </table>
+            <Table caption={texts.title}>
+              {servers.map((one) => (
+                <Server key={one.server} {...one} suffixes={suffixesOf(one.server, routes)} />
+              ))}
+            </Table>
           )
         }
       </Shown>
-    </section>
+    </Panel>
   )
 }
 
@@ -48,7 +43,6 @@ type ServerProps = Forwarding['servers'][number] & { readonly suffixes: readonly
 function Server({ server, state, tookMs, answers, errors, silences, suffixes }: ServerProps) {
   const texts = forwardingTexts()
   const failed = errors + silences
-  const look = LOOKS[state]
   return (
     <tr>
       <td>
@@ -56,10 +50,11 @@ function Server({ server, state, tookMs, answers, errors, silences, suffixes }: 
         {suffixes.length > 0 && <small class="quiet under">{texts.only(suffixes)}</small>}
       </td>
       <td>
-        <span class={`state ${look === 'bad' ? 'bad' : ''}`}>
-          <Icon name={look} />
-          {texts.states[state]}
-        </span>
+        <Status
+          icon={ICONS[state]}
+          look={state === 'unused' ? '' : undefined}
+          text={texts.states[state]}
+        />
         {failed > 0 && <small class="quiet under">{texts.failed(failed, failed + answers)}</small>}
       </td>
       <td class="num">{tookMs !== null && `${number(tookMs, 1)} ms`}</td>

@@ -1,6 +1,8 @@
 import type { Explained, ExplainedInstance } from '../../api/dns.ts'
-import { Icon } from '../../parts/icon.tsx'
+import { Panel } from '../../parts/panel.tsx'
 import { refusedTexts } from '../../parts/refused-texts.ts'
+import { Status } from '../../parts/state.tsx'
+import { Table } from '../../parts/table.tsx'
 import { dnsTexts, reasonTexts } from './texts.tsx'
 
 /** Each instance of the service: whether it is in the answer, and why. */
@@ -9,30 +11,16 @@ export function Reasons({ explained }: { explained: Explained }) {
   const { in: answered, out, instances } = explained
   const rows = instances.toSorted((a, b) => rankOf(a) - rankOf(b))
   return (
-    <section class="panel">
-      <header>
-        <h2>{texts.whyThese}</h2>
-        <span class="end">{texts.inAndOut(answered, out)}</span>
-      </header>
-      <table>
-        <caption class="hidden">{texts.whyThese}</caption>
-        <thead>
-          <tr>
-            <th>{texts.instance}</th>
-            <th>{texts.inAnswer}</th>
-            <th>{texts.why}</th>
-          </tr>
-        </thead>
-        <tbody>
-          {rows.map((one) => (
-            <Row key={`${one.host} ${one.port} ${one.cluster}`} {...one} />
-          ))}
-        </tbody>
-      </table>
+    <Panel title={texts.whyThese} end={texts.inAndOut(answered, out)}>
+      <Table caption={texts.whyThese} heads={[texts.instance, texts.inAnswer, texts.why]}>
+        {rows.map((one) => (
+          <Row key={`${one.host} ${one.port} ${one.cluster}`} {...one} />
+        ))}
+      </Table>
       {answered + out > rows.length && (
         <p class="foot">{texts.onlyFirst(rows.length, answered + out)}</p>
       )}
-    </section>
+    </Panel>
   )
 }
 
@@ -40,9 +28,9 @@ export function Reasons({ explained }: { explained: Explained }) {
 const SHORT = 21
 
 const LOOKS = [
-  ['well', '', 'yes'],
-  ['off', 'off', 'notThisTime'],
-  ['bad', 'bad', 'no'],
+  ['well', 'yes'],
+  ['off', 'notThisTime'],
+  ['bad', 'no'],
 ] as const
 
 /** 0: in the answer. 1: in another one. 2: in none. */
@@ -61,15 +49,12 @@ function whyOf({ reason, refused }: ExplainedInstance): string {
 function Row(instance: ExplainedInstance) {
   const { host, port } = instance
   const address = host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
-  const [icon, look, word] = LOOKS[rankOf(instance)]
+  const [icon, word] = LOOKS[rankOf(instance)]
   return (
     <tr>
       <td class={`mono${address.length <= SHORT ? ' nowrap' : ''}`}>{address}</td>
       <td>
-        <span class={`state ${look}`}>
-          <Icon name={icon} />
-          {dnsTexts()[word]}
-        </span>
+        <Status icon={icon} text={dnsTexts()[word]} />
       </td>
       <td class="quiet">{whyOf(instance)}</td>
     </tr>

@@ -2,8 +2,10 @@ import type { Zones } from '../../api/dns.ts'
 import { me } from '../../api/me.ts'
 import { useAnswer } from '../../api/use-answer.ts'
 import { usePulse } from '../../api/use-pulse.ts'
-import { Icon } from '../../parts/icon.tsx'
+import { Panel } from '../../parts/panel.tsx'
 import { Shown } from '../../parts/shown.tsx'
+import { Status } from '../../parts/state.tsx'
+import { Table } from '../../parts/table.tsx'
 import { zoneTexts } from './texts.tsx'
 
 /** Somebody mends a file and looks here; ms. */
@@ -17,30 +19,24 @@ export function ZonesPanel() {
   const { zone = '', namespaces = [] } = me.value ?? {}
   const services = namespaces.reduce((sum, one) => sum + one.services, 0)
   return (
-    <section class="panel">
-      <header>
-        <h2>{texts.zones}</h2>
-      </header>
+    <Panel title={texts.zones}>
       <Shown asked={asked}>
         {({ zones }) => (
-          <table>
-            <caption class="hidden">{texts.zones}</caption>
-            <tbody>
-              <tr>
-                <td class="mono">{zone}.</td>
-                <td class="quiet">{texts.services(services)}</td>
-                <td>
-                  <State errors={0} records={services} />
-                </td>
-              </tr>
-              {zones.map((one) => (
-                <Row key={one.zone} {...one} />
-              ))}
-            </tbody>
-          </table>
+          <Table caption={texts.zones}>
+            <tr>
+              <td class="mono">{zone}.</td>
+              <td class="quiet">{texts.services(services)}</td>
+              <td>
+                <State errors={0} records={services} />
+              </td>
+            </tr>
+            {zones.map((one) => (
+              <Row key={one.zone} {...one} />
+            ))}
+          </Table>
         )}
       </Shown>
-    </section>
+    </Panel>
   )
 }
 
@@ -77,12 +73,6 @@ function Row({ zone, records, errors, mistakes }: Zones['zones'][number]) {
 }
 
 function State({ errors, records }: { errors: number; records: number }) {
-  const texts = zoneTexts()
-  const look = errors === 0 ? 'well' : records > 0 ? 'warn' : 'bad'
-  return (
-    <span class={`state ${look === 'well' ? '' : look}`}>
-      <Icon name={look} />
-      {texts[look]}
-    </span>
-  )
+  const icon = errors === 0 ? 'well' : records > 0 ? 'warn' : 'bad'
+  return <Status icon={icon} text={zoneTexts()[icon]} />
 }

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import { FormDialog } from '../../parts/form-dialog.tsx'
+import { Field, FormDialog } from '../../parts/form-dialog.tsx'
 import { create, remove, rename } from './actions.ts'
 import type { Space } from './spaces.ts'
 import { namespacesTexts } from './texts.ts'
@@ -39,18 +39,15 @@ function Create({ onClose, again }: Common) {
       onClose={onClose}
     >
       <NameFields name="" description="" />
-      <label class="asked">
-        {texts.id}
-        <input
-          name="id"
-          pattern="[\w\-]+"
-          maxLength={64}
-          title={texts.idRule}
-          placeholder={texts.idHint}
-          autocomplete="off"
-          spellcheck={false}
-        />
-      </label>
+      <Field
+        label={texts.id}
+        name="id"
+        pattern="[\w\-]+"
+        maxLength={64}
+        title={texts.idRule}
+        placeholder={texts.idHint}
+        spellcheck={false}
+      />
     </FormDialog>
   )
 }
@@ -74,21 +71,15 @@ function NameFields({ name, description }: Pick<Space, 'name' | 'description'>) 
   const texts = namespacesTexts()
   return (
     <>
-      <label class="asked">
-        {texts.name}
-        <input
-          name="name"
-          required
-          pattern="[^@#$%^&*]+"
-          title={texts.nameRule}
-          defaultValue={name}
-          autocomplete="off"
-        />
-      </label>
-      <label class="asked">
-        {texts.description}
-        <input name="description" defaultValue={description} autocomplete="off" />
-      </label>
+      <Field
+        label={texts.name}
+        name="name"
+        required
+        pattern="[^@#$%^&*]+"
+        title={texts.nameRule}
+        defaultValue={name}
+      />
+      <Field label={texts.description} name="description" defaultValue={description} />
     </>
   )
 }
@@ -108,15 +99,12 @@ function Remove({ space, onClose, again }: Common & { space: Space }) {
       <p class="quiet">
         {services + configs === 0 ? texts.removeEmpty : texts.removeText(services, configs)}
       </p>
-      <label class="asked">
-        {texts.typeName(name)}
-        <input
-          autocomplete="off"
-          spellcheck={false}
-          value={typed}
-          onInput={({ currentTarget }) => setTyped(currentTarget.value)}
-        />
-      </label>
+      <Field
+        label={texts.typeName(name)}
+        spellcheck={false}
+        value={typed}
+        onInput={({ currentTarget }) => setTyped(currentTarget.value)}
+      />
     </FormDialog>
   )
 }

@@ -3,9 +3,12 @@ import type { MadeNamespaces } from '../../api/administration.ts'
 import { loadMe, me } from '../../api/me.ts'
 import { useAnswer } from '../../api/use-answer.ts'
 import { linkTo } from '../../frame/address.ts'
+import { Button } from '../../parts/button.tsx'
 import { Copyable } from '../../parts/copyable.tsx'
+import { Head } from '../../parts/head.tsx'
 import { Menu } from '../../parts/menu.tsx'
 import { Shown } from '../../parts/shown.tsx'
+import { Table } from '../../parts/table.tsx'
 import { number } from '../../texts.ts'
 import { setStrict } from './actions.ts'
 import { Dialog, type Open } from './dialogs.tsx'
@@ -23,19 +26,13 @@ export function NamespacesPage() {
   const isAdmin = me.value?.isAdmin === true
   return (
     <>
-      <div class="head">
-        <div>
-          <h1>{texts.title}</h1>
-          <p>{isAdmin ? texts.count(seen.length) : texts.onlySeen}</p>
-        </div>
+      <Head title={texts.title} note={isAdmin ? texts.count(seen.length) : texts.onlySeen}>
         {isAdmin && (
           <div class="actions">
-            <button type="button" class="button main" onClick={() => setOpen({ what: 'create' })}>
-              {texts.create}
-            </button>
+            <Button look="main" text={texts.create} onClick={() => setOpen({ what: 'create' })} />
           </div>
         )}
-      </div>
+      </Head>
       <section class="panel">
         <Shown asked={asked}>
           {({ data }) => <List spaces={spacesOf(seen, data)} isAdmin={isAdmin} setOpen={setOpen} />}
@@ -57,28 +54,21 @@ function List({ spaces, isAdmin, setOpen }: Common & { spaces: readonly Space[] 
   const texts = namespacesTexts()
   return (
     <div class="scroll">
-      <table>
-        <caption class="hidden">{texts.caption}</caption>
-        <thead>
-          <tr>
-            <th>{texts.name}</th>
-            <th class="narrow">{texts.id}</th>
-            <th class="num narrow">{texts.services}</th>
-            <th class="num narrow">{texts.configs}</th>
-            <th>{texts.strict}</th>
-            {isAdmin && (
-              <th>
-                <span class="hidden">{texts.more('')}</span>
-              </th>
-            )}
-          </tr>
-        </thead>
-        <tbody>
-          {spaces.map((space) => (
-            <Row key={space.id} space={space} isAdmin={isAdmin} setOpen={setOpen} />
-          ))}
-        </tbody>
-      </table>
+      <Table
+        caption={texts.caption}
+        heads={[
+          texts.name,
+          [texts.id, 'narrow'],
+          [texts.services, 'num narrow'],
+          [texts.configs, 'num narrow'],
+          texts.strict,
+          ...(isAdmin ? [[texts.more(''), 'hidden'] as const] : []),
+        ]}
+      >
+        {spaces.map((space) => (
+          <Row key={space.id} space={space} isAdmin={isAdmin} setOpen={setOpen} />
+        ))}
+      </Table>
     </div>
   )
 }
@@ -114,12 +104,14 @@ function Row({ space, isAdmin, setOpen }: Common & { space: Space }) {
         <td class="num">
           {id !== PUBLIC && (
             <Menu label={texts.more(name)}>
-              <MenuButton
+              <Button
+                look="small plain"
                 text={isMade ? texts.rename : texts.giveName}
                 onClick={() => setOpen({ what: 'rename', space })}
               />
               {isMade && (
-                <MenuButton
+                <Button
+                  look="small plain"
                   text={texts.remove}
                   onClick={() => setOpen({ what: 'remove', space })}
                 />
@@ -129,13 +121,5 @@ function Row({ space, isAdmin, setOpen }: Common & { space: Space }) {
         </td>
       )}
     </tr>
-  )
-}
-
-function MenuButton({ text, onClick }: { text: string; onClick: () => void }) {
-  return (
-    <button type="button" class="button small plain" onClick={onClick}>
-      {text}
-    </button>
   )
 }

@@ -5,6 +5,7 @@ import { useAnswer } from '../../api/use-answer.ts'
 import { usePulse } from '../../api/use-pulse.ts'
 import { instanceTexts, wholeTexts } from '../../parts/feed-texts.ts'
 import { together } from '../../parts/feed.tsx'
+import { Panel } from '../../parts/panel.tsx'
 import { Shown } from '../../parts/shown.tsx'
 import { number } from '../../texts.ts'
 import { Curve } from './curve.tsx'
@@ -24,13 +25,10 @@ export function Answers({ changes }: { changes: readonly Change[] }) {
   usePulse(asked.again, STEP_MS)
   const { value } = asked
   return (
-    <section class="panel">
-      <header>
-        <h2>{texts.perSecond}</h2>
-        <span class="end">
-          {value && texts.ofTime(minutesOf(sinceStart(value)), hasOthers.value)}
-        </span>
-      </header>
+    <Panel
+      title={texts.perSecond}
+      end={value && texts.ofTime(minutesOf(sinceStart(value)), hasOthers.value)}
+    >
       <Shown asked={asked}>
         {(whole) => {
           const series = sinceStart(whole)
@@ -43,7 +41,7 @@ export function Answers({ changes }: { changes: readonly Change[] }) {
           )
         }}
       </Shown>
-    </section>
+    </Panel>
   )
 }
 

@@ -2,7 +2,9 @@ import type { Busiest } from '../../api/overview.ts'
 import { useAnswer } from '../../api/use-answer.ts'
 import { usePulse } from '../../api/use-pulse.ts'
 import { linkTo } from '../../frame/address.ts'
+import { Panel } from '../../parts/panel.tsx'
 import { Shown } from '../../parts/shown.tsx'
+import { Table } from '../../parts/table.tsx'
 import { number } from '../../texts.ts'
 import { Missing } from './missing.tsx'
 import { overviewTexts } from './texts.ts'
@@ -18,31 +20,24 @@ export function AskedMost() {
   const asked = useAnswer<Busiest>('cairn/v1/dns/busiest', { limit: SHOWN })
   usePulse(asked.again, PULSE_MS)
   return (
-    <section class="panel">
-      <header>
-        <h2>{texts.askedMost}</h2>
-        <span class="end">{texts.questions}</span>
-      </header>
+    <Panel title={texts.askedMost} end={texts.questions}>
       <Shown asked={asked}>
         {({ names, silentMembers }) => (
           <>
             {names.length === 0 ? (
               <p class="inset quiet">{texts.nothingAsked}</p>
             ) : (
-              <table class="most">
-                <caption class="hidden">{texts.askedMost}</caption>
-                <tbody>
-                  {names.map((one) => (
-                    <Row key={one.name} {...one} most={names[0]?.perSecond ?? one.perSecond} />
-                  ))}
-                </tbody>
-              </table>
+              <Table look="most" caption={texts.askedMost}>
+                {names.map((one) => (
+                  <Row key={one.name} {...one} most={names[0]?.perSecond ?? one.perSecond} />
+                ))}
+              </Table>
             )}
             <Missing members={silentMembers} />
           </>
         )}
       </Shown>
-    </section>
+    </Panel>
   )
 }
 

@@ -2,7 +2,9 @@ import type { Cluster } from '../../api/answers.ts'
 import { useAnswer } from '../../api/use-answer.ts'
 import { usePulse } from '../../api/use-pulse.ts'
 import { linkTo } from '../../frame/address.ts'
+import { Panel } from '../../parts/panel.tsx'
 import { Shown } from '../../parts/shown.tsx'
+import { Table } from '../../parts/table.tsx'
 import { number } from '../../texts.ts'
 import { MemberState } from '../cluster/member-state.tsx'
 import { nameOf, troubleFirst } from '../cluster/members.ts'
@@ -17,42 +19,33 @@ export function Members() {
   const asked = useAnswer<Cluster>('cairn/v1/cluster', {}, ({ subject }) => subject === 'member')
   usePulse(asked.again, PULSE_MS)
   return (
-    <section class="panel">
-      <header>
-        <h2>{texts.members}</h2>
-        <a class="end" href={linkTo(['cluster'])}>
-          {clusterTexts().title}
-        </a>
-      </header>
+    <Panel title={texts.members} link={[clusterTexts().title, linkTo(['cluster'])]}>
       <Shown asked={asked}>
         {({ members }) => (
-          <table>
-            <caption class="hidden">{texts.members}</caption>
-            <tbody>
-              {troubleFirst(members).map((member) => (
-                <tr key={nameOf(member)}>
-                  <td>
-                    <b>{nameOf(member)}</b>{' '}
-                    {member.role === 'leader' && (
-                      <span class="faint">{clusterTexts().roles.leader}</span>
-                    )}
-                  </td>
-                  <td>
-                    <MemberState member={member} />
-                  </td>
-                  <td class="num">
-                    {member.answersPerSecond !== null && (
-                      <>
-                        {number(member.answersPerSecond)} <span class="faint">/s</span>
-                      </>
-                    )}
-                  </td>
-                </tr>
-              ))}
-            </tbody>
-          </table>
+          <Table caption={texts.members}>
+            {troubleFirst(members).map((member) => (
+              <tr key={nameOf(member)}>
+                <td>
+                  <b>{nameOf(member)}</b>{' '}
+                  {member.role === 'leader' && (
+                    <span class="faint">{clusterTexts().roles.leader}</span>
+                  )}
+                </td>
+                <td>
+                  <MemberState member={member} />
+                </td>
+                <td class="num">
+                  {member.answersPerSecond !== null && (
+                    <>
+                      {number(member.answersPerSecond)} <span class="faint">/s</span>
+                    </>
+                  )}
+                </td>
+              </tr>
+            ))}
+          </Table>
         )}
       </Shown>
-    </section>
+    </Panel>
   )
 }

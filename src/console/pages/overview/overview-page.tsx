@@ -5,11 +5,13 @@ import type { Overview } from '../../api/overview.ts'
 import { useAnswer } from '../../api/use-answer.ts'
 import { usePulse } from '../../api/use-pulse.ts'
 import { linkTo, namespaceId } from '../../frame/address.ts'
+import { Button } from '../../parts/button.tsx'
 import { command } from '../../parts/command.ts'
 import { Copyable } from '../../parts/copyable.tsx'
 import { Feed } from '../../parts/feed.tsx'
 import { feedTexts } from '../../parts/feed-texts.ts'
 import { Icon } from '../../parts/icon.tsx'
+import { Panel } from '../../parts/panel.tsx'
 import { Shown } from '../../parts/shown.tsx'
 import { shortTime } from '../../parts/time.tsx'
 import { Answers } from './answers-panel.tsx'
@@ -50,17 +52,11 @@ export function OverviewPage() {
                 <Answers changes={list} />
               </div>
               <div class="stack">
-                <section class="panel">
-                  <header>
-                    <h2>{feedTexts().justNow}</h2>
-                    <a class="end" href={linkTo(['changes'])}>
-                      {feedTexts().all}
-                    </a>
-                  </header>
+                <Panel title={feedTexts().justNow} link={[feedTexts().all, linkTo(['changes'])]}>
                   <Shown asked={changes}>
                     {() => <Feed changes={list} isNamed max={JUST_NOW} />}
                   </Shown>
-                </section>
+                </Panel>
                 {hasOthers.value && me.value?.isAdmin === true && <Members />}
                 <AskedMost />
               </div>
@@ -133,9 +129,7 @@ function Needs({ needs }: { needs: readonly Need[] }) {
       </ul>
       {shown.length < needs.length && (
         <p class="foot">
-          <button type="button" class="button small" onClick={() => setWhole(true)}>
-            {texts.seeAll}
-          </button>
+          <Button look="small" text={texts.seeAll} onClick={() => setWhole(true)} />
         </p>
       )}
     </section>

@@ -3,7 +3,9 @@ import type { Access, Role, Use, User } from '../../api/administration.ts'
 import { send } from '../../api/client.ts'
 import { loadMe, me } from '../../api/me.ts'
 import { toast } from '../../frame/toast.tsx'
+import { Button } from '../../parts/button.tsx'
 import { FormDialog } from '../../parts/form-dialog.tsx'
+import { Panel } from '../../parts/panel.tsx'
 import { ADMIN } from './actions.ts'
 import { RoleWords } from './person-page.tsx'
 import { accessTexts } from './texts.ts'
@@ -25,22 +27,15 @@ export function AccessPanel({ access, users, roles, again }: Props) {
   const refused = lately(access.refused, access.now)
   const isClosed = !isOpen && closedNamespaces === null && others.length === 0
   return (
-    <section class="panel">
-      <header>
-        <h2>{texts.title}</h2>
-        <span class="end">
-          {!isClosed && (
-            <button type="button" class="button small" onClick={() => setOpen('close')}>
-              {texts.close}
-            </button>
-          )}{' '}
-          {!isOpen && (
-            <button type="button" class="button small" onClick={() => setOpen('open')}>
-              {texts.openUp}
-            </button>
-          )}
-        </span>
-      </header>
+    <Panel
+      title={texts.title}
+      end={
+        <>
+          {!isClosed && <Button look="small" text={texts.close} onClick={() => setOpen('close')} />}{' '}
+          {!isOpen && <Button look="small" text={texts.openUp} onClick={() => setOpen('open')} />}
+        </>
+      }
+    >
       <div class="access">
         <p>
           {isOpen ? texts.open : closedNamespaces ? texts.partly(closedNamespaces) : texts.closed}
@@ -69,7 +64,7 @@ export function AccessPanel({ access, users, roles, again }: Props) {
           onClose={() => setOpen(undefined)}
         />
       )}
-    </section>
+    </Panel>
   )
 }
 

@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks'
 import { Copyable } from '../../parts/copyable.tsx'
+import { Field } from '../../parts/form-dialog.tsx'
 import { peopleTexts } from './texts.ts'
 
 /** The length of passwords that `cairn user` makes. */
@@ -11,20 +12,17 @@ export function PasswordField() {
   const [text, setText] = useState(makePassword)
   return (
     <>
-      <label class="asked">
-        {texts.password}
-        <input
-          class="mono"
-          name="password"
-          required
-          minLength={8}
-          maxLength={256}
-          autocomplete="off"
-          spellcheck={false}
-          value={text}
-          onInput={({ currentTarget }) => setText(currentTarget.value)}
-        />
-      </label>
+      <Field
+        label={texts.password}
+        class="mono"
+        name="password"
+        required
+        minLength={8}
+        maxLength={256}
+        spellcheck={false}
+        value={text}
+        onInput={({ currentTarget }) => setText(currentTarget.value)}
+      />
       <p class="faint">
         {texts.copyIt} <Copyable text={text} isShown />
       </p>

@@ -3,8 +3,11 @@ import type { Access, Role, User } from '../../api/administration.ts'
 import { me } from '../../api/me.ts'
 import { useAnswer } from '../../api/use-answer.ts'
 import { linkTo } from '../../frame/address.ts'
-import { FormDialog } from '../../parts/form-dialog.tsx'
+import { Button } from '../../parts/button.tsx'
+import { Field, FormDialog } from '../../parts/form-dialog.tsx'
+import { Head } from '../../parts/head.tsx'
 import { Shown } from '../../parts/shown.tsx'
+import { Table } from '../../parts/table.tsx'
 import { AccessPanel } from './access-panel.tsx'
 import { createUser } from './actions.ts'
 import { PasswordField } from './password-field.tsx'
@@ -23,9 +26,7 @@ export function PeoplePage({ path: [name] }: { path: readonly string[] }) {
     return name === undefined ? <People /> : <PersonPage key={name} name={name} />
   return (
     <>
-      <div class="head">
-        <h1>{texts.title}</h1>
-      </div>
+      <Head title={texts.title} />
       <p class="note panel">
         <span>
           <b>{texts.onlyAdmins}</b> {texts.askThem}
@@ -49,17 +50,11 @@ function People() {
   }
   return (
     <>
-      <div class="head">
-        <div>
-          <h1>{texts.title}</h1>
-          <p>{users.value !== undefined && texts.count(people.length)}</p>
-        </div>
+      <Head title={texts.title} note={users.value !== undefined && texts.count(people.length)}>
         <div class="actions">
-          <button type="button" class="button main" onClick={() => setNew(true)}>
-            {texts.create}
-          </button>
+          <Button look="main" text={texts.create} onClick={() => setNew(true)} />
         </div>
-      </div>
+      </Head>
       <div class="stack">
         <section class="panel">
           <Shown asked={users}>{() => <Accounts people={people} />}</Shown>
@@ -83,39 +78,29 @@ function Accounts({ people }: { people: readonly User[] }) {
   if (people.length === 0) return <p class="empty-page">{texts.none}</p>
   return (
     <div class="scroll">
-      <table>
-        <caption class="hidden">{texts.title}</caption>
-        <thead>
-          <tr>
-            <th>{texts.account}</th>
-            <th>{texts.roles}</th>
-            <th class="narrow">{texts.signsIn}</th>
+      <Table caption={texts.title} heads={[texts.account, texts.roles, [texts.signsIn, 'narrow']]}>
+        {people.map(({ name, roles, password, keys }) => (
+          <tr key={name}>
+            <td>
+              <a class="name" href={linkTo(['people', name])}>
+                {name}
+              </a>
+            </td>
+            <td>
+              {roles.map((role) => (
+                <span key={role} class={`tag${role === 'admin' ? ' good' : ''}`}>
+                  {role}
+                </span>
+              ))}
+            </td>
+            <td class="narrow quiet">
+              {[password && texts.aPassword, keys.length > 0 && texts.keyCount(keys.length)]
+                .filter(Boolean)
+                .join(', ') || texts.nothing}
+            </td>
           </tr>
-        </thead>
-        <tbody>
-          {people.map(({ name, roles, password, keys }) => (
-            <tr key={name}>
-              <td>
-                <a class="name" href={linkTo(['people', name])}>
-                  {name}
-                </a>
-              </td>
-              <td>
-                {roles.map((role) => (
-                  <span key={role} class={`tag${role === 'admin' ? ' good' : ''}`}>
-                    {role}
-                  </span>
-                ))}
-              </td>
-              <td class="narrow quiet">
-                {[password && texts.aPassword, keys.length > 0 && texts.keyCount(keys.length)]
-                  .filter(Boolean)
-                  .join(', ') || texts.nothing}
-              </td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
+        ))}
+      </Table>
     </div>
   )
 }
@@ -137,19 +122,16 @@ function NewAccount({ roles, again, onClose }: NewProps) {
       }
       onClose={onClose}
     >
-      <label class="asked">
-        {texts.name}
-        <input
-          name="name"
-          required
-          pattern="[\w.@\-]+"
-          maxLength={64}
-          title={texts.nameRule}
-          autocomplete="off"
-          autocapitalize="none"
-          spellcheck={false}
-        />
-      </label>
+      <Field
+        label={texts.name}
+        name="name"
+        required
+        pattern="[\w.@\-]+"
+        maxLength={64}
+        title={texts.nameRule}
+        autocapitalize="none"
+        spellcheck={false}
+      />
       <RoleFields roles={roles} mayBeNone />
       <PasswordField />
     </FormDialog>

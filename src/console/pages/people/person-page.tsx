@@ -2,9 +2,13 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import type { Access, Right, Role, User } from '../../api/administration.ts'
 import { useAnswer } from '../../api/use-answer.ts'
 import { goOnFromHere, linkTo } from '../../frame/address.ts'
+import { Button } from '../../parts/button.tsx'
 import { Copyable } from '../../parts/copyable.tsx'
-import { FormDialog } from '../../parts/form-dialog.tsx'
+import { Field, FormDialog } from '../../parts/form-dialog.tsx'
+import { Head } from '../../parts/head.tsx'
+import { Panel } from '../../parts/panel.tsx'
 import { Shown } from '../../parts/shown.tsx'
+import { Table } from '../../parts/table.tsx'
 import { Time } from '../../parts/time.tsx'
 import {
   ADMIN,
@@ -43,21 +47,13 @@ export function PersonPage({ name }: { name: string }) {
   }
   return (
     <>
-      <div class="head">
-        <div>
-          <p class="trail">
-            <a href={linkTo(['people'])}>{texts.title}</a>
-          </p>
-          <h1>{name}</h1>
-        </div>
+      <Head title={name} trail={<a href={linkTo(['people'])}>{texts.title}</a>}>
         {user !== undefined && (
           <div class="actions">
-            <button type="button" class="button" onClick={() => void remove()}>
-              {texts.remove}
-            </button>
+            <Button text={texts.remove} onClick={remove} />
           </div>
         )}
-      </div>
+      </Head>
       <Shown asked={users}>
         {([shown]) =>
           shown !== undefined && (
@@ -106,61 +102,43 @@ function Rights({ user, roles, everybody, again, give }: RightsProps) {
   const texts = peopleTexts()
   const { name } = user
   return (
-    <section class="panel">
-      <header>
-        <h2>{texts.mayDo(name)}</h2>
-        <span class="end">
-          <button type="button" class="button small" onClick={give}>
-            {texts.giveRole}
-          </button>
-        </span>
-      </header>
+    <Panel
+      title={texts.mayDo(name)}
+      end={<Button look="small" text={texts.giveRole} onClick={give} />}
+    >
       <div class="scroll">
-        <table>
-          <thead>
-            <tr>
-              <th>{texts.right}</th>
-              <th>{texts.from}</th>
-              <th>
-                <span class="hidden">{texts.take}</span>
-              </th>
+        <Table heads={[texts.right, texts.from, [texts.take, 'hidden']]}>
+          {user.roles.map((role) => (
+            <tr key={role}>
+              <td class="lines">
+                <RoleWords role={role} roles={roles} />
+              </td>
+              <td>
+                <span class="tag">{role}</span>
+              </td>
+              <td class="num">
+                <Button
+                  look="small plain"
+                  text={texts.take}
+                  label={texts.takeRole(role)}
+                  onClick={() => takeRole(name, role, again)}
+                />
+              </td>
             </tr>
-          </thead>
-          <tbody>
-            {user.roles.map((role) => (
-              <tr key={role}>
-                <td class="lines">
-                  <RoleWords role={role} roles={roles} />
-                </td>
-                <td>
-                  <span class="tag">{role}</span>
-                </td>
-                <td class="num">
-                  <button
-                    type="button"
-                    class="button small plain"
-                    aria-label={texts.takeRole(role)}
-                    onClick={() => void takeRole(name, role, again)}
-                  >
-                    {texts.take}
-                  </button>
-                </td>
-              </tr>
-            ))}
-            {everybody.map((role) => (
-              <tr key={`everybody ${role}`}>
-                <td class="lines">
-                  <RoleWords role={role} roles={roles} />
-                </td>
-                <td class="quiet" colSpan={2}>
-                  {texts.everybody}
-                </td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
+          ))}
+          {everybody.map((role) => (
+            <tr key={`everybody ${role}`}>
+              <td class="lines">
+                <RoleWords role={role} roles={roles} />
+              </td>
+              <td class="quiet" colSpan={2}>
+                {texts.everybody}
+              </td>
+            </tr>
+          ))}
+        </Table>
       </div>
-    </section>
+    </Panel>
   )
 }
 
@@ -194,47 +172,39 @@ function SignsIn({ user, again, setOpen }: SignsInProps) {
       <header>
         <h2>{texts.signsIn}</h2>
         <span class="end">
-          <button type="button" class="button small" onClick={() => setOpen('password')}>
-            {texts.newPassword}
-          </button>{' '}
-          <button type="button" class="button small" onClick={() => setOpen('key')}>
-            {texts.newKey}
-          </button>
+          <Button look="small" text={texts.newPassword} onClick={() => setOpen('password')} />{' '}
+          <Button look="small" text={texts.newKey} onClick={() => setOpen('key')} />
         </span>
       </header>
-      <table>
-        <tbody>
-          <tr>
-            <td colSpan={3}>{password ? texts.hasPassword : texts.noPassword}</td>
+      <Table>
+        <tr>
+          <td colSpan={3}>{password ? texts.hasPassword : texts.noPassword}</td>
+        </tr>
+        {keys.map(({ id, note, ends }) => (
+          <tr key={id}>
+            <td>
+              <span class="mono">cairn_{id}…</span> <span class="quiet">{note}</span>
+            </td>
+            <td class="quiet narrow">
+              {ends === null ? (
+                texts.endless
+              ) : (
+                <>
+                  {texts.ends} <Time at={ends} />
+                </>
+              )}
+            </td>
+            <td class="num">
+              <Button
+                look="small plain"
+                text={texts.removeKey}
+                label={texts.removeKeyOf(note || id)}
+                onClick={() => removeKey(name, id).then(again)}
+              />
+            </td>
           </tr>
-          {keys.map(({ id, note, ends }) => (
-            <tr key={id}>
-              <td>
-                <span class="mono">cairn_{id}…</span> <span class="quiet">{note}</span>
-              </td>
-              <td class="quiet narrow">
-                {ends === null ? (
-                  texts.endless
-                ) : (
-                  <>
-                    {texts.ends} <Time at={ends} />
-                  </>
-                )}
-              </td>
-              <td class="num">
-                <button
-                  type="button"
-                  class="button small plain"
-                  aria-label={texts.removeKeyOf(note || id)}
-                  onClick={() => void removeKey(name, id).then(again)}
-                >
-                  {texts.removeKey}
-                </button>
-              </td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
+        ))}
+      </Table>
     </section>
   )
 }
@@ -290,14 +260,15 @@ function NewKey({ name, again, onClose }: Pick<DialogProps, 'name' | 'again' | '
       onClose={onClose}
     >
       <p class="quiet">{texts.keysWhy}</p>
-      <label class="asked">
-        {texts.note}
-        <input name="note" autocomplete="off" />
-      </label>
-      <label class="asked">
-        {texts.days}
-        <input name="days" type="number" min="1" max="36500" placeholder={texts.daysHint} />
-      </label>
+      <Field label={texts.note} name="note" />
+      <Field
+        label={texts.days}
+        name="days"
+        type="number"
+        min="1"
+        max="36500"
+        placeholder={texts.daysHint}
+      />
     </FormDialog>
   )
 }
@@ -320,9 +291,7 @@ function MadeKey({ name, text, onClose }: { name: string; text: string; onClose:
         <Copyable text={text} isShown />
       </p>
       <div class="actions">
-        <button type="button" class="button main" onClick={() => dialog.current?.close()}>
-          {texts.done}
-        </button>
+        <Button look="main" text={texts.done} onClick={() => dialog.current?.close()} />
       </div>
     </dialog>
   )

@@ -1,6 +1,8 @@
 import { useState } from 'preact/hooks'
 import type { Right, Role } from '../../api/administration.ts'
-import { FormDialog, type Typed } from '../../parts/form-dialog.tsx'
+import { Button } from '../../parts/button.tsx'
+import { Field, FormDialog, type Typed } from '../../parts/form-dialog.tsx'
+import { Table } from '../../parts/table.tsx'
 import { addRight, takeRight } from './actions.ts'
 import { NamespaceSelect, ownRoles } from './role-fields.tsx'
 import { peopleTexts } from './texts.ts'
@@ -22,27 +24,16 @@ export function RolesPanel({ roles, again }: Props) {
         <h2>{texts.ownRoles}</h2>
         <p class="narrow">{texts.ownRolesWhy}</p>
         <span class="end">
-          <button type="button" class="button small" onClick={() => setNew(true)}>
-            {texts.newRight}
-          </button>
+          <Button look="small" text={texts.newRight} onClick={() => setNew(true)} />
         </span>
       </header>
       {own.length > 0 && (
         <div class="scroll">
-          <table>
-            <thead>
-              <tr>
-                <th>{texts.role}</th>
-                <th>{texts.right}</th>
-                <th class="narrow">{texts.who}</th>
-              </tr>
-            </thead>
-            <tbody>
-              {own.map((role) => (
-                <Row key={role.role} role={role} again={again} />
-              ))}
-            </tbody>
-          </table>
+          <Table heads={[texts.role, texts.right, [texts.who, 'narrow']]}>
+            {own.map((role) => (
+              <Row key={role.role} role={role} again={again} />
+            ))}
+          </Table>
         </div>
       )}
       {isNew && <NewRight roles={own} again={again} onClose={() => setNew(false)} />}
@@ -62,14 +53,12 @@ function Row({ role: { role, rights, users }, again }: { role: Role; again: () =
         {rights.map((right) => (
           <div key={right.resource + right.action}>
             {wordsOfRight(right)}{' '}
-            <button
-              type="button"
-              class="button small plain"
-              aria-label={texts.takeRight(wordsOfRight(right))}
-              onClick={() => void takeRight(role, right, again)}
-            >
-              {texts.take}
-            </button>
+            <Button
+              look="small plain"
+              text={texts.take}
+              label={texts.takeRight(wordsOfRight(right))}
+              onClick={() => takeRight(role, right, again)}
+            />
           </div>
         ))}
       </td>
@@ -90,18 +79,15 @@ function NewRight({ roles, again, onClose }: Props & { onClose: () => void }) {
       save={(typed) => addRight(typed['role'] ?? '', rightIn(typed)).then(again)}
       onClose={onClose}
     >
-      <label class="asked">
-        {texts.role}
-        <input
-          name="role"
-          required
-          pattern="[\w.@\-]+"
-          maxLength={71}
-          title={texts.nameRule}
-          list={ROLES}
-          autocomplete="off"
-        />
-      </label>
+      <Field
+        label={texts.role}
+        name="role"
+        required
+        pattern="[\w.@\-]+"
+        maxLength={71}
+        title={texts.nameRule}
+        list={ROLES}
+      />
       <datalist id={ROLES}>
         {roles.map(({ role }) => (
           <option key={role} value={role} />
@@ -126,14 +112,8 @@ function NewRight({ roles, again, onClose }: Props & { onClose: () => void }) {
         {texts.namespace}
         <NamespaceSelect all={texts.allNamespaces} />
       </label>
-      <label class="asked">
-        {texts.group}
-        <input name="group" {...star} />
-      </label>
-      <label class="asked">
-        {texts.called}
-        <input name="called" {...star} />
-      </label>
+      <Field label={texts.group} name="group" {...star} />
+      <Field label={texts.called} name="called" {...star} />
       <p class="faint">{texts.anyText}</p>
     </FormDialog>
   )

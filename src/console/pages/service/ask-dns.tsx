@@ -3,7 +3,10 @@ import type { Service } from '../../api/answers.ts'
 import type { Explained } from '../../api/dns.ts'
 import { useAnswer } from '../../api/use-answer.ts'
 import { linkTo } from '../../frame/address.ts'
+import { Button } from '../../parts/button.tsx'
+import { Select } from '../../parts/choice.tsx'
 import { Copyable } from '../../parts/copyable.tsx'
+import { Panel } from '../../parts/panel.tsx'
 import { Shown } from '../../parts/shown.tsx'
 import { sideTexts } from './texts.tsx'
 
@@ -23,27 +26,10 @@ export function AskDns({ service }: { service: Service }) {
     asked.again()
   }, [instances])
   return (
-    <section class="panel">
-      <header>
-        <h2>{texts.askDns}</h2>
-        <a class="end" href={linkTo(['dns'], { name: dns, type })}>
-          {texts.whyThis}
-        </a>
-      </header>
+    <Panel title={texts.askDns} link={[texts.whyThis, linkTo(['dns'], { name: dns, type })]}>
       <div class="inset actions">
-        <select
-          class="button small"
-          aria-label={texts.type}
-          value={type}
-          onChange={({ currentTarget }) => setType(currentTarget.value)}
-        >
-          {TYPES.map((one) => (
-            <option key={one}>{one}</option>
-          ))}
-        </select>
-        <button type="button" class="button small" onClick={asked.again}>
-          {texts.askAgain}
-        </button>
+        <Select label={texts.type} look="small" all={TYPES} value={type} choose={setType} />
+        <Button look="small" text={texts.askAgain} onClick={asked.again} />
       </div>
       <Shown asked={asked}>
         {({ rcode, answer, decided }) => (
@@ -76,6 +62,6 @@ export function AskDns({ service }: { service: Service }) {
           </>
         )}
       </Shown>
-    </section>
+    </Panel>
   )
 }

@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks'
 import type { Changes } from '../../api/answers.ts'
 import type { ServicePast } from '../../api/past.ts'
 import { useAnswer } from '../../api/use-answer.ts'
+import { Button } from '../../parts/button.tsx'
 import { Feed } from '../../parts/feed.tsx'
 import { Moment, momentAsked } from '../../parts/moment.tsx'
 import { Shown } from '../../parts/shown.tsx'
@@ -39,9 +40,7 @@ export function ChangesTab({ which }: Pick<TabProps, 'which'>) {
             {(at === '' || past.changes.length > 0) && <Feed changes={past.changes} />}
             {past.next !== null && limit < SHOWN_MAX && (
               <p class="foot">
-                <button type="button" class="button small" onClick={() => setLimit(SHOWN_MAX)}>
-                  {texts.more}
-                </button>
+                <Button look="small" text={texts.more} onClick={() => setLimit(SHOWN_MAX)} />
               </p>
             )}
           </>

@@ -3,6 +3,7 @@ import { useAnswer } from '../../api/use-answer.ts'
 import { usePulse } from '../../api/use-pulse.ts'
 import { Copyable } from '../../parts/copyable.tsx'
 import { StateWord } from '../../parts/state.tsx'
+import { Table } from '../../parts/table.tsx'
 import { Time } from '../../parts/time.tsx'
 import type { TabProps } from './which.ts'
 import { serviceTexts, tabTexts } from './texts.tsx'
@@ -27,21 +28,11 @@ export function ChecksTab({ which, service }: TabProps) {
   return (
     <section class="panel">
       <div class="scroll">
-        <table>
-          <thead>
-            <tr>
-              <th>{instance}</th>
-              <th>{state}</th>
-              <th class="narrow">{texts.checked}</th>
-              <th>{texts.results}</th>
-            </tr>
-          </thead>
-          <tbody>
-            {instances.slice(0, INSTANCES_MAX).map((one) => (
-              <Row key={keyOf(one)} which={which} instance={one} />
-            ))}
-          </tbody>
-        </table>
+        <Table heads={[instance, state, [texts.checked, 'narrow'], texts.results]}>
+          {instances.slice(0, INSTANCES_MAX).map((one) => (
+            <Row key={keyOf(one)} which={which} instance={one} />
+          ))}
+        </Table>
       </div>
       {instances.length > INSTANCES_MAX && <p class="foot">{onlyFirst(INSTANCES_MAX)}</p>}
     </section>

@@ -1,10 +1,8 @@
 import { Copyable } from '../../parts/copyable.tsx'
-import { LongBody } from '../../parts/long-table.tsx'
+import { LongTable } from '../../parts/long-table.tsx'
 import { Time } from '../../parts/time.tsx'
 import { addressOf, type TabProps } from './which.ts'
 import { tabTexts } from './texts.tsx'
-
-const ROW_PX = 40
 
 /** Who subscribes to the service. */
 export function ClientsTab({ service }: TabProps) {
@@ -17,32 +15,26 @@ export function ClientsTab({ service }: TabProps) {
       {clients.length === 0 ? (
         <p class="empty-page">{texts.noClients}</p>
       ) : (
-        <table>
-          <thead>
+        <LongTable
+          heads={[
+            texts.client,
+            texts.program,
+            texts.clientVersion,
+            [texts.subscribedSince, 'narrow'],
+          ]}
+          items={clients}
+          keyOf={addressOf}
+          row={({ app, agent, since, ...client }) => (
             <tr>
-              <th>{texts.client}</th>
-              <th>{texts.program}</th>
-              <th>{texts.clientVersion}</th>
-              <th class="narrow">{texts.subscribedSince}</th>
+              <td>
+                <Copyable text={addressOf(client)} />
+              </td>
+              <td>{app}</td>
+              <td class="quiet">{agent}</td>
+              <td class="narrow quiet">{since !== null && <Time at={since} isWhole />}</td>
             </tr>
-          </thead>
-          <LongBody
-            items={clients}
-            height={ROW_PX}
-            columns={4}
-            keyOf={addressOf}
-            row={({ app, agent, since, ...client }) => (
-              <tr>
-                <td>
-                  <Copyable text={addressOf(client)} />
-                </td>
-                <td>{app}</td>
-                <td class="quiet">{agent}</td>
-                <td class="narrow quiet">{since !== null && <Time at={since} isWhole />}</td>
-              </tr>
-            )}
-          />
-        </table>
+          )}
+        />
       )}
     </section>
   )

@@ -2,8 +2,10 @@ import type { Instance } from '../../api/answers.ts'
 import { serverNow } from '../../api/client.ts'
 import { me } from '../../api/me.ts'
 import { linkTo } from '../../frame/address.ts'
+import { whyNotWrite } from '../../frame/attempt.ts'
 import { frameTexts } from '../../frame/texts.ts'
 import { isPhone } from '../../frame/phone.ts'
+import { Button } from '../../parts/button.tsx'
 import { Copyable } from '../../parts/copyable.tsx'
 import { Menu } from '../../parts/menu.tsx'
 import { refusedTexts } from '../../parts/refused-texts.ts'
@@ -45,7 +47,7 @@ export function InstanceRow(props: Props) {
   // Nobody should switch off the last one.
   const using = last === undefined ? stillUsing(service, instance) : undefined
   const note = noteOf(instance, last ?? using)
-  const why = mayWrite ? undefined : frameTexts().mayOnlyRead
+  const why = whyNotWrite(mayWrite)
   // A telephone has no column for it.
   const field = <WeightField {...{ address, weight, mayWrite, weightFor, onWeigh, onSave }} />
   return (
@@ -173,28 +175,8 @@ function NoteButton(props: ButtonProps & { readonly using: string | undefined })
 }
 
 /** A grey button still gets the focus, so that it can say why it is grey. */
-function Act({
-  text,
-  why,
-  act,
-}: {
-  text: string
-  why: string | undefined
-  act: () => Promise<void> | void
-}) {
-  return (
-    <button
-      type="button"
-      class="button small plain"
-      aria-disabled={why !== undefined}
-      title={why}
-      onClick={() => {
-        if (why === undefined) void act()
-      }}
-    >
-      {text}
-    </button>
-  )
+function Act({ text, why, act }: { text: string; why: string | undefined; act: () => unknown }) {
+  return <Button look="small plain" text={text} why={why} onClick={act} />
 }
 
 /** Why it is not answered, and what comes next. */

@@ -4,13 +4,16 @@ import { serverNow } from '../../api/client.ts'
 import { mayWriteServices } from '../../api/me.ts'
 import { useAnswer } from '../../api/use-answer.ts'
 import { isPhone } from '../../frame/phone.ts'
+import { Button } from '../../parts/button.tsx'
 import { command } from '../../parts/command.ts'
 import { Copyable } from '../../parts/copyable.tsx'
 import { Feed } from '../../parts/feed.tsx'
 import { feedTexts } from '../../parts/feed-texts.ts'
 import { Icon } from '../../parts/icon.tsx'
-import { LongBody } from '../../parts/long-table.tsx'
+import { LongTable } from '../../parts/long-table.tsx'
+import { Panel } from '../../parts/panel.tsx'
 import { Shown } from '../../parts/shown.tsx'
+import { countOf } from '../../parts/stones.tsx'
 import { Actions } from './actions.ts'
 import { AskDns } from './ask-dns.tsx'
 import { isClear } from './drained.ts'
@@ -23,7 +26,6 @@ import { serviceTexts } from './texts.tsx'
 import { UseService } from './use-service.tsx'
 import { concerns, keyOf } from './which.ts'
 
-const ROW_PX = 40
 const JUST_NOW = 8
 const NO_DRAFT: Draft = new Map()
 /** What the server writes down a moment after a time that it has named; ms. */
@@ -54,9 +56,7 @@ export function InstancesTab({ which, service, again }: TabProps) {
                 isShown
               />
               {mayWriteServices.value && (
-                <button type="button" class="button small" onClick={() => void remove(which)}>
-                  {texts.removeService}
-                </button>
+                <Button look="small" text={texts.removeService} onClick={() => remove(which)} />
               )}
             </div>
           ) : (
@@ -68,14 +68,11 @@ export function InstancesTab({ which, service, again }: TabProps) {
       <div class="stack">
         <AskDns service={service} />
         <ServiceMetadata {...{ which, service, again }} />
-        <section class="panel">
-          <header>
-            <h2>{feedTexts().justNow}</h2>
-          </header>
+        <Panel title={feedTexts().justNow}>
           <Shown asked={changes}>
             {({ changes: list }) => <Feed changes={list} max={JUST_NOW} />}
           </Shown>
-        </section>
+        </Panel>
       </div>
     </div>
   )
@@ -101,36 +98,39 @@ function Instances({ which, service, again }: TabProps) {
     if (draft.size > 0 && (await actions.weigh(draft))) setDraft(NO_DRAFT)
   }
   const { instances } = service
-  const all = service.well + service.unhealthy + service.draining + service.off
+  const all = countOf(service)
   return (
     <>
       <div class="scroll">
-        <table aria-rowcount={instances.length + 1}>
-          <caption class="hidden">{texts.tabs['']}</caption>
-          <Heads />
-          <LongBody
-            items={instances}
-            height={ROW_PX}
-            columns={6}
-            keyOf={keyOf}
-            // A telephone has weight and share in a second line.
-            isHigh={({ reason }) => reason !== null || isPhone.value}
-            row={(instance) => (
-              <InstanceRow
-                service={service}
-                instance={instance}
-                actions={actions}
-                share={shareOf(instance)}
-                weight={draft.get(keyOf(instance)) ?? instance.weight}
-                mayWrite={mayWriteServices.value}
-                weightFor={(part) => weightFor(service, draft, instance, part)}
-                onWeigh={(weight) => weigh(instance, weight)}
-                onSave={() => void save()}
-                onEdit={() => setEdited(instance)}
-              />
-            )}
-          />
-        </table>
+        <LongTable
+          caption={texts.tabs['']}
+          heads={[
+            texts.instance,
+            texts.state,
+            [texts.weight, 'narrow'],
+            [texts.share, 'narrow'],
+            [texts.metadata, 'wide'],
+            [texts.actions, 'hidden'],
+          ]}
+          items={instances}
+          keyOf={keyOf}
+          // A telephone has weight and share in a second line.
+          isHigh={({ reason }) => reason !== null || isPhone.value}
+          row={(instance) => (
+            <InstanceRow
+              service={service}
+              instance={instance}
+              actions={actions}
+              share={shareOf(instance)}
+              weight={draft.get(keyOf(instance)) ?? instance.weight}
+              mayWrite={mayWriteServices.value}
+              weightFor={(part) => weightFor(service, draft, instance, part)}
+              onWeigh={(weight) => weigh(instance, weight)}
+              onSave={() => void save()}
+              onEdit={() => setEdited(instance)}
+            />
+          )}
+        />
       </div>
       {all > instances.length && <p class="foot">{texts.onlyFirst(instances.length)}</p>}
       {edited !== undefined && (
@@ -146,36 +146,14 @@ function Instances({ which, service, again }: TabProps) {
   )
 }
 
-function Heads() {
-  const texts = serviceTexts()
-  return (
-    <thead>
-      <tr>
-        <th>{texts.instance}</th>
-        <th>{texts.state}</th>
-        <th class="narrow">{texts.weight}</th>
-        <th class="narrow">{texts.share}</th>
-        <th class="wide">{texts.metadata}</th>
-        <th>
-          <span class="hidden">{texts.actions}</span>
-        </th>
-      </tr>
-    </thead>
-  )
-}
-
 function Unsaved({ save, discard }: { save: () => Promise<void>; discard: () => void }) {
   const texts = serviceTexts()
   return (
     <div class="foot">
       <span>{texts.preview}</span>
       <span class="actions end">
-        <button type="button" class="button small" onClick={discard}>
-          {texts.discard}
-        </button>
-        <button type="button" class="button small main" onClick={() => void save()}>
-          {texts.saveWeights}
-        </button>
+        <Button look="small" text={texts.discard} onClick={discard} />
+        <Button look="small main" text={texts.saveWeights} onClick={save} />
       </span>
     </div>
   )

@@ -2,9 +2,9 @@ import { useState } from 'preact/hooks'
 import { sendJson } from '../../api/client.ts'
 import { mayWriteServices } from '../../api/me.ts'
 import type { Instance } from '../../api/answers.ts'
-import { attempt } from '../../frame/attempt.ts'
-import { frameTexts } from '../../frame/texts.ts'
+import { attempt, whyNotWrite } from '../../frame/attempt.ts'
 import { toast } from '../../frame/toast.tsx'
+import { Button } from '../../parts/button.tsx'
 import { FormDialog } from '../../parts/form-dialog.tsx'
 import { metadataTexts } from './texts.tsx'
 import { addressOf, type TabProps, type Which } from './which.ts'
@@ -101,20 +101,12 @@ export function ServiceMetadata({ which, service, again }: TabProps) {
   const texts = metadataTexts()
   const [isOpen, setOpen] = useState(false)
   const pairs = Object.entries(service.metadata)
-  const mayWrite = mayWriteServices.value
+  const why = whyNotWrite(mayWriteServices.value)
   return (
     <section class="panel">
       <header>
         <h2>{texts.ofService}</h2>
-        <button
-          type="button"
-          class="button small end"
-          aria-disabled={!mayWrite}
-          title={mayWrite ? undefined : frameTexts().mayOnlyRead}
-          onClick={() => setOpen(mayWrite)}
-        >
-          {texts.edit}
-        </button>
+        <Button look="small end" text={texts.edit} why={why} onClick={() => setOpen(true)} />
       </header>
       <p class="inset tags">
         {pairs.length === 0 && <span class="quiet">{texts.none}</span>}

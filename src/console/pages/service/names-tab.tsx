@@ -1,6 +1,7 @@
 import type { Explained } from '../../api/dns.ts'
 import { useAnswer } from '../../api/use-answer.ts'
 import { Copyable } from '../../parts/copyable.tsx'
+import { Table } from '../../parts/table.tsx'
 import type { TabProps } from './which.ts'
 import { tabTexts } from './texts.tsx'
 import { concerns, type Which } from './which.ts'
@@ -13,28 +14,19 @@ export function NamesTab({ which, service }: TabProps) {
   const texts = tabTexts()
   return (
     <section class="panel scroll">
-      <table>
-        <thead>
-          <tr>
-            <th>{texts.name}</th>
-            <th class="narrow">{texts.finds}</th>
-            <th>{texts.now}</th>
+      <Table heads={[texts.name, [texts.finds, 'narrow'], texts.now]}>
+        {service.names.map(({ name, finds }) => (
+          <tr key={name + finds}>
+            <td>
+              <Copyable text={finds === 'ports' ? `${name} SRV` : name} />
+            </td>
+            <td class="narrow quiet nowrap">{texts.finding[finds]}</td>
+            <td class="mono">
+              <Answer which={which} name={name} type={finds === 'ports' ? 'SRV' : 'A'} />
+            </td>
           </tr>
-        </thead>
-        <tbody>
-          {service.names.map(({ name, finds }) => (
-            <tr key={name + finds}>
-              <td>
-                <Copyable text={finds === 'ports' ? `${name} SRV` : name} />
-              </td>
-              <td class="narrow quiet nowrap">{texts.finding[finds]}</td>
-              <td class="mono">
-                <Answer which={which} name={name} type={finds === 'ports' ? 'SRV' : 'A'} />
-              </td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
+        ))}
+      </Table>
     </section>
   )
 }

@@ -1,11 +1,9 @@
 import type { AnsweredThen, ServicePast } from '../../api/past.ts'
-import { Icon } from '../../parts/icon.tsx'
-import { LongBody } from '../../parts/long-table.tsx'
+import { LongTable } from '../../parts/long-table.tsx'
+import { Status } from '../../parts/state.tsx'
 import { reasonTexts } from '../dns/texts.tsx'
 import { pastTexts } from './past-texts.tsx'
 import { addressOf } from './which.ts'
-
-const ROW_PX = 40
 
 /** Each instance as it was then, and whether DNS answered with it. */
 export function Answered({ past: { state, instances } }: { past: ServicePast }) {
@@ -20,22 +18,12 @@ export function Answered({ past: { state, instances } }: { past: ServicePast }) 
         <h2>{texts.answered(answered, instances.length)}</h2>
       </header>
       {instances.length > 0 && (
-        <table>
-          <thead>
-            <tr>
-              <th>{texts.instance}</th>
-              <th>{texts.isAnswered}</th>
-              <th>{texts.why}</th>
-            </tr>
-          </thead>
-          <LongBody
-            items={instances}
-            height={ROW_PX}
-            columns={3}
-            keyOf={(one) => `${addressOfThen(one)} ${one.cluster} ${one.members.join()}`}
-            row={(one) => <Row {...one} />}
-          />
-        </table>
+        <LongTable
+          heads={[texts.instance, texts.isAnswered, texts.why]}
+          items={instances}
+          keyOf={(one) => `${addressOfThen(one)} ${one.cluster} ${one.members.join()}`}
+          row={(one) => <Row {...one} />}
+        />
       )}
     </>
   )
@@ -47,10 +35,7 @@ function Row(one: AnsweredThen) {
     <tr>
       <td class="mono">{addressOfThen(one)}</td>
       <td>
-        <span class={`state ${one.in ? '' : 'bad'}`}>
-          <Icon name={one.in ? 'well' : 'bad'} />
-          {one.in ? texts.yes : texts.no}
-        </span>
+        <Status icon={one.in ? 'well' : 'bad'} text={one.in ? texts.yes : texts.no} />
       </td>
       <td class="quiet">
         {reasonTexts()[one.reason]}

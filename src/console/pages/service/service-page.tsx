@@ -6,7 +6,9 @@ import { usePulse } from '../../api/use-pulse.ts'
 import { linkTo, namespaceId } from '../../frame/address.ts'
 import { frameTexts } from '../../frame/texts.ts'
 import { Copyable } from '../../parts/copyable.tsx'
+import { Head, Trail } from '../../parts/head.tsx'
 import { Shown } from '../../parts/shown.tsx'
+import { countOf } from '../../parts/stones.tsx'
 import { number } from '../../texts.ts'
 import { ChangesTab } from './changes-tab.tsx'
 import { ChecksTab } from './checks-tab.tsx'
@@ -54,7 +56,7 @@ function OneService({ which, tab }: { which: Which; tab: Tab }) {
   if (asked.refusal?.status === 404) {
     return (
       <>
-        <Head which={which} service={undefined} />
+        <ServiceHead which={which} service={undefined} />
         <Gone which={which} />
       </>
     )
@@ -62,7 +64,7 @@ function OneService({ which, tab }: { which: Which; tab: Tab }) {
   const Body = SHOWN[tab]
   return (
     <>
-      <Head which={which} service={asked.value} />
+      <ServiceHead which={which} service={asked.value} />
       <Tabs which={which} tab={tab} service={asked.value} clients={users.value?.clients.length} />
       <Shown asked={asked}>
         {() =>
@@ -78,26 +80,17 @@ function OneService({ which, tab }: { which: Which; tab: Tab }) {
   )
 }
 
-function Head({ which, service }: { which: Which; service: Service | undefined }) {
+function ServiceHead({ which, service }: { which: Which; service: Service | undefined }) {
   const texts = serviceTexts()
   const answered = service?.instances.filter(({ share }) => share > 0).length ?? 0
-  return (
-    <div class="head">
-      <div>
-        <p class="trail">
-          <a href={linkTo(['services'])}>{texts.services}</a> /{' '}
-          <a href={linkTo(['services'], { group: which.groupName })}>{which.groupName}</a>
-        </p>
-        <h1>{which.serviceName}</h1>
-        {service !== undefined && (
-          <p>
-            <Copyable text={service.dns} isShown />{' '}
-            {texts.answersWith(answered, service.instances.length)}
-          </p>
-        )}
-      </div>
-    </div>
+  const note = service && (
+    <>
+      <Copyable text={service.dns} isShown />{' '}
+      {texts.answersWith(answered, service.instances.length)}
+    </>
   )
+  const trail = <Trail page="services" text={texts.services} group={which.groupName} />
+  return <Head title={which.serviceName} trail={trail} note={note} />
 }
 
 interface TabsProps {
@@ -114,7 +107,7 @@ function Tabs({ which, tab, service, clients }: TabsProps) {
     service === undefined
       ? {}
       : {
-          '': service.well + service.unhealthy + service.draining + service.off,
+          '': countOf(service),
           clients: clients ?? service.clients,
           names: service.names.length,
         }

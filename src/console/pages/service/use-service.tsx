@@ -1,7 +1,8 @@
 import { useState } from 'preact/hooks'
 import type { Service } from '../../api/answers.ts'
-import { me } from '../../api/me.ts'
+import { isPublic, me } from '../../api/me.ts'
 import { copy } from '../../frame/toast.tsx'
+import { Choice } from '../../parts/choice.tsx'
 import { Icon } from '../../parts/icon.tsx'
 import { sideTexts } from './texts.tsx'
 import type { Which } from './which.ts'
@@ -18,13 +19,7 @@ export function UseService({ which, service }: { which: Which; service: Service 
     <section class="panel">
       <header>
         <h2>{texts.use}</h2>
-        <div class="choice end" role="group" aria-label={texts.program}>
-          {WAYS.map((one) => (
-            <button key={one} type="button" aria-pressed={one === way} onClick={() => setWay(one)}>
-              {one}
-            </button>
-          ))}
-        </div>
+        <Choice label={texts.program} look="end" all={WAYS} value={way} choose={setWay} />
       </header>
       <div class="sample">
         <pre class="screen" tabIndex={0}>
@@ -89,8 +84,4 @@ location / {
     set $service _all.${dns};
     proxy_pass http://$service:${instance};
 }`
-}
-
-function isPublic(namespaceId: string): boolean {
-  return namespaceId === '' || namespaceId === 'public'
 }

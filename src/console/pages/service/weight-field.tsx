@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import { frameTexts } from '../../frame/texts.ts'
+import { whyNotWrite } from '../../frame/attempt.ts'
 import { serviceTexts } from './texts.tsx'
 
 const WEIGHT_MAX = 10_000
@@ -34,7 +34,7 @@ export function WeightField(props: Props) {
         autocomplete="off"
         value={typed ?? String(weight)}
         readOnly={!mayWrite}
-        title={mayWrite ? undefined : frameTexts().mayOnlyRead}
+        title={whyNotWrite(mayWrite)}
         aria-label={texts.weightOf(address)}
         aria-invalid={isWrong}
         onInput={({ currentTarget: { value } }) => {

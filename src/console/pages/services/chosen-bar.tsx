@@ -1,6 +1,7 @@
 import type { ServiceRow } from '../../api/answers.ts'
 import { mayWriteServices } from '../../api/me.ts'
-import { frameTexts } from '../../frame/texts.ts'
+import { whyNotWrite } from '../../frame/attempt.ts'
+import { Button } from '../../parts/button.tsx'
 import type { Change } from '../service/change.ts'
 import { changeAll } from './many.ts'
 import { manyTexts } from './texts.ts'
@@ -15,27 +16,19 @@ interface Props {
 /** What can be done to the services that are chosen. */
 export function ChosenBar({ rows, clear }: Props) {
   const texts = manyTexts()
-  const why = mayWriteServices.value ? undefined : frameTexts().mayOnlyRead
+  const why = whyNotWrite(mayWriteServices.value)
   return (
     <div class="filters" role="region" aria-label={texts.chosen(rows.length)}>
       <b>{texts.chosen(rows.length)}</b>
       {CHANGES.map((what) => (
-        <button
+        <Button
           key={what}
-          type="button"
-          class="button"
-          aria-disabled={why !== undefined}
-          title={why}
-          onClick={() => {
-            if (why === undefined) void changeAll(rows, what)
-          }}
-        >
-          {texts.does[what]}
-        </button>
+          text={texts.does[what]}
+          why={why}
+          onClick={() => changeAll(rows, what)}
+        />
       ))}
-      <button type="button" class="button plain" onClick={clear}>
-        {texts.chooseNone}
-      </button>
+      <Button look="plain" text={texts.chooseNone} onClick={clear} />
     </div>
   )
 }

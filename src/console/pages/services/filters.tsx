@@ -1,5 +1,6 @@
 import type { ServiceRow } from '../../api/answers.ts'
 import { address, refine } from '../../frame/address.ts'
+import { Choice, Select } from '../../parts/choice.tsx'
 import { Filter } from '../../parts/filter.tsx'
 import { number } from '../../texts.ts'
 import { FILTERS, isIn } from './rows.ts'
@@ -11,38 +12,33 @@ export function Filters({ services }: { services: readonly ServiceRow[] }) {
   const { query } = address.value
   const state = query.get('state') ?? ''
   const group = query.get('group') ?? ''
-  const groups = [...new Set(services.map((row) => row.group)), group].filter(Boolean).toSorted()
+  const groups = [...new Set(services.map((row) => row.group)), group].toSorted()
+  const textOf = (one: '' | (typeof FILTERS)[number]) => {
+    const count = one === '' ? services.length : services.filter((row) => isIn(row, one)).length
+    return (
+      <>
+        {texts[one === '' ? 'all' : one]}
+        <small class={one === 'trouble' && count > 0 ? 'bad' : ''}>{number(count)}</small>
+      </>
+    )
+  }
   return (
     <div class="filters">
       <Filter label={texts.filter} hint={texts.hint} />
-      <div class="choice" role="group" aria-label={texts.states}>
-        {(['', ...FILTERS] as const).map((one) => {
-          const count =
-            one === '' ? services.length : services.filter((row) => isIn(row, one)).length
-          return (
-            <button
-              key={one}
-              type="button"
-              aria-pressed={one === state}
-              onClick={() => refine({ state: one })}
-            >
-              {texts[one === '' ? 'all' : one]}
-              <small class={one === 'trouble' && count > 0 ? 'bad' : ''}>{number(count)}</small>
-            </button>
-          )
-        })}
-      </div>
-      <select
-        class="button"
-        aria-label={texts.group}
+      <Choice
+        label={texts.states}
+        all={['', ...FILTERS] as const}
+        value={state}
+        choose={(one) => refine({ state: one })}
+        textOf={textOf}
+      />
+      <Select
+        label={texts.group}
+        none={texts.allGroups}
+        all={groups}
         value={group}
-        onChange={({ currentTarget }) => refine({ group: currentTarget.value })}
-      >
-        <option value="">{texts.allGroups}</option>
-        {[...new Set(groups)].map((one) => (
-          <option key={one}>{one}</option>
-        ))}
-      </select>
+        choose={(one) => refine({ group: one })}
+      />
     </div>
   )
 }

@@ -3,20 +3,22 @@ import type { ServiceRow, Services } from '../../api/answers.ts'
 import { hasOthers } from '../../api/me.ts'
 import { useAnswer } from '../../api/use-answer.ts'
 import { address, linkTo, namespaceId, refine } from '../../frame/address.ts'
+import { Button } from '../../parts/button.tsx'
 import { command } from '../../parts/command.ts'
 import { Copyable } from '../../parts/copyable.tsx'
+import { Head } from '../../parts/head.tsx'
 import { Icon } from '../../parts/icon.tsx'
-import { LongBody } from '../../parts/long-table.tsx'
+import { LongTable } from '../../parts/long-table.tsx'
 import { Shown } from '../../parts/shown.tsx'
-import { Stones } from '../../parts/stones.tsx'
+import { countOf, Stones } from '../../parts/stones.tsx'
+import { sortable } from '../../parts/table.tsx'
 import { Time } from '../../parts/time.tsx'
 import { number } from '../../texts.ts'
 import { ChosenBar } from './chosen-bar.tsx'
 import { Filters } from './filters.tsx'
-import { isFilter, isIn, sort, sortedBy, type Column } from './rows.ts'
+import { isFilter, isIn, sort, sortedBy } from './rows.ts'
 import { manyTexts, servicesTexts } from './texts.ts'
 
-const ROW_PX = 40
 const NOBODY: ReadonlySet<string> = new Set()
 
 function keyOf({ group, name }: ServiceRow): string {
@@ -34,12 +36,10 @@ export function ServicesPage() {
   const texts = servicesTexts()
   return (
     <>
-      <div class="head">
-        <div>
-          <h1>{texts.title}</h1>
-          <p>{asked.value !== undefined && asked.value.count > 0 && sumOf(asked.value.services)}</p>
-        </div>
-      </div>
+      <Head
+        title={texts.title}
+        note={asked.value !== undefined && asked.value.count > 0 && sumOf(asked.value.services)}
+      />
       <section class="panel">
         <Filters services={asked.value?.services ?? []} />
         <Shown asked={asked}>{(answer) => <List {...answer} />}</Shown>
@@ -49,12 +49,8 @@ export function ServicesPage() {
 }
 
 function sumOf(services: readonly ServiceRow[]): string {
-  let well = 0
-  let all = 0
-  for (const row of services) {
-    well += row.well
-    all += row.well + row.unhealthy + row.draining + row.off
-  }
+  const all = services.reduce((sum, row) => sum + countOf(row), 0)
+  const well = services.reduce((sum, row) => sum + row.well, 0)
   return servicesTexts().sum(services.length, all, well)
 }
 
@@ -76,37 +72,28 @@ function List({ count, services }: Services) {
   const turn = (key: string): void => {
     setChosen(chosen.has(key) ? chosen.difference(new Set([key])) : new Set([...chosen, key]))
   }
+  const clients = hasOthers.value ? texts.clientsHere : texts.clients
   if (rows.length === 0) return <Nothing isEmpty={services.length === 0} />
   return (
     <>
       {chosenRows.length > 0 && <ChosenBar rows={chosenRows} clear={() => setChosen(NOBODY)} />}
       <div class="scroll">
-        <table aria-rowcount={rows.length + 1}>
-          <caption class="hidden">{texts.caption}</caption>
-          <thead>
-            <tr>
-              <td class="pick narrow" />
-              <Heading column="name" text={texts.service} />
-              <Heading column="" text={texts.health} />
-              <th class="narrow">{texts.nameInDns}</th>
-              <Heading
-                column="clients"
-                text={hasOthers.value ? texts.clientsHere : texts.clients}
-                look="num wide"
-              />
-              <Heading column="changed" text={texts.lastChange} look="narrow" />
-            </tr>
-          </thead>
-          <LongBody
-            items={rows}
-            height={ROW_PX}
-            columns={6}
-            keyOf={keyOf}
-            row={(row) => (
-              <Row row={row} isChosen={chosen.has(keyOf(row))} onChoose={() => turn(keyOf(row))} />
-            )}
-          />
-        </table>
+        <LongTable
+          caption={texts.caption}
+          heads={[
+            <td class="pick narrow" />,
+            sortable(column, 'name', texts.service),
+            sortable(column, '', texts.health),
+            [texts.nameInDns, 'narrow'],
+            sortable(column, 'clients', clients, 'num wide'),
+            sortable(column, 'changed', texts.lastChange, 'narrow'),
+          ]}
+          items={rows}
+          keyOf={keyOf}
+          row={(row) => (
+            <Row row={row} isChosen={chosen.has(keyOf(row))} onChoose={() => turn(keyOf(row))} />
+          )}
+        />
       </div>
       <div class="foot">
         <span>{texts.shown(rows.length, count)}</span>
@@ -120,20 +107,6 @@ function List({ count, services }: Services) {
   )
 }
 
-function Heading({ column, text, look = '' }: { column: Column; text: string; look?: string }) {
-  const isHere = sortedBy(address.value.query) === column
-  return (
-    <th
-      class={look}
-      aria-sort={isHere ? (column === 'name' ? 'ascending' : 'descending') : undefined}
-    >
-      <button type="button" onClick={() => refine({ sort: column })}>
-        {text}
-      </button>
-    </th>
-  )
-}
-
 interface RowProps {
   readonly row: ServiceRow
   readonly isChosen: boolean
@@ -143,8 +116,6 @@ interface RowProps {
 function Row({ row, isChosen, onChoose }: RowProps) {
   const { group, name, dns, clients, changedAt, ...counts } = row
   const texts = servicesTexts()
-  const { well, unhealthy, draining, off } = counts
-  const isEmpty = well + unhealthy + draining + off === 0
   return (
     <tr>
       <td class="pick narrow">
@@ -162,7 +133,7 @@ function Row({ row, isChosen, onChoose }: RowProps) {
         {group !== 'DEFAULT_GROUP' && <span class="tag after">{group}</span>}
       </td>
       <td>
-        {isEmpty ? (
+        {countOf(row) === 0 ? (
           <span class="faint">{texts.noInstances}</span>
         ) : (
           <span class="health">
@@ -209,9 +180,7 @@ function Nothing({ isEmpty }: { isEmpty: boolean }) {
   return (
     <div class="empty-page">
       <p>{texts.nothingFits}</p>
-      <button type="button" class="button small" onClick={clear}>
-        {texts.clear}
-      </button>
+      <Button look="small" text={texts.clear} onClick={clear} />
     </div>
   )
 }

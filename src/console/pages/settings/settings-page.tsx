@@ -3,7 +3,9 @@ import { me } from '../../api/me.ts'
 import { useAnswer } from '../../api/use-answer.ts'
 import { address } from '../../frame/address.ts'
 import { Filter } from '../../parts/filter.tsx'
+import { Head } from '../../parts/head.tsx'
 import { Shown } from '../../parts/shown.tsx'
+import { Table } from '../../parts/table.tsx'
 import { settingsTexts } from './texts.ts'
 
 /** What it has when nobody has set it. */
@@ -15,12 +17,7 @@ export function SettingsPage() {
   const isAdmin = me.value?.isAdmin === true
   return (
     <>
-      <div class="head">
-        <div>
-          <h1>{texts.title}</h1>
-          {isAdmin && <p>{texts.where}</p>}
-        </div>
-      </div>
+      <Head title={texts.title} note={isAdmin && texts.where} />
       {isAdmin ? <All /> : <p class="note panel">{texts.onlyAdmins}</p>}
     </>
   )
@@ -51,34 +48,24 @@ function List({ settings }: Settings) {
   return (
     <>
       <div class="scroll">
-        <table>
-          <caption class="hidden">{texts.title}</caption>
-          <thead>
-            <tr>
-              <th>{texts.name}</th>
-              <th>{texts.value}</th>
-              <th class="narrow">{texts.from}</th>
+        <Table caption={texts.title} heads={[texts.name, texts.value, [texts.from, 'narrow']]}>
+          {rows.map(({ name, value, from }) => (
+            <tr key={name}>
+              <td class="setting mono">
+                {name.split(/(?<=[._])/).map((part) => (
+                  <>
+                    {part}
+                    <wbr />
+                  </>
+                ))}
+              </td>
+              <td class="setting mono">{value ?? <span class="faint">{texts.secret}</span>}</td>
+              <td class={`setting narrow ${from === DEFAULT ? 'faint' : ''}`}>
+                {from === DEFAULT ? texts.byDefault : from}
+              </td>
             </tr>
-          </thead>
-          <tbody>
-            {rows.map(({ name, value, from }) => (
-              <tr key={name}>
-                <td class="setting mono">
-                  {name.split(/(?<=[._])/).map((part) => (
-                    <>
-                      {part}
-                      <wbr />
-                    </>
-                  ))}
-                </td>
-                <td class="setting mono">{value ?? <span class="faint">{texts.secret}</span>}</td>
-                <td class={`setting narrow ${from === DEFAULT ? 'faint' : ''}`}>
-                  {from === DEFAULT ? texts.byDefault : from}
-                </td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
+          ))}
+        </Table>
       </div>
       <p class="foot">{texts.shown(rows.length, settings.length)}</p>
     </>

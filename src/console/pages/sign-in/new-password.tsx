@@ -1,7 +1,7 @@
 import { Refusal, send } from '../../api/client.ts'
 import { signIn } from '../../api/me.ts'
 import { toast } from '../../frame/toast.tsx'
-import { FormDialog, type Typed } from '../../parts/form-dialog.tsx'
+import { Field, FormDialog, type Typed } from '../../parts/form-dialog.tsx'
 import { signInTexts } from './texts.ts'
 
 /** Somebody changes the own password. That ends all logins, so this window signs in again. */
@@ -22,21 +22,22 @@ export function NewPassword({ name, onClose }: { name: string; onClose: () => vo
     <FormDialog title={texts.change} yes={texts.changeIt} save={save} onClose={onClose}>
       <p class="quiet">{texts.endsOthers}</p>
       <input hidden readOnly name="username" autocomplete="username" value={name} />
-      <label class="asked">
-        {texts.old}
-        <input name="old" type="password" required autocomplete="current-password" />
-      </label>
-      <label class="asked">
-        {texts.next}
-        <input
-          name="next"
-          type="password"
-          required
-          minLength={8}
-          maxLength={256}
-          autocomplete="new-password"
-        />
-      </label>
+      <Field
+        label={texts.old}
+        name="old"
+        type="password"
+        required
+        autocomplete="current-password"
+      />
+      <Field
+        label={texts.next}
+        name="next"
+        type="password"
+        required
+        minLength={8}
+        maxLength={256}
+        autocomplete="new-password"
+      />
     </FormDialog>
   )
 }

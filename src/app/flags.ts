@@ -45,3 +45,6 @@ function wrongCount(command: string, wanted: string, words: readonly string[]): 
   if (words.length >= needed && words.length <= all.length) return undefined
   return `usage: cairn ${command} ${wanted}`.trimEnd()
 }
+
+/** The words of a flag that is on or off. */
+export const SWITCH = ['true', 'false'] as const

@@ -43,3 +43,6 @@ export interface Tool extends About {
   /** Reads the words after the command; a text is a mistake. What runs is loaded by the job. */
   parse(words: readonly string[], flags: ReadonlyMap<string, string>, env: Env): Job | string
 }
+
+/** What the help and the completion know of a command. */
+export type Usage = Omit<Tool, 'parse'>

@@ -12,27 +12,17 @@ import {
   parseBridgeCommand,
   VERBS as BRIDGE_VERBS,
 } from './bridge/usage.ts'
-import {
-  CLUSTER_FLAGS,
-  CLUSTER_HELP,
-  parseClusterCommand,
-  VERBS as CLUSTER_VERBS,
-} from './cluster/usage.ts'
-import {
-  CONFIG_FLAGS,
-  CONFIG_HELP,
-  parseConfigCommand,
-  VERBS as CONFIG_VERBS,
-} from './config/usage.ts'
-import { DEPLOY_FLAGS, DEPLOY_HELP, parseDeployCommand } from './deploy/usage.ts'
-import { IMPORT_FLAGS, IMPORT_HELP, parseImportCommand } from './import/usage.ts'
-import type { JobWorld, Tool } from './job.ts'
-import { NOTIFY_FLAGS, NOTIFY_HELP, NOTIFY_VERBS, parseNotifyCommand } from './notify/usage.ts'
+import { CLUSTER_USAGE, parseClusterCommand } from './cluster/usage.ts'
+import { CONFIG_USAGE, parseConfigCommand } from './config/usage.ts'
+import { DEPLOY_USAGE, parseDeployCommand } from './deploy/usage.ts'
+import { IMPORT_USAGE, parseImportCommand } from './import/usage.ts'
+import type { JobWorld, Tool, Usage } from './job.ts'
+import { NOTIFY_USAGE, parseNotifyCommand } from './notify/usage.ts'
 import { parseServiceCommand, SERVICE_FLAGS, SERVICE_HELP, VERBS } from './services/usage.ts'
 
 /** A command whose words are read now, and whose program is loaded when it runs. */
 function tool<Asked extends object>(
-  about: Omit<Tool, 'parse'>,
+  about: Usage,
   parse: (...line: Parameters<Tool['parse']>) => Asked | string,
   run: (asked: Asked, world: JobWorld) => Promise<number>,
 ): Tool {
@@ -45,32 +35,22 @@ function tool<Asked extends object>(
   }
 }
 
-const CONFIG = tool(
-  { ...CONFIG_HELP, verbs: CONFIG_VERBS, flags: CONFIG_FLAGS },
-  parseConfigCommand,
-  async (asked, world) => {
-    const { runConfig } = await import('./config/commands.ts')
-    // The command has no other end.
-    if (asked.verb === 'watch') process.stdout.once('error', () => process.exit())
-    return runConfig(asked, world)
-  },
-)
+const CONFIG = tool(CONFIG_USAGE, parseConfigCommand, async (asked, world) => {
+  const { runConfig } = await import('./config/commands.ts')
+  // The command has no other end.
+  if (asked.verb === 'watch') process.stdout.once('error', () => process.exit())
+  return runConfig(asked, world)
+})
 
-const IMPORT = tool(
-  { ...IMPORT_HELP, verbs: ['nacos'], flags: IMPORT_FLAGS },
-  parseImportCommand,
-  async (asked, { url, write }) => {
-    const { runImport } = await import('./import/run.ts')
-    const { showProgress } = await import('./import/progress.ts')
-    using progress = showProgress(process.stderr)
-    return runImport(asked, url, write, progress)
-  },
-)
+const IMPORT = tool(IMPORT_USAGE, parseImportCommand, async (asked, { url, write }) => {
+  const { runImport } = await import('./import/run.ts')
+  const { showProgress } = await import('./import/progress.ts')
+  using progress = showProgress(process.stderr)
+  return runImport(asked, url, write, progress)
+})
 
-const CLUSTER = tool(
-  { ...CLUSTER_HELP, verbs: CLUSTER_VERBS, flags: CLUSTER_FLAGS },
-  parseClusterCommand,
-  async (asked, world) => (await import('./cluster/commands.ts')).runCluster(asked, world),
+const CLUSTER = tool(CLUSTER_USAGE, parseClusterCommand, async (asked, world) =>
+  (await import('./cluster/commands.ts')).runCluster(asked, world),
 )
 
 const BRIDGE = tool(
@@ -79,16 +59,12 @@ const BRIDGE = tool(
   async (asked, world) => (await import('./bridge/commands.ts')).runBridge(asked, world),
 )
 
-const DEPLOY = tool(
-  { ...DEPLOY_HELP, flags: DEPLOY_FLAGS },
-  parseDeployCommand,
-  async (asked, world) => (await import('./deploy/run.ts')).runDeploy(asked, world),
+const DEPLOY = tool(DEPLOY_USAGE, parseDeployCommand, async (asked, world) =>
+  (await import('./deploy/run.ts')).runDeploy(asked, world),
 )
 
-const NOTIFY = tool(
-  { ...NOTIFY_HELP, verbs: NOTIFY_VERBS, flags: NOTIFY_FLAGS },
-  parseNotifyCommand,
-  async (asked, world) => (await import('./notify/commands.ts')).runNotify(asked, world),
+const NOTIFY = tool(NOTIFY_USAGE, parseNotifyCommand, async (asked, world) =>
+  (await import('./notify/commands.ts')).runNotify(asked, world),
 )
 
 const SERVICES = VERBS.map((verb) => {

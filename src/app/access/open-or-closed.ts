@@ -1,6 +1,6 @@
 import { listOf, membersOf, textOf, textsOf, type Members } from '../../core/registry/json.ts'
-import { askServer, checkNamespace } from '../config/api.ts'
-import { printRows, type Row } from '../config/print.ts'
+import { checkNamespace, readOwn, sendOwn } from '../config/api.ts'
+import { printJson, printRows, type Row } from '../config/print.ts'
 import type { ServerWorld } from '../job.ts'
 import { ANONYMOUS } from '../../core/access/ids.ts'
 import { WHY_REFUSED } from '../../core/access/why-refused.ts'
@@ -21,12 +21,9 @@ const AT_WORK_MS = 600_000
 export async function showAccess(
   { output }: AccessAsked,
   { url, write, note }: ServerWorld,
-): Promise<number> {
+): Promise<void> {
   const access = await read(url)
-  if (output === 'json') {
-    write(`${JSON.stringify(access, undefined, 2)}\n`)
-    return 0
-  }
+  if (output === 'json') return write(printJson(access))
   if (output === 'table') write(`${stateOf(access, url)}\n`)
   const uses = listOf(access['onlyByAnonymous'])
   note(missingOf(access))
@@ -37,7 +34,6 @@ export async function showAccess(
     const rows = printRows(refused.map(refusedRow), output)
     write(`\nRefused in the last 10 minutes, the latest first:\n${rows}`)
   }
-  return 0
 }
 
 const WHY: Readonly<Record<string, string>> = WHY_REFUSED
@@ -117,7 +113,7 @@ ${missing}`)
   await checkNamespace(namespaceId, url)
   // Without a login, this command is shut out with the others, and can ask nothing after that.
   const administrators = access['open'] === true ? await administratorsOf(url) : ''
-  await send(url, 'close', namespaceId)
+  await sendOwn(url, 'POST', 'access/close', { namespaceId })
   if (output !== 'table') return 0
   const state = await read(url).catch((error: unknown) => {
     if (!(error instanceof CairnError) || error.code !== 'permission_denied') throw error
@@ -141,7 +137,7 @@ cairn user add NAME --admin
 
 /** Administrators who were added while the server was open would still be in. */
 async function administratorsOf(url: string): Promise<string> {
-  const users = listOf(await (await askServer(new URL('/cairn/v1/users', url), {})).json())
+  const users = listOf(await readOwn(url, 'users'))
   const admins = users.filter(({ name, roles }) => {
     return name !== ANONYMOUS && textsOf(roles).includes('admin')
   })
@@ -153,13 +149,12 @@ async function administratorsOf(url: string): Promise<string> {
 export async function openAccess(
   { words: [namespaceId = ''], output }: AccessAsked,
   { url, write }: ServerWorld,
-): Promise<number> {
+): Promise<void> {
   // One that was closed may have lost all that was in it.
   const closed = namespaceId === '' ? [] : textsOf((await read(url))['closedNamespaces'])
   if (!closed.includes(namespaceId)) await checkNamespace(namespaceId, url)
-  await send(url, 'open', namespaceId)
+  await sendOwn(url, 'POST', 'access/open', { namespaceId })
   if (output === 'table') write(`${stateOf(await read(url), url)}\n`)
-  return 0
 }
 
 /** Programs that were there lately, by the clock of the server. */
@@ -199,10 +194,5 @@ function refusedRow(use: Members): Row {
 }
 
 async function read(url: string): Promise<Members> {
-  return membersOf(await (await askServer(new URL('/cairn/v1/access', url), {})).json())
-}
-
-function send(url: string, what: 'close' | 'open', namespaceId: string): Promise<Response> {
-  const body = new URLSearchParams({ namespaceId })
-  return askServer(new URL(`/cairn/v1/access/${what}`, url), { method: 'POST', body })
+  return membersOf(await readOwn(url, 'access'))
 }

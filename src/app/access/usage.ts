@@ -1,5 +1,13 @@
 import type { About } from '../about.ts'
-import { FORMATS, formatIn, wrongLine, wrongVerb, type Flags, type Format } from '../flags.ts'
+import {
+  formatIn,
+  FORMATS,
+  SWITCH,
+  wrongLine,
+  wrongVerb,
+  type Flags,
+  type Format,
+} from '../flags.ts'
 
 export const COMMANDS = ['user', 'role', 'access'] as const
 type AccessCommand = (typeof COMMANDS)[number]
@@ -37,7 +45,6 @@ export function verbsOf(command: AccessCommand): readonly string[] {
 }
 
 const OUTPUT = { output: FORMATS }
-const SWITCH = ['true', 'false']
 
 export const ACCESS_FLAGS: Readonly<Record<AccessCommand, Flags>> = {
   user: {

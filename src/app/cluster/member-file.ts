@@ -2,6 +2,7 @@ import { createPrivateKey, X509Certificate } from 'node:crypto'
 import type { Identity } from '../../adapters/certificates/authority.ts'
 import { membersOf, parseJson } from '../../core/registry/json.ts'
 import { CairnError, messageOf } from '../../kernel/errors.ts'
+import { printJson } from '../config/print.ts'
 import { lacking, planIn, showPlan, type Plan } from './plan.ts'
 
 /** All that a machine needs to become a member. It holds a private key. */
@@ -17,7 +18,7 @@ const VERSION = 1
 
 export function writeMemberFile({ name, state, ca, cert, key, ...plan }: MemberFile): string {
   const shown = { cairn_member: VERSION, name, state, ...showPlan(plan), ca, cert, key }
-  return `${JSON.stringify(shown, undefined, 2)}\n`
+  return printJson(shown)
 }
 
 /** Throws `invalid_argument` for what is no such file, or whose certificate does not fit. */

@@ -1,5 +1,6 @@
 import { membersOf, parseJson } from '../../core/registry/json.ts'
 import { invalid, type CairnError } from '../../kernel/errors.ts'
+import { printJson } from '../config/print.ts'
 import { readMember, type MemberSetting } from '../settings/sections/cluster.ts'
 
 /** Who belongs to a cluster. */
@@ -23,7 +24,7 @@ export function showPlan({ members, voters, token, added, sources }: Plan): obje
 }
 
 export function writePlan(plan: Plan): string {
-  return `${JSON.stringify(showPlan(plan), undefined, 2)}\n`
+  return printJson(showPlan(plan))
 }
 
 export function readPlan(text: string): Plan {

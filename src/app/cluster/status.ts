@@ -1,5 +1,5 @@
 import { listOf, membersOf, textOf, type Members } from '../../core/registry/json.ts'
-import { askServer } from '../config/api.ts'
+import { askServer, readOwn } from '../config/api.ts'
 import { printRows, type Row } from '../config/print.ts'
 import type { ServerWorld } from '../job.ts'
 import type { ClusterAsked } from './usage.ts'
@@ -11,8 +11,7 @@ export async function showStatus(
   { output }: Extract<ClusterAsked, { readonly verb: 'status' }>,
   { url, write }: Pick<ServerWorld, 'url' | 'write'>,
 ): Promise<number> {
-  const response = await askServer(new URL('/cairn/v1/cluster', url), {})
-  const answer = membersOf(await response.json())
+  const answer = membersOf(await readOwn(url, 'cluster'))
   const members = listOf(answer['members'])
   write(printRows(output === 'table' ? members.map(lineOf) : members.map(plain), output))
   const trouble = troubleOf(answer)

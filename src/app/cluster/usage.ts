@@ -1,29 +1,20 @@
-import type { About } from '../about.ts'
-import { FORMATS, formatIn, wrongVerb, wrongWord, type Flags, type Format } from '../flags.ts'
+import { formatIn, FORMATS, SWITCH, wrongVerb, wrongWord, type Format } from '../flags.ts'
+import type { Usage } from '../job.ts'
 import { readMember, type MemberSetting } from '../settings/sections/cluster.ts'
 
-export const VERBS = [
-  'init',
-  'join',
-  'status',
-  'owner',
-  'add',
-  'remove',
-  'renew',
-  'rescue',
-] as const
+const VERBS = ['init', 'join', 'status', 'owner', 'add', 'remove', 'renew', 'rescue'] as const
 
-export const CLUSTER_FLAGS: Flags = {
-  witness: undefined,
-  discard: ['true', 'false'],
-  output: FORMATS,
-  namespace: undefined,
-  group: undefined,
-}
-
-export const CLUSTER_HELP: About = {
+export const CLUSTER_USAGE: Usage = {
   usage: 'cluster VERB ...',
   does: 'make and operate a cluster: init, join, status, ...',
+  verbs: VERBS,
+  flags: {
+    witness: undefined,
+    discard: SWITCH,
+    output: FORMATS,
+    namespace: undefined,
+    group: undefined,
+  },
   details: `  init a=ADDRESS b=ADDRESS c=ADDRESS
             make certificates and settings, and a file for each other machine
               --witness c=ADDRESS    with two servers: a third machine that runs etcd only
@@ -75,7 +66,7 @@ export function parseClusterCommand(
 ): ClusterAsked | string {
   const verb = VERBS.find((one) => one === name)
   if (verb === undefined) return wrongVerb('cluster', name, VERBS)
-  const wrong = wrongWord(CLUSTER_FLAGS, flags)
+  const wrong = wrongWord(CLUSTER_USAGE.flags, flags)
   if (wrong !== undefined) return wrong
   const [first, ...more] = words
   if (verb === 'init') return parseInit(words, flags.get('witness'))

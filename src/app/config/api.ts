@@ -1,7 +1,7 @@
 import { userInfo } from 'node:os'
 import { DEFAULT_GROUP } from '../../core/registry/ids.ts'
 import { listOf, membersOf, parseJson, textOf, type Members } from '../../core/registry/json.ts'
-import { CairnError, type ErrorCode } from '../../kernel/errors.ts'
+import { CairnError, messageOf, type ErrorCode } from '../../kernel/errors.ts'
 import { didYouMean } from '../settings/suggest.ts'
 
 const CONFIGS = '/nacos/v3/admin/cs/'
@@ -53,21 +53,16 @@ export class ConfigApi {
   }
 
   /** `data` of the answer. */
-  async get(path: string, asked: Readonly<Record<string, string>>): Promise<unknown> {
+  async get(path: string, asked: Form): Promise<unknown> {
     return dataOf(await this.fetch(`${CONFIGS}${path}?${this.#query(asked)}`))
   }
 
   /** An answer of Cairn's own API. */
-  async own(path: string, asked: Readonly<Record<string, string>>): Promise<Members> {
-    const response = await this.fetch(`/cairn/v1/config/${path}?${this.#query(asked)}`)
-    return membersOf(parseJson(await response.text()))
+  async own(path: string, asked: Form): Promise<Members> {
+    return membersOf(await readOwn(this.#url, `config/${path}`, { ...this.#where, ...asked }))
   }
 
-  async post(
-    path: string,
-    asked: Readonly<Record<string, string>>,
-    headers: Readonly<Record<string, string>> = {},
-  ): Promise<unknown> {
+  async post(path: string, asked: Form, headers: Form = {}): Promise<unknown> {
     const body = new URLSearchParams(this.#query(asked))
     return dataOf(await this.fetch(CONFIGS + path, { method: 'POST', body, headers }))
   }
@@ -88,7 +83,7 @@ export class ConfigApi {
     return dataOf(await this.fetch(url, { method: 'POST', body: form }))
   }
 
-  async download(path: string, asked: Readonly<Record<string, string>>): Promise<Uint8Array> {
+  async download(path: string, asked: Form): Promise<Uint8Array> {
     return (await this.fetch(`${CONFIGS}${path}?${this.#query(asked)}`)).bytes()
   }
 
@@ -96,7 +91,7 @@ export class ConfigApi {
     return askServer(new URL(path, this.#url), init)
   }
 
-  #query(asked: Readonly<Record<string, string>>): string {
+  #query(asked: Form): string {
     return new URLSearchParams({ ...this.#where, ...asked }).toString()
   }
 }
@@ -128,7 +123,7 @@ export async function askServer(
 ): Promise<Response> {
   const response = await request(url, init).catch((error: unknown) => {
     const cause = error instanceof Error ? (error.cause ?? error) : error
-    const reason = cause instanceof Error ? cause.message : String(cause)
+    const reason = messageOf(cause)
     const { origin } = new URL(url)
     // The server ends the connection when it has read enough.
     if (/EPIPE|ECONNRESET/.test(reason) && init.body !== undefined) {
@@ -155,7 +150,7 @@ interface SeenNamespace {
 
 /** Namespaces in which this login may see something. */
 export async function seenNamespaces(url: string): Promise<readonly SeenNamespace[]> {
-  const me = membersOf(parseJson(await (await askServer(new URL('/cairn/v1/me', url), {})).text()))
+  const me = membersOf(await readOwn(url, 'me'))
   return listOf(me['namespaces']).map(({ id, services }) => {
     return { id: textOf(id), services: Number(services) }
   })
@@ -236,4 +231,24 @@ export async function allPages(
 function noneIfAbsent(error: unknown): Members {
   if (error instanceof CairnError && error.code === 'not_found') return {}
   throw error
+}
+export type Form = Readonly<Record<string, string>>
+
+/** The answer of Cairn's own API to a GET; `path` is below `/cairn/v1/`. */
+export function readOwn(url: string, path: string, query: Form = {}): Promise<unknown> {
+  return sendOwn(url, 'GET', path, query)
+}
+
+/** The same for any method. Only POST and PUT have the form in their body. */
+export async function sendOwn(
+  url: string,
+  method: 'GET' | 'POST' | 'PUT' | 'DELETE',
+  path: string,
+  form: Form = {},
+): Promise<unknown> {
+  const target = new URL(`/cairn/v1/${path}`, url)
+  const body = new URLSearchParams(form)
+  const hasBody = method === 'POST' || method === 'PUT'
+  if (!hasBody) target.search = body.toString()
+  return (await askServer(target, hasBody ? { method, body } : { method })).json()
 }

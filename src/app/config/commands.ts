@@ -5,13 +5,11 @@ import { ContentChecker } from '../../adapters/contents/content-checker.ts'
 import { typeInName } from '../../core/config-store/content-type.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { ServerWorld } from '../job.ts'
-import { allPages, ConfigApi } from './api.ts'
+import { allPages, ConfigApi, type Form } from './api.ts'
 import { readBytes, readText, writeBytes } from './files.ts'
 import { harmless, printRows, type Row } from './print.ts'
 import type { ConfigAsked } from './usage.ts'
 import { watchConfig } from './watch.ts'
-
-type Write = (text: string) => void
 
 const PAGE = 500
 /** Characters of a file that is checked. */
@@ -19,11 +17,9 @@ const CHECKED_MAX = 2 ** 20
 /** What a publication clears if it does not say it again. */
 const KEPT = ['type', 'desc', 'use', 'effect', 'schema', 'encryptedDataKey'] as const
 
-interface Running {
+interface Running extends Pick<ServerWorld, 'write' | 'note'> {
   readonly api: ConfigApi
   readonly asked: ConfigAsked
-  readonly write: Write
-  readonly note: Write
   readonly show: (rows: readonly Row[]) => void
 }
 
@@ -47,12 +43,13 @@ const COMMANDS: Readonly<Record<ConfigAsked['verb'], Run>> = {
     else show([{ ...rowOf(config), content }])
     return 0
   },
-  async set({ api, asked, show, note }, dataId, file) {
-    const { type } = asked
+  async set(running, dataId, file) {
+    const { type } = running.asked
     const content = readText(file)
-    const now = await publish(api, dataId, content, type === undefined ? {} : { type }, show)
+    const now = await publish(running, dataId, content, type === undefined ? {} : { type })
     const fault = await faultOf(textOf(now['type']), dataId, content)
-    if (fault !== undefined) note(`warning: ${file}:${fault}; it is published all the same\n`)
+    if (fault !== undefined)
+      running.note(`warning: ${file}:${fault}; it is published all the same\n`)
     return 0
   },
   async list({ api, asked, show, note }, pattern) {
@@ -73,7 +70,8 @@ const COMMANDS: Readonly<Record<ConfigAsked['verb'], Run>> = {
     show(found.map((entry) => changeOf(entry, versions.get(textOf(entry['id'])))))
     return 0
   },
-  async rollback({ api, show }, dataId, which) {
+  async rollback(running, dataId, which) {
+    const { api } = running
     // The id of a change is that of Nacos, and means what was there before it.
     const isId = (await versionsOf(api, dataId)).has(which)
     const old = isId
@@ -84,7 +82,7 @@ const COMMANDS: Readonly<Record<ConfigAsked['verb'], Run>> = {
       encryptedDataKey: textOf(old['encryptedDataKey']),
       changeMessage: isId ? '' : `brought back version ${which}`,
     }
-    await publish(api, dataId, textOf(old['content']), wanted, show)
+    await publish(running, dataId, textOf(old['content']), wanted)
     return 0
   },
   async export({ api, asked, write }, file, pattern) {
@@ -98,7 +96,7 @@ const COMMANDS: Readonly<Record<ConfigAsked['verb'], Run>> = {
     write(`${file}: ${length} configs\n`)
     return 0
   },
-  import: ({ api, asked, show }, file) => upload(api, file, asked, show),
+  import: upload,
   watch: ({ api, asked, show }) => watchConfig(api, asked, (row) => show([row])),
 }
 
@@ -110,11 +108,10 @@ async function read(api: ConfigApi, dataId: string): Promise<Members> {
 
 /** Publishes if nothing has changed since it was read. What `wanted` does not name stays. */
 async function publish(
-  api: ConfigApi,
+  { api, show }: Running,
   dataId: string,
   content: string,
-  wanted: Readonly<Record<string, string>>,
-  show: (rows: readonly Row[]) => void,
+  wanted: Form,
 ): Promise<Members> {
   if (content.trim() === '') throw new CairnError('invalid_argument', 'a config cannot be empty')
   const known = (await api.find(dataId)) ?? {}
@@ -158,12 +155,8 @@ async function versionsOf(api: ConfigApi, dataId: string): Promise<ReadonlyMap<s
   return new Map(versions.map((version) => [textOf(version['id']), version]))
 }
 
-async function upload(
-  api: ConfigApi,
-  file: string,
-  { policy, output }: ConfigAsked,
-  show: (rows: readonly Row[]) => void,
-): Promise<number> {
+async function upload({ api, asked, show }: Running, file: string): Promise<number> {
+  const { policy, output } = asked
   const form = new FormData()
   form.set('policy', policy)
   form.set('file', new File([readBytes(file)], 'configs.zip'))
@@ -197,7 +190,7 @@ function whyLeftOut(name: string): string {
 }
 
 /** Lines that are the same on both sides are left out. */
-function compare(held: string, wanted: string, write: Write): number {
+function compare(held: string, wanted: string, write: Running['write']): number {
   if (held === wanted) return 0
   const signs = { '1': '-', '-1': '+', '0': '' }
   for (const [side, line] of diff(held.split('\n'), wanted.split('\n'))) {

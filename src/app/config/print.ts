@@ -4,7 +4,7 @@ import type { Format } from '../flags.ts'
 export type Row = Readonly<Record<string, string | number | readonly string[] | readonly object[]>>
 
 export function printRows(rows: readonly Row[], format: Format): string {
-  if (format === 'json') return `${JSON.stringify(rows, undefined, 2)}\n`
+  if (format === 'json') return printJson(rows)
   if (format === 'yaml') return rows.length === 0 ? '[]\n' : rows.map(yamlItem).join('')
   return tableOf(rows)
 }
@@ -43,4 +43,8 @@ function lineOf(line: readonly string[], widths: readonly number[]): string {
     .map((cell, at) => cell.padEnd(widths[at] ?? 0))
     .join('  ')
     .trimEnd()
+}
+
+export function printJson(value: unknown): string {
+  return `${JSON.stringify(value, undefined, 2)}\n`
 }

@@ -1,6 +1,6 @@
-import type { About } from '../about.ts'
-import { FORMATS, formatIn, wrongLine, wrongVerb, type Flags, type Format } from '../flags.ts'
+import { formatIn, FORMATS, wrongLine, wrongVerb, type Format } from '../flags.ts'
 import { CONTENT_TYPES } from '../../core/nacos/parse-config.ts'
+import type { Usage } from '../job.ts'
 
 /** The words after each; those in brackets may be absent. */
 const ARGUMENTS = {
@@ -16,20 +16,20 @@ const ARGUMENTS = {
 } as const
 
 type Verb = keyof typeof ARGUMENTS
-export const VERBS: readonly string[] = Object.keys(ARGUMENTS)
+const VERBS: readonly string[] = Object.keys(ARGUMENTS)
 
-/** The flags of `cairn config`. */
-export const CONFIG_FLAGS: Flags = {
-  namespace: undefined,
-  group: undefined,
-  type: CONTENT_TYPES,
-  output: FORMATS,
-  policy: ['abort', 'skip', 'overwrite'],
-}
-
-export const CONFIG_HELP: About = {
+export const CONFIG_USAGE: Usage = {
   usage: 'config VERB ...',
   does: 'read and change configs: get, set, list, diff, history, ...',
+  verbs: VERBS,
+  /** The flags of `cairn config`. */
+  flags: {
+    namespace: undefined,
+    group: undefined,
+    type: CONTENT_TYPES,
+    output: FORMATS,
+    policy: ['abort', 'skip', 'overwrite'],
+  },
   details: `  get DATAID              print the content
   set DATAID FILE         publish a file; - is standard input
   list [PATTERN]          list names, types and md5; * matches any text
@@ -65,7 +65,7 @@ export function parseConfigCommand(
   flags: ReadonlyMap<string, string>,
 ): ConfigAsked | string {
   if (!isVerb(name)) return wrongVerb('config', name, VERBS)
-  const wrong = wrongLine(`config ${name}`, ARGUMENTS[name], words, CONFIG_FLAGS, flags)
+  const wrong = wrongLine(`config ${name}`, ARGUMENTS[name], words, CONFIG_USAGE.flags, flags)
   if (wrong !== undefined) return wrong
   const [first = '', second = ''] = words
   return {

@@ -1,4 +1,4 @@
-import { printRows } from '../config/print.ts'
+import { printJson, printRows } from '../config/print.ts'
 import type { Facts } from './facts.ts'
 import type { Fault } from './fleet.ts'
 import type { Member } from './members.ts'
@@ -67,5 +67,5 @@ export function jsonOf(
   const planned = plan.map(({ host, facts, action, version }) => {
     return { host, action, installed: facts.installed ?? null, version }
   })
-  return `${JSON.stringify({ faults, plan: planned, hosts: outcomes }, undefined, 2)}\n`
+  return printJson({ faults, plan: planned, hosts: outcomes })
 }

@@ -1,22 +1,19 @@
-import type { About } from '../about.ts'
-import { wrongWord, type Flags } from '../flags.ts'
+import { SWITCH, wrongWord } from '../flags.ts'
+import type { Usage } from '../job.ts'
 
-const SWITCH = ['true', 'false']
-
-export const DEPLOY_FLAGS: Flags = {
-  'dry-run': SWITCH,
-  yes: SWITCH,
-  back: SWITCH,
-  cluster: SWITCH,
-  openssh: SWITCH,
-  settings: undefined,
-  node: undefined,
-  output: ['table', 'json'],
-}
-
-export const DEPLOY_HELP: About = {
+export const DEPLOY_USAGE: Usage = {
   usage: 'deploy HOST ...',
   does: 'install or update Cairn on other machines, over ssh',
+  flags: {
+    'dry-run': SWITCH,
+    yes: SWITCH,
+    back: SWITCH,
+    cluster: SWITCH,
+    openssh: SWITCH,
+    settings: undefined,
+    node: undefined,
+    output: ['table', 'json'],
+  },
   details: `  cairn deploy admin@10.0.0.1
   HOST is what you type after ssh. You need root there, or sudo. The machine needs Linux
   with systemd, such as Debian 12, and no internet. It gets the version that you run here.
@@ -56,7 +53,7 @@ export function parseDeployCommand(
   hosts: readonly string[],
   flags: ReadonlyMap<string, string>,
 ): DeployAsked | string {
-  const wrong = wrongWord(DEPLOY_FLAGS, flags)
+  const wrong = wrongWord(DEPLOY_USAGE.flags, flags)
   if (wrong !== undefined) return wrong
   if (hosts.length === 0) return USAGE
   const twice = hosts.find((host, at) => hosts.indexOf(host) !== at)

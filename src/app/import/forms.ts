@@ -1,8 +1,6 @@
 import { listOf, membersOf, textOf, type Members } from '../../core/registry/json.ts'
 import { parseType } from '../../core/nacos/parse-config.ts'
-
-/** What makes a thing: the parameters that Nacos' API v1 takes for it. */
-export type Form = Readonly<Record<string, string>>
+import type { Form } from '../config/api.ts'
 
 export interface ConfigName {
   readonly tenant: string
@@ -17,7 +15,7 @@ export interface ServiceName {
 }
 
 /** The public namespace is '' here; v3 calls it `public`. */
-function idOf(namespace: unknown): string {
+export function idOf(namespace: unknown): string {
   const id = textOf(namespace)
   return id === 'public' ? '' : id
 }

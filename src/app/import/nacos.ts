@@ -1,6 +1,6 @@
 import { listOf, membersOf, textOf, type Members } from '../../core/registry/json.ts'
 import { CairnError } from '../../kernel/errors.ts'
-import { allPages, askServer, refusedBy, type Explain } from '../config/api.ts'
+import { allPages, askServer, refusedBy, type Explain, type Form } from '../config/api.ts'
 import {
   clusterForm,
   configForm,
@@ -9,7 +9,6 @@ import {
   namespaceForm,
   serviceForm,
   type ConfigName,
-  type Form,
   type ServiceName,
 } from './forms.ts'
 

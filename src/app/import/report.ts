@@ -1,5 +1,5 @@
 import { CairnError } from '../../kernel/errors.ts'
-import { printRows } from '../config/print.ts'
+import { printJson, printRows } from '../config/print.ts'
 
 export type Outcome = 'created' | 'changed' | 'same' | 'refused'
 
@@ -72,7 +72,7 @@ export class Report {
       .map(({ service, instances }) => ({ service, instances }))
     if (isJson) {
       const all = { imported: rows, refused: this.#refused, left: living }
-      return `${JSON.stringify(all, undefined, 2)}\n`
+      return printJson(all)
     }
     const refused = this.isWhole ? '' : `\n${printRows(refusedRows(this.#refused), 'table')}`
     const left = living.length === 0 ? '' : `\n${LEFT}\n${printRows(living, 'table')}`

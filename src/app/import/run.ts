@@ -1,7 +1,7 @@
 import { isOfDesktop } from '../../adapters/archive/names.ts'
 import { unpackConfigs } from '../../adapters/archive/unpack.ts'
 import { CairnError } from '../../kernel/errors.ts'
-import { userName } from '../config/api.ts'
+import { userName, type Form } from '../config/api.ts'
 import { readBytes } from '../config/files.ts'
 import { together } from '../together.ts'
 import {
@@ -10,7 +10,6 @@ import {
   hasSettings,
   namespaceForm,
   type ConfigName,
-  type Form,
   type ServiceName,
 } from './forms.ts'
 import { Connection, NacosV1, openNacos, type Nacos } from './nacos.ts'

@@ -1,22 +1,23 @@
-import type { About } from '../about.ts'
-import { wrongWord, type Flags } from '../flags.ts'
+import { SWITCH, wrongWord } from '../flags.ts'
+import type { Usage } from '../job.ts'
 import { isGarbled } from '../settings/garbled.ts'
 import type { Env } from '../settings/read.ts'
+import { idOf } from './forms.ts'
 
-/** The flags of `cairn import`. */
-export const IMPORT_FLAGS: Flags = {
-  url: undefined,
-  zip: undefined,
-  username: undefined,
-  password: undefined,
-  namespace: undefined,
-  users: ['true', 'false'],
-  output: ['table', 'json'],
-}
-
-export const IMPORT_HELP: About = {
+export const IMPORT_USAGE: Usage = {
   usage: 'import nacos',
   does: 'copy everything from a running Nacos to the running server',
+  verbs: ['nacos'],
+  /** The flags of `cairn import`. */
+  flags: {
+    url: undefined,
+    zip: undefined,
+    username: undefined,
+    password: undefined,
+    namespace: undefined,
+    users: SWITCH,
+    output: ['table', 'json'],
+  },
   details: `  --url URL            copy namespaces, configs, services and persistent instances of
                        this Nacos; run it again to copy what has changed since
   --zip FILE           copy an archive of configs
@@ -63,7 +64,7 @@ export function parseImportCommand(
 ): ImportAsked | string {
   const [url = '', file = ''] = [flags.get('url'), flags.get('zip')]
   if (words.join(' ') !== 'nacos' || (url === '') === (file === '')) return USAGE
-  const wrong = wrongWord(IMPORT_FLAGS, flags)
+  const wrong = wrongWord(IMPORT_USAGE.flags, flags)
   if (wrong !== undefined) return wrong
   const isJson = flags.get('output') === 'json'
   const namespace = flags.get('namespace')
@@ -78,8 +79,4 @@ export function parseImportCommand(
   const namespaces = namespace?.split(',').map(idOf)
   const hasUsers = flags.get('users') === 'true'
   return { isJson, from: { kind: 'server', url, username, password, namespaces, hasUsers } }
-}
-
-function idOf(namespace: string): string {
-  return namespace === 'public' ? '' : namespace
 }

@@ -3,7 +3,7 @@ import { faultOf } from '../../core/notify/answer.ts'
 import { sendSample } from '../../engine/notify/hook-admin.ts'
 import { listOf, membersOf, textOf } from '../../core/registry/json.ts'
 import { CairnError, messageOf } from '../../kernel/errors.ts'
-import { askServer } from '../config/api.ts'
+import { readOwn, sendOwn } from '../config/api.ts'
 import { printRows } from '../config/print.ts'
 import type { Format } from '../flags.ts'
 import type { JobWorld } from '../job.ts'
@@ -17,8 +17,7 @@ export function runNotify(asked: NotifyAsked, world: JobWorld): Promise<number> 
 }
 
 async function showStatus(output: Format, { url, write, note }: JobWorld): Promise<number> {
-  const answer: unknown = await (await askServer(new URL('/cairn/v1/webhooks', url), {})).json()
-  const webhooks = listOf(membersOf(answer)['webhooks'])
+  const webhooks = listOf(membersOf(await readOwn(url, 'webhooks'))['webhooks'])
   if (output === 'table' && webhooks.length === 0) note('the server has no webhooks\n')
   const rows = webhooks.map(({ name, server, waiting, lastSent, fault }) => ({
     webhook: textOf(name),
@@ -48,11 +47,8 @@ async function test(name: string, world: JobWorld): Promise<number> {
 
 /** One that was set over HTTP: the server alone knows it. */
 async function testSet(name: string, { here, url, write, note }: JobWorld): Promise<number> {
-  const target = new URL('/cairn/v1/webhooks/test', url)
-  target.searchParams.set('name', name)
   try {
-    const answer = await askServer(target, { method: 'POST' })
-    const { taken, fault } = membersOf(await answer.json())
+    const { taken, fault } = membersOf(await sendOwn(url, 'POST', 'webhooks/test', { name }))
     if (taken === true) write(`${name} has taken it\n`)
     else note(`cairn: ${name} has not taken it: ${textOf(fault)}\n`)
     return taken === true ? 0 : 1

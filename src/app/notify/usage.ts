@@ -1,13 +1,13 @@
-import type { About } from '../about.ts'
-import { FORMATS, formatIn, wrongLine, wrongVerb, type Flags, type Format } from '../flags.ts'
+import { formatIn, FORMATS, wrongLine, wrongVerb, type Format } from '../flags.ts'
+import type { Usage } from '../job.ts'
 
-export const NOTIFY_VERBS = ['status', 'test'] as const
+const VERBS = ['status', 'test'] as const
 
-export const NOTIFY_FLAGS: Flags = { output: FORMATS }
-
-export const NOTIFY_HELP: About = {
+export const NOTIFY_USAGE: Usage = {
   usage: 'notify VERB ...',
   does: 'messages to webhooks: status, test',
+  verbs: VERBS,
+  flags: { output: FORMATS },
   details: `  status       show for each webhook what waits, and whether messages arrive; ends with
                1 if one fails
                  -o table|json|yaml
@@ -28,10 +28,10 @@ export function parseNotifyCommand(
   [name = '', ...words]: readonly string[],
   flags: ReadonlyMap<string, string>,
 ): NotifyAsked | string {
-  const verb = NOTIFY_VERBS.find((one) => one === name)
-  if (verb === undefined) return wrongVerb('notify', name, NOTIFY_VERBS)
+  const verb = VERBS.find((one) => one === name)
+  if (verb === undefined) return wrongVerb('notify', name, VERBS)
   const [hook = ''] = words
   const wanted = verb === 'test' ? 'NAME' : ''
-  const wrong = wrongLine(`notify ${verb}`, wanted, words, NOTIFY_FLAGS, flags)
+  const wrong = wrongLine(`notify ${verb}`, wanted, words, NOTIFY_USAGE.flags, flags)
   return wrong ?? (verb === 'test' ? { verb, hook } : { verb, output: formatIn(flags) })
 }

@@ -1,11 +1,11 @@
 import { membersOf, textOf, type Members } from '../../core/registry/json.ts'
-import { askData, askServer } from '../config/api.ts'
+import { askData, sendOwn, type Form } from '../config/api.ts'
 import { printRows } from '../config/print.ts'
 import type { ServerWorld } from '../job.ts'
-import { formOf, type Form } from './form.ts'
+import { formOf } from './form.ts'
 import { history } from './history.ts'
 import { listServices } from './list.ts'
-import { override } from './override.ts'
+import { override, textRowOf } from './override.ts'
 import { stay } from './stay.ts'
 import type { ServiceAsked, Verb } from './usage.ts'
 import { metadataOf } from './values.ts'
@@ -60,13 +60,10 @@ async function deregister(asked: ServiceAsked, { url }: ServerWorld): Promise<nu
 /** Takes an instance out of the DNS answers; it stays registered. */
 async function drain(asked: ServiceAsked, { url, write }: ServerWorld): Promise<number> {
   const { ephemeral: _, ...form } = formOf(asked)
-  const target = new URL('/cairn/v1/instance/drain', url)
-  target.search = new URLSearchParams(form).toString()
   const method = asked.flags.get('undo') === 'true' ? 'DELETE' : 'POST'
-  const answer = membersOf(await (await askServer(target, { method })).json())
-  const row = Object.entries(answer).map(([name, value]) => [name, String(value)] as const)
+  const answer = membersOf(await sendOwn(url, method, 'instance/drain', form))
   const isForPeople = asked.output === 'table'
-  write(isForPeople ? drainText(answer) : printRows([Object.fromEntries(row)], asked.output))
+  write(isForPeople ? drainText(answer) : printRows([textRowOf(answer)], asked.output))
   return 0
 }
 

@@ -1,6 +1,5 @@
+import type { Form } from '../config/api.ts'
 import type { ServiceAsked } from './usage.ts'
-
-export type Form = Readonly<Record<string, string>>
 
 /** Which instance, in the words of Nacos' API. */
 export function formOf({ name, address, flags }: ServiceAsked): Form & {

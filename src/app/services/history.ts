@@ -1,10 +1,10 @@
 import { listOf, membersOf, textOf, textsOf, type Members } from '../../core/registry/json.ts'
-import { askServer } from '../config/api.ts'
-import { printRows, type Row } from '../config/print.ts'
+import { readOwn } from '../config/api.ts'
+import { printJson, printRows, type Row } from '../config/print.ts'
 import type { ServerWorld } from '../job.ts'
 import { momentOf } from './moment.ts'
 import type { ServiceAsked } from './usage.ts'
-import { explainName, overrideText } from './why.ts'
+import { explainName, instanceRows } from './why.ts'
 
 const ROWS = '50'
 /** Shown below what DNS answered then. */
@@ -20,7 +20,7 @@ export async function history(asked: ServiceAsked, world: ServerWorld): Promise<
   const limit = flags.get('limit') ?? (isThen ? ROWS_BEFORE : ROWS)
   const { found, hint } = await find(asked, world, { limit, at: at?.toString() ?? '' })
   const { changes } = found
-  if (output === 'json') world.write(`${JSON.stringify(found, undefined, 2)}\n`)
+  if (output === 'json') world.write(printJson(found))
   else if (!isThen)
     world.write(printRows(listOf(changes).map(name === '' ? fullRowOf : rowOf), output))
   else if (output === 'yaml') world.write(printRows(answeredIn(found), output))
@@ -73,24 +73,10 @@ function thenText({ name }: ServiceAsked, at: Temporal.Instant, found: Members):
 
 function answeredIn({ instances }: Members): readonly Row[] {
   const all = listOf(instances)
-  const isSplit = all.some(({ members }) => textsOf(members).length > 0)
-  const hasBridges = all.some(({ copiedFrom }) => copiedFrom !== undefined)
-  return all.map((one) => answeredOf(one, hasBridges, isSplit))
-}
-
-/** `isSplit`: members answered differently. */
-function answeredOf(one: Members, hasBridges: boolean, isSplit: boolean): Row {
-  const { host, port, cluster, weight, ...rest } = one
-  return {
-    answered: rest['in'] === true ? 'yes' : 'no',
-    address: `${textOf(host)}:${Number(port)}`,
-    cluster: textOf(cluster),
-    weight: Number(weight),
-    why: textOf(rest['text']) + overrideText(rest['override']),
-    since: textOf(rest['since']),
-    ...(hasBridges && { from: textOf(rest['copiedFrom']) }),
-    ...(isSplit && { at: textsOf(rest['members']).join() || 'all members' }),
-  }
+  const rows = instanceRows(all)
+  if (all.every(({ members }) => textsOf(members).length === 0)) return rows
+  // Members differ: each row says which of them answered so.
+  return all.map(({ members }, i) => ({ ...rows[i], at: textsOf(members).join() || 'all members' }))
 }
 
 /** One change of a service that is known. */
@@ -118,7 +104,7 @@ async function ask(
   url: string,
   { limit, at }: Bounds,
 ): Promise<Members> {
-  const target = new URL(name === '' ? '/cairn/v1/history' : '/cairn/v1/service/history', url)
+  const path = name === '' ? 'history' : 'service/history'
   const place = { namespaceId: flags.get('namespace') ?? '', groupName: flags.get('group') ?? '' }
   const changes: Members[] = []
   let first: Members | undefined
@@ -126,8 +112,7 @@ async function ask(
   for (let page = 0; page < PAGES_MAX; page++) {
     const left = String(Number(limit) - changes.length)
     const asked = { serviceName: name, ...place, at, before, limit: left }
-    target.search = new URLSearchParams(asked).toString()
-    const found = membersOf(await (await askServer(target, {})).json())
+    const found = membersOf(await readOwn(url, path, asked))
     first ??= found
     changes.push(...listOf(found['changes']))
     before = textOf(found['next'])

@@ -2,7 +2,7 @@ import { listOf, membersOf, textOf, textsOf, type Members } from '../../core/reg
 import { parseNamespaceId } from '../../core/registry/ids.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import { fits, parsePattern } from '../../kernel/pattern.ts'
-import { askServer, seenNamespaces } from '../config/api.ts'
+import { readOwn, seenNamespaces } from '../config/api.ts'
 import { printRows, type Row } from '../config/print.ts'
 import type { ServerWorld } from '../job.ts'
 import type { ServiceAsked } from './usage.ts'
@@ -60,8 +60,7 @@ async function find(asked: ServiceAsked, url: string): Promise<readonly Found[]>
 
 async function namespacesOf(url: string): Promise<readonly string[]> {
   try {
-    const answer = await askServer(new URL('/cairn/v1/namespaces', url), {})
-    return listOf(await answer.json()).map(({ namespace }) => textOf(namespace))
+    return listOf(await readOwn(url, 'namespaces')).map(({ namespace }) => textOf(namespace))
   } catch (error) {
     if (!(error instanceof CairnError)) throw error
     // A server of an earlier version that was not restarted yet.
@@ -78,14 +77,12 @@ async function findIn(
   { name, flags }: ServiceAsked,
   url: string,
 ): Promise<readonly Found[]> {
-  const target = new URL('/cairn/v1/services', url)
   const namespace = parseNamespaceId(namespaceId)
   const group = (flags.get('group') ?? '').toLowerCase()
   const found: Found[] = []
   for (let skip = 0, count = 1; skip < count; skip += PAGE) {
     const query = { namespaceId, search: partOf(name), skip: String(skip), limit: String(PAGE) }
-    target.search = new URLSearchParams(query).toString()
-    const page = membersOf(await (await askServer(target, {})).json())
+    const page = membersOf(await readOwn(url, 'services', query))
     count = Number(page['count'])
     found.push(...listOf(page['services']).map((one) => read(one, namespace)))
   }

@@ -1,5 +1,5 @@
 import { membersOf, textOf, type Members } from '../../core/registry/json.ts'
-import { askServer } from '../config/api.ts'
+import { sendOwn, type Form } from '../config/api.ts'
 import { printRows } from '../config/print.ts'
 import type { ServerWorld } from '../job.ts'
 import { formOf } from './form.ts'
@@ -11,16 +11,15 @@ export async function override(asked: ServiceAsked, { url, write }: ServerWorld)
   const { flags, output } = asked
   const { ephemeral: _, ...form } = formOf(asked)
   const isOver = flags.get('undo') === 'true'
-  const target = new URL('/cairn/v1/instance/override', url)
-  target.search = new URLSearchParams({ ...form, ...(isOver ? {} : wordsIn(flags)) }).toString()
-  const answer = await askServer(target, { method: isOver ? 'DELETE' : 'POST' })
-  const { override: shown, ...place } = membersOf(await answer.json())
+  const words = { ...form, ...(isOver ? {} : wordsIn(flags)) }
+  const answer = await sendOwn(url, isOver ? 'DELETE' : 'POST', 'instance/override', words)
+  const { override: shown, ...place } = membersOf(answer)
   if (output === 'table') write(textFor(place, shown, flags))
-  else write(printRows([{ ...rowOf(place), override: JSON.stringify(shown) }], output))
+  else write(printRows([{ ...textRowOf(place), override: JSON.stringify(shown) }], output))
   return 0
 }
 
-function wordsIn(flags: ServiceAsked['flags']): Readonly<Record<string, string>> {
+function wordsIn(flags: ServiceAsked['flags']): Form {
   const words = OVERRIDE_WORDS.filter((name) => flags.has(name)).map((name) => {
     const text = flags.get(name) ?? ''
     return [name, name === 'metadata' ? JSON.stringify(metadataOf(text)) : text]
@@ -29,7 +28,7 @@ function wordsIn(flags: ServiceAsked['flags']): Readonly<Record<string, string>>
   return { ...Object.fromEntries(words), scope, for: flags.get('for') ?? '' }
 }
 
-function rowOf(place: Members): Readonly<Record<string, string>> {
+export function textRowOf(place: Members): Form {
   return Object.fromEntries(Object.entries(place).map(([name, value]) => [name, String(value)]))
 }
 

@@ -1,7 +1,7 @@
 import { parseHost, parsePort } from '../../core/registry/ids.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { About } from '../about.ts'
-import { FORMATS, formatIn, wrongLine, type Flags, type Format } from '../flags.ts'
+import { formatIn, FORMATS, SWITCH, wrongLine, type Flags, type Format } from '../flags.ts'
 import { wrongValue } from './values.ts'
 
 export const VERBS = [
@@ -14,16 +14,6 @@ export const VERBS = [
   'override',
 ] as const
 export type Verb = (typeof VERBS)[number]
-
-const ARGUMENTS: Readonly<Record<Verb, string>> = {
-  services: '[PATTERN]',
-  why: 'NAME',
-  history: '[SERVICE]',
-  register: 'SERVICE ADDRESS:PORT',
-  deregister: 'SERVICE ADDRESS:PORT',
-  drain: 'SERVICE ADDRESS:PORT',
-  override: 'SERVICE ADDRESS:PORT',
-}
 
 export const SERVICE_HELP: Readonly<Record<Verb, About>> = {
   services: {
@@ -115,17 +105,17 @@ export const SERVICE_FLAGS: Readonly<Record<Verb, Flags>> = {
   services: { ...WHERE, ...OUTPUT },
   why: { ...WHERE, type: TYPES, client: undefined, ...OUTPUT },
   history: { ...WHERE, at: undefined, limit: undefined, ...OUTPUT },
-  register: { ...INSTANCE, weight: undefined, metadata: undefined, persistent: ['true', 'false'] },
-  deregister: { ...INSTANCE, persistent: ['true', 'false'] },
-  drain: { ...INSTANCE, undo: ['true', 'false'], ...OUTPUT },
+  register: { ...INSTANCE, weight: undefined, metadata: undefined, persistent: SWITCH },
+  deregister: { ...INSTANCE, persistent: SWITCH },
+  drain: { ...INSTANCE, undo: SWITCH, ...OUTPUT },
   override: {
     ...INSTANCE,
     weight: undefined,
-    enabled: ['true', 'false'],
+    enabled: SWITCH,
     metadata: undefined,
     for: undefined,
-    address: ['true', 'false'],
-    undo: ['true', 'false'],
+    address: SWITCH,
+    undo: SWITCH,
     ...OUTPUT,
   },
 }
@@ -149,8 +139,9 @@ export function parseServiceCommand(
   words: readonly string[],
   flags: ReadonlyMap<string, string>,
 ): ServiceAsked | string {
+  const wanted = SERVICE_HELP[verb].usage.slice(verb.length + 1)
   const wrong =
-    wrongLine(verb, ARGUMENTS[verb], words, SERVICE_FLAGS[verb], flags) ??
+    wrongLine(verb, wanted, words, SERVICE_FLAGS[verb], flags) ??
     wrongValue(flags) ??
     (verb === 'override' ? nothingToSet(flags) : undefined)
   if (wrong !== undefined) return wrong

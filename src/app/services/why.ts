@@ -2,15 +2,15 @@ import { listOf, membersOf, textOf, type Members } from '../../core/registry/jso
 import { hashLabel, plainName } from '../../core/dns/labels.ts'
 import { parseGroupName, parseNamespaceId, parseServiceName } from '../../core/registry/ids.ts'
 import { groupedName } from '../../core/registry/state.ts'
-import { askServer } from '../config/api.ts'
-import { printRows, type Row } from '../config/print.ts'
+import { readOwn, type Form } from '../config/api.ts'
+import { printJson, printRows, type Row } from '../config/print.ts'
 import type { ServerWorld } from '../job.ts'
 import type { ServiceAsked } from './usage.ts'
 
 /** `cairn why`: what DNS answers for a name, which instances it leaves out, and why. */
 export async function why(asked: ServiceAsked, { url, write, zone }: ServerWorld): Promise<number> {
   const explained = await explainName(asked, { url, zone })
-  if (asked.output === 'json') write(`${JSON.stringify(explained, undefined, 2)}\n`)
+  if (asked.output === 'json') write(printJson(explained))
   else write(`${headline(explained)}\n${printRows(rowsOf(explained), asked.output)}`)
   const isKnown = explained['service'] !== undefined || isHidden(explained)
   return isKnown || listOf(explained['answer']).length > 0 ? 0 : 4
@@ -32,7 +32,10 @@ function rowsOf(explained: Members): readonly Row[] {
       return { name: textOf(name), ttl: Number(ttl), type: textOf(type), data: textOf(data) }
     })
   }
-  const instances = listOf(explained['instances'])
+  return instanceRows(listOf(explained['instances']))
+}
+
+export function instanceRows(instances: readonly Members[]): readonly Row[] {
   const hasBridges = instances.some(({ copiedFrom }) => copiedFrom !== undefined)
   return instances.map((one) => rowOf(one, hasBridges))
 }
@@ -51,7 +54,7 @@ function rowOf(instance: Members, hasBridges: boolean): Row {
 }
 
 /** What an operator has set of it, beside what its client says. */
-export function overrideText(override: unknown): string {
+function overrideText(override: unknown): string {
   const { by, set, client, ends } = membersOf(override)
   if (set === undefined) return ''
   const said = membersOf(client)
@@ -118,13 +121,7 @@ async function explain(asked: ServiceAsked, url: string): Promise<Members> {
   return isSure ? explained : ask(asked, url, { type: 'A', ...typed })
 }
 
-async function ask(
-  { flags }: ServiceAsked,
-  url: string,
-  question: Readonly<Record<string, string>>,
-): Promise<Members> {
-  const target = new URL('/cairn/v1/dns/explain', url)
+async function ask({ flags }: ServiceAsked, url: string, question: Form): Promise<Members> {
   const usual = { type: flags.get('type') ?? 'SRV', client: flags.get('client') ?? '' }
-  target.search = new URLSearchParams({ ...usual, ...question }).toString()
-  return membersOf(await (await askServer(target, {})).json())
+  return membersOf(await readOwn(url, 'dns/explain', { ...usual, ...question }))
 }

@@ -7,10 +7,7 @@ import type { Settings } from './settings.ts'
 import type { Mistake } from './toml.ts'
 
 /** Mistakes that only show when two settings are seen together. */
-export function checkTogether(
-  settings: Settings,
-  rows: readonly { readonly key: string; readonly origin: string }[],
-): readonly Mistake[] {
+export function checkTogether(settings: Settings, rows: Rows): readonly Mistake[] {
   const where = (key: string): string => rows.find((row) => row.key === key)?.origin ?? key
   return [
     ...portsThatClash(settings, where),
@@ -26,6 +23,7 @@ export function checkTogether(
   ]
 }
 
+type Rows = readonly { readonly key: string; readonly origin: string }[]
 type Where = (key: string) => string
 
 function* portsThatClash({ http, grpc, peer, dns }: Settings, where: Where): Iterable<Mistake> {
@@ -152,10 +150,7 @@ function* clusterThatLacks({ server, cluster }: Settings, where: Where): Iterabl
   yield { where: where(key), what: `${key}: several members need ${missing}` }
 }
 
-function* bridgesThatLack(
-  { bridge }: Settings,
-  rows: readonly { readonly key: string; readonly origin: string }[],
-): Iterable<Mistake> {
+function* bridgesThatLack({ bridge }: Settings, rows: Rows): Iterable<Mistake> {
   for (const { name, url, username, passwordFile } of bridge) {
     const key = `bridge.${name}`
     const isSaid = (row: (typeof rows)[number]): boolean =>
@@ -182,10 +177,7 @@ function isShared(a: BridgeSettings, b: BridgeSettings): boolean {
   return a.namespaces.some((id) => b.namespaces.includes(id))
 }
 
-function* webhooksThatLack(
-  { notify }: Settings,
-  rows: readonly { readonly key: string; readonly origin: string }[],
-): Iterable<Mistake> {
+function* webhooksThatLack({ notify }: Settings, rows: Rows): Iterable<Mistake> {
   for (const { name, url, template, secretFile } of notify) {
     const section = `notify.${name}`
     const said = rows.filter((row) => row.key.startsWith(`${section}.`) && row.origin !== 'default')

@@ -58,6 +58,10 @@ export const NAMESPACE_ID: KeyKind<NamespaceId> = {
   read: (text) => orUndefined(() => parseNamespaceId(text)),
 }
 
+export const NAMESPACE: Kind<NamespaceId> = stringKind('the id of a namespace', (id) =>
+  NAMESPACE_ID.read(id),
+)
+
 export const ZONE: KeyKind<string> = {
   what: 'DNS name',
   word: 'name',
@@ -124,7 +128,7 @@ function isLabel(label: string): boolean {
 }
 
 /** A DNS name below the root, lower case, with its final dot. */
-export const ZONE_NAME: Kind<string> = stringKind('a DNS name such as nacos.', readZone, showText)
+export const ZONE_NAME: Kind<string> = stringKind('a DNS name such as nacos.', readZone)
 
 function readZone(text: string): string | undefined {
   const name = text.toLowerCase().replace(/\.$/, '')

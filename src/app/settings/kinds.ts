@@ -30,7 +30,12 @@ export function problem<T>(text: string): Parsed<T> {
   return { ok: false, problem: text }
 }
 
-export function showText(value: string): string {
+/** What was written: a text without the spaces around it, or a value of TOML. */
+export function valueOf(raw: Raw): unknown {
+  return raw.form === 'text' ? raw.text.trim() : raw.value
+}
+
+export function showText(value: unknown): string {
   return JSON.stringify(value)
 }
 
@@ -58,7 +63,7 @@ function showValue(value: unknown): string {
 export function stringKind<T>(
   expects: string,
   read: (text: string) => T | undefined,
-  show: (value: T) => string,
+  show: (value: T) => string = showText,
 ): Kind<T> {
   const wrong = (raw: Raw): Parsed<T> => problem(`expected ${expects}, got ${showRaw(raw)}`)
   return {
@@ -66,7 +71,7 @@ export function stringKind<T>(
     arity: 'one',
     show,
     parse(raw) {
-      const text = raw.form === 'text' ? raw.text.trim() : raw.value
+      const text = valueOf(raw)
       if (typeof text !== 'string') return wrong(raw)
       const value = read(text)
       return value === undefined ? wrong(raw) : ok(value)
@@ -79,15 +84,11 @@ export const FLAG: Kind<boolean> = {
   arity: 'switch',
   show: String,
   parse(raw) {
-    const value = raw.form === 'text' ? readBoolean(raw.text.trim()) : raw.value
+    const value = valueOf(raw)
     if (typeof value === 'boolean') return ok(value)
+    if (raw.form === 'text' && (value === 'true' || value === 'false')) return ok(value === 'true')
     return problem(`expected true or false, got ${showRaw(raw)}`)
   },
-}
-
-function readBoolean(text: string): boolean | undefined {
-  if (text === 'true') return true
-  return text === 'false' ? false : undefined
 }
 
 export function integer(min: number, max: number): Kind<number> {
@@ -111,6 +112,8 @@ export function integer(min: number, max: number): Kind<number> {
 function readInteger(text: string): number | undefined {
   return /^[+-]?\d{1,15}$/.test(text) ? Number(text) : undefined
 }
+
+export const MIB: number = 2 ** 20
 
 const TIME_UNITS: readonly (readonly [string, number])[] = [
   ['h', 3_600_000],
@@ -193,8 +196,8 @@ function bounded<T extends number>(
 
 /** Numbers are written with and without quotes. */
 function textOf(raw: Raw): string {
-  if (raw.form === 'text') return raw.text.trim()
-  return typeof raw.value === 'string' || typeof raw.value === 'number' ? String(raw.value) : ''
+  const value = valueOf(raw)
+  return typeof value === 'string' || typeof value === 'number' ? String(value) : ''
 }
 
 function readSize(text: string): number | undefined {
@@ -213,7 +216,7 @@ function showAmount(value: number, units: readonly (readonly [string, number])[]
 export function text(what: string, max: number): Kind<string> {
   const fits = (value: string): string | undefined =>
     value !== '' && value.length <= max && !hasControls(value) ? value : undefined
-  return stringKind(what, fits, showText)
+  return stringKind(what, fits)
 }
 
 function hasControls(value: string): boolean {
@@ -222,14 +225,12 @@ function hasControls(value: string): boolean {
 
 export function choice<const T extends string>(names: readonly T[]): Kind<T> {
   const find = (value: string): T | undefined => names.find((name) => name === value)
-  return stringKind(names.join(' or '), find, showText)
+  return stringKind(names.join(' or '), find)
 }
 
 /** An IPv4 or IPv6 literal to listen on. */
-export const ADDRESS: Kind<string> = stringKind(
-  'an IPv4 or IPv6 address',
-  (value) => (parseIPv4(value) !== undefined || parseIPv6(value) !== undefined ? value : undefined),
-  showText,
+export const ADDRESS: Kind<string> = stringKind('an IPv4 or IPv6 address', (value) =>
+  parseIPv4(value) !== undefined || parseIPv6(value) !== undefined ? value : undefined,
 )
 
 /** 0: any free port. */
@@ -240,15 +241,17 @@ export const PORT_OR_OFF: Kind<number | 'off'> = {
   arity: 'one',
   show: (value) => (value === 'off' ? showText(value) : PORT.show(value)),
   parse(raw) {
-    const value = raw.form === 'text' ? raw.text.trim() : raw.value
+    const value = valueOf(raw)
     if (value === 'off') return ok(value)
     const port = PORT.parse(raw)
     return port.ok ? port : problem(`expected off or a port 0…65535, got ${showRaw(raw)}`)
   },
 }
 
-export const OPTIONAL_PATH: Kind<string> = stringKind(
-  'a path, or nothing',
-  (path) => (path.length <= 4_096 ? path : undefined),
-  showText,
+export const OPTIONAL_PATH: Kind<string> = stringKind('a path, or nothing', (path) =>
+  path.length <= 4_096 ? path : undefined,
+)
+
+export const OPTIONAL_NAME: Kind<string> = stringKind('a name, or nothing', (name) =>
+  name.length <= 255 && !hasControls(name) ? name : undefined,
 )

@@ -1,15 +1,18 @@
 import { NacosError } from '../../../client/errors.ts'
 import { parseServers } from '../../../client/servers.ts'
 import type { BridgePlace } from '../../../core/bridge/listed.ts'
-import {
-  parseBridgeName,
-  parseNamespaceId,
-  type BridgeName,
-  type NamespaceId,
-} from '../../../core/registry/ids.ts'
+import { parseBridgeName, type BridgeName, type NamespaceId } from '../../../core/registry/ids.ts'
 import { millis, type Millis } from '../../../kernel/ids.ts'
-import { choice, duration, integer, OPTIONAL_PATH, showText, stringKind, text } from '../kinds.ts'
-import { listOf, orUndefined } from '../kinds-many.ts'
+import {
+  choice,
+  duration,
+  integer,
+  OPTIONAL_NAME,
+  OPTIONAL_PATH,
+  stringKind,
+  text,
+} from '../kinds.ts'
+import { listOf, NAMESPACE } from '../kinds-many.ts'
 import type { Take } from '../take.ts'
 
 /** Another registry, whose services are found here: `[bridge.NAME]`. */
@@ -36,7 +39,7 @@ export interface BridgeSettings {
 
 const HOUR = millis(3_600_000)
 
-const SERVERS = stringKind('URLs such as http://10.0.0.5:8848, with commas', readServers, showText)
+const SERVERS = stringKind('URLs such as http://10.0.0.5:8848, with commas', readServers)
 
 function readServers(given: string): string | undefined {
   try {
@@ -46,18 +49,6 @@ function readServers(given: string): string | undefined {
     throw error
   }
 }
-
-const NAMESPACE = stringKind(
-  'the id of a namespace',
-  (id) => orUndefined(() => parseNamespaceId(id)),
-  showText,
-)
-
-const USER = stringKind(
-  'a name, or nothing',
-  (name) => (name.length <= 255 && !/\p{Cc}/u.test(name) ? name : undefined),
-  showText,
-)
 
 /** `names`: those of the file; what is no name is a mistake of its own. */
 export function describeBridges(take: Take, names: readonly string[]): readonly BridgeSettings[] {
@@ -74,7 +65,7 @@ function describeBridge(take: Take, name: BridgeName): BridgeSettings {
     url: take(`${section}.url`, SERVERS, '', {
       doc: 'Its servers.',
     }),
-    username: take(`${section}.username`, USER, '', {
+    username: take(`${section}.username`, OPTIONAL_NAME, '', {
       doc: 'User name there, if it asks for a login.',
     }),
     passwordFile: take(`${section}.password_file`, OPTIONAL_PATH, '', {

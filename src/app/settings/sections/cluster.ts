@@ -1,6 +1,6 @@
 import { octetsOf } from '../../../kernel/ip.ts'
 import { parseMemberName, type MemberName } from '../../../core/membership/ids.ts'
-import { OPTIONAL_PATH, showText, stringKind, type Kind } from '../kinds.ts'
+import { OPTIONAL_NAME, OPTIONAL_PATH, showText, stringKind, type Kind } from '../kinds.ts'
 import { listOf, orUndefined } from '../kinds-many.ts'
 import type { Take } from '../take.ts'
 
@@ -51,7 +51,7 @@ export function readMember(text: string): MemberSetting | undefined {
 const HOST_NAME =
   /^(?=.{1,253}$)[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?(\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*$/i
 
-const ETCD: Kind<string> = stringKind('a URL such as https://10.0.0.1:2379', readEtcd, showText)
+const ETCD: Kind<string> = stringKind('a URL such as https://10.0.0.1:2379', readEtcd)
 
 function readEtcd(text: string): string | undefined {
   const url = URL.parse(text)
@@ -84,9 +84,3 @@ export function describeCluster(take: Take): ClusterSettings {
     }),
   }
 }
-
-const OPTIONAL_NAME: Kind<string> = stringKind(
-  'a name, or nothing',
-  (name) => (name.length <= 255 && !/\p{Cc}/u.test(name) ? name : undefined),
-  showText,
-)

@@ -1,10 +1,9 @@
 import type { HistoryLimits } from '../../../engine/configs/history.ts'
 import type { ConfigLimits } from '../../../engine/configs/room.ts'
 import { millis } from '../../../kernel/ids.ts'
-import { integer, size } from '../kinds.ts'
+import { integer, MIB, size } from '../kinds.ts'
 import type { Take } from '../take.ts'
 
-const MIB = 2 ** 20
 const DAY_MS = 86_400_000
 
 export interface ConfigSettings extends ConfigLimits, HistoryLimits {

@@ -1,8 +1,6 @@
 import type { GrpcMaxima } from '../../../adapters/grpc/front.ts'
-import { choice, integer, OPTIONAL_PATH, PORT_OR_OFF, size } from '../kinds.ts'
+import { choice, integer, MIB, OPTIONAL_PATH, PORT_OR_OFF, size } from '../kinds.ts'
 import type { Take } from '../take.ts'
-
-const MIB = 2 ** 20
 
 export interface GrpcSettings extends GrpcMaxima {
   /** 0: `http.port` + 1000 if it is free, else any. */

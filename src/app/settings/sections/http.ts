@@ -1,10 +1,8 @@
 import type { AdmissionLimits } from '../../../adapters/http/admission/admission.ts'
-import { integer, OPTIONAL_PATH, PORT, size, text } from '../kinds.ts'
+import { integer, MIB, OPTIONAL_PATH, PORT, size, text } from '../kinds.ts'
 import { listOf } from '../kinds-many.ts'
 import { NETWORK, type Network } from '../network.ts'
 import type { Take } from '../take.ts'
-
-const MIB = 2 ** 20
 
 export interface HttpSettings extends AdmissionLimits {
   /** 0: any free port. */

@@ -1,10 +1,8 @@
 import { METADATA_BYTES_MAX, METADATA_KEYS_MAX } from '../../../core/registry/records.ts'
 import type { NamingLimits } from '../../../engine/naming/room.ts'
 import { millis, type Millis } from '../../../kernel/ids.ts'
-import { duration, FLAG, integer, size } from '../kinds.ts'
+import { duration, FLAG, integer, MIB, size } from '../kinds.ts'
 import type { Take } from '../take.ts'
-
-const MIB = 2 ** 20
 
 export interface NamingSettings extends NamingLimits {
   readonly metadataKeysMax: number

@@ -1,10 +1,10 @@
 import { isHookUrl, NAME_MAX, TEMPLATES, type TemplateName } from '../../../core/notify/hook.ts'
 import { EVENTS, TROUBLE, type NoticeEvent } from '../../../core/notify/notice.ts'
 import { remindMsOf } from '../../../core/notify/reminders.ts'
-import { parseNamespaceId, type NamespaceId } from '../../../core/registry/ids.ts'
+import type { NamespaceId } from '../../../core/registry/ids.ts'
 import { isShortName } from '../../../kernel/short-name.ts'
-import { choice, OPTIONAL_PATH, showText, stringKind, text } from '../kinds.ts'
-import { listOf, orUndefined } from '../kinds-many.ts'
+import { choice, OPTIONAL_PATH, stringKind, text } from '../kinds.ts'
+import { listOf, NAMESPACE } from '../kinds-many.ts'
 import { NETWORK, type Network } from '../network.ts'
 import type { Take } from '../take.ts'
 
@@ -24,22 +24,12 @@ export interface NotifySettings {
   readonly networks: readonly Network[]
 }
 
-const URL_KIND = stringKind(
-  'a URL such as https://hooks.example.com/cairn',
-  (value) => (isHookUrl(value) ? value : undefined),
-  showText,
+const URL_KIND = stringKind('a URL such as https://hooks.example.com/cairn', (value) =>
+  isHookUrl(value) ? value : undefined,
 )
 
-const NAMESPACE = stringKind(
-  'the id of a namespace',
-  (id) => orUndefined(() => parseNamespaceId(id)),
-  showText,
-)
-
-const REMIND = stringKind(
-  '"off", or a duration from 10m to 30d',
-  (value) => (remindMsOf(value) === undefined ? undefined : value),
-  showText,
+const REMIND = stringKind('"off", or a duration from 10m to 30d', (value) =>
+  remindMsOf(value) === undefined ? undefined : value,
 )
 
 /** `names`: those of the file; what is no name is a mistake of its own. */

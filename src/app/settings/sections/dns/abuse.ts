@@ -1,5 +1,5 @@
 import { parseSecret } from '../../../../core/dns/cookie/cookies.ts'
-import { choice, integer, showText, stringKind, type Kind } from '../../kinds.ts'
+import { choice, integer, stringKind, type Kind } from '../../kinds.ts'
 import { listOf } from '../../kinds-many.ts'
 import { NETWORK, networks, type Network } from '../../network.ts'
 import type { Take } from '../../take.ts'
@@ -16,10 +16,8 @@ export interface DnsAbuseSettings {
 }
 
 /** Other servers take the same 32 digits, so that all of a zone can share them (RFC 9018). */
-const COOKIE_SECRET: Kind<string> = stringKind(
-  'a secret of 32 hexadecimal digits',
-  (text) => (parseSecret(text) === undefined ? undefined : text.toLowerCase()),
-  showText,
+const COOKIE_SECRET: Kind<string> = stringKind('a secret of 32 hexadecimal digits', (text) =>
+  parseSecret(text) === undefined ? undefined : text.toLowerCase(),
 )
 
 /** Loopback, RFC 1918, link-local and ULA: our own networks, from which nobody forges addresses. */

@@ -15,6 +15,7 @@ import {
   showText,
   stringKind,
   text,
+  valueOf,
   type Kind,
 } from '../../kinds.ts'
 import { LABEL, listOf, orUndefined, tableOf, ZONE, ZONE_NAME } from '../../kinds-many.ts'
@@ -40,14 +41,10 @@ export interface DnsAnswerSettings {
   readonly nsid: string
 }
 
-const REVERSE_ZONE: Kind<string> = stringKind(
-  'a reverse zone such as 10.in-addr.arpa.',
-  (text) => {
-    const zone = ZONE.read(text)
-    return zone !== undefined && /\.(in-addr|ip6)\.arpa\.$/.test(zone) ? zone : undefined
-  },
-  showText,
-)
+const REVERSE_ZONE: Kind<string> = stringKind('a reverse zone such as 10.in-addr.arpa.', (text) => {
+  const zone = ZONE.read(text)
+  return zone !== undefined && /\.(in-addr|ip6)\.arpa\.$/.test(zone) ? zone : undefined
+})
 
 /** How many instances an answer names: by size (`auto`), every one, or at most so many. */
 export type Answers = 'auto' | 'all' | number
@@ -57,7 +54,7 @@ export const ANSWERS: Kind<Answers> = {
   arity: 'one',
   show: (value) => (typeof value === 'number' ? String(value) : showText(value)),
   parse(raw) {
-    const value = raw.form === 'text' ? raw.text.trim() : raw.value
+    const value = valueOf(raw)
     if (value === 'auto' || value === 'all') return ok(value)
     const n = typeof value === 'string' && !/^\d{1,2}$/.test(value) ? Number.NaN : Number(value)
     const isCount = typeof value !== 'boolean' && Number.isInteger(n) && n >= 1 && n <= 64
@@ -69,7 +66,7 @@ const NAMESPACE: Kind<NamespaceId> = nacosName('a namespace id', parseNamespaceI
 const GROUP: Kind<GroupName> = nacosName('a group name', parseGroupName)
 
 function nacosName<T extends string>(expects: string, parse: (text: string) => T): Kind<T> {
-  return stringKind(expects, (text) => orUndefined(() => parse(text)), showText)
+  return stringKind(expects, (text) => orUndefined(() => parse(text)))
 }
 
 export function describeDnsAnswers(take: Take, name: string): DnsAnswerSettings {
@@ -95,17 +92,6 @@ export function describeDnsAnswers(take: Take, name: string): DnsAnswerSettings 
     answers: take('dns.answers', ANSWERS, 'auto', {
       doc: 'Instances per answer: auto, all, or the largest number.',
     }),
-    ...describeDnsNames(take, name),
-  }
-}
-
-type DnsNames = Pick<
-  DnsAnswerSettings,
-  'reverseZones' | 'namespaceAliases' | 'groupAliases' | 'strictSrv' | 'nsid'
->
-
-function describeDnsNames(take: Take, name: string): DnsNames {
-  return {
     reverseZones: take('dns.reverse_zones', listOf(REVERSE_ZONE, 0), [], {
       doc: 'Reverse zones for PTR answers, such as 10.in-addr.arpa.',
     }),

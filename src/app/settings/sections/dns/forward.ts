@@ -13,6 +13,7 @@ import {
   showText,
   size,
   stringKind,
+  valueOf,
   type Kind,
 } from '../../kinds.ts'
 import { listOf, tableOf, ZONE } from '../../kinds-many.ts'
@@ -46,7 +47,6 @@ const UPSTREAM: Kind<string> = stringKind(
     const parsed = parseUpstream(text)
     return parsed === undefined ? undefined : formatUpstream(parsed)
   },
-  showText,
 )
 
 /** What `UPSTREAM` has let through. */
@@ -55,10 +55,8 @@ export function upstreamAddresses(texts: readonly string[]): readonly UpstreamAd
 }
 
 /** A network, or the word for those that this machine has an address in. */
-const CLIENTS: Kind<string> = stringKind(
-  'a network such as 10.0.0.0/8, or attached',
-  (text) => (text === 'attached' || isCidr(text) ? text : undefined),
-  showText,
+const CLIENTS: Kind<string> = stringKind('a network such as 10.0.0.0/8, or attached', (text) =>
+  text === 'attached' || isCidr(text) ? text : undefined,
 )
 
 /** A path, or `off`, which becomes undefined. */
@@ -67,7 +65,7 @@ const PATH_OR_OFF: Kind<string | undefined> = {
   arity: 'one',
   show: (path) => showText(path ?? 'off'),
   parse(raw) {
-    const path = raw.form === 'text' ? raw.text.trim() : raw.value
+    const path = valueOf(raw)
     if (path === 'off') return ok(undefined)
     const isPath = typeof path === 'string' && path.includes('/') && path.length <= 4_096
     return isPath ? ok(path) : problem(`expected a path or off, got ${showRaw(raw)}`)
@@ -126,22 +124,6 @@ export function describeDnsForward(take: Take): DnsForwardSettings {
     forwardPrivateReverse: take('dns.forward_private_reverse', FLAG, true, {
       doc: 'Forward PTR queries for private addresses. false: answer NXDOMAIN.',
     }),
-    ...describeForwardLimits(take),
-  }
-}
-
-type Limits = Pick<
-  DnsForwardSettings,
-  | 'forwardInFlightMax'
-  | 'forwardPerClientMax'
-  | 'cacheBytes'
-  | 'cacheTtlMax'
-  | 'cacheNegativeTtlMax'
-  | 'serveStaleMs'
->
-
-function describeForwardLimits(take: Take): Limits {
-  return {
     forwardInFlightMax: take('dns.forward_in_flight_max', integer(1, 65_535), 1_000, {
       doc: 'Forwarded queries at the same time. The same number may wait.',
     }),

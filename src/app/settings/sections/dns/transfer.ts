@@ -57,7 +57,7 @@ const SECRET_MIN = 8
 const SECRET_MAX = 512
 
 /** Shown only where it is masked. */
-const SECRET: Kind<string> = stringKind('a secret in base64', readSecret, showText)
+const SECRET: Kind<string> = stringKind('a secret in base64', readSecret)
 
 export function readSecret(text: string): string | undefined {
   if (!/^(?:[\w+/]{4})*(?:[\w+/]{2}==|[\w+/]{3}=)?$/.test(text) || text.includes('_')) {

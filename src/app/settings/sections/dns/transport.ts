@@ -1,8 +1,6 @@
 import { millis, type Millis } from '../../../../kernel/ids.ts'
-import { choice, duration, FLAG, integer, size } from '../../kinds.ts'
+import { choice, duration, FLAG, integer, MIB, size } from '../../kinds.ts'
 import type { HostFacts, Take } from '../../take.ts'
-
-const MIB = 2 ** 20
 
 /** How it is carried. */
 export interface DnsTransportSettings {

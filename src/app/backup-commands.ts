@@ -9,7 +9,7 @@ import { restoreEtcd } from '../adapters/etcd/restore.ts'
 import { restore } from '../adapters/sqlite/restore.ts'
 import { SqliteStore } from '../adapters/sqlite/sqlite-store.ts'
 import { ADMINISTRATORS } from '../core/access/records.ts'
-import { CairnError } from '../kernel/errors.ts'
+import { CairnError, codeOf } from '../kernel/errors.ts'
 import { withKey } from './access/server-key.ts'
 import { giveToOwnerOf } from './cluster/files.ts'
 import { refusedBy, request } from './config/api.ts'
@@ -132,8 +132,7 @@ async function* toItsEnd(response: Response, url: string): AsyncGenerator<Uint8A
 }
 
 function isRefused(error: unknown): boolean {
-  const cause = error instanceof Error ? error.cause : undefined
-  return cause instanceof Error && 'code' in cause && cause.code === 'ECONNREFUSED'
+  return error instanceof Error && codeOf(error.cause) === 'ECONNREFUSED'
 }
 
 /** A folder that may not be read looks as if it were empty. */
@@ -141,7 +140,6 @@ function checkRights(folder: string): void {
   try {
     accessSync(folder, constants.R_OK | constants.W_OK | constants.X_OK)
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return
-    throw error
+    if (codeOf(error) !== 'ENOENT') throw error
   }
 }

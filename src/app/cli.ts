@@ -1,4 +1,5 @@
 import { isAbsolute, join } from 'node:path'
+import { EXIT } from './failure.ts'
 import { help } from './help.ts'
 import type { Job } from './job.ts'
 import { readLine } from './settings/command-line.ts'
@@ -32,10 +33,6 @@ export interface Build {
   /** Such as `linux-x64`. */
   readonly platform: string
 }
-
-/** sysexits.h: EX_CONFIG. systemd does not restart a server that ends with it. */
-const EXIT_BAD_SETTINGS = 78
-const EXIT_WRONG_USAGE = 2
 
 /** What is to be done; printing and ending is the caller's part. */
 export type Command =
@@ -73,7 +70,7 @@ export function readCommand(world: CliWorld): Command {
   if (line.switches.has('help')) return { kind: 'print', text: help(line.topics, table) }
   if (line.switches.has('version')) return { kind: 'print', text: versionLine(world.build) }
   if (line.mistakes.length > 0) return wrongUsage(line.mistakes, line.command)
-  const path = fileOf(world, line.config ?? nonEmpty(world.env['CAIRN_CONFIG']))
+  const path = fileOf(world, line.config ?? (world.env['CAIRN_CONFIG'] || undefined))
   const { mistakes, ...read } = readAll(world, path, line.flags)
   const { settings, rows, warnings, file } = read
   const { command } = line
@@ -87,7 +84,7 @@ export function readCommand(world: CliWorld): Command {
   const runnable = { settings, rows, warnings, file }
   const target = fileOf(world, line.file) ?? ''
   if (command === 'restore') return { kind: command, ...runnable, target }
-  const url = line.server ?? nonEmpty(world.env['CAIRN_SERVER'])
+  const url = line.server ?? (world.env['CAIRN_SERVER'] || undefined)
   if (url !== undefined && !/^https?:\/\//.test(url)) {
     return wrongUsage([`--server (CAIRN_SERVER) is a URL such as http://10.0.0.1:8848, not ${url}`])
   }
@@ -125,15 +122,11 @@ function versionLine({ version, node, platform }: Build): string {
 function wrongUsage(mistakes: readonly string[], command = 'server'): Command {
   const text = mistakes.map((mistake) => `cairn: ${mistake}\n`).join('')
   const topic = command === 'server' ? '' : ` ${command}`
-  return { kind: 'fail', text: `${text}Try cairn help${topic}.\n`, exitCode: EXIT_WRONG_USAGE }
+  return { kind: 'fail', text: `${text}Try cairn help${topic}.\n`, exitCode: EXIT.WRONG_USAGE }
 }
 
 function badSettings(mistakes: readonly Mistake[]): Command {
-  return { kind: 'fail', text: showMistakes(mistakes), exitCode: EXIT_BAD_SETTINGS }
-}
-
-function nonEmpty(text: string | undefined): string | undefined {
-  return text === '' ? undefined : text
+  return { kind: 'fail', text: showMistakes(mistakes), exitCode: EXIT.BAD_SETTINGS }
 }
 
 function fileOf({ folder }: CliWorld, name: string | undefined): string | undefined {
@@ -148,7 +141,6 @@ function openFile(world: CliWorld, named: string | undefined): TomlFile | Mistak
     if (text !== undefined) return parseToml(path, text)
     return named === undefined ? undefined : { where: path, what: 'no such file' }
   } catch (error) {
-    const reason = messageOf(error)
-    return { where: path, what: `cannot be read: ${reason}` }
+    return { where: path, what: `cannot be read: ${messageOf(error)}` }
   }
 }

@@ -2,7 +2,6 @@ import type { ClusterView } from '../adapters/http/front.ts'
 import type { PeerNetwork } from '../adapters/peers/peer-network.ts'
 import type { DnsMember } from '../core/dns/compile/members.ts'
 import { splitAddress, type ListedMember, type MemberState } from '../core/nacos/encode-members.ts'
-import type { ServerStatus } from '../core/nacos/status.ts'
 import type { Membership } from '../engine/distro/membership.ts'
 import type { Clock, MemberAddress } from '../engine/ports.ts'
 import { millis } from '../kernel/ids.ts'
@@ -19,7 +18,6 @@ export interface ClusterViewParts {
   readonly peers: PeerNetwork | undefined
   readonly membership: Membership | undefined
   readonly clock: Pick<Clock, 'wall'>
-  readonly status: () => ServerStatus
 }
 
 /** The cluster in Nacos' words, as this member sees it. */
@@ -60,11 +58,9 @@ export function followMembers(
 }
 
 function selfOf(parts: ClusterViewParts): ListedMember {
-  const { selfAddress, peerPort, version, clock, status, peers } = parts
-  const now = status()
-  const state: MemberState = now === 'STARTING' || now === 'DOWN' ? now : 'UP'
+  const { selfAddress, peerPort, version, clock, peers } = parts
   const name = peers?.self ?? ''
-  return { name, address: selfAddress(), peerPort, state, heardAt: clock.wall(), version }
+  return { name, address: selfAddress(), peerPort, state: 'UP', heardAt: clock.wall(), version }
 }
 
 function othersOf(parts: ClusterViewParts): readonly ListedMember[] {
@@ -83,7 +79,10 @@ function othersOf(parts: ClusterViewParts): readonly ListedMember[] {
   })
 }
 
-const STATES = { alive: 'UP', suspect: 'SUSPICIOUS', dead: 'DOWN' } as const
+const STATES = { alive: 'UP', suspect: 'SUSPICIOUS', dead: 'DOWN' } satisfies Record<
+  string,
+  MemberState
+>
 
 /** `host:port` of its HTTP API, as it says itself. */
 function addressOf({ peers }: ClusterViewParts, { name, host, port }: MemberAddress): string {

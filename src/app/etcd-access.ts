@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import type { EtcdAccess } from '../adapters/etcd/client.ts'
-import { CairnError } from '../kernel/errors.ts'
+import { invalid } from '../kernel/errors.ts'
 import { isGarbled } from './settings/garbled.ts'
 import type { ClusterSettings } from './settings/sections/cluster.ts'
 
@@ -11,8 +11,7 @@ export function etcdAccess(cluster: ClusterSettings): EtcdAccess | undefined {
   const tls = { ca: textOf(ca), cert: textOf(cert), key: textOf(key) }
   const password = textOf(etcdPasswordFile)?.trim() ?? ''
   if (isGarbled(password)) {
-    const message = `${etcdPasswordFile} is not UTF-8 text (cluster.etcd_password_file)`
-    throw new CairnError('invalid_argument', message)
+    throw invalid(`${etcdPasswordFile} is not UTF-8 text (cluster.etcd_password_file)`)
   }
   return { urls, tls, user, password }
 }

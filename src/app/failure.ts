@@ -3,13 +3,15 @@ import { PortError } from '../kernel/port-error.ts'
 import { findOwner } from './port-owner.ts'
 import type { Settings } from './settings/settings.ts'
 
-/** A failure, not found; then of sysexits.h: EX_SOFTWARE, EX_TEMPFAIL, EX_NOPERM, EX_CONFIG. */
-const EXIT = {
+/** Codes from 70 on are those of sysexits.h: EX_SOFTWARE, EX_TEMPFAIL, EX_NOPERM, EX_CONFIG. */
+export const EXIT = {
   FAILED: 1,
+  WRONG_USAGE: 2,
   NOT_FOUND: 4,
   INTERNAL: 70,
   TRY_AGAIN: 75,
   NOT_PERMITTED: 77,
+  /** A server that ends with it is not restarted by systemd. */
   BAD_SETTINGS: 78,
 } as const
 

@@ -116,7 +116,6 @@ export class HttpListeners {
       peers,
       membership: member.cluster?.membership,
       clock,
-      status,
     })
   }
 

@@ -1,3 +1,5 @@
+import { codeOf } from '../kernel/errors.ts'
+
 /**
  * A wildcard binds all addresses of its family: one of them beside it would find the port taken.
  */
@@ -10,8 +12,7 @@ export function withoutCovered(listen: readonly string[]): readonly string[] {
 
 /** This machine has no IPv6: `::1` may be left out. */
 export function isAbsentLoopback(address: string, error: unknown): boolean {
-  if (address !== '::1' || !(error instanceof Error) || !('code' in error)) return false
-  return error.code === 'EADDRNOTAVAIL' || error.code === 'EAFNOSUPPORT'
+  return address === '::1' && ['EADDRNOTAVAIL', 'EAFNOSUPPORT'].includes(codeOf(error))
 }
 
 /** Nobody but programs on this machine can connect. */

@@ -3,9 +3,11 @@ import { flushCompileCache } from 'node:module'
 import { availableParallelism, hostname } from 'node:os'
 import { fileURLToPath } from 'node:url'
 import { createLog, type Log } from '../adapters/telemetry/log.ts'
+import { readObject } from '../core/registry/json.ts'
+import { codeOf } from '../kernel/errors.ts'
 import { banner } from './banner.ts'
 import { readCommand, type Build, type Command } from './cli.ts'
-import { describeCommandFailure, describeFailure } from './failure.ts'
+import { describeCommandFailure, describeFailure, EXIT } from './failure.ts'
 import { outliveReaders } from './output.ts'
 import { openStorage } from './parts/storage.ts'
 import { Reloader } from './reload.ts'
@@ -13,10 +15,6 @@ import type { Server } from './server.ts'
 import { showMistakes } from './settings/show.ts'
 
 const PACKAGE = new URL('../../package.json', import.meta.url)
-/** sysexits.h: EX_SOFTWARE. */
-const EXIT_INTERNAL = 70
-/** sysexits.h: EX_CONFIG. */
-const EXIT_BAD_SETTINGS = 78
 /** A stop that takes longer than this after draining is cut. */
 const STOP_MAX_MS = 10_000
 
@@ -109,7 +107,7 @@ async function check(command: Extract<Command, { kind: 'check' }>): Promise<void
   process.stderr.write(showMistakes(command.warnings))
   for (const line of [...files.warnings, ...warnings, ...mistakes])
     process.stderr.write(`${line}\n`)
-  if (mistakes.length > 0) process.exitCode = EXIT_BAD_SETTINGS
+  if (mistakes.length > 0) process.exitCode = EXIT.BAD_SETTINGS
   else process.stdout.write(text.replace(/\n$/, `, ${summary}\n`))
 }
 
@@ -169,7 +167,7 @@ async function serve(command: Extract<Command, { kind: 'serve' }>, build: Build)
   started.resolve(new Reloader({ rows: command.rows, log, read, loadZones, renew, atRunTime }))
   const signal = await stopping.promise
   log.event('info', 'stopping', { signal })
-  setTimeout(() => process.exit(EXIT_INTERNAL), settings.server.drainMs + STOP_MAX_MS).unref()
+  setTimeout(() => process.exit(EXIT.INTERNAL), settings.server.drainMs + STOP_MAX_MS).unref()
   await server.stop()
   log.event('info', 'stopped', {})
   log.flush()
@@ -181,7 +179,7 @@ function endWith(log: Log, error: unknown): never {
   const message = error instanceof Error ? (error.stack ?? error.message) : String(error)
   log.event('error', 'process_failed', { message })
   log.flush()
-  process.exit(EXIT_INTERNAL)
+  process.exit(EXIT.INTERNAL)
 }
 
 /** Writes errors; journald gets their priority, so that `journalctl -p warning` shows them. */
@@ -196,10 +194,7 @@ function isJournal(): boolean {
 }
 
 function readBuild(): Build {
-  const text = readFileSync(PACKAGE, 'utf8')
-  const parsed: unknown = JSON.parse(text)
-  const version =
-    typeof parsed === 'object' && parsed !== null && 'version' in parsed ? parsed.version : ''
+  const { version } = readObject(readFileSync(PACKAGE, 'utf8'))
   return {
     version: String(version),
     node: process.versions.node,
@@ -211,7 +206,7 @@ function readFile(path: string): string | undefined {
   try {
     return readFileSync(path, 'utf8')
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined
+    if (codeOf(error) === 'ENOENT') return undefined
     throw error
   }
 }

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { parseAccountName } from '../../core/access/ids.ts'
 import { ownGrant } from '../../engine/access/access.ts'
 import type { Member } from '../../engine/member.ts'
-import { CairnError, messageOf } from '../../kernel/errors.ts'
+import { CairnError, invalid, messageOf } from '../../kernel/errors.ts'
 
 /**
  * Adds the administrator that a file names, if there is none: for machines set up without hands.
@@ -15,7 +15,7 @@ export async function addFirstAdmin(
   try {
     const [, name = '', password = ''] =
       /^(\S+)[ \t]+(.+?)\r?\n?$/.exec(readFileSync(path, 'utf8')) ?? []
-    if (password === '') throw new CairnError('invalid_argument', 'it has no name and password')
+    if (password === '') throw invalid('it has no name and password')
     const account = { name: parseAccountName(name), password, roles: [], isAdmin: true }
     const grant = ownGrant({ action: 'admin' })
     const outcome = await accountAdmin.create(grant, account)
@@ -23,7 +23,6 @@ export async function addFirstAdmin(
   } catch (error) {
     const isOurs = error instanceof CairnError && error.code !== 'invalid_argument'
     if (isOurs) throw error
-    const message = `access.first_admin_file: ${path}: ${messageOf(error)}`
-    throw new CairnError('invalid_argument', message)
+    throw invalid(`access.first_admin_file: ${path}: ${messageOf(error)}`)
   }
 }

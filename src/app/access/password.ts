@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { createInterface } from 'node:readline/promises'
 import { Writable } from 'node:stream'
 import { newPassword } from '../../core/access/keys.ts'
-import { CairnError } from '../../kernel/errors.ts'
+import { CairnError, invalid } from '../../kernel/errors.ts'
 
 export function makePassword(): string {
   return newPassword(randomBytes)
@@ -17,7 +17,7 @@ export async function readPassword(prompt: string): Promise<string> {
   }
   const first = await askSilently(`${prompt} (empty: one is made): `)
   if (first !== '' && (await askSilently('Once more: ')) !== first) {
-    throw new CairnError('invalid_argument', 'the two passwords differ')
+    throw invalid('the two passwords differ')
   }
   return first
 }

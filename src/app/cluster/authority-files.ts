@@ -1,9 +1,11 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { Identity } from '../../adapters/certificates/authority.ts'
+import { membersOf, parseJson } from '../../core/registry/json.ts'
 import { CairnError } from '../../kernel/errors.ts'
+import { printJson } from '../config/print.ts'
 import { PRIVATE, PUBLIC, putFile } from './files.ts'
-import { readPlan, writePlan, type Plan } from './plan.ts'
+import { planIn, showPlan, type Plan } from './plan.ts'
 
 /** What the machine of `cluster init` has beside its settings, for root alone. */
 export interface Authority extends Identity {
@@ -19,7 +21,7 @@ export function hasAuthority(settingsFile: string): boolean {
 }
 
 export function keepAuthority(settingsFile: string, { cert, key, plan }: Authority): void {
-  putFile(pathOf(settingsFile, 'members.json'), writePlan(plan), PUBLIC)
+  putFile(pathOf(settingsFile, 'members.json'), printJson(showPlan(plan)), PUBLIC)
   putFile(pathOf(settingsFile, 'ca.crt'), cert, PUBLIC)
   putFile(pathOf(settingsFile, 'ca.key'), key, PRIVATE)
 }
@@ -31,5 +33,5 @@ export function readAuthority(settingsFile: string): Authority {
     const message = `${path} does not exist: run this where \`cairn cluster init\` was run`
     throw new CairnError('not_found', message)
   })
-  return { key: key ?? '', cert: cert ?? '', plan: readPlan(members ?? '') }
+  return { key: key ?? '', cert: cert ?? '', plan: planIn(membersOf(parseJson(members ?? ''))) }
 }

@@ -31,12 +31,12 @@ export async function runCluster(asked: ClusterAsked, world: JobWorld): Promise<
   const say: Say = (line) => world.write(`${line}\n`)
   if (asked.verb === 'status') return showStatus(asked, world)
   if (asked.verb === 'owner') return showOwner(asked, world)
+  const { settings } = world.here
   const home = homeOf(world.here)
   if (asked.verb === 'init') return init(asked, home, say)
-  if (asked.verb === 'join') return joinCluster(asked, home, world.here.settings, say)
-  const { settings } = world.here
+  if (asked.verb === 'join') return joinCluster(asked, home, settings, say)
   if (asked.verb === 'rescue') return rescue(asked, home, settings, say)
-  return change(asked, home, accessOf(settings), say)
+  return change(asked, home, settings, say)
 }
 
 async function init({ members }: Asked<'init'>, home: Home, say: Say): Promise<number> {
@@ -52,13 +52,13 @@ async function init({ members }: Asked<'init'>, home: Home, say: Say): Promise<n
 async function change(
   asked: Asked<'add' | 'remove' | 'renew'>,
   home: Home,
-  access: () => EtcdAccess,
+  settings: Settings,
   say: Say,
 ): Promise<number> {
   const authority = readAuthority(home.file)
   let { plan } = authority
-  if (asked.verb === 'add') plan = await addMember(access(), plan, asked.member)
-  if (asked.verb === 'remove') plan = await removeMember(access(), plan, asked.name)
+  if (asked.verb === 'add') plan = await addMember(accessOf(settings), plan, asked.member)
+  if (asked.verb === 'remove') plan = await removeMember(accessOf(settings), plan, asked.name)
   if (asked.verb === 'renew') plan = withSources(plan, asked.sources)
   plan = withSources(plan, await ownSources(plan.voters, home))
   const files = await issueAll(authority, plan, new Date())
@@ -75,7 +75,7 @@ async function rescue(
   settings: Settings,
   say: Say,
 ): Promise<number> {
-  const access = accessOf(settings)()
+  const access = accessOf(settings)
   const self = settings.cluster.members.find(({ name }) => name === settings.server.name)
   if (self === undefined) throw new CairnError('not_found', 'this server is not a member')
   const { etcd } = pathsIn(home.dataDir)
@@ -100,12 +100,10 @@ async function rescue(
   return 0
 }
 
-function accessOf({ cluster }: Settings): () => EtcdAccess {
-  return () => {
-    const access = etcdAccess(cluster)
-    if (access !== undefined) return access
-    throw new CairnError('not_found', 'this server is not in a cluster: cluster.etcd is empty')
-  }
+function accessOf({ cluster }: Settings): EtcdAccess {
+  const access = etcdAccess(cluster)
+  if (access !== undefined) return access
+  throw new CairnError('not_found', 'this server is not in a cluster: cluster.etcd is empty')
 }
 
 /** This machine takes its own file at once; the others have to be carried. */

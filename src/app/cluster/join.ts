@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { CairnError } from '../../kernel/errors.ts'
+import { invalid } from '../../kernel/errors.ts'
 import { editSettings, type Edits } from '../settings/edit.ts'
 import type { Effective } from '../settings/read.ts'
 import type { MemberSetting } from '../settings/sections/cluster.ts'
@@ -44,7 +44,7 @@ export function ownPlace(file: MemberFile, home: Home): MemberSetting {
   const own = file.voters.find(({ name }) => name === file.name)
   if (own !== undefined && isFor(file, home)) return own
   const message = `${own?.text} is not an address of this machine: ${home.addresses.join(', ')}`
-  throw new CairnError('invalid_argument', message)
+  throw invalid(message)
 }
 
 /** Writes certificates, the settings of etcd and those of the server. Answers what has changed. */

@@ -1,7 +1,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import type { Identity } from '../../adapters/certificates/authority.ts'
 import { membersOf, parseJson } from '../../core/registry/json.ts'
-import { CairnError, messageOf } from '../../kernel/errors.ts'
+import { invalid, messageOf } from '../../kernel/errors.ts'
 import { printJson } from '../config/print.ts'
 import { lacking, planIn, showPlan, type Plan } from './plan.ts'
 
@@ -26,18 +26,18 @@ export function readMemberFile(path: string, text: string, now: Date): MemberFil
   try {
     const file = parse(text)
     const fault = faultOf(file, now)
-    if (fault !== undefined) throw new CairnError('invalid_argument', fault)
+    if (fault !== undefined) throw invalid(fault)
     return file
   } catch (error) {
     const how = messageOf(error)
-    throw new CairnError('invalid_argument', `${path} cannot be used: ${how}`)
+    throw invalid(`${path} cannot be used: ${how}`)
   }
 }
 
 function parse(text: string): MemberFile {
   const parsed = membersOf(parseJson(text))
   if (parsed['cairn_member'] !== VERSION) {
-    throw new CairnError('invalid_argument', '`cairn cluster init` writes new ones')
+    throw invalid('`cairn cluster init` writes new ones')
   }
   const read = (name: string): string => {
     const value = parsed[name]

@@ -1,6 +1,4 @@
-import { membersOf, parseJson } from '../../core/registry/json.ts'
 import { invalid, type CairnError } from '../../kernel/errors.ts'
-import { printJson } from '../config/print.ts'
 import { readMember, type MemberSetting } from '../settings/sections/cluster.ts'
 
 /** Who belongs to a cluster. */
@@ -21,14 +19,6 @@ export interface Plan {
 export function showPlan({ members, voters, token, added, sources }: Plan): object {
   const lists = { members: textsOf(members), voters: textsOf(voters), sources: textsOf(sources) }
   return { ...lists, added, token }
-}
-
-export function writePlan(plan: Plan): string {
-  return printJson(showPlan(plan))
-}
-
-export function readPlan(text: string): Plan {
-  return planIn(membersOf(parseJson(text)))
 }
 
 /** Throws `invalid_argument` with what is missing. */

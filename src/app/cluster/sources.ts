@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto'
 import { createSocket } from 'node:dgram'
 import { lookup } from 'node:dns/promises'
 import { once } from 'node:events'
-import { CairnError } from '../../kernel/errors.ts'
+import { invalid } from '../../kernel/errors.ts'
 import { readMember, type MemberSetting } from '../settings/sections/cluster.ts'
 import type { Home } from './join.ts'
 import type { MemberFile } from './member-file.ts'
@@ -37,7 +37,7 @@ export async function checkSources({ name, cert, voters }: MemberFile): Promise<
     `this machine connects to others from ${addresses}, which its certificate lacks, so their ` +
     `etcd would refuse it. Where you ran \`cairn cluster init\`, type \`${renew}\`, and join ` +
     'with the new file'
-  throw new CairnError('invalid_argument', message)
+  throw invalid(message)
 }
 
 async function sourcesOf(

@@ -3,7 +3,7 @@ import { listOf, membersOf, textOf, type Members } from '../../core/registry/jso
 import { isOfDesktop } from '../../adapters/archive/names.ts'
 import { ContentChecker } from '../../adapters/contents/content-checker.ts'
 import { typeInName } from '../../core/config-store/content-type.ts'
-import { CairnError } from '../../kernel/errors.ts'
+import { CairnError, invalid } from '../../kernel/errors.ts'
 import type { ServerWorld } from '../job.ts'
 import { allPages, ConfigApi, type Form } from './api.ts'
 import { readBytes, readText, writeBytes } from './files.ts'
@@ -113,7 +113,7 @@ async function publish(
   content: string,
   wanted: Form,
 ): Promise<Members> {
-  if (content.trim() === '') throw new CairnError('invalid_argument', 'a config cannot be empty')
+  if (content.trim() === '') throw invalid('a config cannot be empty')
   const known = (await api.find(dataId)) ?? {}
   const all = { ...known, ...(await api.about(dataId)) }
   const kept = Object.fromEntries(KEPT.map((name) => [name, textOf(all[name])]))
@@ -172,7 +172,7 @@ async function upload({ api, asked, show }: Running, file: string): Promise<numb
   const others = listOf(unrecognizedData).map(({ itemName }) => textOf(itemName))
   if (imported + skipped === 0) {
     const found = others.length === 0 ? '' : `, only ${others.slice(0, 5).join(', ')}`
-    throw new CairnError('invalid_argument', `${file}: no entry is called GROUP/DATAID${found}`)
+    throw invalid(`${file}: no entry is called GROUP/DATAID${found}`)
   }
   if (others.length === 0) show([{ imported, skipped }])
   else if (output !== 'table') show([{ imported, skipped, leftOut: others }])

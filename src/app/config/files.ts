@@ -1,5 +1,5 @@
 import { readFileSync, writeFileSync } from 'node:fs'
-import { CairnError, type ErrorCode } from '../../kernel/errors.ts'
+import { CairnError, codeOf, invalid, type ErrorCode } from '../../kernel/errors.ts'
 
 // Files that a command line names: what is wrong with them is said in words.
 
@@ -22,7 +22,7 @@ export function readText(file: string): string {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes)
   } catch {
     const advice = 'convert it first, for example with `iconv -f GBK -t UTF-8`'
-    throw new CairnError('invalid_argument', `${file}: this is not UTF-8 text: ${advice}`)
+    throw invalid(`${file}: this is not UTF-8 text: ${advice}`)
   }
 }
 
@@ -34,8 +34,7 @@ function explain<T>(file: string, work: () => T): T {
   try {
     return work()
   } catch (error) {
-    const code = error instanceof Error && 'code' in error ? String(error.code) : ''
-    const [kind, reason] = REASONS[code] ?? []
+    const [kind, reason] = REASONS[codeOf(error)] ?? []
     if (kind === undefined) throw error
     throw new CairnError(kind, `${file}: ${reason}`, { cause: error })
   }

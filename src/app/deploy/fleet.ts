@@ -26,8 +26,8 @@ export async function openFleet(
 ): Promise<{ readonly hosts: readonly Host[]; readonly faults: readonly Fault[] }> {
   const open = new Map<string, Host>()
   const faults = new Map<string, string>()
-  const keys = new KeyFiles((prompt) => people.secret(prompt))
-  const passwords = new SudoPasswords((prompt) => people.secret(prompt))
+  const keys = new KeyFiles(people.secret)
+  const passwords = new SudoPasswords(people.secret)
   for (;;) {
     const unknown: UnknownHostKey[] = []
     const left = names.filter((name) => !open.has(name) && !faults.has(name))
@@ -59,9 +59,9 @@ async function reach(
   keys: KeyFiles,
   people: People,
 ): Promise<Remote> {
-  const askSecret = (prompt: string): Promise<string | undefined> => people.secret(prompt)
   try {
-    if (!isOpenSsh) return await connect(name, { askSecret, keys, configFile: undefined })
+    if (!isOpenSsh)
+      return await connect(name, { askSecret: people.secret, keys, configFile: undefined })
   } catch (error) {
     if (!(error instanceof NeedsOpenSsh)) throw error
   }

@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
-import { CairnError } from '../../kernel/errors.ts'
+import { invalid } from '../../kernel/errors.ts'
 import { readBytes } from '../config/files.ts'
 
 const run = promisify(execFile)
@@ -61,7 +61,7 @@ export class Tree implements Disposable {
   }
 
   /** The processors for which there is a Node, and where it is. */
-  async nodes(named: string | undefined): Promise<ReadonlyMap<string, string>> {
+  nodes(named: string | undefined): ReadonlyMap<string, string> {
     const nodes = new Map([[MACHINE, process.execPath]])
     if (named !== undefined) nodes.set(machineOf(named), resolve(named))
     return nodes
@@ -120,7 +120,7 @@ function machineOf(file: string): string {
   const isProgram = Buffer.from(bytes.subarray(0, 4)).toString('latin1') === '\u007FELF'
   const machine = isProgram ? { 62: 'x86_64', 183: 'aarch64' }[bytes[18] ?? 0] : undefined
   if (machine === undefined) {
-    throw new CairnError('invalid_argument', `${file} is no program for x86_64 or aarch64`)
+    throw invalid(`${file} is no program for x86_64 or aarch64`)
   }
   return machine
 }

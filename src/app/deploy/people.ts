@@ -1,4 +1,5 @@
 import { createInterface } from 'node:readline/promises'
+import type { AskSecret } from '../../adapters/ssh/key-files.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import { askSilently } from '../access/password.ts'
 
@@ -10,7 +11,7 @@ export class People {
   #isStopped = false
 
   /** Asks for a text that is not shown; undefined: nobody is there. */
-  secret(prompt: string): Promise<string | undefined> {
+  readonly secret: AskSecret = (prompt) => {
     if (!this.isThere) return Promise.resolve(undefined)
     return this.#inTurn(async () => {
       const secret = this.#isStopped ? undefined : await this.#answer(askSilently(`${prompt}: `))

@@ -27,7 +27,7 @@ export async function runDeploy(
 ): Promise<number> {
   const people = new People()
   using tree = await Tree.open()
-  const nodes = await tree.nodes(asked.node)
+  const nodes = tree.nodes(asked.node)
   const wanted = {
     version: tree.version,
     isBack: asked.isBack,

@@ -1,14 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Ended, Remote } from '../../adapters/ssh/remote.ts'
 import { CairnError } from '../../kernel/errors.ts'
-import { AGAIN } from '../../adapters/ssh/key-files.ts'
+import { AGAIN, type AskSecret } from '../../adapters/ssh/key-files.ts'
 import { takeTurns } from './people.ts'
 
 /** A sudo that asks a slow name server takes long. */
 const SUDO_MS = 30_000
 const TRIES = 3
-
-type AskSecret = (prompt: string) => Promise<string | undefined>
 
 /** How commands become root on a machine. */
 export interface Root {

@@ -50,7 +50,7 @@ export class CookieSecrets {
     const [before] = this.#current
     const [first] = next
     const isAlone = next.length === 1 && before !== undefined && first !== undefined
-    if (isAlone && !isEqual(first, before)) next.push(before)
+    if (isAlone && Buffer.compare(first, before) !== 0) next.push(before)
     this.#current = next
     return next
   }
@@ -59,10 +59,6 @@ export class CookieSecrets {
 function chosen({ dns }: Settings): Uint8Array[] {
   const given = dns.cookieSecrets.map(parseSecret).filter((secret) => secret !== undefined)
   return given.length > 0 ? given : [Uint8Array.from(randomBytes(SECRET_BYTES))]
-}
-
-function isEqual(a: Uint8Array, b: Uint8Array): boolean {
-  return Buffer.from(a).equals(b)
 }
 
 /** The certificate of DoT and DoH; undefined when neither is opened. Throws what is wrong. */

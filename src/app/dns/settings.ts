@@ -38,13 +38,8 @@ export function answerPolicy({ dns }: Settings): AnswerPolicy {
   const policies = [...ids].map((id): readonly [NamespaceId, NamespacePolicy] => {
     const ttl = dns.namespaceTtl.get(id)
     const answers = dns.namespaceAnswers.get(id)
-    return [
-      id,
-      {
-        ...(ttl === undefined ? {} : { ttl }),
-        ...(answers === undefined ? {} : { answers: numberOf(answers) }),
-      },
-    ]
+    const count = answers !== undefined && { answers: numberOf(answers) }
+    return [id, { ...(ttl !== undefined && { ttl }), ...count }]
   })
   return {
     ttl: dns.ttlSeconds,

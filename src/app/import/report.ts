@@ -1,5 +1,5 @@
 import { CairnError } from '../../kernel/errors.ts'
-import { printJson, printRows } from '../config/print.ts'
+import { printJson, printRows, type Row } from '../config/print.ts'
 
 export type Outcome = 'created' | 'changed' | 'same' | 'refused'
 
@@ -9,7 +9,7 @@ interface Refusal {
 }
 
 /** A service with instances that come with their clients. */
-interface Left {
+interface Left extends Row {
   readonly service: string
   readonly instances: number
 }
@@ -67,21 +67,16 @@ export class Report {
       const counts = this.#counts.get(kind)
       return counts === undefined ? [] : [{ what: kind, ...counts }]
     })
-    const living = this.#left
-      .toSorted((a, b) => (a.service < b.service ? -1 : 1))
-      .map(({ service, instances }) => ({ service, instances }))
+    const living = this.#left.toSorted((a, b) => (a.service < b.service ? -1 : 1))
     if (isJson) {
       const all = { imported: rows, refused: this.#refused, left: living }
       return printJson(all)
     }
-    const refused = this.isWhole ? '' : `\n${printRows(refusedRows(this.#refused), 'table')}`
+    const reasons = this.#refused.map(({ what, why }) => ({ refused: what, why }))
+    const refused = this.isWhole ? '' : `\n${printRows(reasons, 'table')}`
     const left = living.length === 0 ? '' : `\n${LEFT}\n${printRows(living, 'table')}`
     return (rows.length === 0 ? 'nothing to import\n' : printRows(rows, 'table')) + refused + left
   }
 }
 
 const LEFT = 'Not copied, because clients register them when they move to this server:'
-
-function refusedRows(refused: readonly Refusal[]): readonly { refused: string; why: string }[] {
-  return refused.map(({ what, why }) => ({ refused: what, why }))
-}

@@ -1,6 +1,6 @@
 import { isOfDesktop } from '../../adapters/archive/names.ts'
 import { unpackConfigs } from '../../adapters/archive/unpack.ts'
-import { CairnError } from '../../kernel/errors.ts'
+import { CairnError, invalid } from '../../kernel/errors.ts'
 import { userName, type Form } from '../config/api.ts'
 import { readBytes } from '../config/files.ts'
 import { together } from '../together.ts'
@@ -165,7 +165,7 @@ class Importer {
     const [path, make, change] = CALLS[kind]
     const form = { ...held, ...wanted, src_user: userName() }
     const said = await this.#server.send(held === undefined ? make : change, path, form)
-    if (said === 'false') throw new CairnError('invalid_argument', 'the name is not allowed')
+    if (said === 'false') throw invalid('the name is not allowed')
     this.report.add(kind, held === undefined ? 'created' : 'changed')
   }
 

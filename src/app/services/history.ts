@@ -76,7 +76,10 @@ function answeredIn({ instances }: Members): readonly Row[] {
   const rows = instanceRows(all)
   if (all.every(({ members }) => textsOf(members).length === 0)) return rows
   // Members differ: each row says which of them answered so.
-  return all.map(({ members }, i) => ({ ...rows[i], at: textsOf(members).join() || 'all members' }))
+  return Array.from(all, ({ members }, i) => ({
+    ...rows[i],
+    at: textsOf(members).join() || 'all members',
+  }))
 }
 
 /** One change of a service that is known. */

@@ -1,4 +1,4 @@
-import { CairnError } from '../../kernel/errors.ts'
+import { invalid } from '../../kernel/errors.ts'
 import { parseDuration } from '../../kernel/duration.ts'
 
 /**
@@ -16,7 +16,7 @@ export function momentOf(
     return /^\d?\d:/.test(text) ? lastTime(text.replace(/^\d:/, '0$&'), now) : at(text)
   } catch {
     const known = '14:03 (UTC), 2026-12-24T14:03+01:00 or 20m for 20 minutes ago'
-    throw new CairnError('invalid_argument', `--at takes a time such as ${known}; got ${text}`)
+    throw invalid(`--at takes a time such as ${known}; got ${text}`)
   }
 }
 

@@ -1,5 +1,5 @@
 import { parseHost, parsePort } from '../../core/registry/ids.ts'
-import { CairnError } from '../../kernel/errors.ts'
+import { CairnError, invalid } from '../../kernel/errors.ts'
 import type { About } from '../about.ts'
 import { formatIn, FORMATS, SWITCH, wrongLine, type Flags, type Format } from '../flags.ts'
 import { wrongValue } from './values.ts'
@@ -162,7 +162,7 @@ function parseAddress(text: string): { readonly ip: string; readonly port: strin
   const colon = text.lastIndexOf(':')
   const [host, port] = [text.slice(0, colon), text.slice(colon + 1)]
   try {
-    if (colon < 0) throw new CairnError('invalid_argument', 'the port is missing')
+    if (colon < 0) throw invalid('the port is missing')
     parsePort(port)
     return { ip: parseHost(host.replace(/^\[(.*)\]$/, '$1')), port }
   } catch (error) {

@@ -1,5 +1,5 @@
 import { parseDuration } from '../../kernel/duration.ts'
-import { CairnError, messageOf } from '../../kernel/errors.ts'
+import { CairnError, invalid, messageOf } from '../../kernel/errors.ts'
 import { momentOf } from './moment.ts'
 
 const WEIGHT_MAX = 10_000
@@ -40,11 +40,11 @@ export function metadataOf(text: string): Readonly<Record<string, string>> {
     pairs.map((pair) => {
       const at = pair.indexOf('=')
       if (at > 0) return [pair.slice(0, at), pair.slice(at + 1)]
-      throw new CairnError('invalid_argument', `--metadata is KEY=VALUE,KEY=VALUE; got ${pair}`)
+      throw invalid(`--metadata is KEY=VALUE,KEY=VALUE; got ${pair}`)
     }),
   )
 }
 
 function expected(what: string, text: string): CairnError {
-  return new CairnError('invalid_argument', `${what}, not "${text}"`)
+  return invalid(`${what}, not "${text}"`)
 }

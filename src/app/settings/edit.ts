@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { CairnError } from '../../kernel/errors.ts'
+import { invalid } from '../../kernel/errors.ts'
 import { locateValues } from './locate.ts'
 import { parseToml } from './toml.ts'
 
@@ -12,16 +12,15 @@ export type Edits = Readonly<Record<string, string>>
  */
 export function editSettings(path: string, text: string, edits: Edits): string {
   if (text.includes('\uFFFD')) {
-    throw new CairnError('invalid_argument', `${path} is not UTF-8 text; save it as UTF-8`)
+    throw invalid(`${path} is not UTF-8 text; save it as UTF-8`)
   }
   const edited = Object.entries(edits).reduce((now, [key, value]) => edit(now, key, value), text)
   const [before, after] = [parseToml(path, text), parseToml(path, edited)]
-  if ('what' in before) throw new CairnError('invalid_argument', `${before.where} ${before.what}`)
+  if ('what' in before) throw invalid(`${before.where} ${before.what}`)
   const wanted = merge(before.tables, edits)
   if ('tables' in after && isDeepStrictEqual(plain(after.tables), plain(wanted))) return edited
   const lines = Object.entries(edits).map(([key, value]) => `${key} = ${value}`)
-  const message = `${path} cannot be edited automatically; set ${lines.join(', ')} yourself`
-  throw new CairnError('invalid_argument', message)
+  throw invalid(`${path} cannot be edited automatically; set ${lines.join(', ')} yourself`)
 }
 
 function edit(text: string, key: string, value: string): string {

@@ -1,5 +1,5 @@
 import { parseNamespaceId, type NamespaceId } from '../../core/registry/ids.ts'
-import { CairnError } from '../../kernel/errors.ts'
+import { orUndefined } from '../../kernel/refused.ts'
 import { ok, problem, showRaw, showText, stringKind, type Kind, type Raw } from './kinds.ts'
 
 /** Entries of a list or a table: above this it is a mistake, not a configuration. */
@@ -134,14 +134,4 @@ function readZone(text: string): string | undefined {
   const name = text.toLowerCase().replace(/\.$/, '')
   // 253 characters and the final dot: RFC 1035 §2.3.4 (255 octets on the wire).
   return name.length <= 253 && name.split('.').every(isLabel) ? `${name}.` : undefined
-}
-
-/** What `parse` gives, where it finds no fault. */
-export function orUndefined<T>(parse: () => T): T | undefined {
-  try {
-    return parse()
-  } catch (error) {
-    if (error instanceof CairnError) return undefined
-    throw error
-  }
 }

@@ -1,7 +1,8 @@
 import { octetsOf } from '../../../kernel/ip.ts'
 import { parseMemberName, type MemberName } from '../../../core/membership/ids.ts'
+import { orUndefined } from '../../../kernel/refused.ts'
 import { OPTIONAL_NAME, OPTIONAL_PATH, showText, stringKind, type Kind } from '../kinds.ts'
-import { listOf, orUndefined } from '../kinds-many.ts'
+import { listOf } from '../kinds-many.ts'
 import type { Take } from '../take.ts'
 
 /** Several servers as one. */

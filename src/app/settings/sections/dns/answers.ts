@@ -5,6 +5,7 @@ import {
   type GroupName,
   type NamespaceId,
 } from '../../../../core/registry/ids.ts'
+import { orUndefined } from '../../../../kernel/refused.ts'
 import {
   duration,
   FLAG,
@@ -18,7 +19,7 @@ import {
   valueOf,
   type Kind,
 } from '../../kinds.ts'
-import { LABEL, listOf, orUndefined, tableOf, ZONE, ZONE_NAME } from '../../kinds-many.ts'
+import { LABEL, listOf, tableOf, ZONE, ZONE_NAME } from '../../kinds-many.ts'
 import type { Take } from '../../take.ts'
 
 /** What is answered. */

@@ -4,6 +4,7 @@ import {
   type ClusterName,
   type NamespaceId,
 } from '../../../../core/registry/ids.ts'
+import { orUndefined } from '../../../../kernel/refused.ts'
 import {
   choice,
   ok,
@@ -14,14 +15,7 @@ import {
   type Parsed,
   type Raw,
 } from '../../kinds.ts'
-import {
-  LABEL,
-  listOf,
-  NAMESPACE_ID,
-  orUndefined,
-  tableOf,
-  type KeyKind,
-} from '../../kinds-many.ts'
+import { LABEL, listOf, NAMESPACE_ID, tableOf, type KeyKind } from '../../kinds-many.ts'
 import { NETWORK, type Network } from '../../network.ts'
 import type { Take } from '../../take.ts'
 import { ANSWERS, type Answers } from './answers.ts'

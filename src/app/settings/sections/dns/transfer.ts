@@ -1,7 +1,8 @@
 import { octetsOf } from '../../../../kernel/ip.ts'
 import { formatName, lowerName, parseName } from '../../../../core/dns/name.ts'
+import { orUndefined } from '../../../../kernel/refused.ts'
 import { integer, OPTIONAL_PATH, showText, stringKind, type Kind } from '../../kinds.ts'
-import { LABEL, listOf, orUndefined, tableOf } from '../../kinds-many.ts'
+import { LABEL, listOf, tableOf } from '../../kinds-many.ts'
 import { NETWORK, type Network } from '../../network.ts'
 import type { Take } from '../../take.ts'
 

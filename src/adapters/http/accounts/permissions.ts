@@ -14,7 +14,7 @@ import { endpoint, when, type Served } from '../endpoint.ts'
 import type { HttpFront } from '../front.ts'
 import { admin } from '../wants.ts'
 import { ROLE_ADMIN } from './roles.ts'
-import { asksFor, showPage, type Style } from './style.ts'
+import { asksFor, listEndpoint, type Style } from './style.ts'
 
 interface Permission {
   readonly role: RoleName
@@ -50,22 +50,11 @@ export function permissionEndpoints(
     answer: ({ role, right }, grant) =>
       when(accountAdmin.removeRight(grant, role, right), () => style.done('delete permission ok!')),
   })
-  const list = endpoint({
-    route: `GET ${path}${style.list}`,
-    isAboutAccounts: true,
-    parse: ({ params }) => params,
-    access: admin,
-    answer(params, grant) {
-      const isNamed = asksFor(params, 'role')
-      return showPage(style, params, all(grant), {
-        isWanted: ({ role }) => isNamed(role),
-        encode: ({ role, right }) => ({
-          role,
-          resource: resourceOf(right),
-          action: actionOf(right),
-        }),
-      })
-    },
+  const list = listEndpoint(path, style, (params, grant) => {
+    const isNamed = asksFor(params, 'role')
+    return all(grant)
+      .filter(({ role }) => isNamed(role))
+      .map(({ role, right }) => ({ role, resource: resourceOf(right), action: actionOf(right) }))
   })
   if (style.list === '') return [give, take, list]
   const check = endpoint({

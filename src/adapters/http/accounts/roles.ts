@@ -11,7 +11,7 @@ import { endpoint, when, type Served } from '../endpoint.ts'
 import type { HttpFront } from '../front.ts'
 import type { Reply } from '../messages/send.ts'
 import { admin } from '../wants.ts'
-import { asksFor, searchEndpoint, showPage, usersOf, type Style } from './style.ts'
+import { asksFor, listEndpoint, searchEndpoint, usersOf, type Style } from './style.ts'
 
 /** The role of those who may do everything. */
 export const ROLE_ADMIN = 'ROLE_ADMIN'
@@ -96,18 +96,9 @@ function writers(front: Front, path: `/${string}`, style: Style): readonly Serve
 }
 
 function readers(front: Front, path: `/${string}`, style: Style): readonly Served[] {
-  const list = endpoint({
-    route: `GET ${path}${style.list}`,
-    isAboutAccounts: true,
-    parse: ({ params }) => params,
-    access: admin,
-    answer(params, grant) {
-      const [isRole, isUser] = [asksFor(params, 'role'), asksFor(params, 'username')]
-      return showPage(style, params, rolesOf(front, grant), {
-        isWanted: ({ role, username }) => isRole(role) && isUser(username),
-        encode: (one) => one,
-      })
-    },
+  const list = listEndpoint(path, style, (params, grant) => {
+    const [isRole, isUser] = [asksFor(params, 'role'), asksFor(params, 'username')]
+    return rolesOf(front, grant).filter(({ role, username }) => isRole(role) && isUser(username))
   })
   const search = searchEndpoint(path, style, 'role', (grant) =>
     rolesOf(front, grant).map(({ role }) => role),

@@ -49,16 +49,23 @@ export function usersOf(accounts: HttpFront['accounts'], grant: Grant<Admin>): r
 }
 
 /** One page of those whose names a request asks for; without a name, of all. */
-export function showPage<T>(
+export function listEndpoint(
+  path: `/${string}`,
   style: Style,
-  params: Params,
-  all: readonly T[],
-  { isWanted, encode }: { isWanted: (one: T) => boolean; encode: (one: T) => object },
-): Reply {
-  const page = parsePage(params, 100)
-  const { total, items } = pageOf(all.filter(isWanted), page)
-  const shown = items.map((one) => JSON.stringify(encode(one)))
-  return style.show(pageJson(total, page, shown))
+  rowsOf: (params: Params, grant: Grant<Admin>) => readonly object[],
+): Served {
+  return endpoint({
+    route: `GET ${path}${style.list}`,
+    isAboutAccounts: true,
+    parse: ({ params }) => params,
+    access: admin,
+    answer(params, grant) {
+      const page = parsePage(params, 100)
+      const { total, items } = pageOf(rowsOf(params, grant), page)
+      const shown = items.map((one) => JSON.stringify(one))
+      return style.show(pageJson(total, page, shown))
+    },
+  })
 }
 
 /** `search=blur` has patterns with `*`; else a name is meant as it stands. */

@@ -1,9 +1,11 @@
 import { parseAccountName } from '../../../core/access/ids.ts'
 import { optional, required } from '../../../core/nacos/params.ts'
+import type { Grant } from '../../../engine/access/access.ts'
+import type { Admin } from '../../../engine/access/wanted.ts'
 import { endpoint, when, type Served } from '../endpoint.ts'
 import type { HttpFront } from '../front.ts'
 import { admin } from '../wants.ts'
-import { asksFor, searchEndpoint, showPage, usersOf, type Style } from './style.ts'
+import { asksFor, listEndpoint, searchEndpoint, usersOf, type Style } from './style.ts'
 
 type Front = Pick<HttpFront, 'accounts' | 'accountAdmin' | 'sessions'>
 
@@ -66,22 +68,11 @@ function writers(
 }
 
 function readers({ accounts }: Front, path: `/${string}`, style: Style): readonly Served[] {
-  const list = endpoint({
-    route: `GET ${path}${style.list}`,
-    isAboutAccounts: true,
-    parse: ({ params }) => params,
-    access: admin,
-    answer(params, grant) {
-      const isNamed = asksFor(params, 'username')
-      return showPage(style, params, usersOf(accounts, grant), {
-        isWanted: ({ name }) => isNamed(name),
-        // Nacos shows hashes here.
-        encode: ({ name }) => ({ username: name, password: '' }),
-      })
-    },
+  const namesOf = (grant: Grant<Admin>) => usersOf(accounts, grant).map(({ name }) => name)
+  const list = listEndpoint(path, style, (params, grant) => {
+    const names = namesOf(grant).filter(asksFor(params, 'username'))
+    // Nacos shows hashes here.
+    return names.map((username) => ({ username, password: '' }))
   })
-  const search = searchEndpoint(path, style, 'username', (grant) =>
-    usersOf(accounts, grant).map(({ name }) => name),
-  )
-  return [list, search]
+  return [list, searchEndpoint(path, style, 'username', namesOf)]
 }

@@ -5,9 +5,9 @@ import type { DatedUse } from '../../../engine/access/uses.ts'
 import { endpoint, when, type Served } from '../endpoint.ts'
 import type { Words } from '../messages/request.ts'
 import type { HttpFront } from '../front.ts'
-import { json } from '../messages/send.ts'
 import { admin } from '../wants.ts'
 import { limitOf } from './limit.ts'
+import { DONE, show } from './show.ts'
 
 type Front = Pick<
   HttpFront,
@@ -24,7 +24,7 @@ export function accessEndpoints({
   sessions,
   clock,
 }: Front): readonly Served[] {
-  const show = endpoint({
+  const state = endpoint({
     route: 'GET /access',
     parse: () => undefined,
     access: admin,
@@ -33,47 +33,44 @@ export function accessEndpoints({
         anonymousUses.list(grant),
         refusedUses.list(grant),
       ])
-      return json(
-        JSON.stringify({
-          now: new Date(clock.wall()).toISOString(),
-          open: accounts.isOpen,
-          locked: openness.isLocked,
-          closedNamespaces: openness.closed ?? null,
-          anonymousRoles: openness.roles,
-          gaps: openness.gaps,
-          onlyByAnonymous: uses.map(showUse),
-          refused: refused.uses.map(showUse),
-          silentMembers: silent,
-        }),
-      )
+      return show({
+        now: new Date(clock.wall()).toISOString(),
+        open: accounts.isOpen,
+        locked: openness.isLocked,
+        closedNamespaces: openness.closed ?? null,
+        anonymousRoles: openness.roles,
+        gaps: openness.gaps,
+        onlyByAnonymous: uses.map(showUse),
+        refused: refused.uses.map(showUse),
+        silentMembers: silent,
+      })
     },
   })
   const close = endpoint({
     route: 'POST /access/close',
     parse: namespaceIn,
     access: admin,
-    answer: (namespace, grant) => when(openness.close(grant, namespace), () => json('{}')),
+    answer: (namespace, grant) => when(openness.close(grant, namespace), () => DONE),
   })
   const open = endpoint({
     route: 'POST /access/open',
     parse: namespaceIn,
     access: admin,
-    answer: (namespace, grant) => when(openness.open(grant, namespace), () => json('{}')),
+    answer: (namespace, grant) => when(openness.open(grant, namespace), () => DONE),
   })
   const renewKeys = endpoint({
     route: 'POST /access/renew-keys',
     parse: () => undefined,
     access: admin,
-    answer: (_, grant) => when(sessions.endAll(grant), () => json('{}')),
+    answer: (_, grant) => when(sessions.endAll(grant), () => DONE),
   })
   const changes = endpoint({
     route: 'GET /access/changes',
     parse: ({ params }) => limitOf(params),
     access: admin,
-    answer: (limit, grant) =>
-      json(JSON.stringify({ changes: audit.list(grant).slice(0, limit).map(showChange) })),
+    answer: (limit, grant) => show({ changes: audit.list(grant).slice(0, limit).map(showChange) }),
   })
-  return [show, close, open, renewKeys, changes]
+  return [state, close, open, renewKeys, changes]
 }
 
 function showChange({ at, account, address, what, subject }: RecordedChange): object {

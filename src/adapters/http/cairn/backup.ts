@@ -1,9 +1,9 @@
 import { optional } from '../../../core/nacos/params.ts'
 import { endpoint, type Served } from '../endpoint.ts'
 import type { HttpFront } from '../front.ts'
-import { json } from '../messages/send.ts'
 import { admin } from '../wants.ts'
 import { limitOf } from './limit.ts'
+import { show } from './show.ts'
 
 const BACKUP = 'application/x-ndjson'
 
@@ -24,7 +24,7 @@ export function backupEndpoints(front: HttpFront): readonly Served[] {
     route: 'GET /backups',
     parse: ({ params }) => limitOf(params),
     access: admin,
-    answer: async (limit, grant) => json(JSON.stringify(await front.backups(grant, limit))),
+    answer: async (limit, grant) => show(await front.backups(grant, limit)),
   })
   return [read, list]
 }

@@ -3,16 +3,16 @@ import type { BridgeReading } from '../../../engine/bridge/bridge.ts'
 import type { Subscriber } from '../../../engine/bridge/subscribers.ts'
 import { ask, type Served } from '../endpoint.ts'
 import type { HttpFront } from '../front.ts'
-import { json, type Reply } from '../messages/send.ts'
+import type { Reply } from '../messages/send.ts'
 import { admin } from '../wants.ts'
-import { dateOf } from './services.ts'
+import { dateOf, show } from './show.ts'
 
 /** Faults that are shown of one bridge. */
 const FAULTS_MAX = 100
 
 /** The other registries whose services are found here; `cairn bridge status` prints it. */
 export function bridgesEndpoint(front: HttpFront): Served {
-  return ask('/bridges', () => json(JSON.stringify(front.bridges.read().map(encode))), admin)
+  return ask('/bridges', () => show(front.bridges.read().map(encode)), admin)
 }
 
 /** The most services that are named of one program. */
@@ -24,14 +24,12 @@ const PROGRAMS_MAX = 1_000
 export function subscribersEndpoint(front: HttpFront): Served {
   const answer = async (): Promise<Reply> => {
     const found = await front.bridges.findSubscribers()
-    return json(
-      JSON.stringify(
-        Array.from(found, ([name, all]) => {
-          if (typeof all === 'string') return { name, fault: all, count: null, subscribers: [] }
-          const subscribers = all.slice(0, PROGRAMS_MAX).map(encodeSubscriber)
-          return { name, fault: null, count: all.length, subscribers }
-        }),
-      ),
+    return show(
+      Array.from(found, ([name, all]) => {
+        if (typeof all === 'string') return { name, fault: all, count: null, subscribers: [] }
+        const subscribers = all.slice(0, PROGRAMS_MAX).map(encodeSubscriber)
+        return { name, fault: null, count: all.length, subscribers }
+      }),
     )
   }
   return ask('/bridges/subscribers', answer, admin)

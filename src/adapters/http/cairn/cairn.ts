@@ -4,34 +4,29 @@ import type { Routes } from '../routes.ts'
 import { accessEndpoints } from './access.ts'
 import { backupEndpoints } from './backup.ts'
 import { bridgesEndpoint, subscribersEndpoint } from './bridges.ts'
-import { busiestEndpoint } from './busiest.ts'
-import { changesEndpoint } from './changes.ts'
+import { changesEndpoint, eventsEndpoint } from './changes.ts'
 import { checksEndpoint } from './checks.ts'
 import { clusterEndpoint } from './cluster.ts'
+import { dnsStateEndpoints } from './dns-state.ts'
 import { explainEndpoint } from './dns.ts'
-import { eventsEndpoint } from './events.ts'
 import { namespacesEndpoint, strictEndpoint } from './namespace.ts'
 import { configEndpoints } from './configs.ts'
-import { checkEndpoint } from './config-check.ts'
-import { configClientsEndpoint } from './config-clients.ts'
 import { drainEndpoints } from './drain.ts'
-import { forwardingEndpoint } from './forwarding.ts'
 import { historyEndpoints } from './history.ts'
-import { meEndpoint } from './me.ts'
-import { metadataEndpoint } from './metadata.ts'
 import { overrideEndpoints } from './override.ts'
 import { overviewEndpoint } from './overview.ts'
 import { roleEndpoints } from './roles.ts'
-import { seriesEndpoint } from './series.ts'
-import { serviceClientsEndpoint } from './service-clients.ts'
-import { serviceEndpoint } from './service.ts'
+import {
+  metadataEndpoint,
+  serviceClientsEndpoint,
+  serviceEndpoint,
+  weightsEndpoint,
+} from './service.ts'
 import { servicesEndpoint } from './services.ts'
 import { settingsEndpoint } from './settings.ts'
-import { signInEndpoints } from './sign-in.ts'
+import { meEndpoint, signInEndpoints } from './sign-in.ts'
 import { userEndpoints } from './users.ts'
 import { webhookEndpoints } from './webhooks.ts'
-import { weightsEndpoint } from './weights.ts'
-import { zonesEndpoint } from './zones.ts'
 
 /** Cairn's own API: what Nacos has no word for. JSON out, parameters in the query or in a form. */
 export function cairnRoutes(routes: Routes, front: HttpFront): void {
@@ -49,14 +44,9 @@ export function cairnRoutes(routes: Routes, front: HttpFront): void {
     eventsEndpoint(front),
     ...historyEndpoints(front),
     overviewEndpoint(front),
-    checkEndpoint(front),
-    configClientsEndpoint(front),
-    seriesEndpoint(front),
-    busiestEndpoint(front),
+    ...dnsStateEndpoints(front),
     settingsEndpoint(front),
     explainEndpoint(front),
-    zonesEndpoint(front),
-    forwardingEndpoint(front),
     strictEndpoint(front),
     namespacesEndpoint(front),
     clusterEndpoint(front),

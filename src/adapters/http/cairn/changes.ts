@@ -1,13 +1,15 @@
+import { Readable } from 'node:stream'
 import { optional } from '../../../core/nacos/params.ts'
 import { serviceRefOf } from '../../../core/nacos/parse-service.ts'
 import { parseNamespaceId } from '../../../core/registry/ids.ts'
+import type { ChangeReader } from '../../../engine/views/change-streams.ts'
 import type { RecentChange } from '../../../engine/views/recent-change.ts'
 import { endpoint, type Served } from '../endpoint.ts'
 import type { HttpFront } from '../front.ts'
-import { json } from '../messages/send.ts'
 import type { Words } from '../messages/request.ts'
 import { seesChanges } from '../wants.ts'
 import { limitOf } from './limit.ts'
+import { show } from './show.ts'
 
 /** Recent changes, the latest first; of one service, if it is named. */
 export function changesEndpoint({ recentChanges }: HttpFront): Served {
@@ -23,7 +25,7 @@ export function changesEndpoint({ recentChanges }: HttpFront): Served {
     answer(asked, grant) {
       const changes = recentChanges.list(grant, asked)
       const shown = changes.map(([id, change]) => showChange(change, 1, id))
-      return json(JSON.stringify({ changes: shown }))
+      return show({ changes: shown })
     },
   })
 }
@@ -55,4 +57,50 @@ export function showChange(change: RecentChange, count: number, id?: string): ob
 
 export function addressOf({ ip, port }: NonNullable<RecentChange['instance']>): string {
   return ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`
+}
+
+/** How long browsers wait before they connect again; ms. */
+const RETRY_MS = 2_000
+
+const EVENTS = 'text/event-stream'
+
+/** Changes as they happen, as server-sent events. */
+export function eventsEndpoint({ changeStreams }: HttpFront): Served {
+  return endpoint({
+    route: 'GET /events',
+    file: EVENTS,
+    parse: (words) => ({
+      namespace: parseNamespaceId(optional(words.params, 'namespaceId')),
+      mark: words.header('last-event-id'),
+    }),
+    access: seesChanges,
+    answer({ mark }, grant) {
+      const body = new Readable({ read: () => undefined })
+      const stream = changeStreams.open(grant, mark, readerOf(body))
+      body.once('close', () => stream[Symbol.dispose]())
+      body.push(`retry: ${RETRY_MS}\n\n`)
+      // The second one is for nginx, which would keep them back.
+      const headers = { 'cache-control': 'no-store', 'x-accel-buffering': 'no' }
+      return { status: 200, type: EVENTS, body, headers }
+    },
+  })
+}
+
+/** Events wait in the stream while the client does not read, so no more are pushed then. */
+function readerOf(body: Readable): ChangeReader {
+  return {
+    isReady: () => body.readableLength === 0,
+    send(changes, mark) {
+      const events = changes.map(({ change, count }, i) => {
+        // Who has the last one has all of them.
+        const id = i === changes.length - 1 ? `id: ${mark}\n` : ''
+        return `event: change\n${id}data: ${JSON.stringify(showChange(change, count))}\n\n`
+      })
+      body.push(events.join(''))
+    },
+    lose: (mark) => void body.push(`event: lost\nid: ${mark}\ndata: {}\n\n`),
+    // Pages do not see comments, and a cut without a last packet is silent.
+    rest: (mark) => void body.push(`event: rest\nid: ${mark}\ndata: {}\n\n`),
+    end: () => void body.push(null),
+  }
 }

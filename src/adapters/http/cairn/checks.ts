@@ -1,12 +1,11 @@
-import { clusterOf, findInstance } from '../../../core/nacos/locate.ts'
 import { parseInstanceAddress } from '../../../core/nacos/parse-instance.ts'
 import type { Instance } from '../../../core/registry/instance.ts'
 import type { Checked } from '../../../engine/health/probes.ts'
 import { endpoint, type Served } from '../endpoint.ts'
 import type { HttpFront } from '../front.ts'
-import { missing } from './instance.ts'
-import { json } from '../messages/send.ts'
+import { locate } from './instance.ts'
 import { reads } from '../wants.ts'
+import { show } from './show.ts'
 
 /** How an instance is checked, and what the last checks found. */
 export function checksEndpoint({ naming, probes }: HttpFront): Served {
@@ -15,11 +14,9 @@ export function checksEndpoint({ naming, probes }: HttpFront): Served {
     parse: ({ params }) => parseInstanceAddress(params),
     access: reads,
     answer(address, grant) {
-      const service = naming.find(grant)
-      const instance = findInstance(service, address, clusterOf(service, address))
-      if (instance === undefined) throw missing(address)
+      const instance = locate(naming.find(grant), address)
       const checked = probes.find(grant, instance.key)
-      return json(JSON.stringify({ ...healthOf(instance), ...encode(checked) }))
+      return show({ ...healthOf(instance), ...encode(checked) })
     },
   })
 }

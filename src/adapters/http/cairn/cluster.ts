@@ -6,8 +6,8 @@ import type { Hearing } from '../../../engine/views/hearings.ts'
 import type { Machine } from '../../../engine/views/machines.ts'
 import { endpoint, type Served } from '../endpoint.ts'
 import type { HttpFront } from '../front.ts'
-import { json } from '../messages/send.ts'
 import { admin } from '../wants.ts'
+import { dateOf, show } from './show.ts'
 
 /** The members as servers and as voters, in one list; `cairn cluster status` prints it. */
 export function clusterEndpoint(front: HttpFront): Served {
@@ -17,7 +17,7 @@ export function clusterEndpoint(front: HttpFront): Served {
     access: admin,
     async answer(_asked, grant) {
       const [view, machines] = await Promise.all([front.raft(), front.machines.list(grant)])
-      return json(encode(view, front.cluster.members(), machines))
+      return show(encode(view, front.cluster.members(), machines))
     },
   })
 }
@@ -26,7 +26,7 @@ function encode(
   view: RaftView,
   servers: readonly ListedMember[],
   machines: readonly Machine[],
-): string {
+): object {
   const { members, leader, isFull } = view
   const [self] = servers
   const serverOf = ({ host }: RaftMember): ListedMember | undefined =>
@@ -58,7 +58,7 @@ function encode(
       const member = { name: '', host: hostOf(server) }
       return rowOf(member, mayStop(server), server, machineOf(server))
     })
-  return JSON.stringify({ leader: leader?.name ?? null, isFull, members: [...rows, ...others] })
+  return { leader: leader?.name ?? null, isFull, members: [...rows, ...others] }
 }
 
 function rowOf(
@@ -80,9 +80,9 @@ function rowOf(
     etcd: status?.version ?? null,
     // A server that is alone does not count it.
     diskBytes: status?.fileBytes || null,
-    startedAt: timeOf(machine?.startedAt),
+    startedAt: dateOf(machine?.startedAt ?? undefined),
     freeBytes: machine?.freeBytes ?? null,
-    certificateEndsAt: timeOf(machine?.certificateEndsAt),
+    certificateEndsAt: dateOf(machine?.certificateEndsAt ?? undefined),
     services: machine?.owned?.services ?? null,
     instances: machine?.owned?.instances ?? null,
     answersPerSecond: machine?.answersPerSecond ?? null,
@@ -93,10 +93,6 @@ function rowOf(
 
 function encodeHearing({ name, silentMs }: Hearing): object {
   return { name, state: stateAfter(silentMs), silentMs }
-}
-
-function timeOf(ms: number | null = null): string | null {
-  return ms === null ? null : new Date(ms).toISOString()
 }
 
 /** The host without the port, and without the brackets of IPv6. */

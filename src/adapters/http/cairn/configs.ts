@@ -1,3 +1,4 @@
+import { typeInName } from '../../../core/config-store/content-type.ts'
 import { EVERYTHING } from '../../../core/config-store/search.ts'
 import type { Channel, Config, Release, Version } from '../../../core/config-store/state.ts'
 import { optional, parseInteger } from '../../../core/nacos/params.ts'
@@ -9,14 +10,14 @@ import { parsePattern } from '../../../kernel/pattern.ts'
 import { endpoint, type Served } from '../endpoint.ts'
 import type { HttpFront } from '../front.ts'
 import { json } from '../messages/send.ts'
-import { readsConfig, seesConfigs } from '../wants.ts'
+import { readsConfig, seesConfigs, someNamespaces } from '../wants.ts'
 import { limitOf } from './limit.ts'
-import { rowsJson } from './rows.ts'
-import { dateOf } from './services.ts'
+import { dateOf, rowsJson, show } from './show.ts'
 
 /** Configs as people look at them: one answer for each page. */
 export function configEndpoints(front: HttpFront): readonly Served[] {
-  return [listConfigs(front), showConfig(front), listVersions(front), showVersion(front)]
+  const all = [listConfigs, showConfig, listVersions, showVersion, listClients, checkContent]
+  return all.map((make) => make(front))
 }
 
 function listConfigs({ configs, clock }: HttpFront): Served {
@@ -86,7 +87,7 @@ function showConfig({ configs }: HttpFront): Served {
         published: showContent(formal),
         trial: trial === undefined ? null : { ...showContent(trial), addresses },
       }
-      return json(JSON.stringify(shown))
+      return show(shown)
     },
   })
 }
@@ -113,7 +114,7 @@ function listVersions({ configs }: HttpFront): Served {
     async answer({ limit }, grant) {
       const versions = await configs.history(grant)
       const shown = versions.slice(0, limit).map(showEntry)
-      return json(JSON.stringify({ count: versions.length, versions: shown }))
+      return show({ count: versions.length, versions: shown })
     },
   })
 }
@@ -157,7 +158,45 @@ function showVersion({ configs }: HttpFront): Served {
         throw new CairnError('not_found', `version ${number} has no content, or is no longer kept`)
       }
       const { type, encryptedDataKey } = version.after ?? {}
-      return json(JSON.stringify({ ...showEntry(version), type, encryptedDataKey, content }))
+      return show({ ...showEntry(version), type, encryptedDataKey, content })
+    },
+  })
+}
+
+/** The clients of a config at all members, and the version that each has. */
+function listClients({ configs, configClients }: HttpFront): Served {
+  return endpoint({
+    route: 'GET /config/clients',
+    parse: ({ params }) => ({ config: parseConfigRef(params, V3_WORDS) }),
+    access: readsConfig,
+    async answer(_asked, grant) {
+      const { clients, isWhole } = await configClients.list(grant)
+      const shown = clients.map(({ address, program, md5, isCurrent, askedAt }) => {
+        const asked = dateOf(askedAt === undefined ? undefined : askedAt * 1_000)
+        return { address, program: program ?? null, isCurrent, md5, askedAt: asked, since: null }
+      })
+      const md5 = configs.find(grant)?.formal?.md5 ?? ''
+      return show({ md5, isWhole, clients: shown })
+    },
+  })
+}
+
+/** Mistakes in a draft, as a strict namespace finds them; nothing is published. */
+function checkContent({ contents, limits }: HttpFront): Served {
+  return endpoint({
+    route: 'POST /config/check',
+    bytesMax: limits.bodyBytesMax,
+    parse: ({ params }) => ({
+      type: optional(params, 'type') || typeInName(optional(params, 'dataId')),
+      content: optional(params, 'content'),
+    }),
+    access: someNamespaces,
+    async answer({ type, content }, grant) {
+      const found = await contents.look(grant, type, content)
+      const isChecked = found !== 'unread'
+      if (typeof found === 'string') return show({ isChecked, mistakes: [] })
+      const { line, column, reason: message, code } = found
+      return show({ isChecked, mistakes: [{ line, column, message, code }] })
     },
   })
 }

@@ -3,7 +3,7 @@ import type { InstanceRow } from '../../../core/dns/explain/rows.ts'
 import { REASON_TEXT } from '../../../core/dns/reason/reason-text.ts'
 import { parseAskedType } from '../../../core/dns/explain/asked-type.ts'
 import { typeName } from '../../../core/dns/records/type-names.ts'
-import { optional, parseFlag, parseInteger, required } from '../../../core/nacos/params.ts'
+import { optional, parseFlag, required } from '../../../core/nacos/params.ts'
 import { parseNamespaceId, partsOfGrouped } from '../../../core/registry/ids.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { millis } from '../../../kernel/ids.ts'
@@ -13,10 +13,11 @@ import type { KnowOneself, Wanted } from '../../../engine/access/wanted.ts'
 import { endpoint, type Answer, type Served } from '../endpoint.ts'
 import type { Words } from '../messages/request.ts'
 import type { HttpFront } from '../front.ts'
-import { json, type Reply } from '../messages/send.ts'
 import { oneself } from '../wants.ts'
+import { limitOf } from './limit.ts'
 import { showOverride } from './override.ts'
 import { mayBeRefused, withRefusals } from './refused-rows.ts'
+import { show } from './show.ts'
 
 /** Instances in one answer, unless fewer or more are asked for. */
 const LIMIT_DEFAULT = 100
@@ -64,7 +65,8 @@ export function explainEndpoint(front: HttpFront): Served {
   }
   const explain = (asked: Asked, grant: Grant<KnowOneself>): Answer => {
     const { client } = grant
-    if ((looks.get(client) ?? 0) >= LOOKS_EACH_MAX || sumOf(looks.values()) >= LOOKS_MAX)
+    const all = looks.values().reduce((sum, one) => sum + one, 0)
+    if ((looks.get(client) ?? 0) >= LOOKS_EACH_MAX || all >= LOOKS_MAX)
       throw new CairnError('overloaded', 'too many of these requests at once: try again')
     if (looks.size === 0) front.clock.after(SECOND, () => looks.clear())
     const explanation = front.explain(asked.question, grant)
@@ -74,10 +76,6 @@ export function explainEndpoint(front: HttpFront): Served {
     return explanation instanceof Promise ? explanation.then(answer) : answer(explanation)
   }
   return endpoint({ route: 'GET /dns/explain', parse, access: oneself, answer: explain })
-}
-
-function show(answer: object): Reply {
-  return json(JSON.stringify(answer))
 }
 
 interface Shown extends Explanation {
@@ -104,12 +102,6 @@ export function mayRead(
   return grant.may({ verb: 'read', subject: 'naming', namespace, ...service })
 }
 
-function sumOf(numbers: Iterable<number>): number {
-  let sum = 0
-  for (const one of numbers) sum += one
-  return sum
-}
-
 function parse({ params, address }: Words): Asked {
   const question: Question = {
     name: required(params, 'name'),
@@ -119,13 +111,7 @@ function parse({ params, address }: Words): Asked {
     isOwnOnly: !parseFlag(optional(params, 'forward'), true),
     isTyped: parseFlag(optional(params, 'typed'), false),
   }
-  return { question, limit: parseLimit(optional(params, 'limit')) }
-}
-
-function parseLimit(text: string): number {
-  const limit = text === '' ? LIMIT_DEFAULT : parseInteger(text)
-  if (limit >= 0 && limit <= LIMIT_MAX) return limit
-  throw new CairnError('invalid_argument', `limit must be 0…${LIMIT_MAX}, got ${text}`)
+  return { question, limit: limitOf(params, LIMIT_DEFAULT, LIMIT_MAX) }
 }
 
 function encode(question: Question, explanation: Shown, instances: readonly Explained[]): object {

@@ -7,13 +7,13 @@ import { optional, type Params } from '../../../core/nacos/params.ts'
 import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
 import { parseNamespaceId } from '../../../core/registry/ids.ts'
 import type { PastAsked, PastChanges, TimelineMark } from '../../../engine/views/timeline.ts'
-import { CairnError } from '../../../kernel/errors.ts'
+import { invalid } from '../../../kernel/errors.ts'
 import { endpoint, type Served } from '../endpoint.ts'
 import type { HttpFront } from '../front.ts'
 import { json } from '../messages/send.ts'
 import { reads, seesChanges } from '../wants.ts'
 import { showChange } from './changes.ts'
-import { rowsJson } from './rows.ts'
+import { dateOf, rowsJson, show } from './show.ts'
 
 const LIMIT_DEFAULT = 100
 const LIMIT_MAX = 1_000
@@ -28,9 +28,9 @@ export function historyEndpoints({ timeline, clock }: HttpFront): readonly Serve
     access: reads,
     async answer({ at, ...asked }, grant) {
       const past = timeline.ofService(grant, asked)
-      if (at === undefined) return json(JSON.stringify(showPast(await past)))
+      if (at === undefined) return show(showPast(await past))
       const { state, instances } = await timeline.serviceAt(grant, at)
-      const head = JSON.stringify({ at: timeText(at), state, ...showPast(await past) })
+      const head = JSON.stringify({ at: dateOf(at), state, ...showPast(await past) })
       const rows = await rowsJson(clock, instances, showAnswered)
       return json(`${head.slice(0, -1)},"instances":${rows}}`)
     },
@@ -43,7 +43,7 @@ export function historyEndpoints({ timeline, clock }: HttpFront): readonly Serve
     }),
     access: seesChanges,
     async answer(asked, grant) {
-      return json(JSON.stringify(showPast(await timeline.ofNamespace(grant, asked))))
+      return show(showPast(await timeline.ofNamespace(grant, asked)))
     },
   })
   return [ofService, ofNamespace]
@@ -58,7 +58,7 @@ function parsePast(params: Params): Past {
   const text = optional(params, 'at')
   const at = text === '' ? undefined : Date.parse(text)
   if (Number.isNaN(at)) {
-    throw new CairnError('invalid_argument', `at is a time such as ${EXAMPLE}; got ${text}`)
+    throw invalid(`at is a time such as ${EXAMPLE}; got ${text}`)
   }
   // Clocks of members differ: the latest change may have a time that is still to come.
   const latest = { at: at ?? Number.MAX_SAFE_INTEGER, skip: 0 }
@@ -70,7 +70,7 @@ function limitOf(params: Params): number {
   const text = optional(params, 'limit')
   const limit = text === '' ? LIMIT_DEFAULT : Number(text)
   if (Number.isInteger(limit) && limit > 0 && limit <= LIMIT_MAX) return limit
-  throw new CairnError('invalid_argument', `limit must be 1…${LIMIT_MAX}, got ${text}`)
+  throw invalid(`limit must be 1…${LIMIT_MAX}, got ${text}`)
 }
 
 /** What an answer before this one has said in `next`. */
@@ -78,7 +78,7 @@ function parseMark(text: string): TimelineMark | undefined {
   if (text === '') return undefined
   const [, at, skip] = /^(\d{1,15})-(\d{1,4})$/.exec(text) ?? []
   if (at !== undefined) return { at: Number(at), skip: Number(skip) }
-  throw new CairnError('invalid_argument', 'before is `next` of the answer before')
+  throw invalid('before is `next` of the answer before')
 }
 
 function showPast({ changes, next, silent: silentMembers }: PastChanges): object {
@@ -112,7 +112,7 @@ function copiedText({ instance, what }: HistoryRecord): string | null {
 
 function showAnswered({ instance, isIn, reason, members = [] }: AnsweredThere): object {
   const { ip: host, port, cluster, weight, since: at, copiedFrom } = instance
-  const [text, since] = [REASON_TEXT[reason], timeText(at)]
+  const [text, since] = [REASON_TEXT[reason], dateOf(at)]
   const override = showOverridden(instance)
   const answered = { host, port, cluster, weight, in: isIn, reason, text, since }
   return { ...answered, override, copiedFrom, members }
@@ -127,8 +127,4 @@ function showOverridden({ weight, override }: InstanceThen): object | undefined 
     enabled: client.enabled === undefined ? undefined : !client.enabled,
   }
   return { by, set, client }
-}
-
-function timeText(at: number): string {
-  return new Date(at).toISOString()
 }

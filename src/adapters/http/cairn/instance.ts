@@ -1,6 +1,7 @@
+import { clusterOf, findInstance } from '../../../core/nacos/locate.ts'
 import type { InstanceAddress } from '../../../core/nacos/parse-instance.ts'
 import type { Instance } from '../../../core/registry/instance.ts'
-import { groupedName, type ServiceRef } from '../../../core/registry/state.ts'
+import { groupedName, type Service, type ServiceRef } from '../../../core/registry/state.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 
 type Asked = Pick<InstanceAddress, 'ref' | 'ip' | 'port' | 'cluster'>
@@ -19,4 +20,10 @@ export function nameOf(ref: ServiceRef, { ip, port }: Place): string {
 
 export function who(ref: ServiceRef, { ip, port, cluster }: Place): object {
   return { namespace: ref.namespace, service: groupedName(ref), ip, port, cluster }
+}
+
+export function locate(service: Service | undefined, address: InstanceAddress): Instance {
+  const instance = findInstance(service, address, clusterOf(service, address))
+  if (instance === undefined) throw missing(address)
+  return instance
 }

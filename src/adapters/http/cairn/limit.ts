@@ -1,13 +1,17 @@
 import { optional, parseInteger, type Params } from '../../../core/nacos/params.ts'
-import { CairnError } from '../../../kernel/errors.ts'
+import { invalid } from '../../../kernel/errors.ts'
 
 /** Entries of a list at most, and unless fewer are asked for. */
 export const LIMIT_MAX = 10_000
 
 /** How many entries of a list are wanted. */
-export function limitOf(params: Params): number {
+export function limitOf(
+  params: Params,
+  usual: number = LIMIT_MAX,
+  max: number = LIMIT_MAX,
+): number {
   const text = optional(params, 'limit')
-  const limit = text === '' ? LIMIT_MAX : parseInteger(text)
-  if (limit >= 0 && limit <= LIMIT_MAX) return limit
-  throw new CairnError('invalid_argument', `limit must be 0…${LIMIT_MAX}, got ${text}`)
+  const limit = text === '' ? usual : parseInteger(text)
+  if (limit >= 0 && limit <= max) return limit
+  throw invalid(`limit must be 0…${max}, got ${text}`)
 }

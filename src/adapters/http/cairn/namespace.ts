@@ -3,8 +3,8 @@ import { parseTenant } from '../../../core/nacos/parse-config.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { endpoint, when, type Served } from '../endpoint.ts'
 import type { HttpFront } from '../front.ts'
-import { json } from '../messages/send.ts'
 import { admin } from '../wants.ts'
+import { show } from './show.ts'
 
 /** Nacos lists those that somebody made; services may be in others, too. */
 export function namespacesEndpoint({ catalog }: Pick<HttpFront, 'catalog'>): Served {
@@ -14,7 +14,7 @@ export function namespacesEndpoint({ catalog }: Pick<HttpFront, 'catalog'>): Ser
     access: admin,
     answer: (_, grant) => {
       const rows = [...catalog.namespaces(grant)].filter(([, services]) => services > 0)
-      return json(JSON.stringify(rows.map(([namespace, services]) => ({ namespace, services }))))
+      return show(rows.map(([namespace, services]) => ({ namespace, services })))
     },
   })
 }
@@ -30,7 +30,7 @@ export function strictEndpoint({ namespaces }: Pick<HttpFront, 'namespaces'>): S
     access: admin,
     answer: ({ id, isStrict }, grant) =>
       when(namespaces.setRules(grant, id, { isStrict }), (outcome) => {
-        if (outcome === 'updated') return json(JSON.stringify({ namespace: id, strict: isStrict }))
+        if (outcome === 'updated') return show({ namespace: id, strict: isStrict })
         throw new CairnError('not_found', `namespace ${id} does not exist`)
       }),
   })

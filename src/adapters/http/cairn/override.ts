@@ -1,4 +1,4 @@
-import { findInstance, clusterOf, meantKey } from '../../../core/nacos/locate.ts'
+import { meantKey } from '../../../core/nacos/locate.ts'
 import { optional } from '../../../core/nacos/params.ts'
 import { parseAmendment } from '../../../core/nacos/parse-batch.ts'
 import { parseInstanceAddress } from '../../../core/nacos/parse-instance.ts'
@@ -6,13 +6,12 @@ import type { Instance, Override, SomeWords } from '../../../core/registry/insta
 import { wordsSet, type AddressOverride } from '../../../core/registry/override.ts'
 import { partsOfKey } from '../../../core/registry/ids.ts'
 import { parseDuration } from '../../../kernel/duration.ts'
-import { CairnError } from '../../../kernel/errors.ts'
+import { invalid } from '../../../kernel/errors.ts'
 import { endpoint, type Served } from '../endpoint.ts'
 import type { HttpFront } from '../front.ts'
-import { json } from '../messages/send.ts'
 import { writes } from '../wants.ts'
-import { missing, nameOf, who } from './instance.ts'
-import { dateOf } from './services.ts'
+import { locate, missing, nameOf, who } from './instance.ts'
+import { dateOf, show } from './show.ts'
 
 /** What operators set over what a client says of its instance: weight, `enabled`, metadata. */
 export function overrideEndpoints(front: HttpFront): readonly Served[] {
@@ -28,13 +27,11 @@ export function overrideEndpoints(front: HttpFront): readonly Served[] {
     access: writes,
     async answer(asked, grant) {
       const { ref } = asked
-      const service = naming.find(grant)
-      const known = findInstance(service, asked, clusterOf(service, asked))
-      if (known === undefined) throw missing(asked)
+      const known = locate(naming.find(grant), asked)
       const done = overrides.set(grant, known.key, asked)
       const after = await audit.log(grant, 'override_set', nameOf(ref, known), done)
       if (after === undefined) throw missing(asked)
-      return json(JSON.stringify({ ...who(ref, after), override: showOverride(after) }))
+      return show({ ...who(ref, after), override: showOverride(after) })
     },
   })
   const end = endpoint({
@@ -48,7 +45,7 @@ export function overrideEndpoints(front: HttpFront): readonly Served[] {
       const done = overrides.end(grant, key)
       const outcome = await audit.log(grant, 'override_ended', nameOf(ref, place), done)
       if (outcome === 'no_instance') throw missing(address)
-      return json(JSON.stringify({ ...who(ref, place), override: outcome }))
+      return show({ ...who(ref, place), override: outcome })
     },
   })
   return [set, end]
@@ -57,14 +54,14 @@ export function overrideEndpoints(front: HttpFront): readonly Served[] {
 function parseScope(text: string): Override['scope'] {
   if (text === '' || text === 'instance') return 'instance'
   if (text === 'address') return 'address'
-  throw new CairnError('invalid_argument', `scope is instance or address; got ${text}`)
+  throw invalid(`scope is instance or address; got ${text}`)
 }
 
 function parseFor(text: string): number | undefined {
   if (text === '') return undefined
   const ms = parseDuration(text, 1_000)
   if (ms !== undefined && ms > 0) return ms
-  throw new CairnError('invalid_argument', `for is a time such as 90m, 8h or 7d; got ${text}`)
+  throw invalid(`for is a time such as 90m, 8h or 7d; got ${text}`)
 }
 
 /** Null: all is as its client says. */

@@ -1,11 +1,10 @@
 import type { TroubledService } from '../../../engine/views/overviews.ts'
 import { endpoint, type Served } from '../endpoint.ts'
 import type { Concern, HttpFront } from '../front.ts'
-import { json } from '../messages/send.ts'
 import { someNamespaces } from '../wants.ts'
 import { addressOf } from './changes.ts'
 import { limitOf } from './limit.ts'
-import { dateOf } from './services.ts'
+import { dateOf, show } from './show.ts'
 
 type Code = Concern['code'] | TroubledService['code']
 
@@ -43,7 +42,7 @@ export function overviewEndpoint(front: HttpFront): Served {
         .slice(0, limit)
         .map(([, need]) => need)
       const count = concerns.length + troubled.length
-      return json(JSON.stringify({ ...sums, count, needs }))
+      return show({ ...sums, count, needs })
     },
   })
 }

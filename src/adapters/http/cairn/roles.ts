@@ -11,8 +11,8 @@ import { CairnError } from '../../../kernel/errors.ts'
 import { endpoint, when, type Served } from '../endpoint.ts'
 import type { Words } from '../messages/request.ts'
 import type { HttpFront } from '../front.ts'
-import { json } from '../messages/send.ts'
 import { admin } from '../wants.ts'
+import { DONE, show } from './show.ts'
 import { done, last } from './users.ts'
 
 type Front = Pick<HttpFront, 'accounts' | 'accountAdmin'>
@@ -38,7 +38,7 @@ function list({ accounts }: Front): Served {
       const shown = [...users].map(([role, names]) => {
         return { role, rights: rightsOf(accounts, role), users: names }
       })
-      return json(JSON.stringify(shown))
+      return show(shown)
     },
   })
 }
@@ -74,7 +74,7 @@ function members({ accountAdmin }: Front): readonly Served[] {
         ? accountAdmin.setAdmin(grant, name, false)
         : accountAdmin.takeRole(grant, name, role))
       if (outcome === 'last_administrator') throw last(name)
-      if (outcome === 'done') return json('{}')
+      if (outcome === 'done') return DONE
       throw new CairnError('not_found', `there is no user ${name} with the role ${role}`)
     },
   })
@@ -87,8 +87,7 @@ function rights({ accountAdmin }: Front): readonly Served[] {
     isAboutAccounts: true,
     parse: roleAndRight,
     access: admin,
-    answer: ({ role, right }, grant) =>
-      when(accountAdmin.addRight(grant, role, right), () => json('{}')),
+    answer: ({ role, right }, grant) => when(accountAdmin.addRight(grant, role, right), () => DONE),
   })
   const forbid = endpoint({
     route: 'DELETE /roles/rights',
@@ -97,7 +96,7 @@ function rights({ accountAdmin }: Front): readonly Served[] {
     access: admin,
     answer: ({ role, right }, grant) =>
       when(accountAdmin.removeRight(grant, role, right), (outcome) => {
-        if (outcome === 'done') return json('{}')
+        if (outcome === 'done') return DONE
         const what = `${resourceOf(right)} ${actionOf(right)}`
         throw new CairnError('not_found', `the role ${role} has no right ${what}`)
       }),

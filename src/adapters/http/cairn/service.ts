@@ -1,15 +1,20 @@
 import { encodeLabel } from '../../../core/dns/labels.ts'
+import { meantKey } from '../../../core/nacos/locate.ts'
+import { parseMetadataChange } from '../../../core/nacos/parse-metadata-change.ts'
 import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
+import { parseWeights } from '../../../core/nacos/parse-weights.ts'
+import type { Grant } from '../../../engine/access/access.ts'
+import type { ReadService, WriteService } from '../../../engine/access/wanted.ts'
 import type { InstanceView, ServiceView } from '../../../engine/views/service-details.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { endpoint, type Served } from '../endpoint.ts'
 import type { HttpFront } from '../front.ts'
 import { json, type Reply } from '../messages/send.ts'
-import { reads } from '../wants.ts'
-import { limitOf } from './limit.ts'
+import { reads, writes } from '../wants.ts'
+import { LIMIT_MAX, limitOf } from './limit.ts'
 import { showOverride, showRule } from './override.ts'
-import { rowsJson } from './rows.ts'
-import { dateOf, showRow } from './services.ts'
+import { showRow } from './services.ts'
+import { dateOf, rowsJson, show } from './show.ts'
 
 /** One service with each of its instances: how it does, why, and what comes next. */
 export function serviceEndpoint(front: HttpFront): Served {
@@ -17,16 +22,16 @@ export function serviceEndpoint(front: HttpFront): Served {
     route: 'GET /service',
     parse: ({ params }) => ({ ref: parseServiceRef(params), limit: limitOf(params) }),
     access: reads,
-    answer: async ({ limit }, grant) =>
-      showService(front, await front.serviceDetails.show(grant, limit)),
+    answer: ({ limit }, grant) => showService(front, grant, limit),
   })
 }
 
-/** Undefined: there is none. */
-export async function showService(
-  front: Pick<HttpFront, 'clock' | 'dns'>,
-  view: ServiceView | undefined,
+async function showService(
+  front: HttpFront,
+  grant: Grant<ReadService | WriteService>,
+  limit: number = LIMIT_MAX,
 ): Promise<Reply> {
+  const view = await front.serviceDetails.show(grant, limit)
   if (view === undefined) throw new CairnError('not_found', 'no such service')
   const { zone } = front.dns()
   const now = front.clock.wall()
@@ -80,4 +85,53 @@ function showInstance(view: InstanceView): object {
     override: showOverride(view.instance),
     share: view.share,
   }
+}
+
+/** Several weights in one change; 409 if somebody else has changed one of them meanwhile. */
+export function weightsEndpoint(front: HttpFront): Served {
+  return endpoint({
+    route: 'PUT /service/weights',
+    parse: (words) => parseWeights(words.text()),
+    access: writes,
+    async answer({ weights }, grant) {
+      const service = front.naming.find(grant)
+      const changes = weights.map(({ address, from, to }) => {
+        return { key: meantKey(service, address), from, to }
+      })
+      await front.naming.setWeights(grant, changes)
+      return showService(front, grant)
+    },
+  })
+}
+
+/** The whole metadata of a service or an instance; 409 if it is not what the client saw. */
+export function metadataEndpoint(front: HttpFront): Served {
+  const { naming, limits } = front
+  return endpoint({
+    route: 'PUT /service/metadata',
+    parse: (words) => parseMetadataChange(words.text(), limits.metadata),
+    access: writes,
+    async answer({ address, from, to }, grant) {
+      const key = address && meantKey(naming.find(grant), address)
+      await front.metadataEdits.set(grant, { key, from, to })
+      return showService(front, grant)
+    },
+  })
+}
+
+/** The clients of a service at all members. */
+export function serviceClientsEndpoint({ serviceClients }: HttpFront): Served {
+  return endpoint({
+    route: 'GET /service/clients',
+    parse: ({ params }) => ({ ref: parseServiceRef(params) }),
+    access: reads,
+    async answer(_asked, grant) {
+      const { clients, isWhole } = await serviceClients.list(grant)
+      const shown = clients.map(({ ip, port, app, agent, since }) => {
+        const at = since === undefined ? null : new Date(since * 1_000).toISOString()
+        return { ip, port, app, agent, since: at }
+      })
+      return show({ isWhole, clients: shown })
+    },
+  })
 }

@@ -1,13 +1,13 @@
 import { optional, parseInteger, type Params } from '../../../core/nacos/params.ts'
 import { parseNamespaceId } from '../../../core/registry/ids.ts'
 import type { ServicesAsked, ServiceRow } from '../../../engine/views/service-views.ts'
-import { CairnError } from '../../../kernel/errors.ts'
+import { invalid } from '../../../kernel/errors.ts'
 import { endpoint, type Served } from '../endpoint.ts'
 import type { HttpFront } from '../front.ts'
 import { json } from '../messages/send.ts'
 import { seesServices } from '../wants.ts'
 import { limitOf } from './limit.ts'
-import { rowsJson } from './rows.ts'
+import { dateOf, rowsJson } from './show.ts'
 
 /** The services of a namespace, those with trouble first. */
 export function servicesEndpoint(front: HttpFront): Served {
@@ -31,24 +31,13 @@ export function servicesEndpoint(front: HttpFront): Served {
   })
 }
 
-const STATES: Readonly<Record<NonNullable<ServicesAsked['state']>, true>> = {
-  trouble: true,
-  unhealthy: true,
-  draining: true,
-  off: true,
-  empty: true,
-}
+const STATES = ['trouble', 'unhealthy', 'draining', 'off', 'empty'] as const
 
 function parseState(params: Params): ServicesAsked['state'] {
   const text = optional(params, 'state')
-  if (text === '') return undefined
-  if (isState(text)) return text
-  const states = Object.keys(STATES).join(', ')
-  throw new CairnError('invalid_argument', `state is one of ${states}; got ${text}`)
-}
-
-function isState(text: string): text is keyof typeof STATES {
-  return Object.hasOwn(STATES, text)
+  const state = STATES.find((one) => one === text)
+  if (text === '' || state !== undefined) return state
+  throw invalid(`state is one of ${STATES.join(', ')}; got ${text}`)
 }
 
 /** `zone`: what follows its name in DNS. */
@@ -67,9 +56,4 @@ export function showRow(row: ServiceRow, zone: string): object {
     changedAt: dateOf(changedAt),
     copiedFrom,
   }
-}
-
-/** Undefined: there is none. */
-export function dateOf(wall: number | undefined): string | null {
-  return wall === undefined ? null : new Date(wall).toISOString()
 }

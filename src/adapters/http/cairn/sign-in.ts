@@ -1,13 +1,16 @@
+import { ANONYMOUS } from '../../../core/access/ids.ts'
 import { optional } from '../../../core/nacos/params.ts'
+import type { Grant } from '../../../engine/access/access.ts'
 import type { Session } from '../../../engine/access/sessions.ts'
+import type { KnowOneself } from '../../../engine/access/wanted.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { COOKIE, cookieOf } from '../credentials.ts'
 import { endpoint, type Served } from '../endpoint.ts'
 import type { HttpFront } from '../front.ts'
 import { OWN } from '../errors.ts'
-import { json, type Reply } from '../messages/send.ts'
+import type { Reply } from '../messages/send.ts'
 import { oneself, open } from '../wants.ts'
-import { showOneself } from './me.ts'
+import { DONE, show } from './show.ts'
 
 /**
  * A browser keeps the token as a cookie that no script can read. It has no `Path`, so behind a
@@ -40,7 +43,7 @@ export function signInEndpoints(front: HttpFront): readonly Served[] {
     }),
     access: open,
     async answer({ token, isSecure }) {
-      const reply = await front.sessions.end(token).then(() => json('{}'), notEnded)
+      const reply = await front.sessions.end(token).then(() => DONE, notEnded)
       // The cookie stays without a token: so other windows hear that they have to sign in again.
       return { ...reply, headers: { 'set-cookie': cookie('', isSecure) } }
     },
@@ -71,4 +74,31 @@ function wrong(): CairnError {
 
 function cookie(value: string, isSecure: boolean): string {
   return `${COOKIE}=${value}; HttpOnly; SameSite=Strict${isSecure ? '; Secure' : ''}`
+}
+
+/** Who asks, what they may see and change, and what this server is. */
+export function meEndpoint(front: HttpFront): Served {
+  return endpoint({
+    route: 'GET /me',
+    parse: () => undefined,
+    access: oneself,
+    answer: (_, grant) => showOneself(front, grant),
+  })
+}
+
+async function showOneself(front: HttpFront, grant: Grant<KnowOneself>): Promise<Reply> {
+  const { zone, address, port } = front.dns()
+  const me = {
+    name: grant.account === ANONYMOUS ? null : grant.account,
+    isOpen: front.accounts.isOpen,
+    isAdmin: grant.isAdmin,
+    namespaces: await front.seenNamespaces.list(grant),
+    version: grant.isStranger ? null : front.version,
+    server: front.selfAddress(),
+    members: front.cluster.members().length,
+    canSave: front.canSave(),
+    zone,
+    dns: { address, port },
+  }
+  return show(me)
 }

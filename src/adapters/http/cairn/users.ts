@@ -2,13 +2,14 @@ import { parseAccountName, parseBcrypt, parseRoleName } from '../../../core/acce
 import { ADMIN } from '../../../core/access/roles.ts'
 import type { Account } from '../../../core/access/state.ts'
 import { optional, parseFlag, parseInteger, required } from '../../../core/nacos/params.ts'
-import { CairnError } from '../../../kernel/errors.ts'
-import { millis, type Millis } from '../../../kernel/ids.ts'
+import { CairnError, invalid } from '../../../kernel/errors.ts'
+import { millis } from '../../../kernel/ids.ts'
 import { endpoint, when, type Served } from '../endpoint.ts'
 import type { Words } from '../messages/request.ts'
 import type { HttpFront } from '../front.ts'
-import { json, type Reply } from '../messages/send.ts'
+import type { Reply } from '../messages/send.ts'
 import { admin } from '../wants.ts'
+import { dateOf, DONE, show } from './show.ts'
 
 type Front = Pick<HttpFront, 'accounts' | 'accountAdmin' | 'sessions' | 'clock'>
 
@@ -18,7 +19,7 @@ const DAY_MS = 86_400_000
 
 /** Accounts, for `cairn user`. */
 export function userEndpoints(front: Front): readonly Served[] {
-  return [...accounts(front), ...passwords(front), ...keys(front)]
+  return [...accounts(front), setPassword(front), ...keys(front)]
 }
 
 function accounts({ accounts, accountAdmin }: Front): readonly Served[] {
@@ -30,7 +31,7 @@ function accounts({ accounts, accountAdmin }: Front): readonly Served[] {
     answer(name, grant) {
       const found = accounts.list(grant).filter((one) => name === '' || one.name === name)
       if (name !== '' && found.length === 0) throw unknown(name)
-      return json(JSON.stringify(found.map((one) => show(one, accounts.isAdmin(one.name)))))
+      return show(found.map((one) => showUser(one, accounts.isAdmin(one.name))))
     },
   })
   const create = endpoint({
@@ -51,7 +52,7 @@ function accounts({ accounts, accountAdmin }: Front): readonly Served[] {
     async answer(asked, grant) {
       const outcome = await accountAdmin.create(grant, asked)
       if (outcome === 'exists') throw new CairnError('conflict', `user ${asked.name} exists`)
-      return json('{}')
+      return DONE
     },
   })
   const remove = endpoint({
@@ -68,8 +69,8 @@ function accounts({ accounts, accountAdmin }: Front): readonly Served[] {
   return [list, create, remove]
 }
 
-function passwords({ sessions }: Front): readonly Served[] {
-  const set = endpoint({
+function setPassword({ sessions }: Front): Served {
+  return endpoint({
     route: 'PUT /users/password',
     isAboutAccounts: true,
     parse: (words) => ({
@@ -81,7 +82,6 @@ function passwords({ sessions }: Front): readonly Served[] {
     answer: async ({ name, password, old }, grant) =>
       done(await sessions.changePassword(grant, password, old), name),
   })
-  return [set]
 }
 
 function keys({ accountAdmin, clock }: Front): readonly Served[] {
@@ -98,7 +98,7 @@ function keys({ accountAdmin, clock }: Front): readonly Served[] {
       const endsAt = days === undefined ? undefined : millis(clock.wall() + days * DAY_MS)
       const key = await accountAdmin.addKey(grant, name, { endsAt, note })
       if (key === undefined) throw unknown(name)
-      return json(JSON.stringify({ key, ends: dateOf(endsAt) }))
+      return show({ key, ends: dateOf(endsAt) })
     },
   })
   const remove = endpoint({
@@ -108,7 +108,7 @@ function keys({ accountAdmin, clock }: Front): readonly Served[] {
     access: admin,
     answer: ({ name, id }, grant) =>
       when(accountAdmin.removeKey(grant, name, id), (outcome) => {
-        if (outcome === 'done') return json('{}')
+        if (outcome === 'done') return DONE
         throw new CairnError('not_found', `there is no key ${id} of a user ${name}`)
       }),
   })
@@ -124,10 +124,10 @@ function daysIn(text: string): number | undefined {
   if (text === '') return undefined
   const days = parseInteger(text)
   if (days > 0 && days <= DAYS_MAX) return days
-  throw new CairnError('invalid_argument', `days: 1 to ${DAYS_MAX}, not ${text}`)
+  throw invalid(`days: 1 to ${DAYS_MAX}, not ${text}`)
 }
 
-function show({ name, roles, password, keys }: Account, isAdmin: boolean): object {
+function showUser({ name, roles, password, keys }: Account, isAdmin: boolean): object {
   return {
     name,
     roles: isAdmin ? [ADMIN, ...roles] : roles,
@@ -136,13 +136,9 @@ function show({ name, roles, password, keys }: Account, isAdmin: boolean): objec
   }
 }
 
-function dateOf(at: Millis | undefined): string | null {
-  return at === undefined ? null : new Date(at).toISOString()
-}
-
 export function done(outcome: 'done' | 'not_found', name: string): Reply {
   if (outcome === 'not_found') throw unknown(name)
-  return json('{}')
+  return DONE
 }
 
 function unknown(name: string): CairnError {

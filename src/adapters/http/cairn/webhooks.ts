@@ -5,9 +5,8 @@ import { CairnError } from '../../../kernel/errors.ts'
 import { endpoint, when, type Served } from '../endpoint.ts'
 import type { HttpFront } from '../front.ts'
 import type { Words } from '../messages/request.ts'
-import { json } from '../messages/send.ts'
 import { admin } from '../wants.ts'
-import { dateOf } from './services.ts'
+import { dateOf, DONE, show } from './show.ts'
 
 type Front = Pick<HttpFront, 'hookAdmin'>
 
@@ -19,14 +18,14 @@ export function webhookEndpoints(front: Front): readonly Served[] {
     access: admin,
     async answer(_, grant) {
       const { hooks, silent } = await adminIn(front).list(grant)
-      return json(JSON.stringify({ webhooks: hooks.map(show), silentMembers: silent }))
+      return show({ webhooks: hooks.map(showHook), silentMembers: silent })
     },
   })
   const put = endpoint({
     route: 'PUT /webhooks',
     parse: (words) => parseHook(words.text()),
     access: admin,
-    answer: (wish, grant) => when(adminIn(front).put(grant, wish), () => json('{}')),
+    answer: (wish, grant) => when(adminIn(front).put(grant, wish), () => DONE),
   })
   const remove = endpoint({
     route: 'DELETE /webhooks',
@@ -35,7 +34,7 @@ export function webhookEndpoints(front: Front): readonly Served[] {
     answer: (name, grant) =>
       when(adminIn(front).remove(grant, name), (outcome) => {
         if (outcome === 'not_found') throw unknown(name)
-        return json('{}')
+        return DONE
       }),
   })
   const test = endpoint({
@@ -45,7 +44,7 @@ export function webhookEndpoints(front: Front): readonly Served[] {
     async answer(name, grant) {
       const tried = await adminIn(front).try(grant, name)
       if (tried === undefined) throw unknown(name)
-      return json(JSON.stringify({ taken: tried.fault === undefined, fault: tried.fault ?? null }))
+      return show({ taken: tried.fault === undefined, fault: tried.fault ?? null })
     },
   })
   return [list, put, remove, test]
@@ -64,7 +63,7 @@ function unknown(name: string): CairnError {
   return new CairnError('not_found', `there is no webhook ${name}`)
 }
 
-function show({ hook, isStated, counts }: ShownHook): object {
+function showHook({ hook, isStated, counts }: ShownHook): object {
   const { name, url, template, secret, events, namespaces, names, remind } = hook
   const { waiting, sent, failed, dropped, sentAt, fault } = counts
   return {

@@ -75,15 +75,12 @@ function spread(front: Front): Served {
       const most = Math.trunc(averageOf(loads) * (1 + factor))
       const [least] = loads.toSorted((a, b) => a.clients - b.clients)
       const self = front.selfAddress()
-      const [own, others] = [true, false].map((isOwn) => {
-        return loads.filter(({ address, clients }) => {
-          return clients > most && (address === self) === isOwn
-        })
-      })
-      if (own?.length === 1 && least !== undefined) {
+      const crowded = loads.filter(({ clients }) => clients > most)
+      const others = crowded.filter(({ address }) => address !== self)
+      if (crowded.length - others.length === 1 && least !== undefined) {
         sendSomeAway(front, grant, most, least.address)
       }
-      if (others === undefined || others.length === 0) return DONE
+      if (others.length === 0) return DONE
       const names = others.map(({ address }) => address).join(', ')
       return refusal(500, 30000, `too many clients are at ${names}: send it there, too`)
     },

@@ -3,7 +3,7 @@ import type { ParamName } from '../../../core/nacos/param-names.ts'
 import { optional, type Params } from '../../../core/nacos/params.ts'
 import { parseNamespaceId } from '../../../core/registry/ids.ts'
 import type { Target, TargetsAsked } from '../../../engine/views/targets.ts'
-import { CairnError } from '../../../kernel/errors.ts'
+import { invalid } from '../../../kernel/errors.ts'
 import { millis } from '../../../kernel/ids.ts'
 import { basicCredentials } from '../credentials.ts'
 import { endpoint, type Served } from '../endpoint.ts'
@@ -68,7 +68,7 @@ function decode(text: string): string {
   try {
     return decodeURIComponent(text)
   } catch {
-    throw new CairnError('invalid_argument', `the path has a % that escapes nothing: ${text}`)
+    throw invalid(`the path has a % that escapes nothing: ${text}`)
   }
 }
 

@@ -1,5 +1,17 @@
 import type { Clock } from '../../../engine/ports.ts'
 import { millis } from '../../../kernel/ids.ts'
+import { json, type Reply } from '../messages/send.ts'
+
+export const DONE: Reply = json('{}')
+
+export function show(answer: object): Reply {
+  return json(JSON.stringify(answer))
+}
+
+/** Undefined: there is none. */
+export function dateOf(wall: number | undefined): string | null {
+  return wall === undefined ? null : new Date(wall).toISOString()
+}
 
 /** Rows that are written in one turn of the event loop: some ms. */
 const SLICE = 1_000

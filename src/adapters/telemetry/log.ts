@@ -35,7 +35,7 @@ const PRIORITIES: Readonly<Record<Level, number>> = { debug: 7, info: 6, warn: 4
 export function createLog(options: LogOptions, sink?: Sink): Log {
   let droppedLines = 0
   const out = sink ?? standardError(() => droppedLines++)
-  const lines = options.isText === true ? new TextStream(out) : out
+  const lines = options.isText === true ? { write: (line: string) => out.write(asText(line)) } : out
   const stream = options.isJournal ? new PriorityStream(out) : lines
   const logger = pino(
     {
@@ -78,19 +78,11 @@ function flushQuietly(out: Sink): void {
 }
 
 /** `20:15:03 warn  zone_refused  file=a.zone`: each JSON line as text. */
-class TextStream implements DestinationStream {
-  readonly #out: Sink
-
-  constructor(out: Sink) {
-    this.#out = out
-  }
-
-  write(line: string): void {
-    const { level, time, event, ...facts }: Readonly<Record<string, unknown>> = JSON.parse(line)
-    const pairs = Object.entries(facts).map(([name, value]) => `  ${name}=${textOf(value)}`)
-    const clock = String(time).slice(11, 19)
-    this.#out.write(`${clock} ${String(level).padEnd(5)} ${String(event)}${pairs.join('')}\n`)
-  }
+function asText(line: string): string {
+  const { level, time, event, ...facts }: Readonly<Record<string, unknown>> = JSON.parse(line)
+  const pairs = Object.entries(facts).map(([name, value]) => `  ${name}=${textOf(value)}`)
+  const clock = String(time).slice(11, 19)
+  return `${clock} ${String(level).padEnd(5)} ${String(event)}${pairs.join('')}\n`
 }
 
 /** Quoted where it is not one plain word, so that no value can pass for another line. */

@@ -19,6 +19,7 @@ import { declareNotifyMetrics } from './metrics/notify.ts'
 import { declareHistoryMetrics, type HistoryReading } from './metrics/history.ts'
 import { declareHttpMetrics, type HttpReading, type ObserveHttp } from './metrics/http.ts'
 import { declarePeerMetrics } from './metrics/peers.ts'
+import { pulled } from './metrics/pulled.ts'
 import { declareRaftMetrics } from './metrics/raft.ts'
 import { declareProcessMetrics, type BuildFacts } from './metrics/process.ts'
 import { declarePushMetrics, type UdpReading } from './metrics/push.ts'
@@ -66,25 +67,26 @@ export interface MetricSources {
 export function createMetrics(sources: MetricSources): Metrics {
   const { build, member, isOpenToNetwork, dns, http, grpc, udp, storage } = sources
   const registry = new Registry()
+  const from = <Reading>(read: () => Reading | undefined) => pulled(registry, read)
   const count = declareRegistryMetrics(registry, member)
   const observePublishDelay = declareDnsMetrics(registry, dns)
   declareDnsState(registry, dns)
-  declareDnsForward(registry, dns)
-  declareDnsTransfer(registry, dns)
-  declareDnsLocality(registry, dns)
+  declareDnsForward(from(dns))
+  declareDnsTransfer(from(dns))
+  declareDnsLocality(from(dns))
   const observeHttp = declareHttpMetrics(registry, http)
   const observeGrpc = declareGrpcMetrics(registry, grpc)
   declareAccessMetrics(registry, member, isOpenToNetwork)
   declarePushMetrics(registry, member, udp)
-  declarePeerMetrics(registry, sources.peers)
-  declareRaftMetrics(registry, sources.sharedStore)
-  declareClusterMetrics(registry, member)
+  declarePeerMetrics(from(sources.peers))
+  declareRaftMetrics(from(sources.sharedStore))
+  declareClusterMetrics(from(() => member()?.cluster))
   declareStorageMetrics(registry, storage, member)
-  declareHistoryMetrics(registry, sources.history)
-  declareBackupMetrics(registry, sources.backups)
-  declareNotifyMetrics(registry, () => sources.member()?.notifier?.counts)
-  declareCheckMetrics(registry, member)
-  declareBridgeMetrics(registry, member)
+  declareHistoryMetrics(from(sources.history))
+  declareBackupMetrics(from(sources.backups))
+  declareNotifyMetrics(from(() => member()?.notifier?.counts))
+  declareCheckMetrics(from(() => member()?.probes.read()))
+  declareBridgeMetrics(from(() => member()?.bridges.read()))
   declareConfigMetrics(registry, member)
   declareProcessMetrics(registry, build, sources.log)
   declareRetiredMetrics(registry)

@@ -1,5 +1,4 @@
-import type { Registry } from 'prom-client'
-import { pulled } from './pulled.ts'
+import type { Pulled } from './pulled.ts'
 
 export interface BackupReading {
   readonly made: number
@@ -9,8 +8,7 @@ export interface BackupReading {
   readonly lastBytes: number
 }
 
-export function declareBackupMetrics(registry: Registry, read: () => BackupReading): void {
-  const { gauge, counter } = pulled(registry, read)
+export function declareBackupMetrics({ gauge, counter }: Pulled<BackupReading>): void {
   counter(
     'cairn_backups_total',
     'Scheduled backups by result: made or failed.',

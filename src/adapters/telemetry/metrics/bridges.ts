@@ -1,11 +1,8 @@
-import type { Registry } from 'prom-client'
 import type { BridgeReading } from '../../../engine/bridge/bridge.ts'
-import type { Member } from '../../../engine/member.ts'
-import { pulled, type Row } from './pulled.ts'
+import type { Pulled, Row } from './pulled.ts'
 
 /** Other registries whose services are found here. Their names are those of the settings. */
-export function declareBridgeMetrics(registry: Registry, member: () => Member | undefined): void {
-  const { gauge } = pulled(registry, () => member()?.bridges.read())
+export function declareBridgeMetrics({ gauge }: Pulled<readonly BridgeReading[]>): void {
   gauge(
     'cairn_bridge_cut_seconds',
     'Time since which another registry, or a part of it, is not heard; 0: all of it is.',

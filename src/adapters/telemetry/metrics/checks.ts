@@ -1,9 +1,7 @@
-import type { Registry } from 'prom-client'
-import type { Member } from '../../../engine/member.ts'
-import { pulled } from './pulled.ts'
+import type { ProbeReading } from '../../../engine/health/probes.ts'
+import type { Pulled } from './pulled.ts'
 
-export function declareCheckMetrics(registry: Registry, member: () => Member | undefined): void {
-  const { gauge, counter, histogram } = pulled(registry, () => member()?.probes.read())
+export function declareCheckMetrics({ gauge, counter, histogram }: Pulled<ProbeReading>): void {
   gauge('cairn_check_targets', 'Instances with health checks.', ({ targets }) => targets)
   gauge('cairn_checks_running', 'Health checks that are running now.', ({ running }) => running)
   gauge(

@@ -1,8 +1,7 @@
-import type { Registry } from 'prom-client'
 import { DEFAULT_GROUP, parseServiceName, PUBLIC } from '../../../core/registry/ids.ts'
 import type { ServiceRef } from '../../../core/registry/state.ts'
 import type { Member } from '../../../engine/member.ts'
-import { pulled } from './pulled.ts'
+import type { Pulled } from './pulled.ts'
 
 /** Services that do not exist: their owners say how the others are shared out. */
 const SAMPLE: readonly ServiceRef[] = Array.from({ length: 256 }, (_, i) => {
@@ -10,8 +9,10 @@ const SAMPLE: readonly ServiceRef[] = Array.from({ length: 256 }, (_, i) => {
 })
 
 /** Who is in the cluster, and whether all know the same; a lone server has none of it. */
-export function declareClusterMetrics(registry: Registry, member: () => Member | undefined): void {
-  const { gauge, counter } = pulled(registry, () => member()?.cluster)
+export function declareClusterMetrics({
+  gauge,
+  counter,
+}: Pulled<NonNullable<Member['cluster']>>): void {
   gauge(
     'cairn_members',
     'Members of the cluster, as seen by this one: alive, suspect or dead.',

@@ -1,4 +1,3 @@
-import type { Registry } from 'prom-client'
 import {
   FORWARD_BUCKETS,
   readForward,
@@ -6,18 +5,14 @@ import {
   type Scalar,
 } from '../../../core/dns/counters.ts'
 import { total, totals, type DnsReading } from './dns-reading.ts'
-import { pulled } from './pulled.ts'
+import type { Pulled } from './pulled.ts'
 
 /** Names that are not ours: what was asked of upstreams, and what was known. */
-export function declareDnsForward(registry: Registry, read: () => DnsReading | undefined): void {
-  const { gauge, counter, histogram } = pulled(registry, read)
+export function declareDnsForward({ gauge, counter, histogram }: Pulled<DnsReading>): void {
   counter(
     'cairn_dns_forward_queries_total',
     'Queries sent to upstreams, by transport.',
-    totals([
-      ['udp', 'forward_udp'],
-      ['tcp', 'forward_tcp'],
-    ]),
+    totals({ udp: 'forward_udp', tcp: 'forward_tcp' }),
     'proto',
   )
   for (const [scalar, name, help] of TOTALS) counter(name, help, (dns) => total(dns, scalar))

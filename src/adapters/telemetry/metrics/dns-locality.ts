@@ -1,29 +1,23 @@
-import type { Registry } from 'prom-client'
 import { total, totals, type DnsReading } from './dns-reading.ts'
-import { pulled } from './pulled.ts'
+import type { Pulled } from './pulled.ts'
 
 /** Where answers came from, whose word on that was believed, and what the query log lost. */
-export function declareDnsLocality(registry: Registry, read: () => DnsReading | undefined): void {
-  const { counter } = pulled(registry, read)
+export function declareDnsLocality({ counter }: Pulled<DnsReading>): void {
   counter(
     'cairn_dns_locality_total',
     'Answers to clients that have a cluster: local, beyond (other clusters) or none.',
-    totals([
-      ['local', 'area_local'],
-      ['beyond', 'area_beyond'],
-      ['none', 'area_none'],
-    ]),
+    totals({ local: 'area_local', beyond: 'area_beyond', none: 'area_none' }),
     'area',
   )
   counter(
     'cairn_dns_ecs_total',
     'Queries with EDNS Client Subnet, by how it was used.',
-    totals([
-      ['used', 'ecs_used'],
-      ['opt_out', 'ecs_opt_out'],
-      ['untrusted', 'ecs_untrusted'],
-      ['malformed', 'ecs_malformed'],
-    ]),
+    totals({
+      used: 'ecs_used',
+      opt_out: 'ecs_opt_out',
+      untrusted: 'ecs_untrusted',
+      malformed: 'ecs_malformed',
+    }),
     'outcome',
   )
   counter(

@@ -56,7 +56,7 @@ export function total({ workers }: DnsReading, scalar: Scalar): number {
 
 /** A value for each label, from the counter that belongs to it. */
 export function totals(
-  counters: readonly (readonly [label: string, Scalar])[],
+  counters: Readonly<Record<string, Scalar>>,
 ): (dns: DnsReading) => readonly Row[] {
-  return (dns) => counters.map(([label, scalar]) => [label, total(dns, scalar)])
+  return (dns) => Object.entries(counters).map(([label, scalar]) => [label, total(dns, scalar)])
 }

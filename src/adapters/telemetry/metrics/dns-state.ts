@@ -35,11 +35,7 @@ function declareWorkers(registry: Registry, read: Read): void {
   gauge(
     'cairn_dns_tcp_connections',
     'Open connections.',
-    totals([
-      ['tcp', 'tcp_connections'],
-      ['dot', 'dot_connections'],
-      ['doh', 'doh_connections'],
-    ]),
+    totals({ tcp: 'tcp_connections', dot: 'dot_connections', doh: 'doh_connections' }),
     'proto',
   )
   gauge(

@@ -1,10 +1,8 @@
-import type { Registry } from 'prom-client'
 import { total, totals, type DnsReading } from './dns-reading.ts'
-import { pulled } from './pulled.ts'
+import type { Pulled } from './pulled.ts'
 
 /** Zone transfers: the DNS workers refuse, a thread of their own makes them and notifies. */
-export function declareDnsTransfer(registry: Registry, read: () => DnsReading | undefined): void {
-  const { gauge, counter } = pulled(registry, read)
+export function declareDnsTransfer({ gauge, counter }: Pulled<DnsReading>): void {
   counter(
     'cairn_dns_transfers_total',
     'Finished zone transfers, by kind and result.',
@@ -21,11 +19,7 @@ export function declareDnsTransfer(registry: Registry, read: () => DnsReading | 
   counter(
     'cairn_dns_tsig_failures_total',
     'Questions with a wrong TSIG signature, by error (RFC 8945).',
-    totals([
-      ['badsig', 'tsig_badsig'],
-      ['badkey', 'tsig_badkey'],
-      ['badtime', 'tsig_badtime'],
-    ]),
+    totals({ badsig: 'tsig_badsig', badkey: 'tsig_badkey', badtime: 'tsig_badtime' }),
     'error',
   )
   counter(

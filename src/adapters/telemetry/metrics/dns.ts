@@ -8,13 +8,13 @@ import {
   type Scalar,
 } from '../../../core/dns/counters.ts'
 import { total, totals, type DnsReading } from './dns-reading.ts'
-import { pulled, type Distribution } from './pulled.ts'
+import { pulled, type Distribution, type Pulled } from './pulled.ts'
 
 type Read = () => DnsReading | undefined
 
 /** What the DNS workers count. Gives the hook for the time from a commit to its answers. */
 export function declareDnsMetrics(registry: Registry, read: Read): (seconds: number) => void {
-  const { counter } = pulled(registry, read)
+  const { counter, histogram } = pulled(registry, read)
   counter(
     'cairn_dns_responses_total',
     'Answers sent, by transport, query type and rcode.',
@@ -30,8 +30,8 @@ export function declareDnsMetrics(registry: Registry, read: Read): (seconds: num
     'cause',
   )
   for (const [scalar, name, help] of TOTALS) counter(name, help, (dns) => total(dns, scalar))
-  declareDistributions(registry, read)
-  declareConnections(registry, read)
+  declareDistributions(histogram)
+  declareConnections(counter)
   return declarePublishDelay(registry)
 }
 
@@ -41,35 +41,26 @@ export function declareDnsMetrics(registry: Registry, read: Read): (seconds: num
  * waited while the worker stood still, or the kernel had no room for it (counted by the batched
  * engine alone).
  */
-const CAUSES: readonly (readonly [string, Scalar])[] = [
-  ['short', 'drop_short'],
-  ['response', 'drop_response'],
-  ['source', 'drop_source'],
-  ['send', 'drop_send'],
-  ['rate', 'drop_rate'],
-  ['overload', 'drop_overload'],
-  ['buffer', 'drop_buffer'],
-]
+const CAUSES: Readonly<Record<string, Scalar>> = {
+  short: 'drop_short',
+  response: 'drop_response',
+  source: 'drop_source',
+  send: 'drop_send',
+  rate: 'drop_rate',
+  overload: 'drop_overload',
+  buffer: 'drop_buffer',
+}
 
 /** DNS over TCP, TLS and HTTPS. */
-function declareConnections(registry: Registry, read: Read): void {
-  const { counter } = pulled(registry, read)
+function declareConnections(counter: Pulled<DnsReading>['counter']): void {
   for (const [part, name, help] of CONNECTIONS) {
-    const streams = totals([
-      ['tcp', `tcp_${part}`],
-      ['dot', `dot_${part}`],
-      ['doh', `doh_${part}`],
-    ])
+    const streams = totals({ tcp: `tcp_${part}`, dot: `dot_${part}`, doh: `doh_${part}` })
     counter(name, help, streams, 'proto')
   }
   counter(
     'cairn_dns_cookies_total',
     'Queries with a DNS cookie, by state (RFC 7873).',
-    totals([
-      ['client_only', 'cookie_client_only'],
-      ['valid', 'cookie_valid'],
-      ['unknown', 'cookie_unknown'],
-    ]),
+    totals({ client_only: 'cookie_client_only', valid: 'cookie_valid', unknown: 'cookie_unknown' }),
     'state',
   )
 }
@@ -103,8 +94,7 @@ const TOTALS: readonly (readonly [Scalar, name: string, help: string])[] = [
   ],
 ]
 
-function declareDistributions(registry: Registry, read: Read): void {
-  const { histogram } = pulled(registry, read)
+function declareDistributions(histogram: Pulled<DnsReading>['histogram']): void {
   histogram(
     'cairn_dns_request_size_bytes',
     'Size of queries.',

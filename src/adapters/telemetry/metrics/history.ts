@@ -1,16 +1,11 @@
-import type { Registry } from 'prom-client'
-import { pulled } from './pulled.ts'
+import type { Pulled } from './pulled.ts'
 
 export interface HistoryReading {
   readonly bytes: number
   readonly lost: number
 }
 
-export function declareHistoryMetrics(
-  registry: Registry,
-  read: () => HistoryReading | undefined,
-): void {
-  const { gauge, counter } = pulled(registry, read)
+export function declareHistoryMetrics({ gauge, counter }: Pulled<HistoryReading>): void {
   gauge('cairn_history_bytes', 'Disk space of the history of services.', ({ bytes }) => bytes)
   counter(
     'cairn_history_lost_total',

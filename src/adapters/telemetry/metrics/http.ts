@@ -20,23 +20,6 @@ const METHODS = new Set(['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIO
 const BOUNDS = [5e-4, 1e-3, 2.5e-3, 5e-3, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10, 30]
 
 export function declareHttpMetrics(registry: Registry, read: () => HttpReading): ObserveHttp {
-  declareAdmission(registry, read)
-  const count = declareAnswers(registry, {
-    total: ['cairn_http_requests_total', 'HTTP requests answered.'],
-    duration: [
-      'cairn_http_request_duration_seconds',
-      'Time from the head of a request to the end of its answer.',
-    ],
-    label: 'route',
-    more: ['method', 'code'],
-    bounds: BOUNDS,
-  })
-  return (route, method, status, seconds) => {
-    count(route, `${METHODS.has(method) ? method : 'other'} ${status}`, seconds)
-  }
-}
-
-function declareAdmission(registry: Registry, read: () => HttpReading): void {
   const { gauge, counter } = pulled(registry, read)
   gauge('cairn_http_connections', 'Open HTTP connections.', ({ connections }) => connections)
   gauge(
@@ -50,4 +33,17 @@ function declareAdmission(registry: Registry, read: () => HttpReading): void {
     ({ refused }) => refused,
     'cause',
   )
+  const count = declareAnswers(registry, {
+    total: ['cairn_http_requests_total', 'HTTP requests answered.'],
+    duration: [
+      'cairn_http_request_duration_seconds',
+      'Time from the head of a request to the end of its answer.',
+    ],
+    label: 'route',
+    more: ['method', 'code'],
+    bounds: BOUNDS,
+  })
+  return (route, method, status, seconds) => {
+    count(route, `${METHODS.has(method) ? method : 'other'} ${status}`, seconds)
+  }
 }

@@ -1,13 +1,8 @@
-import type { Registry } from 'prom-client'
 import type { HookCounts } from '../../../engine/notify/hook-counts.ts'
-import { pulled, type Row } from './pulled.ts'
+import type { Pulled, Row } from './pulled.ts'
 
 /** Webhooks are named in the settings, so they are few. */
-export function declareNotifyMetrics(
-  registry: Registry,
-  read: () => readonly HookCounts[] | undefined,
-): void {
-  const { gauge, counter } = pulled(registry, read)
+export function declareNotifyMetrics({ gauge, counter }: Pulled<readonly HookCounts[]>): void {
   counter(
     'cairn_notify_messages_total',
     'Messages to webhooks by result: sent or failed. A message that fails is sent again.',

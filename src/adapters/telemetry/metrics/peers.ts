@@ -1,10 +1,8 @@
-import type { Registry } from 'prom-client'
 import type { PeersReading } from '../../../core/membership/traffic.ts'
-import { pulled, type Row } from './pulled.ts'
+import type { Pulled, Row } from './pulled.ts'
 
 /** Connections between the members of a cluster; a lone server has none. */
-export function declarePeerMetrics(registry: Registry, read: () => PeersReading | undefined): void {
-  const { gauge, counter } = pulled(registry, read)
+export function declarePeerMetrics({ gauge, counter }: Pulled<PeersReading>): void {
   gauge(
     'cairn_peer_connections',
     'Connections to another member; normally 1.',

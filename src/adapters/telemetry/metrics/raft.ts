@@ -1,10 +1,8 @@
-import type { Registry } from 'prom-client'
 import type { StoreReading } from '../../../core/raft/view.ts'
-import { pulled } from './pulled.ts'
+import type { Pulled } from './pulled.ts'
 
 /** What all members share, as this member sees it; a lone server has none. */
-export function declareRaftMetrics(registry: Registry, read: () => StoreReading | undefined): void {
-  const { gauge } = pulled(registry, read)
+export function declareRaftMetrics({ gauge }: Pulled<StoreReading>): void {
   gauge(
     'cairn_store_reachable',
     '1 while etcd accepts changes and sends them to this member.',

@@ -1,4 +1,5 @@
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
+import { once } from 'node:events'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { Answering, type Asked } from './answering.ts'
 import { Backlog } from './backlog.ts'
@@ -56,16 +57,14 @@ export class DgramFront implements UdpEngine {
       // The destination of an answer is always an address: looking it up costs a turn per answer.
       lookup: (host, _options, done) => done(null, host, type === 'udp6' ? 6 : 4),
     })
-    const bound = Promise.withResolvers<void>()
-    socket.once('error', bound.reject)
-    socket.bind(port, address, bound.resolve)
+    const bound = once(socket, 'listening')
+    socket.bind(port, address)
     try {
-      await bound.promise
+      await bound
     } catch (error) {
       socket.close()
       throw error
     }
-    socket.off('error', bound.reject)
     // Errors of single datagrams, say an ICMP answer to one of ours.
     socket.on('error', () => this.#parts.counters.add('drop_send', 1))
     this.#widen(socket)

@@ -5,33 +5,15 @@ import type { TcpParts } from './tcp-parts.ts'
 import { refuseRenegotiation, tlsOptions, type TlsIdentity } from '../tls/tls-identity.ts'
 
 /** DNS over TLS (RFC 7858): the framing and the limits of TCP, behind a handshake. */
-export class DotFront {
-  readonly #tcp: TcpFront
+export class DotFront extends TcpFront {
   readonly #servers = new Set<TlsServer>()
   readonly #handshakeMs: number
   #identity: TlsIdentity
 
   constructor(parts: TcpParts, identity: TlsIdentity) {
+    super(parts)
     this.#identity = identity
     this.#handshakeMs = parts.settings.messageMs
-    this.#tcp = new TcpFront(parts, (doors) => this.#open(doors))
-  }
-
-  get addresses(): readonly string[] {
-    return this.#tcp.addresses
-  }
-
-  /** Opens a listener; rejects with the system's error. The answer is the port. */
-  async listen(address: string, port: number): Promise<number> {
-    return await this.#tcp.listen(address, port)
-  }
-
-  close(address: string): void {
-    this.#tcp.close(address)
-  }
-
-  stop(): void {
-    this.#tcp.stop()
   }
 
   /** Sets the certificate that new connections are shown; the open ones go on. */
@@ -40,7 +22,7 @@ export class DotFront {
     for (const server of this.#servers) server.setSecureContext(tlsOptions(identity))
   }
 
-  #open(doors: Doors): Server {
+  protected override open(doors: Doors): Server {
     const server = createServer({
       ...tlsOptions(this.#identity),
       // A client that offers other protocols and not this one is turned away; none is fine, too.

@@ -1,4 +1,5 @@
 import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
 import { createServer } from 'node:net'
 
 /**
@@ -13,27 +14,15 @@ export async function probePort(address: string, port: number): Promise<void> {
 
 async function probeUdp(address: string, port: number): Promise<void> {
   const isV6 = address.includes(':')
-  const socket = createSocket({ type: isV6 ? 'udp6' : 'udp4', ipv6Only: isV6 })
-  const done = Promise.withResolvers<void>()
-  socket.once('error', done.reject)
-  socket.bind({ port, address, exclusive: true }, done.resolve)
-  try {
-    await done.promise
-  } finally {
-    const closed = Promise.withResolvers<void>()
-    socket.close(closed.resolve)
-    await closed.promise
-  }
+  await using socket = createSocket({ type: isV6 ? 'udp6' : 'udp4', ipv6Only: isV6 })
+  const bound = once(socket, 'listening')
+  socket.bind({ port, address, exclusive: true })
+  await bound
 }
 
 /** Does as `probePort`, for TCP alone. */
 export async function probeTcp(address: string, port: number): Promise<void> {
   const server = createServer()
-  const done = Promise.withResolvers<void>()
-  server.once('error', done.reject)
-  server.listen({ host: address, port, ipv6Only: address.includes(':') }, done.resolve)
-  await done.promise
-  const closed = Promise.withResolvers<void>()
-  server.close(() => closed.resolve())
-  await closed.promise
+  await once(server.listen({ host: address, port, ipv6Only: address.includes(':') }), 'listening')
+  await once(server.close(), 'close')
 }

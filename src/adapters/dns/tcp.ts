@@ -19,22 +19,20 @@ export interface Doors {
  */
 export class TcpFront {
   readonly #parts: TcpParts
-  readonly #openServer: (doors: Doors) => Server
   readonly #limits: ConnectionLimits
   readonly #servers = new Map<string, Server>()
   readonly #connections = new Set<TcpConnection>()
   readonly #sweeper: NodeJS.Timeout
 
-  constructor(parts: TcpParts, openServer: (doors: Doors) => Server = openPlain) {
+  constructor(parts: TcpParts) {
     this.#parts = parts
-    this.#openServer = openServer
     this.#limits = new ConnectionLimits(PROTOS[parts.proto], parts.settings, parts.counters)
     this.#sweeper = setInterval(() => this.#sweep(), SWEEP_MS)
   }
 
   /** Opens a listener; rejects with the system's error. The answer is the port. */
   async listen(address: string, port: number): Promise<number> {
-    const server = this.#openServer({
+    const server = this.open({
       admit: (socket) => this.#limits.admit(socket),
       serve: (socket) => this.#serve(socket),
     })
@@ -61,6 +59,13 @@ export class TcpFront {
     for (const connection of this.#connections) connection.end()
   }
 
+  protected open(doors: Doors): Server {
+    return createServer({ allowHalfOpen: true }, (socket) => {
+      doors.admit(socket)
+      doors.serve(socket)
+    })
+  }
+
   #serve(socket: Socket): void {
     const connection = new TcpConnection(socket, this.#parts, performance.now())
     this.#connections.add(connection)
@@ -77,11 +82,4 @@ export class TcpFront {
       connection.destroy()
     }
   }
-}
-
-function openPlain(doors: Doors): Server {
-  return createServer({ allowHalfOpen: true }, (socket) => {
-    doors.admit(socket)
-    doors.serve(socket)
-  })
 }

@@ -1,4 +1,4 @@
-import { CairnError } from '../../kernel/errors.ts'
+import { invalid, type CairnError } from '../../kernel/errors.ts'
 
 /**
  * Domain names. A name is its uncompressed wire form (RFC 1035 §3.1): length octet and octets,
@@ -96,10 +96,7 @@ export function concatNames(head: Uint8Array, tail: Uint8Array): Uint8Array {
   if (own + tail.length > NAME_MAX) {
     throw badName(formatName(head), `with ${formatName(tail)} is longer than ${NAME_MAX} octets`)
   }
-  const wire = new Uint8Array(own + tail.length)
-  wire.set(head.subarray(0, own))
-  wire.set(tail, own)
-  return wire
+  return Uint8Array.of(...head.subarray(0, own), ...tail)
 }
 
 /** Raw labels (one character per octet, nothing is unescaped) in front of `tail`. */
@@ -196,7 +193,7 @@ export function lowerOctet(octet: number): number {
 function badName(text: string, why: string): CairnError {
   // The text comes from outside: what errors repeat of it is bounded.
   const shown = text.length > 80 ? `${text.slice(0, 80)}…` : text
-  return new CairnError('invalid_argument', `name "${shown}" ${why}`)
+  return invalid(`name "${shown}" ${why}`)
 }
 
 /** How each octet is written in a name: specials as `\X`, what does not print as `\DDD`. */

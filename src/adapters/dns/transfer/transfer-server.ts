@@ -1,3 +1,4 @@
+import { concat } from '../../../core/dns/records/wire.ts'
 import { CairnError, InvariantError } from '../../../kernel/errors.ts'
 import { networkOf } from '../../../kernel/ip.ts'
 import { RCODE } from '../../../core/dns/protocol.ts'
@@ -251,11 +252,5 @@ function nextChunk(messages: Generator<Uint8Array>): Chunk {
       length += next.value.length
     }
   }
-  const bytes = new Uint8Array(length)
-  let at = 0
-  for (const part of parts) {
-    bytes.set(part, at)
-    at += part.length
-  }
-  return { bytes, isLast }
+  return { bytes: concat(parts), isLast }
 }

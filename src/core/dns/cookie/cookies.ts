@@ -25,9 +25,6 @@ const AGE_MAX = 3_600
 const FUTURE_MAX = 300
 const RENEW_AGE = 1_800
 
-/** Octets of a secret. */
-const SECRET_BYTES = 16
-
 /**
  * Server cookies that all members with the same secret understand (RFC 9018). One per thread;
  * nothing is allocated per query.
@@ -125,8 +122,5 @@ export class Cookies {
 
 /** A secret as operators write it: 32 hexadecimal digits, as other servers take it. */
 export function parseSecret(text: string): Uint8Array | undefined {
-  if (!/^[0-9a-fA-F]{32}$/.test(text)) return undefined
-  return Uint8Array.from({ length: SECRET_BYTES }, (_, i) =>
-    Number.parseInt(text.slice(2 * i, 2 * i + 2), 16),
-  )
+  return /^[0-9a-fA-F]{32}$/.test(text) ? Uint8Array.fromHex(text) : undefined
 }

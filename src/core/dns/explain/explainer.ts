@@ -1,4 +1,4 @@
-import { CairnError } from '../../../kernel/errors.ts'
+import { invalid } from '../../../kernel/errors.ts'
 import { parseIPv4, parseIPv6 } from '../../../kernel/ip.ts'
 import type { Rng } from '../../../kernel/rng.ts'
 import { COUNT_CAUSES } from '../choice/answer-count.ts'
@@ -197,7 +197,7 @@ function setClient({ client }: Responder, question: Question): void {
   const v6 = v4 === undefined ? parseIPv6(text) : undefined
   if (v4 !== undefined) client.setV4(v4)
   else if (v6 !== undefined) client.setV6(v6)
-  else throw new CairnError('invalid_argument', `client must be an IP address, got ${text}`)
+  else throw invalid(`client must be an IP address, got ${text}`)
   client.isTcp = isTcp
   client.isSpokenFor = isForOther
 }

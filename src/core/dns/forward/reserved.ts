@@ -1,5 +1,6 @@
 import { latin1, nameKey, parseName } from '../name.ts'
 import { CLASS, RCODE, TYPE } from '../protocol.ts'
+import { concat, u32 } from '../records/wire.ts'
 import { EntryBuilder, type Entry } from './entry.ts'
 import type { Question } from './question.ts'
 import type { AnswerRecord } from './read-answer.ts'
@@ -48,7 +49,7 @@ const TTL = 3_600
 const LOCALHOST = parseName('localhost.')
 const NOBODY = parseName('nobody.invalid.')
 /** Serial, refresh, retry, expire, minimum (RFC 6303 §3). */
-const SOA_TIMES: readonly number[] = [1, 3_600, 1_200, 604_800, TTL]
+const SOA_TIMES = concat([1, 3_600, 1_200, 604_800, TTL].map(u32))
 const IN_ADDR_LABELS = 6
 
 /** The answer to a name that no name server is to be asked for, or undefined. */
@@ -56,7 +57,7 @@ export function answerReserved(question: Question, settings: ReservedSettings): 
   const { name, type } = question
   const found = findKind(name)
   if (found === undefined) {
-    const isBlocked = settings.blocksSingleLabels && isSingleLabel(name)
+    const isBlocked = settings.blocksSingleLabels && countLabels(name) === 1
     const isAddress = type === TYPE.A || type === TYPE.AAAA
     return isBlocked && isAddress ? negative(name, name.length - 1, RCODE.NXDOMAIN) : undefined
   }
@@ -69,7 +70,7 @@ export function answerReserved(question: Question, settings: ReservedSettings): 
     case 'localhost':
       return positive(type, localhostData(type)) ?? negative(name, at, RCODE.NOERROR)
     case 'loopback': {
-      const isWhole = at === 0 || labelsBefore(name, name.length) === IN_ADDR_LABELS
+      const isWhole = at === 0 || countLabels(name) === IN_ADDR_LABELS
       const data = type === TYPE.PTR && isWhole ? LOCALHOST : undefined
       return positive(type, data) ?? negative(name, at, RCODE.NOERROR)
     }
@@ -107,14 +108,7 @@ function positive(type: number, data: Uint8Array | undefined): Entry | undefined
 
 /** A negative answer. The SOA, of the suffix at `at` in the name, lets clients cache it. */
 function negative(name: Uint8Array, at: number, rcode: number): Entry | undefined {
-  const suffix = name.slice(at)
-  const data = new Uint8Array(suffix.length + NOBODY.length + SOA_TIMES.length * 4)
-  data.set(suffix)
-  data.set(NOBODY, suffix.length)
-  const view = new DataView(data.buffer)
-  for (const [i, value] of SOA_TIMES.entries()) {
-    view.setUint32(suffix.length + NOBODY.length + i * 4, value)
-  }
+  const data = concat([name.subarray(at), NOBODY, SOA_TIMES])
   const builder = new EntryBuilder()
   builder.addAuthority(record(TYPE.SOA, data), 0, at)
   return builder.build({ rcode, isAuthentic: false, isOpen: false, ttl: TTL })
@@ -125,13 +119,9 @@ function record(type: number, data: Uint8Array): AnswerRecord {
   return { owner: new Uint8Array(1), type, class: CLASS.IN, ttl: TTL, data }
 }
 
-function isSingleLabel(name: Uint8Array): boolean {
-  return name.length > 1 && labelsBefore(name, name.length) === 1
-}
-
-function labelsBefore(name: Uint8Array, end: number): number {
+function countLabels(name: Uint8Array): number {
   let count = 0
-  for (let at = 0; at < end && (name[at] ?? 0) > 0; at += 1 + (name[at] ?? 0)) count++
+  for (let at = 0; (name[at] ?? 0) > 0; at += 1 + (name[at] ?? 0)) count++
   return count
 }
 

@@ -54,16 +54,14 @@ const NO_TARGET = numberOf('no_target')
 const WRONG_FAMILY = numberOf('wrong_family')
 
 /** Reasons by standing. */
-const OUT_BY_STANDING: readonly number[] = (() => {
-  const reasons: number[] = []
-  reasons[STANDING.SILENT] = numberOf('silent')
-  reasons[STANDING.CHECK_FAILED] = numberOf('check_failed')
-  reasons[STANDING.UNHEALTHY] = numberOf('unhealthy')
-  reasons[STANDING.DISABLED] = numberOf('disabled')
-  reasons[STANDING.WEIGHT_ZERO] = numberOf('weight_zero')
-  reasons[STANDING.DRAINED] = numberOf('drained')
-  return reasons
-})()
+const OUT_BY_STANDING: Readonly<Record<number, number>> = {
+  [STANDING.SILENT]: numberOf('silent'),
+  [STANDING.CHECK_FAILED]: numberOf('check_failed'),
+  [STANDING.UNHEALTHY]: numberOf('unhealthy'),
+  [STANDING.DISABLED]: numberOf('disabled'),
+  [STANDING.WEIGHT_ZERO]: numberOf('weight_zero'),
+  [STANDING.DRAINED]: numberOf('drained'),
+}
 
 /** The reason of an instance by itself, wherever the client is. `healthy`: how many are. */
 export function reasonOf(standing: number, isProtected: boolean, healthy: number): Reason {

@@ -109,17 +109,13 @@ const WINDOW_BYTES = 32
 export const types: FieldKind = {
   size: SIZE.REST,
   parse: (fields) => {
-    const windows = new Map<number, number[]>()
-    while (fields.hasMore) {
-      const number = takeType(fields, 'type')
-      const window = windows.get(number >> 8) ?? []
-      windows.set(number >> 8, window)
-      window.push(number & 0xff)
-    }
+    const numbers: number[] = []
+    while (fields.hasMore) numbers.push(takeType(fields, 'type'))
+    const windows = Map.groupBy(numbers, (number) => number >> 8)
     const sorted = [...windows].toSorted(([a], [b]) => a - b)
     return joinOctets(
-      sorted.flatMap(([window, bits]) => {
-        const octets = bitmap(bits)
+      sorted.flatMap(([window, inside]) => {
+        const octets = bitmap(inside.map((number) => number & 0xff))
         return [[window, octets.length], octets]
       }),
     )

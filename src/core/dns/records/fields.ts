@@ -1,4 +1,4 @@
-import { CairnError } from '../../../kernel/errors.ts'
+import { invalid, type CairnError } from '../../../kernel/errors.ts'
 import { parseName, unescapeText } from '../name.ts'
 import { parseSeconds } from './seconds.ts'
 
@@ -97,5 +97,5 @@ export function shorten(text: string): string {
 }
 
 export function wrong(message: string): CairnError {
-  return new CairnError('invalid_argument', message)
+  return invalid(message)
 }

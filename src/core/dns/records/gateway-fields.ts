@@ -21,7 +21,7 @@ export const gateway: FieldKind = {
   },
   format: (reader) => {
     const type = reader.u8()
-    return `${type} ${reader.u8()} ${machineText(reader, type) ?? '.'}`
+    return `${type} ${reader.u8()} ${machineText(reader, type)}`
   },
 }
 
@@ -36,7 +36,7 @@ export const relay: FieldKind = {
   format: (reader) => {
     const octet = reader.u8()
     const type = octet & 0x7f
-    return `${octet >> 7} ${type} ${machineText(reader, type) ?? '.'}`
+    return `${octet >> 7} ${type} ${machineText(reader, type)}`
   },
 }
 
@@ -54,11 +54,11 @@ function takeMachine(
   throw wrong(type === 0 ? `${what} must be "." for type 0` : `there is no ${what} type ${type}`)
 }
 
-/** Undefined for none. */
-function machineText(reader: RdataReader, type: number): string | undefined {
+/** A dot for none. */
+function machineText(reader: RdataReader, type: number): string {
   if (type === 1) return reader.take(4).join('.')
   if (type === 2) return formatIPv6(reader.take(16))
   if (type === 3) return formatName(reader.name())
-  if (type === 0) return undefined
+  if (type === 0) return '.'
   throw wrong(`there is no gateway type ${type}`)
 }

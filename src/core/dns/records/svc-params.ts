@@ -1,6 +1,6 @@
 import { unescapeText } from '../name.ts'
 import { SIZE, type FieldKind } from './field-kind.ts'
-import { shorten, wrong, type Fields } from './fields.ts'
+import { wrong, type Fields } from './fields.ts'
 import { KEY_NAMES, keyNumber, SVC_KEY, VALUES } from './svc-values.ts'
 import { joinOctets, quote, RdataReader, u16 } from './wire.ts'
 
@@ -44,7 +44,6 @@ function takeParam(fields: Fields): Param {
   const equals = token.text.indexOf('=')
   const name = equals < 0 ? token.text : token.text.slice(0, equals)
   const key = keyNumber(name)
-  if (key === undefined) throw wrong(`there is no parameter "${shorten(name)}"`)
   let text = equals < 0 ? '' : token.text.slice(equals + 1)
   const next = fields.peek()
   const isJoined =

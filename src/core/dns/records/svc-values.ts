@@ -42,7 +42,7 @@ interface Value {
 export const VALUES: Readonly<Record<number, Value>> = {
   [SVC_KEY.MANDATORY]: {
     parse: (octets) => {
-      const keys = latin1(octets).split(',').map(mandatoryKey)
+      const keys = latin1(octets).split(',').map(keyNumber)
       keys.sort((a, b) => a - b)
       return joinOctets(keys.map(u16))
     },
@@ -84,18 +84,13 @@ export const VALUES: Readonly<Record<number, Value>> = {
 }
 
 /** `alpn`, or `key1` for any number, without leading zeros (RFC 9460 §2.1). */
-export function keyNumber(name: string): number | undefined {
+export function keyNumber(name: string): number {
   const known = KEY_NAMES.indexOf(name.toLowerCase())
   if (known >= 0) return known
   const match = /^key(0|[1-9]\d{0,4})$/i.exec(name)
   const number = Number(match?.[1] ?? Number.NaN)
-  return number <= 0xffff ? number : undefined
-}
-
-function mandatoryKey(name: string): number {
-  const key = keyNumber(name)
-  if (key === undefined) throw wrong(`there is no parameter "${shorten(name)}"`)
-  return key
+  if (number <= 0xffff) return number
+  throw wrong(`there is no parameter "${shorten(name)}"`)
 }
 
 /** RFC 9460 §8: in order, none twice, never itself. */

@@ -10,7 +10,7 @@ export function joinOctets(parts: readonly ArrayLike<number>[]): Uint8Array {
   throw wrong(`the data is longer than ${RDATA_MAX} octets`)
 }
 
-export function concat(parts: readonly ArrayLike<number>[]): Uint8Array {
+export function concat(parts: readonly ArrayLike<number>[]): Uint8Array<ArrayBuffer> {
   let length = 0
   for (const part of parts) length += part.length
   const whole = new Uint8Array(length)

@@ -1,4 +1,5 @@
-import { OPCODE, RCODE, TYPE } from '../protocol.ts'
+import { CLASS, OPCODE, RCODE, TYPE } from '../protocol.ts'
+import { concat, u16 } from '../records/wire.ts'
 import { isSame } from './messages.ts'
 import { readTsig, TSIG_ERROR, TsigSigner, verifyTsig, type TsigKey } from './tsig.ts'
 
@@ -22,22 +23,12 @@ export function makeNotify(
   key: TsigKey | undefined,
   seconds: number,
 ): Notify {
-  const question = new Uint8Array(apex.length + 4)
-  question.set(apex)
-  question[apex.length + 1] = TYPE.SOA
-  question[apex.length + 3] = 1
-  const plain = new Uint8Array(HEADER_BYTES + question.length)
-  const view = new DataView(plain.buffer)
-  view.setUint16(0, id)
-  view.setUint16(2, (OPCODE.NOTIFY << 11) | AA)
-  view.setUint16(4, 1)
-  plain.set(question, HEADER_BYTES)
+  const question = concat([apex, u16(TYPE.SOA), u16(CLASS.IN)])
+  const header = [id, (OPCODE.NOTIFY << 11) | AA, 1, 0, 0, 0].flatMap(u16)
+  const plain = concat([header, question])
   if (key === undefined) return { message: plain, id, question, key, mac: new Uint8Array(0) }
   const signer = new TsigSigner(key, undefined)
-  const record = signer.sign(plain, { seconds })
-  const message = new Uint8Array(plain.length + record.length)
-  message.set(plain)
-  message.set(record, plain.length)
+  const message = concat([plain, signer.sign(plain, { seconds })])
   new DataView(message.buffer).setUint16(10, 1)
   return { message, id, question, key, mac: signer.mac }
 }

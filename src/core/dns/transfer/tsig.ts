@@ -1,6 +1,7 @@
 import { hmacSha256 } from '../../../kernel/hash.ts'
 import { LABEL_MAX, lowerOctet, NAME_MAX, nameKey, parseName, sameName } from '../name.ts'
 import { CLASS, TYPE } from '../protocol.ts'
+import { concat, u16, u32 } from '../records/wire.ts'
 
 /** Secret key transaction authentication (RFC 8945), hmac-sha256 only. */
 
@@ -18,6 +19,7 @@ const FUDGE = 300
 const ALGORITHM: Uint8Array = parseName('hmac-sha256.')
 const MAC_BYTES = 32
 const HEADER_BYTES = 12
+const CLASS_AND_TTL = [...u16(CLASS.ANY), ...u32(0)]
 
 export interface TsigRecord {
   readonly keyName: Uint8Array
@@ -156,67 +158,36 @@ const NOTHING = new Uint8Array(0)
 
 /** 48 bits, for the "other data" of BADTIME. */
 export function timeOctets(seconds: number): Uint8Array {
-  const octets = new Uint8Array(6)
-  const view = viewOf(octets)
-  view.setUint16(0, Math.floor(seconds / 2 ** 32))
-  view.setUint32(2, seconds % 2 ** 32)
-  return octets
+  return concat([u16(Math.floor(seconds / 2 ** 32)), u32(seconds % 2 ** 32)])
 }
 
 type Fields = Omit<TsigRecord, 'mac' | 'at'>
 
 function encodeTsig(fields: Fields & { readonly mac: Uint8Array }): Uint8Array {
-  const { keyName, algorithm, seconds, fudge, mac, originalId, error, other } = fields
-  const dataBytes = algorithm.length + 16 + mac.length + other.length
-  const record = new Uint8Array(keyName.length + 10 + dataBytes)
-  const view = viewOf(record)
-  record.set(keyName)
-  let at = keyName.length
-  view.setUint16(at, TYPE.TSIG)
-  view.setUint16(at + 2, CLASS.ANY)
-  view.setUint16(at + 8, dataBytes)
-  at += 10
-  record.set(algorithm, at)
-  at += algorithm.length
-  record.set(timeOctets(seconds), at)
-  view.setUint16(at + 6, fudge)
-  view.setUint16(at + 8, mac.length)
-  record.set(mac, at + 10)
-  at += 10 + mac.length
-  view.setUint16(at, originalId)
-  view.setUint16(at + 2, error)
-  view.setUint16(at + 4, other.length)
-  record.set(other, at + 6)
-  return record
+  const { keyName, algorithm, mac, originalId, error, other } = fields
+  const outcome = [u16(originalId), u16(error), ...sized(other)]
+  const data = concat([algorithm, timesOf(fields), ...sized(mac), ...outcome])
+  return concat([keyName, u16(TYPE.TSIG), CLASS_AND_TTL, ...sized(data)])
 }
 
 /** RFC 8945 §4.3.3. */
-function variablesOf({ keyName, algorithm, other, ...fields }: Fields): Uint8Array {
-  const octets = new Uint8Array(keyName.length + 6 + algorithm.length + 12 + other.length)
-  const view = viewOf(octets)
-  octets.set(keyName)
-  view.setUint16(keyName.length, CLASS.ANY)
-  const at = keyName.length + 6
-  octets.set(algorithm, at)
-  const after = at + algorithm.length
-  octets.set(timeOctets(fields.seconds), after)
-  view.setUint16(after + 6, fields.fudge)
-  view.setUint16(after + 8, fields.error)
-  view.setUint16(after + 10, other.length)
-  octets.set(other, after + 12)
-  return octets
+function variablesOf(fields: Fields): Uint8Array {
+  const { keyName, algorithm, error, other } = fields
+  return concat([keyName, CLASS_AND_TTL, algorithm, timesOf(fields), u16(error), ...sized(other)])
 }
 
 function timesOf({ seconds, fudge }: Fields): Uint8Array {
-  const octets = new Uint8Array(8)
-  octets.set(timeOctets(seconds))
-  viewOf(octets).setUint16(6, fudge)
-  return octets
+  return concat([timeOctets(seconds), u16(fudge)])
+}
+
+/** Octets behind their length. */
+function sized(octets: Uint8Array): readonly Uint8Array[] {
+  return [Uint8Array.from(u16(octets.length)), octets]
 }
 
 /** RFC 8945 §4.3.1: the MAC before, with its length. */
 function macParts(mac: Uint8Array | undefined): readonly Uint8Array[] {
-  return mac === undefined ? [] : [Uint8Array.of(mac.length >> 8, mac.length), mac]
+  return mac === undefined ? [] : sized(mac)
 }
 
 /** The message as it was before it was signed (RFC 8945 §4.3.2). */

@@ -1,5 +1,5 @@
 import { Worker } from 'node:worker_threads'
-import { CairnError, messageOf } from '../../kernel/errors.ts'
+import { invalid, messageOf } from '../../kernel/errors.ts'
 import type { Item } from './items.ts'
 import { METADATA } from './names.ts'
 
@@ -10,8 +10,7 @@ const MEMORY_MB = 512
 /** The items of `.metadata.yml`, read in a thread: YAML can be made to take minutes. */
 export async function readItems(text: string): Promise<readonly Item[]> {
   const { promise, resolve, reject } = Promise.withResolvers<readonly Item[]>()
-  const refuse = (reason: string): void =>
-    reject(new CairnError('invalid_argument', `${METADATA} cannot be read: ${reason}`))
+  const refuse = (reason: string): void => reject(invalid(`${METADATA} cannot be read: ${reason}`))
   const worker = new Worker(new URL('./items-worker.ts', import.meta.url), {
     name: 'metadata',
     workerData: text,

@@ -3,6 +3,7 @@ import { parseConfigGroup, parseDataId } from '../../core/config-store/ids.ts'
 import type { Portable, Unpacked } from '../../core/config-store/portable.ts'
 import { CONTENT_TYPES, parseLabels } from '../../core/nacos/parse-config.ts'
 import { CairnError } from '../../kernel/errors.ts'
+import { orUndefined } from '../../kernel/refused.ts'
 import { readItems } from './metadata.ts'
 import {
   folderIn,
@@ -66,12 +67,7 @@ function refOf(entry: string, folder: string): Ref | undefined {
 function parseName(name: string): Ref | undefined {
   const [group = '', dataId = '', ...more] = name.split('/')
   if (more.length > 0) return undefined
-  try {
-    return { group: parseConfigGroup(group), dataId: parseDataId(dataId) }
-  } catch (error) {
-    if (error instanceof CairnError) return undefined
-    throw error
-  }
+  return orUndefined(() => ({ group: parseConfigGroup(group), dataId: parseDataId(dataId) }))
 }
 
 /** The type that the metadata give, else the one of the file's name. */

@@ -2,7 +2,7 @@ import type { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { crc32 } from 'node:zlib'
 import { fromBufferPromise, getFileNameLowLevel, type Entry, type ZipFile } from 'yauzl'
-import { CairnError, messageOf } from '../../kernel/errors.ts'
+import { CairnError, invalid, messageOf } from '../../kernel/errors.ts'
 
 const ENTRIES_MAX = 10_000
 /** Unpacked: one entry, and all. */
@@ -77,7 +77,7 @@ async function sound<T>(what: string, read: Promise<T>): Promise<T> {
   } catch (error) {
     if (error instanceof CairnError) throw error
     const reason = messageOf(error)
-    throw new CairnError('invalid_argument', `${what} cannot be unpacked: ${reason}`)
+    throw invalid(`${what} cannot be unpacked: ${reason}`)
   }
 }
 

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
-import { CairnError } from '../../kernel/errors.ts'
+import { invalid, type CairnError } from '../../kernel/errors.ts'
 import { BACKUP_HEAD, parseBackupLine, type BackupEntry } from '../../core/durable/backup-lines.ts'
 
 /**
@@ -39,5 +39,5 @@ async function* linesIn(path: string): AsyncGenerator<string, void> {
 }
 
 function broken(path: string, how: string): CairnError {
-  return new CairnError('invalid_argument', `${path} is not a complete backup: ${how}`)
+  return invalid(`${path} is not a complete backup: ${how}`)
 }

@@ -1,5 +1,5 @@
 import 'reflect-metadata'
-import { createPrivateKey } from 'node:crypto'
+import { createPrivateKey, KeyObject } from 'node:crypto'
 import { isIP } from 'node:net'
 import {
   AuthorityKeyIdentifierExtension,
@@ -49,7 +49,7 @@ export async function createAuthority(now: Date): Promise<Identity> {
       await SubjectKeyIdentifierExtension.create(keys.publicKey),
     ],
   })
-  return { cert: pemOf(cert), key: await exportKey(keys.privateKey) }
+  return { cert: pemOf(cert), key: exportKey(keys.privateKey) }
 }
 
 /** One certificate for all that a member does: server and client, of peers and of etcd. */
@@ -73,7 +73,7 @@ export async function issueCertificate(
       await AuthorityKeyIdentifierExtension.create(issuer),
     ],
   })
-  return { cert: pemOf(cert), key: await exportKey(keys.privateKey) }
+  return { cert: pemOf(cert), key: exportKey(keys.privateKey) }
 }
 
 function memberExtensions({ name, hosts }: Holder): readonly Extension[] {
@@ -97,10 +97,8 @@ function pemOf(cert: X509Certificate): string {
   return `${cert.toString('pem')}\n`
 }
 
-async function exportKey(key: CryptoKey): Promise<string> {
-  const der = Buffer.from(await crypto.subtle.exportKey('pkcs8', key))
-  const object = createPrivateKey({ key: der, format: 'der', type: 'pkcs8' })
-  return object.export({ format: 'pem', type: 'pkcs8' })
+function exportKey(key: CryptoKey): string {
+  return KeyObject.from(key).export({ format: 'pem', type: 'pkcs8' })
 }
 
 function importKey(pem: string): Promise<CryptoKey> {

@@ -125,7 +125,7 @@ export class EtcdClient implements Disposable {
   async #isCured(channel: Channel, error: unknown): Promise<boolean> {
     if (!(error instanceof CairnError)) return false
     if (error.code === 'unauthenticated' && this.#access.user !== '') {
-      await this.#logIn(channel)
+      this.#token = await logIn(channel, this.#access)
       return true
     }
     if (error.code !== 'unavailable') return false
@@ -157,7 +157,7 @@ export class EtcdClient implements Disposable {
   async #use(url: string): Promise<Channel> {
     const channel = await Channel.open(url, this.#access.tls, DEADLINE_MS)
     try {
-      await this.#logIn(channel)
+      this.#token = await logIn(channel, this.#access)
       this.#status = await this.#statusOf(channel)
     } catch (error) {
       channel[Symbol.dispose]()
@@ -177,10 +177,6 @@ export class EtcdClient implements Disposable {
       'unavailable',
       `etcd at ${channel.url} has no leader: a majority of its members is missing`,
     )
-  }
-
-  async #logIn(channel: Channel): Promise<void> {
-    this.#token = await logIn(channel, this.#access)
   }
 
   /** Whether the etcd in use still answers; and if there is none, whether there is one again. */

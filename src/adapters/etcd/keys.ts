@@ -18,13 +18,12 @@ export const RESTORE_KEY = 'cairn/restore'
 const ENTRIES = `${ROOT}entry/`
 const WRITES = `${ROOT}write/`
 
-/** All that members follow. */
-export const EVERYTHING: { readonly from: string; readonly to: string } = {
-  from: ROOT,
-  to: after(ROOT),
-}
+type Span = Readonly<Record<'from' | 'to', string>>
 
-export const ALL_WRITES: typeof EVERYTHING = { from: WRITES, to: after(WRITES) }
+/** All that members follow. */
+export const EVERYTHING: Span = { from: ROOT, to: after(ROOT) }
+
+export const ALL_WRITES: Span = { from: WRITES, to: after(WRITES) }
 
 const BEGAN_EMPTY = 'new-'
 
@@ -61,10 +60,7 @@ export function keyOfEntry(store: StoreId, key: string): string | undefined {
   return key.startsWith(folder) ? key.slice(folder.length) : undefined
 }
 
-export function rangeOf(
-  store: StoreId,
-  { from, to }: KeyRange,
-): { readonly from: string; readonly to: string } {
+export function rangeOf(store: StoreId, { from, to }: KeyRange): Span {
   return {
     from: entryKey(store, from),
     to: to === undefined ? after(entryKey(store, '')) : entryKey(store, to),
@@ -72,9 +68,7 @@ export function rangeOf(
 }
 
 /** The entries of all other stores. */
-export function rangesBeside(
-  store: StoreId,
-): readonly { readonly from: string; readonly to: string }[] {
+export function rangesBeside(store: StoreId): readonly Span[] {
   const folder = entryKey(store, '')
   return [
     { from: ENTRIES, to: folder },
@@ -92,7 +86,7 @@ export function idOfWrite(key: string): string | undefined {
 }
 
 /** All writes of a member. */
-export function writesOf(member: string): { readonly from: string; readonly to: string } {
+export function writesOf(member: string): Span {
   const from = writeKey(member, '')
   return { from, to: after(from) }
 }

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import type { Duplex } from 'node:stream'
 import ssh2, { type AnyAuthMethod, type Client, type ServerHostKeyAlgorithm } from 'ssh2'
-import { CairnError, messageOf } from '../../kernel/errors.ts'
+import { CairnError, codeOf, invalid, messageOf } from '../../kernel/errors.ts'
 import {
   findKnownKeys,
   hostKeyOf,
@@ -71,7 +71,7 @@ async function wayTo(
   how: Connecting,
   left = JUMPS_MAX,
 ): Promise<readonly HostConfig[]> {
-  if (left === 0) throw new CairnError('invalid_argument', 'its jump hosts go round in a circle')
+  if (left === 0) throw invalid('its jump hosts go round in a circle')
   const [first, ...others] = await Promise.all(
     config.jumps.map((jump) => {
       return readHostConfig(jump.includes('://') ? jump : `ssh://${jump}`, how.configFile)
@@ -227,8 +227,7 @@ const REASONS: Readonly<Record<string, string>> = {
 }
 
 function describe(config: HostConfig, error: unknown): CairnError {
-  const code = error instanceof Error && 'code' in error ? String(error.code) : ''
-  const reason = REASONS[code] ?? messageOf(error)
+  const reason = REASONS[codeOf(error)] ?? messageOf(error)
   // A server that was hardened to algorithms which ssh2 lacks.
   if (/no matching/i.test(reason)) return new NeedsOpenSsh(reason)
   return new CairnError('unavailable', `${placeOf(config)}: ${reason}`, { cause: error })

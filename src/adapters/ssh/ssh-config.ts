@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process'
 import { homedir, userInfo } from 'node:os'
 import { promisify } from 'node:util'
-import { CairnError, messageOf } from '../../kernel/errors.ts'
+import { CairnError, codeOf, messageOf } from '../../kernel/errors.ts'
 
 /** What OpenSSH would do for a host, by all files of its settings. */
 export interface HostConfig {
@@ -33,7 +33,7 @@ export async function readHostConfig(
     const { stdout } = await promisify(execFile)('ssh', [...file, '-G', '--', destination])
     return parseHostConfig(stdout, process.env['SSH_AUTH_SOCK'])
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') {
+    if (codeOf(error) === 'ENOENT') {
       throw new CairnError('not_found', 'there is no ssh here: apt install openssh-client')
     }
     const said = error instanceof Error && 'stderr' in error ? String(error.stderr).trim() : ''

@@ -14,7 +14,7 @@ export class Ssh2Remote implements Remote {
     this.#clients = clients
   }
 
-  run(command: string, { input, onLine }: Input = {}): Promise<Ended> {
+  run(command: string, what: Input = {}): Promise<Ended> {
     const { promise, resolve } = Promise.withResolvers<Ended>()
     const broken = (error: Error): void => {
       resolve({ code: BROKEN, stdout: '', stderr: `${GONE}: ${error.message}` })
@@ -22,7 +22,7 @@ export class Ssh2Remote implements Remote {
     try {
       this.#clients.at(-1)?.exec(command, (error, channel) => {
         if (error !== undefined) broken(error)
-        else follow(channel, { input, onLine }, resolve)
+        else follow(channel, what, resolve)
       })
     } catch (error) {
       broken(errorOf(error))
@@ -37,7 +37,7 @@ export class Ssh2Remote implements Remote {
 
 function follow(
   channel: ClientChannel,
-  { input, onLine }: { [Key in keyof Input]: Input[Key] | undefined },
+  { input, onLine }: Input,
   resolve: (ended: Ended) => void,
 ): void {
   let [stdout, stderr] = ['', '']

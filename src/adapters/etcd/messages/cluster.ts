@@ -26,25 +26,23 @@ export const MEMBER_ADD: Method<
   readonly EtcdMember[]
 > = {
   path: '/etcdserverpb.Cluster/MemberAdd',
-  encode: (request) =>
-    Writer.bytes(request, ({ peerUrls, isLearner }, writer) => {
-      for (const url of peerUrls) writer.text(1, url)
-      writer.number(2, isLearner)
-    }),
+  encode: Writer.of(({ peerUrls, isLearner }, writer) => {
+    for (const url of peerUrls) writer.text(1, url)
+    writer.number(2, isLearner)
+  }),
   decode: (bytes) => decodeMembers(bytes, 3),
 }
 
 export const MEMBER_REMOVE: Method<string, readonly EtcdMember[]> = {
   path: '/etcdserverpb.Cluster/MemberRemove',
-  encode: (id) => Writer.bytes(id, (value, writer) => void writer.id(1, value)),
+  encode: Writer.of((value, writer) => void writer.id(1, value)),
   decode: (bytes) => decodeMembers(bytes, 2),
 }
 
 /** A learner that has caught up gets a vote; `invalid_argument`: it has not yet. */
 export const MEMBER_PROMOTE: Method<string, readonly EtcdMember[]> = {
+  ...MEMBER_REMOVE,
   path: '/etcdserverpb.Cluster/MemberPromote',
-  encode: (id) => Writer.bytes(id, (value, writer) => void writer.id(1, value)),
-  decode: (bytes) => decodeMembers(bytes, 2),
 }
 
 export const STATUS: Method<void, EtcdStatus> = {
@@ -71,10 +69,9 @@ const NUMBERS: ReadonlySet<number> = new Set([3, 5, 6, 7, 9])
 /** A token for the other calls. */
 export const AUTHENTICATE: Method<{ readonly name: string; readonly password: string }, string> = {
   path: '/etcdserverpb.Auth/Authenticate',
-  encode: (request) =>
-    Writer.bytes(request, ({ name, password }, writer) => {
-      writer.text(1, name).text(2, password)
-    }),
+  encode: Writer.of(({ name, password }, writer) => {
+    writer.text(1, name).text(2, password)
+  }),
   decode(bytes) {
     let token = ''
     Reader.read(bytes, (field, reader) => {

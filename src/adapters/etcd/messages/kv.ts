@@ -53,7 +53,7 @@ export interface TxnAnswer {
 
 export const RANGE: Method<RangeRequest, RangeAnswer> = {
   path: '/etcdserverpb.KV/Range',
-  encode: (request) => Writer.bytes(request, writeRange),
+  encode: Writer.of(writeRange),
   decode(bytes) {
     const entries: KeyValue[] = []
     let [revision, hasMore, count] = [0, false, 0]
@@ -69,11 +69,10 @@ export const RANGE: Method<RangeRequest, RangeAnswer> = {
 
 export const TXN: Method<TxnRequest, TxnAnswer> = {
   path: '/etcdserverpb.KV/Txn',
-  encode: (request) =>
-    Writer.bytes(request, ({ compare, success, failure }, writer) => {
-      writer.messages(1, compare, writeComparison)
-      writer.messages(2, success, writeOperation).messages(3, failure, writeOperation)
-    }),
+  encode: Writer.of(({ compare, success, failure }, writer) => {
+    writer.messages(1, compare, writeComparison)
+    writer.messages(2, success, writeOperation).messages(3, failure, writeOperation)
+  }),
   decode(bytes) {
     const found: (readonly KeyValue[])[] = []
     let [revision, hasSucceeded] = [0, false]
@@ -89,8 +88,7 @@ export const TXN: Method<TxnRequest, TxnAnswer> = {
 /** Forgets all older versions of what was changed or deleted since. */
 export const COMPACT: Method<number, void> = {
   path: '/etcdserverpb.KV/Compact',
-  encode: (revision) =>
-    Writer.bytes(revision, (value, writer) => writer.number(1, value).number(2, true)),
+  encode: Writer.of((value, writer) => writer.number(1, value).number(2, true)),
   decode: () => undefined,
 }
 

@@ -9,14 +9,13 @@ export interface Lease {
 
 export const LEASE_GRANT: Method<Lease, void> = {
   path: '/etcdserverpb.Lease/LeaseGrant',
-  encode: (lease) =>
-    Writer.bytes(lease, ({ id, seconds }, writer) => writer.number(1, seconds).number(2, id)),
+  encode: Writer.of(({ id, seconds }, writer) => writer.number(1, seconds).number(2, id)),
   decode: () => undefined,
 }
 
 /** A stream, of which one request and its answer are enough. */
 export const LEASE_EXTEND: Method<Pick<Lease, 'id'>, void> = {
   path: '/etcdserverpb.Lease/LeaseKeepAlive',
-  encode: (lease) => Writer.bytes(lease, ({ id }, writer) => writer.number(1, id)),
+  encode: Writer.of(({ id }, writer) => writer.number(1, id)),
   decode: () => undefined,
 }

@@ -29,13 +29,11 @@ export interface WatchAnswer {
 export const WATCH_PATH = '/etcdserverpb.Watch/Watch'
 
 /** Asks for progress notifications, and for large answers in fragments. */
-export function encodeWatch(request: WatchRequest): Uint8Array {
-  return Writer.bytes(request, (value, writer) => {
-    writer.message(1, value, ({ from, to, revision }, into) => {
-      into.text(1, from).text(2, to).number(3, revision).number(4, true).number(8, true)
-    })
+export const encodeWatch: (request: WatchRequest) => Uint8Array = Writer.of((value, writer) => {
+  writer.message(1, value, ({ from, to, revision }, into) => {
+    into.text(1, from).text(2, to).number(3, revision).number(4, true).number(8, true)
   })
-}
+})
 
 export function decodeWatch(bytes: Uint8Array): WatchAnswer {
   const events: WatchEvent[] = []

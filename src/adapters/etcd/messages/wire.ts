@@ -16,10 +16,13 @@ type Write<T> = (value: T, writer: Writer) => void
 export class Writer {
   readonly #writer = new BinaryWriter()
 
-  static bytes<T>(value: T, write: Write<T>): Uint8Array {
-    const writer = new Writer()
-    write(value, writer)
-    return writer.#writer.finish()
+  /** The `encode` of a method. */
+  static of<T>(write: Write<T>): (value: T) => Uint8Array {
+    return (value) => {
+      const writer = new Writer()
+      write(value, writer)
+      return writer.#writer.finish()
+    }
   }
 
   /** Also for `bytes`: all that we keep in etcd is text. */

@@ -1,4 +1,4 @@
-import { CairnError } from '../../kernel/errors.ts'
+import { invalid } from '../../kernel/errors.ts'
 import { millis, type Millis } from '../../kernel/ids.ts'
 import type { EntryChange } from '../durable/write.ts'
 import { needNumber, readObject } from '../registry/json.ts'
@@ -30,7 +30,7 @@ export function readChange({ value }: EntryChange): RecordedChange | undefined {
   const text = (name: string): string => {
     const found = read[name]
     if (typeof found === 'string') return found
-    throw new CairnError('invalid_argument', `${name} is missing`)
+    throw invalid(`${name} is missing`)
   }
   return {
     number: needNumber(read['number']),

@@ -1,4 +1,4 @@
-import { CairnError } from '../../kernel/errors.ts'
+import { invalid } from '../../kernel/errors.ts'
 import type { Brand } from '../../kernel/ids.ts'
 
 export type AccountName = Brand<string, 'AccountName'>
@@ -26,7 +26,7 @@ export function parseAccountName(raw: string): AccountName {
 export function parseRoleName(raw: string): RoleName {
   if (/^(?:client|reader|writer)@\*$/.test(raw)) {
     const advice = 'make a role with a right to *:*:*, as cairn help role shows'
-    throw new CairnError('invalid_argument', `${raw} is no role. For all namespaces ${advice}`)
+    throw invalid(`${raw} is no role. For all namespaces ${advice}`)
   }
   return parseName('role', raw, ROLE_LENGTH_MAX) as RoleName
 }
@@ -38,7 +38,7 @@ export function stamp(text: string): Stamp {
 function parseName(what: string, raw: string, max: number): string {
   if (/^[\w.@-]+$/.test(raw) && raw.length <= max) return raw
   const rule = `1 to ${max} letters, digits and the characters . _ @ -`
-  throw new CairnError('invalid_argument', `Param '${what}' is illegal: it may have ${rule}.`)
+  throw invalid(`Param '${what}' is illegal: it may have ${rule}.`)
 }
 
 /** A password as Nacos keeps it; the cost is a part of its own. */
@@ -51,5 +51,5 @@ export function parseBcrypt(text: string): string {
   const cost = BCRYPT.exec(text)?.[1]
   if (cost !== undefined && Number(cost) <= BCRYPT_COST_MAX) return text
   const rule = `a bcrypt hash with a cost of ${BCRYPT_COST_MAX} at most`
-  throw new CairnError('invalid_argument', `hash: this is not ${rule}`)
+  throw invalid(`hash: this is not ${rule}`)
 }

@@ -1,4 +1,4 @@
-import { CairnError } from '../../kernel/errors.ts'
+import { invalid } from '../../kernel/errors.ts'
 import { millis } from '../../kernel/ids.ts'
 import { membersOf, needNumber, readObject } from '../registry/json.ts'
 import {
@@ -57,7 +57,7 @@ export function readAccessEntry({ key, value }: EntryChange): AccessEntry {
     const id = key.slice(SIGNING.length)
     return { kind: 'signing', id, key: value === undefined ? value : readSigningKey(id, value) }
   }
-  throw new CairnError('invalid_argument', 'no entry of accounts')
+  throw invalid('no entry of accounts')
 }
 
 export function accountEntry(account: Account): EntryChange {
@@ -147,5 +147,5 @@ function listOf(value: unknown): readonly unknown[] {
 
 function needText(value: unknown): string {
   if (typeof value === 'string' && value !== '') return value
-  throw new CairnError('invalid_argument', 'a text is missing')
+  throw invalid('a text is missing')
 }

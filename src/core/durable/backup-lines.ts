@@ -1,4 +1,4 @@
-import { CairnError } from '../../kernel/errors.ts'
+import { invalid, type CairnError } from '../../kernel/errors.ts'
 import { revision } from './ids.ts'
 import type { StoreEntry, StoreNews } from './news.ts'
 
@@ -41,5 +41,5 @@ function parse(line: string): unknown {
 }
 
 function wrongLine(line: string): CairnError {
-  return new CairnError('invalid_argument', `no line of a backup: ${line.slice(0, 60)}`)
+  return invalid(`no line of a backup: ${line.slice(0, 60)}`)
 }

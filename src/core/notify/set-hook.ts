@@ -1,4 +1,4 @@
-import { CairnError } from '../../kernel/errors.ts'
+import { invalid, type CairnError } from '../../kernel/errors.ts'
 import { isShortName } from '../../kernel/short-name.ts'
 import { parseNamespaceId } from '../registry/ids.ts'
 import { isObject, parseJson, readObject, textOf, textsOf } from '../registry/json.ts'
@@ -133,5 +133,5 @@ function oneOf<const T extends string>(all: readonly T[], text: string, key: Key
 }
 
 function wrong(key: string, what: string): CairnError {
-  return new CairnError('invalid_argument', `${key}: ${what}`)
+  return invalid(`${key}: ${what}`)
 }

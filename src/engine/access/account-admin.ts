@@ -29,7 +29,7 @@ import {
 import { isSignedOut, signOut } from '../../core/access/signed-out.ts'
 import type { Claims } from '../../core/access/tokens.ts'
 import type { EntryChange } from '../../core/durable/write.ts'
-import { CairnError } from '../../kernel/errors.ts'
+import { CairnError, invalid } from '../../kernel/errors.ts'
 import type { Grant } from './access.ts'
 import type { Admin, ChangePassword } from './wanted.ts'
 import type { Accounts } from './accounts.ts'
@@ -75,11 +75,9 @@ const PASSWORD_BYTES_MAX = 256
 /** The use cases of administrators: accounts, their roles and keys. Each change is in the log. */
 export class AccountAdmin {
   readonly #parts: AccountParts
-  readonly #audit: AccountParts['audit']
 
   constructor(parts: AccountParts) {
     this.#parts = parts
-    this.#audit = parts.audit
   }
 
   /** A new password, for people who name none. */
@@ -91,20 +89,13 @@ export class AccountAdmin {
     const { password, hash: known, isAdmin, ...fields } = asked
     for (const role of fields.roles) checkRole(role)
     const hash = known ?? (password === undefined ? undefined : await this.#hash(password))
-    return this.#add(
-      grant,
-      { ...fields, password: hash, stamp: this.#newStamp(), keys: [] },
-      isAdmin,
-    )
-  }
-
-  #add(grant: Grant<Admin>, account: Account, isAdmin: boolean): Later<Done | 'exists'> {
+    const account = { ...fields, password: hash, stamp: this.#newStamp(), keys: [] }
     const { name } = account
-    return this.#audit.write<Done | 'exists'>(grant, 'account_created', name, () => {
+    return this.#parts.audit.write(grant, 'account_created', name, () => {
       if (this.#isKnown(name) || name === ANONYMOUS) return EXISTS
       if (this.#parts.accounts.sizes.accounts >= ACCOUNTS_MAX) throw full('accounts', ACCOUNTS_MAX)
       const changes = [accountEntry(account)]
-      if (isAdmin) changes.push(this.#withAdministrator(name))
+      if (isAdmin) changes.push(this.#adminEntry(name, true))
       return { changes, outcome: DONE }
     })
   }
@@ -135,14 +126,13 @@ export class AccountAdmin {
 
   /** The last administrator who can log in stays. */
   remove(grant: Grant<Admin>, name: AccountName): Later<Done | 'not_found' | 'last_administrator'> {
-    type Outcome = Done | 'not_found' | 'last_administrator'
-    if (name === ANONYMOUS) throw new CairnError('invalid_argument', NOT_REMOVED)
-    return this.#audit.write<Outcome>(grant, 'account_removed', name, () => {
+    if (name === ANONYMOUS) throw invalid(NOT_REMOVED)
+    return this.#parts.audit.write(grant, 'account_removed', name, () => {
       if (!this.#isKnown(name)) return NOT_FOUND
       const changes: EntryChange[] = [{ key: ACCOUNTS + name, value: undefined }]
       if (this.#parts.accounts.administrators?.names.has(name) === true) {
         if (this.#isLastAdministrator(name)) return LAST
-        changes.push(this.#withoutAdministrator(name))
+        changes.push(this.#adminEntry(name, false))
       }
       return { changes, outcome: DONE }
     })
@@ -155,17 +145,13 @@ export class AccountAdmin {
     isAdmin: boolean,
   ): Later<Done | 'not_found' | 'last_administrator'> {
     const what = isAdmin ? 'administrator_added' : 'administrator_removed'
-    return this.#audit.write<Done | 'not_found' | 'last_administrator'>(grant, what, name, () => {
+    return this.#parts.audit.write(grant, what, name, () => {
       if (name !== ANONYMOUS && !this.#isKnown(name)) return NOT_FOUND
-      if (
-        this.#parts.accounts.administrators !== undefined &&
-        this.#parts.accounts.isAdmin(name) === isAdmin
-      ) {
-        return { changes: [], outcome: DONE }
-      }
+      const { accounts } = this.#parts
+      const isSo = accounts.administrators !== undefined && accounts.isAdmin(name) === isAdmin
+      if (isSo) return { changes: [], outcome: DONE }
       if (!isAdmin && this.#isLastAdministrator(name)) return LAST
-      const change = isAdmin ? this.#withAdministrator(name) : this.#withoutAdministrator(name)
-      return { changes: [change], outcome: DONE }
+      return { changes: [this.#adminEntry(name, isAdmin)], outcome: DONE }
     })
   }
 
@@ -175,23 +161,19 @@ export class AccountAdmin {
     role: RoleName,
   ): Later<Done | 'not_found' | 'exists'> {
     checkRole(role)
-    return this.#audit.write<Done | 'not_found' | 'exists'>(
-      grant,
-      'role_given',
-      `${name} ${role}`,
-      () => {
-        const account = this.#find(name)
-        if (account === undefined) return NOT_FOUND
-        if (account.roles.includes(role)) return EXISTS
-        if (account.roles.length >= ROLES_OF_ACCOUNT_MAX) {
-          throw full('roles of an account', ROLES_OF_ACCOUNT_MAX)
-        }
-        return {
-          changes: [accountEntry({ ...account, roles: [...account.roles, role] })],
-          outcome: DONE,
-        }
-      },
-    )
+    const subject = `${name} ${role}`
+    return this.#parts.audit.write(grant, 'role_given', subject, () => {
+      const account = this.#find(name)
+      if (account === undefined) return NOT_FOUND
+      if (account.roles.includes(role)) return EXISTS
+      if (account.roles.length >= ROLES_OF_ACCOUNT_MAX) {
+        throw full('roles of an account', ROLES_OF_ACCOUNT_MAX)
+      }
+      return {
+        changes: [accountEntry({ ...account, roles: [...account.roles, role] })],
+        outcome: DONE,
+      }
+    })
   }
 
   /** `not_found`: the account does not have it. */
@@ -229,42 +211,34 @@ export class AccountAdmin {
 
   addRight(grant: Grant<Admin>, name: RoleName, right: Right): Later<Done | 'exists'> {
     checkRole(name)
-    return this.#audit.write<Done | 'exists'>(
-      grant,
-      'right_given',
-      `${name} ${resourceOf(right)}`,
-      () => {
-        const role = this.#parts.accounts.role(name)
-        const rights = role?.rights ?? builtInRights(name) ?? []
-        if (rights.some((one) => isSameRight(one, right))) return EXISTS
-        if (rights.length >= RIGHTS_MAX) throw full('rights of a role', RIGHTS_MAX)
-        if (role === undefined && this.#parts.accounts.sizes.roles >= ROLES_MAX)
-          throw full('roles', ROLES_MAX)
-        return {
-          changes: [roleEntry({ ...role, name, rights: [...rights, right] })],
-          outcome: DONE,
-        }
-      },
-    )
+    const subject = `${name} ${resourceOf(right)}`
+    return this.#parts.audit.write(grant, 'right_given', subject, () => {
+      const role = this.#parts.accounts.role(name)
+      const rights = role?.rights ?? builtInRights(name) ?? []
+      if (rights.some((one) => isSameRight(one, right))) return EXISTS
+      if (rights.length >= RIGHTS_MAX) throw full('rights of a role', RIGHTS_MAX)
+      if (role === undefined && this.#parts.accounts.sizes.roles >= ROLES_MAX)
+        throw full('roles', ROLES_MAX)
+      return {
+        changes: [roleEntry({ ...role, name, rights: [...rights, right] })],
+        outcome: DONE,
+      }
+    })
   }
 
   removeRight(grant: Grant<Admin>, name: RoleName, right: Right): Later<Done | 'not_found'> {
-    return this.#audit.write<Done | 'not_found'>(
-      grant,
-      'right_taken',
-      `${name} ${resourceOf(right)}`,
-      () => {
-        const role = this.#parts.accounts.role(name)
-        const rights = role?.rights ?? builtInRights(name) ?? []
-        const left = rights.filter((one) => !isSameRight(one, right))
-        if (left.length === rights.length) return NOT_FOUND
-        return { changes: [roleEntry({ ...role, name, rights: left })], outcome: DONE }
-      },
-    )
+    const subject = `${name} ${resourceOf(right)}`
+    return this.#parts.audit.write(grant, 'right_taken', subject, () => {
+      const role = this.#parts.accounts.role(name)
+      const rights = role?.rights ?? builtInRights(name) ?? []
+      const left = rights.filter((one) => !isSameRight(one, right))
+      if (left.length === rights.length) return NOT_FOUND
+      return { changes: [roleEntry({ ...role, name, rights: left })], outcome: DONE }
+    })
   }
 
   removeRole(grant: Grant<Admin>, name: RoleName): Later<Done | 'not_found'> {
-    return this.#audit.write<Done | 'not_found'>(grant, 'role_removed', name, () => {
+    return this.#parts.audit.write(grant, 'role_removed', name, () => {
       if (this.#parts.accounts.role(name) === undefined) return NOT_FOUND
       return { changes: [{ key: ROLES + name, value: undefined }], outcome: DONE }
     })
@@ -272,20 +246,14 @@ export class AccountAdmin {
 
   /** Several members may do it at once: all keys count. */
   addSigningKey(key: SigningKey, ended: readonly SigningKey[]): Later<Done> {
-    const removed = ended.map(({ id }) => ({ key: SIGNING + id, value: undefined }))
-    const changes = [{ key: SIGNING + key.id, value: encodeSigningKey(key) }, ...removed]
+    const changes = signingEntries(key, ended)
     return this.#parts.durable.write(OWN_WISH, () => ({ changes, outcome: DONE }))
   }
 
   /** Ends all that older keys have signed. */
   replaceSigningKeys(grant: Grant<Admin>, key: SigningKey): Later<Done> {
-    return this.#audit.write<Done>(grant, 'all_logins_ended', '', () => {
-      const older = this.#parts.accounts.signingKeys.map(({ id }) => ({
-        key: SIGNING + id,
-        value: undefined,
-      }))
-      const changes = [{ key: SIGNING + key.id, value: encodeSigningKey(key) }, ...older]
-      return { changes, outcome: DONE }
+    return this.#parts.audit.write(grant, 'all_logins_ended', '', () => {
+      return { changes: signingEntries(key, this.#parts.accounts.signingKeys), outcome: DONE }
     })
   }
 
@@ -307,7 +275,7 @@ export class AccountAdmin {
     name: AccountName,
     change: (account: Account) => Account | undefined,
   ): Later<Done | 'not_found'> {
-    return this.#audit.write<Done | 'not_found'>(grant, what, subject, () => {
+    return this.#parts.audit.write(grant, what, subject, () => {
       const account = this.#find(name)
       const changed = account && change(account)
       if (changed === undefined) return NOT_FOUND
@@ -321,7 +289,7 @@ export class AccountAdmin {
       return this.#parts.passwords.hash(password)
     }
     const rule = `${PASSWORD_BYTES_MIN} to ${PASSWORD_BYTES_MAX} bytes`
-    throw new CairnError('invalid_argument', `a password has ${rule}`)
+    throw invalid(`a password has ${rule}`)
   }
 
   #newStamp(): Stamp {
@@ -337,21 +305,12 @@ export class AccountAdmin {
     })
   }
 
-  #withAdministrator(name: AccountName): EntryChange {
-    return this.#putAdministrators([
-      ...(this.#parts.accounts.administrators?.names ?? [ANONYMOUS]),
-      name,
-    ])
-  }
-
-  #withoutAdministrator(name: AccountName): EntryChange {
-    return this.#putAdministrators(
-      [...(this.#parts.accounts.administrators?.names ?? [])].filter((one) => one !== name),
-    )
-  }
-
-  #putAdministrators(names: readonly AccountName[]): EntryChange {
-    return administratorsEntry({ ...this.#parts.accounts.administrators, names: new Set(names) })
+  #adminEntry(name: AccountName, isAdmin: boolean): EntryChange {
+    const { administrators } = this.#parts.accounts
+    const names = new Set(administrators?.names ?? (isAdmin ? [ANONYMOUS] : []))
+    if (isAdmin) names.add(name)
+    else names.delete(name)
+    return administratorsEntry({ ...administrators, names })
   }
 
   /** `anonymous` has no entry until somebody changes what it may do. */
@@ -364,10 +323,15 @@ export class AccountAdmin {
   }
 }
 
+function signingEntries(key: SigningKey, ended: readonly SigningKey[]): readonly EntryChange[] {
+  const removed = ended.map(({ id }) => ({ key: SIGNING + id, value: undefined }))
+  return [{ key: SIGNING + key.id, value: encodeSigningKey(key) }, ...removed]
+}
+
 function checkRole(role: RoleName): void {
   if (role !== ADMIN) return
   const message = `the name ${ADMIN} is taken: such a role may do everything, and needs no rights`
-  throw new CairnError('invalid_argument', message)
+  throw invalid(message)
 }
 
 function full(what: string, max: number): CairnError {

@@ -11,7 +11,7 @@ import {
 import type { Account, Administrators } from '../../core/access/state.ts'
 import type { EntryChange } from '../../core/durable/write.ts'
 import type { NamespaceId } from '../../core/registry/ids.ts'
-import { CairnError, ignore } from '../../kernel/errors.ts'
+import { ignore, invalid } from '../../kernel/errors.ts'
 import { ownGrant, type Grant } from './access.ts'
 import type { Admin } from './wanted.ts'
 import type { Accounts } from './accounts.ts'
@@ -52,11 +52,9 @@ const NOT_FOR_NETWORKS =
 /** Whether requests without a login may do everything, or everything in some namespaces. */
 export class Openness {
   readonly #parts: OpennessParts
-  readonly #audit: OpennessParts['audit']
 
   constructor(parts: OpennessParts) {
     this.#parts = parts
-    this.#audit = parts.audit
   }
 
   /** Somebody must get a password or a key before anybody can log in. */
@@ -93,7 +91,7 @@ export class Openness {
    * closed server.
    */
   close(grant: Grant<Admin>, namespace: NamespaceId | undefined): Later<'done'> {
-    return this.#audit.write(grant, 'closed', namespace ?? 'all', () => {
+    return this.#parts.audit.write(grant, 'closed', namespace ?? 'all', () => {
       const { accounts } = this.#parts
       const names = new Set(accounts.administrators?.names)
       names.delete(ANONYMOUS)
@@ -116,7 +114,7 @@ export class Openness {
 
   /** Opens a namespace; without one everybody may do everything, with all and with the server. */
   open(grant: Grant<Admin>, namespace: NamespaceId | undefined): Later<'done'> {
-    return this.#audit.write(grant, 'opened', namespace ?? 'all', () => {
+    return this.#parts.audit.write(grant, 'opened', namespace ?? 'all', () => {
       const { administrators, isOpen } = this.#parts.accounts
       if (namespace === undefined) {
         const names = new Set([...(administrators?.names ?? []), ANONYMOUS])
@@ -158,7 +156,7 @@ export class Openness {
     } else if (isMember) {
       // A server that was alone has brought its data into a new cluster.
       await this.close(ownGrant({ action: 'admin' }), undefined)
-    } else throw new CairnError('invalid_argument', NOT_FOR_NETWORKS)
+    } else throw invalid(NOT_FOR_NETWORKS)
   }
 
   get #anonymous(): Account {

@@ -1,4 +1,5 @@
 import { WHY_REFUSED, type WhyRefused } from '../../core/access/why-refused.ts'
+import { membersOf } from '../../core/registry/json.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
 import { ignore } from '../../kernel/errors.ts'
 import { octetsOf } from '../../kernel/ip.ts'
@@ -91,8 +92,7 @@ function placeOf({ ip, port }: Place): string {
 
 /** A later version may have other reasons. */
 function readAnswer(text: string): readonly (readonly [place: string, why: WhyRefused])[] {
-  const read: unknown = JSON.parse(text)
-  if (typeof read !== 'object' || read === null) return []
+  const read = membersOf(JSON.parse(text))
   return Object.entries(read).flatMap(([place, why]) => (isReason(why) ? [[place, why]] : []))
 }
 

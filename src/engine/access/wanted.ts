@@ -175,19 +175,15 @@ export function allows(powers: Powers, wanted: Wanted, account: AccountName): bo
   }
 }
 
-type WantedOfOne = Exclude<
-  Wanted,
-  | Open
-  | Admin
-  | ReadMetrics
-  | ListNamespaces
-  | ListenConfigs
-  | SeeServices
-  | SeeConfigs
-  | SeeChanges
-  | KnowOneself
-  | ChangePassword
->
+type WantedOfOne =
+  | ReadService
+  | WriteService
+  | ReadServices
+  | ReadConfig
+  | WriteConfig
+  | ReadConfigs
+  | WriteConfigs
+  | CopyConfigs
 
 function needOf(wanted: WantedOfOne): Need {
   if ('service' in wanted) {

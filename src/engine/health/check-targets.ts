@@ -47,7 +47,7 @@ export class CheckTargets {
   readonly #isDoubted: IsDoubted
   readonly #begin: (target: Target) => void
   readonly #all = new Map<string, Target>()
-  #freed: Place[] = []
+  readonly #freed: Place[] = []
 
   /** `begin` gets each one that is new, or is checked in another way from now on. */
   constructor(
@@ -80,9 +80,7 @@ export class CheckTargets {
 
   /** Ephemeral ones that checks took down, and that are checked no more: beats count again. */
   takeFreed(): readonly Place[] {
-    const freed = this.#freed
-    this.#freed = []
-    return freed
+    return this.#freed.splice(0)
   }
 
   /** Copies in this service are doubted from now on, or no more. */

@@ -175,7 +175,7 @@ export class ProbeDriver implements Disposable {
 
   #free(): void {
     for (const { ref, key } of this.#targets.takeFreed()) {
-      const instance = this.#find(ref, key)
+      const instance = this.#parts.registry.find(ref, key)
       if (instance?.down === 'checks') this.#note(ref, instance, true)
     }
   }
@@ -220,7 +220,7 @@ export class ProbeDriver implements Disposable {
     this.#noteReach(target, finding, now)
     if (this.#mayBeOurs(target, finding, now)) return
     count(target.strikes, finding)
-    const instance = this.#find(target.ref, target.key)
+    const instance = this.#parts.registry.find(target.ref, target.key)
     const verdict = instance && verdictOf(target.strikes, instance)
     if (instance === undefined || verdict === undefined) return
     this.#note(target.ref, instance, verdict === 'up')
@@ -250,10 +250,6 @@ export class ProbeDriver implements Disposable {
     const facts = this.#reach.counts
     if (news === 'cut_off') telemetry.event('error', 'checks_cut_off', facts)
     else telemetry.event('info', 'checks_cut_off_ended', facts)
-  }
-
-  #find(ref: ServiceRef, key: InstanceKey): Instance | undefined {
-    return this.#parts.registry.find(ref, key)
   }
 
   #note(ref: ServiceRef, before: Instance, isWell: boolean): void {

@@ -58,10 +58,6 @@ export class SwitchBoard implements EntryHolder<SwitchEntry> {
       else this.#set.set(entry, effect)
       this.#telemetry.event('info', 'switch_set', { entry, value: value ?? '' })
     }
-    this.#now = [...this.#set.values()].reduce<Switches>(merge, DEFAULT_SWITCHES)
+    this.#now = Object.assign({}, DEFAULT_SWITCHES, ...this.#set.values())
   }
-}
-
-function merge(now: Switches, effect: Partial<Switches>): Switches {
-  return { ...now, ...effect }
 }

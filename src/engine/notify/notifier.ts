@@ -21,11 +21,7 @@ const REMIND_MS = 60_000
 /** What a member sees so soon after its start, the others may have seen long ago; ms. */
 const OLD_MS = 60_000
 
-interface Names {
-  readonly namespace: string
-  readonly group: string
-  readonly name: string
-}
+type Names = Pick<Notice, 'namespace' | 'group' | 'name'>
 
 interface Parts {
   readonly registry: Registry
@@ -73,10 +69,7 @@ export class Notifier implements Disposable {
   }
 
   get counts(): readonly HookCounts[] {
-    return this.#lines
-      .values()
-      .map(({ counts }) => counts)
-      .toArray()
+    return Array.from(this.#lines.values(), ({ counts }) => counts)
   }
 
   /** Takes entries that the last process has left in the local copy; before the first webhook. */

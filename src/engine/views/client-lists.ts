@@ -5,8 +5,9 @@ const CLIENTS_MAX = 5_000
 /** A member lists one more, which says that there are others. */
 export const LISTED_MAX: number = CLIENTS_MAX + 1
 
-interface Joined<Client> {
-  readonly all: readonly Client[]
+export interface ClientList<Client> {
+  readonly clients: readonly Client[]
+  /** False: some are missing, because a member is silent or has more than it lists. */
   readonly isWhole: boolean
 }
 
@@ -15,11 +16,11 @@ export function joined<Client>(
   own: readonly Client[],
   others: Replies | undefined,
   read: (text: string) => readonly Client[],
-): Joined<Client> {
+): ClientList<Client> {
   const lists = [own, ...(others?.answers.map(read) ?? [])]
   const isCut = lists.some(({ length }) => length > CLIENTS_MAX)
   return {
-    all: lists.flatMap((list) => list.slice(0, CLIENTS_MAX)),
+    clients: lists.flatMap((list) => list.slice(0, CLIENTS_MAX)),
     isWhole: !isCut && (others?.silent ?? []).length === 0,
   }
 }

@@ -5,7 +5,7 @@ import type { ReadConfig } from '../access/wanted.ts'
 import type { ConfigListeners } from '../configs/listeners.ts'
 import type { Inquiries } from '../distro/inquiries.ts'
 import type { Connections } from '../naming/connections.ts'
-import { joined, LISTED_MAX } from './client-lists.ts'
+import { joined, LISTED_MAX, type ClientList } from './client-lists.ts'
 
 /** A client that waits for changes of a config. */
 export interface ConfigClient {
@@ -18,12 +18,6 @@ export interface ConfigClient {
   readonly isCurrent: boolean
   /** When it asked last; wall time in seconds. Undefined: its member does not say. */
   readonly askedAt: number | undefined
-}
-
-export interface ConfigClientList {
-  readonly clients: readonly ConfigClient[]
-  /** False: some are missing, because a member is silent or has more than it lists. */
-  readonly isWhole: boolean
 }
 
 const PROGRAM_LENGTH_MAX = 60
@@ -46,11 +40,10 @@ export class ConfigClients {
     inquiries?.answerTo(TOPIC, (path) => JSON.stringify(this.#here(path)))
   }
 
-  async list({ wanted }: Grant<ReadConfig>): Promise<ConfigClientList> {
+  async list({ wanted }: Grant<ReadConfig>): Promise<ClientList<ConfigClient>> {
     const path = pathOf(wanted.config)
     const others = await this.#parts.inquiries?.ask(TOPIC, path)
-    const { all, isWhole } = joined(this.#here(path), others, readClients)
-    return { clients: all, isWhole }
+    return joined(this.#here(path), others, readClients)
   }
 
   #here(path: string): readonly ConfigClient[] {

@@ -1,5 +1,5 @@
 import type { Owned } from '../../core/nacos/encode-operator.ts'
-import { isObject } from '../../core/registry/json.ts'
+import { isObject, membersOf } from '../../core/registry/json.ts'
 import { millis } from '../../kernel/ids.ts'
 import type { Grant } from '../access/access.ts'
 import type { Admin } from '../access/wanted.ts'
@@ -88,8 +88,7 @@ export class Machines {
 }
 
 function readMachine(text: string): Machine {
-  const read: unknown = JSON.parse(text)
-  const said = isObject(read) ? read : {}
+  const said = membersOf(JSON.parse(text))
   const { name, startedAt, freeBytes, owned, hears } = said
   const numberOf = (member: keyof Looked): number | null => {
     const value = said[member]

@@ -5,7 +5,7 @@ import type { Grant } from '../access/access.ts'
 import type { ReadService } from '../access/wanted.ts'
 import type { Inquiries } from '../distro/inquiries.ts'
 import type { Subscriptions } from '../push/push.ts'
-import { joined, LISTED_MAX } from './client-lists.ts'
+import { joined, LISTED_MAX, type ClientList } from './client-lists.ts'
 
 const TOPIC = 'service-clients'
 const TEXT_LENGTH_MAX = 60
@@ -19,12 +19,6 @@ export interface ServiceClient {
   readonly agent: string
   /** Wall time in seconds; undefined: its member does not say. */
   readonly since: number | undefined
-}
-
-export interface ServiceClientList {
-  readonly clients: readonly ServiceClient[]
-  /** False: some are missing, because a member is silent or has more than it lists. */
-  readonly isWhole: boolean
 }
 
 interface Parts {
@@ -42,11 +36,11 @@ export class ServiceClients {
     parts.inquiries?.answerTo(TOPIC, (question) => JSON.stringify(this.#here(readRef(question))))
   }
 
-  async list({ wanted }: Grant<ReadService>): Promise<ServiceClientList> {
+  async list({ wanted }: Grant<ReadService>): Promise<ClientList<ServiceClient>> {
     const ref = wanted.service
     const question = JSON.stringify([ref.namespace, ref.group, ref.name])
     const others = await this.#parts.inquiries?.ask(TOPIC, question)
-    const { all, isWhole } = joined(this.#here(ref), others, readClients)
+    const { clients: all, isWhole } = joined(this.#here(ref), others, readClients)
     // One that polls several members is still one.
     const clients = new Map(all.map((one) => [`${one.ip} ${one.port}`, one]))
     return { clients: [...clients.values()], isWhole }

@@ -1,14 +1,10 @@
-import type { GroupName, NamespaceId, ServiceName } from '../../core/registry/ids.ts'
+import type { GroupName, NamespaceId } from '../../core/registry/ids.ts'
+import type { ServiceRef } from '../../core/registry/state.ts'
 import type { Grant } from '../access/access.ts'
 import type { KnowOneself, ListNamespaces, SeeChanges, SeeServices } from '../access/wanted.ts'
 
-interface Named {
-  readonly group: GroupName
-  readonly name: ServiceName
-}
-
 /** Whether a service may be seen. */
-export type Sight = (service: Named) => boolean
+export type Sight = (service: Pick<ServiceRef, 'group' | 'name'>) => boolean
 
 /**
  * What the client may see of a namespace; undefined: all. Rights are mostly about whole groups, and

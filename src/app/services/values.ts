@@ -1,5 +1,5 @@
 import { parseDuration } from '../../kernel/duration.ts'
-import { CairnError, invalid, messageOf } from '../../kernel/errors.ts'
+import { invalid, messageOf, type CairnError } from '../../kernel/errors.ts'
 import { momentOf } from './moment.ts'
 
 const WEIGHT_MAX = 10_000

@@ -26,12 +26,13 @@ export function AccessPanel({ access, users, roles, again }: Props) {
   const others = anonymousRoles.filter((role) => role !== 'metrics')
   const refused = lately(access.refused, access.now)
   const isClosed = !isOpen && closedNamespaces === null && others.length === 0
+  const close = () => setOpen('close')
   return (
     <Panel
       title={texts.title}
       end={
         <>
-          {!isClosed && <Button look="small" text={texts.close} onClick={() => setOpen('close')} />}{' '}
+          {!isClosed && <Button look="small" text={texts.close} onClick={close} />}{' '}
           {!isOpen && <Button look="small" text={texts.openUp} onClick={() => setOpen('open')} />}
         </>
       }

@@ -3,7 +3,6 @@ import { parseIPv4, parseIPv6 } from '../../kernel/ip.ts'
 import { DEFAULT_GROUP, PUBLIC } from '../registry/ids.ts'
 import type { ServiceRef } from '../registry/state.ts'
 import { LABEL_MAX, lowerOctet } from './name.ts'
-import { encodeBase32Hex } from './records/base32hex.ts'
 
 /**
  * The names of the dynamic zone: how a service is spelled in host-name-safe labels, and which
@@ -131,7 +130,13 @@ export function looksLikeIpLabel(label: string): boolean {
 /** `h--` and 130 bits of SHA-256 over the exact spelling, in base32hex (RFC 4648 §7). */
 export function hashLabel(ref: ServiceRef): string {
   const digest = sha256(`${ref.namespace || PUBLIC}\0${ref.group || DEFAULT_GROUP}\0${ref.name}`)
-  return `h--${encodeBase32Hex(digest).slice(0, 26)}`
+  let label = 'h--'
+  for (let bit = 0; bit < 130; bit += 5) {
+    const at = bit >> 3
+    const two = ((digest[at] ?? 0) << 8) | (digest[at + 1] ?? 0)
+    label += ((two >> (11 - (bit & 7))) & 31).toString(32)
+  }
+  return label
 }
 
 export function looksLikeHashLabel(label: string): boolean {

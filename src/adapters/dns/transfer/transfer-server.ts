@@ -1,4 +1,3 @@
-import { concat } from '../../../core/dns/records/wire.ts'
 import { CairnError, InvariantError } from '../../../kernel/errors.ts'
 import { networkOf } from '../../../kernel/ip.ts'
 import { RCODE } from '../../../core/dns/protocol.ts'
@@ -9,6 +8,7 @@ import { findKey, TsigSigner, type TsigKey } from '../../../core/dns/transfer/ts
 import type { WallSeconds } from '../../../core/dns/transfer/tsig-guard.ts'
 import type { TransferZones } from '../../../core/dns/transfer/zones.ts'
 import type { Telemetry } from '../../../engine/ports.ts'
+import { concat } from '../../../kernel/octets.ts'
 import {
   TRANSFER_RESULTS,
   type FromDesk,

@@ -1,6 +1,6 @@
+import { concat, u32 } from '../../../kernel/octets.ts'
 import { latin1, nameKey, parseName } from '../name.ts'
 import { CLASS, RCODE, TYPE } from '../protocol.ts'
-import { concat, u32 } from '../records/wire.ts'
 import { EntryBuilder, type Entry } from './entry.ts'
 import type { Question } from './question.ts'
 import type { AnswerRecord } from './read-answer.ts'

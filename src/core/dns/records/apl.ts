@@ -1,8 +1,9 @@
 import { formatIPv6 } from '../../../kernel/ip.ts'
+import { u16 } from '../../../kernel/octets.ts'
 import { SIZE, type FieldKind } from './field-kind.ts'
 import { shorten, wrong } from './fields.ts'
 import { octetsOfIPv4, octetsOfIPv6 } from './plain-fields.ts'
-import { joinOctets, u16 } from './wire.ts'
+import { joinOctets } from './wire.ts'
 
 /** IANA registry "Address Family Numbers". */
 const FAMILIES: Readonly<Record<number, { bytes: number; parse(text: string): number[] }>> = {

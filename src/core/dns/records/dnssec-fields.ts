@@ -1,3 +1,4 @@
+import { u16, u32 } from '../../../kernel/octets.ts'
 import { decodeBase32Hex, encodeBase32Hex } from './base32hex.ts'
 import { SIZE, type FieldKind } from './field-kind.ts'
 import { shorten, wrong, type Fields } from './fields.ts'
@@ -5,7 +6,7 @@ import { restOf, takeHex, upperHex } from './octet-fields.ts'
 import { named } from './plain-fields.ts'
 import { formatTimestamp, takeTimestamp } from './timestamp.ts'
 import { typeName, typeNumber } from './type-names.ts'
-import { joinOctets, u16, u32 } from './wire.ts'
+import { joinOctets } from './wire.ts'
 
 /** What signed zones need. */
 

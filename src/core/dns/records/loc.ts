@@ -1,6 +1,7 @@
+import { u32 } from '../../../kernel/octets.ts'
 import { SIZE, type FieldKind } from './field-kind.ts'
 import { shorten, wrong, type Fields } from './fields.ts'
-import { joinOctets, u32 } from './wire.ts'
+import { joinOctets } from './wire.ts'
 
 /** Thousandths of a second of arc in a degree. */
 const DEGREE = 3_600_000

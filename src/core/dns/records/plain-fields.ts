@@ -1,8 +1,9 @@
 import { formatIPv6, parseIPv4, parseIPv6 } from '../../../kernel/ip.ts'
+import { u16, u32 } from '../../../kernel/octets.ts'
 import { formatName, latin1 } from '../name.ts'
 import { SIZE, type FieldKind } from './field-kind.ts'
 import { shorten, wrong } from './fields.ts'
-import { joinOctets, quote, u16, u32 } from './wire.ts'
+import { joinOctets, quote } from './wire.ts'
 
 /** Numbers, names, texts and addresses: the fields that most types are made of. */
 

@@ -1,8 +1,9 @@
+import { u16 } from '../../../kernel/octets.ts'
 import { unescapeText } from '../name.ts'
 import { SIZE, type FieldKind } from './field-kind.ts'
 import { wrong, type Fields } from './fields.ts'
 import { KEY_NAMES, keyNumber, SVC_KEY, VALUES } from './svc-values.ts'
-import { joinOctets, quote, RdataReader, u16 } from './wire.ts'
+import { joinOctets, quote, RdataReader } from './wire.ts'
 
 interface Param {
   readonly key: number

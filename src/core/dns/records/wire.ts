@@ -1,3 +1,4 @@
+import { concat } from '../../../kernel/octets.ts'
 import { latin1, LABEL_MAX, NAME_MAX } from '../name.ts'
 import { wrong } from './fields.ts'
 
@@ -8,26 +9,6 @@ export function joinOctets(parts: readonly ArrayLike<number>[]): Uint8Array {
   const whole = concat(parts)
   if (whole.length <= RDATA_MAX) return whole
   throw wrong(`the data is longer than ${RDATA_MAX} octets`)
-}
-
-export function concat(parts: readonly ArrayLike<number>[]): Uint8Array<ArrayBuffer> {
-  let length = 0
-  for (const part of parts) length += part.length
-  const whole = new Uint8Array(length)
-  let at = 0
-  for (const part of parts) {
-    whole.set(part, at)
-    at += part.length
-  }
-  return whole
-}
-
-export function u16(value: number): number[] {
-  return [value >>> 8, value & 0xff]
-}
-
-export function u32(value: number): number[] {
-  return [value >>> 24, (value >>> 16) & 0xff, (value >>> 8) & 0xff, value & 0xff]
 }
 
 /** A character-string or a value as a quoted text (RFC 1035 §5.1). */

@@ -1,5 +1,5 @@
+import { concat, u16 } from '../../../kernel/octets.ts'
 import { CLASS, OPCODE, RCODE, TYPE } from '../protocol.ts'
-import { concat, u16 } from '../records/wire.ts'
 import { isSame } from './messages.ts'
 import { readTsig, TSIG_ERROR, TsigSigner, verifyTsig, type TsigKey } from './tsig.ts'
 

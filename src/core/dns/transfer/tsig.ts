@@ -1,7 +1,7 @@
 import { hmacSha256 } from '../../../kernel/hash.ts'
+import { concat, u16, u32 } from '../../../kernel/octets.ts'
 import { LABEL_MAX, lowerOctet, NAME_MAX, nameKey, parseName, sameName } from '../name.ts'
 import { CLASS, TYPE } from '../protocol.ts'
-import { concat, u16, u32 } from '../records/wire.ts'
 
 /** Secret key transaction authentication (RFC 8945), hmac-sha256 only. */
 

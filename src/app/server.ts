@@ -135,7 +135,7 @@ export async function startServer(options: ServerOptions): Promise<Server> {
       grpc.drain()
       dns.drain()
       for (const one of [nightly, following, learning, asking]) one[Symbol.dispose]()
-      await setTimeout(settings.server.drainMs)
+      await Promise.all([setTimeout(settings.server.drainMs), member.bridges.handOver()])
       await stop()
     },
   }

@@ -249,6 +249,6 @@ function joinCluster(
   const inquiries = new Inquiries(peers, ports)
   const distro = new Distro({ ...parts, ...ports, peers: inquiries, membership, limits, self })
   const owned = new OwnedCounts({ ...parts, membership, clock })
-  parts.bridges.holders = new BridgeHolders({ clock, membership, distro, inquiries })
+  parts.bridges.join(new BridgeHolders({ clock, membership, distro, inquiries }))
   return { membership, distro, owned, inquiries }
 }

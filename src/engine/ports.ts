@@ -256,8 +256,11 @@ export interface OtherConfigs extends ConfigSide, Disposable {
 
 /** What is heard of a namespace. */
 export interface OtherHears {
-  /** A new connection to this server: it knows of no subscription. */
-  opened(server: string): void
+  /**
+   * A new connection to this server: it knows of no subscription. The one before it, if that is
+   * still there, keeps ours until this resolves.
+   */
+  opened(server: string): Promise<void>
   /** There is none, and why; each time that another attempt has failed, too. */
   lost(reason: string): void
   /** The whole list of a service; `faults`: why some of its instances cannot be taken. */

@@ -75,29 +75,33 @@ describe('services that are given', () => {
     expect([...seen]).toEqual(['7+ 8+'])
   })
 
-  test('stay until the next member that looks after the bridge has given them', async () => {
-    const clock = new SimClock()
-    const there = build({ clock })
-    const pair = [build({ clock }), build({ clock })]
-    let holder = 0
-    for (const [i, { member }] of pair.entries()) {
-      member.bridges.holders = {
-        isReady: true,
-        holderOf: () => String(holder),
-        isHolder: () => holder === i,
-        isGone: () => false,
-        look: () => undefined,
-      }
-      void member.naming.register(toWrite(ORDERS), instance(7, { kind: 'persistent' }))
-      member.bridges.open(() => new MemberRegistry(there.member), { ...OPTIONS, give: ['*'] })
-      await pass({ clock }, 300)
-    }
-    await pass({ clock }, 12 * SECOND)
-    const seen = new Set([shown(there)])
-    there.member.registry.follow(() => void seen.add(shown(there)))
-    holder = 1
-    await pass({ clock }, MINUTE)
-    expect([...seen]).toEqual(['7+'])
+  test('keep an old connection until the new one has given them, and are asked for first', async () => {
+    const built = await bridged({ give: ['billing'], requestsMax: 3 })
+    const { member, other } = built
+    other.set(ref('shop'), listed(3))
+    await pass(built, 10 * SECOND)
+    void member.naming.register(toWrite(ref('billing')), instance(7, { kind: 'persistent' }))
+    await pass(built, 5 * SECOND)
+    const [first, never] = [Promise.withResolvers<void>(), new Promise<void>(() => undefined)]
+    const answers = [first.promise]
+    other.answers = () => answers.pop() ?? never
+    let hasEnded = false
+    void other.move().then(() => (hasEnded = true))
+    await pass(built, 10 * SECOND)
+    expect([hasEnded, other.announced.length]).toEqual([false, 1])
+    first.resolve()
+    await pass(built, 5 * SECOND)
+    expect([hasEnded, other.announced.length]).toEqual([true, 2])
+  })
+
+  test('do not keep an old connection for ever', async () => {
+    const built = await bridged({ give: ['*'] })
+    void built.member.naming.register(toWrite(ORDERS), instance(7, { kind: 'persistent' }))
+    built.other.answers = () => new Promise(() => undefined)
+    let hasEnded = false
+    void built.other.move().then(() => (hasEnded = true))
+    await pass(built, MINUTE)
+    expect(hasEnded).toBe(true)
   })
 
   test('are taken back there, though the answer to their registration was lost', async () => {

@@ -189,6 +189,7 @@ describe('in a cluster', () => {
       }
       built.member.bridges.open(connect, { ...OPTIONS, name })
     }
+    say(built, 2)
     await pass(built, 3 * SECOND)
     expect(connected).toEqual([ours])
     expect(built.member.bridges.read().map(({ holder }) => holder)).toEqual([undefined, OTHER])

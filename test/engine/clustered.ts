@@ -45,7 +45,6 @@ export async function startClustered({
   limits = ROOMY,
 }: Options = {}): Promise<Clustered> {
   const clock = new SimClock()
-  const trace = new Digest()
   const sent: Uint8Array[] = []
   const answers = new Map<string, string>()
   let hear: Parameters<Peers['listen']>[0] | undefined
@@ -56,7 +55,7 @@ export async function startClustered({
     send: (_to, message) => {
       clock.stall(sendMs)
       const asked = isInquiry(message) ? decodeInquiry(message) : undefined
-      const text = asked?.kind === 'ask' ? answers.get(asked.text.trim()) : undefined
+      const text = asked?.kind === 'ask' ? answers.get(asked.text.split(' ')[0] ?? '') : undefined
       if (asked !== undefined && text !== undefined) {
         queueMicrotask(() => hear?.(OTHER, encodeInquiry({ kind: 'answer', id: asked.id, text })))
       }
@@ -67,6 +66,25 @@ export async function startClustered({
       return { [Symbol.dispose]: () => undefined }
     },
   }
+  const { member, prober } = memberAmong(peers, clock, limits)
+  await livingOn(clock)(member.start())
+  return {
+    member,
+    clock,
+    prober,
+    sent,
+    say: (message) => hear?.(OTHER, encodeMessage(message)),
+    answer: (topic, said) => void answers.set(topic, said),
+  }
+}
+
+/** A member with these others; it has not started. */
+export function memberAmong(
+  peers: Peers,
+  clock: SimClock,
+  limits: NamingLimits = ROOMY,
+): Pick<Clustered, 'member' | 'prober'> {
+  const trace = new Digest()
   const prober = new SimProber(clock)
   const ports = {
     clock,
@@ -80,15 +98,7 @@ export async function startClustered({
     passwords: new SimPasswords(),
   }
   const member = createMember(ports, { limits, configs: ROOMY_CONFIGS, health: HEALTH })
-  await livingOn(clock)(member.start())
-  return {
-    member,
-    clock,
-    prober,
-    sent,
-    say: (message) => hear?.(OTHER, encodeMessage(message)),
-    answer: (topic, said) => void answers.set(topic, said),
-  }
+  return { member, prober }
 }
 
 /** The messages of one kind. */

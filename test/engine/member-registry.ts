@@ -61,7 +61,7 @@ export class MemberRegistry implements OtherRegistry {
       held.close(id)
     }
     this.#open.add(close)
-    hears.opened('10.0.0.5:8848')
+    void hears.opened('10.0.0.5:8848')
     return {
       subscribe: async (ref) => {
         subscribed.set(serviceId(ref), ref)

@@ -15,6 +15,8 @@ import { TestConfigs } from './test-configs.ts'
 interface Connected {
   readonly hears: OtherHears
   readonly services: Map<string, ServiceRef>
+  /** The services that live here by this connection. */
+  readonly given: Set<string>
 }
 
 /** Another registry in memory, whose network the test cuts. */
@@ -59,7 +61,17 @@ export class TestRegistry implements OtherRegistry {
   mend(isEmpty = false): void {
     this.#isUp = true
     if (isEmpty) this.#services.clear()
-    for (const { hears } of this.#connections) hears.opened('10.0.0.5:8848')
+    for (const { hears } of this.#connections) void hears.opened('10.0.0.5:8848')
+  }
+
+  /** Sends its clients to another server. Resolves when their old connections may end. */
+  async move(): Promise<void> {
+    await Promise.all(Array.from(this.#connections, ({ hears }) => hears.opened('10.0.0.6:8848')))
+  }
+
+  /** Whether a living connection has registered this service here. */
+  has(ref: ServiceRef): boolean {
+    return this.#connections.values().some(({ given }) => given.has(serviceId(ref)))
   }
 
   async namespaces(): Promise<readonly NamespaceId[]> {
@@ -74,9 +86,9 @@ export class TestRegistry implements OtherRegistry {
   }
 
   connect(_: NamespaceId, hears: OtherHears): OtherConnection {
-    const connected: Connected = { hears, services: new Map() }
+    const connected: Connected = { hears, services: new Map(), given: new Set() }
     this.#connections.add(connected)
-    if (this.#isUp) hears.opened('10.0.0.5:8848')
+    if (this.#isUp) void hears.opened('10.0.0.5:8848')
     else hears.lost('it is cut')
     return {
       subscribe: async (ref) => {
@@ -94,6 +106,7 @@ export class TestRegistry implements OtherRegistry {
         const isRefused = (this.refuses ?? ref.name) === ref.name
         if (this.refusal !== undefined && isRefused) throw new Error(this.refusal)
         this.announced.push(`${ref.name} ${gifts.map(({ ip }) => ip).join()}`.trim())
+        connected.given[gifts.length > 0 ? 'add' : 'delete'](serviceId(ref))
         if (this.losesAnswers) throw new Error('there was no answer')
       },
       [Symbol.dispose]: () => void this.#connections.delete(connected),

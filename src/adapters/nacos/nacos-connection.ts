@@ -6,7 +6,7 @@ import { Link } from '../../client/link.ts'
 import { opener } from '../../client/open.ts'
 import type { Settings } from '../../client/options.ts'
 import { nameOf } from '../../client/servers.ts'
-import type { Instance, NamingConnection, ServiceKey } from '../../client/transport.ts'
+import type { Instance, NamingConnection, NamingHears, ServiceKey } from '../../client/transport.ts'
 import type { World } from '../../client/world.ts'
 import type { Gift } from '../../core/bridge/gifts.ts'
 import { readListed, type Listed } from '../../core/bridge/listed.ts'
@@ -36,11 +36,15 @@ export class NacosConnection implements OtherConnection {
     this.#link = new Link<NamingConnection>({
       world,
       directory: new Directory(settings, world),
-      open: opener([grpcTransport(means), pollingTransport(means)], world, (...asked) => {
+      open: opener([grpcTransport(means), pollingTransport(means)], world, async (...asked) => {
         const [transport, server, ends, signal] = asked
-        return transport.openNaming(server, { ...ends, instances: this.#listen() }, signal)
+        // The connection before the present one only keeps ours there: its lists do not count.
+        const instances = this.#listen(() => opened === this.#link.connection)
+        let opened: NamingConnection | undefined = undefined
+        opened = await transport.openNaming(server, { ...ends, instances }, signal)
+        return opened
       }),
-      opened: async ({ server }) => hears.opened(nameOf(server)),
+      opened: ({ server }) => hears.opened(nameOf(server)),
       isWanted: () => true,
       changed: ({ state, failure }) => {
         if (state !== 'connected' && failure !== undefined) hears.lost(failure.message)
@@ -72,12 +76,12 @@ export class NacosConnection implements OtherConnection {
   }
 
   /** Hears the lists of one connection, each of them newer than the one before. */
-  #listen(): (service: ServiceKey, instances: readonly Instance[], at: number) => void {
+  #listen(isPresent: () => boolean): NamingHears['instances'] {
     const times = new Map<string, number>()
     return (service, instances, at) => {
       const id = idOf(service)
       const ref = this.#services.get(id)
-      if (ref === undefined || at < (times.get(id) ?? 0)) return
+      if (ref === undefined || !isPresent() || at < (times.get(id) ?? 0)) return
       times.set(id, at)
       const faults: string[] = []
       const listed = instances.flatMap((one) => readOne(one, faults))

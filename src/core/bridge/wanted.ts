@@ -14,10 +14,6 @@ export class WantedServices {
     this.#grouped = patterns.filter(isGrouped).map(parsePattern)
   }
 
-  get isEmpty(): boolean {
-    return this.#names.length + this.#grouped.length === 0
-  }
-
   has(ref: ServiceRef): boolean {
     if (ref.name.startsWith(CONSUMERS)) return false
     if (this.#names.some((pattern) => fits(ref.name, pattern))) return true

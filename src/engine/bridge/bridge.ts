@@ -21,8 +21,6 @@ const NAMES_MS = 3_000
 /** But that takes a tenth of the time at most: long lists cost the other registry. */
 const NAMES_SHARE = 10
 const TICK_MS = millis(250)
-/** What the next bridge gives, too, is there twice for this long, so that it is never missing. */
-const HANDOVER_MS = millis(3_000)
 
 export interface BridgeOptions extends Omit<BridgedOptions, 'takes' | 'gives'> {
   /** The address, for people. */
@@ -113,6 +111,16 @@ export class Bridge implements Disposable {
     void this.#readNames()
   }
 
+  /** The other registry has had all of ours from this bridge. */
+  get isGiven(): boolean {
+    return this.#namespaces.values().every((one) => one.isGiven)
+  }
+
+  /** The other registry has instances of ours from this bridge, or may have. */
+  get hasGifts(): boolean {
+    return this.#namespaces.values().some((one) => one.givenCount > 0 || !one.isGiven)
+  }
+
   /** Undefined: it is not taken. */
   find(ref: ServiceRef): BridgedService | undefined {
     return this.#namespaces.get(ref.namespace)?.find(ref)
@@ -164,8 +172,8 @@ export class Bridge implements Disposable {
   }
 
   /**
-   * Takes back what the other registry has of ours, and ends. Without a word it may keep that for a
-   * while after the connection. `next` gives its own again. Never rejects.
+   * Takes back what the other registry has of ours: without a word it may keep that for a while
+   * after the connection. What `next` gives, too, stays until this one is disposed of. Never rejects.
    */
   async leave(next?: Given): Promise<void> {
     this.#rest()
@@ -177,13 +185,12 @@ export class Bridge implements Disposable {
     }
     const lanes = Array.from({ length: this.#options.requestsMax }, lane)
     await Promise.all(lanes)
-    if (gives.isEmpty) this.#close()
-    else this.#parts.clock.after(HANDOVER_MS, () => this.#close())
   }
 
   [Symbol.dispose](): void {
     this.#rest()
-    this.#close()
+    for (const one of this.#namespaces.values()) one[Symbol.dispose]()
+    this.#other[Symbol.dispose]()
   }
 
   /** Nothing begins any more. */
@@ -192,11 +199,6 @@ export class Bridge implements Disposable {
     this.#ticking[Symbol.dispose]()
     this.#reading?.[Symbol.dispose]()
     for (const one of this.#configs.values()) one[Symbol.dispose]()
-  }
-
-  #close(): void {
-    for (const one of this.#namespaces.values()) one[Symbol.dispose]()
-    this.#other[Symbol.dispose]()
   }
 
   *#faults(): Iterable<Fault> {

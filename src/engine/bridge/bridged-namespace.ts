@@ -9,6 +9,7 @@ import { ignore, messageOf } from '../../kernel/errors.ts'
 import { takeOldest } from '../../kernel/oldest.ts'
 import { BridgedService, type BridgedOptions, type BridgedParts } from './bridged-service.ts'
 import { DubboConfigs, type DubboParts } from './dubbo-configs.ts'
+import { FirstGifts } from './first-gifts.ts'
 
 /** A list that is known is asked for again, in case a push was lost: after this, or half of it. */
 const RENEW_MS = 300_000
@@ -63,6 +64,7 @@ export class BridgedNamespace implements Disposable {
   readonly #other: Pick<OtherRegistry, 'connect'>
   readonly #dubbo: DubboConfigs
   readonly #firstLists = new FirstLists()
+  readonly #firstGifts = new FirstGifts()
   #connection: OtherConnection | undefined
   /** Counts connections: what was asked on an older one says nothing. */
   #epoch = 0
@@ -109,6 +111,11 @@ export class BridgedNamespace implements Disposable {
     return count
   }
 
+  /** The other registry has had all of ours from the present connection. */
+  get isGiven(): boolean {
+    return this.#firstGifts.isWhole
+  }
+
   *refs(): Iterable<ServiceRef> {
     for (const { service } of this.#services.values()) yield service.ref
   }
@@ -130,6 +137,7 @@ export class BridgedNamespace implements Disposable {
     }
     this.#services.set(serviceId(ref), followed)
     this.#waiting.add(followed)
+    this.#firstGifts.add(service.given)
     this.#stir(followed)
     this.#connection ??= this.#other.connect(this.id, {
       opened: (server) => this.#open(server),
@@ -164,6 +172,7 @@ export class BridgedNamespace implements Disposable {
   tick(): void {
     const now = this.#parts.clock.now()
     if (this.#state.isOpen) this.#dubbo.tick()
+    this.#firstGifts.tick(now)
     for (const followed of this.#agenda.take(now, DUE_MAX)) {
       const { lookAt, given } = followed.service
       if (lookAt <= now) followed.service.look()
@@ -178,8 +187,9 @@ export class BridgedNamespace implements Disposable {
   takeDue(max: number): readonly (() => Promise<void>)[] {
     const connection = this.#connection
     if (connection === undefined || !this.#state.isOpen) return []
-    const asking = takeOldest(this.#waiting, max)
-    const giving = takeOldest(this.#giving, max - asking.length)
+    // Ours are missing there while they wait; copies here stay meanwhile.
+    const giving = takeOldest(this.#giving, max)
+    const asking = takeOldest(this.#waiting, max - giving.length)
     return [
       ...asking.map((followed) => () => this.#ask(connection, followed)),
       ...giving.map((followed) => () => this.#give(connection, followed)),
@@ -221,6 +231,7 @@ export class BridgedNamespace implements Disposable {
     }
     if (epoch !== this.#epoch) return
     followed.fault = fault
+    if (fault !== undefined) this.#firstGifts.delete(followed.service.given)
     followed.askAt = clock.now() + pauseMs * (1 + rng.f64()) * 0.5
     this.#stir(followed)
   }
@@ -241,16 +252,22 @@ export class BridgedNamespace implements Disposable {
     this.#stir(followed)
   }
 
-  #open(server: string): void {
+  #open(server: string): Promise<void> {
     const { clock, telemetry } = this.#parts
     this.#epoch += 1
     this.#firstLists.begin(clock.now())
     this.#state = { isOpen: true, since: clock.wall(), server, reason: undefined }
     telemetry.event('info', 'bridge_connected', { ...this.#facts, server })
+    const given = this.#firstGifts.begin(clock.now())
+    this.#waiting.clear()
     for (const followed of this.#services.values()) {
-      this.#wait(followed)
       this.#silence(followed)
+      this.#firstGifts.add(followed.service.given)
+      // Services of ours are asked for first, for they are given after their lists.
+      if (followed.service.given?.isMissing === true) this.#wait(followed)
     }
+    for (const followed of this.#services.values()) this.#wait(followed)
+    return given
   }
 
   #lose(reason: string): void {

@@ -11,6 +11,7 @@ import type { OtherRegistry } from '../ports.ts'
 import { Slices } from '../slices.ts'
 import { Bridge, type BridgeOptions, type BridgeParts, type BridgeReading } from './bridge.ts'
 import { Copies } from './copies.ts'
+import { Handovers } from './handovers.ts'
 import { OwnConfigs, type OwnStore } from './own-configs.ts'
 import type { Subscriber } from './subscribers.ts'
 
@@ -23,6 +24,18 @@ const REMOVED_MAX = 1_000
 const LONE_MS = 600_000
 /** How often a member of a cluster looks which bridges are its own; ms. */
 const LOOK_MS = millis(1_000)
+/** A member that stops waits this long at most for the next one to give ours; ms. */
+const STOP_MS = millis(6_000)
+
+/** The names of bridges, as a member says them to the others. */
+export interface Standing {
+  /** The bridges of its settings. */
+  readonly bridges: readonly string[]
+  /** The ones that it cannot look after now, because it loads or stops. */
+  readonly resting: readonly string[]
+  /** The ones that it looks after, and whose other registry has all of ours from it. */
+  readonly given: readonly string[]
+}
 
 /** Which member looks after a bridge; all have its copies. */
 export interface Holders {
@@ -30,10 +43,16 @@ export interface Holders {
   readonly isReady: boolean
   holderOf(bridge: BridgeName): string
   isHolder(bridge: BridgeName): boolean
+  /** Some member can look after it. */
+  isHeld(bridge: BridgeName): boolean
+  /** Its holder has given all of ours. */
+  isGiven(bridge: BridgeName): boolean
   /** All members are known to have settings without it. */
   isGone(bridge: BridgeName): boolean
-  /** Which bridges the settings of this member have, and whether there are copies of any. */
-  look(own: ReadonlySet<BridgeName>, hasCopies: boolean): void
+  /** Takes the standing of this member, and whether there are copies of any bridge. */
+  look(own: Standing, hasCopies: boolean): void
+  /** Is called when another member has said its standing unasked. */
+  heard: () => void
 }
 
 /** One that the settings have. */
@@ -54,23 +73,44 @@ export class Bridges implements Disposable {
   readonly #sections = new Map<BridgeName, Section>()
   readonly #leaving: Slices
   readonly #looking: Disposable
+  readonly #handovers: Handovers
+  /** Ends the wait of a member that stops; undefined: it does not stop. */
+  #stop: (() => void) | undefined
   #loneSince: number | undefined
   /** The settings of this member are known. */
   #hasSettings = false
   /** Undefined: this server is alone. */
-  holders: Holders | undefined
+  #holders: Holders | undefined
 
   constructor(parts: BridgesParts) {
     const { registry, clock } = parts
     const ownConfigs = new OwnConfigs(parts.configs)
     this.#parts = { ...parts, ownConfigs, copies: new Copies(registry) }
     this.#leaving = new Slices(clock, () => this.#removeStrangers())
+    this.#handovers = new Handovers(clock)
     parts.probes.doubter = this
     parts.configs.sources = this
     this.#looking = clock.every(LOOK_MS, () => this.#look())
     registry.follow((done) => {
       if (this.#sections.size > 0) for (const change of done) this.#hear(change)
     })
+  }
+
+  /** This server is a member of a cluster. */
+  join(holders: Holders): void {
+    this.#holders = holders
+    holders.heard = () => this.#look()
+  }
+
+  /** This server stops. Resolves when other members give ours, or none will in time. */
+  async handOver(): Promise<void> {
+    if (this.#holders === undefined) return
+    const { promise, resolve } = Promise.withResolvers<void>()
+    this.#stop = resolve
+    const late = this.#parts.clock.after(STOP_MS, resolve)
+    this.#look()
+    await promise
+    late[Symbol.dispose]()
   }
 
   read(): readonly BridgeReading[] {
@@ -105,7 +145,8 @@ export class Bridges implements Disposable {
   /** Takes the place of the bridge with this name. `connect` may be called again later. */
   open(connect: () => OtherRegistry, options: BridgeOptions): void {
     const before = this.#sections.get(options.name)
-    void before?.bridge?.leave(before.options.url === options.url ? options : undefined)
+    const next = before?.options.url === options.url ? options : undefined
+    if (before?.bridge !== undefined) this.#handovers.add(options.name, before.bridge, next)
     this.#sections.set(options.name, { options, connect, bridge: undefined })
     this.#hasSettings = true
     this.#look()
@@ -115,7 +156,7 @@ export class Bridges implements Disposable {
   keep(names: ReadonlySet<BridgeName>): void {
     for (const [name, { bridge }] of this.#sections) {
       if (names.has(name)) continue
-      void bridge?.leave()
+      if (bridge !== undefined) this.#handovers.add(name, bridge, undefined)
       this.#sections.delete(name)
     }
     this.#hasSettings = true
@@ -140,7 +181,7 @@ export class Bridges implements Disposable {
 
   /** The member that looks after this bridge; undefined: this one does. */
   holderOf(name: BridgeName): string | undefined {
-    return this.#isOurs(name) ? undefined : this.holders?.holderOf(name)
+    return this.#isOurs(name) ? undefined : this.#holders?.holderOf(name)
   }
 
   /** Copies stay: after a restart they are answered at once. */
@@ -148,21 +189,42 @@ export class Bridges implements Disposable {
     this.#looking[Symbol.dispose]()
     for (const { bridge } of this.#sections.values()) bridge?.[Symbol.dispose]()
     this.#sections.clear()
+    this.#handovers[Symbol.dispose]()
+    this.#hasSettings = false
   }
 
   /** Begins what is this member's, and ends what is another one's by now. */
   #look(): void {
     const [copied] = this.#parts.copies.bridges
-    if (this.#hasSettings) this.holders?.look(new Set(this.#sections.keys()), copied !== undefined)
+    if (this.#hasSettings) this.#holders?.look(this.#standing, copied !== undefined)
     for (const [name, section] of this.#sections) {
       const isOurs = this.#isOurs(name)
       if (isOurs === (section.bridge !== undefined)) continue
       const { connect, options } = section
-      void section.bridge?.leave(options)
+      if (section.bridge !== undefined) this.#handovers.add(name, section.bridge, options)
       section.bridge = isOurs ? new Bridge(connect(), this.#parts, options) : undefined
       this.#leaving.plan()
     }
+    this.#handovers.look((name) => this.#isHandedOver(name))
+    if (!this.#handovers.names.some((name) => this.#holders?.isHeld(name))) this.#stop?.()
     this.#lookForLone()
+  }
+
+  get #standing(): Standing {
+    const bridges = [...this.#sections.keys()]
+    const given = bridges.filter((name) => this.#sections.get(name)?.bridge?.isGiven)
+    return { bridges, resting: this.#isResting ? bridges : [], given }
+  }
+
+  get #isResting(): boolean {
+    return this.#stop !== undefined || this.#holders?.isReady === false
+  }
+
+  /** The other registry needs no earlier connection of this bridge. */
+  #isHandedOver(name: BridgeName): boolean {
+    const section = this.#sections.get(name)
+    if (section === undefined) return true
+    return section.bridge?.isGiven ?? this.#holders?.isGiven(name) === true
   }
 
   #lookForLone(): void {
@@ -177,13 +239,12 @@ export class Bridges implements Disposable {
   /** No member will look after its copies. */
   #isStrange(name: BridgeName): boolean {
     if (this.#sections.has(name)) return false
-    if (this.holders === undefined || this.holders.isGone(name)) return true
+    if (this.#holders === undefined || this.#holders.isGone(name)) return true
     return this.#parts.clock.now() - (this.#loneSince ?? Infinity) >= LONE_MS
   }
 
   #isOurs(name: BridgeName): boolean {
-    if (this.holders === undefined) return true
-    return this.holders.isReady && this.holders.isHolder(name)
+    return !this.#isResting && this.#holders?.isHolder(name) !== false
   }
 
   /** Copies that no bridge looks after. Answers whether more are left. */

@@ -31,6 +31,8 @@ export class GivenService {
   readonly #late = new Map<string, number>()
   #nextAt = 0
   #isWriting = false
+  /** This connection has written it, or was refused. */
+  #wasTried = false
   /** The answer to a write did not come: it is made again, also to take something back. */
   #isUnsure = false
   /** Something may have changed since it was compared. */
@@ -53,6 +55,11 @@ export class GivenService {
     return this.#isUnsure || this.#written.length > 0
   }
 
+  /** There is something to give, and this connection has not tried that yet. */
+  get isMissing(): boolean {
+    return !this.#wasTried && this.#wanted().length > 0
+  }
+
   /** Addresses in its lists that are ours, marked or not. */
   get addresses(): ReadonlySet<string> {
     const now = this.#parts.clock.now()
@@ -70,6 +77,7 @@ export class GivenService {
     this.#epoch += 1
     this.#listed = undefined
     this.#written = []
+    this.#wasTried = false
     // One that is under way may go on with the next connection.
     this.#isUnsure = this.#isWriting
     this.#nextAt = 0
@@ -118,6 +126,7 @@ export class GivenService {
       if (epoch === this.#epoch) this.#nextAt = clock.now() + RETRY_MS
       throw error
     } finally {
+      if (epoch === this.#epoch) this.#wasTried = true
       this.#isWriting = false
     }
   }

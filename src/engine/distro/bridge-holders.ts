@@ -1,31 +1,37 @@
 import { ownerOf } from '../../core/ownership/owner-of.ts'
 import type { BridgeName } from '../../core/registry/ids.ts'
 import { membersOf, parseJson, textOf, textsOf } from '../../core/registry/json.ts'
-import type { Holders } from '../bridge/bridges.ts'
+import { ignore } from '../../kernel/errors.ts'
+import type { Holders, Standing } from '../bridge/bridges.ts'
 import type { Clock } from '../ports.ts'
 import type { Distro } from './driver.ts'
 import type { Inquiries } from './inquiries.ts'
 import type { Membership } from './membership.ts'
 
 const TOPIC = 'bridges'
-/** The others are asked this often which bridges their settings have; ms. */
+/** Members exchange their standings this often, and after each change; ms. */
 const ASK_MS = 5_000
 
 interface HoldersParts {
   readonly clock: Pick<Clock, 'now'>
-  readonly membership: Pick<Membership, 'living'>
+  readonly membership: Pick<Membership, 'living' | 'members'>
   readonly distro: Pick<Distro, 'isReady'>
   readonly inquiries: Pick<Inquiries, 'self' | 'others' | 'ask' | 'answerTo'>
 }
 
-/** Each bridge is looked after by one living member whose settings have it. */
+const NOTHING: Standing = { bridges: [], resting: [], given: [] }
+
+/** Each bridge is looked after by one member that is heard, and whose settings have it. */
 export class BridgeHolders implements Holders {
   readonly #parts: HoldersParts
   /** Undefined: the settings were not read yet. */
-  #own: ReadonlySet<string> | undefined
-  /** Bridges of other members. One of which nothing is known counts as if it had all. */
-  readonly #others = new Map<string, ReadonlySet<string>>()
+  #own: Standing | undefined
+  /** The standings of other members. One of which nothing is known counts as if it had all. */
+  readonly #others = new Map<string, Standing>()
+  /** Members that were suspect, and have not spoken since: they may be new processes. */
+  readonly #away = new Set<string>()
   #askAt = 0
+  heard: () => void = ignore
 
   constructor(parts: HoldersParts) {
     this.#parts = parts
@@ -37,7 +43,7 @@ export class BridgeHolders implements Holders {
 
   holderOf(bridge: BridgeName): string {
     const { living } = this.#parts.membership
-    const able = living.filter((member) => this.#has(member, bridge))
+    const able = living.filter((member) => this.#isAble(member, bridge))
     // If none has it, one has to remove its copies.
     return ownerOf(`bridge\n${bridge}`, able.length === 0 ? living : able)
   }
@@ -46,39 +52,73 @@ export class BridgeHolders implements Holders {
     return this.holderOf(bridge) === this.#parts.inquiries.self
   }
 
-  isGone(bridge: BridgeName): boolean {
-    const { self, others } = this.#parts.inquiries
-    const areKnown = others.every((member) => this.#others.has(member))
-    return areKnown && ![self, ...others].some((member) => this.#has(member, bridge))
+  isHeld(bridge: BridgeName): boolean {
+    return this.#isAble(this.holderOf(bridge), bridge)
   }
 
-  look(own: ReadonlySet<BridgeName>, hasCopies: boolean): void {
-    if (this.#own === undefined) this.#answer()
+  isGiven(bridge: BridgeName): boolean {
+    const given = this.#standingOf(this.holderOf(bridge))?.given ?? []
+    return this.isHeld(bridge) && given.includes(bridge)
+  }
+
+  isGone(bridge: BridgeName): boolean {
+    const { self, others } = this.#parts.inquiries
+    return [self, ...others].every((one) => {
+      return this.#standingOf(one)?.bridges.includes(bridge) === false
+    })
+  }
+
+  look(own: Standing, hasCopies: boolean): void {
+    const { clock, inquiries, membership } = this.#parts
+    if (this.#own === undefined) inquiries.answerTo(TOPIC, (said) => this.#answer(said))
+    const isNews = JSON.stringify(own) !== JSON.stringify(this.#own ?? NOTHING)
     this.#own = own
-    const now = this.#parts.clock.now()
-    if (now < this.#askAt || (own.size === 0 && !hasCopies)) return
-    this.#askAt = now + ASK_MS
+    if (!isNews && own.bridges.length === 0 && !hasCopies) return
+    for (const { name, state } of membership.members) if (state !== 'alive') this.#away.add(name)
+    if (!isNews && clock.now() < this.#askAt) return
+    this.#askAt = clock.now() + ASK_MS
     void this.#ask()
   }
 
-  #has(member: string, bridge: BridgeName): boolean {
-    if (member === this.#parts.inquiries.self) return this.#own?.has(bridge) === true
-    return this.#others.get(member)?.has(bridge) !== false
+  #standingOf(member: string): Standing | undefined {
+    return member === this.#parts.inquiries.self ? (this.#own ?? NOTHING) : this.#others.get(member)
   }
 
-  #answer(): void {
-    const { inquiries } = this.#parts
-    inquiries.answerTo(TOPIC, () => {
-      return JSON.stringify({ member: inquiries.self, bridges: [...(this.#own ?? [])] })
-    })
+  #isAble(member: string, bridge: BridgeName): boolean {
+    if (this.#away.has(member)) return false
+    const { bridges = [bridge], resting = [] } = this.#standingOf(member) ?? {}
+    return bridges.includes(bridge) && !resting.includes(bridge)
+  }
+
+  /** Questions and answers are alike: each has the standing of its sender. */
+  get #said(): string {
+    return JSON.stringify({ member: this.#parts.inquiries.self, ...this.#own })
+  }
+
+  #answer(said: string): string {
+    this.#take(...read(said))
+    this.heard()
+    return this.#said
   }
 
   /** Never rejects. */
   async #ask(): Promise<void> {
-    const asked = await this.#parts.inquiries.ask(TOPIC, '').catch(() => undefined)
-    for (const answer of asked?.answers ?? []) {
-      const { member, bridges } = membersOf(parseJson(answer))
-      this.#others.set(textOf(member), new Set(textsOf(bridges)))
+    const before = new Map(this.#others)
+    const asked = await this.#parts.inquiries.ask(TOPIC, this.#said).catch(() => undefined)
+    for (const [member, standing] of asked?.answers.map(read) ?? []) {
+      // Answers wait for each other, so a question that came meanwhile may be newer.
+      if (this.#others.get(member) === before.get(member)) this.#take(member, standing)
     }
   }
+
+  #take(member: string, standing: Standing): void {
+    this.#others.set(member, standing)
+    this.#away.delete(member)
+  }
+}
+
+function read(said: string): readonly [member: string, standing: Standing] {
+  const { member, bridges, resting, given } = membersOf(parseJson(said))
+  const standing = { bridges: textsOf(bridges), resting: textsOf(resting), given: textsOf(given) }
+  return [textOf(member), standing]
 }

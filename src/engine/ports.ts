@@ -1,5 +1,6 @@
 import type { Millis } from '../kernel/ids.ts'
 import type { Rng } from '../kernel/rng.ts'
+import type { Counted } from '../core/bridge/census.ts'
 import type { Gift } from '../core/bridge/gifts.ts'
 import type { Listed } from '../core/bridge/listed.ts'
 import type { Publication } from '../core/config-store/decide.ts'
@@ -208,8 +209,10 @@ export interface Peers {
 /** Another registry, whose instances are found here. What fails says why, for people. */
 export interface OtherRegistry extends Disposable {
   namespaces(): Promise<readonly NamespaceId[]>
-  /** The same list while nothing has changed: then there is nothing to compare. */
-  services(namespace: NamespaceId): Promise<readonly ServiceRef[]>
+  /** The services that have instances. */
+  services(namespace: NamespaceId): Promise<readonly Counted[]>
+  /** The number of these: a cheap question. */
+  countServices(namespace: NamespaceId): Promise<number>
   /** Connects for one namespace, and again whenever the connection is lost. */
   connect(namespace: NamespaceId, hears: OtherHears): OtherConnection
   /** Clients there that hear of a service; bridges are left out. */
@@ -228,6 +231,8 @@ export interface FollowedSource extends Disposable {
   /** What people call the namespace. */
   about(): Promise<Pick<NamespaceInfo, 'name' | 'description'>>
   names(): Promise<readonly ConfigName[]>
+  /** The number of configs: a cheap question. */
+  count(): Promise<number>
   /** The release for all; undefined: there is none. */
   read(config: ConfigRef): Promise<Publication | undefined>
   /** `changed` is called for each one whose content is another than `md5` says, now and later. */

@@ -15,7 +15,8 @@ function never(): Promise<never> {
 /** A registry that lists its names, and no connection for their lists comes to anything. */
 const SILENT: OtherRegistry = {
   namespaces: async () => [PUBLIC],
-  services: async () => [ref('orders')],
+  services: async () => [{ ref: ref('orders'), instances: 1, healthy: 1 }],
+  countServices: async () => 1,
   subscribers: async () => [],
   followConfigs: () => {
     throw new Error('nobody follows it')

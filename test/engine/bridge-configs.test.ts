@@ -40,6 +40,18 @@ describe('configs that are followed', () => {
     expect(reading(built)?.configs).toBe(2)
   })
 
+  test('are only counted at rest, and a new one is found though another has gone', async () => {
+    const built = await following({ a: '1', b: '2' })
+    const { configs } = built.other
+    const { listings } = configs
+    await pass(built, MINUTE)
+    expect(configs.listings).toBe(listings)
+    configs.set(refOf('a'), undefined)
+    configs.set(refOf('c'), '3')
+    await pass(built, 11 * SECOND)
+    expect(await textsOf(built, 'a', 'b', 'c')).toEqual([undefined, '2', '3'])
+  })
+
   test('are changed there alone, and ours here', async () => {
     const built = await following({ a: '1' })
     await expect((async () => publish(built, refOf('a'), '2'))()).rejects.toThrow(

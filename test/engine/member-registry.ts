@@ -1,3 +1,4 @@
+import type { Counted } from '../../src/core/bridge/census.ts'
 import { readListed } from '../../src/core/bridge/listed.ts'
 import type { Gift } from '../../src/core/bridge/gifts.ts'
 import type { DataId } from '../../src/core/config-store/ids.ts'
@@ -36,9 +37,19 @@ export class MemberRegistry implements OtherRegistry {
     return [...this.#member.registry.snapshot.namespaces.keys()]
   }
 
-  async services(namespace: NamespaceId): Promise<readonly ServiceRef[]> {
+  async services(namespace: NamespaceId): Promise<readonly Counted[]> {
     const all = servicesOf(this.#member.registry.snapshot.namespaces.get(namespace))
-    return [...all].filter(({ instances }) => instances.size > 0).map(({ ref }) => ref)
+    return [...all]
+      .filter(({ instances }) => instances.size > 0)
+      .map(({ ref, instances }) => ({
+        ref,
+        instances: instances.size,
+        healthy: instances.healthyCount,
+      }))
+  }
+
+  async countServices(namespace: NamespaceId): Promise<number> {
+    return (await this.services(namespace)).length
   }
 
   connect(_: NamespaceId, hears: OtherHears): OtherConnection {

@@ -1,3 +1,4 @@
+import type { Counted } from '../../src/core/bridge/census.ts'
 import type { Listed } from '../../src/core/bridge/listed.ts'
 import type { DataId } from '../../src/core/config-store/ids.ts'
 import type { GroupName, NamespaceId } from '../../src/core/registry/ids.ts'
@@ -30,6 +31,10 @@ export class TestRegistry implements OtherRegistry {
   running = 0
   most = 0
   asked = 0
+  /** Times that all names were read. */
+  listings = 0
+  /** Changes are not pushed. */
+  losesPushes = false
   /** What was registered here, one text for each request. */
   readonly announced: string[] = []
   readonly configs: TestConfigs = new TestConfigs()
@@ -46,6 +51,7 @@ export class TestRegistry implements OtherRegistry {
   /** Sets the list of a service from now on. */
   set(ref: ServiceRef, ...list: readonly Listed[]): void {
     this.#services.set(serviceId(ref), { ref, list })
+    if (this.losesPushes) return
     for (const one of this.#connections) if (one.services.has(serviceId(ref))) this.#push(one, ref)
   }
 
@@ -79,10 +85,15 @@ export class TestRegistry implements OtherRegistry {
     return [...new Set(Array.from(this.#services.values(), ({ ref }) => ref.namespace))]
   }
 
-  async services(namespace: NamespaceId): Promise<readonly ServiceRef[]> {
+  async services(namespace: NamespaceId): Promise<readonly Counted[]> {
     await this.#reach()
-    const all = [...this.#services.values()].filter(({ list }) => list.length > 0)
-    return all.map(({ ref }) => ref).filter((ref) => ref.namespace === namespace)
+    this.listings += 1
+    return this.#living(namespace)
+  }
+
+  async countServices(namespace: NamespaceId): Promise<number> {
+    await this.#reach()
+    return this.#living(namespace).length
   }
 
   connect(_: NamespaceId, hears: OtherHears): OtherConnection {
@@ -137,6 +148,14 @@ export class TestRegistry implements OtherRegistry {
 
   [Symbol.dispose](): void {
     this.#connections.clear()
+  }
+
+  #living(namespace: NamespaceId): readonly Counted[] {
+    return [...this.#services.values()]
+      .filter(({ ref, list }) => list.length > 0 && ref.namespace === namespace)
+      .map(({ ref, list }) => {
+        return { ref, instances: list.length, healthy: list.filter((one) => one.healthy).length }
+      })
   }
 
   #push({ hears }: Connected, ref: ServiceRef): void {

@@ -18,6 +18,8 @@ export class TestConfigs implements FollowedSource {
   #isUp = true
   /** Contents that were read. */
   reads = 0
+  /** Times that all names were read. */
+  listings = 0
 
   open(hears: FollowedHears): FollowedSource {
     this.#hears = hears
@@ -48,7 +50,13 @@ export class TestConfigs implements FollowedSource {
 
   async names(): Promise<readonly ConfigRef[]> {
     this.#reach()
+    this.listings += 1
     return Array.from(this.#all.values(), ({ ref }) => ref)
+  }
+
+  async count(): Promise<number> {
+    this.#reach()
+    return this.#all.size
   }
 
   async read(ref: ConfigRef): Promise<Publication | undefined> {

@@ -16,7 +16,6 @@ import type {
   OtherHears,
 } from '../../engine/ports.ts'
 import { CairnError } from '../../kernel/errors.ts'
-import { forgetOldest } from '../../kernel/oldest.ts'
 import { ConfigNews } from './config-news.ts'
 import { NacosConfigs } from './nacos-configs.ts'
 import { NacosConnection, type ConnectionParts } from './nacos-connection.ts'
@@ -31,13 +30,6 @@ const ABSENT = [404, 410]
 
 /** What bridges call themselves, so that they are no programs for people. */
 export const BRIDGE = 'cairn-bridge'
-
-/** Names of services: long lists, asked for every few seconds, and mostly the same. */
-const NAMES = /\/(?:catalog\/services|service\/list)$/
-/** The most of these lists that are remembered. */
-const REMEMBERED_MAX = 50
-/** The longest one that is remembered, in characters: some 5,000 services. */
-const REMEMBERED_LENGTH_MAX = 2_000_000
 
 export interface OtherNacosOptions {
   /** The addresses of its servers, with commas between them. */
@@ -55,8 +47,6 @@ export class OtherNacos implements Disposable {
   readonly #world: World
   readonly #access: Access
   readonly #directory: Directory
-  /** The last answer with names of services, by question. */
-  readonly #names = new Map<string, { readonly text: string; readonly value: unknown }>()
   /** The server that has answered last. */
   #line: HttpLine | undefined
 
@@ -94,7 +84,7 @@ export class OtherNacos implements Disposable {
         return this.#line.ask(asked, signal, ABSENT)
       })
       if (status !== 200) throw new CairnError('not_found', `the server has no ${path}`)
-      return NAMES.test(path) ? this.#parseNames(JSON.stringify(asked), text) : parse(text)
+      return parse(text)
     } catch (error) {
       // Another one may answer.
       if (error instanceof NacosError && error.code !== 'DENIED') this.#line = undefined
@@ -104,18 +94,6 @@ export class OtherNacos implements Disposable {
 
   [Symbol.dispose](): void {
     this.#line?.close()
-  }
-
-  /** What has not changed is not parsed again. */
-  #parseNames(asked: string, text: string): unknown {
-    const known = this.#names.get(asked)
-    if (known?.text === text) return known.value
-    const value = parse(text)
-    this.#names.delete(asked)
-    if (text.length > REMEMBERED_LENGTH_MAX) return value
-    this.#names.set(asked, { text, value })
-    forgetOldest(this.#names, REMEMBERED_MAX)
-    return value
   }
 
   #partsFor(namespace: NamespaceId): ConnectionParts {

@@ -137,7 +137,7 @@ async function tryOne(target: Target): Promise<readonly Finding[]> {
   for (const namespace of namespaces) {
     try {
       const services = await registry.services(namespace)
-      const fault = await tryLists(registry, namespace, services[0])
+      const fault = await tryLists(registry, namespace, services[0]?.ref)
       const configs = target.configs === 'no' ? '' : await configsOf(registry, namespace)
       note(namespace, fault?.found ?? `${services.length} services${configs}`, fault?.advice)
     } catch (error) {
@@ -172,7 +172,7 @@ async function tryLists(
 ): Promise<Pick<Finding, 'found' | 'advice'> | undefined> {
   const { promise, resolve } = Promise.withResolvers<string | undefined>()
   using connection = registry.connect(namespace, {
-    opened: () => resolve(undefined),
+    opened: async () => resolve(undefined),
     lost: resolve,
     listed: () => undefined,
   })

@@ -51,6 +51,10 @@ export class FollowedNacos implements FollowedSource {
     })
   }
 
+  count(): Promise<number> {
+    return this.#ask((nacos) => nacos.countConfigs(this.#tenant))
+  }
+
   async read({ group, dataId }: ConfigRef): Promise<Publication | undefined> {
     const form = await this.#ask((nacos) => {
       return nacos.config({ tenant: this.#tenant, group, dataId }).catch(undefinedIfGone)

@@ -1,4 +1,5 @@
 import { BRIDGE, OtherNacos, type OtherNacosOptions } from '../../adapters/nacos/other-nacos.ts'
+import type { Counted } from '../../core/bridge/census.ts'
 import { parseDataId, type DataId } from '../../core/config-store/ids.ts'
 import { serviceRefOf } from '../../core/nacos/parse-service.ts'
 import {
@@ -27,11 +28,6 @@ import { FollowedNacos } from './followed-source.ts'
 export class NacosRegistry implements OtherRegistry {
   readonly #server: OtherNacos
   #nacos: Promise<Nacos> | undefined
-  /** The last services of each namespace. */
-  readonly #names = new Map<
-    NamespaceId,
-    { readonly found: readonly ServiceName[]; readonly refs: readonly ServiceRef[] }
-  >()
 
   constructor(options: OtherNacosOptions) {
     this.#server = new OtherNacos(options)
@@ -48,14 +44,16 @@ export class NacosRegistry implements OtherRegistry {
     })
   }
 
-  async services(namespace: NamespaceId): Promise<readonly ServiceRef[]> {
-    const id = namespace === PUBLIC ? '' : namespace
-    const found = await this.#ask((nacos) => nacos.living(id))
-    const known = this.#names.get(namespace)
-    if (known !== undefined && areSame(known.found, found)) return known.refs
-    const refs = found.flatMap((one) => readName(one) ?? [])
-    this.#names.set(namespace, { found, refs })
-    return refs
+  async services(namespace: NamespaceId): Promise<readonly Counted[]> {
+    const found = await this.#ask((nacos) => nacos.living(idOf(namespace)))
+    return found.flatMap(({ instances, healthy, ...name }) => {
+      const ref = readName(name)
+      return ref === undefined ? [] : [{ ref, instances, healthy }]
+    })
+  }
+
+  countServices(namespace: NamespaceId): Promise<number> {
+    return this.#ask((nacos) => nacos.countLiving(idOf(namespace)))
   }
 
   connect(namespace: NamespaceId, hears: OtherHears): OtherConnection {
@@ -65,8 +63,7 @@ export class NacosRegistry implements OtherRegistry {
   async subscribers(
     ref: ServiceRef,
   ): Promise<readonly { readonly address: string; readonly agent: string }[]> {
-    const namespaceId = ref.namespace === PUBLIC ? '' : ref.namespace
-    const name = { namespaceId, serviceName: groupedName(ref) }
+    const name = { namespaceId: idOf(ref.namespace), serviceName: groupedName(ref) }
     const found = await this.#ask((nacos) => nacos.subscribers(name))
     return found
       .filter(({ app, appName = app }) => appName !== BRIDGE)
@@ -78,8 +75,7 @@ export class NacosRegistry implements OtherRegistry {
   }
 
   async configNames(namespace: NamespaceId, group: GroupName): Promise<readonly DataId[]> {
-    const id = namespace === PUBLIC ? '' : namespace
-    const found = await this.#ask((nacos) => nacos.configs(id, group))
+    const found = await this.#ask((nacos) => nacos.configs(idOf(namespace), group))
     return found.flatMap(({ dataId }) => orUndefined(() => parseDataId(dataId)) ?? [])
   }
 
@@ -103,8 +99,8 @@ export class NacosRegistry implements OtherRegistry {
   }
 }
 
-function areSame(a: readonly ServiceName[], b: readonly ServiceName[]): boolean {
-  return a.length === b.length && a.every(({ serviceName }, i) => serviceName === b[i]?.serviceName)
+function idOf(namespace: NamespaceId): string {
+  return namespace === PUBLIC ? '' : namespace
 }
 
 /** Undefined: no service can have such a name here. */
@@ -118,10 +114,12 @@ export function unusable(reason: string): OtherRegistry {
   return {
     namespaces: fail,
     services: fail,
+    countServices: fail,
     subscribers: fail,
     followConfigs: () => ({
       about: fail,
       names: fail,
+      count: fail,
       read: fail,
       watch: fail,
       [Symbol.dispose]: ignore,

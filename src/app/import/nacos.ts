@@ -22,6 +22,8 @@ const LIVING = 5_000
 const INSTANCES = 500
 /** Subscribers of one service; more are not named. */
 const SUBSCRIBERS = 500
+/** The smallest page: it says how many there are in all. */
+const ONE = { pageNo: 1, pageSize: 1 }
 
 export type Query = Readonly<Record<string, string | number>>
 
@@ -34,6 +36,12 @@ export interface Service {
   readonly living: number
 }
 
+/** A service with instances, and their numbers. */
+export interface Living extends ServiceName {
+  readonly instances: number
+  readonly healthy: number
+}
+
 /** What can be read of a server, whatever its version. */
 export interface Nacos {
   /** undefined: it does not say, as a Nacos without its console. */
@@ -42,10 +50,12 @@ export interface Nacos {
   configs(namespace: string, group?: string): Promise<readonly ConfigName[]>
   /** The same for who asks often: without their contents, if the server can. */
   configNames(namespace: string): Promise<readonly ConfigName[]>
+  countConfigs(namespace: string): Promise<number>
   config(name: ConfigName): Promise<Form | undefined>
   services(namespace: string): Promise<readonly ServiceName[]>
   /** Services with instances, for who asks often. */
-  living(namespace: string): Promise<readonly ServiceName[]>
+  living(namespace: string): Promise<readonly Living[]>
+  countLiving(namespace: string): Promise<number>
   service(name: ServiceName): Promise<Service | undefined>
   /** Clients that hear of it. */
   subscribers(name: ServiceName): Promise<readonly Members[]>
@@ -148,25 +158,34 @@ export class NacosV1 implements Nacos {
     )
   }
 
+  countConfigs(tenant: string): Promise<number> {
+    const query = { search: 'accurate', dataId: '', group: '', tenant, ...ONE }
+    return this.#server.read('/v1/cs/configs', query).then(totalOf)
+  }
+
   async config(name: ConfigName): Promise<Form | undefined> {
     const said = await this.#server.read('/v1/cs/configs', { ...name, show: 'all' })
     return said === undefined ? undefined : configForm(name, membersOf(said))
   }
 
-  services(namespace: string): Promise<readonly ServiceName[]> {
-    return this.#services(namespace, { pageSize: SERVICES })
+  async services(namespace: string): Promise<readonly ServiceName[]> {
+    const found = await allPages((pageNo) => this.#page(namespace, { pageNo, pageSize: SERVICES }))
+    return found.map((one) => serviceNameOf(namespace, one))
   }
 
-  living(namespace: string): Promise<readonly ServiceName[]> {
-    return this.#services(namespace, { pageSize: LIVING, hasIpCount: 'true' })
+  async living(namespace: string): Promise<readonly Living[]> {
+    const which = { pageSize: LIVING, hasIpCount: 'true' }
+    const found = await allPages((pageNo) => this.#page(namespace, { ...which, pageNo }))
+    return found.map((one) => livingOf(namespace, one))
   }
 
-  #services(namespaceId: string, which: Query): Promise<readonly ServiceName[]> {
-    const query = { withInstances: 'false', namespaceId, ...which }
-    const names = { serviceNameParam: '', groupNameParam: '' }
-    return allPages((pageNo) => {
-      return this.#server.read('/v1/ns/catalog/services', { ...query, ...names, pageNo })
-    }).then((found) => found.map((one) => serviceNameOf(namespaceId, one)))
+  countLiving(namespace: string): Promise<number> {
+    return this.#page(namespace, { ...ONE, hasIpCount: 'true' }).then(totalOf)
+  }
+
+  #page(namespaceId: string, which: Query): Promise<unknown> {
+    const query = { withInstances: 'false', namespaceId, serviceNameParam: '', groupNameParam: '' }
+    return this.#server.read('/v1/ns/catalog/services', { ...query, ...which })
   }
 
   async service(name: ServiceName): Promise<Service | undefined> {
@@ -224,6 +243,11 @@ class NacosV3 implements Nacos {
     )
   }
 
+  countConfigs(tenant: string): Promise<number> {
+    const query = { search: 'accurate', dataId: '', groupName: '', namespaceId: idOf(tenant) }
+    return this.#data('cs/config/list', { ...query, ...ONE }).then(totalOf)
+  }
+
   async config(name: ConfigName): Promise<Form | undefined> {
     const { tenant, group, dataId } = name
     const query = { namespaceId: idOf(tenant), groupName: group, dataId }
@@ -231,19 +255,19 @@ class NacosV3 implements Nacos {
     return said === undefined ? undefined : configForm(name, membersOf(said))
   }
 
-  services(namespace: string): Promise<readonly ServiceName[]> {
-    return this.#services(namespace, {})
+  async services(namespace: string): Promise<readonly ServiceName[]> {
+    const found = await this.#pages('ns/service/list', { namespaceId: idOf(namespace) })
+    return found.map((one) => serviceNameOf(namespace, one))
   }
 
-  living(namespace: string): Promise<readonly ServiceName[]> {
-    return this.#services(namespace, { pageSize: LIVING, ignoreEmptyService: 'true' })
+  async living(namespace: string): Promise<readonly Living[]> {
+    const query = { namespaceId: idOf(namespace), pageSize: LIVING, ignoreEmptyService: 'true' }
+    return (await this.#pages('ns/service/list', query)).map((one) => livingOf(namespace, one))
   }
 
-  #services(namespace: string, which: Query): Promise<readonly ServiceName[]> {
-    const query = { namespaceId: idOf(namespace), ...which }
-    return this.#pages('ns/service/list', query).then((found) => {
-      return found.map((one) => serviceNameOf(namespace, one))
-    })
+  countLiving(namespace: string): Promise<number> {
+    const query = { namespaceId: idOf(namespace), ...ONE, ignoreEmptyService: 'true' }
+    return this.#data('ns/service/list', query).then(totalOf)
   }
 
   async service(name: ServiceName): Promise<Service | undefined> {
@@ -290,6 +314,17 @@ function configName(tenant: string, { dataId, group, groupName }: Members): Conf
 
 function serviceNameOf(namespaceId: string, { name, groupName }: Members): ServiceName {
   return { namespaceId, serviceName: `${textOf(groupName)}@@${textOf(name)}` }
+}
+
+function livingOf(namespaceId: string, one: Members): Living {
+  const counts = { instances: Number(one['ipCount']), healthy: Number(one['healthyInstanceCount']) }
+  return { ...serviceNameOf(namespaceId, one), ...counts }
+}
+
+/** NaN: the page does not say. */
+function totalOf(page: unknown): number {
+  const { totalCount, count } = membersOf(page)
+  return Number(totalCount ?? count)
 }
 
 function idOf(namespace: string): string {

@@ -1,4 +1,5 @@
 import type { ConfigRef } from '../../core/config-store/state.ts'
+import { Census, type Counted } from '../../core/bridge/census.ts'
 import { WantedServices } from '../../core/bridge/wanted.ts'
 import type { BridgeName, NamespaceId } from '../../core/registry/ids.ts'
 import { servicesOf, type ServiceRef } from '../../core/registry/state.ts'
@@ -16,9 +17,9 @@ import type { BridgedOptions, BridgedService } from './bridged-service.ts'
 import { FollowedConfigs, type FollowParts } from './followed-configs.ts'
 import { Subscribers, type Subscriber } from './subscribers.ts'
 
-/** Names of services are read again this long after they were. */
-const NAMES_MS = 3_000
-/** But that takes a tenth of the time at most: long lists cost the other registry. */
+/** Names that could not be read are asked for again after this; ms. */
+const RETRY_MS = 3_000
+/** Reading names takes a tenth of the time at most: long lists cost the other registry. */
 const NAMES_SHARE = 10
 const TICK_MS = millis(250)
 
@@ -37,7 +38,7 @@ export interface BridgeOptions extends Omit<BridgedOptions, 'takes' | 'gives'> {
   readonly requestsMax: number
 }
 
-export interface BridgeParts extends NamespaceParts {
+export interface BridgeParts extends Omit<NamespaceParts, 'census'> {
   readonly clock: Clock
   readonly configs: FollowParts['configs'] & Pick<ConfigStore, 'sources'>
   readonly namespaces: FollowParts['namespaces']
@@ -79,11 +80,7 @@ export class Bridge implements Disposable {
   readonly #other: OtherRegistry
   readonly #namespaces = new Map<NamespaceId, BridgedNamespace>()
   readonly #configs = new Map<NamespaceId, FollowedConfigs>()
-  /** The services there as they were last listed, and how many of them are taken. */
-  readonly #listed = new Map<
-    NamespaceId,
-    { readonly refs: readonly ServiceRef[]; readonly wanted: number }
-  >()
+  readonly #censuses = new Map<NamespaceId, Census>()
   readonly #subscribers: Subscribers
   readonly #ticking: Disposable
   #reading: Disposable | undefined
@@ -218,7 +215,8 @@ export class Bridge implements Disposable {
   #namespaceOf(id: NamespaceId): BridgedNamespace {
     const known = this.#namespaces.get(id)
     if (known !== undefined) return known
-    const made = new BridgedNamespace(id, this.#other, this.#parts, this.#options)
+    const parts = { ...this.#parts, census: this.#censusOf(id) }
+    const made = new BridgedNamespace(id, this.#other, parts, this.#options)
     this.#namespaces.set(id, made)
     return made
   }
@@ -266,7 +264,9 @@ export class Bridge implements Disposable {
     this.#namesFault = fault
     this.#namesFaultSince =
       fault === undefined ? undefined : (this.#namesFaultSince ?? clock.wall())
-    const pauseMs = Math.max(NAMES_MS, NAMES_SHARE * (clock.now() - began))
+    const pauses = Array.from(this.#censuses.values(), (one) => one.pauseMs(clock.now()))
+    const usualMs = fault === undefined && pauses.length > 0 ? Math.min(...pauses) : RETRY_MS
+    const pauseMs = Math.max(usualMs, NAMES_SHARE * (clock.now() - began))
     this.#reading = clock.after(millis(pauseMs), () => void this.#readNames())
   }
 
@@ -279,28 +279,33 @@ export class Bridge implements Disposable {
 
   /** How many services there is no room for, or what is wrong. */
   async #readNamesOf(id: NamespaceId): Promise<number | string> {
-    let refs: readonly ServiceRef[]
+    const { clock } = this.#parts
+    const census = this.#censusOf(id)
+    let all: readonly Counted[]
     try {
-      refs = await this.#other.services(id)
+      const expected = census.expected(clock.now())
+      if (expected !== undefined && expected === (await this.#other.countServices(id))) return 0
+      census.begin(clock.now())
+      all = await this.#other.services(id)
     } catch (error) {
       return `${id}: ${messageOf(error)}`
     }
-    const last = this.#listed.get(id)
-    // All of that list are followed, and no others.
-    if (refs === last?.refs && this.#namespaces.get(id)?.size === last.wanted) return 0
-    const wanted = refs.filter((ref) => this.#options.takes.has(ref))
-    const isEmpty = wanted.length === 0 && !this.#namespaces.has(id)
-    if (this.#isOver || isEmpty) return 0
-    const namespace = this.#namespaceOf(id)
-    namespace.keep(wanted)
-    const fresh = wanted.filter((ref) => namespace.find(ref) === undefined)
+    if (this.#isOver) return 0
+    const wanted = all.map(({ ref }) => ref).filter((ref) => this.#options.takes.has(ref))
+    this.#namespaces.get(id)?.keep(wanted)
+    const fresh = wanted.filter((ref) => this.find(ref) === undefined)
     const room = Math.max(0, this.#options.servicesMax - this.#size)
-    for (const ref of fresh.slice(0, room)) namespace.follow(ref)
+    for (const ref of fresh.slice(0, room)) this.#namespaceOf(id).follow(ref)
+    const areFollowed = all.every(({ ref }) => this.find(ref) !== undefined)
+    if (census.end(clock.now(), all.length, areFollowed)) this.#namespaces.get(id)?.compare(all)
     this.#ask()
-    const leftOut = Math.max(0, fresh.length - room)
-    if (leftOut === 0) this.#listed.set(id, { refs, wanted: wanted.length })
-    else this.#listed.delete(id)
-    return leftOut
+    return Math.max(0, fresh.length - room)
+  }
+
+  #censusOf(id: NamespaceId): Census {
+    const census = this.#censuses.get(id) ?? new Census()
+    this.#censuses.set(id, census)
+    return census
   }
 
   get #size(): number {

@@ -1,4 +1,5 @@
 import { Agenda } from '../../core/bridge/agenda.ts'
+import type { Census, Counted } from '../../core/bridge/census.ts'
 import { FirstLists } from '../../core/bridge/first-lists.ts'
 import type { Listed } from '../../core/bridge/listed.ts'
 import type { NamespaceId } from '../../core/registry/ids.ts'
@@ -13,6 +14,8 @@ import { FirstGifts } from './first-gifts.ts'
 
 /** A list that is known is asked for again, in case a push was lost: after this, or half of it. */
 const RENEW_MS = 300_000
+/** Many lists take longer: there is so much time for each, on average; ms. */
+const RENEW_EACH_MS = 10_000
 /** A request that failed is repeated after this. */
 const RETRY_MS = 10_000
 /** Services that are looked at in one turn; the others follow in the next ones. */
@@ -22,6 +25,7 @@ export interface NamespaceParts extends Omit<BridgedParts, 'dubbo'>, DubboParts 
   readonly clock: Pick<Clock, 'now' | 'wall'>
   readonly telemetry: Pick<Telemetry, 'event'>
   readonly rng: Rng
+  readonly census: Pick<Census, 'noteEnd'>
 }
 
 interface Followed {
@@ -160,6 +164,14 @@ export class BridgedNamespace implements Disposable {
     }
   }
 
+  /** Lists that differ from the catalogue there are asked for again. */
+  compare(all: readonly Counted[]): void {
+    const counts = new Map(all.map((one) => [serviceId(one.ref), one]))
+    for (const [id, followed] of this.#services) {
+      if (followed.service.isBehind(counts.get(id))) this.#wait(followed)
+    }
+  }
+
   /** An instance of others than this bridge was here before, or is now. */
   noteChange(ref: ServiceRef, wasThere: boolean, isThere: boolean): void {
     const followed = this.#services.get(serviceId(ref))
@@ -232,7 +244,8 @@ export class BridgedNamespace implements Disposable {
     if (epoch !== this.#epoch) return
     followed.fault = fault
     if (fault !== undefined) this.#firstGifts.delete(followed.service.given)
-    followed.askAt = clock.now() + pauseMs * (1 + rng.f64()) * 0.5
+    const spreadMs = Math.max(pauseMs / 2, fault === undefined ? 2 * this.size * RENEW_EACH_MS : 0)
+    followed.askAt = clock.now() + pauseMs / 2 + spreadMs * rng.f64()
     this.#stir(followed)
   }
 
@@ -248,6 +261,7 @@ export class BridgedNamespace implements Disposable {
   #hear(ref: ServiceRef, listed: readonly Listed[], faults: readonly string[]): void {
     const followed = this.#services.get(serviceId(ref))
     if (followed === undefined) return
+    if (listed.length === 0) this.#parts.census.noteEnd()
     followed.service.hear(listed, faults)
     this.#stir(followed)
   }

@@ -1,4 +1,5 @@
 import { addressOf } from '../../core/bridge/address.ts'
+import { isBehind, type Counted } from '../../core/bridge/census.ts'
 import type { FirstLists } from '../../core/bridge/first-lists.ts'
 import { ORIGIN, type BridgePlace, type Listed } from '../../core/bridge/listed.ts'
 import type { WantedServices } from '../../core/bridge/wanted.ts'
@@ -107,6 +108,11 @@ export class BridgedService {
   /** Whether this copy is to be checked from here: also while the last word is that of a check. */
   doubts({ key, down }: Instance): boolean {
     return this.#isDoubted || down === 'checks' || this.#missing.has(key)
+  }
+
+  /** Whether the last list has other numbers than the catalogue there. */
+  isBehind(counted: Counted | undefined): boolean {
+    return this.#listed !== undefined && isBehind(this.#listed, counted)
   }
 
   /** The connection is gone, or is another one: what was said on it counts no more. */

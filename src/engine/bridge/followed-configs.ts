@@ -13,7 +13,7 @@ import type { ConfigStore } from '../configs/store.ts'
 import type { Clock, FollowedSource, OtherRegistry } from '../ports.ts'
 import { isLost } from './lost.ts'
 
-/** The names there are read again this long after they were; ms. */
+/** The number of configs there is asked for this often, and their names if it is another; ms. */
 const NAMES_MS = 10_000
 /** Reading names takes a tenth of the time at most. */
 const NAMES_SHARE = 10
@@ -59,6 +59,8 @@ export class FollowedConfigs implements Disposable {
   readonly #same = new Set<Followed>()
   /** The names were read on this connection. A registry that starts again may have lost all. */
   #isListed = false
+  /** The number of configs when the names were read; undefined: it is no proof of anything. */
+  #count: number | undefined
   #namesAt = 0
   #renewAt = 0
   #isRunning = false
@@ -145,13 +147,19 @@ export class FollowedConfigs implements Disposable {
   async #readNames(): Promise<void> {
     const { clock, namespaces } = this.#parts
     const began = clock.now()
+    const isCalm = began < this.#renewAt && this.#left.size === 0 && this.#fault === undefined
     this.#isListed = true
-    const names = (await this.#source.names()).filter(isFollowed)
-    // One that may not be read there is not made here.
-    if (!namespaces.has(this.#namespace)) await this.#addNamespace()
-    // Another connection has opened since, so these names say nothing.
+    // The names say what is wrong, if something is.
+    const count = await this.#source.count().catch(() => NaN)
+    if (!isCalm || count !== this.#count) {
+      const names = (await this.#source.names()).filter(isFollowed)
+      // One that may not be read there is not made here.
+      if (!namespaces.has(this.#namespace)) await this.#addNamespace()
+      if (this.#isListed) this.#compare(names)
+      this.#count = count
+    }
+    // Another connection has opened since, so these answers say nothing.
     if (!this.#isListed) return
-    this.#compare(names)
     const now = clock.now()
     const again = now >= this.#renewAt ? this.#there.values() : this.#same
     for (const one of again) this.#unwatched.add(one)
@@ -239,6 +247,8 @@ export class FollowedConfigs implements Disposable {
     if (asked === undefined) {
       if (!this.#isListed) return
       this.#forget(pathOf(one.ref), one)
+      // A new one may have made up for it.
+      this.#count = undefined
       if (own?.copiedFrom === name) await configs.remove(grant, FORMAL, said, name)
       return
     }

@@ -1,0 +1,59 @@
+import { describe, expect, test } from 'vitest'
+import type { BridgeOptions } from '../../src/engine/bridge/bridge.ts'
+import { listed } from '../core/bridge/build.ts'
+import { ref } from '../core/registry/build.ts'
+import { bridged, MINUTE, ORDERS, pass, SECOND, shown } from './bridged.ts'
+
+const [FIRST, FRESH] = [ref('s0'), ref('fresh')]
+
+/** A bridge to 300 services, in which nothing has happened for a while. */
+async function resting(options: Partial<BridgeOptions> = {}): ReturnType<typeof bridged> {
+  const built = await bridged(options)
+  for (let n = 0; n < 300; n++) built.other.set(ref(`s${n}`), listed(1))
+  await pass(built, 90 * SECOND)
+  return built
+}
+
+describe('a bridge at rest', () => {
+  test('reads all names once in five minutes, and few lists', async () => {
+    const built = await resting()
+    const { listings, asked } = built.other
+    await pass(built, 5 * MINUTE)
+    expect(built.other.listings - listings).toBe(1)
+    expect(built.other.asked - asked).toBeLessThan(30)
+  })
+
+  test('finds a new service within 10 s, and the next one sooner', async () => {
+    const built = await resting()
+    built.other.set(FRESH, listed(9))
+    await pass(built, 9 * SECOND)
+    expect(shown(built, FRESH)).toBe('9+')
+    for (const name of ['second', 'third']) {
+      built.other.set(ref(name), listed(9))
+      await pass(built, 4 * SECOND)
+      expect(shown(built, ref(name))).toBe('9+')
+    }
+  })
+
+  test.for([['*'], ['fresh', 'orders']])(
+    'finds a new service though another one has ended, if it takes %s',
+    async (take) => {
+      const built = await resting({ take })
+      built.other.set(FIRST)
+      built.other.set(FRESH, listed(9))
+      await pass(built, 9 * SECOND)
+      expect([shown(built, FIRST), shown(built, FRESH)]).toEqual(['', '9+'])
+    },
+  )
+
+  test('makes up for lost pushes within five minutes', async () => {
+    const built = await resting()
+    built.other.losesPushes = true
+    built.other.set(FIRST, listed(1), listed(2))
+    built.other.set(ref('s1'), listed(1, { healthy: false }))
+    built.other.set(ref('s2'))
+    await pass(built, 5 * MINUTE)
+    const all = [FIRST, ref('s1'), ref('s2'), ORDERS].map((one) => shown(built, one))
+    expect(all).toEqual(['1+ 2+', '1-', '', '1+ 2+'])
+  })
+})

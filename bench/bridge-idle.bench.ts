@@ -1,3 +1,5 @@
+import { parseArgs } from 'node:util'
+import { findOwner } from '../src/app/port-owner.ts'
 import { Nacos } from '../src/client/index.ts'
 import { formatTable, median, round, type Row } from './dns/report.ts'
 import { startCairn, type Cairn } from './dns/subjects.ts'
@@ -5,6 +7,8 @@ import { cpuSince, describeMachine, pinSelf, readCpu, readRss, sleep } from './p
 
 // `node bench/bridge-idle.bench.ts [services] [seconds] [instances of each]`: what another Cairn
 // needs without a bridge to it, and with one: while nothing changes, and while a tenth restarts.
+// `--nacos PORT`: the other one is a Nacos for trials that runs at this port of 127.0.0.1; the
+// instances are registered there. `--clients N`: so many connections share the instances.
 
 /** Before it is measured: what the beginnings have left is collected. */
 const SETTLE_MS = 30_000
@@ -13,12 +17,19 @@ const RESTARTED_MS = 10_000
 const RESTARTS = 3
 /** Instances that the bridge has brought. */
 const FOUND = /^cairn_bridge_instances\{.*\} (\d+)$/gm
-/** What a server has answered, and what it has sent unasked. */
+/** What a Cairn has answered, and what it has sent unasked. */
 const ANSWERED = /^cairn_(?:http_requests|grpc_requests|pushes)_total\{.*\} (\d+)$/gm
-/** Clients with an equal share of the instances; one of them restarts. */
-const CLIENTS = 10
-/** Registrations under way at once. */
+/** The same for a Nacos, which counts HTTP alone. */
+const ANSWERED_BY_NACOS = /^http_server_requests_seconds_count\{.*uri="\/v.*\} ([\d.]+)$/gm
+/** Registrations of one client under way at once. */
 const AT_ONCE = 50
+
+/** A server under measurement. */
+interface Measured {
+  readonly pid: number
+  readonly url: string
+  readonly requests: () => Promise<number>
+}
 
 /** One client, with instances of different services. */
 class Share {
@@ -52,60 +63,82 @@ class Share {
 }
 
 async function main(): Promise<void> {
-  const [services = 10_000, seconds = 60, each = 1] = process.argv.slice(2).map(Number)
+  const options = { nacos: { type: 'string' }, clients: { type: 'string', default: '10' } } as const
+  const { values, positionals } = parseArgs({ options, allowPositionals: true })
+  const [services = 10_000, seconds = 60, each = 1] = positionals.map(Number)
   await pinSelf()
   console.error(describeMachine())
-  const there = await startCairn()
-  await using _ = there.subject
-  const url = `http://127.0.0.1:${there.httpPort}`
+  const started = values.nacos === undefined ? await startCairn() : undefined
+  await using _ = started?.subject
+  const there = started === undefined ? nacosAt(Number(values.nacos)) : measured(started)
   const all = Array.from({ length: services * each }, (_, n) => n)
-  const shares = Array.from({ length: CLIENTS }, (_, i) => {
-    const mine = all.filter((n) => Math.floor((n * CLIENTS) / all.length) === i)
-    return new Share(url, mine, services)
-  })
+  const byClient = Map.groupBy(all, (n) => Math.floor((n * Number(values.clients)) / all.length))
+  const shares = Array.from(byClient.values(), (mine) => new Share(there.url, mine, services))
   for (const share of shares) await share.start()
-  await sleep(SETTLE_MS)
-  const [without = {}] = await measure([there], shares, seconds)
-  console.error(formatTable([without]))
-  const here = await startCairn({ toml: `[bridge.other]\nurl = "${url}"\n` })
-  await using __ = here.subject
-  while ((await sumAt(here, FOUND)) < all.length) await sleep(1_000)
-  await sleep(SETTLE_MS)
-  const [beside = {}, own = {}] = await measure([there, here], shares, seconds)
-  console.log(
-    formatTable([
-      { server: 'the other one, without a bridge', ...without },
-      { server: 'the other one, with it', ...beside },
-      { server: 'the one with the bridge', ...own },
-    ]),
-  )
+  const rows: Row[] = []
+  const add = (server: string, row: Row | undefined): void => {
+    rows.push({ server, ...row })
+    console.error(formatTable(rows.slice(-1)))
+  }
+  add('the other one, without a bridge', (await measure([there], shares, seconds))[0])
+  {
+    const toml = `[bridge.other]\nurl = "${there.url}"\nnamespaces = ["public"]\n`
+    const cairn = await startCairn({ toml })
+    await using __ = cairn.subject
+    const here = measured(cairn)
+    while ((await sumAt(`${here.url}/metrics`, FOUND)) < all.length) await sleep(1_000)
+    const [beside, own] = await measure([there, here], shares, seconds)
+    add('the other one, with it', beside)
+    add('the one with the bridge', own)
+  }
+  // A server gets cheaper while it runs, so the first row alone would flatter the bridge.
+  add('the other one, without it again', (await measure([there], shares, seconds))[0])
+  console.log(formatTable(rows))
   for (const share of shares) await share.stop()
 }
 
-/** What each server needs at rest, and for a restart of one share. */
+function measured({ subject: { pid }, httpPort }: Cairn): Measured {
+  const url = `http://127.0.0.1:${httpPort}`
+  return { pid, url, requests: () => sumAt(`${url}/metrics`, ANSWERED) }
+}
+
+function nacosAt(port: number): Measured {
+  const pid = /\(pid (\d+)\)$/.exec(findOwner(port, 'tcp') ?? '')?.[1]
+  if (pid === undefined) throw new Error(`no process of this user listens at port ${port}`)
+  const url = `http://127.0.0.1:${port}`
+  const requests = (): Promise<number> => {
+    return sumAt(`${url}/nacos/actuator/prometheus`, ANSWERED_BY_NACOS)
+  }
+  return { pid: Number(pid), url, requests }
+}
+
+/** What each server needs at rest, and for a restart of a tenth of the clients. */
 async function measure(
-  servers: readonly Cairn[],
+  servers: readonly Measured[],
   shares: readonly Share[],
   seconds: number,
 ): Promise<readonly Row[]> {
+  await sleep(SETTLE_MS)
   const rest = await spentBy(servers, () => sleep(seconds * 1_000))
   const restarts: (readonly Spent[])[] = []
-  for (const share of shares.slice(0, RESTARTS)) {
+  const tenth = Math.ceil(shares.length / 10)
+  for (let i = 0; i < RESTARTS; i++) {
+    const some = shares.slice(i * tenth, (i + 1) * tenth)
     const restart = async (): Promise<void> => {
-      await share.stop()
-      await share.start()
+      await Promise.all(some.map((share) => share.stop()))
+      await Promise.all(some.map((share) => share.start()))
       await sleep(RESTARTED_MS)
     }
     restarts.push(await spentBy(servers, restart))
   }
-  return servers.map(({ subject }, i) => {
+  return servers.map(({ pid }, i) => {
     const middle = (of: keyof Spent): number => median(restarts.map((all) => all[i]?.[of] ?? 0))
     return {
-      '% of a core at rest': round(((rest[i]?.cpuMs ?? 0) / seconds / 1_000) * 100, 1),
+      '% of a core at rest': round(((rest[i]?.cpuMs ?? 0) / seconds / 1_000) * 100, 2),
       'requests, pushes': String(rest[i]?.requests),
       'ms for a restart': round(middle('cpuMs'), 0),
       'its requests, pushes': String(middle('requests')),
-      MB: round(readRss(subject.pid), 0),
+      MB: round(readRss(pid), 0),
     }
   })
 }
@@ -116,22 +149,22 @@ interface Spent {
 }
 
 async function spentBy(
-  servers: readonly Cairn[],
+  servers: readonly Measured[],
   work: () => Promise<void>,
 ): Promise<readonly Spent[]> {
-  const requests = await Promise.all(servers.map((one) => sumAt(one, ANSWERED)))
-  const before = servers.map(({ subject }) => readCpu(subject.pid))
+  const requests = await Promise.all(servers.map((one) => one.requests()))
+  const before = servers.map(({ pid }) => readCpu(pid))
   await work()
-  const cpu = servers.map(({ subject }, i) => {
-    return cpuSince(subject.pid, before[i] ?? { run: 0, wait: 0 }).run / 1e6
+  const cpu = servers.map(({ pid }, i) => {
+    return cpuSince(pid, before[i] ?? { run: 0, wait: 0 }).run / 1e6
   })
-  const after = await Promise.all(servers.map((one) => sumAt(one, ANSWERED)))
+  const after = await Promise.all(servers.map((one) => one.requests()))
   return cpu.map((cpuMs, i) => ({ cpuMs, requests: (after[i] ?? 0) - (requests[i] ?? 0) }))
 }
 
 /** The sum of some metrics. */
-async function sumAt({ httpPort }: Cairn, metrics: RegExp): Promise<number> {
-  const said = await (await fetch(`http://127.0.0.1:${httpPort}/metrics`)).text()
+async function sumAt(url: string, metrics: RegExp): Promise<number> {
+  const said = await (await fetch(url)).text()
   return Iterator.from(said.matchAll(metrics)).reduce((sum, [, value]) => sum + Number(value), 0)
 }
 

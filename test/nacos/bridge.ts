@@ -1,6 +1,4 @@
-import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
-import { createServer, type Server } from 'node:net'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Nacos } from '../../src/client/index.ts'
@@ -8,6 +6,8 @@ import { DnsClient } from '../e2e/dns-client.ts'
 import { eventually, makeFolder, runCairn, TestServer } from '../e2e/server.ts'
 import { freeHttpPort } from '../free-port.ts'
 import { Cut } from './cut.ts'
+import { portOf, program } from './program.ts'
+import { say } from './say.ts'
 import { StartedRegistry } from './started-registry.ts'
 import { askAt, bridgeTo, LOGIN_THERE, placeAt } from './there.ts'
 
@@ -20,29 +20,11 @@ if (!(port > 0) || command === '') throw new Error('usage: bridge.ts PORT COMMAN
 const SERVICES = 100
 const SECOND = 1_000
 
-const began = performance.now()
-function say(what: string): void {
-  const seconds = ((performance.now() - began) / SECOND).toFixed(1)
-  process.stdout.write(`${seconds.padStart(7)} s  ${what}\n`)
-}
-
 /** Until it does not throw; in seconds. */
 async function timeOf(attempt: () => Promise<void>): Promise<string> {
   const start = performance.now()
   await eventually(attempt)
   return `${((performance.now() - start) / SECOND).toFixed(1)} s`
-}
-
-async function program(address: string): Promise<Server> {
-  const server = createServer((socket) => socket.end())
-  server.listen(0, address)
-  await once(server, 'listening')
-  return server
-}
-
-function portOf(server: Server): number {
-  const address = server.address()
-  return typeof address === 'object' && address !== null ? address.port : 0
 }
 
 await using registry = await StartedRegistry.start(port, command)

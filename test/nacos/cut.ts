@@ -6,6 +6,7 @@ export class Cut implements Disposable {
   readonly #servers: Server[] = []
   readonly #sockets = new Set<Socket>()
   #isCut = false
+  #isSilent = false
 
   /** `from` and the port 1,000 above it lead to `to` and the port 1,000 above that. */
   static async open(from: number, to: number): Promise<Cut> {
@@ -17,7 +18,14 @@ export class Cut implements Disposable {
   /** Connections end, and new ones do at once. */
   set isCut(isCut: boolean) {
     this.#isCut = isCut
-    if (isCut) for (const socket of this.#sockets) socket.destroy()
+    if (isCut || this.#isSilent) for (const socket of this.#sockets) socket.destroy()
+    this.#isSilent = false
+  }
+
+  /** Connections stay open and pass nothing on, as behind a firewall, until `isCut` is set. */
+  silence(): void {
+    this.#isSilent = true
+    for (const socket of this.#sockets) socket.unpipe().resume()
   }
 
   [Symbol.dispose](): void {
@@ -40,9 +48,10 @@ export class Cut implements Disposable {
         one.on('error', () => undefined)
         one.on('close', () => {
           this.#sockets.delete(one)
-          next.destroy()
+          if (!this.#isSilent) next.destroy()
         })
-        one.pipe(next)
+        if (this.#isSilent) one.resume()
+        else one.pipe(next)
       }
     })
     this.#servers.push(server)

@@ -7,12 +7,13 @@ import type { Application, Place } from './applications/application.ts'
 import { DUBBO, HELLO, startDubbo } from './applications/dubbo.ts'
 import { consumerSays, SPRING, startSpring } from './applications/spring.ts'
 import { fetchPackages } from './client.ts'
+import { say } from './say.ts'
 import { StartedRegistry } from './started-registry.ts'
 import { bridgeTo, placeAt } from './there.ts'
 
 /**
  * `move.ts PORT COMMAND [WORD]`: whole applications that move, one after the other, from the registry
- * that this command starts at this port of 127.0.0.1 to Cairn.
+ * that this command starts at this port of 127.0.0.1 to Cairn, and back.
  */
 const [port, command = '', word = ''] = [Number(process.argv[2]), process.argv[3], process.argv[4]]
 if (!(port > 0) || command === '') throw new Error('usage: move.ts PORT COMMAND [Spring | Dubbo]')
@@ -20,12 +21,6 @@ const SECOND = 1_000
 const PATIENCE_MS = 20 * SECOND
 
 const BY_APPLICATION = ['application.service-discovery.migration=FORCE_APPLICATION']
-
-const began = performance.now()
-function say(what: string): void {
-  const seconds = ((performance.now() - began) / SECOND).toFixed(1)
-  process.stdout.write(`${seconds.padStart(7)} s  ${what}\n`)
-}
 
 interface Sides extends AsyncDisposable {
   readonly registry: StartedRegistry
@@ -85,7 +80,7 @@ class Caller implements Disposable {
         async (answer) => (answer.ok ? undefined : `${answer.status} ${await answer.text()}`),
         String,
       )
-      const at = ((performance.now() - began) / SECOND).toFixed(1)
+      const at = (performance.now() / SECOND).toFixed(1)
       if (failure !== undefined) this.#failures.push(`${at} s: ${failure.slice(0, 200)}`)
       await sleep(100)
     }
@@ -155,39 +150,45 @@ function wholly(metadata: string): readonly string[] {
   return ['application.register-mode=instance', `application.metadata-type=${metadata}`]
 }
 
-/** A provider that moves, and a caller on each side. */
+/** A provider that begins on one side and moves to the other, and a caller on each side. */
 async function moveDubbo(
   way: string,
   [provides, calls]: readonly [readonly string[], readonly string[]],
+  from: 'here' | 'there',
 ): Promise<void> {
   await using sides = await startBoth()
-  const { here, there } = sides
+  const to = from === 'here' ? 'there' : 'here'
   const folder = makeFolder()
-  using old = startDubbo('greeter', there, folder, provides)
+  using old = startDubbo('greeter', sides[from], folder, provides)
   await old.said('registered')
-  using moved = startDubbo('consumer', here, folder, calls)
-  using left = startDubbo('consumer', there, folder, calls)
+  // Each caller has a home of its own, for Dubbo keeps there what it has found.
+  using moved = startDubbo('consumer', sides[to], makeFolder(), calls)
+  using left = startDubbo('consumer', sides[from], makeFolder(), calls)
   const callers = [moved, left]
   await Promise.all(callers.map((one) => one.said(HELLO)))
-  say(`Dubbo, ${way}: a provider there, and a caller on each side that calls it`)
+  say(`Dubbo, ${way}: a provider ${from}, and a caller on each side that calls it`)
   const found = performance.now()
-  using next = startDubbo('greeter', here, folder, provides)
+  using next = startDubbo('greeter', sides[to], folder, provides)
   await next.said('registered')
   await sleep(PATIENCE_MS / 2)
   old.stop('SIGTERM')
   await sleep(PATIENCE_MS)
   const lost = callers.filter((one) => (one.lastSaid('no provider') ?? 0) > found)
   say(`it has moved: ${lost.length} of 2 callers had a failed call`)
-  using fresh = startDubbo('consumer', there, folder, calls)
+  using fresh = startDubbo('consumer', sides[from], makeFolder(), calls)
   await fresh.said(HELLO)
-  say('a caller that starts there finds it, too')
+  say(`a caller that starts ${from} finds it, too`)
   say((await runCairn(['bridge', 'status', '--server', sides.cairn.url])).stdout)
 }
 
-fetchPackages(SPRING)
-fetchPackages(DUBBO)
-if (SPRING.name.includes(word)) await moveSpring()
+if (SPRING.name.includes(word)) {
+  fetchPackages(SPRING)
+  await moveSpring()
+}
 if (DUBBO.name.includes(word)) {
-  for (const [way, settings] of Object.entries(WAYS)) await moveDubbo(way, settings)
+  fetchPackages(DUBBO)
+  for (const [way, settings] of Object.entries(WAYS)) {
+    for (const from of ['here', 'there'] as const) await moveDubbo(way, settings, from)
+  }
 }
 process.exit(0)

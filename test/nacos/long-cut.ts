@@ -1,0 +1,81 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Nacos } from '../../src/client/index.ts'
+import { DnsClient } from '../e2e/dns-client.ts'
+import { makeFolder, TestServer } from '../e2e/server.ts'
+import { freeHttpPort } from '../free-port.ts'
+import { Cut } from './cut.ts'
+import { portOf, program } from './program.ts'
+import { say } from './say.ts'
+import { StartedRegistry } from './started-registry.ts'
+import { askAt, bridgeTo, LOGIN_THERE, placeAt } from './there.ts'
+
+/**
+ * `long-cut.ts PORT COMMAND [MINUTES]`: the line to the registry that this command starts at this
+ * port of 127.0.0.1 passes nothing on for so long; `keep` is half of it. It prints each change.
+ */
+const [port, command = ''] = [Number(process.argv[2]), process.argv[3]]
+if (!(port > 0) || command === '') throw new Error('usage: long-cut.ts PORT COMMAND [MINUTES]')
+const MINUTES = Number(process.argv[4] ?? 120)
+const MINUTE = 60_000
+
+await using _ = await StartedRegistry.start(port, command)
+const line = await freeHttpPort()
+using cut = await Cut.open(line, port)
+const there = new Nacos(`127.0.0.1:${port}`, { ...LOGIN_THERE, timeout: MINUTE })
+
+async function start(ip: string) {
+  const server = await program(ip)
+  return { server, registered: await there.register('orders', { ip, port: portOf(server) }) }
+}
+
+const [stays, dies, leaves] = [
+  await start('127.0.0.1'),
+  await start('127.0.0.2'),
+  await start('127.0.0.3'),
+]
+const folder = makeFolder()
+const file = join(folder, 'bridge.toml')
+writeFileSync(file, `${bridgeTo(`http://127.0.0.1:${line}`, folder)}keep = "${MINUTES * 30}s"\n`)
+const flags = [`--http.port=${await freeHttpPort()}`, `--config=${file}`, '--health.checks=true']
+await using server = await TestServer.start({ flags }, folder)
+using dns = new DnsClient(server.dns)
+const here = new Nacos(server.url)
+await here.register('mine', { ip: '10.2.0.1', port: 80 })
+
+let shown = ''
+await watch(MINUTE / 4)
+cut.silence()
+dies.server.close()
+await Promise.all([dies.registered.remove(), leaves.registered.remove()])
+const fresh = await start('127.0.0.4')
+say('the line is cut. Meanwhile .2 ends, .3 leaves its registry and runs on, .4 starts')
+await watch(MINUTES * MINUTE)
+cut.isCut = false
+say('the line is back')
+await watch(1.5 * MINUTE)
+await Promise.all([here.close(), there.close()])
+for (const one of [stays, leaves, fresh]) one.server.close()
+
+async function watch(ms: number): Promise<void> {
+  for (const end = performance.now() + ms; performance.now() < end; await sleep(250)) {
+    const now = await look()
+    if (now !== shown) say(`  ${now}`)
+    shown = now
+  }
+}
+
+async function look(): Promise<string> {
+  const [healthy, all] = [await endsOf('orders.nacos'), await endsOf('_all.orders.nacos')]
+  const status = await fetch(`${server.url}/cairn/v1/bridges`)
+  const [bridge] = (await status.json()) as readonly { readonly cutSince: string | null }[]
+  const answer = await askAt(placeAt(port), 'GET', 'ns/instance/list', { serviceName: 'mine' })
+  const { hosts } = (await answer.json()) as { readonly hosts: readonly object[] }
+  const state = bridge?.cutSince === null ? 'connected' : 'cut'
+  return `${state}; DNS answers ${healthy} of ${all}; ${hosts.length} of ours there`
+}
+
+async function endsOf(name: string): Promise<string> {
+  return (await dns.addresses(name)).toSorted().join(' ').replaceAll('127.0.0', '') || 'none'
+}

@@ -46,6 +46,20 @@ describe('a bridge at rest', () => {
     },
   )
 
+  test('finds a new service within 10 s after it has waited long for an answer', async () => {
+    const built = await resting()
+    const { other } = built
+    const late = Promise.withResolvers<number>()
+    const count = other.countServices.bind(other)
+    other.countServices = () => late.promise
+    await pass(built, 20 * SECOND)
+    other.countServices = count
+    late.reject(new Error('there was no answer'))
+    other.set(FRESH, listed(9))
+    await pass(built, 10 * SECOND)
+    expect(shown(built, FRESH)).toBe('9+')
+  })
+
   test('makes up for lost pushes within five minutes', async () => {
     const built = await resting()
     built.other.losesPushes = true

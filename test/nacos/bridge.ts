@@ -9,7 +9,7 @@ import { Cut } from './cut.ts'
 import { portOf, program } from './program.ts'
 import { say } from './say.ts'
 import { StartedRegistry } from './started-registry.ts'
-import { askAt, bridgeTo, LOGIN_THERE, placeAt } from './there.ts'
+import { bridgeTo, listedAt, LOGIN_THERE, placeAt } from './there.ts'
 
 /**
  * `bridge.ts PORT COMMAND`: a bridge to the registry that this command starts without data, at this
@@ -122,8 +122,7 @@ for (const one of programs) one.close()
 
 /** As the other registry lists them. */
 async function expectThere(name: string, wanted: number): Promise<void> {
-  const answer = await askAt(placeAt(port), 'GET', 'ns/instance/list', { serviceName: name })
-  const { hosts } = (await answer.json()) as { readonly hosts: readonly object[] }
+  const hosts = await listedAt(placeAt(port), name)
   if (hosts.length !== wanted) throw new Error(`${name}: ${JSON.stringify(hosts)}`)
 }
 

@@ -7,7 +7,7 @@ import { eventually, makeFolder, TestServer } from '../e2e/server.ts'
 import { Cluster } from '../e2e/test-cluster.ts'
 import { say } from './say.ts'
 import { StartedRegistry } from './started-registry.ts'
-import { askAt, bridgeTo, LOGIN_THERE, placeAt } from './there.ts'
+import { bridgeTo, listedAt, LOGIN_THERE, placeAt } from './there.ts'
 
 /**
  * `holders.ts PORT COMMAND [SERVICES]`: three members with a bridge to the registry that this command
@@ -94,11 +94,7 @@ function secondsOf(ms: number): string {
 }
 
 function countsThere(): Promise<readonly number[]> {
-  const countOf = async (serviceName: string): Promise<number> => {
-    const answer = await askAt(placeAt(port), 'GET', 'ns/instance/list', { serviceName })
-    return ((await answer.json()) as { readonly hosts: readonly object[] }).hosts.length
-  }
-  return Promise.all(WATCHED.map(countOf))
+  return Promise.all(WATCHED.map(async (name) => (await listedAt(placeAt(port), name)).length))
 }
 
 async function holder(): Promise<number> {

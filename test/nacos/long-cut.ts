@@ -9,7 +9,7 @@ import { Cut } from './cut.ts'
 import { portOf, program } from './program.ts'
 import { say } from './say.ts'
 import { StartedRegistry } from './started-registry.ts'
-import { askAt, bridgeTo, LOGIN_THERE, placeAt } from './there.ts'
+import { bridgeTo, listedAt, LOGIN_THERE, placeAt } from './there.ts'
 
 /**
  * `long-cut.ts PORT COMMAND [MINUTES]`: the line to the registry that this command starts at this
@@ -67,15 +67,15 @@ async function watch(ms: number): Promise<void> {
 }
 
 async function look(): Promise<string> {
-  const [healthy, all] = [await endsOf('orders.nacos'), await endsOf('_all.orders.nacos')]
+  const answered = endsOf(await dns.addresses('orders.nacos'))
+  const all = endsOf(await listedAt({ address: `127.0.0.1:${server.http}` }, 'orders'))
   const status = await fetch(`${server.url}/cairn/v1/bridges`)
   const [bridge] = (await status.json()) as readonly { readonly cutSince: string | null }[]
-  const answer = await askAt(placeAt(port), 'GET', 'ns/instance/list', { serviceName: 'mine' })
-  const { hosts } = (await answer.json()) as { readonly hosts: readonly object[] }
   const state = bridge?.cutSince === null ? 'connected' : 'cut'
-  return `${state}; DNS answers ${healthy} of ${all}; ${hosts.length} of ours there`
+  const ours = await listedAt(placeAt(port), 'mine')
+  return `${state}; DNS answers ${answered} of ${all}; ${ours.length} of ours there`
 }
 
-async function endsOf(name: string): Promise<string> {
-  return (await dns.addresses(name)).toSorted().join(' ').replaceAll('127.0.0', '') || 'none'
+function endsOf(addresses: readonly string[]): string {
+  return addresses.toSorted().join(' ').replaceAll('127.0.0', '') || 'none'
 }

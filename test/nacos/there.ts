@@ -33,6 +33,13 @@ export async function askAt(
   return fetch(`${root}/${path}?${query}`, { method })
 }
 
+/** The addresses of all instances of a service, also of unhealthy ones. */
+export async function listedAt(place: Place, serviceName: string): Promise<readonly string[]> {
+  const answer = await askAt(place, 'GET', 'ns/instance/list', { serviceName })
+  const { hosts } = (await answer.json()) as { readonly hosts: readonly { readonly ip: string }[] }
+  return hosts.map(({ ip }) => ip)
+}
+
 async function logIn(root: string, login: Readonly<Record<string, string>>): Promise<string> {
   const body = new URLSearchParams(login)
   const answer = await fetch(`${root}/auth/login`, { method: 'POST', body })

@@ -17,8 +17,8 @@ import type { BridgedOptions, BridgedService } from './bridged-service.ts'
 import { FollowedConfigs, type FollowParts } from './followed-configs.ts'
 import { Subscribers, type Subscriber } from './subscribers.ts'
 
-/** Names that could not be read are asked for again after this; ms. */
-const RETRY_MS = 3_000
+/** Names that could not be read are asked for again after this, at the earliest and the latest; ms. */
+const [RETRY_MS, RETRY_MAX_MS] = [3_000, 8_000]
 /** Reading names takes a tenth of the time at most: long lists cost the other registry. */
 const NAMES_SHARE = 10
 const TICK_MS = millis(250)
@@ -266,7 +266,9 @@ export class Bridge implements Disposable {
       fault === undefined ? undefined : (this.#namesFaultSince ?? clock.wall())
     const pauses = Array.from(this.#censuses.values(), (one) => one.pauseMs(clock.now()))
     const usualMs = fault === undefined && pauses.length > 0 ? Math.min(...pauses) : RETRY_MS
-    const pauseMs = Math.max(usualMs, NAMES_SHARE * (clock.now() - began))
+    // The wait for an answer that never came says nothing about the length of the lists.
+    const shareMax = fault === undefined ? Infinity : RETRY_MAX_MS
+    const pauseMs = Math.max(usualMs, Math.min(NAMES_SHARE * (clock.now() - began), shareMax))
     this.#reading = clock.after(millis(pauseMs), () => void this.#readNames())
   }
 

@@ -53,3 +53,29 @@ test.skipIf(isSkipped)(
     for (const one of clients) one[Symbol.dispose]()
   },
 )
+
+test.skipIf(isSkipped)(
+  `the member that looks after a bridge is stopped, and another one gives ours ${NO_ETCD}`,
+  async () => {
+    await using other = await TestServer.start({ flags: [`--http.port=${await freeHttpPort()}`] })
+    const file = join(other.folder, 'bridge.toml')
+    writeFileSync(file, `[bridge.old]\nurl = "${other.url}"\ngive = ["*"]\n`)
+    await using cluster = await Cluster.start(['a', 'b', 'c'], { flags: [`--config=${file}`] })
+    const body = 'serviceName=billing&ip=10.0.0.7&port=80&ephemeral=false'
+    await eventually(async () => {
+      const url = `${cluster.servers[0]?.url}/nacos/v1/ns/instance?${body}`
+      expect(await (await fetch(url, { method: 'POST' })).text()).toBe('ok')
+    })
+    const giverAmong = async (servers: readonly TestServer[]): Promise<TestServer | undefined> => {
+      const texts = await Promise.all(servers.map(status))
+      const givers = servers.filter((_, i) => /^old +connected +0 +0 +1 /m.test(texts[i] ?? ''))
+      expect(givers).toHaveLength(1)
+      return givers[0]
+    }
+    const first = await eventually(() => giverAmong(cluster.servers))
+    expect(await first?.stop()).toBe(0)
+    await eventually(() => giverAmong(cluster.servers.filter((one) => one !== first)))
+    using dns = new DnsClient(other.dns)
+    await eventually(async () => expect(await dns.addresses('billing.nacos')).toEqual(['10.0.0.7']))
+  },
+)

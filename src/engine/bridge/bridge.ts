@@ -298,7 +298,8 @@ export class Bridge implements Disposable {
     const fresh = wanted.filter((ref) => this.find(ref) === undefined)
     const room = Math.max(0, this.#options.servicesMax - this.#size)
     for (const ref of fresh.slice(0, room)) this.#namespaceOf(id).follow(ref)
-    const areFollowed = all.every(({ ref }) => this.find(ref) !== undefined)
+    // r-nacos names empty services, too, and removes them without a word.
+    const areFollowed = all.every((one) => one.instances > 0 && this.find(one.ref) !== undefined)
     if (census.end(clock.now(), all.length, areFollowed)) this.#namespaces.get(id)?.compare(all)
     this.#ask()
     return Math.max(0, fresh.length - room)

@@ -13,6 +13,14 @@ async function status(server: TestServer | undefined): Promise<string> {
   return (await runCairn(['bridge', 'status', '--server', server?.url ?? ''])).stdout
 }
 
+/** The one member that gives our instance. */
+async function giverAmong(servers: readonly TestServer[]): Promise<TestServer | undefined> {
+  const texts = await Promise.all(servers.map(status))
+  const givers = servers.filter((_, i) => /^old +connected +0 +0 +1 /m.test(texts[i] ?? ''))
+  expect(givers).toHaveLength(1)
+  return givers[0]
+}
+
 const isSkipped = !hasOpenssl || !hasEtcd
 
 test.skipIf(isSkipped)(
@@ -66,12 +74,6 @@ test.skipIf(isSkipped)(
       const url = `${cluster.servers[0]?.url}/nacos/v1/ns/instance?${body}`
       expect(await (await fetch(url, { method: 'POST' })).text()).toBe('ok')
     })
-    const giverAmong = async (servers: readonly TestServer[]): Promise<TestServer | undefined> => {
-      const texts = await Promise.all(servers.map(status))
-      const givers = servers.filter((_, i) => /^old +connected +0 +0 +1 /m.test(texts[i] ?? ''))
-      expect(givers).toHaveLength(1)
-      return givers[0]
-    }
     const first = await eventually(() => giverAmong(cluster.servers))
     expect(await first?.stop()).toBe(0)
     await eventually(() => giverAmong(cluster.servers.filter((one) => one !== first)))

@@ -58,7 +58,7 @@ class Three {
     this.members.set(self, member)
     await member.start()
     await member.naming.register(toWrite(OURS), instance(7, { kind: 'persistent' }))
-    await this.#sleep(lateMs)
+    await this.#after(lateMs)
     member.bridges.open(() => this.#connect(), { ...OPTIONS, give: ['billing'] })
   }
 
@@ -85,12 +85,12 @@ class Three {
   #connect(): TestRegistry {
     const other = new TestRegistry()
     other.set(ORDERS, listed(1))
-    other.answers = () => this.#sleep(this.listMs)
+    other.answers = () => this.#after(this.listMs)
     this.#others.push(other)
     return other
   }
 
-  #sleep(ms: number): Promise<void> {
+  #after(ms: number): Promise<void> {
     return new Promise((resolve) => void this.#clock.after(millis(ms), resolve))
   }
 

@@ -127,6 +127,14 @@ async function startAll(): Promise<void> {
 
 /** A Nacos does so when its operator spreads the connections anew. */
 async function sendAway(): Promise<void> {
-  const answer = await fetch(`http://127.0.0.1:${port}/nacos/v2/core/loader/reloadCurrent?count=0`)
-  say(`  it answers ${answer.status} ${await answer.text()}`)
+  const loader = `http://127.0.0.1:${port}/nacos/v2/core/loader`
+  const connections = async (): Promise<readonly string[]> => {
+    return Object.keys((await (await fetch(`${loader}/current`)).json()) as object)
+  }
+  const before = await connections()
+  for (const id of before) await fetch(`${loader}/reloadClient?connectionId=${id}`)
+  await eventually(async () => {
+    if ((await connections()).some((id) => before.includes(id))) throw new Error('one has stayed')
+  })
+  say(`  ${before.length} connections have ended`)
 }

@@ -22,8 +22,9 @@ const BUSY_FOR_MS = 60_000
 const WHOLE_MS = 300_000
 
 /**
- * Decides when the names of one namespace have to be read. Their number is a cheap question. It only
- * stays the same over a new service if another one has ended, and the list of that one says so.
+ * Decides when the names of one namespace have to be read. Their number is a cheap question. It
+ * only stays the same over a new service if another one has ended, and the list of that one says
+ * so.
  */
 export class Census {
   /** The number of services when they were read; undefined: it is no proof of anything. */

@@ -17,7 +17,7 @@ import type { BridgedOptions, BridgedService } from './bridged-service.ts'
 import { FollowedConfigs, type FollowParts } from './followed-configs.ts'
 import { Subscribers, type Subscriber } from './subscribers.ts'
 
-/** Names that could not be read are asked for again after this, at the earliest and the latest; ms. */
+/** The shortest and the longest pause after names could not be read; ms. */
 const [RETRY_MS, RETRY_MAX_MS] = [3_000, 8_000]
 /** Reading names takes a tenth of the time at most: long lists cost the other registry. */
 const NAMES_SHARE = 10

@@ -170,7 +170,8 @@ export class Bridge implements Disposable {
 
   /**
    * Takes back what the other registry has of ours: without a word it may keep that for a while
-   * after the connection. What `next` gives, too, stays until this one is disposed of. Never rejects.
+   * after the connection. What `next` gives, too, stays until this one is disposed of. Never
+   * rejects.
    */
   async leave(next?: Given): Promise<void> {
     this.#rest()

@@ -84,6 +84,8 @@ function openChecked(path: string, durability: Durability): DatabaseSync {
     // The worker does it, after it has answered, and sees its errors.
     database.exec('PRAGMA wal_autocheckpoint = 0')
     database.exec('PRAGMA journal_size_limit = 67108864')
+    // KiB: the pages that one transaction of the copy changes.
+    if (durability === 'copy') database.exec('PRAGMA cache_size = -8192')
     database.exec('PRAGMA temp_store = MEMORY')
     upgrade(database, path)
     checkPages(database, path)

@@ -12,6 +12,8 @@ const PAGE_ENTRIES = 1000
 const PAGE_SIZE = 1024 * 1024
 /** 4 MiB: what is in the log is moved to its place in the file. */
 const LOG_PAGES = 1000
+/** 16 MiB for the copy: it writes the same pages again and again, and each is moved once. */
+const COPY_LOG_PAGES = 4000
 
 /** What a transaction of a replica changes. */
 export interface CopyOf {
@@ -76,7 +78,8 @@ export class EntriesFile {
 
   /** Moves a long log to its place in the file, after the answers have left. */
   tidy(): void {
-    if (Number(this.#log.get()?.['log']) < LOG_PAGES) return
+    const pagesMax = this.#durability === 'copy' ? COPY_LOG_PAGES : LOG_PAGES
+    if (Number(this.#log.get()?.['log']) < pagesMax) return
     try {
       this.#database.exec('PRAGMA wal_checkpoint(PASSIVE)')
     } catch (error) {

@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises'
 import { forgetOldest } from '../../kernel/oldest.ts'
 import type { LocalCopy } from '../../engine/ports.ts'
 import { StorageThread, type OnFull } from './storage-thread.ts'
@@ -9,11 +10,19 @@ import type { Page } from './words.ts'
 const GATHER_MS = 500
 /** Entries of one turn of the main thread: encoding them takes a millisecond or two. */
 const GROUP_ENTRIES = 1000
-const GROUP_SIZE = 1024 * 1024
+/** Entries of one transaction, and their characters. It writes each page once. */
+const WRITE_ENTRIES = 8 * GROUP_ENTRIES
+const WRITE_SIZE = 1024 * 1024
 /** Entries that wait, while the disk is full; of more, the oldest are given up. */
 const PENDING_MAX = 1_000_000
 
 type Encode = (() => string) | undefined
+
+/** Entries that no longer wait, and their characters. */
+interface Taken {
+  readonly changes: EntryChange[]
+  size: number
+}
 
 /** What is to outlive a restart, written lazily, in a file and a thread of its own. */
 export class SqliteCopy implements LocalCopy, AsyncDisposable {
@@ -22,6 +31,8 @@ export class SqliteCopy implements LocalCopy, AsyncDisposable {
   /** Entries on their way to the disk. */
   #writing = 0
   #timer: NodeJS.Timeout | undefined
+  /** The last write that the timer began. */
+  #last: Promise<void> | undefined
   #isClosing = false
 
   private constructor(thread: StorageThread) {
@@ -60,14 +71,15 @@ export class SqliteCopy implements LocalCopy, AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosing = true
     clearTimeout(this.#timer)
+    await this.#last
     await this.#write()
     await this.#thread.close()
   }
 
-  /** All that waits now, group by group. On a full disk it waits for the next time. */
+  /** All that waits now. On a full disk it waits for the next time. */
   async #write(): Promise<void> {
     for (let left = this.#pending.size; left > 0;) {
-      const written = await this.#writeGroup()
+      const written = await this.#writeSome()
       if (written === 0) break
       left -= written
     }
@@ -76,36 +88,42 @@ export class SqliteCopy implements LocalCopy, AsyncDisposable {
   }
 
   #wait(): void {
-    if (!this.#isClosing) this.#timer ??= setTimeout(() => void this.#write(), GATHER_MS)
+    if (this.#isClosing) return
+    this.#timer ??= setTimeout(() => void (this.#last = this.#write()), GATHER_MS)
   }
 
   /** How many it wrote. */
-  async #writeGroup(): Promise<number> {
-    const group = this.#takeGroup()
-    if (group.length === 0) return 0
-    const changes = group.map(({ change }) => change)
+  async #writeSome(): Promise<number> {
+    const taken: Taken = { changes: [], size: 0 }
+    while (this.#takeGroup(taken)) await setImmediate()
+    const { changes } = taken
+    if (changes.length === 0) return 0
     const { promise, resolve } = Promise.withResolvers<boolean>()
     this.#thread.write([{ expect: [], changes }], ([written]) => resolve(written !== 'full'))
-    this.#writing = group.length
     const isWritten = await promise
     this.#writing = 0
-    for (const { change, encode } of isWritten ? [] : group) {
-      if (!this.#pending.has(change.key)) this.#pending.set(change.key, encode)
+    // An entry may have been taken twice: its last value counts.
+    for (const [key, value] of new Map(
+      isWritten ? [] : changes.map((one) => [one.key, one.value]),
+    )) {
+      if (!this.#pending.has(key)) this.#pending.set(key, value === undefined ? value : () => value)
     }
-    return isWritten ? group.length : 0
+    return isWritten ? changes.length : 0
   }
 
-  #takeGroup(): readonly { readonly change: EntryChange; readonly encode: Encode }[] {
-    const group: { change: EntryChange; encode: Encode }[] = []
-    let size = 0
+  /** True: more waits, and there is room for it. */
+  #takeGroup(taken: Taken): boolean {
+    const { changes } = taken
+    const end = changes.length + GROUP_ENTRIES
     for (const [key, encode] of this.#pending) {
-      if (group.length === GROUP_ENTRIES || size >= GROUP_SIZE) break
+      if (changes.length === end || taken.size >= WRITE_SIZE) break
       const value = encode?.()
-      group.push({ change: { key, value }, encode })
-      size += key.length + (value?.length ?? 0)
+      changes.push({ key, value })
+      taken.size += key.length + (value?.length ?? 0)
       this.#pending.delete(key)
     }
-    return group
+    this.#writing = changes.length
+    return this.#pending.size > 0 && changes.length < WRITE_ENTRIES && taken.size < WRITE_SIZE
   }
 
   async #page(from: string): Promise<Page> {

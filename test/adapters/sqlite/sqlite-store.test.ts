@@ -236,6 +236,26 @@ test('a damaged copy is replaced by an empty one', async () => {
   expect(pages).toEqual([])
 })
 
+test('a copy that is closed while it gathers a long write has the last value of each entry', async () => {
+  const path = newPath()
+  const first = await SqliteCopy.open(path)
+  const keys = Array.from({ length: 10_000 }, (_, n) => `k${n}`)
+  const { promise: closed, resolve } = Promise.withResolvers<void>()
+  first.put('changed', () => {
+    queueMicrotask(() => {
+      first.put('changed', () => 'last')
+      resolve(first[Symbol.asyncDispose]())
+    })
+    return 'first'
+  })
+  for (const key of keys) first.put(key, () => key)
+  await closed
+  await using second = await SqliteCopy.open(path)
+  const found = new Map<string, string>()
+  await second.load((page) => page.forEach((value, key) => found.set(key, value)))
+  expect(found).toEqual(new Map([...keys.map((key) => [key, key] as const), ['changed', 'last']]))
+})
+
 test('the log is moved to its place in the file, and does not grow without end', async () => {
   const path = newPath()
   await using store = await SqliteStore.open(path)

@@ -4,6 +4,7 @@ import { CairnError, errorOf, type ErrorCode } from '../../kernel/errors.ts'
 import { assert } from '../../kernel/assert.ts'
 import { millis } from '../../kernel/ids.ts'
 import { isLong } from './admission/body-budget.ts'
+import { Departures } from './admission/departures.ts'
 import { credentialsOf } from './credentials.ts'
 import type { Served } from './endpoint.ts'
 import type { AnswerError } from './errors.ts'
@@ -11,7 +12,7 @@ import type { HttpFront } from './front.ts'
 import { exchangeOf, holdFor, type Exchange } from './messages/exchange.ts'
 import { pathOf, Words } from './messages/request.ts'
 import type { DescribedRoute } from './openapi.ts'
-import { send, type Reply } from './messages/send.ts'
+import { send, SHORT_BYTES, type Reply } from './messages/send.ts'
 
 /** What the routes below one path have in common. */
 interface Scope {
@@ -55,6 +56,7 @@ export class Routes {
   readonly #front: Gate
   /** Routes by method and path, as in `GET /livez`. */
   readonly #routes = new Map<string, Route>()
+  readonly #departures = new Departures()
   readonly #console = new Set<string>()
   /** Routes with several names in their path. */
   readonly #patterns: (readonly [pattern: RegExp, route: Route])[] = []
@@ -101,19 +103,24 @@ export class Routes {
     return this.#routes.get(`${verb} ${path}`) ?? this.#findLike(verb, path)
   }
 
-  /** Answers are mostly there at once; they do not wait for a turn of the event loop. */
+  /** Answers are mostly there at once; they do not wait for another turn of the event loop. */
   answer(route: Route, exchange: Exchange): void {
     const { access, admission } = this.#front
     const { request, response } = exchange
     const fail = (error: unknown): void => this.#refuse(route, exchange, error)
     const finish = (answer: Reply): void => {
-      if (typeof answer.body === 'string') admission.send(request, response, answer.body.length)
-      send(response, answer, fail)
+      try {
+        if (typeof answer.body === 'string') admission.send(request, response, answer.body.length)
+        send(response, answer, fail)
+      } catch (error) {
+        fail(error)
+      }
     }
     try {
       const words = new Words(exchange, admission.sentAfter(request))
       const answer = route.one.serve(words, access)
-      if (answer instanceof Promise) answer.then(finish).catch(fail)
+      if (answer instanceof Promise) answer.then(finish, fail)
+      else if (isShort(answer)) this.#departures.add(() => finish(answer))
       else finish(answer)
     } catch (error) {
       fail(error)
@@ -165,6 +172,10 @@ export class Routes {
       },
     })
   }
+}
+
+function isShort({ body }: Reply): boolean {
+  return typeof body === 'string' && body.length <= SHORT_BYTES
 }
 
 /** Past Fastify: Node writes answers for less. */

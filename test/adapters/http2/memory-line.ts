@@ -22,7 +22,7 @@ export class MemoryServer {
   constructor(callsMax: number = 100) {
     this.#shared = {
       closings: new Closings(),
-      outbox: new Outbox(),
+      outbox: new Outbox((run) => run()),
       options: {
         callsMax,
         messageBytesMax: 100_000,

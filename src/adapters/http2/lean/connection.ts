@@ -225,7 +225,7 @@ export class Connection implements Peer, Listener {
     payload.writeUInt32BE(last, 0)
     payload.writeUInt32BE(code, 4)
     this.#sender.put(GOAWAY, 0, 0, payload)
-    this.#shared.outbox.flush(this.#line)
+    this.#shared.outbox.flush()
   }
 
   #closeIfDone(): void {

@@ -16,7 +16,7 @@ export class LeanHttp2 implements Http2 {
   #secure: Server | undefined
 
   constructor(options: Http2Options) {
-    this.#shared = { options, outbox: new Outbox(), closings: new Closings() }
+    this.#shared = { options, outbox: new Outbox(setImmediate), closings: new Closings() }
   }
 
   setCertificate(certificate: Certificate): void {

@@ -9,14 +9,25 @@ export interface Way {
 /** Two whole frames, and some that are short. */
 const SIZE = 2 * FRAME_MAX + 4_096
 
+/** Writes that wait for the end of a turn; some 0.3 ms. */
+const WRITES_MAX = 32
+
 /**
- * Where frames are put together, those of one connection at a time: what a read or a push brings
- * leaves with one write.
+ * Where frames are put together. What a read or a push brings for a connection leaves with one
+ * write, and the writes of a turn follow each other: the kernel needs less for them that way.
  */
 export class Outbox {
   #bytes: Buffer = Buffer.allocUnsafeSlow(SIZE)
   #used = 0
-  #way: Way | undefined
+  /** The writes that wait, and where each begins. */
+  #writes: { readonly way: Way; readonly from: number }[] = []
+  readonly #later: (run: () => void) => unknown
+  #isPlanned = false
+
+  /** `later`: at the end of this turn of the event loop. */
+  constructor(later: (run: () => void) => unknown) {
+    this.#later = later
+  }
 
   put(way: Way, type: number, flags: number, id: number, payload: Buffer): void {
     const at = this.#begin(way, payload.length, type, flags, id)
@@ -29,25 +40,38 @@ export class Outbox {
     this.#used = this.#bytes.writeUInt32BE(value, this.#begin(way, 4, type, 0, id))
   }
 
-  /** Something waits here for this way. */
+  /** The last frame that waits here is for this way. */
   has(way: Way): boolean {
-    return this.#way === way
+    return this.#writes.at(-1)?.way === way
   }
 
-  flush(way: Way): void {
-    if (this.#way !== way) return
-    const bytes = this.#bytes.subarray(0, this.#used)
-    this.#way = undefined
+  /** All that is here leaves at the end of this turn. */
+  plan(): void {
+    if (this.#isPlanned || this.#used === 0) return
+    this.#isPlanned = true
+    this.#later(() => {
+      this.#isPlanned = false
+      this.flush()
+    })
+  }
+
+  /** All that is here leaves now. */
+  flush(): void {
+    const [bytes, used, writes] = [this.#bytes, this.#used, this.#writes]
     this.#used = 0
-    if (!way.write(bytes)) this.#bytes = Buffer.allocUnsafeSlow(SIZE)
+    this.#writes = []
+    let isFree = true
+    for (const [i, { way, from }] of writes.entries()) {
+      if (!way.write(bytes.subarray(from, writes[i + 1]?.from ?? used))) isFree = false
+    }
+    if (!isFree) this.#bytes = Buffer.allocUnsafeSlow(SIZE)
   }
 
   /** Writes the head of a frame; the answer is where its payload begins. */
   #begin(way: Way, length: number, type: number, flags: number, id: number): number {
-    if (this.#way !== undefined && (this.#way !== way || this.#used + HEAD + length > SIZE)) {
-      this.flush(this.#way)
-    }
-    this.#way = way
+    const isCrowded = this.#writes.length === WRITES_MAX && !this.has(way)
+    if (isCrowded || this.#used + HEAD + length > SIZE) this.flush()
+    if (!this.has(way)) this.#writes.push({ way, from: this.#used })
     const bytes = this.#bytes
     const at = this.#used
     bytes[at] = length >> 16

@@ -70,7 +70,7 @@ export class Sender {
   }
 
   leave(): void {
-    if (!this.isHolding) this.#outbox.flush(this.#out)
+    if (!this.isHolding) this.#outbox.plan()
   }
 
   open(stream: LeanStream): void {

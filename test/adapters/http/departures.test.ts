@@ -1,0 +1,17 @@
+import { expect, test } from 'vitest'
+import { Departures } from '../../../src/adapters/http/admission/departures.ts'
+
+const endOfTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
+
+test('answers leave in their order: at the end of the turn, or when 32 wait', async () => {
+  const departures = new Departures()
+  const all = Array.from({ length: 40 }, (_, n) => n)
+  const sent: number[] = []
+  for (const n of all) departures.add(() => sent.push(n))
+  expect(sent).toEqual(all.slice(0, 32))
+  await endOfTurn()
+  expect(sent).toEqual(all)
+  departures.add(() => sent.push(40))
+  await endOfTurn()
+  expect(sent.at(-1)).toBe(40)
+})

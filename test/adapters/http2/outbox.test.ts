@@ -1,0 +1,62 @@
+import { expect, test } from 'vitest'
+import { Outbox, type Way } from '../../../src/adapters/http2/lean/outbox.ts'
+import { DATA, HEAD } from '../../../src/adapters/http2/lean/wire.ts'
+
+/** A connection. One that does not read keeps the bytes that it is given. */
+class Line implements Way {
+  readonly writes: Buffer[] = []
+  isReading = true
+
+  write(bytes: Buffer): boolean {
+    this.writes.push(this.isReading ? Buffer.from(bytes) : bytes)
+    return this.isReading
+  }
+
+  /** The payloads of each write; they have one letter each. */
+  get letters(): readonly string[] {
+    return this.writes.map((one) => String(one.filter((_, at) => at % (HEAD + 1) === HEAD)))
+  }
+}
+
+function build(): { say: (way: Way, letter: string) => void; endTurn: () => void } {
+  const planned: (() => void)[] = []
+  const outbox = new Outbox((run) => planned.push(run))
+  return {
+    say(way, letter) {
+      outbox.put(way, DATA, 0, 1, Buffer.from(letter))
+      outbox.plan()
+    },
+    endTurn: () => planned.splice(0).forEach((run) => run()),
+  }
+}
+
+test('each connection gets its own frames, in their order, at the end of the turn', () => {
+  const { say, endTurn } = build()
+  const [one, other] = [new Line(), new Line()]
+  say(one, 'a')
+  say(one, 'b')
+  say(other, 'x')
+  say(one, 'c')
+  expect([one.letters, other.letters]).toEqual([[], []])
+  endTurn()
+  expect([one.letters, other.letters]).toEqual([['ab', 'c'], ['x']])
+})
+
+test('no more than 32 writes wait', () => {
+  const { say } = build()
+  const lines = Array.from({ length: 40 }, () => new Line())
+  for (const line of lines) say(line, 'a')
+  expect(lines.filter(({ writes }) => writes.length > 0)).toEqual(lines.slice(0, 32))
+})
+
+test('bytes that a client has not read are not written over by those for another one', () => {
+  const { say, endTurn } = build()
+  const [slow, quick] = [new Line(), new Line()]
+  slow.isReading = false
+  say(slow, 'a')
+  say(quick, 'x')
+  endTurn()
+  say(quick, 'y')
+  endTurn()
+  expect([slow.letters, quick.letters]).toEqual([['a'], ['x', 'y']])
+})

@@ -128,13 +128,14 @@ export class TablePublisher implements ZonePublisher {
     for (const [id, dirty] of this.#dirty) {
       if (isLoading ? dirty.hasFailed : this.#startOf(id, dirty) > now) continue
       this.#dirty.delete(id)
-      const isDone = this.#compile(dirty.ref, snapshot)
+      const outcome = this.#compile(dirty.ref, snapshot)
       const done = performance.now()
-      this.#noteCost(id, done, done - now)
+      if (outcome !== 'same') this.#noteCost(id, done, done - now)
       if (this.#heavy.has(id) && findService(snapshot, dirty.ref) === undefined) {
         this.#heavy.delete(id)
       }
-      if (!isDone) this.#dirty.set(id, { ...dirty, hasFailed: true, notBefore: done + RETRY_MS })
+      if (outcome === 'full')
+        this.#dirty.set(id, { ...dirty, hasFailed: true, notBefore: done + RETRY_MS })
       else if (!isLoading) this.#options.observeDelay((done - dirty.since) / 1000)
       now = done
       if (now - started > ROUND_MS && !isLoading) break
@@ -188,18 +189,18 @@ export class TablePublisher implements ZonePublisher {
     this.#heavyNotBefore = done + Math.min(REST_MAX_MS, costMs * REST_FACTOR)
   }
 
-  /** A full table keeps what it has; false: the service is tried again later. */
-  #compile(ref: ServiceRef, snapshot: Snapshot): boolean {
+  /** A full table keeps what it has, and the service is tried again later. */
+  #compile(ref: ServiceRef, snapshot: Snapshot): 'written' | 'same' | 'full' {
     try {
-      this.#options.table.publish(ref, snapshot)
+      if (!this.#options.table.publish(ref, snapshot)) return 'same'
       this.#isFull = false
-      return true
+      return 'written'
     } catch (error) {
       if (!(error instanceof CairnError)) throw error
       if (!this.#isFull)
         this.#options.telemetry.event('error', 'table_full', { message: error.message })
       this.#isFull = true
-      return false
+      return 'full'
     }
   }
 }

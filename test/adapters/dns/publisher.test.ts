@@ -36,10 +36,15 @@ class Table {
     this.waitingBytes = Math.max(0, this.waitingBytes - 100)
   }
 
-  publish({ name }: ServiceRef): void {
+  /** Services whose changes DNS does not show. */
+  readonly same = new Set<string>()
+
+  publish({ name }: ServiceRef): boolean {
+    if (this.same.has(name)) return false
     this.did.push(name)
     now += this.costMs
     if (this.isFull) throw new CairnError('too_large', 'the DNS table is full')
+    return true
   }
 
   settle(revision: number): void {
@@ -228,4 +233,17 @@ test('what finds no room at the start is tried again later', async () => {
   await publisher.compileAfter(async () => publisher.publish([ref('a')], at(1)))
   expect([table.did, events]).toEqual([['a', 'settle 1'], ['table_full']])
   expect(publisher.backlog).toBe(1)
+})
+
+test('a change that DNS does not show is no sign that a full table has room again', async () => {
+  const { table, publisher, events } = build()
+  table.isFull = true
+  table.same.add('b')
+  publisher.publish([ref('a')], at(1))
+  await turn()
+  publisher.publish([ref('b')], at(2))
+  await until(() => table.did.filter((one) => one === 'a').length === 2)
+  expect(events).toEqual(['table_full'])
+  table.isFull = false
+  await until(() => publisher.backlog === 0)
 })

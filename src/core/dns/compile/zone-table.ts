@@ -160,16 +160,19 @@ export class ZoneTable {
     }
   }
 
-  /** The service as the snapshot has it. Throws `too_large` when the table is full. */
-  publish(ref: ServiceRef, snapshot: Snapshot): void {
+  /**
+   * The service as the snapshot has it. False: it has changed, but in nothing that DNS shows.
+   * Throws `too_large` when the table is full.
+   */
+  publish(ref: ServiceRef, snapshot: Snapshot): boolean {
     const id = serviceId(ref)
     const after = findService(snapshot, ref)
     const known = this.#services.get(id) ?? { service: undefined, inZones: [], isWhole: false }
     const before = known.service
-    if (before === after && (after !== undefined || known.inZones.length === 0)) return
+    if (before === after && (after !== undefined || known.inZones.length === 0)) return true
     if (known.isWhole && before && after && hasSameAnswers(before, after)) {
       known.service = after
-      return
+      return false
     }
     known.isWhole = false
     if (known.inZones.length === 0) {
@@ -185,6 +188,7 @@ export class ZoneTable {
     }
     shelf.publishHosts(before, after)
     known.isWhole = true
+    return true
   }
 
   #shelfOf({ namespace }: ServiceRef): Shelf {

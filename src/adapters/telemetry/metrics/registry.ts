@@ -82,13 +82,14 @@ export function declareRegistryMetrics(
 
 function declareCounters(registry: Registry): Count {
   const registers = [registry]
-  const changes = new Counter({
-    name: 'cairn_registry_changes_total',
-    help: 'Changes in the registry, by reason.',
-    labelNames: ['reason'],
-    registers,
-  })
-  for (const reason of REASONS) changes.inc({ reason }, 0)
+  // The package would hash the labels of each change.
+  const changes = new Map(REASONS.map((reason) => [reason, 0]))
+  pulled(registry, () => changes).counter(
+    'cairn_registry_changes_total',
+    'Changes in the registry, by reason.',
+    (all) => all,
+    'reason',
+  )
   const looks = new Counter({
     name: 'cairn_lease_looks_total',
     help: 'Checks whether an instance has expired.',
@@ -100,7 +101,7 @@ function declareCounters(registry: Registry): Count {
     registers,
   })
   return (counter, label, by) => {
-    if (counter === 'registry_changes') changes.inc({ reason: label }, by)
+    if (counter === 'registry_changes') changes.set(label, (changes.get(label) ?? 0) + by)
     else if (counter === 'expiry_looks') looks.inc(by)
     else stalled.inc(by / 1_000)
   }

@@ -55,13 +55,15 @@ export function compareSpellings(a: ServiceRef, b: ServiceRef): number {
   )
 }
 
+const LOWER_DEFAULT = lowerAscii(DEFAULT_GROUP)
+
 /** The spelling that goes first, among all services that fold to the name of this one. */
 export function firstSpelling(ref: ServiceRef): ServiceRef {
-  if (isLower(ref) && ref.group !== lowerAscii(DEFAULT_GROUP)) return ref
+  if (isLower(ref) && ref.group !== LOWER_DEFAULT) return ref
   const group = lowerAscii(ref.group)
   return {
     namespace: parseNamespaceId(lowerAscii(ref.namespace)),
-    group: group === lowerAscii(DEFAULT_GROUP) ? DEFAULT_GROUP : parseGroupName(group),
+    group: group === LOWER_DEFAULT ? DEFAULT_GROUP : parseGroupName(group),
     name: parseServiceName(lowerAscii(ref.name)),
   }
 }

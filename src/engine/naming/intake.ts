@@ -39,7 +39,7 @@ const UNSAID = {
 
 /**
  * A new instance begins as a copy of this, so that V8 keeps these fields in the object itself.
- * Fields that come later stand in a second one, and reading an instance waits for memory twice.
+ * Those that it lacks stand in a second one: that works as well, but is slower to read.
  */
 const PLACES = {
   key: undefined,

@@ -13,10 +13,13 @@ export function hashName(
   let v1 = key1
   let v2 = 0x6c79_6765 ^ key0
   let v3 = 0x7465_6462 ^ key1
-  let at = start
+  const tail = end - ((end - start) & 3)
   let last = ((end - start) & 0xff) << 24
-  for (; at + 4 <= end; at += 4) {
-    const m = view.getInt32(at, true)
+  for (let at = tail; at < end; at++) last |= view.getUint8(at) << (8 * (at - tail))
+  // One round for each word and for the last octets, then three rounds without a word.
+  for (let at = start; at < tail + 16; at += 4) {
+    const m = at < tail ? view.getInt32(at, true) : at === tail ? last : 0
+    if (at === tail + 4) v2 ^= 0xff
     v3 ^= m
     v0 = (v0 + v1) | 0
     v1 = (v1 << 5) | (v1 >>> 27)
@@ -33,29 +36,6 @@ export function hashName(
     v1 ^= v2
     v2 = (v2 << 16) | (v2 >>> 16)
     v0 ^= m
-  }
-  for (let shift = 0; at < end; at++, shift += 8) last |= view.getUint8(at) << shift
-  v3 ^= last
-  for (let round = 0; round < 4; round++) {
-    // One compression round for the last word, then three finalization rounds.
-    if (round === 1) {
-      v0 ^= last
-      v2 ^= 0xff
-    }
-    v0 = (v0 + v1) | 0
-    v1 = (v1 << 5) | (v1 >>> 27)
-    v1 ^= v0
-    v0 = (v0 << 16) | (v0 >>> 16)
-    v2 = (v2 + v3) | 0
-    v3 = (v3 << 8) | (v3 >>> 24)
-    v3 ^= v2
-    v0 = (v0 + v3) | 0
-    v3 = (v3 << 7) | (v3 >>> 25)
-    v3 ^= v0
-    v2 = (v2 + v1) | 0
-    v1 = (v1 << 13) | (v1 >>> 19)
-    v1 ^= v2
-    v2 = (v2 << 16) | (v2 >>> 16)
   }
   return v1 ^ v3
 }

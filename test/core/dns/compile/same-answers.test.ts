@@ -71,10 +71,12 @@ test('the name of an address goes with an instance whose last change was not com
   expect(world.look('10-1-0-2.nacos')).toBe('10.1.0.2')
 })
 
+function many(count: number): readonly Instance[] {
+  return Array.from({ length: count }, (_, n) => at(`10.2.0.${1 + (n % 2)}`, { port: 1 + n }))
+}
+
 test('a change that fitted into one of two zones is taken back there', () => {
   const zones = [parseName('nacos.'), parseName('other.')]
-  const many = (count: number): Instance[] =>
-    Array.from({ length: count }, (_, n) => at(`10.2.0.${1 + (n % 2)}`, { port: 1 + n }))
   let halves = 0
   for (let count = 3_000; count <= 8_000; count += 1_000) {
     const world = put(new DnsWorld({ bytes: 1 << 20, table: { zones } }), ONE)

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import type { BridgeOptions } from '../../src/engine/bridge/bridge.ts'
 import { listed } from '../core/bridge/build.ts'
 import { ref } from '../core/registry/build.ts'
-import { bridged, MINUTE, ORDERS, pass, SECOND, shown } from './bridged.ts'
+import { bridged, HOUR, MINUTE, ORDERS, pass, SECOND, shown } from './bridged.ts'
 
 const [FIRST, FRESH] = [ref('s0'), ref('fresh')]
 
@@ -69,5 +69,14 @@ describe('a bridge at rest', () => {
     await pass(built, 5 * MINUTE)
     const all = [FIRST, ref('s1'), ref('s2'), ORDERS].map((one) => shown(built, one))
     expect(all).toEqual(['1+ 2+', '1-', '', '1+ 2+'])
+  })
+
+  test('makes up within an hour for lost pushes that keep the numbers', async () => {
+    const built = await resting()
+    const all = Array.from({ length: 300 }, (_, n) => ref(`s${n}`))
+    built.other.losesPushes = true
+    for (const one of all) built.other.set(one, listed(2))
+    await pass(built, HOUR)
+    expect(new Set(all.map((one) => shown(built, one)))).toEqual(new Set(['2+']))
   })
 })

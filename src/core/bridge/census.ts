@@ -14,6 +14,19 @@ export function isBehind(listed: readonly Listed[], counted: Counted | undefined
   return listed.length !== instances || listed.filter((one) => one.healthy).length !== healthy
 }
 
+/** The time within which a list is asked for again, among few and among many; ms. */
+const [RENEW_MIN_MS, RENEW_MAX_MS] = [300_000, 3_300_000]
+/** The share of each list in that time; ms. */
+const RENEW_EACH_MS = 15_000
+
+/**
+ * The time within which each of so many lists is asked for again, for a lost push may keep the
+ * numbers. The longest leaves five minutes of an hour for the wait in the queue.
+ */
+export function renewMs(lists: number): number {
+  return Math.min(Math.max(RENEW_MIN_MS, lists * RENEW_EACH_MS), RENEW_MAX_MS)
+}
+
 /** The time between two questions for names while services come or go, and at rest; ms. */
 const [BUSY_MS, REST_MS] = [3_000, 8_000]
 /** A namespace is at rest when no service has come or gone for this long; ms. */

@@ -1,5 +1,5 @@
 import { Agenda } from '../../core/bridge/agenda.ts'
-import type { Census, Counted } from '../../core/bridge/census.ts'
+import { renewMs, type Census, type Counted } from '../../core/bridge/census.ts'
 import { FirstLists } from '../../core/bridge/first-lists.ts'
 import type { Listed } from '../../core/bridge/listed.ts'
 import type { NamespaceId } from '../../core/registry/ids.ts'
@@ -12,10 +12,6 @@ import { BridgedService, type BridgedOptions, type BridgedParts } from './bridge
 import { DubboConfigs, type DubboParts } from './dubbo-configs.ts'
 import { FirstGifts } from './first-gifts.ts'
 
-/** A list that is known is asked for again, in case a push was lost: after this, or half of it. */
-const RENEW_MS = 300_000
-/** Many lists take longer: there is so much time for each, on average; ms. */
-const RENEW_EACH_MS = 10_000
 /** A request that failed is repeated after this. */
 const RETRY_MS = 10_000
 /** Services that are looked at in one turn; the others follow in the next ones. */
@@ -234,18 +230,17 @@ export class BridgedNamespace implements Disposable {
   async #ask(connection: OtherConnection, followed: Followed): Promise<void> {
     const epoch = this.#epoch
     const { clock, rng } = this.#parts
-    let [fault, pauseMs]: [string | undefined, number] = [undefined, RENEW_MS]
+    let fault: string | undefined
     try {
       await connection.subscribe(followed.service.ref)
     } catch (error) {
       fault = messageOf(error)
-      pauseMs = RETRY_MS
     }
     if (epoch !== this.#epoch) return
     followed.fault = fault
     if (fault !== undefined) this.#firstGifts.delete(followed.service.given)
-    const spreadMs = Math.max(pauseMs / 2, fault === undefined ? 2 * this.size * RENEW_EACH_MS : 0)
-    followed.askAt = clock.now() + pauseMs / 2 + spreadMs * rng.f64()
+    const pauseMs = fault === undefined ? renewMs(this.size) : RETRY_MS
+    followed.askAt = clock.now() + (pauseMs * (1 + rng.f64())) / 2
     this.#stir(followed)
   }
 

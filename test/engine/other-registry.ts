@@ -10,6 +10,7 @@ import type {
   OtherHears,
   OtherRegistry,
 } from '../../src/engine/ports.ts'
+import { CairnError } from '../../src/kernel/errors.ts'
 import { SharedConfigs } from './shared-configs.ts'
 import { TestConfigs } from './test-configs.ts'
 
@@ -115,10 +116,12 @@ export class TestRegistry implements OtherRegistry {
       announce: async (ref, gifts) => {
         await this.#reach()
         const isRefused = (this.refuses ?? ref.name) === ref.name
-        if (this.refusal !== undefined && isRefused) throw new Error(this.refusal)
+        if (this.refusal !== undefined && isRefused) {
+          throw new CairnError('invalid_argument', this.refusal)
+        }
         this.announced.push(`${ref.name} ${gifts.map(({ ip }) => ip).join()}`.trim())
         connected.given[gifts.length > 0 ? 'add' : 'delete'](serviceId(ref))
-        if (this.losesAnswers) throw new Error('there was no answer')
+        if (this.losesAnswers) throw new CairnError('timeout', 'there was no answer')
       },
       [Symbol.dispose]: () => void this.#connections.delete(connected),
     }

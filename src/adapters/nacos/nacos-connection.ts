@@ -14,6 +14,7 @@ import type { ServiceRef } from '../../core/registry/state.ts'
 import type { OtherConnection, OtherHears } from '../../engine/ports.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import { pollingTransport } from './polled-naming.ts'
+import { inOurWords } from './refusals.ts'
 
 export interface ConnectionParts {
   readonly settings: Settings
@@ -55,8 +56,7 @@ export class NacosConnection implements OtherConnection {
 
   async subscribe(ref: ServiceRef): Promise<void> {
     this.#services.set(idOf(ref), ref)
-    const connection = await this.#limits.run((signal) => this.#link.get(signal))
-    await this.#limits.run((signal) => connection.subscribe(ref, signal))
+    await this.#ask((connection, signal) => connection.subscribe(ref, signal))
   }
 
   async unsubscribe(ref: ServiceRef): Promise<void> {
@@ -67,12 +67,23 @@ export class NacosConnection implements OtherConnection {
 
   async announce(ref: ServiceRef, gifts: readonly Gift[]): Promise<void> {
     const instances = gifts.map((one) => ({ ...one, metadata: Object.fromEntries(one.metadata) }))
-    const connection = await this.#limits.run((signal) => this.#link.get(signal))
-    await this.#limits.run((signal) => connection.announce(ref, instances, signal))
+    await this.#ask((connection, signal) => connection.announce(ref, instances, signal))
   }
 
   [Symbol.dispose](): void {
     this.#link.close()
+  }
+
+  /** The code of its error tells a refusal from a missing answer. */
+  async #ask(
+    run: (connection: NamingConnection, signal: AbortSignal) => Promise<void>,
+  ): Promise<void> {
+    try {
+      const connection = await this.#limits.run((signal) => this.#link.get(signal))
+      await this.#limits.run((signal) => run(connection, signal))
+    } catch (error) {
+      throw inOurWords(error)
+    }
   }
 
   /** Hears the lists of one connection, each of them newer than the one before. */

@@ -11,6 +11,7 @@ import { takeOldest } from '../../kernel/oldest.ts'
 import { BridgedService, type BridgedOptions, type BridgedParts } from './bridged-service.ts'
 import { DubboConfigs, type DubboParts } from './dubbo-configs.ts'
 import { FirstGifts } from './first-gifts.ts'
+import { isRefusal } from './lost.ts'
 
 /** A request that failed is repeated after this. */
 const RETRY_MS = 10_000
@@ -235,10 +236,10 @@ export class BridgedNamespace implements Disposable {
       await connection.subscribe(followed.service.ref)
     } catch (error) {
       fault = messageOf(error)
+      if (epoch === this.#epoch && isRefusal(error)) this.#firstGifts.delete(followed.service.given)
     }
     if (epoch !== this.#epoch) return
     followed.fault = fault
-    if (fault !== undefined) this.#firstGifts.delete(followed.service.given)
     const pauseMs = fault === undefined ? renewMs(this.size) : RETRY_MS
     followed.askAt = clock.now() + (pauseMs * (1 + rng.f64())) / 2
     this.#stir(followed)

@@ -5,11 +5,14 @@ import { findService, type ServiceRef } from '../../core/registry/state.ts'
 import type { Registry } from '../commit.ts'
 import type { Clock, OtherConnection } from '../ports.ts'
 import type { DubboConfigs } from './dubbo-configs.ts'
+import { isRefusal } from './lost.ts'
 
 /** The pause between two writes of one service; ms. */
 const PAUSE_MS = 500
 /** The pause after a refusal; ms. */
 const RETRY_MS = 30_000
+/** The first and the longest pause after a write without an answer; it doubles each time; ms. */
+const [UNANSWERED_MS, UNANSWERED_MAX_MS] = [1_000, 8_000]
 /** Lists may still have what was taken back this long ago; ms. */
 const LATE_MS = 3_000
 
@@ -30,9 +33,11 @@ export class GivenService {
   /** Addresses that were written, and until when lists may have them. */
   readonly #late = new Map<string, number>()
   #nextAt = 0
+  /** The pause if the next write has no answer; ms. */
+  #unansweredMs = UNANSWERED_MS
   #isWriting = false
   /** This connection has written it, or was refused. */
-  #wasTried = false
+  #wasAnswered = false
   /** The answer to a write did not come: it is made again, also to take something back. */
   #isUnsure = false
   /** Something may have changed since it was compared. */
@@ -55,9 +60,9 @@ export class GivenService {
     return this.#isUnsure || this.#written.length > 0
   }
 
-  /** There is something to give, and this connection has not tried that yet. */
+  /** There is something to give, and this connection has had no answer to that yet. */
   get isMissing(): boolean {
-    return !this.#wasTried && this.#wanted().length > 0
+    return !this.#wasAnswered && this.#wanted().length > 0
   }
 
   /** Addresses in its lists that are ours, marked or not. */
@@ -77,10 +82,11 @@ export class GivenService {
     this.#epoch += 1
     this.#listed = undefined
     this.#written = []
-    this.#wasTried = false
+    this.#wasAnswered = false
     // One that is under way may go on with the next connection.
     this.#isUnsure = this.#isWriting
     this.#nextAt = 0
+    this.#unansweredMs = UNANSWERED_MS
     this.#isOpen = true
   }
 
@@ -120,15 +126,29 @@ export class GivenService {
         this.#written = gifts
         this.#parts.dubbo.note('there', this.ref, gifts)
         this.#isUnsure = false
-        this.#nextAt = clock.now() + PAUSE_MS
+        this.#noteAnswer(PAUSE_MS)
       }
     } catch (error) {
-      if (epoch === this.#epoch) this.#nextAt = clock.now() + RETRY_MS
+      if (epoch === this.#epoch) this.#noteFailure(error)
       throw error
     } finally {
-      if (epoch === this.#epoch) this.#wasTried = true
       this.#isWriting = false
     }
+  }
+
+  #noteAnswer(pauseMs: number): void {
+    this.#wasAnswered = true
+    this.#nextAt = this.#parts.clock.now() + pauseMs
+    this.#unansweredMs = UNANSWERED_MS
+  }
+
+  #noteFailure(error: unknown): void {
+    if (isRefusal(error)) {
+      this.#noteAnswer(RETRY_MS)
+      return
+    }
+    this.#nextAt = this.#parts.clock.now() + this.#unansweredMs
+    this.#unansweredMs = Math.min(2 * this.#unansweredMs, UNANSWERED_MAX_MS)
   }
 
   #wanted(): readonly Gift[] {

@@ -4,3 +4,8 @@ import { CairnError } from '../../kernel/errors.ts'
 export function isLost(error: unknown): boolean {
   return error instanceof CairnError && (error.code === 'unavailable' || error.code === 'timeout')
 }
+
+/** The other registry has answered, and said no: the same request would fare no better. */
+export function isRefusal(error: unknown): boolean {
+  return error instanceof CairnError && !isLost(error)
+}

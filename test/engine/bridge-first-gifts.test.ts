@@ -1,0 +1,79 @@
+import { describe, expect, test } from 'vitest'
+import { CairnError } from '../../src/kernel/errors.ts'
+import { instance } from '../core/registry/build.ts'
+import { bridged, MINUTE, ORDERS, pass, SECOND } from './bridged.ts'
+import { toWrite } from './grants.ts'
+import type { TestRegistry } from './other-registry.ts'
+
+type Spoil = (other: TestRegistry) => void
+
+function failLists(reason: CairnError): Spoil {
+  return (other) => void (other.answers = () => Promise.reject(reason))
+}
+
+const UNANSWERED: readonly (readonly [string, Spoil])[] = [
+  ['list', failLists(new CairnError('timeout', 'there was no answer'))],
+  ['write', (other) => void (other.losesAnswers = true)],
+]
+const REFUSED: readonly (readonly [string, Spoil])[] = [
+  ['list', failLists(new CairnError('permission_denied', 'it may not be read'))],
+  ['write', (other) => void (other.refusal = 'it may not be written')],
+]
+
+/** A bridge that has given an instance of ours. */
+async function giving(): ReturnType<typeof bridged> {
+  const built = await bridged({ give: ['*'] })
+  void built.member.naming.register(toWrite(ORDERS), instance(7, { kind: 'persistent' }))
+  await pass(built, 5 * SECOND)
+  return built
+}
+
+/** Sends the bridge to another server. Answers whether the old connection has ended. */
+function move(other: TestRegistry): () => boolean {
+  let hasEnded = false
+  void other.move().then(() => (hasEnded = true))
+  return () => hasEnded
+}
+
+describe('an old connection', () => {
+  test.for(UNANSWERED)('stays until a %s without an answer has one', async ([, spoil]) => {
+    const built = await giving()
+    spoil(built.other)
+    const hasEnded = move(built.other)
+    await pass(built, 10 * SECOND)
+    expect(hasEnded()).toBe(false)
+    Object.assign(built.other, { answers: () => Promise.resolve(), losesAnswers: false })
+    await pass(built, 15 * SECOND)
+    expect(hasEnded()).toBe(true)
+  })
+
+  test.for(UNANSWERED)('waits 30 s at most for the answer to a %s', async ([, spoil]) => {
+    const built = await giving()
+    spoil(built.other)
+    const hasEnded = move(built.other)
+    await pass(built, 29 * SECOND)
+    expect(hasEnded()).toBe(false)
+    await pass(built, 2 * SECOND)
+    expect(hasEnded()).toBe(true)
+  })
+
+  test.for(REFUSED)('does not wait for a %s that is refused', async ([, spoil]) => {
+    const built = await giving()
+    spoil(built.other)
+    const hasEnded = move(built.other)
+    await pass(built, 5 * SECOND)
+    expect(hasEnded()).toBe(true)
+  })
+})
+
+test('a write without an answer is made again soon, and then less often', async () => {
+  const built = await giving()
+  const { member, other } = built
+  other.losesAnswers = true
+  const before = other.announced.length
+  void member.naming.register(toWrite(ORDERS), instance(8, { kind: 'persistent' }))
+  await pass(built, 3 * SECOND)
+  expect(other.announced.length - before).toBe(2)
+  await pass(built, MINUTE)
+  expect(other.announced.length - before).toBe(10)
+})

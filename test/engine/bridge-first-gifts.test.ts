@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { CairnError } from '../../src/kernel/errors.ts'
+import { CairnError, ignore } from '../../src/kernel/errors.ts'
 import { instance } from '../core/registry/build.ts'
 import { bridged, MINUTE, ORDERS, pass, SECOND } from './bridged.ts'
 import { toWrite } from './grants.ts'
@@ -76,4 +76,27 @@ test('a write without an answer is made again soon, and then less often', async 
   expect(other.announced.length - before).toBe(2)
   await pass(built, MINUTE)
   expect(other.announced.length - before).toBe(10)
+})
+
+test('a holder says that it has given only while its connection is open', async () => {
+  const built = await giving()
+  let given: readonly string[] = []
+  built.member.bridges.join({
+    isReady: true,
+    holderOf: () => 'a',
+    isHolder: () => true,
+    isHeld: () => true,
+    isGiven: () => false,
+    isGone: () => false,
+    look: (own) => void (given = own.given),
+    heard: ignore,
+  })
+  await pass(built, 2 * SECOND)
+  expect(given).toEqual(['old'])
+  built.other.cut()
+  await pass(built, 2 * SECOND)
+  expect(given).toEqual([])
+  built.other.mend()
+  await pass(built, 5 * SECOND)
+  expect(given).toEqual(['old'])
 })

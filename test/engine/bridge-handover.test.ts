@@ -76,6 +76,11 @@ class Three {
     this.members.delete(name)
   }
 
+  /** Cuts the lines of all bridges that were begun. */
+  cut(): void {
+    for (const one of this.#others) one.cut()
+  }
+
   /** Lets so much time pass for something that needs it. */
   async within<T>(ms: number, work: Promise<T>): Promise<T> {
     await this.pass(ms)
@@ -125,6 +130,13 @@ test('a holder that stops does not wait long for a next one that gives nothing',
   const three = await Three.start()
   three.listMs = MINUTE
   expect(await three.within(10 * SECOND, three.stop(three.holder))).toBeLessThan(7 * SECOND)
+})
+
+test('a holder that stops while it is cut off waits for nobody', async () => {
+  const three = await Three.start()
+  three.cut()
+  three.listMs = MINUTE
+  expect(await three.within(10 * SECOND, three.stop(three.holder))).toBeLessThan(2 * SECOND)
 })
 
 test('members that stop together wait for nobody', async () => {

@@ -108,14 +108,14 @@ export class Bridge implements Disposable {
     void this.#readNames()
   }
 
-  /** The other registry has had all of ours from this bridge. */
+  /** The other registry has all of ours from this bridge. */
   get isGiven(): boolean {
     return this.#namespaces.values().every((one) => one.isGiven)
   }
 
   /** The other registry has instances of ours from this bridge, or may have. */
   get hasGifts(): boolean {
-    return this.#namespaces.values().some((one) => one.givenCount > 0 || !one.isGiven)
+    return this.#namespaces.values().some((one) => one.hasGifts)
   }
 
   /** Undefined: it is not taken. */

@@ -112,9 +112,14 @@ export class BridgedNamespace implements Disposable {
     return count
   }
 
-  /** The other registry has had all of ours from the present connection. */
+  /** The other registry has all of ours from a connection that is still open. */
   get isGiven(): boolean {
-    return this.#firstGifts.isWhole
+    return this.#state.isOpen && this.#firstGifts.isWhole
+  }
+
+  /** The other registry has instances of ours, or may have. */
+  get hasGifts(): boolean {
+    return this.givenCount > 0 || !this.#firstGifts.isWhole
   }
 
   *refs(): Iterable<ServiceRef> {

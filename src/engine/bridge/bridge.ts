@@ -17,8 +17,8 @@ import type { BridgedOptions, BridgedService } from './bridged-service.ts'
 import { FollowedConfigs, type FollowParts } from './followed-configs.ts'
 import { Subscribers, type Subscriber } from './subscribers.ts'
 
-/** The shortest and the longest pause after names could not be read; ms. */
-const [RETRY_MS, RETRY_MAX_MS] = [3_000, 8_000]
+/** The shortest pause after names could not be read; ms. */
+const RETRY_MS = 3_000
 /** Reading names takes a tenth of the time at most: long lists cost the other registry. */
 const NAMES_SHARE = 10
 const TICK_MS = millis(250)
@@ -86,6 +86,8 @@ export class Bridge implements Disposable {
   #reading: Disposable | undefined
   #namesFault: string | undefined = 'it was not asked yet'
   #namesFaultSince: number | undefined
+  /** The time of the requests of this round that were answered; ms. */
+  #spentMs = 0
   #requests = 0
   #leftOut = 0
   #isOver = false
@@ -244,12 +246,13 @@ export class Bridge implements Disposable {
   /** Never rejects. */
   async #readNames(): Promise<void> {
     const { clock } = this.#parts
-    const began = clock.now()
+    this.#spentMs = 0
     let fault: string | undefined
     let leftOut = 0
     try {
       const { namespaces } = this.#options
-      const ids = namespaces.length > 0 ? namespaces : await this.#other.namespaces()
+      const ids =
+        namespaces.length > 0 ? namespaces : await this.#timed(() => this.#other.namespaces())
       if (this.#options.configs === 'follow') this.#followConfigs(ids)
       for (const id of ids) {
         // One without a right hides no other one.
@@ -267,10 +270,17 @@ export class Bridge implements Disposable {
       fault === undefined ? undefined : (this.#namesFaultSince ?? clock.wall())
     const pauses = Array.from(this.#censuses.values(), (one) => one.pauseMs(clock.now()))
     const usualMs = fault === undefined && pauses.length > 0 ? Math.min(...pauses) : RETRY_MS
-    // The wait for an answer that never came says nothing about the length of the lists.
-    const shareMax = fault === undefined ? Infinity : RETRY_MAX_MS
-    const pauseMs = Math.max(usualMs, Math.min(NAMES_SHARE * (clock.now() - began), shareMax))
+    const pauseMs = Math.max(usualMs, NAMES_SHARE * this.#spentMs)
     this.#reading = clock.after(millis(pauseMs), () => void this.#readNames())
+  }
+
+  /** The wait for a request that fails says nothing about the length of the lists. */
+  async #timed<T>(request: () => Promise<T>): Promise<T> {
+    const { clock } = this.#parts
+    const began = clock.now()
+    const answer = await request()
+    this.#spentMs += clock.now() - began
+    return answer
   }
 
   #followConfigs(ids: readonly NamespaceId[]): void {
@@ -287,9 +297,10 @@ export class Bridge implements Disposable {
     let all: readonly Counted[]
     try {
       const expected = census.expected(clock.now())
-      if (expected !== undefined && expected === (await this.#other.countServices(id))) return 0
+      const count = (): Promise<number> => this.#other.countServices(id)
+      if (expected !== undefined && expected === (await this.#timed(count))) return 0
       census.begin(clock.now())
-      all = await this.#other.services(id)
+      all = await this.#timed(() => this.#other.services(id))
     } catch (error) {
       return `${id}: ${messageOf(error)}`
     }

@@ -2,9 +2,10 @@ import { expect, test } from 'vitest'
 import { CairnError } from '../../src/kernel/errors.ts'
 import { millis } from '../../src/kernel/ids.ts'
 import { listed } from '../core/bridge/build.ts'
-import { ref } from '../core/registry/build.ts'
-import { bridged, MINUTE, pass, SECOND } from './bridged.ts'
+import { instance, ref } from '../core/registry/build.ts'
+import { bridged, MINUTE, pass, reading, SECOND } from './bridged.ts'
 import type { Built } from './build.ts'
+import { toWrite } from './grants.ts'
 
 const BILLING = ref('billing', '', 'prod')
 
@@ -26,4 +27,16 @@ test('reading names takes a tenth of the time at most, also while a namespace ha
   await pass(built, 10 * MINUTE)
   expect(other.listings - before).toBeGreaterThanOrEqual(10)
   expect(other.listings - before).toBeLessThanOrEqual(12)
+})
+
+test('ours are given in one namespace while thousands of lists wait in another one', async () => {
+  const built = await bridged({ give: ['billing'], servicesMax: 5_000 })
+  const { member, other } = built
+  other.answers = () => after(built, 500)
+  for (let n = 0; n < 2_000; n++) other.set(ref(`s${n}`), listed(1))
+  await pass(built, 10 * SECOND)
+  expect(reading(built)?.requests).toBe(8)
+  void member.naming.register(toWrite(BILLING), instance(7, { kind: 'persistent' }))
+  await pass(built, 3 * SECOND)
+  expect([other.has(BILLING), other.most]).toEqual([true, 8])
 })

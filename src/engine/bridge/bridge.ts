@@ -79,6 +79,8 @@ export class Bridge implements Disposable {
   readonly #options: BridgeOptions & BridgedOptions
   readonly #other: OtherRegistry
   readonly #namespaces = new Map<NamespaceId, BridgedNamespace>()
+  /** The namespaces, in the order in which they may make a request. */
+  readonly #turns = new Set<BridgedNamespace>()
   readonly #configs = new Map<NamespaceId, FollowedConfigs>()
   readonly #censuses = new Map<NamespaceId, Census>()
   readonly #subscribers: Subscribers
@@ -221,6 +223,7 @@ export class Bridge implements Disposable {
     const parts = { ...this.#parts, census: this.#censusOf(id) }
     const made = new BridgedNamespace(id, this.#other, parts, this.#options)
     this.#namespaces.set(id, made)
+    this.#turns.add(made)
     return made
   }
 
@@ -232,14 +235,18 @@ export class Bridge implements Disposable {
 
   /** Asks for as many at once as may be: each one that ends makes room for the next. */
   #ask(): void {
-    for (const one of this.#namespaces.values()) {
-      for (const run of one.takeDue(this.#options.requestsMax - this.#requests)) {
-        this.#requests += 1
-        void run().then(() => {
-          this.#requests -= 1
-          if (!this.#isOver) this.#ask()
-        })
-      }
+    for (const one of this.#turns) {
+      if (this.#requests >= this.#options.requestsMax) return
+      const run = one.takeDue()
+      if (run === undefined) continue
+      // The namespace goes to the end, where this loop meets it again.
+      this.#turns.delete(one)
+      this.#turns.add(one)
+      this.#requests += 1
+      void run().then(() => {
+        this.#requests -= 1
+        if (!this.#isOver) this.#ask()
+      })
     }
   }
 

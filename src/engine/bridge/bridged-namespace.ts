@@ -197,17 +197,15 @@ export class BridgedNamespace implements Disposable {
     }
   }
 
-  /** Requests that are to be made now, `max` at most. */
-  takeDue(max: number): readonly (() => Promise<void>)[] {
+  /** The next request that is to be made now; it never rejects. */
+  takeDue(): (() => Promise<void>) | undefined {
     const connection = this.#connection
-    if (connection === undefined || !this.#state.isOpen) return []
+    if (connection === undefined || !this.#state.isOpen) return undefined
     // Ours are missing there while they wait; copies here stay meanwhile.
-    const giving = takeOldest(this.#giving, max)
-    const asking = takeOldest(this.#waiting, max - giving.length)
-    return [
-      ...asking.map((followed) => () => this.#ask(connection, followed)),
-      ...giving.map((followed) => () => this.#give(connection, followed)),
-    ]
+    const [giving] = takeOldest(this.#giving, 1)
+    if (giving !== undefined) return () => this.#give(connection, giving)
+    const [asking] = takeOldest(this.#waiting, 1)
+    return asking && (() => this.#ask(connection, asking))
   }
 
   /**

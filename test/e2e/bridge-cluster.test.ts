@@ -76,6 +76,11 @@ test.skipIf(isSkipped)(
     })
     const first = await eventually(() => giverAmong(cluster.servers))
     expect(await first?.stop()).toBe(0)
+    await first?.logged('stopped')
+    // The line in the middle ends the wait for the next holder, however long that has taken.
+    const steps = ['stopping', 'bridge_left', 'stopped']
+    const events = first?.log.map(({ event }) => event)
+    expect(events?.filter((event) => steps.includes(event))).toEqual(steps)
     await eventually(() => giverAmong(cluster.servers.filter((one) => one !== first)))
     using dns = new DnsClient(other.dns)
     await eventually(async () => expect(await dns.addresses('billing.nacos')).toEqual(['10.0.0.7']))

@@ -111,6 +111,10 @@ export class Bridges implements Disposable {
     this.#look()
     await promise
     late[Symbol.dispose]()
+    for (const bridge of this.#sections.keys()) {
+      const facts = { bridge, given: this.#isHandedOver(bridge) }
+      this.#parts.telemetry.event('info', 'bridge_left', facts)
+    }
   }
 
   read(): readonly BridgeReading[] {

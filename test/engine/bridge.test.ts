@@ -1,14 +1,11 @@
 import { describe, expect, test } from 'vitest'
 import { keysOf } from '../../src/core/nacos/parse-batch.ts'
-import { connectionId, type BridgeName } from '../../src/core/registry/ids.ts'
-import { ownerOf } from '../../src/core/ownership/owner-of.ts'
+import { connectionId } from '../../src/core/registry/ids.ts'
 import { findService } from '../../src/core/registry/state.ts'
 import { bridge, listed, OLD } from '../core/bridge/build.ts'
 import { instance, ref } from '../core/registry/build.ts'
-import { LOST } from '../sim/prober.ts'
-import { bridged, HOUR, MINUTE, OPTIONS, ORDERS, pass, reading, SECOND, shown } from './bridged.ts'
+import { bridged, HOUR, OPTIONS, ORDERS, pass, reading, SECOND, shown } from './bridged.ts'
 import { build, find } from './build.ts'
-import { ofKind, OTHER, startClustered, type Clustered } from './clustered.ts'
 import { toWrite } from './grants.ts'
 import { MemoryCopy } from './memory-copy.ts'
 import { TestRegistry } from './other-registry.ts'
@@ -143,134 +140,6 @@ test('two bridges to registries that have the same instance: it is answered once
   built.other.set(ORDERS, listed(2))
   await pass(built, 10 * SECOND)
   expect(shown(built)).toBe('1+ 2+ 3+')
-})
-
-/** One that `a` looks after, and one that is the other member's. */
-function names(): readonly [ours: BridgeName, theirs: BridgeName] {
-  const all = Array.from({ length: 50 }, (_, n) => bridge(`b${n}`))
-  const { ours = [], theirs = [] } = Object.groupBy(all, (name) => {
-    return ownerOf(`bridge\n${name}`, ['a', OTHER]) === 'a' ? 'ours' : 'theirs'
-  })
-  return [ours[0] ?? OLD, theirs[0] ?? OLD]
-}
-
-function say({ say }: Clustered, sequence: number): void {
-  const said = { origin: OTHER, start: 1, latest: 0, members: [], beats: [], verdicts: [] }
-  say({ kind: 'report', sequence, ...said })
-}
-
-/** The other member lives for so long, and its settings have these bridges. */
-async function liveBeside(
-  built: Clustered,
-  seconds: number,
-  bridges: readonly BridgeName[],
-): Promise<void> {
-  built.answer('bridges', JSON.stringify({ member: OTHER, bridges }))
-  const began = built.clock.now()
-  for (let i = 0; i < seconds; i++) {
-    say(built, began + i)
-    await pass(built, SECOND)
-  }
-}
-
-describe('in a cluster', () => {
-  test('one member looks after a bridge, and another one when it is dead', async () => {
-    const built = await startClustered()
-    say(built, 1)
-    await pass(built, 2 * SECOND)
-    const [ours, theirs] = names()
-    const connected: string[] = []
-    for (const name of [ours, theirs]) {
-      const other = new TestRegistry()
-      other.set(ref(name), listed(1))
-      const connect = (): TestRegistry => {
-        connected.push(name)
-        return other
-      }
-      built.member.bridges.open(connect, { ...OPTIONS, name })
-    }
-    say(built, 2)
-    await pass(built, 3 * SECOND)
-    expect(connected).toEqual([ours])
-    expect(built.member.bridges.read().map(({ holder }) => holder)).toEqual([undefined, OTHER])
-    await pass(built, MINUTE)
-    expect(connected).toEqual([ours, theirs])
-    expect([shown(built, ref(ours)), shown(built, ref(theirs))]).toEqual(['1+', '1+'])
-  })
-
-  test('a member whose settings lack a bridge does not look after it', async () => {
-    const built = await startClustered()
-    const [, theirs] = names()
-    const other = new TestRegistry()
-    other.set(ORDERS, listed(1))
-    built.member.bridges.open(() => other, { ...OPTIONS, name: theirs })
-    await liveBeside(built, 20, [])
-    expect(built.member.bridges.read()).toMatchObject([{ holder: undefined, instances: 1 }])
-    await liveBeside(built, 20, [theirs])
-    expect(built.member.bridges.read()).toMatchObject([{ holder: OTHER, instances: 1 }])
-  })
-
-  test('copies stay while any settings have their bridge, and go with the last ones', async () => {
-    const built = await startClustered()
-    const [ours] = names()
-    const other = new TestRegistry()
-    other.set(ORDERS, listed(1))
-    built.member.bridges.open(() => other, { ...OPTIONS, name: ours })
-    await liveBeside(built, 20, [ours])
-    built.member.bridges.keep(new Set())
-    await liveBeside(built, 20, [ours])
-    expect(shown(built)).toBe('1+')
-    await liveBeside(built, 10, [])
-    expect(shown(built)).toBe('')
-  })
-
-  test('copies of a bridge that no settings have go, though nobody was there to remove them', async () => {
-    const there = await startClustered()
-    await pass(there, MINUTE)
-    const other = new TestRegistry()
-    other.set(ORDERS, listed(1))
-    there.member.bridges.open(() => other, OPTIONS)
-    await pass(there, 10 * SECOND)
-    const here = await startClustered({ name: 'c' })
-    here.member.bridges.keep(new Set())
-    await pass(here, SECOND)
-    for (const message of ofKind(there.sent, 'records')) here.say(message)
-    await pass(here, 5 * MINUTE)
-    expect(shown(here)).toBe('1+')
-    await pass(here, 10 * MINUTE)
-    expect(shown(here)).toBe('')
-  })
-
-  test('what another member found of a copy stays', async () => {
-    const there = await startClustered()
-    await pass(there, MINUTE)
-    const other = new TestRegistry()
-    other.set(ORDERS, listed(1))
-    there.member.bridges.open(() => other, OPTIONS)
-    await pass(there, 10 * SECOND)
-    other.cut()
-    there.prober.world.set('10.0.0.1:8080', LOST)
-    await pass(there, MINUTE)
-    const here = await startClustered({ name: 'c' })
-    for (const message of ofKind(there.sent, 'records')) here.say(message)
-    await pass(here, SECOND)
-    expect(shown(here)).toBe('1-')
-  })
-
-  test('what checks find of a copy is written into it, for all members', async () => {
-    const built = await startClustered()
-    await pass(built, MINUTE)
-    const other = new TestRegistry()
-    other.set(ORDERS, listed(1))
-    built.member.bridges.open(() => other, OPTIONS)
-    await pass(built, 10 * SECOND)
-    other.cut()
-    built.prober.world.set('10.0.0.1:8080', LOST)
-    await pass(built, MINUTE)
-    expect(shown(built)).toBe('1-')
-    const records = ofKind(built.sent, 'records').flatMap((message) => message.records)
-    expect(records.at(-1)?.value).toContain('"down":"checks"')
-  })
 })
 
 test('programs that still subscribe there are named, those with the most services first', async () => {

@@ -1,9 +1,9 @@
 import type { ConfigRef } from '../../core/config-store/state.ts'
-import { Census, type Counted } from '../../core/bridge/census.ts'
+import type { Counted } from '../../core/bridge/census.ts'
 import { WantedServices } from '../../core/bridge/wanted.ts'
 import type { BridgeName, NamespaceId } from '../../core/registry/ids.ts'
 import { servicesOf, type ServiceRef } from '../../core/registry/state.ts'
-import { CairnError, messageOf } from '../../kernel/errors.ts'
+import { CairnError } from '../../kernel/errors.ts'
 import { millis } from '../../kernel/ids.ts'
 import type { Clock, OtherRegistry } from '../ports.ts'
 import {
@@ -15,12 +15,9 @@ import {
 import type { ConfigStore } from '../configs/store.ts'
 import type { BridgedOptions, BridgedService } from './bridged-service.ts'
 import { FollowedConfigs, type FollowParts } from './followed-configs.ts'
+import { NameRounds } from './name-rounds.ts'
 import { Subscribers, type Subscriber } from './subscribers.ts'
 
-/** The shortest pause after names could not be read; ms. */
-const RETRY_MS = 3_000
-/** Reading names takes a tenth of the time at most: long lists cost the other registry. */
-const NAMES_SHARE = 10
 const TICK_MS = millis(250)
 
 export interface BridgeOptions extends Omit<BridgedOptions, 'takes' | 'gives'> {
@@ -82,16 +79,10 @@ export class Bridge implements Disposable {
   /** The namespaces, in the order in which they may make a request. */
   readonly #turns = new Set<BridgedNamespace>()
   readonly #configs = new Map<NamespaceId, FollowedConfigs>()
-  readonly #censuses = new Map<NamespaceId, Census>()
+  readonly #names: NameRounds
   readonly #subscribers: Subscribers
   readonly #ticking: Disposable
-  #reading: Disposable | undefined
-  #namesFault: string | undefined = 'it was not asked yet'
-  #namesFaultSince: number | undefined
-  /** The time of the requests of this round that were answered; ms. */
-  #spentMs = 0
   #requests = 0
-  #leftOut = 0
   #isOver = false
 
   constructor(other: OtherRegistry, parts: BridgeParts, options: BridgeOptions) {
@@ -100,7 +91,11 @@ export class Bridge implements Disposable {
     this.#subscribers = new Subscribers(other)
     const [takes, gives] = [new WantedServices(options.take), new WantedServices(options.give)]
     this.#options = { ...options, takes, gives }
-    this.#namesFaultSince = parts.clock.wall()
+    this.#names = new NameRounds(other, parts.clock, {
+      namespaces: options.namespaces,
+      found: (ids) => this.#followConfigs(ids),
+      take: (id, all) => this.#take(id, all),
+    })
     // What was copied before a restart is followed whether the other side answers or not.
     for (const { ref } of parts.copies.servicesOf(options.name)) {
       if (this.#isWanted(ref, takes)) this.#namespaceOf(ref.namespace).follow(ref)
@@ -109,7 +104,7 @@ export class Bridge implements Disposable {
       for (const { ref } of servicesOf(namespace)) this.#noteOriginal(ref)
     }
     this.#ticking = parts.clock.every(TICK_MS, () => this.#tick())
-    void this.#readNames()
+    void this.#names.read()
   }
 
   /** The other registry has all of ours from this bridge. */
@@ -150,7 +145,7 @@ export class Bridge implements Disposable {
     const refs = (): Iterable<ServiceRef> => this.#namespaces.values().flatMap((one) => one.refs())
     const found = await this.#subscribers.find(refs, requestsMax)
     // Somebody may subscribe to a service whose name could not be read.
-    const fault = found.length === 0 ? this.#namesFault : undefined
+    const fault = found.length === 0 ? this.#names.fault : undefined
     if (fault !== undefined) throw new CairnError('unavailable', fault)
     return found
   }
@@ -158,17 +153,17 @@ export class Bridge implements Disposable {
   read(): Omit<BridgeReading, 'name' | 'holder' | 'services' | 'instances'> {
     const connections = [...this.#namespaces.values()].flatMap((one) => one.connection ?? [])
     const silences = connections.filter(({ isOpen }) => !isOpen).map(({ since }) => since)
-    if (this.#namesFaultSince !== undefined) silences.push(this.#namesFaultSince)
+    if (this.#names.faultSince !== undefined) silences.push(this.#names.faultSince)
     return {
       given: this.#namespaces.values().reduce((sum, one) => sum + one.givenCount, 0),
       configs: this.#configs.values().reduce((sum, one) => sum + one.count, 0),
       configFaults: () => this.#configFaults(),
       requests: this.#requests,
       connections,
-      namesFault: this.#namesFault,
+      namesFault: this.#names.fault,
       cutSince: silences.length === 0 ? undefined : Math.min(...silences),
       faults: () => this.#faults(),
-      leftOut: this.#leftOut,
+      leftOut: this.#names.leftOut,
     }
   }
 
@@ -199,7 +194,7 @@ export class Bridge implements Disposable {
   #rest(): void {
     this.#isOver = true
     this.#ticking[Symbol.dispose]()
-    this.#reading?.[Symbol.dispose]()
+    this.#names[Symbol.dispose]()
     for (const one of this.#configs.values()) one[Symbol.dispose]()
   }
 
@@ -220,7 +215,7 @@ export class Bridge implements Disposable {
   #namespaceOf(id: NamespaceId): BridgedNamespace {
     const known = this.#namespaces.get(id)
     if (known !== undefined) return known
-    const parts = { ...this.#parts, census: this.#censusOf(id) }
+    const parts = { ...this.#parts, census: this.#names.censusOf(id) }
     const made = new BridgedNamespace(id, this.#other, parts, this.#options)
     this.#namespaces.set(id, made)
     this.#turns.add(made)
@@ -250,68 +245,18 @@ export class Bridge implements Disposable {
     }
   }
 
-  /** Never rejects. */
-  async #readNames(): Promise<void> {
-    const { clock } = this.#parts
-    this.#spentMs = 0
-    let fault: string | undefined
-    let leftOut = 0
-    try {
-      const { namespaces } = this.#options
-      const ids =
-        namespaces.length > 0 ? namespaces : await this.#timed(() => this.#other.namespaces())
-      if (this.#options.configs === 'follow') this.#followConfigs(ids)
-      for (const id of ids) {
-        // One without a right hides no other one.
-        const read = await this.#readNamesOf(id)
-        if (typeof read === 'string') fault ??= read
-        else leftOut += read
-      }
-    } catch (error) {
-      fault = messageOf(error)
-    }
-    if (this.#isOver) return
-    this.#leftOut = leftOut
-    this.#namesFault = fault
-    this.#namesFaultSince =
-      fault === undefined ? undefined : (this.#namesFaultSince ?? clock.wall())
-    const pauses = Array.from(this.#censuses.values(), (one) => one.pauseMs(clock.now()))
-    const usualMs = fault === undefined && pauses.length > 0 ? Math.min(...pauses) : RETRY_MS
-    const pauseMs = Math.max(usualMs, NAMES_SHARE * this.#spentMs)
-    this.#reading = clock.after(millis(pauseMs), () => void this.#readNames())
-  }
-
-  /** The wait for a request that fails says nothing about the length of the lists. */
-  async #timed<T>(request: () => Promise<T>): Promise<T> {
-    const { clock } = this.#parts
-    const began = clock.now()
-    const answer = await request()
-    this.#spentMs += clock.now() - began
-    return answer
-  }
-
   #followConfigs(ids: readonly NamespaceId[]): void {
+    if (this.#options.configs !== 'follow') return
     for (const id of ids) {
       if (this.#isOver || this.#configs.has(id)) continue
       this.#configs.set(id, new FollowedConfigs(id, this.#other, this.#parts, this.#options))
     }
   }
 
-  /** How many services there is no room for, or what is wrong. */
-  async #readNamesOf(id: NamespaceId): Promise<number | string> {
+  /** Follows the services that were read. Answers how many there is no room for. */
+  #take(id: NamespaceId, all: readonly Counted[]): number {
     const { clock } = this.#parts
-    const census = this.#censusOf(id)
-    let all: readonly Counted[]
-    try {
-      const expected = census.expected(clock.now())
-      const count = (): Promise<number> => this.#other.countServices(id)
-      if (expected !== undefined && expected === (await this.#timed(count))) return 0
-      census.begin(clock.now())
-      all = await this.#timed(() => this.#other.services(id))
-    } catch (error) {
-      return `${id}: ${messageOf(error)}`
-    }
-    if (this.#isOver) return 0
+    const census = this.#names.censusOf(id)
     const wanted = all.map(({ ref }) => ref).filter((ref) => this.#options.takes.has(ref))
     this.#namespaces.get(id)?.keep(wanted)
     const fresh = wanted.filter((ref) => this.find(ref) === undefined)
@@ -322,12 +267,6 @@ export class Bridge implements Disposable {
     if (census.end(clock.now(), all.length, areFollowed)) this.#namespaces.get(id)?.compare(all)
     this.#ask()
     return Math.max(0, fresh.length - room)
-  }
-
-  #censusOf(id: NamespaceId): Census {
-    const census = this.#censuses.get(id) ?? new Census()
-    this.#censuses.set(id, census)
-    return census
   }
 
   get #size(): number {

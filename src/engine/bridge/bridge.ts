@@ -6,14 +6,10 @@ import { servicesOf, type ServiceRef } from '../../core/registry/state.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import { millis } from '../../kernel/ids.ts'
 import type { Clock, OtherRegistry } from '../ports.ts'
-import {
-  BridgedNamespace,
-  type ConnectionReading,
-  type Fault,
-  type NamespaceParts,
-} from './bridged-namespace.ts'
+import { BridgedNamespace, type Fault, type NamespaceParts } from './bridged-namespace.ts'
 import type { ConfigStore } from '../configs/store.ts'
 import type { BridgedOptions, BridgedService } from './bridged-service.ts'
+import type { ConnectionReading } from './connection-state.ts'
 import { FollowedConfigs, type FollowParts } from './followed-configs.ts'
 import { NameRounds } from './name-rounds.ts'
 import { Subscribers, type Subscriber } from './subscribers.ts'

@@ -9,6 +9,7 @@ import type { Clock, OtherConnection, OtherRegistry, Telemetry } from '../ports.
 import { ignore, messageOf } from '../../kernel/errors.ts'
 import { takeOldest } from '../../kernel/oldest.ts'
 import { BridgedService, type BridgedOptions, type BridgedParts } from './bridged-service.ts'
+import { ConnectionState, type ConnectionReading } from './connection-state.ts'
 import { DubboConfigs, type DubboParts } from './dubbo-configs.ts'
 import { FirstGifts } from './first-gifts.ts'
 import { isRefusal } from './lost.ts'
@@ -34,16 +35,6 @@ interface Followed {
   refusal: string | undefined
 }
 
-/** How the connection for a namespace does. Wall time. */
-export interface ConnectionReading {
-  readonly namespace: NamespaceId
-  readonly isOpen: boolean
-  readonly since: number
-  readonly server: string | undefined
-  /** Why there is no connection. */
-  readonly reason: string | undefined
-}
-
 /** Why a service, or some of its instances, are not here. */
 export interface Fault {
   readonly ref: ServiceRef
@@ -66,10 +57,10 @@ export class BridgedNamespace implements Disposable {
   readonly #dubbo: DubboConfigs
   readonly #firstLists = new FirstLists()
   readonly #firstGifts = new FirstGifts()
+  readonly #state: ConnectionState
   #connection: OtherConnection | undefined
   /** Counts connections: what was asked on an older one says nothing. */
   #epoch = 0
-  #state: Omit<ConnectionReading, 'namespace'>
 
   constructor(
     id: NamespaceId,
@@ -83,8 +74,7 @@ export class BridgedNamespace implements Disposable {
     this.#options = options
     this.#agenda = new Agenda(parts.clock.now())
     this.#dubbo = new DubboConfigs(id, other, parts, options.name)
-    const since = parts.clock.wall()
-    this.#state = { isOpen: false, since, server: undefined, reason: undefined }
+    this.#state = new ConnectionState(options.name, id, parts)
   }
 
   get size(): number {
@@ -93,7 +83,7 @@ export class BridgedNamespace implements Disposable {
 
   /** Undefined: it has nothing to ask for. */
   get connection(): ConnectionReading | undefined {
-    return this.#connection && { namespace: this.id, ...this.#state }
+    return this.#connection && this.#state.read()
   }
 
   *faults(): Iterable<Fault> {
@@ -266,11 +256,10 @@ export class BridgedNamespace implements Disposable {
   }
 
   #open(server: string): Promise<void> {
-    const { clock, telemetry } = this.#parts
+    const { clock } = this.#parts
     this.#epoch += 1
     this.#firstLists.begin(clock.now())
-    this.#state = { isOpen: true, since: clock.wall(), server, reason: undefined }
-    telemetry.event('info', 'bridge_connected', { ...this.#facts, server })
+    this.#state.open(server)
     const given = this.#firstGifts.begin(clock.now())
     this.#waiting.clear()
     for (const followed of this.#services.values()) {
@@ -284,12 +273,9 @@ export class BridgedNamespace implements Disposable {
   }
 
   #lose(reason: string): void {
-    const { clock, telemetry } = this.#parts
-    const { isOpen, since, server } = this.#state
+    const { isOpen } = this.#state
     this.#epoch += 1
-    const isNews = isOpen || this.#state.reason === undefined
-    this.#state = { isOpen: false, since: isOpen ? clock.wall() : since, server, reason }
-    if (isNews) telemetry.event('warn', 'bridge_cut', { ...this.#facts, reason })
+    this.#state.lose(reason)
     if (isOpen) for (const followed of this.#services.values()) this.#silence(followed)
   }
 
@@ -309,9 +295,5 @@ export class BridgedNamespace implements Disposable {
   #wait(followed: Followed): void {
     followed.askAt = Infinity
     this.#waiting.add(followed)
-  }
-
-  get #facts(): { readonly bridge: string; readonly namespace: string } {
-    return { bridge: this.#options.name, namespace: this.id }
   }
 }

@@ -6,9 +6,9 @@ import { withFields } from '../../core/nacos/params.ts'
 import { parsePublication } from '../../core/nacos/parse-config.ts'
 import { PUBLIC, type NamespaceId } from '../../core/registry/ids.ts'
 import type { FollowedHears, FollowedSource } from '../../engine/ports.ts'
+import { orUndefined } from '../../kernel/refused.ts'
 import type { Nacos } from '../import/nacos.ts'
 import { undefinedIfGone } from '../import/nacos.ts'
-import { orUndefined } from '../settings/kinds-many.ts'
 
 type Ask = <T>(run: (nacos: Nacos) => Promise<T>) => Promise<T>
 

@@ -19,9 +19,9 @@ import type {
   OtherRegistry,
 } from '../../engine/ports.ts'
 import { CairnError, ignore } from '../../kernel/errors.ts'
+import { orUndefined } from '../../kernel/refused.ts'
 import type { ServiceName } from '../import/forms.ts'
 import { openNacos, type Nacos } from '../import/nacos.ts'
-import { orUndefined } from '../settings/kinds-many.ts'
 import { FollowedNacos } from './followed-source.ts'
 
 /** A Nacos or a Cairn: names of its services over HTTP, their instances over gRPC. */

@@ -2,8 +2,6 @@ import { parseNamespaceId, type NamespaceId } from '../../core/registry/ids.ts'
 import { orUndefined } from '../../kernel/refused.ts'
 import { ok, problem, showRaw, showText, stringKind, type Kind, type Raw } from './kinds.ts'
 
-export { orUndefined }
-
 /** Entries of a list or a table: above this it is a mistake, not a configuration. */
 const ENTRIES_MAX = 1_000
 

@@ -115,18 +115,25 @@ export async function request(url: string | URL, init: RequestInit): Promise<Res
 
 const OWN_CA = 'If it is yours, name the file with its certificate in NODE_EXTRA_CA_CERTS'
 
+/** The size up to which a body is sent at once, so that a refusal of it is heard; bytes. */
+const SMALL_BYTES = 65_536
+
+async function isLarge({ body }: RequestInit): Promise<boolean> {
+  return (await new Response(body).blob()).size > SMALL_BYTES
+}
+
 /** Throws for every answer but 200; `explain` says why, and what to do. */
 export async function askServer(
   url: string | URL,
   init: RequestInit,
   explain: Explain = refusedBy,
 ): Promise<Response> {
-  const response = await request(url, init).catch((error: unknown) => {
+  const response = await request(url, init).catch(async (error: unknown) => {
     const cause = error instanceof Error ? (error.cause ?? error) : error
     const reason = messageOf(cause)
     const { origin } = new URL(url)
     // The server ends the connection when it has read enough.
-    if (/EPIPE|ECONNRESET/.test(reason) && init.body !== undefined) {
+    if (/EPIPE|ECONNRESET/.test(reason) && (await isLarge(init))) {
       const advice = 'the request may be too large (http.body_max)'
       throw new CairnError(
         'too_large',

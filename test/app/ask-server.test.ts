@@ -1,0 +1,38 @@
+import { once } from 'node:events'
+import { createServer, type RequestListener } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { expect, onTestFinished, test } from 'vitest'
+import { ConfigApi, sendOwn } from '../../src/app/config/api.ts'
+
+/** The URL of a server that is no Cairn. */
+async function serve(answer: RequestListener): Promise<string> {
+  const server = createServer(answer).listen(0, '127.0.0.1')
+  onTestFinished(() => {
+    server.close()
+    server.closeAllConnections()
+  })
+  await once(server, 'listening')
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+}
+
+const reset: RequestListener = ({ socket }) => void socket.resetAndDestroy()
+
+test('a connection that is reset after a small body means that no server answers', async () => {
+  const url = await serve(reset)
+  for (const form of [{}, { serviceName: 'orders', ip: '10.0.0.7', port: '80' }]) {
+    await expect(sendOwn(url, 'POST', 'instance/drain', form)).rejects.toMatchObject({
+      code: 'unavailable',
+      message: expect.stringContaining(`no server answers at ${url}: `) as unknown,
+    })
+  }
+})
+
+test('a connection that is reset under a large form or file names the limit', async () => {
+  const api = new ConfigApi(await serve(reset), '')
+  const content = 'x'.repeat(100_000)
+  const form = new FormData()
+  form.set('file', new Blob([content]), 'configs.zip')
+  const advice = { code: 'too_large', message: expect.stringContaining('http.body_max') as unknown }
+  await expect(api.post('config', { content })).rejects.toMatchObject(advice)
+  await expect(api.upload('config/import', form)).rejects.toMatchObject(advice)
+})

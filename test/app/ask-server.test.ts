@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
-import { ConfigApi, sendOwn } from '../../src/app/config/api.ts'
+import { ConfigApi, readOwn, seenNamespaces, sendOwn } from '../../src/app/config/api.ts'
 
 /** The URL of a server that is no Cairn. */
 async function serve(answer: RequestListener): Promise<string> {
@@ -35,4 +35,21 @@ test('a connection that is reset under a large form or file names the limit', as
   const advice = { code: 'too_large', message: expect.stringContaining('http.body_max') as unknown }
   await expect(api.post('config', { content })).rejects.toMatchObject(advice)
   await expect(api.upload('config/import', form)).rejects.toMatchObject(advice)
+})
+
+test('a page in place of JSON means that no Cairn answers at that address', async () => {
+  const url = await serve((_, response) => void response.end('<html>Please sign in</html>'))
+  const withKey = url.replace('//', '//:secret@')
+  const questions = [
+    () => readOwn(withKey, 'cluster'),
+    () => sendOwn(withKey, 'POST', 'instance/drain'),
+    () => seenNamespaces(withKey),
+    () => new ConfigApi(withKey, '').own('versions', { dataId: 'a' }),
+  ]
+  for (const ask of questions) {
+    await expect(ask()).rejects.toMatchObject({
+      code: 'unavailable',
+      message: expect.stringContaining(`no Cairn answers at ${url}: `) as unknown,
+    })
+  }
 })

@@ -257,5 +257,9 @@ export async function sendOwn(
   const body = new URLSearchParams(form)
   const hasBody = method === 'POST' || method === 'PUT'
   if (!hasBody) target.search = body.toString()
-  return (await askServer(target, hasBody ? { method, body } : { method })).json()
+  const response = await askServer(target, hasBody ? { method, body } : { method })
+  const answer = parseJson(await response.text())
+  if (answer !== undefined) return answer
+  const why = 'the answer is not JSON. Is it the address of a proxy or of another program?'
+  throw new CairnError('unavailable', `no Cairn answers at ${target.origin}: ${why}`)
 }

@@ -19,7 +19,6 @@ export function Alone({ members }: Pick<Cluster, 'members'>) {
   ] as const
   return (
     <>
-      {' '}
       <div class="head">
         <div>
           <h1>{texts.alone}</h1>

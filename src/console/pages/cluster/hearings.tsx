@@ -39,8 +39,7 @@ function Heard({ name, state, silentMs }: Hearing) {
       icon={ICONS[state]}
       text={
         <>
-          <b>{name}</b>
-          {time}
+          <b>{name}</b> {time}
         </>
       }
     />

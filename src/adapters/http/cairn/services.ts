@@ -31,7 +31,16 @@ export function servicesEndpoint(front: HttpFront): Served {
   })
 }
 
-const STATES = ['trouble', 'unhealthy', 'draining', 'off', 'empty'] as const
+type State = NonNullable<ServicesAsked['state']>
+
+/** A record, so that a missing state is a type error. */
+const STATES = Object.values<State>({
+  trouble: 'trouble',
+  unhealthy: 'unhealthy',
+  draining: 'draining',
+  off: 'off',
+  empty: 'empty',
+} satisfies { readonly [One in State]: One })
 
 function parseState(params: Params): ServicesAsked['state'] {
   const text = optional(params, 'state')

@@ -52,6 +52,41 @@ describe.skipIf(!HAS_CHROMIUM)('instances in the console (skipped without Chromi
     })
   })
 
+  test('what is selected or typed while a weight is being saved stays', async () => {
+    const api = new NacosApi(server().url)
+    for (const ip of ['10.0.0.1', '10.0.0.2']) await api.register('slow', ip, 80)
+    await browser.visit(pageOf('slow'), async (page) => {
+      const field = page.getByLabel('Weight of 10.0.0.1:80')
+      const unsaved = page.getByRole('button', { name: 'Save weights' })
+      await field.fill('2')
+      // A slow network: no question for the service is answered, and a save when the test says so.
+      await page.route('**/cairn/v1/service?*', () => {})
+      const saveDuring = async (meanwhile: () => Promise<void>): Promise<void> => {
+        const held = Promise.withResolvers<() => Promise<void>>()
+        await page.route('**/service/weights', (route) => held.resolve(() => route.continue()))
+        await unsaved.waitFor()
+        await field.press('Enter')
+        const letGo = await held.promise
+        await meanwhile()
+        await letGo()
+      }
+      await saveDuring(() => field.press('Control+a'))
+      await unsaved.waitFor({ state: 'detached' })
+      expect(await field.inputValue()).toBe('2')
+      await page.keyboard.type('0')
+      expect(await field.inputValue()).toBe('0')
+      const other = page.getByLabel('Weight of 10.0.0.2:80')
+      await saveDuring(async () => {
+        await other.fill('4')
+        await other.blur()
+      })
+      // The head counts instances with a share: the page has the answer when it says one of two.
+      await page.getByText('answers with 1 of 2 instances').waitFor()
+      expect(await other.inputValue()).toBe('4')
+      expect(await unsaved.count()).toBe(1)
+    })
+  })
+
   test('the second half of a double click in a menu hits nothing below', async () => {
     const api = new NacosApi(server().url)
     for (const last of [1, 2, 3, 4, 5, 6]) await api.register('twice', `10.0.0.${last}`, 80)

@@ -1,4 +1,4 @@
-import type { Instance, Weights } from '../../api/answers.ts'
+import type { Instance, Service, Weights } from '../../api/answers.ts'
 import { Refusal, send, sendJson } from '../../api/client.ts'
 import { attempt } from '../../frame/attempt.ts'
 import { question } from '../../frame/question.tsx'
@@ -16,11 +16,13 @@ export class Actions {
   readonly #service: UsedService
   /** Asks for the service again. */
   readonly #again: () => void
+  readonly #put: (service: Service) => void
 
-  constructor(which: Which, service: UsedService, again: () => void) {
+  constructor(which: Which, service: UsedService, again: () => void, put: (now: Service) => void) {
     this.#which = which
     this.#service = service
     this.#again = again
+    this.#put = put
   }
 
   async drain(instance: Instance): Promise<void> {
@@ -85,7 +87,9 @@ export class Actions {
   async #weigh(weights: Weights['weights'], mayUndo: boolean): Promise<boolean> {
     const texts = serviceTexts()
     const asked = { ...this.#which, weights }
-    const saving = sendJson('PUT', 'cairn/v1/service/weights', asked).catch((error: unknown) => {
+    const sending = sendJson<Service>('PUT', 'cairn/v1/service/weights', asked)
+    // The old weight must not come back for a moment: a field with a new text loses its selection.
+    const saving = sending.then(this.#put, (error: unknown) => {
       const isConflict = error instanceof Refusal && error.status === 409
       throw isConflict ? new Refusal(409, texts.weightsChanged) : error
     })

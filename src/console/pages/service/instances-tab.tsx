@@ -20,8 +20,8 @@ import { isClear } from './drained.ts'
 import { InstanceRow } from './instance-row.tsx'
 import { MetadataDialog, ServiceMetadata } from './metadata.tsx'
 import { remove } from './remove.ts'
-import type { TabProps } from './which.ts'
-import { sharesOf, weightFor, type Draft } from './shares.ts'
+import type { SavingProps } from './which.ts'
+import { sharesOf, typedSince, weightFor, type Draft } from './shares.ts'
 import { serviceTexts } from './texts.tsx'
 import { UseService } from './use-service.tsx'
 import { concerns, keyOf } from './which.ts'
@@ -31,7 +31,7 @@ const NO_DRAFT: Draft = new Map()
 /** What the server writes down a moment after a time that it has named; ms. */
 const SOON_MS = 500
 
-export function InstancesTab({ which, service, again }: TabProps) {
+export function InstancesTab({ which, service, again, put }: SavingProps) {
   const texts = serviceTexts()
   const { serviceName, groupName } = which
   const changes = useAnswer<Changes>('cairn/v1/changes', { ...which, limit: 50 }, concerns(which))
@@ -60,7 +60,7 @@ export function InstancesTab({ which, service, again }: TabProps) {
               )}
             </div>
           ) : (
-            <Instances {...{ which, service, again }} />
+            <Instances {...{ which, service, again, put }} />
           )}
         </section>
         <UseService which={which} service={service} />
@@ -82,11 +82,11 @@ function groupOf(groupName: string): string {
   return groupName === 'DEFAULT_GROUP' ? '' : ` --group ${groupName}`
 }
 
-function Instances({ which, service, again }: TabProps) {
+function Instances({ which, service, again, put }: SavingProps) {
   const texts = serviceTexts()
   const [draft, setDraft] = useState(NO_DRAFT)
   const [edited, setEdited] = useState<Instance>()
-  const actions = useMemo(() => new Actions(which, service, again), [which, service])
+  const actions = useMemo(() => new Actions(which, service, again, put), [which, service])
   const shareOf = useMemo(() => sharesOf(service, draft), [service, draft])
   const weigh = (instance: Instance, weight: number | undefined): void => {
     const next = new Map(draft)
@@ -95,7 +95,7 @@ function Instances({ which, service, again }: TabProps) {
     setDraft(next)
   }
   const save = async (): Promise<void> => {
-    if (draft.size > 0 && (await actions.weigh(draft))) setDraft(NO_DRAFT)
+    if (draft.size > 0 && (await actions.weigh(draft))) setDraft((now) => typedSince(draft, now))
   }
   const { instances } = service
   const all = countOf(service)

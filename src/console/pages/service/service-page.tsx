@@ -71,7 +71,7 @@ function OneService({ which, tab }: { which: Which; tab: Tab }) {
           service && (
             <>
               {!mayWriteServices.value && <p class="note above">{frameTexts().mayOnlyRead}</p>}
-              <Body which={which} service={service} again={asked.again} />
+              <Body which={which} service={service} again={asked.again} put={asked.put} />
             </>
           )
         }

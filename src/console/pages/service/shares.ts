@@ -7,6 +7,11 @@ const DIGITS = 4
 /** New weights that are typed and not yet saved, by instance. */
 export type Draft = ReadonlyMap<string, number>
 
+/** The weights that were typed while `saved` was on its way. */
+export function typedSince(saved: Draft, now: Draft): Draft {
+  return new Map([...now].filter(([key, weight]) => saved.get(key) !== weight))
+}
+
 type Answered = Pick<Service, 'instances' | 'isFailOpen'>
 
 /** What part of the answers each instance would get with these weights. */

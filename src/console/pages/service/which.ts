@@ -21,6 +21,12 @@ export interface TabProps {
   readonly again: () => void
 }
 
+/** What the tab that saves weights gets. */
+export interface SavingProps extends TabProps {
+  /** Shows the service as the answer to a change has it. */
+  readonly put: (service: Service) => void
+}
+
 /** Words of the API for one of its instances. */
 export function paramsOf(which: Which, instance: Instance): Params {
   const { ip, port, cluster, isEphemeral } = instance

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { ConfigRow } from '../../src/console/api/answers.ts'
+import type { ConfigRow } from '../../src/console/api/configs.ts'
 import { isSecret, planOf } from '../../src/console/pages/copying/plan.ts'
 
 function row(name: string, md5: string, isEncrypted = false): ConfigRow {

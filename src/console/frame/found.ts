@@ -1,4 +1,5 @@
-import type { Configs, Services } from '../api/answers.ts'
+import type { Services } from '../api/answers.ts'
+import type { Configs } from '../api/configs.ts'
 import type { Explained } from '../api/dns.ts'
 import { me, namespace } from '../api/me.ts'
 import { useAnswer } from '../api/use-answer.ts'

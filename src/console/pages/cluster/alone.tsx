@@ -1,4 +1,4 @@
-import type { Cluster } from '../../api/answers.ts'
+import type { Cluster } from '../../api/cluster.ts'
 import { me } from '../../api/me.ts'
 import { Copyable } from '../../parts/copyable.tsx'
 import { Panel } from '../../parts/panel.tsx'

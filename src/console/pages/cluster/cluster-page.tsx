@@ -1,4 +1,4 @@
-import type { Cluster, Member } from '../../api/answers.ts'
+import type { Cluster, Member } from '../../api/cluster.ts'
 import { me } from '../../api/me.ts'
 import { useAnswer } from '../../api/use-answer.ts'
 import { usePulse } from '../../api/use-pulse.ts'

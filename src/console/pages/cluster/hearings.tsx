@@ -1,4 +1,4 @@
-import type { Hearing, Member } from '../../api/answers.ts'
+import type { Hearing, Member } from '../../api/cluster.ts'
 import { Panel } from '../../parts/panel.tsx'
 import { Status } from '../../parts/state.tsx'
 import { Table } from '../../parts/table.tsx'

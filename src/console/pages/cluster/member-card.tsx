@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact'
-import type { Member } from '../../api/answers.ts'
+import type { Member } from '../../api/cluster.ts'
 import { Status } from '../../parts/state.tsx'
 import { Day, Time } from '../../parts/time.tsx'
 import { MemberState } from './member-state.tsx'

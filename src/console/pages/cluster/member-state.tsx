@@ -1,4 +1,4 @@
-import type { Member } from '../../api/answers.ts'
+import type { Member } from '../../api/cluster.ts'
 import { Status } from '../../parts/state.tsx'
 import { stateOf } from './members.ts'
 import { clusterTexts } from './texts.ts'

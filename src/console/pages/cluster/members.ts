@@ -1,4 +1,4 @@
-import type { Member } from '../../api/answers.ts'
+import type { Member } from '../../api/cluster.ts'
 
 /** What to call it. */
 export function nameOf({ name, address }: Member): string {

@@ -1,4 +1,4 @@
-import type { Hearing, Member } from '../../api/answers.ts'
+import type { Hearing, Member } from '../../api/cluster.ts'
 
 const RANKS = { dead: 0, suspect: 1, alive: 3 } as const
 /** The rank of a member that does not say whom it hears. */

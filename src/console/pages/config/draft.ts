@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks'
-import type { ConfigText } from '../../api/answers.ts'
+import type { ConfigText } from '../../api/configs.ts'
 import { keep, recall } from '../../frame/memory.ts'
 import type { Which } from '../configs/publish.ts'
 import { linesOf } from './lines.ts'

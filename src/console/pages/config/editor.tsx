@@ -20,7 +20,7 @@ import {
 } from '@codemirror/view'
 import { classHighlighter } from '@lezer/highlight'
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks'
-import type { Checked } from '../../api/answers.ts'
+import type { Checked } from '../../api/configs.ts'
 import { BLANKS, enterFor, writtenIn } from './blanks.ts'
 import { languageOf } from './code.ts'
 import { LOOK } from './editor-look.ts'

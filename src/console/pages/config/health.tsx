@@ -1,4 +1,4 @@
-import type { Checked } from '../../api/answers.ts'
+import type { Checked } from '../../api/configs.ts'
 import { Status } from '../../parts/state.tsx'
 import { configTexts } from './texts.ts'
 

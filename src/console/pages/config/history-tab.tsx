@@ -1,4 +1,4 @@
-import type { ConfigText, ConfigVersion } from '../../api/answers.ts'
+import type { ConfigText, ConfigVersion } from '../../api/configs.ts'
 import { ask } from '../../api/client.ts'
 import { mayWriteConfigs, otherSpaces } from '../../api/me.ts'
 import { useAnswer } from '../../api/use-answer.ts'

@@ -1,4 +1,4 @@
-import type { Checked } from '../../api/answers.ts'
+import type { Checked } from '../../api/configs.ts'
 import { language } from '../../texts.ts'
 
 /** Texts by the codes of mistakes. The server says them in English. */

@@ -1,4 +1,4 @@
-import type { ConfigVersion } from '../../api/answers.ts'
+import type { ConfigVersion } from '../../api/configs.ts'
 import { linkTo } from '../../frame/address.ts'
 import { Panel } from '../../parts/panel.tsx'
 import { Status } from '../../parts/state.tsx'

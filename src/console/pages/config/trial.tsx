@@ -1,5 +1,5 @@
 import { useRef, useState } from 'preact/hooks'
-import type { Config } from '../../api/answers.ts'
+import type { Config } from '../../api/configs.ts'
 import { ask } from '../../api/client.ts'
 import { mayWriteConfigs } from '../../api/me.ts'
 import { goTo } from '../../frame/address.ts'

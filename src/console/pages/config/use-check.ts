@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks'
-import type { Checked } from '../../api/answers.ts'
+import type { Checked } from '../../api/configs.ts'
 import { send } from '../../api/client.ts'
 import { question } from '../../frame/question.tsx'
 import { language } from '../../texts.ts'

@@ -1,5 +1,6 @@
 import { useEffect, useState } from 'preact/hooks'
-import type { Change, ConfigClients } from '../../api/answers.ts'
+import type { Change } from '../../api/answers.ts'
+import type { ConfigClients } from '../../api/configs.ts'
 import { useAnswer, type Asked } from '../../api/use-answer.ts'
 import { usePulse } from '../../api/use-pulse.ts'
 import { CONFIG, type Which } from '../configs/publish.ts'

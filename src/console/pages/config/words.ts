@@ -1,4 +1,4 @@
-import type { ConfigVersion, Published } from '../../api/answers.ts'
+import type { ConfigVersion, Published } from '../../api/configs.ts'
 import { clockTime, dateText } from '../../texts.ts'
 import { configTexts } from './texts.ts'
 

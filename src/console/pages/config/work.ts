@@ -1,5 +1,5 @@
 import { useEffect, useMemo, useState } from 'preact/hooks'
-import type { Config, ConfigClients, ConfigVersion, ConfigVersions } from '../../api/answers.ts'
+import type { Config, ConfigClients, ConfigVersion, ConfigVersions } from '../../api/configs.ts'
 import { ask } from '../../api/client.ts'
 import { useAnswer, type Asked } from '../../api/use-answer.ts'
 import { attempt, wordsOf } from '../../frame/attempt.ts'

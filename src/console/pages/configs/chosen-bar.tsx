@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import type { ConfigRow } from '../../api/answers.ts'
+import type { ConfigRow } from '../../api/configs.ts'
 import { download } from '../../api/client.ts'
 import { mayWriteConfigs, otherSpaces } from '../../api/me.ts'
 import { goTo, linkTo, namespaceId } from '../../frame/address.ts'

@@ -1,5 +1,5 @@
 import { useMemo } from 'preact/hooks'
-import type { ConfigRow, Configs } from '../../api/answers.ts'
+import type { ConfigRow, Configs } from '../../api/configs.ts'
 import { hasOthers, mayWriteConfigs, namespace } from '../../api/me.ts'
 import { useAnswer } from '../../api/use-answer.ts'
 import { address, linkTo, namespaceId, refine } from '../../frame/address.ts'

@@ -1,4 +1,4 @@
-import type { Config } from '../../api/answers.ts'
+import type { Config } from '../../api/configs.ts'
 import { send } from '../../api/client.ts'
 
 /** Names a config, as parameters. */

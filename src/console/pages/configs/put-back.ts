@@ -1,4 +1,4 @@
-import type { Config } from '../../api/answers.ts'
+import type { Config } from '../../api/configs.ts'
 import { ask, Refusal } from '../../api/client.ts'
 import { CONFIG, publish, removeConfig, type Which } from './publish.ts'
 import { configsTexts } from './texts.ts'

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import type { ConfigRow } from '../../api/answers.ts'
+import type { ConfigRow } from '../../api/configs.ts'
 import { send } from '../../api/client.ts'
 import { hasOthers } from '../../api/me.ts'
 import { namespaceId } from '../../frame/address.ts'

@@ -1,4 +1,4 @@
-import type { Config, ConfigClients } from '../../api/answers.ts'
+import type { Config, ConfigClients } from '../../api/configs.ts'
 import { ask } from '../../api/client.ts'
 import { attempt } from '../../frame/attempt.ts'
 import { question } from '../../frame/question.tsx'

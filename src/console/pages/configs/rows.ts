@@ -1,4 +1,4 @@
-import type { ConfigRow } from '../../api/answers.ts'
+import type { ConfigRow } from '../../api/configs.ts'
 
 /** `job-2` comes before `job-10`. */
 const ORDER = new Intl.Collator('en', { numeric: true })

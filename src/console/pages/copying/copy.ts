@@ -1,5 +1,5 @@
 import { signal } from '@preact/signals'
-import type { Config } from '../../api/answers.ts'
+import type { Config } from '../../api/configs.ts'
 import { ask } from '../../api/client.ts'
 import { attempt, wordsOf } from '../../frame/attempt.ts'
 import { toast } from '../../frame/toast.tsx'

@@ -1,6 +1,6 @@
 import type { ComponentChildren, ComponentProps } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
-import type { Configs } from '../../api/answers.ts'
+import type { Configs } from '../../api/configs.ts'
 import { mayWriteConfigs, spaceName } from '../../api/me.ts'
 import { useAnswer } from '../../api/use-answer.ts'
 import { address, linkTo, namespaceId, refine } from '../../frame/address.ts'

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import type { Config } from '../../api/answers.ts'
+import type { Config } from '../../api/configs.ts'
 import { ask } from '../../api/client.ts'
 import { spaceName } from '../../api/me.ts'
 import { address, linkTo, namespaceId } from '../../frame/address.ts'

@@ -1,5 +1,5 @@
 import { signal } from '@preact/signals'
-import type { Unpacked } from '../../api/answers.ts'
+import type { Unpacked } from '../../api/configs.ts'
 import { upload, urlOf } from '../../api/client.ts'
 import { mayWriteConfigs } from '../../api/me.ts'
 import { namespaceId } from '../../frame/address.ts'

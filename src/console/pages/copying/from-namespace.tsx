@@ -1,5 +1,6 @@
 import { useMemo } from 'preact/hooks'
-import type { Configs, Me } from '../../api/answers.ts'
+import type { Me } from '../../api/answers.ts'
+import type { Configs } from '../../api/configs.ts'
 import { otherSpaces } from '../../api/me.ts'
 import { useAnswer } from '../../api/use-answer.ts'
 import { address, linkTo, namespaceId, refine } from '../../frame/address.ts'

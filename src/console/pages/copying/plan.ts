@@ -1,4 +1,4 @@
-import type { Config, ConfigRow, ConfigText } from '../../api/answers.ts'
+import type { Config, ConfigRow, ConfigText } from '../../api/configs.ts'
 import { keyOf } from '../configs/rows.ts'
 
 /** A config that may be copied: of another namespace, or of an archive. */

@@ -1,4 +1,4 @@
-import type { Cluster } from '../../api/answers.ts'
+import type { Cluster } from '../../api/cluster.ts'
 import { useAnswer } from '../../api/use-answer.ts'
 import { usePulse } from '../../api/use-pulse.ts'
 import { linkTo } from '../../frame/address.ts'

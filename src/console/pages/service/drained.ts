@@ -1,7 +1,7 @@
 import type { Instance } from '../../api/answers.ts'
 import { serverNow } from '../../api/client.ts'
 import { hasOthers } from '../../api/me.ts'
-import { drainTexts } from './texts.tsx'
+import { drainTexts } from './note-texts.tsx'
 import type { UsedService } from './which.ts'
 
 /** True: no cache of DNS has it. One that is off is drained until the same time. */

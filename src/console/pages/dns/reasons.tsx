@@ -3,7 +3,8 @@ import { Panel } from '../../parts/panel.tsx'
 import { refusedTexts } from '../../parts/refused-texts.ts'
 import { Status } from '../../parts/state.tsx'
 import { Table } from '../../parts/table.tsx'
-import { dnsTexts, reasonTexts } from './texts.tsx'
+import { reasonTexts } from './reason-texts.ts'
+import { dnsTexts } from './texts.tsx'
 
 /** Each instance of the service: whether it is in the answer, and why. */
 export function Reasons({ explained }: { explained: Explained }) {

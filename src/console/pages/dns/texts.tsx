@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact'
-import type { Explained, ExplainedInstance } from '../../api/dns.ts'
+import type { Explained } from '../../api/dns.ts'
 import { inBoth, number, percent, plural } from '../../texts.ts'
 
 type Area = NonNullable<Explained['decided']>['area']
@@ -202,52 +202,6 @@ export const dnsTexts = inBoth(
     no: '不返回',
     notThisTime: '本次未选中',
     onlyFirst: (some, all) => `这里只有 ${number(all)} 个实例中的 ${number(some)} 个。`,
-  },
-)
-
-/** Why an instance is in the answer, or is not. */
-export const reasonTexts = inBoth<Readonly<Record<ExplainedInstance['reason'], string>>>(
-  {
-    healthy: 'healthy',
-    leaving: 'draining, and still answered for a moment',
-    protect_threshold: 'unhealthy, but too few others are healthy',
-    fail_open: 'unhealthy, but no other one is healthy',
-    silent: 'it sends no heartbeats',
-    check_failed: 'its health check fails',
-    unhealthy: 'its client or an operator says that it is unhealthy',
-    disabled: 'switched off',
-    weight_zero: 'its weight is 0',
-    drained: 'drained',
-    no_address: 'it has a host name, and this type needs an address',
-    no_target: 'its host is neither an address nor a name',
-    wrong_family: 'its address is not of this type',
-    other_cluster: 'it is not in the cluster that the name says',
-    other_protocol: 'it does not have the protocol or port that the name says',
-    not_local: 'the cluster of the client answers',
-    far: 'in another data centre; some here are healthy',
-    not_chosen: 'healthy, others were chosen',
-    no_room: 'healthy, but the answer was full',
-  },
-  {
-    healthy: '健康',
-    leaving: '正在摘流，暂时仍会返回',
-    protect_threshold: '不健康，但其他健康实例太少',
-    fail_open: '不健康，但没有健康的实例',
-    silent: '没有心跳',
-    check_failed: '健康检查失败',
-    unhealthy: '它的客户端或运维人员标记为不健康',
-    disabled: '已下线',
-    weight_zero: '权重为 0',
-    drained: '已摘流',
-    no_address: '注册的是主机名，而此类型需要地址',
-    no_target: '主机既不是地址也不是有效名称',
-    wrong_family: '地址不属于此类型',
-    other_cluster: '不在名称指定的集群中',
-    other_protocol: '没有名称指定的协议或端口',
-    not_local: '由客户端所在集群应答',
-    far: '位于另一数据中心，本地有健康实例',
-    not_chosen: '健康，本次选中了其他实例',
-    no_room: '健康，但应答已满',
   },
 )
 

@@ -1,7 +1,7 @@
 import type { AnsweredThen, ServicePast } from '../../api/past.ts'
 import { LongTable } from '../../parts/long-table.tsx'
 import { Status } from '../../parts/state.tsx'
-import { reasonTexts } from '../dns/texts.tsx'
+import { reasonTexts } from '../dns/reason-texts.ts'
 import { pastTexts } from './past-texts.tsx'
 import { addressOf } from './which.ts'
 

@@ -9,10 +9,8 @@ import {
   accountEntry,
   ACCOUNTS,
   administratorsEntry,
-  encodeSigningKey,
   roleEntry,
   ROLES,
-  SIGNING,
 } from '../../core/access/records.ts'
 import { canLogIn, keyText, newKey, newPassword, secretHash } from '../../core/access/keys.ts'
 import { isSameRight, resourceOf, type Right } from '../../core/access/rights.ts'
@@ -21,20 +19,17 @@ import {
   KEYS_MAX,
   RIGHTS_MAX,
   ROLES_OF_ACCOUNT_MAX,
-  isBcrypt,
   type Account,
   type MachineKey,
-  type SigningKey,
 } from '../../core/access/state.ts'
-import { isSignedOut, signOut } from '../../core/access/signed-out.ts'
-import type { Claims } from '../../core/access/tokens.ts'
 import type { EntryChange } from '../../core/durable/write.ts'
 import { CairnError, invalid } from '../../kernel/errors.ts'
 import type { Grant } from './access.ts'
 import type { Admin, ChangePassword } from './wanted.ts'
 import type { Accounts } from './accounts.ts'
 import type { Audit } from './audit.ts'
-import { OWN_WISH, type Durable, type Later } from '../durable.ts'
+import { LoginRecords } from './login-records.ts'
+import type { Durable, Later } from '../durable.ts'
 import type { Clock, Passwords } from '../ports.ts'
 
 const ACCOUNTS_MAX = 10_000
@@ -43,7 +38,6 @@ const ROLES_MAX = 10_000
 const NOT_FOUND = { changes: [], outcome: 'not_found' } as const
 const EXISTS = { changes: [], outcome: 'exists' } as const
 const LAST = { changes: [], outcome: 'last_administrator' } as const
-const NOTHING = { changes: [], outcome: undefined } as const
 const DONE = 'done'
 
 type Done = typeof DONE
@@ -74,10 +68,12 @@ const PASSWORD_BYTES_MAX = 256
 
 /** The use cases of administrators: accounts, their roles and keys. Each change is in the log. */
 export class AccountAdmin {
+  readonly loginRecords: LoginRecords
   readonly #parts: AccountParts
 
   constructor(parts: AccountParts) {
     this.#parts = parts
+    this.loginRecords = new LoginRecords(parts)
   }
 
   /** A new password, for people who name none. */
@@ -110,17 +106,6 @@ export class AccountAdmin {
     const stamp = this.#newStamp()
     return this.#change(grant, 'password_changed', name, name, (account) => {
       return { ...account, password: hash, stamp, signedOut: undefined }
-    })
-  }
-
-  /** A hash of today takes the place of one that came from Nacos; all logins go on. */
-  async renewHash(name: AccountName, password: string): Promise<void> {
-    // Nacos has no rule for its length.
-    const hash = await this.#parts.passwords.hash(password)
-    await this.#parts.durable.write(OWN_WISH, () => {
-      const account = this.#parts.accounts.find(name)
-      if (account === undefined || !isBcrypt(account)) return NOTHING
-      return { changes: [accountEntry({ ...account, password: hash })], outcome: undefined }
     })
   }
 
@@ -244,29 +229,6 @@ export class AccountAdmin {
     })
   }
 
-  /** Several members may do it at once: all keys count. */
-  addSigningKey(key: SigningKey, ended: readonly SigningKey[]): Later<Done> {
-    const changes = signingEntries(key, ended)
-    return this.#parts.durable.write(OWN_WISH, () => ({ changes, outcome: DONE }))
-  }
-
-  /** Ends all that older keys have signed. */
-  replaceSigningKeys(grant: Grant<Admin>, key: SigningKey): Later<Done> {
-    return this.#parts.audit.write(grant, 'all_logins_ended', '', () => {
-      return { changes: signingEntries(key, this.#parts.accounts.signingKeys), outcome: DONE }
-    })
-  }
-
-  /** The login of one browser; undefined: the account has no such login any more. */
-  endSession({ account: name, stamp, session = '' }: Claims, lifeMs: number): Later<void> {
-    return this.#parts.durable.write(OWN_WISH, () => {
-      const account = this.#parts.accounts.find(name)
-      if (account?.stamp !== stamp || isSignedOut(account.signedOut, session)) return NOTHING
-      const signedOut = signOut(account.signedOut, session, this.#parts.clock.wall(), lifeMs)
-      return { changes: [accountEntry({ ...account, signedOut })], outcome: undefined }
-    })
-  }
-
   /** `change` answers undefined if there is nothing to change. */
   #change(
     grant: Grant<Admin | ChangePassword>,
@@ -321,11 +283,6 @@ export class AccountAdmin {
   #isKnown(name: AccountName): boolean {
     return this.#parts.accounts.find(name) !== undefined
   }
-}
-
-function signingEntries(key: SigningKey, ended: readonly SigningKey[]): readonly EntryChange[] {
-  const removed = ended.map(({ id }) => ({ key: SIGNING + id, value: undefined }))
-  return [{ key: SIGNING + key.id, value: encodeSigningKey(key) }, ...removed]
 }
 
 function checkRole(role: RoleName): void {

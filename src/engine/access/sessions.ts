@@ -55,10 +55,7 @@ const OPEN: Session = {
 
 export interface SessionParts {
   readonly accounts: Accounts
-  readonly accountAdmin: Pick<
-    AccountAdmin,
-    'setPassword' | 'renewHash' | 'addSigningKey' | 'replaceSigningKeys' | 'endSession'
-  >
+  readonly accountAdmin: Pick<AccountAdmin, 'setPassword' | 'loginRecords'>
   readonly logins: Logins
   readonly access: Pick<Access, 'countRefused'>
   readonly passwords: Passwords
@@ -117,14 +114,14 @@ export class Sessions {
     const { accounts, accountAdmin, clock } = this.#parts
     const claims = readToken(token, accounts.signingKeys, clock.wall())
     if (typeof claims === 'string' || claims.session === undefined) return
-    await accountAdmin.endSession(claims, LIFE_MS)
+    await accountAdmin.loginRecords.endSession(claims, LIFE_MS)
   }
 
   /** Thousands may log in meanwhile. It is tried again at the next login. */
   #renewHash(account: AccountName, password: string): void {
     if (this.#renewing.has(account)) return
     this.#renewing.add(account)
-    this.#parts.accountAdmin
+    this.#parts.accountAdmin.loginRecords
       .renewHash(account, password)
       .catch(ignore)
       .finally(() => this.#renewing.delete(account))
@@ -132,7 +129,7 @@ export class Sessions {
 
   /** Ends the logins of all accounts, everywhere. Programs log in again; keys of machines stay. */
   async endAll(grant: Grant<Admin>): Promise<void> {
-    await this.#parts.accountAdmin.replaceSigningKeys(
+    await this.#parts.accountAdmin.loginRecords.replaceSigningKeys(
       grant,
       this.#makeKey(this.#parts.clock.wall()),
     )
@@ -187,7 +184,7 @@ export class Sessions {
 
   async #writeKey(from: Millis, ended: readonly SigningKey[]): Promise<SigningKey> {
     const key = this.#makeKey(from)
-    await this.#parts.accountAdmin.addSigningKey(key, ended)
+    await this.#parts.accountAdmin.loginRecords.addSigningKey(key, ended)
     return key
   }
 

@@ -1,28 +1,18 @@
 import { faultOf, isRefusal, plainFaultOf } from '../../core/notify/answer.ts'
 import { earOf, type Hook } from '../../core/notify/hook.ts'
-import { shifted, type Notice } from '../../core/notify/notice.ts'
+import type { Notice } from '../../core/notify/notice.ts'
 import { Outbox, TOGETHER_MAX, WAITING_MAX, type Batch } from '../../core/notify/outbox.ts'
 import { remindersOf, remindMsOf } from '../../core/notify/reminders.ts'
 import { requestOf } from '../../core/notify/request.ts'
-import {
-  isSame,
-  markOf,
-  readWords,
-  Said,
-  writeRemark,
-  type Mark,
-  type Word,
-} from '../../core/notify/said.ts'
-import { CairnError } from '../../kernel/errors.ts'
+import { isSame, markOf, Said, type Mark, type Word } from '../../core/notify/said.ts'
 import { md5 } from '../../kernel/hash.ts'
 import { forgetOldest } from '../../kernel/oldest.ts'
 import type { Inquiries } from '../distro/inquiries.ts'
 import type { Clock, LocalCopy, Telemetry, Webhooks } from '../ports.ts'
 import type { HookCounts, HookFault } from './hook-counts.ts'
 import { KeptNotices } from './kept-notices.ts'
+import { OtherMembers } from './other-members.ts'
 
-/** What members ask each other. */
-export const TOPIC = 'notify'
 /** The pause between questions whether another member has said it; twice as long each time; ms. */
 const ASK_MS = 2_000
 const ASK_MAX_MS = 60_000
@@ -51,6 +41,7 @@ export class HookLine {
   readonly #parts: HookLineParts
   readonly #outbox = new Outbox()
   readonly #kept: KeptNotices
+  readonly #others: OtherMembers
   readonly #said = new Said()
   /** Marks of notices that wait: each question is compared with thousands of them. */
   readonly #marks = new WeakMap<Notice, Mark>()
@@ -79,6 +70,11 @@ export class HookLine {
     this.#parts = parts
     this.#start = parts.clock.wall()
     this.#kept = new KeptNotices(parts.copy, hook.name, before)
+    this.#others = new OtherMembers(parts, {
+      name: hook.name,
+      markOf: (notice) => this.#markOf(notice),
+      hear: (said) => this.hear(said),
+    })
     const now = parts.clock.now()
     this.#silentSince = now
     for (const notice of before?.values() ?? []) this.#outbox.add(notice, now)
@@ -133,7 +129,7 @@ export class HookLine {
     else if (!isOurs && now >= this.#askAt) {
       this.#askAt = now + this.#askMs
       this.#askMs = Math.min(ASK_MAX_MS, 2 * this.#askMs)
-      void this.#work(() => this.#ask(this.#outbox.notices.slice(0, TOGETHER_MAX)))
+      void this.#work(() => this.#others.ask(this.#outbox.notices.slice(0, TOGETHER_MAX)))
     }
   }
 
@@ -212,7 +208,7 @@ export class HookLine {
 
   async #send(batch: Batch): Promise<void> {
     this.#isAsking = true
-    const areNew = await this.#ask(batch.notices)
+    const areNew = await this.#others.ask(batch.notices)
     this.#isAsking = false
     // What is left is sent at the next tick.
     if (!areNew) return
@@ -255,51 +251,8 @@ export class HookLine {
     return count
   }
 
-  /** The others need not say it any more. One that does not hear this asks later. */
-  async #spread(notices: readonly Notice[]): Promise<void> {
+  #spread(notices: readonly Notice[]): Promise<void> {
     this.#said.add(notices.map((notice) => this.#markOf(notice)))
-    const { inquiries } = this.#parts
-    const spread = async (some: readonly Notice[]): Promise<void> => {
-      await inquiries?.ask(TOPIC, this.#remark(some, true)).catch(hasNoRoom)
-    }
-    await Promise.all(partsOf(notices).map(spread))
+    return this.#others.tell(notices)
   }
-
-  #remark(notices: readonly Notice[], isNews: boolean): string {
-    const now = this.#parts.clock.now()
-    const aged = notices.map((one) => shifted(one, this.#markOf(one).at - now - one.at))
-    const by = this.#parts.inquiries?.self ?? ''
-    return writeRemark({ by, hook: this.#hook.name, notices: aged, isNews })
-  }
-
-  /** Forgets what other members have said. True: none of it was said, or is being said now. */
-  async #ask(notices: readonly Notice[]): Promise<boolean> {
-    const areNew = await Promise.all(partsOf(notices).map((some) => this.#askOf(some)))
-    return areNew.every(Boolean)
-  }
-
-  async #askOf(notices: readonly Notice[]): Promise<boolean> {
-    const { inquiries } = this.#parts
-    if (inquiries === undefined) return true
-    const others = await inquiries.ask(TOPIC, this.#remark(notices, false)).catch(hasNoRoom)
-    if (others === undefined) return false
-    const words = others.answers.map(readWords)
-    const isAnywhere = (word: Word, i: number): boolean => words.some((one) => one[i] === word)
-    const said = notices.filter((_, i) => isAnywhere('said', i))
-    this.hear(said)
-    return said.length === 0 && !notices.some((_, i) => isAnywhere('busy', i))
-  }
-}
-
-/** Too many questions are under way: this one is asked again. */
-function hasNoRoom(error: unknown): undefined {
-  if (!(error instanceof CairnError)) throw error
-}
-
-/** Cuts notices into parts, each for one message to other members. */
-function partsOf(notices: readonly Notice[]): readonly (readonly Notice[])[] {
-  const count = Math.ceil(notices.length / TOGETHER_MAX)
-  return Array.from({ length: count }, (_, part) => {
-    return notices.slice(part * TOGETHER_MAX, (part + 1) * TOGETHER_MAX)
-  })
 }

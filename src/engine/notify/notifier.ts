@@ -12,7 +12,8 @@ import type { Inquiries } from '../distro/inquiries.ts'
 import type { Membership } from '../distro/membership.ts'
 import type { Clock, LocalCopy, Telemetry, Webhooks } from '../ports.ts'
 import type { HookCounts } from './hook-counts.ts'
-import { HookLine, TOPIC } from './hook-line.ts'
+import { HookLine } from './hook-line.ts'
+import { TOPIC } from './other-members.ts'
 import { ServiceWatch } from './service-watch.ts'
 
 const TICK_MS = millis(1_000)

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { parseConfigGroup, parseDataId } from '../../../src/core/config-store/ids.ts'
 import { PUBLIC } from '../../../src/core/registry/ids.ts'
-import type { Watched } from '../../../src/engine/configs/listeners.ts'
+import type { Watched } from '../../../src/engine/configs/listener.ts'
 import { millis } from '../../../src/kernel/ids.ts'
 import { LISTENS, listenersWith } from '../../../test/engine/configs.ts'
 import { heapBytes } from '../../heap-bytes.ts'

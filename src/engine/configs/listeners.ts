@@ -4,14 +4,9 @@ import { CairnError } from '../../kernel/errors.ts'
 import { millis, type Millis } from '../../kernel/ids.ts'
 import { mayRead, mayStillRead, type Grant } from '../access/access.ts'
 import type { Admin, ListenConfigs, ReadConfig, SeeConfigs } from '../access/wanted.ts'
-import { delivery, type Deliveries, type Delivery, type End } from '../deliveries.ts'
+import { delivery, type Deliveries, type End } from '../deliveries.ts'
 import type { Clock } from '../ports.ts'
-
-/** A config as a client knows it; md5 '': it has none. */
-export interface Watched {
-  readonly ref: ConfigRef
-  readonly md5: string
-}
+import { bytesOf, Listening, type Listener, type Poll, type Watched } from './listener.ts'
 
 /** A client, and what it knows. */
 export interface Asking<W extends Watched> {
@@ -29,62 +24,6 @@ interface Holder {
   readonly isCurrent: boolean
   /** When it asked last; wall time in seconds. */
   readonly askedAt: number
-}
-
-/** A client that hears of one config. */
-interface Listener extends Delivery {
-  readonly reader: Reader
-  readonly watched: Watched
-  readonly askedAt: number
-}
-
-/** There may be millions: none has a function of its own. */
-class Listening<W extends Watched> implements Listener {
-  readonly reader: Reader
-  readonly watched: W
-  readonly askedAt: number
-  readonly hear: (watched: W, end: End) => boolean
-  state: Delivery['state'] = 'idle'
-  isBehind = false
-  lostInRow = 0
-  retry: Disposable | undefined
-
-  constructor(
-    reader: Reader,
-    watched: W,
-    askedAt: number,
-    hear: (watched: W, end: End) => boolean,
-  ) {
-    this.reader = reader
-    this.watched = watched
-    this.askedAt = askedAt
-    this.hear = hear
-  }
-
-  send(end: End): boolean {
-    return this.hear(this.watched, end)
-  }
-}
-
-/** Listeners that end together, with the first event; as a delivery: the time is over. */
-interface Poll extends Delivery {
-  readonly listeners: readonly Listener[]
-  /** The tick at which it ends. */
-  readonly deadline: number
-  /** What it takes of memory. */
-  readonly bytes: number
-}
-
-/** Measured: a config takes 500 to 800 bytes, and its names twice their length. */
-const CONFIG_BYTES = 700
-
-function bytesOf(watched: readonly Watched[]): number {
-  let bytes = 0
-  for (const { ref, md5 } of watched) {
-    const length = ref.namespace.length + ref.group.length + ref.dataId.length + md5.length
-    bytes += CONFIG_BYTES + 2 * length
-  }
-  return bytes
 }
 
 /** The share of the room above which there is some for short lists alone. */

@@ -1,5 +1,5 @@
 import { listOf, textOf, textsOf, type Members } from '../../core/registry/json.ts'
-import { askServer } from '../config/api.ts'
+import { readOwn } from '../config/api.ts'
 import { printRows, type Row } from '../config/print.ts'
 import type { JobWorld } from '../job.ts'
 import { check } from './check.ts'
@@ -15,8 +15,7 @@ async function showStatus(
   { output }: Extract<BridgeAsked, { readonly verb: 'status' }>,
   { url, write, note }: JobWorld,
 ): Promise<number> {
-  const answer: unknown = await (await askServer(new URL('/cairn/v1/bridges', url), {})).json()
-  const bridges = listOf(answer)
+  const bridges = listOf(await readOwn(url, 'bridges'))
   if (output === 'table') {
     if (bridges.length === 0) note('the settings of the server have no section [bridge.NAME]\n')
     write(printRows(bridges.map(lineOf), output))
@@ -31,8 +30,7 @@ const PROGRAMS_SHOWN = 50
 
 /** The programs that have not moved yet. */
 async function subscribersAt(url: string): Promise<string> {
-  const answer = await askServer(new URL('/cairn/v1/bridges/subscribers', url), {})
-  return listOf(await answer.json())
+  return listOf(await readOwn(url, 'bridges/subscribers'))
     .map(({ name, fault, count, subscribers }) => {
       const why = textOf(fault)
       if (why !== '') return `\n${textOf(name)}: it is not known who subscribes there: ${why}\n`

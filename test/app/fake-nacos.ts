@@ -55,6 +55,8 @@ export class FakeNacos implements AsyncDisposable {
   readonly contents: Contents = { configs: new Map() }
   /** Every password is wrong. */
   refusesLogins = false
+  /** Paths that it answers with 404. */
+  lacks: RegExp | undefined
   readonly #server: Server
   readonly #answers: Answers
 
@@ -62,7 +64,8 @@ export class FakeNacos implements AsyncDisposable {
     this.#answers = version === 2 ? this.#v1() : this.#v3()
     this.#server = createServer((request, response) => {
       const { pathname, searchParams } = new URL(request.url ?? '', 'http://nacos')
-      const answer = this.#answers[pathname.replace('/nacos/', '')]
+      const isAbsent = this.lacks?.test(pathname) === true
+      const answer = isAbsent ? undefined : this.#answers[pathname.replace('/nacos/', '')]
       const isLogin = pathname.endsWith('/login')
       const isIn = isLogin
         ? !this.refusesLogins

@@ -139,6 +139,17 @@ test('without the login that it wants, nothing is imported', async () => {
   })
 })
 
+test('a Nacos without a list of users is named as the cause, and all else is imported', async () => {
+  await using nacos = new FakeNacos(2)
+  nacos.lacks = /auth\/users$/
+  const said = await importNacos({ url: await nacos.listen(), ...LOGIN, users: 'true' })
+  expect(said.code).toBe(1)
+  expect(said.refused).toEqual([
+    { what: 'user list', why: 'this Nacos has no list of users: leave out --users' },
+  ])
+  expect(said.imported).toContainEqual(counts('instances', 1, 0, 0))
+})
+
 test('a wrong password there is no matter of the keys of this server', async () => {
   await using nacos = new FakeNacos(2)
   nacos.refusesLogins = true

@@ -18,7 +18,12 @@ type What = keyof typeof KINDS
 export async function copyUsers(from: Connection, to: Connection, report: Report): Promise<void> {
   for (const what of ['users', 'roles', 'permissions'] as const) {
     const known = new Set((await listAll(to, what)).map((one) => nameOf(what, one)))
-    for (const one of await listAll(from, what)) {
+    const listed = await listAll(from, what).catch(undefinedIfGone)
+    if (listed === undefined) {
+      report.refuse(what, 'list', `this Nacos has no list of ${what}: leave out --users`)
+      return
+    }
+    for (const one of listed) {
       const name = nameOf(what, one)
       if (known.has(name)) {
         report.add(what, 'same')

@@ -27,7 +27,6 @@ const OF_GRPC = 'open the port for gRPC, 1000 above that for HTTP'
 const OF_HTTP = 'is it the address of a Nacos, and is the port open to this machine?'
 const OF_CA =
   'set ca = "FILE" in the section of the bridge: the certificate of the authority that signed it'
-const OF_NAMES = 'set namespaces = ["public", "ID", ...] in the section of the bridge'
 
 /** `cairn bridge check`: each thing that a bridge does, once. Ends with 1 if one fails. */
 export async function check(asked: Asked, world: JobWorld): Promise<number> {
@@ -106,12 +105,12 @@ interface Finding {
   readonly server: string
   readonly what: string
   readonly found: string
-  /** Undefined: it works. */
+  /** Undefined: it works. Empty: what was found says what to do. */
   readonly advice?: string | undefined
 }
 
 function rowOf({ server, what, found, advice }: Finding): Row {
-  return { server, what, found: advice === undefined ? found : `${found}: ${advice}` }
+  return { server, what, found: advice ? `${found}: ${advice}` : found }
 }
 
 async function tryOne(target: Target): Promise<readonly Finding[]> {
@@ -129,7 +128,7 @@ async function tryOne(target: Target): Promise<readonly Finding[]> {
       note('HTTP', 'ok')
     } catch (error) {
       const isListed = !(error instanceof CairnError && error.code === 'not_found')
-      note('HTTP', messageOf(error), isListed ? adviceOn(error, target) : OF_NAMES)
+      note('HTTP', messageOf(error), isListed ? adviceOn(error, target) : '')
       if (isListed) return findings
       namespaces = [PUBLIC]
     }

@@ -24,6 +24,8 @@ import type { ServiceName } from '../import/forms.ts'
 import { openNacos, type Nacos } from '../import/nacos.ts'
 import { FollowedNacos } from './followed-source.ts'
 
+const OF_NAMES = 'set namespaces = ["public", "ID", ...] in the section of the bridge'
+
 /** A Nacos or a Cairn: names of its services over HTTP, their instances over gRPC. */
 export class NacosRegistry implements OtherRegistry {
   readonly #server: OtherNacos
@@ -36,7 +38,7 @@ export class NacosRegistry implements OtherRegistry {
   async namespaces(): Promise<readonly NamespaceId[]> {
     const found = await this.#ask((nacos) => nacos.namespaces())
     if (found === undefined) {
-      throw new CairnError('not_found', 'it does not list its namespaces')
+      throw new CairnError('not_found', `it does not list its namespaces: ${OF_NAMES}`)
     }
     // Nacos has longer names than there can be here.
     return found.flatMap(({ namespace = '' }) => {

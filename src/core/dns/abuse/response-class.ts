@@ -27,7 +27,9 @@ export function hashBaseName(query: Query, key0: number, key1: number): number {
   const { key, keyView, labelAt, labelCount, nameLength } = query
   let label = 0
   while (label < labelCount && key[(labelAt[label] ?? 0) + 1] === UNDERSCORE) label++
-  return hashName(keyView, labelAt[label] ?? 0, nameLength, key0, key1)
+  // Behind the last label stands what an earlier question has left: nothing is hashed then.
+  const start = label < labelCount ? (labelAt[label] ?? 0) : nameLength
+  return hashName(keyView, start, nameLength, key0, key1)
 }
 
 /** Whether a label has `--` in it: the start of an escape, so one of many spellings. */

@@ -13,7 +13,7 @@ export function hashName(
   let v1 = key1
   let v2 = 0x6c79_6765 ^ key0
   let v3 = 0x7465_6462 ^ key1
-  const tail = end - ((end - start) & 3)
+  const tail = start + (Math.max(0, end - start) & ~3)
   let last = ((end - start) & 0xff) << 24
   for (let at = tail; at < end; at++) last |= view.getUint8(at) << (8 * (at - tail))
   // One round for each word and for the last octets, then three rounds without a word.

@@ -40,6 +40,8 @@ export class TestBrowser {
       await job(page)
       expect(complaints).toEqual([])
     } finally {
+      // A request that a test has caught may still be under way.
+      for (const page of context.pages()) await page.unrouteAll({ behavior: 'ignoreErrors' })
       await context.close()
     }
   }

@@ -59,6 +59,20 @@ describe('services that are given', () => {
     expect([shown(here), shown(there), shown(there, billing)]).toEqual(['7+ 8+', '1+', ''])
   })
 
+  test('are found here again if their program moves to the other side with its address', async () => {
+    const clock = new SimClock()
+    const [here, there] = [build({ clock }), build({ clock })]
+    here.member.bridges.open(() => new MemberRegistry(there.member), { ...OPTIONS, give: ['*'] })
+    const moving = instance(7, { kind: 'persistent' })
+    await here.member.naming.register(toWrite(ORDERS), moving)
+    await pass({ clock }, 12 * SECOND)
+    await here.member.naming.deregister(toWrite(ORDERS), moving.key)
+    await pass({ clock }, SECOND)
+    await there.member.naming.register(toWrite(ORDERS), moving)
+    await pass({ clock }, 5 * SECOND)
+    expect([shown(here), shown(there)]).toEqual(['7+', '7+'])
+  })
+
   test('are there without a gap while their setting changes', async () => {
     const clock = new SimClock()
     const [here, there] = [build({ clock }), build({ clock })]

@@ -69,6 +69,7 @@ export class BridgedService {
   /** Some copies are checked from here. */
   #hasDoubts = false
   #lookAt = Number.POSITIVE_INFINITY
+  #lookedAt = -Infinity
   #unread: string | undefined
   #refused: string | undefined
   #leftOut = 0
@@ -154,13 +155,15 @@ export class BridgedService {
     this.#lookAt = Math.min(this.#lookAt, this.#parts.clock.now() + (wasThere ? LEAVING_MS : 0))
   }
 
-  /** When to compare both sides again. */
+  /** When to compare both sides again. An address that was ours may have an original there now. */
   get lookAt(): number {
-    return this.#lookAt
+    const lateUntil = this.given?.lateUntil ?? -Infinity
+    return lateUntil > this.#lookedAt ? Math.min(this.#lookAt, lateUntil) : this.#lookAt
   }
 
   /** Compares both sides, and writes what differs. */
   look(): void {
+    this.#lookedAt = this.#parts.clock.now()
     if (!this.isTaken) {
       this.#lookAt = Infinity
       return

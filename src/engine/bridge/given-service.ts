@@ -32,6 +32,7 @@ export class GivenService {
   #written: readonly Gift[] = []
   /** Addresses that were written, and until when lists may have them. */
   readonly #late = new Map<string, number>()
+  #lateUntil = -Infinity
   #nextAt = 0
   /** The pause if the next write has no answer; ms. */
   #unansweredMs = UNANSWERED_MS
@@ -70,6 +71,11 @@ export class GivenService {
     const now = this.#parts.clock.now()
     for (const [address, until] of this.#late) if (until <= now) this.#late.delete(address)
     return new Set([...this.#written.map(addressOf), ...this.#late.keys()])
+  }
+
+  /** The time from which no address that was taken back counts as ours. */
+  get lateUntil(): number {
+    return this.#lateUntil
   }
 
   /** There is nothing to write, and nothing was written. */
@@ -118,7 +124,7 @@ export class GivenService {
     const gifts = this.#wanted()
     const until = clock.now() + LATE_MS
     for (const one of this.#written) this.#late.set(addressOf(one), until)
-    const epoch = this.#epoch
+    const [epoch, hadGifts] = [this.#epoch, this.#written.length > 0]
     this.#isWriting = this.#isUnsure = true
     try {
       await connection.announce(this.ref, gifts)
@@ -132,6 +138,7 @@ export class GivenService {
       if (epoch === this.#epoch) this.#noteFailure(error)
       throw error
     } finally {
+      if (hadGifts) this.#lateUntil = clock.now() + LATE_MS
       this.#isWriting = false
     }
   }

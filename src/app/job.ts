@@ -44,5 +44,5 @@ export interface Tool extends About {
   parse(words: readonly string[], flags: ReadonlyMap<string, string>, env: Env): Job | string
 }
 
-/** What the help and the completion know of a command. */
+/** A command, as the help and the completion know it. */
 export type Usage = Omit<Tool, 'parse'>

@@ -122,7 +122,7 @@ export class Connection {
     return this.#ends.get(name)
   }
 
-  /** What ends with the connection, by name; another one of the same name ends now. */
+  /** Keeps a thing that ends with the connection; another one of the same name ends now. */
   keep(name: string, thing: Disposable | undefined): void {
     const known = this.kept(name)
     if (known === thing) return

@@ -30,7 +30,7 @@ export function problem<T>(text: string): Parsed<T> {
   return { ok: false, problem: text }
 }
 
-/** What was written: a text without the spaces around it, or a value of TOML. */
+/** A written value: a text without the spaces around it, or a value of TOML. */
 export function valueOf(raw: Raw): unknown {
   return raw.form === 'text' ? raw.text.trim() : raw.value
 }

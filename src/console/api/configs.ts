@@ -1,4 +1,4 @@
-/** What the server answers about configs. The rules at the top of `answers.ts` hold here, too. */
+/** The server's answers about configs. The rules at the top of `answers.ts` hold here, too. */
 
 /** `POST config/check` (form: dataId, type, content): what strict namespaces would say. */
 export interface Checked {

@@ -92,7 +92,7 @@ function readerOf(body: Readable): ChangeReader {
     isReady: () => body.readableLength === 0,
     send(changes, mark) {
       const events = changes.map(({ change, count }, i) => {
-        // Who has the last one has all of them.
+        // A reader that has the last one has all of them.
         const id = i === changes.length - 1 ? `id: ${mark}\n` : ''
         return `event: change\n${id}data: ${JSON.stringify(showChange(change, count))}\n\n`
       })

@@ -52,7 +52,7 @@ export const reasonTexts = inBoth(
   },
 )
 
-/** What a drain has done, and who still uses the instance. */
+/** The progress of a drain, and the clients that still use the instance. */
 export const drainTexts = inBoth(
   {
     stillAnswered: (out: ComponentChildren) => <>It is still answered until {out}.</>,

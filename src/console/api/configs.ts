@@ -8,7 +8,7 @@ export interface Checked {
     readonly line: number
     readonly column: number
     readonly message: string
-    /** What it is, for other languages than English; some parsers only have their words. */
+    /** Its kind, for other languages than English; some parsers only have their words. */
     readonly code?: string
   }[]
 }

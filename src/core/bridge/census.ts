@@ -65,7 +65,7 @@ export class Census {
   }
 
   /**
-   * So many names were read. `areFollowed`: the end of each of them would be heard. Answers whether
+   * Names were read. `areFollowed`: the end of each of them would be heard. Answers whether
    * it is time to compare the lists.
    */
   end(now: number, size: number, areFollowed: boolean): boolean {

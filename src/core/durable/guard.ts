@@ -1,7 +1,7 @@
 import { md5 } from '../../kernel/hash.ts'
 import { isArchived, type EntryChange } from './write.ts'
 
-/** What keeps a write from undoing a later one. */
+/** Keys and marks that keep a write from undoing a later one. */
 interface Guard {
   /** Keys that must still be as this member has seen them. */
   readonly keys: readonly string[]
@@ -29,7 +29,7 @@ function marksOf(changes: readonly EntryChange[]): readonly string[] {
   return [...new Set(changes.map(({ key }) => `removed/${md5(key).slice(0, 2)}`))]
 }
 
-/** What is archived is written once: its key must be free, and may be gone when it is deleted. */
+/** An archived entry is written once: its key must be free, and may be gone when it is deleted. */
 function isExpecting({ key, value }: EntryChange): boolean {
   return value !== undefined || !isArchived(key)
 }

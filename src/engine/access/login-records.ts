@@ -24,7 +24,7 @@ export interface LoginRecordParts {
   readonly clock: Pick<Clock, 'wall'>
 }
 
-/** What logins write to the durable store: newer hashes, signing keys, ended sessions. */
+/** Records of logins in the durable store: newer hashes, signing keys, ended sessions. */
 export class LoginRecords {
   readonly #parts: LoginRecordParts
 

@@ -2,7 +2,7 @@ import type { GivenService } from './given-service.ts'
 
 /** The servers of a Nacos tell each other of a registration after a second; ms. */
 const SPREAD_MS = 1_500
-/** An old connection stays for this long at most: nobody changes what it has registered; ms. */
+/** An old connection stays for this long at most, for its instances are not updated; ms. */
 export const HANDOVER_MS = 30_000
 
 /**
@@ -35,7 +35,7 @@ export class FirstGifts {
     if (!this.#isWhole && given?.isMissing === true) this.#missing.add(given)
   }
 
-  /** The other registry refuses this one, so nobody waits for it. */
+  /** The other registry refuses this one, so the old connection does not wait for it. */
   delete(given: GivenService | undefined): void {
     if (given !== undefined) this.#missing.delete(given)
   }

@@ -20,7 +20,7 @@ export class Handovers implements Disposable {
     this.#clock = clock
   }
 
-  /** The bridges that somebody is to take over. */
+  /** The bridges that wait for their next holder. */
   get names(): readonly BridgeName[] {
     return Array.from(this.#all, ({ name }) => name)
   }

@@ -76,7 +76,7 @@ function cookie(value: string, isSecure: boolean): string {
   return `${COOKIE}=${value}; HttpOnly; SameSite=Strict${isSecure ? '; Secure' : ''}`
 }
 
-/** Who asks, what they may see and change, and what this server is. */
+/** The user, their rights, and this server. */
 export function meEndpoint(front: HttpFront): Served {
   return endpoint({
     route: 'GET /me',

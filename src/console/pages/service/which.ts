@@ -21,7 +21,7 @@ export interface TabProps {
   readonly again: () => void
 }
 
-/** What the tab that saves weights gets. */
+/** The properties of the tab that saves weights. */
 export interface SavingProps extends TabProps {
   /** Shows the service as the answer to a change has it. */
   readonly put: (service: Service) => void

@@ -3,7 +3,7 @@ import type { Instance } from '../../registry/instance.ts'
 import type { ServiceRef } from '../../registry/state.ts'
 import { byCodePoint } from '../../registry/step.ts'
 
-/** What the name of an address shows of an instance on it. It keeps no metadata alive. */
+/** An instance, as the name of its address shows it. It keeps no metadata alive. */
 export interface Use extends Pick<Instance, 'key' | 'port' | 'cluster' | 'weight'> {
   readonly ref: ServiceRef
   readonly isUp: boolean

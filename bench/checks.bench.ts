@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
-import { runCheckLoad } from './checks/crowd.ts'
-import { runPartition } from './checks/cut.ts'
+import { runCheckLoad } from './checks/load.ts'
+import { runPartition } from './checks/partition.ts'
 import { runTargets } from './checks/targets.ts'
 
 /** Reruns this script in a new network namespace. Requires root. */
@@ -12,7 +12,7 @@ function runApart(what: string): void {
 
 const [what = 'targets'] = process.argv.slice(2)
 if (what === 'targets') await runTargets()
-else if (what === 'crowd') await runCheckLoad()
-else if (what === 'cut') runApart('cut-inside')
-else if (what === 'cut-inside') await runPartition()
-else console.error('one of: targets, crowd, cut')
+else if (what === 'load') await runCheckLoad()
+else if (what === 'partition') runApart('partition-inside')
+else if (what === 'partition-inside') await runPartition()
+else console.error('one of: targets, load, partition')

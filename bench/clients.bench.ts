@@ -24,7 +24,7 @@ async function measure(
   const started = performance.now()
   // Some clients log heavily when the server is slow.
   const stdio = ['ignore', 'ignore', 'ignore', 'ipc'] as const
-  const load = fork('bench/clients/crowd.mjs', args, { detached: true, stdio: [...stdio] })
+  const load = fork('bench/clients/load.mjs', args, { detached: true, stdio: [...stdio] })
   try {
     const { pid = 0 } = load
     const failed = once(load, 'exit').then(() => {

@@ -50,7 +50,7 @@ interface Target {
 
 async function startBare(): Promise<Target> {
   const httpPort = await findFreePort()
-  const file = fileURLToPath(new URL('http/bare.ts', import.meta.url))
+  const file = fileURLToPath(new URL('http/fastify-baseline.ts', import.meta.url))
   const subject = await BenchProcess.start({
     name: 'bare',
     cores: [SERVER_CORE],

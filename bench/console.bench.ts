@@ -1,5 +1,5 @@
 import { chromium, type Browser, type Page } from 'playwright-core'
-import { registerProbed, startProbe } from './access/probing.ts'
+import { registerProbed, startProbe } from './access/probe-process.ts'
 import { startCairn } from './dns/subjects.ts'
 import { formatTable, type Row } from './dns/report.ts'
 import { cpuSince, describeMachine, pinSelf, readCpu, SERVER_CORE, sleep } from './process.ts'

@@ -34,7 +34,7 @@ async function main(): Promise<void> {
   const [count = 10_000, bytes = 1_000] = process.argv.slice(2).map(Number)
   await pinSelf()
   console.error(describeMachine())
-  const cairn = await startCairn({ flags: ['--import', `./bench/longest-turn.ts?${TURNS}`] })
+  const cairn = await startCairn({ flags: ['--import', `./bench/event-loop-stall.ts?${TURNS}`] })
   await using server = cairn.subject
   const url = `http://127.0.0.1:${cairn.httpPort}/nacos/v3/admin/cs/config`
 

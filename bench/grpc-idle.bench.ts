@@ -24,7 +24,7 @@ async function main(): Promise<void> {
   await sleep(10_000)
   const rest = cpuSince(pid, before).run / 10e9
   // A separate session gets its own CPU share on a busy host.
-  const load = fork('bench/grpc/crowd.ts', [String(grpcPort), connections], { detached: true })
+  const load = fork('bench/grpc/load.ts', [String(grpcPort), connections], { detached: true })
   try {
     await Promise.race([once(load, 'message'), failed(load, httpPort)])
     await sleep(SETTLE_MS)

@@ -25,7 +25,7 @@ async function main(): Promise<void> {
   await pinSelf()
   console.error(describeMachine())
   await using cairn = new AsyncDisposableStack()
-  const flags = ['--import', `./bench/grpc/turns.ts?${TURNS}`]
+  const flags = ['--import', `./bench/grpc/event-loop-preload.ts?${TURNS}`]
   const started = await startCairn({ flags })
   cairn.use(started.subject)
   const rows = await measure(started, count)

@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url'
-import { requireAuthentication, post, ROLE } from './access/closed.ts'
-import { PASSWORD, accountOf, type LoginLoadPlan, type LoginLoadResult } from './access/crowd.ts'
-import { registerProbed, startProbe } from './access/probing.ts'
+import { requireAuthentication, post, ROLE } from './access/secured-server.ts'
+import { PASSWORD, accountOf, type LoginLoadPlan, type LoginLoadResult } from './access/load.ts'
+import { registerProbed, startProbe } from './access/probe-process.ts'
 import { formatTable, round, type Row } from './dns/report.ts'
 import { startCairn } from './dns/subjects.ts'
 import { CLIENT_CORE, describeMachine, pinSelf, run, sleep } from './process.ts'
@@ -34,7 +34,7 @@ async function addAccounts(httpPort: number, plan: Omit<LoginLoadPlan, 'httpPort
   }
 }
 
-const CROWD = fileURLToPath(new URL('access/crowd.ts', import.meta.url))
+const CROWD = fileURLToPath(new URL('access/load.ts', import.meta.url))
 
 async function measure(plan: Omit<LoginLoadPlan, 'httpPort'>): Promise<Row> {
   const cairn = await startCairn()

@@ -1,6 +1,6 @@
 import { Batch, EAGAIN, ECONNREFUSED, type Libc, MSG_DONTWAIT, openUdp, Readiness } from './libc.ts'
 import type { Packets } from './packets.ts'
-import { type Fault, QueryCounts } from './tally.ts'
+import { type Fault, QueryCounts } from './query-counts.ts'
 
 /**
  * Options of the UDP load generator. It uses many connected sockets, with one recvmmsg and one

@@ -1,7 +1,7 @@
-import { RawHttpConnection, registerPath } from './http-line.ts'
+import { RawHttpConnection, registerPath } from './raw-http.ts'
 import { type Block, type Libc, MSG_DONTWAIT, openUdp } from './libc.ts'
 import { addressOf, encodeQuery, nameService, type ServiceName } from './packets.ts'
-import { Histogram, type Latency } from './tally.ts'
+import { Histogram, type Latency } from './query-counts.ts'
 
 /**
  * Options for registry changes during a DNS measurement. The generator's loop makes them, because a

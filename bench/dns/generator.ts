@@ -8,7 +8,7 @@ import { Meter, type Metered } from './meter.ts'
 import { type Libc, openLibc } from './libc.ts'
 import { buildPackets, isStream, type Mix, questionsOf } from './packets.ts'
 import { type NativeLoad, runBlast } from './native.ts'
-import type { Latency, QueryCounts } from './tally.ts'
+import type { Latency, QueryCounts } from './query-counts.ts'
 import { TcpLoadGenerator } from './tcp.ts'
 
 /**

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs'
 
 import { addressOf, encodeQuery, nameService, type Packets } from './packets.ts'
-import { registerPath } from './http-line.ts'
+import { registerPath } from './raw-http.ts'
 
 /** Writes the input files of blast.c, little-endian like the hosts it runs on. */
 

@@ -1,6 +1,6 @@
 /** The query mixes. All data and queries are built before measuring starts. */
 
-import { createRng } from './chance.ts'
+import { createRng } from './rng.ts'
 
 export const MIXES = ['a', 'srv', 'nx', 'edns', 'mixed', 'static', 'cache', 'tcp', 'dot'] as const
 export type Mix = (typeof MIXES)[number]

@@ -1,7 +1,7 @@
 import { parseArgs } from 'node:util'
 
 import { isStream, type Mix, MIXES } from './packets.ts'
-import { type ThreadPlacement, PLACEMENTS } from './place.ts'
+import { type ThreadPlacement, PLACEMENTS } from './placement.ts'
 import { type SubjectName, SUBJECTS } from './subjects.ts'
 
 /** Usage text of the DNS benchmark. */

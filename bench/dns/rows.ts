@@ -3,7 +3,7 @@ import { DISTURBED_MAX } from './meter.ts'
 import { isStream } from './packets.ts'
 import { type Cell, hasChurn, isOpen, OPEN_WINDOW, type DnsBenchPlan } from './plan.ts'
 import { median, percent, round, type Row, thousands } from './report.ts'
-import type { Contender, Size } from './stand.ts'
+import type { Contender, Size } from './testbed.ts'
 import { isEcho, type SubjectName } from './subjects.ts'
 
 /** One measurement of one server in one round. Rows show medians, and ratios within a round. */

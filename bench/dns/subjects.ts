@@ -25,7 +25,7 @@ export interface DnsSubject {
   readonly dotPort?: number
   /** MB, before it was given any name. */
   readonly emptyRss?: number
-  /** The control port of inside.ts. */
+  /** The control port of commit-preload.ts. */
   readonly controlPort?: number
   /** Cairn's HTTP port. */
   readonly httpPort?: number
@@ -257,7 +257,7 @@ export async function startCairn(options: CairnOptions = {}): Promise<Cairn> {
       'src/launcher/node',
       ...NODE_FLAGS,
       ...(room === undefined ? [] : ['--max-old-space-size=16000']),
-      ...(controlPort === undefined ? [] : ['--import', './bench/dns/inside.ts']),
+      ...(controlPort === undefined ? [] : ['--import', './bench/dns/commit-preload.ts']),
       ...(options.flags ?? []),
       'src/main.ts',
       ...Object.entries(settings).flatMap(([key, value]) => [`--${key}`, String(value)]),
@@ -294,7 +294,7 @@ async function startEcho(stage: DnsServerSetup, args: readonly string[]): Promis
 
 async function startToy(): Promise<DnsSubject> {
   const dnsPort = await findFreePort()
-  const toy = fileURLToPath(new URL('toy.ts', import.meta.url))
+  const toy = fileURLToPath(new URL('naive-server.ts', import.meta.url))
   const subject = await BenchProcess.start({
     name: 'toy',
     cores: [SERVER_CORE],

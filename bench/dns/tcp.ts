@@ -3,7 +3,7 @@ import { connect, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
 
 import type { Packets } from './packets.ts'
-import { QueryCounts } from './tally.ts'
+import { QueryCounts } from './query-counts.ts'
 
 /**
  * TCP load, or TLS on it (RFC 7858): some connections, each with a window of pipelined queries. One

@@ -16,7 +16,7 @@ import { SeededRng } from '../../src/kernel/rng.ts'
 import { instance, ref } from '../../test/core/registry/build.ts'
 import { SimClock } from '../../test/sim/clock.ts'
 import { heapBytes } from '../heap-bytes.ts'
-import type { Sample } from './questions.ts'
+import type { Sample } from './queries.ts'
 
 const INSTANCES = 100_000
 /** Number of services. The first has a tenth of all instances. */
@@ -143,7 +143,7 @@ export async function measureDay(hours: number, bytesMax: number = BYTES_MAX): P
   history.folder.close()
   // Query in a worker, because the server's history also has its own thread and heap.
   const questions = { path, bytesMax, samples, largest }
-  const worker = new Worker(new URL('questions.ts', import.meta.url), { workerData: questions })
+  const worker = new Worker(new URL('queries.ts', import.meta.url), { workerData: questions })
   worker.on('exit', (code) => {
     process.exitCode = code
   })

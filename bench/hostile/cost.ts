@@ -10,7 +10,7 @@ const BUDGET_MS = 5
 const READ_MB_MS = 2
 /**
  * Extra CPU time allowed per gRPC call, mostly for Node's HTTP/2 stream. Fair scheduling keeps one
- * client from taking all the time; see `share.ts`.
+ * client from taking all the time; see `flood-latency.ts`.
  */
 const CALL_MS = 0.1
 /**

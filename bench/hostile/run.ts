@@ -3,7 +3,7 @@ import { SeededRng } from '../../src/kernel/rng.ts'
 import { costOf, type Cost } from './cost.ts'
 import { DnsBursts, NAME_VARIANT_QUERIES } from './dns-bursts.ts'
 import { HttpRequests } from './http-requests.ts'
-import { FIXED_REQUESTS } from './known.ts'
+import { FIXED_REQUESTS } from './fixed-requests.ts'
 import { startLarge, targetOf } from './large-registry.ts'
 
 /** Share of the budget below which a request is not a candidate for the most expensive. */

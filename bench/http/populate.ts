@@ -1,6 +1,6 @@
 import { connect, type Socket } from 'node:net'
 
-import { registerPath } from '../dns/http-line.ts'
+import { registerPath } from '../dns/raw-http.ts'
 import { addressOf, INSTANCES, nameService } from '../dns/packets.ts'
 
 export interface Population {

@@ -2,9 +2,9 @@ import { once } from 'node:events'
 import { connect } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, test } from 'vitest'
-import { worksHere } from '../../test/adapters/dns/udp-batch/works-here.ts'
+import { worksHere } from '../../test/adapters/dns/udp-batch/availability.ts'
 import { DnsClient } from '../../test/e2e/dns-client.ts'
-import { checkIdleAndFlooded, flood, DnsEngineThread } from '../../test/e2e/front-thread.ts'
+import { checkIdleAndFlooded, flood, DnsEngineThread } from '../../test/e2e/dns-engine-thread.ts'
 
 /** A longer latency means that the thread was not woken and relied on its 250 ms poll. */
 const PROMPT_MS = 100

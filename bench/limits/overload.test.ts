@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 import { DnsClient } from '../../test/e2e/dns-client.ts'
 import { QUERY, startWithOrders } from '../../test/e2e/orders-server.ts'
 import type { TestServer } from '../../test/e2e/server.ts'
-import { OwnTime, threadsOf } from '../own-time.ts'
+import { OwnTime, threadsOf } from '../cpu-stopwatch.ts'
 
 /** Limit for the p99 DNS latency, with or without a flood. */
 const P99_MAX_MS = 5

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { DnsClient } from '../../test/e2e/dns-client.ts'
 import { NacosApi } from '../../test/e2e/nacos-api.ts'
 import { TestServer } from '../../test/e2e/server.ts'
-import { mainThreadOf, OwnTime, threadsOf } from '../own-time.ts'
+import { mainThreadOf, OwnTime, threadsOf } from '../cpu-stopwatch.ts'
 
 /** Milliseconds from sending a registration to the first UDP answer that shows it. */
 async function registerVisible(server: TestServer, dns: DnsClient, name: string): Promise<number> {

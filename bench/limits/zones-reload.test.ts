@@ -6,7 +6,7 @@ import { TransferThread } from '../../src/adapters/dns/transfer/transfer-thread.
 import { ZoneFiles } from '../../src/adapters/dns/zone-files.ts'
 import { DnsFixture } from '../../test/core/dns/answer/fixture.ts'
 import { eventually, makeFolder, TestServer } from '../../test/e2e/server.ts'
-import { mainThreadOf, OwnTime } from '../own-time.ts'
+import { mainThreadOf, OwnTime } from '../cpu-stopwatch.ts'
 
 const HEAD = '$TTL 60\n@ SOA ns1 host 1 1h 15m 1w 30\n@ NS ns1\nns1 A 192.0.2.1\n'
 

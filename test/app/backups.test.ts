@@ -6,7 +6,7 @@ import { SqliteStore } from '../../src/adapters/sqlite/sqlite-store.ts'
 import { BackupManager } from '../../src/app/server/backups.ts'
 import { resolveSettings, type Env } from '../../src/app/settings/read.ts'
 import type { DurableStore } from '../../src/engine/ports.ts'
-import { newTempDir } from '../contracts/folder.ts'
+import { newTempDir } from '../contracts/temp-dir.ts'
 import { SimClock } from '../sim/clock.ts'
 
 function settingsIn(dataDir: string, more: Env = {}) {

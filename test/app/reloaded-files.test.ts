@@ -10,7 +10,7 @@ import { loadWebhooks } from '../../src/app/server/webhooks.ts'
 import { LastGoodFiles, readSecretFile } from '../../src/app/settings/secret-file.ts'
 import { resolveSettings } from '../../src/app/settings/read.ts'
 import { parseToml } from '../../src/app/settings/toml.ts'
-import { newTempDir } from '../contracts/folder.ts'
+import { newTempDir } from '../contracts/temp-dir.ts'
 import { BAD_RENEWALS, CA, EXPIRED, GOOD, issue, writeFiles } from '../tls-fixture.ts'
 
 const OTHER_CA = await createAuthority(new Date())

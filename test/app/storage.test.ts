@@ -11,7 +11,7 @@ import type { Settings } from '../../src/app/settings/settings.ts'
 import { newWriteId } from '../../src/core/store/ids.ts'
 import { singleKeyRange } from '../../src/core/store/write.ts'
 import { CryptoRng } from '../../src/adapters/dns/forward/crypto-rng.ts'
-import { newTempDir } from '../contracts/folder.ts'
+import { newTempDir } from '../contracts/temp-dir.ts'
 
 const DAY_MS = 86_400_000
 

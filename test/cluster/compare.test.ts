@@ -8,7 +8,7 @@ import {
   readList,
   type InstanceQuestion,
   type ListedInstances,
-} from './listed.ts'
+} from './instance-list.ts'
 
 const NOW = 60_000
 const CONNECTED = { sentAt: NOW, receivedAt: NOW, cutSince: Infinity }

@@ -1,5 +1,5 @@
 import type { ClientLedger } from './client.ts'
-import type { ListedInstances } from './listed.ts'
+import type { ListedInstances } from './instance-list.ts'
 
 /** The time within which a change must reach every member. */
 const PROPAGATION_MS = 1_000

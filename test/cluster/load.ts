@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { DnsClient, rcodeOf } from '../e2e/dns-client.ts'
 import { drawFrom } from './client.ts'
 import { requestMember, HttpClient } from './http-client.ts'
-import { readAnswer, readList } from './listed.ts'
+import { readAnswer, readList } from './instance-list.ts'
 
 export interface Load {
   readonly questions: number

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { GrpcClient } from '../adapters/grpc/client.ts'
 import { requestMember } from './http-client.ts'
 import { enterLab, Lab } from './lab.ts'
-import { measurePropagation, quantileOf } from './spread.ts'
+import { measurePropagation, quantileOf } from './propagation.ts'
 
 const HELP = `node test/cluster/measure.ts WHAT [options]   (as root: it makes networks of its own)
   spread      from a registration at member a until member c answers it over DNS

@@ -10,7 +10,7 @@ import {
   type TestResource,
   type ResourceValue,
   type WriteTransport,
-} from './things.ts'
+} from './durable-writers.ts'
 
 const HELP = `node test/cluster/paused.ts --minutes 20   (as root: it makes networks of its own)
   Members stand still for 10 to 60 s, again and again: alone, or with their etcd as a frozen

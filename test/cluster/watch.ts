@@ -3,7 +3,7 @@ import { drawFrom, type ClientLedger } from './client.ts'
 import { compare, type ListViolation } from './compare.ts'
 import { requestMember } from './http-client.ts'
 import type { LabMember } from './lab.ts'
-import { QUESTIONS, readAnswer, readList, type ListedInstances } from './listed.ts'
+import { QUESTIONS, readAnswer, readList, type ListedInstances } from './instance-list.ts'
 
 /** The advertised EDNS UDP size, large enough for a list of 20 instances. */
 const UDP_SIZE = 1_232

@@ -1,11 +1,11 @@
 import { join } from 'node:path'
 import { SqliteStore } from '../../src/adapters/sqlite/sqlite-store.ts'
-import { SimRandom } from '../sim/chance.ts'
+import { SimRandom } from '../sim/random.ts'
 import { SimClock } from '../sim/clock.ts'
 import { SimStore } from '../sim/store.ts'
 import { durableStoreContract } from './durable-store.contract.ts'
-import { newTempDir } from './folder.ts'
-import { clockDriver } from './living.ts'
+import { newTempDir } from './temp-dir.ts'
+import { clockDriver } from './clock-driver.ts'
 
 durableStoreContract('the simulated store', () => {
   const clock = new SimClock()

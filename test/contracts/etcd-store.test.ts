@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe } from 'vitest'
 import { EtcdProcess, hasEtcd, NO_ETCD } from '../etcd/etcd-process.ts'
 import { accessTo, emptyEtcd, StoreOfMember } from '../etcd/etcd-fixture.ts'
 import { durableStoreContract } from './durable-store.contract.ts'
-import { newTempDir } from './folder.ts'
+import { newTempDir } from './temp-dir.ts'
 
 describe.skipIf(!hasEtcd)(`with a real etcd ${hasEtcd ? '' : NO_ETCD}`, () => {
   let etcd: EtcdProcess

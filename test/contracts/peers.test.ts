@@ -2,10 +2,10 @@ import { parseMemberName } from '../../src/core/cluster/ids.ts'
 import type { Peers } from '../../src/engine/ports.ts'
 import { RealPeers } from '../adapters/peers/real-peers.ts'
 import { hasOpenssl } from '../e2e/certificate.ts'
-import { SimRandom } from '../sim/chance.ts'
+import { SimRandom } from '../sim/random.ts'
 import { SimClock } from '../sim/clock.ts'
 import { SimNetwork } from '../sim/cluster/network.ts'
-import { clockDriver } from './living.ts'
+import { clockDriver } from './clock-driver.ts'
 import { peersContract, type NetworkUnderTest } from './peers.contract.ts'
 
 peersContract('the simulated network', () => {

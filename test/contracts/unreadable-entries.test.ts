@@ -16,7 +16,7 @@ import { toWrite } from '../engine/grants.ts'
 import { EtcdProcess, hasEtcd, NO_ETCD } from '../etcd/etcd-process.ts'
 import { accessTo, StoreOfMember } from '../etcd/etcd-fixture.ts'
 import { SimClock } from '../sim/clock.ts'
-import { newTempDir } from './folder.ts'
+import { newTempDir } from './temp-dir.ts'
 import { eventually } from '../eventually.ts'
 
 const ORDERS = ref('orders')

@@ -1,6 +1,6 @@
 import { formatName } from '../../src/core/dns/name.ts'
 import { readName, type NormalizedAnswer } from './answer.ts'
-import type { DiffQuery } from './questions.ts'
+import type { DiffQuery } from './queries.ts'
 
 export interface AnswerDifference {
   readonly question: DiffQuery

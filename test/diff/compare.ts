@@ -10,7 +10,7 @@ import { drain, RESPONDER, tableSettings } from '../core/dns/answer/fixture.ts'
 import { ALLOWED, type AllowedDifference, type AnswerDifference } from './allowed.ts'
 import { readNormalizedAnswer, type NormalizedAnswer } from './answer.ts'
 import { LoopbackDnsClient } from './client.ts'
-import { packetOf, formatDiffQuery, type DiffQuery } from './questions.ts'
+import { packetOf, formatDiffQuery, type DiffQuery } from './queries.ts'
 import type { ReferenceServer } from './servers.ts'
 
 /** Maximum number of differences that are reported in full. */

@@ -1,4 +1,4 @@
-import { Xorshift32 } from './chance.ts'
+import { Xorshift32 } from './rng.ts'
 
 /** A zone for comparing servers, with its text and signing method. */
 export interface TestZone {

@@ -6,7 +6,7 @@ import { readZone } from '../../src/core/dns/zone/read-zone.ts'
 import { formatZoneError, type ZoneRecord } from '../../src/core/dns/zone/diagnostics.ts'
 import { InProcessCairn, compare, ComparisonResults } from './compare.ts'
 import { makeZones, type TestZone } from './make-zones.ts'
-import { makeNames, TYPES, type DiffQuery } from './questions.ts'
+import { makeNames, TYPES, type DiffQuery } from './queries.ts'
 import { startKnot, startNsd } from './servers.ts'
 import { writeZone } from './sign.ts'
 

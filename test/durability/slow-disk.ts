@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { DnsClient } from '../e2e/dns-client.ts'
 import { NacosApi } from '../e2e/nacos-api.ts'
 import { makeFolder, TestServer } from '../e2e/server.ts'
-import { OwnTime, threadsOf } from '../../bench/own-time.ts'
+import { OwnTime, threadsOf } from '../../bench/cpu-stopwatch.ts'
 import { buildDisk } from './process.ts'
 
 /**

@@ -1,8 +1,8 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { describe, expect, test } from 'vitest'
-import { worksHere } from '../adapters/dns/udp-batch/works-here.ts'
-import { checkIdleAndFlooded, flood, DnsEngineThread } from './front-thread.ts'
+import { worksHere } from '../adapters/dns/udp-batch/availability.ts'
+import { checkIdleAndFlooded, flood, DnsEngineThread } from './dns-engine-thread.ts'
 
 /** Wake-up latency is measured in `bench/limits`. */
 describe.runIf(worksHere)('a thread that blocks on its sockets and its event loop', () => {

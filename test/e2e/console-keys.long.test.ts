@@ -1,7 +1,7 @@
 import type { Page } from 'playwright-core'
 import { expect, test } from 'vitest'
 import { HAS_CHROMIUM, TestBrowser } from './browser.ts'
-import { startClosed } from './closed-server.ts'
+import { startClosed } from './secured-server.ts'
 
 const browser = new TestBrowser()
 /** Maximum number of focus steps. It exceeds the focusable elements of any page in this test. */

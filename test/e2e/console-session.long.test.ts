@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 import type { Page } from 'playwright-core'
 import { describe, expect, test } from 'vitest'
 import { HAS_CHROMIUM, TestBrowser } from './browser.ts'
-import { startClosed } from './closed-server.ts'
+import { startClosed } from './secured-server.ts'
 import { eventually } from './server.ts'
 
 const browser = new TestBrowser()

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { canIsolateNetwork, OwnNetwork } from './own-network.ts'
+import { canIsolateNetwork, OwnNetwork } from './isolated-network.ts'
 import { eventually } from './server.ts'
 
 const canRun = canIsolateNetwork('getent')

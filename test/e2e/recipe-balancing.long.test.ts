@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
-import { canIsolateNetwork, OwnNetwork } from './own-network.ts'
+import { canIsolateNetwork, OwnNetwork } from './isolated-network.ts'
 import { eventually } from './server.ts'
 
 const HAS_GRPC =

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { DecodedPacket } from 'dns-packet'
 import { DnsClient, rcodeOf } from './dns-client.ts'
-import { MiddleBox } from './middle-box.ts'
+import { MiddleBox } from './external-resolver.ts'
 import { NacosApi } from './nacos-api.ts'
 import { COREDNS, HAS_COREDNS, hasServer } from './recipe.ts'
 import { eventually, TestServer } from './server.ts'

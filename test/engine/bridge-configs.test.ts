@@ -11,8 +11,8 @@ import { CairnError } from '../../src/kernel/errors.ts'
 import { bridged, MINUTE, OPTIONS, pass, bridgeStats, SECOND } from './bridged.ts'
 import { build, type EngineFixture } from './build.ts'
 import { AUTHOR, contentOf, publicationOf, refOf, toRead, toWrite } from './configs.ts'
-import { MemoryCopy } from './memory-copy.ts'
-import { TestRegistry } from './other-registry.ts'
+import { MemoryCopy } from './memory-ephemeral-store.ts'
+import { TestRegistry } from './remote-registry.ts'
 
 type Following = Awaited<ReturnType<typeof bridged>>
 

@@ -9,7 +9,7 @@ import { SimClock } from '../sim/clock.ts'
 import { MINUTE, OPTIONS, ORDERS, pass, SECOND, instanceSummary } from './bridged.ts'
 import { memberAmong } from './clustered.ts'
 import { toWrite } from './grants.ts'
-import { TestRegistry } from './other-registry.ts'
+import { TestRegistry } from './remote-registry.ts'
 
 const NAMES = ['a', 'b', 'c'].map(parseMemberName)
 const OURS = ref('billing')

@@ -6,7 +6,7 @@ import { ref } from '../core/registry/build.ts'
 import { LOST } from '../sim/prober.ts'
 import { MINUTE, OPTIONS, ORDERS, pass, SECOND, instanceSummary } from './bridged.ts'
 import { ofKind, OTHER, startClustered, type ClusteredFixture } from './clustered.ts'
-import { TestRegistry } from './other-registry.ts'
+import { TestRegistry } from './remote-registry.ts'
 
 /** Returns one bridge name owned by member `a` and one owned by its peer. */
 function names(): readonly [ours: BridgeName, theirs: BridgeName] {

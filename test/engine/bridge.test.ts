@@ -16,8 +16,8 @@ import {
 } from './bridged.ts'
 import { build, find } from './build.ts'
 import { toWrite } from './grants.ts'
-import { MemoryCopy } from './memory-copy.ts'
-import { TestRegistry } from './other-registry.ts'
+import { MemoryCopy } from './memory-ephemeral-store.ts'
+import { TestRegistry } from './remote-registry.ts'
 
 describe('imported services', () => {
   test('are found within 10 s, and instance changes arrive immediately', async () => {

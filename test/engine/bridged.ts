@@ -4,7 +4,7 @@ import { millis } from '../../src/kernel/brand.ts'
 import { remoteInstance, OLD } from '../core/bridge/build.ts'
 import { ref } from '../core/registry/build.ts'
 import { build, type EngineFixture } from './build.ts'
-import { TestRegistry } from './other-registry.ts'
+import { TestRegistry } from './remote-registry.ts'
 
 export const ORDERS: ServiceRef = ref('orders')
 export const SECOND = 1_000

@@ -6,7 +6,7 @@ import { createEngine, type Engine, type EngineSettings } from '../../src/engine
 import type { HealthOptions } from '../../src/engine/health/lease-expiry.ts'
 import type { NamingLimits } from '../../src/engine/naming/quota.ts'
 import { SeededRng } from '../../src/kernel/rng.ts'
-import { MemoryCopy } from './memory-copy.ts'
+import { MemoryCopy } from './memory-ephemeral-store.ts'
 import { MemoryStore } from './memory-store.ts'
 import { SimClock } from '../sim/clock.ts'
 import { Digest } from '../sim/digest.ts'

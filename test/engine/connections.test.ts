@@ -10,7 +10,7 @@ import { findService } from '../../src/core/registry/state.ts'
 import { instance, ref } from '../core/registry/build.ts'
 import { build, find, DEFAULT_NAMING_LIMITS, type EngineFixture } from './build.ts'
 import { toWrite } from './grants.ts'
-import { MemoryCopy } from './memory-copy.ts'
+import { MemoryCopy } from './memory-ephemeral-store.ts'
 
 const ORDERS = ref('orders')
 const [FIRST, SECOND] = [connectionId('c1'), connectionId('c2')]

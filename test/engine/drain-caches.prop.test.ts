@@ -12,7 +12,7 @@ import { SimPasswords } from '../sim/passwords.ts'
 import { SimProber } from '../sim/prober.ts'
 import { SeededRng } from '../../src/kernel/rng.ts'
 import { triesOf } from '../long.ts'
-import { MemoryCopy } from './memory-copy.ts'
+import { MemoryCopy } from './memory-ephemeral-store.ts'
 import { MemoryStore } from './memory-store.ts'
 import { toWrite } from './grants.ts'
 

@@ -6,7 +6,7 @@ import { internalGrant } from '../../src/engine/auth/authorizer.ts'
 import type { Engine } from '../../src/engine/engine.ts'
 import { SeededRng } from '../../src/kernel/rng.ts'
 import { build } from './build.ts'
-import { MemoryCopy } from './memory-copy.ts'
+import { MemoryCopy } from './memory-ephemeral-store.ts'
 import { MemoryStore } from './memory-store.ts'
 
 const ADMIN = internalGrant({ action: 'admin' })

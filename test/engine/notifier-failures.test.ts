@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { MemoryCopy } from './memory-copy.ts'
+import { MemoryCopy } from './memory-ephemeral-store.ts'
 import { GOOD, HOOK, textsOf, NotifierFixture } from './notifier-fixture.ts'
 
 const SIZES = [[['a']], [['a', 'b', 'c']]]

@@ -10,7 +10,7 @@ import type { EngineClock } from '../../src/engine/ports.ts'
 import { millis } from '../../src/kernel/brand.ts'
 import { instance, ref } from '../core/registry/build.ts'
 import { SimClock } from '../sim/clock.ts'
-import { MemoryCopy } from './memory-copy.ts'
+import { MemoryCopy } from './memory-ephemeral-store.ts'
 
 export const HOOK: WebhookConfig = {
   name: 'team',

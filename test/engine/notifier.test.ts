@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { outageKey, outboxKey } from '../../src/core/notify/records.ts'
 import { ref } from '../core/registry/build.ts'
-import { MemoryCopy } from './memory-copy.ts'
+import { MemoryCopy } from './memory-ephemeral-store.ts'
 import { GOOD, HOOK, ONE, unhealthy, textsOf, TWO, NotifierFixture } from './notifier-fixture.ts'
 
 test('notifies when the last healthy instance is gone and when one is back', async () => {

@@ -7,7 +7,7 @@ import { instance, ref } from '../core/registry/build.ts'
 import { build, find, type EngineFixture } from './build.ts'
 import { ofKind, startClustered } from './clustered.ts'
 import { toWrite } from './grants.ts'
-import { MemoryCopy } from './memory-copy.ts'
+import { MemoryCopy } from './memory-ephemeral-store.ts'
 import { MemoryStore } from './memory-store.ts'
 
 const ORDERS = ref('orders')

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { clockDriver } from '../contracts/living.ts'
+import { clockDriver } from '../contracts/clock-driver.ts'
 import { instance, ref } from '../core/registry/build.ts'
 import { OTHER, startClustered, type ClusteredFixture } from './clustered.ts'
 

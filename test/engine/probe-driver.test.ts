@@ -7,7 +7,7 @@ import { instance, ref } from '../core/registry/build.ts'
 import { LOST, REFUSED, HEALTHY_TARGET, type ProbeBehavior } from '../sim/prober.ts'
 import { build, find, HEALTH, type EngineFixture } from './build.ts'
 import { toRead, toWrite } from './grants.ts'
-import { MemoryCopy } from './memory-copy.ts'
+import { MemoryCopy } from './memory-ephemeral-store.ts'
 
 const ORDERS = ref('orders')
 const ONE = instance(1, { kind: 'persistent' })

@@ -7,7 +7,7 @@ import { NO_CREDENTIALS } from '../../src/engine/auth/authenticator.ts'
 import type { Engine } from '../../src/engine/engine.ts'
 import { CairnError } from '../../src/kernel/errors.ts'
 import { build } from './build.ts'
-import { MemoryCopy } from './memory-copy.ts'
+import { MemoryCopy } from './memory-ephemeral-store.ts'
 import { MemoryStore } from './memory-store.ts'
 
 const ADMIN = internalGrant({ action: 'admin' })

@@ -1,7 +1,7 @@
 import { parseMemberName, type MemberName } from '../../src/core/cluster/ids.ts'
 import { ClusterQueries } from '../../src/engine/distro/cluster-queries.ts'
 import type { Peers } from '../../src/engine/ports.ts'
-import { clockDriver } from '../contracts/living.ts'
+import { clockDriver } from '../contracts/clock-driver.ts'
 import { SimClock } from '../sim/clock.ts'
 
 export const A: MemberName = parseMemberName('a')

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { worksHere } from '../adapters/dns/udp-batch/works-here.ts'
+import { worksHere } from '../adapters/dns/udp-batch/availability.ts'
 import { BatchFuzz } from './batch-fuzz.ts'
 
 // The seed is fixed so that unrelated changes do not fail. `test/fuzz/batch.ts` uses a random one.

@@ -8,7 +8,7 @@ import {
   WINDOW_UPDATE,
 } from '../../src/adapters/http2/lean/protocol-constants.ts'
 import { begin, frame, CLIENT_PREFACE, number } from '../adapters/http2/frames.ts'
-import { MemoryServer } from '../adapters/http2/memory-line.ts'
+import { MemoryServer } from '../adapters/http2/memory-server.ts'
 import { triesOf } from '../long.ts'
 
 /** One in this many frames is mutated. With more, no connection would get far. */

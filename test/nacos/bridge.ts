@@ -5,11 +5,11 @@ import { Nacos } from '../../src/client/index.ts'
 import { DnsClient } from '../e2e/dns-client.ts'
 import { eventually, makeFolder, runCairn, TestServer } from '../e2e/server.ts'
 import { freeHttpPort } from '../free-port.ts'
-import { PartitionProxy } from './cut.ts'
+import { PartitionProxy } from './partition-proxy.ts'
 import { portOf, program } from './program.ts'
-import { logStep } from './say.ts'
+import { logStep } from './log-step.ts'
 import { StartedRegistry } from './started-registry.ts'
-import { bridgeTo, listedAt, REMOTE_LOGIN, placeAt } from './there.ts'
+import { bridgeTo, listedAt, REMOTE_LOGIN, placeAt } from './remote.ts'
 
 /**
  * `bridge.ts PORT COMMAND` tests a bridge to the empty registry that COMMAND starts on

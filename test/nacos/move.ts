@@ -7,9 +7,9 @@ import type { Application, RegistryEndpoint } from './applications/application.t
 import { DUBBO, HELLO, startDubbo } from './applications/dubbo.ts'
 import { waitForConsumer, SPRING, startSpring } from './applications/spring.ts'
 import { fetchPackages } from './client.ts'
-import { logStep } from './say.ts'
+import { logStep } from './log-step.ts'
 import { StartedRegistry } from './started-registry.ts'
-import { bridgeTo, placeAt } from './there.ts'
+import { bridgeTo, placeAt } from './remote.ts'
 
 /**
  * `move.ts PORT COMMAND [WORD]` migrates real applications one by one to Cairn and back, from the

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { findPortOwner } from '../../src/app/cli/port-owner.ts'
 import { eventually } from '../e2e/server.ts'
 import { APPLICATION_TIMEOUT_MS } from './applications/application.ts'
-import { requestRegistry, placeAt } from './there.ts'
+import { requestRegistry, placeAt } from './remote.ts'
 
 /** Environment variable that marks processes started by this one, even if they daemonize. */
 const MARK = `CAIRN_TEST_REGISTRY=${randomUUID()}`

@@ -1,8 +1,8 @@
 import { parseLeaseTimes } from '../../src/core/registry/lease-times.ts'
 import type { ServiceRef } from '../../src/core/registry/state.ts'
 import type { InstanceSpec } from '../../src/engine/naming/instance-builder.ts'
-import type { SimRandom } from './chance.ts'
-import { keyOf, type Simulation } from './world.ts'
+import type { SimRandom } from './random.ts'
+import { keyOf, type Simulation } from './simulation.ts'
 
 /** Client and fault parameters of one run, drawn per seed so that runs differ. */
 export interface Knobs {

@@ -14,7 +14,7 @@ import {
 import type { InstanceSpec } from '../../src/engine/naming/instance-builder.ts'
 import type { Engine } from '../../src/engine/engine.ts'
 import { toWrite } from '../engine/grants.ts'
-import { LATE_MS } from './copy.ts'
+import { LATE_MS } from './ephemeral-store.ts'
 import { mayStay, Violation } from './invariants.ts'
 import { elapsedBounds, type SimTime } from './model.ts'
 import type { SimTargets } from './prober.ts'

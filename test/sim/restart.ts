@@ -1,5 +1,5 @@
 import type { RegistryService, Snapshot } from '../../src/core/registry/state.ts'
-import { LATE_MS } from './copy.ts'
+import { LATE_MS } from './ephemeral-store.ts'
 import { Violation } from './invariants.ts'
 import { LINKED } from './links.ts'
 import {

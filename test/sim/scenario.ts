@@ -11,11 +11,11 @@ import {
 import type { ServiceRef } from '../../src/core/registry/state.ts'
 import type { InstanceSpec } from '../../src/engine/naming/instance-builder.ts'
 import type { InstancePatch } from '../../src/core/registry/instance.ts'
-import { SimRandom } from './chance.ts'
+import { SimRandom } from './random.ts'
 import { drawTimes, SimClient, type Knobs } from './client.ts'
 import { LOST, REFUSED, HEALTHY_TARGET } from './prober.ts'
 import type { StoreFaults } from './store.ts'
-import { keyOf, Simulation, type SimulationSettings } from './world.ts'
+import { keyOf, Simulation, type SimulationSettings } from './simulation.ts'
 
 /** Duration of client churn. A quiet phase of `QUIET_MS` follows. */
 const BUSY_MS = 150_000

@@ -11,7 +11,7 @@ import type { StoreChangeEvent, StoreEntry, StorePage } from '../../src/core/sto
 import { nextRevision, RecentStoreChanges } from '../../src/core/store/recent-changes.ts'
 import { checkWrite, type KeyRange, type StoreWrite } from '../../src/core/store/write.ts'
 import type { DurableStore } from '../../src/engine/ports.ts'
-import type { SimRandom } from './chance.ts'
+import type { SimRandom } from './random.ts'
 import { pageOf } from '../engine/memory-store.ts'
 import type { SimClock } from './clock.ts'
 import { StoreFollower } from './store-follower.ts'

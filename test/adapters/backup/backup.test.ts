@@ -8,7 +8,7 @@ import { writeBackup } from '../../../src/adapters/backup/write-backup.ts'
 import { restoreSqliteStore } from '../../../src/adapters/sqlite/restore.ts'
 import { SqliteStore } from '../../../src/adapters/sqlite/sqlite-store.ts'
 import { writeOf } from '../../contracts/durable-store.contract.ts'
-import { newTempDir } from '../../contracts/folder.ts'
+import { newTempDir } from '../../contracts/temp-dir.ts'
 import { StoreMirror } from '../../contracts/store-mirror.ts'
 
 const TEXTS = { 'a\u2028b': '1\n\u2029', '{"sha256"': '🦊', gone: 'x', kept: 'é' }

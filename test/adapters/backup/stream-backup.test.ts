@@ -5,7 +5,7 @@ import { addBackup } from '../../../src/adapters/backup/backup-directory.ts'
 import { streamBackup } from '../../../src/adapters/backup/stream-backup.ts'
 import { SqliteStore } from '../../../src/adapters/sqlite/sqlite-store.ts'
 import { writeOf } from '../../contracts/durable-store.contract.ts'
-import { newTempDir } from '../../contracts/folder.ts'
+import { newTempDir } from '../../contracts/temp-dir.ts'
 
 test('a stalled reader is aborted before buffered changes exhaust memory', async () => {
   await using store = await SqliteStore.open(join(newTempDir(), 'durable.db'))

@@ -9,7 +9,7 @@ import { renewEtcdStore, restoreEtcd } from '../../../src/adapters/etcd/restore.
 import { SqliteReplica } from '../../../src/adapters/sqlite/sqlite-replica.ts'
 import { revision, storeId } from '../../../src/core/store/ids.ts'
 import { writeOf } from '../../contracts/durable-store.contract.ts'
-import { newTempDir } from '../../contracts/folder.ts'
+import { newTempDir } from '../../contracts/temp-dir.ts'
 import { StoreMirror } from '../../contracts/store-mirror.ts'
 import { EtcdProcess, hasEtcd, NO_ETCD } from '../../etcd/etcd-process.ts'
 import { accessTo, StoreOfMember } from '../../etcd/etcd-fixture.ts'

@@ -22,7 +22,7 @@ import { SeededRng } from '../../../src/kernel/rng.ts'
 import { triesOf } from '../../long.ts'
 import { dialog } from './dialog.ts'
 import { begin, block, frame, framesOf, CLIENT_PREFACE, number } from './frames.ts'
-import { MemoryServer } from './memory-line.ts'
+import { MemoryServer } from './memory-server.ts'
 
 const text = (value: string): Buffer => Buffer.from(value)
 const none = (): void => undefined

@@ -25,7 +25,7 @@ import {
   WINDOW_UPDATE,
 } from '../../../src/adapters/http2/lean/protocol-constants.ts'
 import { begin, block, frame, CLIENT_PREFACE, number } from './frames.ts'
-import { MemoryServer } from './memory-line.ts'
+import { MemoryServer } from './memory-server.ts'
 
 const NOTHING = Buffer.alloc(0)
 const none = (): void => undefined

@@ -7,7 +7,7 @@ import { PEER_PROTOCOL } from '../../../src/adapters/peers/identity.ts'
 import { parseMemberName } from '../../../src/core/cluster/ids.ts'
 import { hasOpenssl } from '../../e2e/certificate.ts'
 import { makeClusterCertificates, readFiles } from '../../cluster-certificates.ts'
-import { newTempDir } from '../../contracts/folder.ts'
+import { newTempDir } from '../../contracts/temp-dir.ts'
 import { RealPeers, until } from './real-peers.ts'
 
 const C = parseMemberName('c')

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest'
 import { EntriesFile } from '../../../src/adapters/sqlite/entries-file.ts'
 import { restoreSqliteStore } from '../../../src/adapters/sqlite/restore.ts'
 import type { Durability } from '../../../src/adapters/sqlite/worker-messages.ts'
-import { newTempDir } from '../../contracts/folder.ts'
+import { newTempDir } from '../../contracts/temp-dir.ts'
 
 const MISSING = /is missing or empty.*cairn restore.*--start-empty/
 

@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { revision, storeId } from '../../../src/core/store/ids.ts'
 import { SqliteReplica } from '../../../src/adapters/sqlite/sqlite-replica.ts'
-import { newTempDir } from '../../contracts/folder.ts'
+import { newTempDir } from '../../contracts/temp-dir.ts'
 
 test('a key deleted between two load attempts does not reappear', async () => {
   await using replica = await SqliteReplica.open(join(newTempDir(), 'replica.db'))

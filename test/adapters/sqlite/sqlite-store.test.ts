@@ -12,7 +12,7 @@ import { EntriesFile } from '../../../src/adapters/sqlite/entries-file.ts'
 import { SqliteEphemeralStore } from '../../../src/adapters/sqlite/ephemeral-store.ts'
 import { SqliteStore } from '../../../src/adapters/sqlite/sqlite-store.ts'
 import { writeOf } from '../../contracts/durable-store.contract.ts'
-import { newTempDir } from '../../contracts/folder.ts'
+import { newTempDir } from '../../contracts/temp-dir.ts'
 import { StoreMirror } from '../../contracts/store-mirror.ts'
 import { triesOf } from '../../long.ts'
 

@@ -3,7 +3,7 @@ import { rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, test, vi } from 'vitest'
 import { TlsFiles } from '../../../src/adapters/tls/tls-files.ts'
-import { newTempDir } from '../../contracts/folder.ts'
+import { newTempDir } from '../../contracts/temp-dir.ts'
 import { BAD_RENEWALS, EXPIRED, GOOD, issue, writeFiles } from '../../tls-fixture.ts'
 
 afterEach(() => void vi.useRealTimers())

@@ -2,7 +2,7 @@ import type { Instance } from '../../../src/core/registry/instance.ts'
 import type { ClusterClient } from './client.ts'
 import type { SimHost } from './host.ts'
 import { describe, instanceAt, seconds } from './view.ts'
-import type { ClusterSimulation } from './world.ts'
+import type { ClusterSimulation } from './simulation.ts'
 
 /** Seconds for members to converge after the last fault. */
 const AGREE = 10

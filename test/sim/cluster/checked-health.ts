@@ -1,5 +1,5 @@
 import { findService } from '../../../src/core/registry/state.ts'
-import type { CheckedInstance } from './checked.ts'
+import type { CheckedInstance } from './checked-instance.ts'
 import type { SimHost } from './host.ts'
 import { NOT_CHECKED, type InvariantResult } from './view.ts'
 

@@ -11,7 +11,7 @@ import { findService, type ServiceRef } from '../../../src/core/registry/state.t
 import type { InstanceSpec } from '../../../src/engine/naming/instance-builder.ts'
 import type { Engine } from '../../../src/engine/engine.ts'
 import { toWrite } from '../../engine/grants.ts'
-import type { SimRandom } from '../chance.ts'
+import type { SimRandom } from '../random.ts'
 import type { SimHost } from './host.ts'
 import { Requests, type SimResponse, type SimRequestDeps } from './requests.ts'
 

@@ -3,12 +3,12 @@ import { instanceKey } from '../../../src/core/registry/ids.ts'
 import { findService, type ServiceRef } from '../../../src/core/registry/state.ts'
 import { toRead, toWrite } from '../../engine/grants.ts'
 import { sampleOf } from '../../long.ts'
-import { SimRandom } from '../chance.ts'
+import { SimRandom } from '../random.ts'
 import { REFUSED, HEALTHY_TARGET } from '../prober.ts'
 import type { SimHost } from './host.ts'
 import { runSeed } from './run.ts'
 import { FIRST_FAULTS } from './scenario.ts'
-import { ClusterSimulation, refOf, specOf } from './world.ts'
+import { ClusterSimulation, refOf, specOf } from './simulation.ts'
 
 /** Each seed takes about 0.12 s of CPU time; `run.ts` runs thousands. */
 const FIRST = Array.from({ length: 100 }, (_, i) => i + 1)

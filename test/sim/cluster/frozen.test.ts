@@ -3,10 +3,10 @@ import { parseWeight } from '../../../src/core/registry/ids.ts'
 import { NO_CREDENTIALS } from '../../../src/engine/auth/authenticator.ts'
 import { keyOfSpec } from '../../../src/engine/naming/instance-builder.ts'
 import { CairnError } from '../../../src/kernel/errors.ts'
-import { SimRandom } from '../chance.ts'
+import { SimRandom } from '../random.ts'
 import type { SimHost } from './host.ts'
 import { instanceAt } from './view.ts'
-import { ClusterSimulation, refOf, specOf } from './world.ts'
+import { ClusterSimulation, refOf, specOf } from './simulation.ts'
 
 const REF = refOf(9)
 const SPEC = { ...specOf(9), kind: 'persistent' } as const

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { parseMemberName } from '../../../src/core/cluster/ids.ts'
-import { SimRandom } from '../chance.ts'
+import { SimRandom } from '../random.ts'
 import { SimClock } from '../clock.ts'
 import { SimNetwork } from './network.ts'
 

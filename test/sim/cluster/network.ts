@@ -1,6 +1,6 @@
 import type { MemberName } from '../../../src/core/cluster/ids.ts'
 import type { Peers } from '../../../src/engine/ports.ts'
-import type { SimRandom } from '../chance.ts'
+import type { SimRandom } from '../random.ts'
 import type { SimClock } from '../clock.ts'
 
 /** Fault probabilities for messages between members and for client requests. */

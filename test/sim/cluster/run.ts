@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util'
-import { ClusterInvariants, type CheckCounts } from './promises.ts'
-import type { ClusterSimulation } from './world.ts'
+import { ClusterInvariants, type CheckCounts } from './invariants.ts'
+import type { ClusterSimulation } from './simulation.ts'
 import { createClusterScenario, FaultInjector, FAULTS, type Fault } from './scenario.ts'
 
 export interface Outcome {

@@ -1,10 +1,10 @@
 import { parseMemberName } from '../../../src/core/cluster/ids.ts'
-import { SimRandom } from '../chance.ts'
+import { SimRandom } from '../random.ts'
 import type { ClusterClient } from './client.ts'
 import type { SimHost } from './host.ts'
-import type { ClusterInvariants } from './promises.ts'
-import { toggleHealth } from './checked.ts'
-import { ClusterSimulation } from './world.ts'
+import type { ClusterInvariants } from './invariants.ts'
+import { toggleHealth } from './checked-instance.ts'
+import { ClusterSimulation } from './simulation.ts'
 
 /** The fault types of a cluster run. Each seed enables a random subset. */
 export const FAULTS = [

@@ -3,9 +3,9 @@ import { splitInstanceKey, PUBLIC_NAMESPACE } from '../../../src/core/registry/i
 import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
 import type { HistoryPage } from '../../../src/engine/views/history.ts'
 import { toRead } from '../../engine/grants.ts'
-import { SimRandom } from '../chance.ts'
+import { SimRandom } from '../random.ts'
 import type { SimHost } from './host.ts'
-import { ClusterSimulation, refOf } from './world.ts'
+import { ClusterSimulation, refOf } from './simulation.ts'
 
 /** Duration of the partition. */
 const CUT_MS = 60_000

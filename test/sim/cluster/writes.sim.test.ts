@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, test } from 'vitest'
 import { sampleOf } from '../../long.ts'
 import type { MutantResult } from '../mutants/run.ts'
-import { readVerdicts } from '../mutants/verdicts.ts'
+import { readVerdicts } from '../mutants/results.ts'
 import { WRITE_MUTANTS } from './write-mutants.ts'
 import { runSeed } from './writes.ts'
 

@@ -12,9 +12,9 @@ import {
   readOperation,
   type Operation,
 } from '../../linearizability.ts'
-import { SimRandom } from '../chance.ts'
+import { SimRandom } from '../random.ts'
 import type { SimHost } from './host.ts'
-import { ClusterSimulation } from './world.ts'
+import { ClusterSimulation } from './simulation.ts'
 
 type Request = Pick<Operation, 'key' | 'condition' | 'value'>
 /** `refused` guarantees that the request had no effect. */

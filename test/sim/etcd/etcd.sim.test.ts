@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, test } from 'vitest'
 import { IS_LONG, sampleOf } from '../../long.ts'
 import type { MutantResult } from '../mutants/run.ts'
-import { readVerdicts } from '../mutants/verdicts.ts'
+import { readVerdicts } from '../mutants/results.ts'
 import { ETCD_MUTANTS } from './mutants.ts'
 import { runSeed } from './run.ts'
 

@@ -3,9 +3,9 @@ import { entryKey, idOfWrite, keyOfEntry, STORE_KEY } from '../../../src/adapter
 import { newWriteId, storeId } from '../../../src/core/store/ids.ts'
 import type { StoreWrite } from '../../../src/core/store/write.ts'
 import { SeededRng } from '../../../src/kernel/rng.ts'
-import { SimRandom } from '../chance.ts'
+import { SimRandom } from '../random.ts'
 import type { LinkFaults } from './sim-link.ts'
-import { EtcdSimulation, type SimMember } from './world.ts'
+import { EtcdSimulation, type SimMember } from './simulation.ts'
 
 const KEYS = ['a', 'b', 'c', 'd', 'archive/a', 'archive/b'] as const
 /** Durations of the fault phase and of the recovery phase, in ms. */

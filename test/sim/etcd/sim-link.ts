@@ -6,7 +6,7 @@ import type { WatchRequest } from '../../../src/adapters/etcd/proto/watch.ts'
 import type { EtcdMethod } from '../../../src/adapters/etcd/proto/wire.ts'
 import { CairnError } from '../../../src/kernel/errors.ts'
 import { millis } from '../../../src/kernel/brand.ts'
-import type { SimRandom } from '../chance.ts'
+import type { SimRandom } from '../random.ts'
 import type { SimClock } from '../clock.ts'
 import type { SimEtcd } from './sim-etcd.ts'
 

@@ -2,7 +2,7 @@ import { beforeAll, expect, test } from 'vitest'
 import { IS_LONG, sampleOf } from '../../long.ts'
 import { MUTANTS } from './list.ts'
 import type { MutantResult } from './run.ts'
-import { readVerdicts } from './verdicts.ts'
+import { readVerdicts } from './results.ts'
 
 const planted = sampleOf(MUTANTS, 3)
 let verdicts: ReadonlyMap<string, MutantResult> = new Map()

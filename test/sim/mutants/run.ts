@@ -3,7 +3,7 @@ import { CLUSTER_MUTANTS } from '../cluster/mutants.ts'
 import { WRITE_MUTANTS } from '../cluster/write-mutants.ts'
 import { ETCD_MUTANTS } from '../etcd/mutants.ts'
 import { MUTANTS, type Mutant } from './list.ts'
-import { MutantLoader } from './planting.ts'
+import { MutantLoader } from './loader.ts'
 
 interface Suite {
   readonly mutants: readonly Mutant[]

@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest'
 import { CMSG, MMSGHDR, openLibc, SYS } from '../../../../src/adapters/dns/udp-batch/libc.ts'
 import type { Libc } from '../../../../src/adapters/dns/udp-batch/libc.ts'
 import { selfTestBatchEngine } from '../../../../src/adapters/dns/udp-batch/self-test.ts'
-import { LibcProxy } from './libc-between.ts'
-import { worksHere } from './works-here.ts'
+import { LibcProxy } from './libc-proxy.ts'
+import { worksHere } from './availability.ts'
 
 type Calls = Partial<Libc['functions']>
 

@@ -4,9 +4,9 @@ import { areBlocksIntact, openLibc, SYS } from '../../../../src/adapters/dns/udp
 import type { Libc } from '../../../../src/adapters/dns/udp-batch/libc.ts'
 import { ReceiveTable, STRIDE } from '../../../../src/adapters/dns/udp-batch/receive-table.ts'
 import { SendTable } from '../../../../src/adapters/dns/udp-batch/send-table.ts'
-import { LibcProxy } from './libc-between.ts'
+import { LibcProxy } from './libc-proxy.ts'
 import { Wire, type Family } from './wire.ts'
-import { worksHere } from './works-here.ts'
+import { worksHere } from './availability.ts'
 import { triesOf } from '../../../long.ts'
 
 const FAMILIES: readonly Family[] = [

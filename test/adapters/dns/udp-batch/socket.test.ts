@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { openLibc } from '../../../../src/adapters/dns/udp-batch/libc.ts'
 import { SystemError, NativeSockets } from '../../../../src/adapters/dns/udp-batch/socket.ts'
 import type { BatchSocket } from '../../../../src/adapters/dns/worker-data.ts'
-import { worksHere } from './works-here.ts'
+import { worksHere } from './availability.ts'
 
 /** Enough sockets, out of about 28,000 free ports, that a random duplicate port would show up. */
 const MANY = 800

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { as, securedFixture } from '../closed.ts'
+import { as, securedFixture } from '../secured-fixture.ts'
 import type { HttpFixture } from '../fixture.ts'
 
 /** Ann may read and write the configs of the group `web`; there are three in two groups. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { WebhookRequest } from '../../../../src/core/notify/request.ts'
-import { as, securedFixture } from '../closed.ts'
+import { as, securedFixture } from '../secured-fixture.ts'
 import { HttpFixture } from '../fixture.ts'
 
 const PUT = 'PUT /cairn/v1/webhooks'

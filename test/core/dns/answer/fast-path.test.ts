@@ -5,7 +5,7 @@ import { parseName } from '../../../../src/core/dns/name.ts'
 import { PacketSource } from '../../../fuzz/dns-packets.ts'
 import { createFuzzFixture } from '../../../fuzz/dns-fuzz.ts'
 import { ref } from '../../registry/build.ts'
-import { PathComparator } from './twin.ts'
+import { PathComparator } from './path-comparator.ts'
 import { at, DnsFixture, query, RESPONDER, type TestQueryOptions } from './fixture.ts'
 import { sampleOf } from '../../../long.ts'
 

@@ -50,13 +50,13 @@ async function register(namespaceId: string, credentials = {}): Promise<number> 
 test("an application's access follows its roles and ends when its password changes", async () => {
   const printed = await cairn('user add shop', { ...GENERATE, role: 'client@prod' })
   const password = /^password of shop: ([\w-]{20})\n$/.exec(printed)?.[1] ?? ''
-  await cairn('access close')
+  await cairn('auth enable')
   const shop = { username: 'shop', password }
   expect(await register('prod', shop)).toBe(200)
   expect(await register('dev', shop)).toBe(403)
-  expect(await cairn('role give shop writer@dev')).toBe('')
+  expect(await cairn('role grant shop writer@dev')).toBe('')
   expect(await register('dev', shop)).toBe(200)
-  expect(await cairn('role take shop writer@dev')).toBe('')
+  expect(await cairn('role revoke shop writer@dev')).toBe('')
   expect(await register('dev', shop)).toBe(403)
   await cairn('user password shop', GENERATE)
   expect(await register('prod', shop)).toBe(403)
@@ -65,7 +65,7 @@ test("an application's access follows its roles and ends when its password chang
 test('a key is printed once, and works until it is removed', async () => {
   await cairn('user add shop', { 'without-password': 'true', role: 'client@prod' })
   const key = (await cairn('user key shop', { days: '30', note: 'CI' })).trim()
-  await cairn('access close')
+  await cairn('auth enable')
   const shop = { username: 'shop', password: key }
   expect(await register('prod', shop)).toBe(200)
   const output = await cairn('user show shop', JSON_ONLY)
@@ -84,46 +84,46 @@ test('a key is printed once, and works until it is removed', async () => {
 test('roles are lists of permissions', async () => {
   await cairn('user add ci', { 'without-password': 'true' })
   await cairn('role allow deploy prod:*:config/* rw')
-  await cairn('role give ci deploy')
+  await cairn('role grant ci deploy')
   expect(await cairn('role list')).toBe(
     'ROLE    USERS  RIGHTS\ndeploy  ci     prod:*:config/* rw\n',
   )
-  await cairn('role forbid deploy prod:*:config/* rw')
-  await expect(cairn('role forbid deploy prod:*:config/* rw')).rejects.toThrow('has no right')
+  await cairn('role disallow deploy prod:*:config/* rw')
+  await expect(cairn('role disallow deploy prod:*:config/* rw')).rejects.toThrow('has no right')
   await expect(cairn('role allow deploy prod rw')).rejects.toThrow('NAMESPACE:GROUP')
-  await expect(cairn('role take ci deploi')).rejects.toThrow('no user ci with the role deploi')
-  await expect(cairn('role give ci reader@*')).rejects.toThrow('make a role with a right to *:*:*')
+  await expect(cairn('role revoke ci deploi')).rejects.toThrow('no user ci with the role deploi')
+  await expect(cairn('role grant ci reader@*')).rejects.toThrow('make a role with a right to *:*:*')
   await expect(cairn('role allow admin prod:*:* rw')).rejects.toThrow('may do everything')
-  expect(await cairn('role gave ci deploy')).toContain('did you mean give')
+  expect(await cairn('role gramt ci deploy')).toContain('did you mean grant')
 })
 
 test('authentication can be required one namespace at a time', async () => {
   await register('prod')
   await register('dev')
-  expect(await cairn('access')).toMatch(/^Open: (?:.*\n){2}127\.0\.0\.1 +old-app +anonymous +dev /)
-  expect(await cairn('access close prod')).toContain('1 of them write')
+  expect(await cairn('auth')).toMatch(/^Open: (?:.*\n){2}127\.0\.0\.1 +old-app +anonymous +dev /)
+  expect(await cairn('auth enable prod')).toContain('1 of them write')
   expect(await register('prod')).toBe(200)
   const yes = { yes: 'true' }
-  expect(await cairn('access close prod', yes)).toContain('Closed in prod and for changes')
+  expect(await cairn('auth enable prod', yes)).toContain('Closed in prod and for changes')
   expect([await register('prod'), await register('dev'), await register('new')]).toEqual([
     403, 200, 200,
   ])
-  expect(await cairn('access close dev', yes)).toContain('Closed in prod dev')
-  expect(await cairn('access open prod')).toContain('Closed in dev')
+  expect(await cairn('auth enable dev', yes)).toContain('Closed in prod dev')
+  expect(await cairn('auth disable prod')).toContain('Closed in dev')
   expect([await register('prod'), await register('dev')]).toEqual([200, 403])
-  expect(await cairn('access close', yes)).toBe(
+  expect(await cairn('auth enable', yes)).toBe(
     'Closed: a login is needed.\nNo account can log in yet: cairn user add NAME --admin\n',
   )
   expect([await register('prod'), await register('new')]).toEqual([403, 403])
-  expect(await cairn('access open prod')).toContain('writer@prod')
+  expect(await cairn('auth disable prod')).toContain('writer@prod')
   expect([await register('prod'), await register('dev')]).toEqual([200, 403])
-  await cairn('access close prod', yes)
+  await cairn('auth enable prod', yes)
   expect(await register('prod')).toBe(403)
-  await cairn('access close dev', yes)
-  await cairn('access open')
+  await cairn('auth enable dev', yes)
+  await cairn('auth disable')
   expect(await register('prod')).toBe(200)
-  expect(await cairn('access close prod', yes)).toContain('Closed in prod and for changes')
-  await cairn('access close', yes)
+  expect(await cairn('auth enable prod', yes)).toContain('Closed in prod and for changes')
+  await cairn('auth enable', yes)
   expect(await cairn('role list')).toBe('ROLE     USERS      RIGHTS\nmetrics  anonymous\n')
 })
 
@@ -131,11 +131,11 @@ test('denied clients are listed with the reason', async () => {
   await register('prod')
   await cairn('user add shop', { ...GENERATE, role: 'client@dev' })
   const key = (await cairn('user key shop')).trim()
-  await cairn('access close', { yes: 'true' })
-  expect(await cairn('access')).not.toContain('Refused')
+  await cairn('auth enable', { yes: 'true' })
+  expect(await cairn('auth')).not.toContain('Refused')
   await register('prod')
   await register('prod', { username: 'shop', password: key })
-  const [, refused = ''] = (await cairn('access')).split(
+  const [, refused = ''] = (await cairn('auth')).split(
     '\nRefused in the last 10 minutes, the latest first:\n',
   )
   const output = refused.split('\n').map((line) => line.split(/  +/).toSpliced(5, 1).join(', '))
@@ -151,11 +151,11 @@ test('a mistyped namespace is neither closed nor opened', async () => {
   await register('prod')
   const yes = { yes: 'true' }
   const error = 'there is no namespace prd, did you mean prod?'
-  await expect(cairn('access close prd', yes)).rejects.toThrow(error)
-  await cairn('access close prod', yes)
-  await expect(cairn('access open prd')).rejects.toThrow(error)
-  expect(await cairn('access open prod')).toBe(
-    'Closed for changes of the server, open in all namespaces. To open it, too: cairn access open\n' +
+  await expect(cairn('auth enable prd', yes)).rejects.toThrow(error)
+  await cairn('auth enable prod', yes)
+  await expect(cairn('auth disable prd')).rejects.toThrow(error)
+  expect(await cairn('auth disable prod')).toBe(
+    'Closed for changes of the server, open in all namespaces. To open it, too: cairn auth disable\n' +
       LOCKED,
   )
   expect(await cairn('role list')).toMatch(/^still-open +anonymous +\*:\*:\* rw$/m)
@@ -165,10 +165,10 @@ test('granting a role without permissions prints a warning', async () => {
   await register('prod')
   notes = ''
   await cairn('user add ann', { ...GENERATE, role: 'writer@prod' })
-  await cairn('role give ann metrics')
+  await cairn('role grant ann metrics')
   expect(notes).toBe('')
   await cairn('user add bob', { ...GENERATE, role: 'reader' })
-  await cairn('role give ann writer@prd')
+  await cairn('role grant ann writer@prd')
   expect(notes).toBe(
     "warning: the role reader has no rights yet: cairn role allow reader 'NAMESPACE:*:*' r\n" +
       'warning: there is no namespace prd, did you mean prod?\n',
@@ -178,7 +178,7 @@ test('granting a role without permissions prints a warning', async () => {
 test('errors for a key without permission include advice', async () => {
   await cairn('user add ann', { 'without-password': 'true' })
   const key = (await cairn('user key ann')).trim()
-  await cairn('access close')
+  await cairn('auth enable')
   const { origin, host } = new URL(url)
   url = origin.replace(host, `:${key}@${host}`)
   await expect(cairn('user list')).rejects.toThrow('has no right to this')
@@ -190,26 +190,26 @@ test('errors for a key without permission include advice', async () => {
 test('closing a namespace reports roles that still allow anonymous access', async () => {
   await register('prod')
   await cairn('role allow team prod:*:* r')
-  await cairn('role give anonymous team')
+  await cairn('role grant anonymous team')
   const closed = 'Closed in prod and for changes of the server, open in all other namespaces.\n'
-  const gap = 'But the role team still lets everybody into prod: cairn role take anonymous team\n'
-  expect(await cairn('access close prod', { yes: 'true' })).toBe(closed + gap + LOCKED)
-  expect(await cairn('access')).toContain(gap)
-  await cairn('role take anonymous team')
-  expect(await cairn('access')).toContain(closed + LOCKED)
+  const gap = 'But the role team still lets everybody into prod: cairn role revoke anonymous team\n'
+  expect(await cairn('auth enable prod', { yes: 'true' })).toBe(closed + gap + LOCKED)
+  expect(await cairn('auth')).toContain(gap)
+  await cairn('role revoke anonymous team')
+  expect(await cairn('auth')).toContain(closed + LOCKED)
 })
 
 test('administrators have all permissions, and the last one cannot be removed', async () => {
   await cairn('user add ops', { ...GENERATE, admin: 'true' })
   await cairn('user add ann', GENERATE)
   // While the server was open, anyone could have created an administrator.
-  expect(await cairn('access close')).toContain('\nAdministrators: ops. Until now everybody')
+  expect(await cairn('auth enable')).toContain('\nAdministrators: ops. Until now everybody')
   await expect(cairn('user remove ops')).rejects.toThrow('ops is the last administrator')
   await cairn('user add ghost', { 'without-password': 'true', admin: 'true' })
   await expect(cairn('user remove ops')).rejects.toThrow(
     'ops is the last administrator who can log in',
   )
-  await cairn('role give ann admin')
+  await cairn('role grant ann admin')
   expect(await cairn('user remove ops')).toBe('')
   expect(await cairn('user list')).toMatch(/ann +admin +yes +0/)
   await expect(cairn('user show ops')).rejects.toThrow('there is no user ops')
@@ -221,20 +221,20 @@ test('closing a server anonymously explains that the command now needs a login',
   url = new URL(url).origin
   const closed = 'Closed: a login is needed, by this command, too. Set CAIRN_KEY'
   const nobody = 'No account can log in yet. As root on the server, without CAIRN_SERVER'
-  const printed = await cairn('access close')
+  const printed = await cairn('auth enable')
   expect(printed).toContain(closed)
   expect(printed).toContain(nobody)
   url = own
   await cairn('user add ops', { ...GENERATE, admin: 'true' })
-  await cairn('access open')
+  await cairn('auth disable')
   url = new URL(url).origin
-  expect(await cairn('access close')).toMatch(/^Closed: .*\nAdministrators: ops\. .*\n$/)
+  expect(await cairn('auth enable')).toMatch(/^Closed: .*\nAdministrators: ops\. .*\n$/)
 })
 
 test('access changes are listed with their author, newest first', async () => {
   await cairn('user add ops', { 'without-password': 'true', admin: 'true' })
   const key = (await cairn('user key ops')).trim()
-  await cairn('access close')
+  await cairn('auth enable')
   const { origin } = new URL(url)
   const headers = { authorization: `Bearer ${key}` }
   const send = (path: string, method: string) => fetch(`${origin}/${path}`, { method, headers })
@@ -253,7 +253,7 @@ test('access changes are listed with their author, newest first', async () => {
     `operator key 127.0.0.1 key_added ops ${key.split('_')[1]}`,
     'operator key 127.0.0.1 account_created ops',
   ])
-  const table = await cairn('access changes', { limit: '2' })
+  const table = await cairn('auth log', { limit: '2' })
   expect(table.trim().split('\n')).toHaveLength(3)
   expect(table).toContain('namespace created')
   expect((await fetch(`${origin}/cairn/v1/access/changes`)).status).toBe(403)

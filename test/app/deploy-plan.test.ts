@@ -102,5 +102,7 @@ test('hosts are required and must be unique', () => {
   expect(parseDeployCommand(['a', 'b', 'a'], new Map())).toBe('a is named twice')
   const flags = new Map([['output', 'xml']])
   expect(parseDeployCommand(['a'], flags)).toBe('--output is one of table, json')
-  expect(parseDeployCommand(['a'], new Map([['back', 'true']]))).toMatchObject({ isRollback: true })
+  expect(parseDeployCommand(['a'], new Map([['rollback', 'true']]))).toMatchObject({
+    isRollback: true,
+  })
 })

@@ -45,7 +45,7 @@ test.each([
   'user remove anna',
   'user password anna',
   'user key anna',
-  'role take anna reader@prod',
+  'role revoke anna reader@prod',
 ])('a revocation warns about a member that does not respond: %s', async (line) => {
   const warnings = await warningsOf(line, [5, 5])
   expect(warnings.match(/^warning.*/gm)).toEqual([

@@ -1,4 +1,5 @@
 import { parseArgs } from 'node:util'
+import { resolveCommand, resolveFlag, resolveSubcommand } from './aliases.ts'
 import { COMMAND_NAMES, COMMAND_SPECS } from './command-table.ts'
 import { hasInvalidUtf8 } from '../settings/utf8-check.ts'
 import { envAndFlagOf, type SettingInfo } from '../settings/list.ts'
@@ -45,7 +46,7 @@ const WITH_FILE: ReadonlySet<string> = new Set(['backup', 'restore'])
  * command, because the same flag may require a value in another command.
  */
 function switchFlagsOf(argv: readonly string[]): ReadonlySet<string> {
-  const command = argv.find((word) => COMMAND_SPECS.has(word))
+  const command = argv.map(resolveCommand).find((word) => COMMAND_SPECS.has(word))
   const names = new Set<string>()
   for (const [name, { flags }] of COMMAND_SPECS) {
     if (command !== undefined && name !== command) continue
@@ -207,16 +208,16 @@ class CommandLineParser {
       this.#switches.add(switchName)
       return
     }
-    this.#topics.push(value)
-    if (COMMAND_SPECS.has(this.#command ?? '')) {
-      this.#args.push(value)
+    this.#topics.push(this.#topics.length === 0 ? resolveCommand(value) : value)
+    if (this.#command !== undefined && COMMAND_SPECS.has(this.#command)) {
+      this.#args.push(this.#args.length === 0 ? resolveSubcommand(this.#command, value) : value)
       return
     }
     if (WITH_FILE.has(this.#command ?? '') && this.#file === undefined) {
       this.#file = value
       return
     }
-    const command = COMMAND_NAMES.find((name) => name === value)
+    const command = COMMAND_NAMES.find((name) => name === resolveCommand(value))
     if (command === undefined) {
       this.#errors.push(`unknown command ${value}${didYouMean(value, COMMAND_NAMES)}`)
     } else if (this.#command !== undefined && this.#command !== command) {
@@ -288,5 +289,8 @@ function tokenize(
   }
   const args = [...argv]
   // Not strict, so that all errors are reported at once with Cairn's own messages.
-  return parseArgs({ args, options, strict: false, allowPositionals: true, tokens: true }).tokens
+  const parsed = parseArgs({ args, options, strict: false, allowPositionals: true, tokens: true })
+  return parsed.tokens.map((token) =>
+    token.kind === 'option' ? { ...token, name: resolveFlag(token.name) } : token,
+  )
 }

@@ -1,3 +1,4 @@
+import { resolveCommand } from './aliases.ts'
 import { LOCAL_COMMANDS, type CommandHelp } from './local-command-help.ts'
 import type { SettingInfo } from '../settings/list.ts'
 import { NAMED_SECTIONS } from '../settings/named-sections.ts'
@@ -71,12 +72,12 @@ function commandHelp({ usage, summary, details }: CommandHelp): string {
 }
 
 /**
- * Returns a hint about the settings section that has the same name as a command, or '' if there is
- * none.
+ * Returns a hint about the settings section that has a command's current or former name, or '' if
+ * there is none.
  */
 function settingsHint(topic: string, table: readonly SettingInfo[]): string {
-  if (!sectionsOf(table).includes(topic)) return ''
-  return `\nIts settings: cairn help settings ${topic}\n`
+  const section = sectionsOf(table).find((name) => resolveCommand(name) === topic)
+  return section === undefined ? '' : `\nRelated settings: cairn help settings ${section}\n`
 }
 
 function sectionHelp(section: string, table: readonly SettingInfo[]): string {

@@ -221,7 +221,7 @@ const ADVICE: Readonly<Record<string, string>> = {
     'CAIRN_KEY is no key of this server. An administrator makes one: cairn user key',
   'token expired!': 'The key in CAIRN_KEY has ended. An administrator makes one: cairn user key',
   'authorization failed!':
-    'The account of CAIRN_KEY has no right to this. An administrator gives one: cairn role give',
+    'The account of CAIRN_KEY has no right to this. An administrator gives one: cairn role grant',
 }
 
 /**

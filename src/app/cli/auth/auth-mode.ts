@@ -18,7 +18,7 @@ export interface AccessCommandContext extends ClientCommandContext {
 const ACTIVE_WINDOW_MS = 600_000
 
 /**
- * Runs `cairn access`, which prints the authentication mode and the recent anonymous and denied
+ * Runs `cairn auth status`, which prints the authentication mode and the recent anonymous and denied
  * clients.
  */
 export async function showAccess(
@@ -54,7 +54,7 @@ function describeAuthMode(access: JsonObject, url: string): string {
   const { open, locked, closedNamespaces, anonymousRoles, gaps } = access
   if (open === true) {
     const server = isLocalServerUrl(url) ? '' : ` --server ${new URL(url).origin}`
-    return `Open: everybody may do everything. To ask for a login: cairn access close${server}`
+    return `Open: everybody may do everything. To ask for a login: cairn auth enable${server}`
   }
   const roles = asStrings(anonymousRoles).filter((role) => role !== 'metrics')
   const rolesNote = roles.length === 0 ? '' : `; without one everybody is ${roles.join(', ')}`
@@ -68,17 +68,17 @@ function describeAuthMode(access: JsonObject, url: string): string {
 }
 
 const SERVER_ONLY_MESSAGE =
-  'Closed for changes of the server, open in all namespaces. To open it, too: cairn access open'
+  'Closed for changes of the server, open in all namespaces. To open it, too: cairn auth disable'
 
 function describeGap({ role, namespaces }: JsonObject): string {
   const where = asStrings(namespaces).join(' ')
   const name = asString(role)
-  const fix = `cairn role take anonymous ${name}`
+  const fix = `cairn role revoke anonymous ${name}`
   return `\nBut the role ${name} still lets everybody into ${where}: ${fix}`
 }
 
 /**
- * Runs `cairn access close`, which makes authentication required. Unless `--yes` is set, changes
+ * Runs `cairn auth enable`, which makes authentication required. Unless `--yes` is set, changes
  * nothing if active clients would be locked out.
  */
 export async function closeAccess(

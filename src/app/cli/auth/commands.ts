@@ -11,12 +11,12 @@ import type { AccessArgs } from './usage.ts'
 /** Runs one subcommand. Failure is reported by throwing. */
 type VerbHandler = (args: AccessArgs, context: AccessCommandContext) => Promise<unknown>
 
-/** Runs `cairn user`, `cairn role` or `cairn access` and returns the exit code. */
+/** Runs `cairn user`, `cairn role` or `cairn auth` and returns the exit code. */
 export async function runAccessCommand(
   args: AccessArgs,
   context: AccessCommandContext,
 ): Promise<number> {
-  if (args.action === 'access close') return closeAccess(args, context)
+  if (args.action === 'auth enable') return closeAccess(args, context)
   await HANDLERS[args.action]?.(args, context)
   if (REVOCATIONS.has(args.action) || args.flags.has('remove-key'))
     await warnIfNotReplicated(context)
@@ -30,9 +30,9 @@ export async function runAccessCommand(
 const REVOCATIONS: ReadonlySet<string> = new Set([
   'user remove',
   'user password',
-  'role take',
-  'role forbid',
-  'access renew-keys',
+  'role revoke',
+  'role disallow',
+  'auth revoke-tokens',
 ])
 
 const HANDLERS: Readonly<Record<string, VerbHandler>> = {
@@ -44,17 +44,17 @@ const HANDLERS: Readonly<Record<string, VerbHandler>> = {
   'user list': showUsers,
   'user show': showUsers,
   'role list': listRoles,
-  'role give': giveRole,
-  'role take': ({ positionals }, { url }) =>
+  'role grant': grantRole,
+  'role revoke': ({ positionals }, { url }) =>
     callCairnApi(url, 'DELETE', 'roles/users', userAndRole(positionals)),
   'role allow': ({ positionals }, { url }) =>
     callCairnApi(url, 'POST', 'roles/rights', roleAndPermission(positionals)),
-  'role forbid': ({ positionals }, { url }) =>
+  'role disallow': ({ positionals }, { url }) =>
     callCairnApi(url, 'DELETE', 'roles/rights', roleAndPermission(positionals)),
-  'access show': showAccess,
-  'access changes': showChanges,
-  'access open': openAccess,
-  'access renew-keys': revokeAllTokens,
+  'auth status': showAccess,
+  'auth log': showChanges,
+  'auth disable': openAccess,
+  'auth revoke-tokens': revokeAllTokens,
 }
 
 async function addUser(
@@ -71,7 +71,7 @@ async function addUser(
   writeStderr(await emptyRoleWarnings(url, role.split(',').filter(Boolean)))
 }
 
-async function giveRole(
+async function grantRole(
   { positionals }: AccessArgs,
   { url, writeStderr }: ClientCommandContext,
 ): Promise<void> {

@@ -9,7 +9,7 @@ import {
   type Format,
 } from '../flags.ts'
 
-export const ACCESS_COMMAND_NAMES = ['user', 'role', 'access'] as const
+export const ACCESS_COMMAND_NAMES = ['user', 'role', 'auth'] as const
 type AccessCommand = (typeof ACCESS_COMMAND_NAMES)[number]
 
 type ByVerb = Readonly<Record<string, string>>
@@ -26,17 +26,17 @@ const ARGUMENTS: Readonly<Record<AccessCommand, ByVerb>> = {
   },
   role: {
     list: '',
-    give: 'USER ROLE',
-    take: 'USER ROLE',
-    allow: 'ROLE WHAT r|w|rw',
-    forbid: 'ROLE WHAT r|w|rw',
+    grant: 'USER ROLE',
+    revoke: 'USER ROLE',
+    allow: 'ROLE RESOURCE r|w|rw',
+    disallow: 'ROLE RESOURCE r|w|rw',
   },
-  access: {
-    show: '',
-    changes: '',
-    close: '[NAMESPACE]',
-    open: '[NAMESPACE]',
-    'renew-keys': '',
+  auth: {
+    status: '',
+    enable: '[NAMESPACE]',
+    disable: '[NAMESPACE]',
+    log: '',
+    'revoke-tokens': '',
   },
 }
 
@@ -58,80 +58,82 @@ export const ACCESS_FLAGS: Readonly<Record<AccessCommand, Flags>> = {
     ...OUTPUT,
   },
   role: OUTPUT,
-  access: { yes: BOOLEAN_VALUES, limit: undefined, ...OUTPUT },
+  auth: { yes: BOOLEAN_VALUES, limit: undefined, ...OUTPUT },
 }
 
 export const ACCESS_HELP: Readonly<Record<AccessCommand, CommandHelp>> = {
   user: {
-    usage: 'user VERB ...',
-    summary: 'say who may log in: add, remove, password, key, list, show',
-    details: `  add NAME        add a person or an application
-                    --admin                may do everything
-                    --role client@prod     an application in the namespace prod
-  remove NAME     remove an account; its logins and keys end at once
-  password NAME   set another password; logins with the old one end at once
-  key NAME        make a key and print it once. It is a password, too, for
-                  applications, and a token for scripts (Authorization: Bearer KEY)
-                    --days 365             it ends then; default: never
-                    --note TEXT            what it is for
-                    --remove-key ID        end a key; show lists their ids, and each
-                                           key begins with its own: cairn_ID_
+    usage: 'user SUBCOMMAND ...',
+    summary: 'manage accounts: add, remove, password, key, list, show',
+    details: `  add NAME        create an account for a person or an application
+                    --admin                grant all permissions
+                    --role ROLE            grant a role, such as client@prod
+  remove NAME     delete an account and revoke its login tokens and API keys
+  password NAME   change the password and revoke the login tokens of the old one
+  key NAME        create an API key and print it once. Applications use the key as a
+                  password, scripts as a bearer token (Authorization: Bearer KEY)
+                    --days NUMBER          days until the key expires; default: never
+                    --note TEXT            description of the key
+                    --remove-key ID        revoke a key. cairn user show lists the IDs,
+                                           and each key starts with cairn_ID_
   list            list all accounts
-  show NAME       show one account and its keys
+  show NAME       show an account and its API keys
 
-  On a terminal the command asks for the password; else it reads one line from standard
-  input. Without one it makes a password and prints it once.
-  --generate             make a password and do not ask
-  --without-password     the account has keys only
+  add and password prompt for the password on a terminal, and otherwise read one line from
+  standard input. If the password is empty, a random one is generated and printed once.
+  --generate             generate a password without prompting
+  --without-password     create an account that can use only API keys
   -o, --output table|json|yaml
 
-  On the machine of the server, run it as root or as the user of the server: that needs
-  no login. From elsewhere, put a key into the environment as CAIRN_KEY.
+  On the server's host, run cairn as root or as the server's user, which needs no
+  credentials. On other hosts, set the environment variable CAIRN_KEY to an API key.
 `,
   },
   role: {
-    usage: 'role VERB ...',
-    summary: 'say what accounts may do: list, give, take, allow, forbid',
-    details: `  list                      list roles, their rights, and who has them
-  give USER ROLE            give a role to an account
-  take USER ROLE            take it away
-  allow ROLE WHAT r|w|rw    add a right to a role: read, write or both
-  forbid ROLE WHAT r|w|rw   remove that right
+    usage: 'role SUBCOMMAND ...',
+    summary: 'manage roles and permissions: list, grant, revoke, allow, disallow',
+    details: `  list                            list roles with their permissions and accounts
+  grant USER ROLE                 grant a role to an account
+  revoke USER ROLE                revoke a role from an account
+  allow ROLE RESOURCE r|w|rw      add a read, write or read-write permission to a role
+  disallow ROLE RESOURCE r|w|rw   remove a permission from a role
 
-  These roles are always there, for each namespace:
-    client@prod     an application in prod: register and find services, read configs
+  Built-in roles, where prod can be any namespace:
+    client@prod     register and discover services and read configs in prod
     reader@prod     read everything in prod
-    writer@prod     read and change everything in prod
-    admin           everything
+    writer@prod     read and write everything in prod
+    admin           all permissions
     metrics         read /metrics
 
-  WHAT is NAMESPACE:GROUP:naming/SERVICE or NAMESPACE:GROUP:config/DATAID; * is any text:
+  RESOURCE is NAMESPACE:GROUP:naming/SERVICE or NAMESPACE:GROUP:config/DATAID, where *
+  matches any text:
     cairn role allow deploy 'prod:*:config/*' rw
     cairn role allow auditor '*:*:*' r
 
   -o, --output table|json|yaml
 `,
   },
-  access: {
-    usage: 'access [changes|close|open|renew-keys]',
-    summary: 'show who needs a login and who changed what, close or open the server',
-    details: `  show                 whether the server is open, who was there lately without a
-                       right of their own, and who was refused; the same as cairn access
-  changes              who changed accounts, rights, namespaces and switches, the latest
-                       first; at most 1000 are kept
-                         --limit 20    so many
-  close [NAMESPACE]    ask everybody for a login, in one namespace or in all
-                         --yes    also if programs without a login were there in the
-                                  last 10 minutes
-  open [NAMESPACE]     let everybody do everything, in one namespace or in all
-  renew-keys           end all logins of all accounts; passwords and keys stay
+  auth: {
+    usage: 'auth [SUBCOMMAND ...]',
+    summary: 'manage authentication: status, enable, disable, log, revoke-tokens',
+    details: `  status                show whether authentication is enabled, which clients rely on
+                        anonymous access, and which were denied (default subcommand)
+  enable [NAMESPACE]    require authentication in one namespace or in all
+                          --yes             proceed even if clients have relied on
+                                            anonymous access in the last 10 minutes
+  disable [NAMESPACE]   allow full access without credentials in one namespace or in all
+  log                   show the audit log of changes to accounts, permissions, namespaces
+                        and Nacos switches, newest first; 1000 entries are retained
+                          --limit NUMBER    maximum number of entries
+  revoke-tokens         revoke the login tokens of all accounts; passwords and API keys
+                        remain valid
 
   -o, --output table|json|yaml
 `,
   },
 }
 
-/** The parsed arguments of `cairn user`, `cairn role` or `cairn access`. */
+/** The parsed arguments of `cairn user`, `cairn role` or `cairn auth`. */
 export interface AccessArgs {
   /** The command and subcommand, such as `user add`. */
   readonly action: string
@@ -141,12 +143,12 @@ export interface AccessArgs {
 }
 
 /**
- * Parses the arguments of `cairn user`, `cairn role` or `cairn access`. Returns an error message if
+ * Parses the arguments of `cairn user`, `cairn role` or `cairn auth`. Returns an error message if
  * they are invalid.
  */
 export function parseAccessCommand(
   command: AccessCommand,
-  [name = command === 'access' ? 'show' : '', ...positionals]: readonly string[],
+  [name = command === 'auth' ? 'status' : '', ...positionals]: readonly string[],
   flags: ReadonlyMap<string, string>,
 ): AccessArgs | string {
   const verbs = ARGUMENTS[command]

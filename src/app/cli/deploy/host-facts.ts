@@ -20,7 +20,7 @@ export interface RemoteHostInfo {
    * decide whether Node must be uploaded.
    */
   readonly node: string | undefined
-  /** The previous version, which `--back` would restore. */
+  /** The previous version, which `--rollback` would restore. */
   readonly before: string | undefined
   /** True if Cairn was installed as a Debian package. */
   readonly isPackage: boolean

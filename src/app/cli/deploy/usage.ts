@@ -7,7 +7,7 @@ export const DEPLOY_USAGE: CommandUsage = {
   flags: {
     'dry-run': BOOLEAN_VALUES,
     yes: BOOLEAN_VALUES,
-    back: BOOLEAN_VALUES,
+    rollback: BOOLEAN_VALUES,
     cluster: BOOLEAN_VALUES,
     openssh: BOOLEAN_VALUES,
     settings: undefined,
@@ -25,7 +25,7 @@ export const DEPLOY_USAGE: CommandUsage = {
   --yes              do not ask; needed where there is no terminal
   --cluster          make a cluster of three or five new servers
   --settings FILE    a cairn.toml for new servers; others keep their own
-  --back             return to the version that was installed before
+  --rollback         return to the version that was installed before
   --openssh          always connect with the program ssh; without it, only where it is
                      needed, say for a ProxyCommand or a key on a stick (FIDO)
   --node FILE        the program node for machines with another kind of processor
@@ -63,12 +63,12 @@ export function parseDeployCommand(
   if (isCluster && (hosts.length < 3 || hosts.length % 2 === 0)) {
     return 'a cluster has three or five servers: cairn deploy --cluster HOST HOST HOST'
   }
-  if (isCluster && isOn('back')) return 'one at a time: --cluster or --back'
+  if (isCluster && isOn('rollback')) return 'one at a time: --cluster or --rollback'
   return {
     hosts,
     isDryRun: isOn('dry-run'),
     isConfirmed: isOn('yes'),
-    isRollback: isOn('back'),
+    isRollback: isOn('rollback'),
     isCluster,
     isOpenSsh: isOn('openssh'),
     settings: flags.get('settings'),

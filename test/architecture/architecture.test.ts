@@ -4,16 +4,20 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, describe, expect, test } from 'vitest'
 import { ERROR_CODES } from '../../src/kernel/errors.ts'
-import { dependenciesOf, documentedCodes } from './documents.ts'
+import {
+  checkCommands,
+  checkLinks,
+  checkManual,
+  checkPagePaths,
+  dependenciesOf,
+  documentedCodes,
+} from './documents.ts'
 import { checkCycles, checkImports, checkOrder, checkPackages } from './imports.ts'
 import { strip } from './strip.ts'
 import {
   checkClocks,
-  checkCommands,
   checkGlobals,
   checkLimits,
-  checkLinks,
-  checkManual,
   checkMarkers,
   checkNames,
   checkSleeps,
@@ -32,6 +36,7 @@ describe('the architecture', () => {
     ['no test sleeps', checkSleeps],
     ['no test measures time', checkClocks],
     ['links between documents resolve', checkLinks],
+    ['pages named in source, settings and alert rules exist', checkPagePaths],
     ['every command that documents name exists', checkCommands],
     ['operators never have to open src', checkManual],
   ])('%s', (_, check) => {
@@ -228,12 +233,45 @@ describe('an injected violation is reported:', () => {
     expect(checkClocks(plant({ 'test/e2e/a.test.ts': virtual, 'bench/a.ts': text }))).toEqual([])
   })
 
-  test('a broken link', () => {
-    const text = '# D, e\n[a](kernel/README.md) [b](https://x.test) [c](#d-e) [f](#f)'
-    expect(checkLinks(plant({ 'src/README.md': text }))).toEqual([
-      'src/README.md leads to kernel/README.md, which is not there',
-      'src/README.md leads to #f, which is not there',
+  test('a broken link, anchor or image', () => {
+    const page = [
+      '# D, e',
+      '## D, e',
+      '```sh\n# f\n```',
+      '[a](kernel/README.md) [b](https://x.test) [c](#d-e) [c](#d-e-1) [f](#f)',
+    ]
+    const root = plant({
+      'docs/a.md': page.join('\n'),
+      'README.zh-CN.md': '[a](docs/a.md#d-e) [b](docs/a.md#d-e-2) <img src="a.png">',
+    })
+    expect(checkLinks(root)).toEqual([
+      'README.zh-CN.md has a broken link: docs/a.md#d-e-2',
+      'README.zh-CN.md has a broken link: a.png',
+      'docs/a.md has a broken link: kernel/README.md',
+      'docs/a.md has a broken link: #f',
     ])
+  })
+
+  test('a missing page in source, settings or alert rules', () => {
+    const root = plant({
+      'docs/a.md': '# Down',
+      'src/app/a.ts': "const help = 'See docs/a.md and docs/b.md.'",
+      'systemd/cairn.toml': '# See systemd/settings.md.',
+      'grafana/alerts/a.yml': 'runbook_url: docs/a.md#down\nrunbook_url: docs/a.md#up',
+    })
+    expect(checkPagePaths(root)).toEqual([
+      'src/app/a.ts refers to a missing page: docs/b.md',
+      'systemd/cairn.toml refers to a missing page: systemd/settings.md',
+      'grafana/alerts/a.yml refers to a missing page: docs/a.md#up',
+    ])
+  })
+
+  test('a link from the manual into the source code', () => {
+    const root = plant({
+      'docs/dns/a.md': '[a](../../src/main.ts) [b](../../src/client/README.md)',
+      'docs/internals/a.md': '[a](../../src/main.ts)',
+    })
+    expect(checkManual(root)).toEqual(['docs/dns/a.md links to source code: src/main.ts'])
   })
 })
 

@@ -1,12 +1,8 @@
-import { existsSync, readFileSync } from 'node:fs'
-import { basename, dirname, join } from 'node:path'
-import { scriptsOf } from './documents.ts'
+import { basename } from 'node:path'
 import { GENERIC_NAMES, PURE, REAL_TIME, IMPURE_GLOBALS } from './layers.ts'
-import { lineOf, listFiles, readSources, type SourceFile } from './tree.ts'
+import { lineOf, readSources, type SourceFile } from './tree.ts'
 
 const SOURCE_DIRS = ['src', 'test', 'bench']
-/** Directories with the operator manual, in addition to the README. */
-const MANUAL = ['systemd', 'zones', 'grafana']
 const LINE_CHARS_MAX = 100
 
 /** Checks that `kernel`, `core` and `engine` use no globals for time, randomness or I/O. */
@@ -85,62 +81,6 @@ export function checkClocks(root: string): readonly string[] {
   return tests
     .filter(({ bare }) => !/\buseFakeTimers\b/.test(bare))
     .flatMap((file) => findViolations(file, file.bare, clock, (name) => `measures with ${name}`))
-}
-
-/** Checks that relative links in the documents resolve. */
-export function checkLinks(root: string): readonly string[] {
-  return listDocuments(root).flatMap((path) => {
-    const text = readFileSync(join(root, path), 'utf8')
-    const links = [...text.matchAll(/\]\(([^)\s]+)[^)]*\)/g)].map((match) => match[1] ?? '')
-    return links
-      .filter((link) => !/^[a-z]+:/.test(link) && !linkExists(root, path, link))
-      .map((link) => `${path} leads to ${link}, which is not there`)
-  })
-}
-
-function linkExists(root: string, path: string, link: string): boolean {
-  const [name = '', heading] = link.split('#')
-  const file = name === '' ? join(root, path) : join(root, dirname(path), name)
-  if (!existsSync(file)) return false
-  if (heading === undefined || !file.endsWith('.md')) return true
-  const titles = readFileSync(file, 'utf8').matchAll(/^#+ (.+)$/gm)
-  return [...titles].some(([, title = '']) => anchorOf(title) === heading)
-}
-
-/** Returns the anchor that repository browsers generate for a heading. */
-function anchorOf(title: string): string {
-  const text = title.replaceAll(/[^\p{L}\p{N} _-]/gu, '')
-  return text.toLowerCase().replaceAll(' ', '-')
-}
-
-/** Checks that the operator manual has no links into the source code. */
-export function checkManual(root: string): readonly string[] {
-  return listFiles(root, MANUAL)
-    .filter((path) => path.endsWith('.md'))
-    .filter((path) => readFileSync(join(root, path), 'utf8').includes('](../src/'))
-    .map((path) => `${path} sends operators into src/`)
-}
-
-/** Checks that each documented `npm run NAME` or `src/launcher/node FILE` command exists. */
-export function checkCommands(root: string): readonly string[] {
-  const scripts = scriptsOf(root)
-  return ['.ci/run', ...listDocuments(root)].flatMap((path) => {
-    const text = readFileSync(join(root, path), 'utf8')
-    const named = text.matchAll(/\b(?:npm run|src\/launcher\/node) ([\w:./-]+)/g)
-    return [...named]
-      .map((match) => match[1] ?? '')
-      .filter((name) => !scripts.includes(name) && !existsSync(join(root, name)))
-      .map((name) => `${path} says to run ${name}, which is not there`)
-  })
-}
-
-function listDocuments(root: string): readonly string[] {
-  const documents = [
-    ...listFiles(root, [...SOURCE_DIRS, ...MANUAL, 'docs', '.github']),
-    'README.md',
-    'CHANGELOG.md',
-  ]
-  return documents.filter((path) => path.endsWith('.md') && existsSync(join(root, path)))
 }
 
 function isPure({ path }: SourceFile): boolean {

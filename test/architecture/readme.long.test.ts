@@ -1,21 +1,21 @@
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process'
-import { readdirSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, test } from 'vitest'
+import { listManual } from './documents.ts'
 import { parseExamples, withPorts, type Example, type ServerPorts } from './readme-examples.ts'
 import { hasProgram, ReadmeServer } from './readme-server.ts'
 import { eventually, HANG_MS } from '../eventually.ts'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
-/** User documents whose examples are executed. The recipes have their own tests. */
-const DOCUMENTS = [
-  'README.md',
-  ...['systemd', 'zones', 'grafana'].flatMap((folder) => {
-    const names = readdirSync(join(ROOT, folder)).filter((name) => /(?<!recipes)\.md$/.test(name))
-    return names.map((name) => `${folder}/${name}`)
-  }),
-]
+/**
+ * The pages whose examples are executed. The integration recipes have their own tests, and the
+ * translated README has the same code blocks as the English one.
+ */
+const DOCUMENTS = listManual(ROOT).filter(
+  (path) => !/(?:recipes|integrations|README\.zh-CN)\.md$/.test(path),
+)
 const START = 'npm start'
 
 describe.each(DOCUMENTS)('%s', (document) => {

@@ -63,11 +63,23 @@ function commandsWith(flag: string): readonly string[] {
   )
 }
 
-type Known = Pick<SettingInfo, 'key' | 'flag' | 'short' | 'arity' | 'expects'>
+type Known = Pick<SettingInfo, 'key' | 'flag' | 'short' | 'arity' | 'expects'> & {
+  /** If true, the flag is accepted but never suggested. */
+  readonly isHidden?: boolean
+}
 
 function deprecatedFlags(): readonly Known[] {
   return [...DEPRECATED_SETTINGS].map(([key, { arity }]) => {
-    return { key, flag: envAndFlagOf(key).flag, short: undefined, arity, expects: 'any value' }
+    const { flag } = envAndFlagOf(key)
+    return { key, flag, short: undefined, arity, expects: 'any value', isHidden: true }
+  })
+}
+
+/** Returns the flags that renamed settings had in earlier releases. */
+function formerFlags(table: readonly SettingInfo[]): readonly Known[] {
+  return table.flatMap(({ formerKey: key, arity, expects }) => {
+    if (key === undefined) return []
+    return { key, flag: envAndFlagOf(key).flag, short: undefined, arity, expects, isHidden: true }
   })
 }
 
@@ -107,7 +119,7 @@ class CommandLineParser {
   readonly #options = new Map<string, string>()
 
   constructor(argv: readonly string[], table: readonly SettingInfo[]) {
-    for (const row of [...table, ...deprecatedFlags()]) {
+    for (const row of [...table, ...deprecatedFlags(), ...formerFlags(table)]) {
       for (const name of [row.flag, row.key, row.short]) {
         if (name !== undefined) this.#settings.set(name, row)
       }
@@ -193,8 +205,8 @@ class CommandLineParser {
   }
 
   #suggestFlag(name: string): string {
-    const names = [...this.#settings.values()].flatMap(({ key, flag }) => {
-      return DEPRECATED_SETTINGS.has(key) ? [] : [flag]
+    const names = [...this.#settings.values()].flatMap(({ flag, isHidden }) => {
+      return isHidden === true ? [] : [flag]
     })
     const guess = didYouMean(name, [...SWITCHES, 'config', 'server', 'listen', ...names])
     return guess.replace('did you mean ', 'did you mean --').replaceAll(' or ', ' or --')

@@ -51,7 +51,7 @@ import type { Storage } from './storage.ts'
 import { createHostStats } from './host-stats.ts'
 import { readOperatorCounts } from './operator-metrics.ts'
 import { advertisedHost } from './advertised-host.ts'
-import type { EffectiveSetting } from '../settings/read.ts'
+import { releasedKeyOf, type EffectiveSetting } from '../settings/read.ts'
 import type { Settings } from '../settings/settings.ts'
 
 /**
@@ -268,7 +268,7 @@ export class HttpListeners {
         metadata: { keysMax: naming.metadataKeysMax, bytesMax: naming.metadataBytesMax },
       },
       version: build.version,
-      settings: this.#options.rows,
+      settings: this.#options.rows.map((row) => ({ ...row, key: releasedKeyOf(row) })),
       selfAddress: () => this.#selfAddress(),
       cluster: this.cluster,
       raft: () => this.#options.raft.read(),

@@ -1,7 +1,7 @@
 import type { Log } from '../../adapters/telemetry/log.ts'
 import type { Command } from '../cli/parse-command.ts'
 import { NAMED_SECTIONS } from '../settings/named-sections.ts'
-import type { EffectiveSetting } from '../settings/read.ts'
+import { releasedKeyOf, type EffectiveSetting } from '../settings/read.ts'
 import type { Settings } from '../settings/settings.ts'
 
 /** The settings that take effect on reload, without a restart. */
@@ -75,7 +75,7 @@ export class Reloader {
     for (const row of rows) {
       const before = this.#running.get(row.key) ?? this.#trackNew(row)
       if (before.formatted === row.formatted) continue
-      const fields = { key: row.key, running: valueOf(before), wanted: valueOf(row) }
+      const fields = { key: releasedKeyOf(row), running: valueOf(before), wanted: valueOf(row) }
       if (this.#isReloadable(row.key)) {
         this.#running.set(row.key, row)
         log.event('info', 'setting_changed', fields)
@@ -104,7 +104,7 @@ export class Reloader {
     for (const [key, row] of this.#running) {
       if (currentKeys.has(key)) continue
       this.#running.delete(key)
-      const fields = { key, running: valueOf(row), wanted: '' }
+      const fields = { key: releasedKeyOf(row), running: valueOf(row), wanted: '' }
       if (row.origin !== 'default') this.#options.log.event('info', 'setting_changed', fields)
     }
   }

@@ -7,6 +7,11 @@ export interface SettingOptions {
   readonly secret?: boolean
   /** An additional short flag for the setting, without its dashes. */
   readonly short?: string
+  /**
+   * The key that the setting had in earlier releases. It is accepted without a warning in the
+   * file, the environment and flags, and remains the setting's key in API responses and log events.
+   */
+  readonly formerKey?: string
 }
 
 /**

@@ -5,6 +5,8 @@ import type { HostFacts } from './define-setting.ts'
 /** The description of one setting, for help output and flag parsing. */
 export interface SettingInfo {
   readonly key: string
+  /** The key in earlier releases, if the setting was renamed. */
+  readonly formerKey: string | undefined
   /** The name of the setting's environment variable. */
   readonly env: string
   /** The setting's command-line flag, without the leading dashes. */
@@ -21,12 +23,13 @@ export interface SettingInfo {
 /** Lists all settings in definition order. */
 export function listSettings(host: HostFacts): readonly SettingInfo[] {
   const rows: SettingInfo[] = []
-  describeSettings((key, kind, defaultValue, { doc, secret, short }) => {
+  describeSettings((key, kind, defaultValue, { doc, secret, short, formerKey }) => {
     const { expects, arity } = kind
     const shownDefault = kind.format(defaultValue)
     const isSecret = secret ?? false
     rows.push({
       key,
+      formerKey,
       ...envAndFlagOf(key),
       short,
       expects,

@@ -34,11 +34,18 @@ export interface SettingSources {
 /** The effective value and origin of one setting, as `--print-config` shows it. */
 export interface EffectiveSetting {
   readonly key: string
+  /** The key in earlier releases, if the setting was renamed. JSON output uses this key. */
+  readonly formerKey?: string | undefined
   /** The setting's value in TOML syntax. */
   readonly formatted: string
   readonly isSecret: boolean
   /** The source of the value: `default`, `file:line:column`, an environment variable or a flag. */
   readonly origin: string
+}
+
+/** Returns the key that identifies a setting in API responses and log events. */
+export function releasedKeyOf({ key, formerKey }: EffectiveSetting): string {
+  return formerKey ?? key
 }
 
 export interface SettingsResult {
@@ -78,6 +85,8 @@ function sortByLocation(errors: readonly SettingsError[]): readonly SettingsErro
 }
 
 interface Candidate {
+  /** The key under which the value was found: the setting's key or its former key. */
+  readonly key: string
   readonly where: string
   readonly raw: RawSetting
 }
@@ -94,24 +103,47 @@ class SettingsResolver {
   resolve<T>(key: string, kind: SettingType<T>, defaultValue: T, options: SettingOptions): T {
     let value = defaultValue
     let origin = 'default'
-    for (const { where, raw } of this.#candidates(key, kind)) {
+    const { formerKey } = options
+    for (const { key: written, where, raw } of this.#candidates(key, formerKey, kind)) {
       if (hasInvalidUtf8(raw.form === 'text' ? raw.text : raw.value)) {
-        this.errors.push({ where, what: `${key}: this is not UTF-8 text${adviceOn(raw)}` })
+        this.errors.push({ where, what: `${written}: this is not UTF-8 text${adviceOn(raw)}` })
         continue
       }
       const parsed = kind.parse(raw)
       if (parsed.ok) [value, origin] = [parsed.value, where]
-      else this.errors.push({ where, what: `${key}: ${redact(parsed.problem, kind, options)}` })
+      else this.errors.push({ where, what: `${written}: ${redact(parsed.problem, kind, options)}` })
     }
     const isSecret = options.secret ?? false
-    this.rows.push({ key, formatted: kind.format(value), isSecret, origin })
+    const row = { key, formatted: kind.format(value), isSecret, origin }
+    this.rows.push(formerKey === undefined ? row : { ...row, formerKey })
     return value
   }
 
-  #candidates<T>(key: string, kind: SettingType<T>): readonly Candidate[] {
-    return [this.#inFile(key), this.#inEnv(key), this.#inFlags(key, kind)].filter(
-      (candidate) => candidate !== undefined,
-    )
+  /**
+   * Returns a setting's values in increasing order of precedence. Reports an error for each source
+   * that uses both the key and the former key.
+   */
+  #candidates<T>(
+    key: string,
+    formerKey: string | undefined,
+    kind: SettingType<T>,
+  ): readonly Candidate[] {
+    const lookUp = (name: string): readonly (Candidate | undefined)[] => {
+      return [this.#inFile(name), this.#inEnv(name), this.#inFlags(name, kind)]
+    }
+    const formerValues = formerKey === undefined ? [] : lookUp(formerKey)
+    return lookUp(key).flatMap((current, i) => {
+      const former = formerValues[i]
+      if (current !== undefined && former !== undefined) {
+        const what = `${former.key}: is the old name of ${key}, which is also set (${current.where})`
+        this.errors.push({ where: former.where, what: `${what}; remove one of them` })
+      }
+      return current ?? former ?? []
+    })
+  }
+
+  get #formerKeys(): readonly string[] {
+    return this.rows.flatMap(({ formerKey }) => formerKey ?? [])
   }
 
   #inFile(key: string): Candidate | undefined {
@@ -121,7 +153,7 @@ class SettingsResolver {
     const table = sections.reduce((tables, name) => tableAt(tables, name), file?.tables)
     const value = table?.[leaf]
     if (file === undefined || value === undefined) return undefined
-    return { where: locationOf(file, key, 'value'), raw: { form: 'toml', value } }
+    return { key, where: locationOf(file, key, 'value'), raw: { form: 'toml', value } }
   }
 
   /**
@@ -131,7 +163,9 @@ class SettingsResolver {
   #inEnv(key: string): Candidate | undefined {
     const { env: where } = envAndFlagOf(key)
     const text = this.#sources.env[where]
-    return text === undefined || text === '' ? undefined : { where, raw: { form: 'text', text } }
+    return text === undefined || text === ''
+      ? undefined
+      : { key, where, raw: { form: 'text', text } }
   }
 
   /**
@@ -143,7 +177,7 @@ class SettingsResolver {
     const last = uses.at(-1)
     if (last === undefined) return undefined
     const text = kind.arity === 'many' ? uses.map((use) => use.text).join(',') : last.text
-    return { where: last.written, raw: { form: 'text', text } }
+    return { key, where: last.written, raw: { form: 'text', text } }
   }
 
   *deprecationWarnings(): Iterable<SettingsError> {
@@ -162,6 +196,7 @@ class SettingsResolver {
     const { file } = this.#sources
     if (file === undefined) return
     const keys = this.rows.map(({ key }) => key)
+    const formerKeys = this.#formerKeys
     const sections = new Set(
       [...keys, ...DEPRECATED_SETTINGS.keys()].map((key) => key.slice(0, key.indexOf('.'))),
     )
@@ -170,8 +205,8 @@ class SettingsResolver {
       const where = locationOf(file, section, 'key')
       if (table === undefined) yield { where, what: notATable(section, value, keys) }
       else if (NAMED_SECTIONS.some((name) => name === section)) {
-        yield* unknownInTables(file, section, keys)
-      } else if (sections.has(section)) yield* unknownIn(file, section, keys)
+        yield* unknownInTables(file, section, { keys, formerKeys })
+      } else if (sections.has(section)) yield* unknownIn(file, section, { keys, formerKeys })
       else yield { where, what: `${section}: unknown section${didYouMean(section, sections)}` }
     }
   }
@@ -183,9 +218,11 @@ class SettingsResolver {
   *unknownVariables(): Iterable<SettingsError> {
     const known = this.rows.map(({ key }) => envAndFlagOf(key).env)
     const prefixes = this.rows.map(({ key }) => `CAIRN_${key.split('.')[0]?.toUpperCase()}_`)
-    const deprecated = [...DEPRECATED_SETTINGS.keys()].map((key) => envAndFlagOf(key).env)
+    const older = [...DEPRECATED_SETTINGS.keys(), ...this.#formerKeys].map(
+      (key) => envAndFlagOf(key).env,
+    )
     for (const where of Object.keys(this.#sources.env)) {
-      if (!where.startsWith('CAIRN_') || [...known, ...deprecated].includes(where)) continue
+      if (!where.startsWith('CAIRN_') || [...known, ...older].includes(where)) continue
       const hasSectionPrefix = prefixes.some((prefix) => where.startsWith(prefix))
       const guess = closestName(where, known, 2)
       if (!hasSectionPrefix && guess === undefined) continue
@@ -194,15 +231,21 @@ class SettingsResolver {
   }
 }
 
+/** The keys that a settings file may contain. Former keys are accepted but never suggested. */
+interface ValidKeys {
+  readonly keys: readonly string[]
+  readonly formerKeys: readonly string[]
+}
+
 function* unknownIn(
   file: TomlFile,
   section: string,
-  keys: readonly string[],
+  { keys, formerKeys }: ValidKeys,
   table = tableAt(file.tables, section),
 ): Iterable<SettingsError> {
   for (const leaf of Object.keys(table ?? {})) {
     const key = `${section}.${leaf}`
-    if (keys.includes(key) || DEPRECATED_SETTINGS.has(key)) continue
+    if (keys.includes(key) || formerKeys.includes(key) || DEPRECATED_SETTINGS.has(key)) continue
     yield {
       where: locationOf(file, key, 'key'),
       what: `${key}: unknown key${didYouMean(key, keys)}`,
@@ -214,11 +257,7 @@ function* unknownIn(
  * Reports invalid table names and unknown keys in the `[bridge.NAME]` or `[notify.NAME]` tables.
  * `kind` is `bridge` or `notify`.
  */
-function* unknownInTables(
-  file: TomlFile,
-  kind: string,
-  keys: readonly string[],
-): Iterable<SettingsError> {
+function* unknownInTables(file: TomlFile, kind: string, keys: ValidKeys): Iterable<SettingsError> {
   const tables = tableAt(file.tables, kind)
   for (const name of Object.keys(tables ?? {})) {
     const section = `${kind}.${name}`

@@ -20,14 +20,16 @@ export interface AccessSettings {
 export function describeAccess(define: DefineSetting): AccessSettings {
   const { idleTimeoutMs, lifetimeMs } = CONSOLE_SESSION_DEFAULTS
   return {
-    open: define('access.open', BOOLEAN, false, {
-      doc: 'Let everybody in the network do everything, until cairn access close.',
+    open: define('access.allow_unauthenticated', BOOLEAN, false, {
+      doc: 'Allow a network listener without authentication, until you run cairn auth enable.',
+      formerKey: 'access.open',
     }),
     firstAdminFile: define('access.first_admin_file', OPTIONAL_PATH, '', {
       doc: 'File with a name and a password, for the first administrator.',
     }),
-    loginMs: define('access.login_life', duration('10s', '4h'), millis(3_600_000), {
-      doc: 'Programs log in again after it. Many notice nothing of a refusal before.',
+    loginMs: define('access.token_ttl', duration('10s', '4h'), millis(3_600_000), {
+      doc: 'Token lifetime reported to clients. Many log in again only when it expires.',
+      formerKey: 'access.login_life',
     }),
     consoleSession: {
       idleTimeoutMs: define('access.console_idle_timeout', duration('5s', '24h'), idleTimeoutMs, {

@@ -93,11 +93,13 @@ function describeBridge(define: DefineSetting, name: BridgeName): BridgeSettings
     namespaces: define(`${section}.namespaces`, listType(NAMESPACE, 0), [], {
       doc: 'Only these namespaces, by their ids. Empty: all.',
     }),
-    take: define(`${section}.take`, listType(textType('a name or pattern', 700), 1), ['*'], {
-      doc: 'Its services that are found here: "orders", "order-*", "GROUP@@*".',
+    take: define(`${section}.import`, listType(textType('a name or pattern', 700), 1), ['*'], {
+      doc: 'Remote services to import: "orders", "order-*", "GROUP@@*".',
+      formerKey: `${section}.take`,
     }),
-    give: define(`${section}.give`, listType(textType('a name or pattern', 700), 0), [], {
-      doc: 'Our services that are found there, written alike.',
+    give: define(`${section}.export`, listType(textType('a name or pattern', 700), 0), [], {
+      doc: 'Local services to register in the remote registry: "orders", "order-*", "GROUP@@*".',
+      formerKey: `${section}.give`,
     }),
     place: define(`${section}.place`, choice(['near', 'far']), 'near', {
       doc: 'near: its instances are answered beside ours. far: only while none of ours is healthy.',

@@ -35,8 +35,9 @@ export function describeHealth(define: DefineSetting): HealthSettings {
     checksPerHostMax: define('health.checks_per_host', integer(1, 100_000), 500, {
       doc: 'Health checks per second for one address. More are skipped.',
     }),
-    keepWhenCutOff: define('health.keep_when_cut_off', BOOLEAN, true, {
-      doc: 'If no client answers, remove no instance for 10 minutes: the network may be down.',
+    keepWhenCutOff: define('health.keep_during_partition', BOOLEAN, true, {
+      doc: 'Keep instances for up to 10 minutes if all clients become unreachable at once.',
+      formerKey: 'health.keep_when_cut_off',
     }),
     checkNetworks: define('health.check_networks', listType(NETWORK, 0), ALL_NETWORKS, {
       doc: 'Health checks connect to these networks only.',

@@ -40,8 +40,9 @@ export function describeHttp(define: DefineSetting): HttpSettings {
     bodiesBytesMax: define('http.bodies_max', size('1MiB', '16GiB'), 128 * MIB, {
       doc: 'Memory for all incoming request bodies. Above it, large ones are answered 503.',
     }),
-    answersBytesMax: define('http.answers_max', size('1MiB', '16GiB'), 256 * MIB, {
-      doc: 'Memory for answers that clients have not read yet. Above it, the oldest is aborted.',
+    answersBytesMax: define('http.responses_max', size('1MiB', '16GiB'), 256 * MIB, {
+      doc: 'Memory for responses that clients have not read. When full, the oldest is aborted.',
+      formerKey: 'http.answers_max',
     }),
     pipelinedMax: define('http.pipelined_max', integer(1, 1_000), 8, {
       doc: 'Pipelined requests that may wait on one connection. With more, it is closed.',

@@ -6,7 +6,7 @@ import type { HostFacts } from './define-setting.ts'
 export interface SettingInfo {
   readonly key: string
   /** The key in earlier releases, if the setting was renamed. */
-  readonly formerKey: string | undefined
+  readonly formerKey?: string | undefined
   /** The name of the setting's environment variable. */
   readonly env: string
   /** The setting's command-line flag, without the leading dashes. */

@@ -1,6 +1,6 @@
 import { effect } from '@preact/signals'
 import { render } from 'preact'
-import type { ChangeJson } from './api/types.ts'
+import type { ChangeJson } from '../api/history.ts'
 import { isSignedOut } from './api/client.ts'
 import { disconnectedSince, startLiveUpdates, onLiveEvent } from './api/live.ts'
 import { loadMe, me, namespace, renewSession } from './api/me.ts'

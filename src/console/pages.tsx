@@ -1,5 +1,5 @@
 import type { ComponentType } from 'preact'
-import type { Me } from './api/types.ts'
+import type { Me } from '../api/administration.ts'
 import { lazyPage } from './shell/lazy-page.tsx'
 import { shellTexts } from './shell/texts.ts'
 import type { IconName } from './components/icon.tsx'

@@ -12,6 +12,8 @@ export interface Layer {
 
 const KERNEL = 'src/kernel/'
 const REGISTRY = 'src/core/registry/'
+/** The response types of `/cairn/v1`. */
+const API = 'src/api/'
 const ADAPTER: Layer = { imports: [KERNEL, 'src/core/', 'src/engine/ports.ts'] }
 /** Certificates, and TLS on the same port as plain text. */
 const TLS = 'src/adapters/tls/'
@@ -23,7 +25,7 @@ const THREADS = 'src/adapters/threads/'
 const PROTOCOL_SERVER: Layer = {
   ...ADAPTER,
   imports: [...ADAPTER.imports, TLS],
-  types: ['src/engine/'],
+  types: ['src/engine/', API],
 }
 
 const DNS = 'src/core/dns/'
@@ -113,6 +115,15 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/core/nacos/': {
     imports: [KERNEL, REGISTRY, 'src/core/cluster/', 'src/core/config/'],
   },
+  // The console's type check includes these files, so they must not depend on Node.
+  [API]: {
+    imports: [],
+    types: [
+      'src/core/auth/denial-reason.ts',
+      'src/core/dns/why/reasons.ts',
+      'src/core/history/change-types.ts',
+    ],
+  },
   'src/engine/': engine(),
   'src/engine/auth/': engine(),
   'src/engine/config/': engine('auth'),
@@ -122,7 +133,10 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/engine/bridge/': engine('auth', 'config', 'health', 'naming'),
   'src/engine/distro/': engine('auth', 'health', 'naming', 'bridge'),
   'src/engine/notify/': engine('auth', 'distro'),
-  'src/engine/views/': engine('auth', 'push', 'health', 'naming', 'config', 'distro', 'notify'),
+  'src/engine/views/': {
+    ...engine('auth', 'push', 'health', 'naming', 'config', 'distro', 'notify'),
+    types: [API],
+  },
   'src/engine/engine.ts': { imports: [KERNEL, 'src/core/', 'src/engine/'] },
   'src/adapters/threads/': ADAPTER,
   'src/adapters/tls/': ADAPTER,
@@ -163,9 +177,10 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/adapters/bridge/': { imports: [...ADAPTER.imports, 'src/client/'] },
   'src/app/': {
     imports: [KERNEL, 'src/core/', 'src/engine/', 'src/adapters/', 'src/client/'],
+    types: [API],
   },
   'src/packaging/': { imports: ['src/app/', 'src/adapters/bundler/', 'package.json', KERNEL] },
-  'src/console/': { imports: [] },
+  'src/console/': { imports: [], types: [API, 'src/core/auth/denial-reason.ts'] },
   'src/main.ts': { imports: ['src/app/'] },
 }
 

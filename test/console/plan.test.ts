@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { ConfigRow } from '../../src/console/api/configs.ts'
+import type { ConfigRow } from '../../src/api/configs.ts'
 import {
   isEncryptedStep,
   hasCipherConfigs,

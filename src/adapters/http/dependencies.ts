@@ -1,4 +1,6 @@
 import type { Readable } from 'node:stream'
+import type { BackupsResponse } from '../../api/administration.ts'
+import type { ForwardingResponse } from '../../api/dns.ts'
 import { millis, type Millis } from '../../kernel/brand.ts'
 import type { ExportedConfig, ConfigArchiveContents } from '../../core/config/exported-config.ts'
 import type { Explanation, ExplainQuery } from '../../core/dns/explain/explainer.ts'
@@ -135,34 +137,8 @@ export interface ZoneInfo extends ZoneState {
   readonly mistakes: readonly string[]
 }
 
-/** Status of DNS forwarding: routes, upstream servers and cache. */
-export interface ForwardingInfo {
-  /** Forwarding routes. The longest matching suffix selects the upstream servers. */
-  readonly routes: readonly { readonly suffix: string; readonly servers: readonly string[] }[]
-  readonly servers: readonly {
-    readonly server: string
-    readonly state: 'well' | 'silent' | 'looping' | 'unused'
-    /**
-     * Round-trip time, weighted toward recent queries. Null if the upstream has never responded.
-     */
-    readonly tookMs: number | null
-    /** Number of responses received from this upstream server since startup. */
-    readonly answers: number
-    readonly errors: number
-    readonly silences: number
-  }[]
-  /** Forwarding cache statistics. Hits and misses are counted since startup. */
-  readonly cache: { readonly hits: number; readonly misses: number; readonly entries: number }
-}
-
 /** The server's automatic backups and their schedule. */
-export interface BackupList {
-  readonly folder: string
-  /** Number of backups to retain. */
-  readonly keep: number
-  /** Local time of the daily backup. Null if daily backups are disabled. */
-  readonly dailyAt: string | null
-  readonly count: number
+export interface BackupList extends Omit<BackupsResponse, 'backups'> {
   /** The stored backups, newest first. */
   readonly backups: readonly {
     readonly name: string
@@ -289,7 +265,7 @@ export interface HttpDeps extends Pick<Engine, UseCase>, Omit<Views, 'notifier'>
    */
   explain(question: ExplainQuery, grant: Grant<ReadOwnAccount>): Explanation | Promise<Explanation>
   /** Returns the status of DNS forwarding. */
-  forwarding(): Promise<ForwardingInfo>
+  forwarding(): Promise<ForwardingResponse>
   metrics(): Promise<MetricsPage>
   /** Returns the web console's files by name: `index.html` and the files in `assets/`. */
   readConsole(): Promise<ReadonlyMap<string, Uint8Array>>

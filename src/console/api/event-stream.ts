@@ -1,4 +1,4 @@
-import type { ChangeJson } from './types.ts'
+import type { ChangeJson } from '../../api/history.ts'
 
 /** Disconnections shorter than this are not reported to the user. */
 const GRACE_MS = 5_000

@@ -1,6 +1,6 @@
 import { batch, computed, signal } from '@preact/signals'
 import { namespaceId } from '../shell/router.ts'
-import type { Me } from './types.ts'
+import type { Me } from '../../api/administration.ts'
 import { apiGet, isSignedOut, ApiRequestError, apiSend } from './client.ts'
 import { isRenewalDue, saveSession, sessionSecret, type SessionResponse } from './session.ts'
 

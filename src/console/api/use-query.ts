@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
-import type { ChangeJson } from './types.ts'
+import type { ChangeJson } from '../../api/history.ts'
 import { apiGet, ApiRequestError, buildApiUrl, type ApiParams } from './client.ts'
 import { onLiveEvent } from './live.ts'
 

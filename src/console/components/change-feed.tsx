@@ -1,4 +1,4 @@
-import type { ChangeJson } from '../api/types.ts'
+import type { ChangeJson } from '../../api/history.ts'
 import { linkTo } from '../shell/router.ts'
 import { feedTexts, instanceTexts, subjectTexts } from './feed-texts.ts'
 import { Time } from './time.tsx'

@@ -1,7 +1,7 @@
-import type { DenialCode } from '../api/types.ts'
+import type { DenialReason } from '../../core/auth/denial-reason.ts'
 import { defineTexts } from '../i18n.ts'
 
-type ReasonTexts = Readonly<Record<DenialCode, string>>
+type ReasonTexts = Readonly<Record<DenialReason, string>>
 
 const REASONS_EN: ReasonTexts = {
   none: 'no login',
@@ -22,7 +22,7 @@ const REASONS_ZH: ReasonTexts = {
 export const denialTexts = defineTexts(
   {
     why: REASONS_EN,
-    heartbeats: (why: DenialCode) => `its heartbeats are refused: ${REASONS_EN[why]}`,
+    heartbeats: (why: DenialReason) => `its heartbeats are refused: ${REASONS_EN[why]}`,
   },
   {
     why: REASONS_ZH,

@@ -1,4 +1,4 @@
-import type { ChangeJson } from '../api/types.ts'
+import type { ChangeJson } from '../../api/history.ts'
 import { defineTexts, number } from '../i18n.ts'
 
 type ChangeKind = ChangeJson['what']

@@ -1,4 +1,4 @@
-import type { ServiceSummaryJson, InstanceStateCode } from '../api/types.ts'
+import type { ServiceSummaryJson, InstanceStateCode } from '../../api/services.ts'
 import { number } from '../i18n.ts'
 import { stateTexts } from './state.tsx'
 

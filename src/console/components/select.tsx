@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact'
-import type { Me } from '../api/types.ts'
+import type { Me } from '../../api/administration.ts'
 
 interface Props<Value> {
   /** The control's accessible name. */

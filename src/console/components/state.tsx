@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact'
-import type { InstanceStateCode } from '../api/types.ts'
+import type { InstanceStateCode } from '../../api/services.ts'
 import { defineTexts } from '../i18n.ts'
 import { Icon } from './icon.tsx'
 

@@ -1,10 +1,9 @@
+import { INSTANCE_REASONS, type InstanceReason } from '../dns/why/reasons.ts'
 import { isProtectionActive } from '../dns/compile/candidates.ts'
 import {
   isInclusionReason,
   reasonForInactiveSide,
   reasonForStatus,
-  INSTANCE_REASONS,
-  type InstanceReason,
 } from '../dns/why/instance-reason.ts'
 import { isCandidate, isHealthy, statusRank } from '../dns/table/instance-status.ts'
 import { isOnSide, onSide, selectLocality } from '../registry/select.ts'

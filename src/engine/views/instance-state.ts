@@ -1,24 +1,12 @@
+import type { InstanceStateCode, StateReason } from '../../api/services.ts'
 import { instanceStatusOf, INSTANCE_STATUS } from '../../core/dns/table/instance-status.ts'
 import { leaseKindOf, type Instance } from '../../core/registry/instance.ts'
-
-/** Summary state of an instance: `well` means healthy and `off` means disabled or zero weight. */
-export type InstanceViewState = 'well' | 'unhealthy' | 'draining' | 'off'
-
-/** Why an instance is not in service. The console has a label for each value. */
-export type StateReason =
-  | 'silent'
-  | 'failed_check'
-  | 'told_unhealthy'
-  | 'draining'
-  | 'safe_to_stop'
-  | 'switched_off'
-  | 'weight_zero'
 
 /**
  * Returns an instance's summary state. A draining instance is reported as `draining` even if it is
  * unhealthy, because it may have been stopped on purpose.
  */
-export function instanceStateOf(instance: Instance): InstanceViewState {
+export function instanceStateOf(instance: Instance): InstanceStateCode {
   const status = instanceStatusOf(instance)
   if (status === INSTANCE_STATUS.DISABLED || status === INSTANCE_STATUS.WEIGHT_ZERO) return 'off'
   if (instance.drain !== undefined) return 'draining'

@@ -1,3 +1,4 @@
+import type { VisibleNamespace } from '../../api/administration.ts'
 import { splitGroupedName, type NamespaceId } from '../../core/registry/ids.ts'
 import type { ConfigRef } from '../../core/config/state.ts'
 import { mayReadConfig, type Grant } from '../auth/authorizer.ts'
@@ -8,20 +9,6 @@ import type { ConfigStore } from '../config/store.ts'
 import type { EngineClock } from '../ports.ts'
 import { ScanQueue } from '../scan-queue.ts'
 import { createVisibilityFilter } from './visibility.ts'
-
-/** A namespace in which the caller may read at least something. */
-export interface VisibleNamespace {
-  readonly id: NamespaceId
-  readonly name: string
-  readonly services: number
-  readonly configs: number
-  /** Whether the caller may write at least some services in the namespace. */
-  readonly mayWriteServices: boolean
-  readonly mayReadConfigs: boolean
-  readonly mayWriteConfigs: boolean
-  /** Whether the namespace rejects config content that is invalid for its declared type. */
-  readonly isStrict: boolean
-}
 
 interface Deps {
   readonly registry: Registry

@@ -1,3 +1,4 @@
+import type { InstanceStateCode } from '../../api/services.ts'
 import type { NamespaceId } from '../../core/registry/ids.ts'
 import type { Instance } from '../../core/registry/instance.ts'
 import type { RegistryService, ServiceRef } from '../../core/registry/state.ts'
@@ -7,7 +8,7 @@ import type { ListNamespaces } from '../auth/actions.ts'
 import type { Registry } from '../registry.ts'
 import type { EngineClock } from '../ports.ts'
 import { ScanQueue } from '../scan-queue.ts'
-import { instanceStateOf, type InstanceViewState } from './instance-state.ts'
+import { instanceStateOf } from './instance-state.ts'
 import { visitServices, type ServiceNameFilter } from './visit-services.ts'
 import { createVisibilityFilter } from './visibility.ts'
 
@@ -20,7 +21,7 @@ export interface ScrapeTargetsQuery extends ServiceNameFilter {
 export interface ScrapeTarget {
   readonly ref: ServiceRef
   readonly instance: Instance
-  readonly state: InstanceViewState
+  readonly state: InstanceStateCode
 }
 
 /** Maximum number of targets in one response, about 15 MB of JSON. */

@@ -1,9 +1,10 @@
+import type { InstanceStateCode } from '../../api/services.ts'
 import type { BridgeName } from '../../core/registry/ids.ts'
 import type { RegistryService } from '../../core/registry/state.ts'
-import { instanceStateOf, type InstanceViewState } from './instance-state.ts'
+import { instanceStateOf } from './instance-state.ts'
 
 /** How many instances of a service are in each state. */
-export interface InstanceStateCounts extends Readonly<Record<InstanceViewState, number>> {
+export interface InstanceStateCounts extends Readonly<Record<InstanceStateCode, number>> {
   /** Number of instances, in any state, that have an operator override. */
   readonly overridden: number
   /**
@@ -32,7 +33,7 @@ export function countStates({
   let overridden = 0
   let changedAt: number | undefined
   let copiedFrom: BridgeName[] | undefined
-  const since: Partial<Record<InstanceViewState, number>> = {}
+  const since: Partial<Record<InstanceStateCode, number>> = {}
   for (const instance of instances.list) {
     const state = instanceStateOf(instance)
     counts[state]++

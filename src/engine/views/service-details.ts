@@ -1,3 +1,4 @@
+import type { InstanceStateCode, StateReason } from '../../api/services.ts'
 import type { DenialReason } from '../../core/auth/denial-reason.ts'
 import { computeTrafficShares } from '../../core/dns/compile/traffic-shares.ts'
 import type { Instance } from '../../core/registry/instance.ts'
@@ -10,12 +11,7 @@ import type { ProbeDriver } from '../health/probe-driver.ts'
 import type { Naming } from '../naming/naming.ts'
 import type { EngineClock } from '../ports.ts'
 import { yieldToEventLoop } from '../time-slicer.ts'
-import {
-  stateReasonOf,
-  instanceStateOf,
-  type InstanceViewState,
-  type StateReason,
-} from './instance-state.ts'
+import { stateReasonOf, instanceStateOf } from './instance-state.ts'
 import type { ServiceListRow, ServiceViews } from './service-views.ts'
 
 /** Number of instances described per event-loop tick. */
@@ -24,7 +20,7 @@ const SLICE = 1_000
 /** An instance with its health and scheduled removal. Times are wall-clock ms. */
 export interface InstanceView {
   readonly instance: Instance
-  readonly state: InstanceViewState
+  readonly state: InstanceStateCode
   readonly reason: StateReason | undefined
   /** Error message of the instance's last health check, if that check failed. */
   readonly error: string | undefined
@@ -60,7 +56,7 @@ interface Deps {
   readonly failOpen: boolean
 }
 
-const ORDER: readonly InstanceViewState[] = ['unhealthy', 'draining', 'off', 'well']
+const ORDER: readonly InstanceStateCode[] = ['unhealthy', 'draining', 'off', 'well']
 
 /** Builds the detail view of one service and its instances. */
 export class ServiceDetails {

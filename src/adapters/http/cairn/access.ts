@@ -1,3 +1,9 @@
+import type {
+  AuditResponse,
+  AuditRecordJson,
+  AccessResponse,
+  AccessRecordJson,
+} from '../../../api/administration.ts'
 import type { AuditRecord } from '../../../core/auth/audit-records.ts'
 import { optionalParam } from '../../../core/nacos/params.ts'
 import { parseNamespaceId, type NamespaceId } from '../../../core/registry/ids.ts'
@@ -46,7 +52,7 @@ export function accessEndpoints({
         onlyByAnonymous: uses.map(accessRecordToJson),
         refused: refused.uses.map(accessRecordToJson),
         silentMembers: silent,
-      })
+      } satisfies AccessResponse)
     },
   })
   const close = endpoint({
@@ -74,12 +80,14 @@ export function accessEndpoints({
     parse: ({ params }) => parseListLimit(params),
     access: admin,
     handle: (limit, grant) =>
-      jsonReply({ changes: audit.list(grant).slice(0, limit).map(changeToJson) }),
+      jsonReply({
+        changes: audit.list(grant).slice(0, limit).map(changeToJson),
+      } satisfies AuditResponse),
   })
   return [state, close, open, renewKeys, changes]
 }
 
-function changeToJson({ at, account, address, what, subject }: AuditRecord): object {
+function changeToJson({ at, account, address, what, subject }: AuditRecord): AuditRecordJson {
   return { at: new Date(at).toISOString(), account, address, what, subject }
 }
 
@@ -87,7 +95,7 @@ function changeToJson({ at, account, address, what, subject }: AuditRecord): obj
  * Serializes an entry of the log of anonymous or denied requests. `namespace` is null if the
  * request concerned the whole server.
  */
-function accessRecordToJson({ at, ...record }: DatedAccessRecord): object {
+function accessRecordToJson({ at, ...record }: DatedAccessRecord): AccessRecordJson {
   return { ...record, namespace: record.namespace ?? null, last: new Date(at).toISOString() }
 }
 

@@ -1,3 +1,4 @@
+import type { BackupsResponse } from '../../../api/administration.ts'
 import { optionalParam } from '../../../core/nacos/params.ts'
 import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
@@ -27,7 +28,11 @@ export function backupEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
     route: 'GET /backups',
     parse: ({ params }) => parseListLimit(params),
     access: admin,
-    handle: async (limit, grant) => jsonReply(await deps.backups(grant, limit)),
+    async handle(limit, grant) {
+      const stored = await deps.backups(grant, limit)
+      const backups = stored.backups.map((backup) => ({ ...backup, at: backup.at.toJSON() }))
+      return jsonReply({ ...stored, backups } satisfies BackupsResponse)
+    },
   })
   return [read, list]
 }

@@ -1,3 +1,4 @@
+import type { BridgeJson, BridgeSubscribersJson, SubscriberJson } from '../../../api/bridges.ts'
 import { groupedName } from '../../../core/registry/state.ts'
 import type { BridgeStatus } from '../../../engine/bridge/bridge.ts'
 import type { RemoteSubscriber } from '../../../engine/bridge/remote-subscribers.ts'
@@ -35,7 +36,7 @@ export function bridgeSubscribersEndpoint(deps: HttpDeps): AnyEndpoint {
   const answer = async (): Promise<HttpReply> => {
     const byBridge = await deps.bridges.findSubscribers()
     return jsonReply(
-      Array.from(byBridge, ([name, all]) => {
+      Array.from(byBridge, ([name, all]): BridgeSubscribersJson => {
         if (typeof all === 'string') return { name, fault: all, count: null, subscribers: [] }
         const subscribers = all.slice(0, SUBSCRIBERS_MAX).map(encodeSubscriber)
         return { name, fault: null, count: all.length, subscribers }
@@ -45,12 +46,12 @@ export function bridgeSubscribersEndpoint(deps: HttpDeps): AnyEndpoint {
   return simpleGet('/bridges/subscribers', answer, admin)
 }
 
-function encodeSubscriber({ address, agent, services }: RemoteSubscriber): object {
+function encodeSubscriber({ address, agent, services }: RemoteSubscriber): SubscriberJson {
   const names = services.slice(0, SERVICES_MAX).map(groupedName)
   return { address, agent, count: services.length, services: names }
 }
 
-function encodeBridge(bridge: BridgeStatus): object {
+function encodeBridge(bridge: BridgeStatus): BridgeJson {
   const { name, holder, services, instances, exported: given, configs, connections } = bridge
   const { namesError, unreachableSince, leftOut } = bridge
   const faults = Array.from(

@@ -1,4 +1,5 @@
 import { Readable } from 'node:stream'
+import type { ChangeJson, ChangesResponse } from '../../../api/history.ts'
 import { optionalParam } from '../../../core/nacos/params.ts'
 import { serviceRefOf } from '../../../core/nacos/parse-service.ts'
 import { parseNamespaceId } from '../../../core/registry/ids.ts'
@@ -25,7 +26,7 @@ export function changesEndpoint({ recentChanges }: HttpDeps): AnyEndpoint {
     handle(query, grant) {
       const changes = recentChanges.list(grant, query)
       const rows = changes.map(([id, change]) => changeEventToJson(change, 1, id))
-      return jsonReply({ changes: rows })
+      return jsonReply({ changes: rows } satisfies ChangesResponse)
     },
   })
 }
@@ -42,7 +43,7 @@ function parseServiceFilter({ params }: ApiRequest): (change: RecentChange) => b
  * Converts a change event to JSON. `count` is the number of changes merged into the event, and `id`
  * is the pagination cursor for fetching earlier changes.
  */
-export function changeEventToJson(change: RecentChange, count: number, id?: string): object {
+export function changeEventToJson(change: RecentChange, count: number, id?: string): ChangeJson {
   const { at, subject, what, namespace, group, name, instance, by } = change
   return {
     id,

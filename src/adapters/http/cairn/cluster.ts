@@ -1,3 +1,4 @@
+import type { ClusterResponse, MemberJson, PeerLivenessJson } from '../../../api/cluster.ts'
 import { isRelayMember } from '../../../core/cluster/relay-member.ts'
 import { livenessAfter } from '../../../core/cluster/members.ts'
 import type { ListedMember } from '../../../core/nacos/encode-members.ts'
@@ -33,7 +34,7 @@ function clusterToJson(
   view: RaftView,
   servers: readonly ListedMember[],
   machines: readonly HostStats[],
-): object {
+): ClusterResponse {
   const { members, leader, isFull } = view
   const [self] = servers
   const serverOf = ({ host }: RaftMember): ListedMember | undefined =>
@@ -74,7 +75,7 @@ function memberToJson(
   mayStop: boolean,
   server?: ListedMember,
   machine?: HostStats,
-): object {
+): MemberJson {
   return {
     name,
     address: host,
@@ -84,7 +85,7 @@ function memberToJson(
     role: role ?? null,
     term: status?.term ?? null,
     index: status?.index ?? null,
-    lag: status === undefined ? null : lag,
+    lag: status === undefined ? null : (lag ?? null),
     etcd: status?.version ?? null,
     // A standalone server does not measure this.
     diskBytes: status?.fileBytes || null,
@@ -100,7 +101,7 @@ function memberToJson(
   }
 }
 
-function peerContactToJson({ name, silentMs }: PeerLastSeen): object {
+function peerContactToJson({ name, silentMs }: PeerLastSeen): PeerLivenessJson {
   return { name, state: livenessAfter(silentMs), silentMs }
 }
 

@@ -9,15 +9,26 @@ import type {
 import { optionalParam, parseInteger } from '../../../core/nacos/params.ts'
 import { parseConfigRef, V3_CONFIG_PARAMS } from '../../../core/nacos/parse-config.ts'
 import { parseNamespaceId } from '../../../core/registry/ids.ts'
-import type { ServedConfig as Found } from '../../../engine/config/store.ts'
+import type { ServedConfig } from '../../../engine/config/store.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { parseGlob } from '../../../kernel/glob.ts'
 import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
-import { rawJsonReply } from '../messages/send.ts'
+import type {
+  SyntaxCheckResponse,
+  ConfigClientsResponse,
+  ConfigListResponse,
+  ReleaseInfo,
+  ConfigRow,
+  ConfigResponse,
+  ConfigText,
+  ConfigVersions,
+  ConfigVersion,
+  ConfigVersionResponse,
+} from '../../../api/configs.ts'
 import { readsConfig, seesConfigs, listsNamespaces } from '../auth-actions.ts'
 import { parseListLimit } from './limit-param.ts'
-import { isoDateOrNull, stringifyRows, jsonReply } from './json-replies.ts'
+import { isoDateOrNull, stringifyRows, jsonReply, isoDate, listReply } from './json-replies.ts'
 
 /**
  * Returns the config endpoints that the web console uses. Each response contains the data for one
@@ -48,7 +59,7 @@ function listConfigs({ configs, clock }: HttpDeps): AnyEndpoint {
       const rows = await stringifyRows(clock, items.slice(0, limit), (config) => {
         return configRowToJson(config, configs.watches.countOf(grant, config.ref))
       })
-      return rawJsonReply(`{"count":${total},"configs":${rows}}`)
+      return listReply<ConfigListResponse>({ count: total }, 'configs', rows)
     },
   })
 }
@@ -61,7 +72,10 @@ function containsPattern(text: string): readonly string[] | undefined {
   return text === '' ? undefined : ['', text, '']
 }
 
-function configRowToJson(config: Config, clients: number): object {
+function configRowToJson(
+  config: Config,
+  clients: number,
+): Partial<ReleaseInfo> & Omit<ConfigRow, keyof ReleaseInfo> {
   const { id, ref, beta, formal } = config
   return {
     // Nacos' batch routes for configs need this ID.
@@ -75,14 +89,14 @@ function configRowToJson(config: Config, clients: number): object {
   }
 }
 
-function releaseToJson({ type, md5, bytes, at, number, by, message }: Release): object {
+function releaseToJson({ type, md5, bytes, at, number, by, message }: Release): ReleaseInfo {
   // Old releases have no number and no author.
   return {
     type,
     md5,
     bytes,
     number: number || null,
-    at: isoDateOrNull(at),
+    at: isoDate(at),
     by: by || null,
     message,
   }
@@ -99,11 +113,11 @@ function getConfig({ configs }: HttpDeps): AnyEndpoint {
         configs.readChannel(grant, { kind: 'beta' }),
       ])
       const addresses = beta?.config.beta?.addresses ?? []
-      const body = {
+      const body: ConfigResponse = {
         group: ref.group,
         name: ref.dataId,
         about: detailsToJson(formal?.config ?? beta?.config),
-        published: contentToJson(formal),
+        published: formal === undefined ? null : contentToJson(formal),
         trial: beta === undefined ? null : { ...contentToJson(beta), addresses },
       }
       return jsonReply(body)
@@ -112,15 +126,13 @@ function getConfig({ configs }: HttpDeps): AnyEndpoint {
 }
 
 /** Serializes a config's descriptive fields. Returns null if the config does not exist. */
-function detailsToJson(config: Config | undefined): object | null {
+function detailsToJson(config: Config | undefined): ConfigResponse['about'] {
   if (config === undefined) return null
   const { app, labels, description, use, effect, schema } = config
   return { app, labels, description, use, effect, schema }
 }
 
-function contentToJson(served: Found | undefined): object | null {
-  if (served === undefined) return null
-  const { release, content } = served
+function contentToJson({ release, content }: ServedConfig): ConfigText {
   const { encryptedDataKey } = release
   return { ...releaseToJson(release), encryptedDataKey, content }
 }
@@ -136,7 +148,7 @@ function listVersions({ configs }: HttpDeps): AnyEndpoint {
     async handle({ limit }, grant) {
       const versions = await configs.history(grant)
       const rows = versions.slice(0, limit).map(versionToJson)
-      return jsonReply({ count: versions.length, versions: rows })
+      return jsonReply({ count: versions.length, versions: rows } satisfies ConfigVersions)
     },
   })
 }
@@ -149,12 +161,12 @@ function versionToJson({
   channel,
   before,
   after,
-}: ConfigHistoryEntry): object {
+}: ConfigHistoryEntry): ConfigVersion {
   return {
     // Nacos' history calls this `nid`.
     id: String(id),
     number,
-    at: isoDateOrNull(at),
+    at: isoDate(at),
     by: author.user || null,
     address: author.address,
     message: after?.message ?? '',
@@ -190,8 +202,12 @@ function getVersion({ configs }: HttpDeps): AnyEndpoint {
       if (version === undefined || content === undefined) {
         throw new CairnError('not_found', `version ${number} has no content, or is no longer kept`)
       }
-      const { type, encryptedDataKey } = version.after ?? {}
-      return jsonReply({ ...versionToJson(version), type, encryptedDataKey, content })
+      const { encryptedDataKey } = version.after ?? {}
+      return jsonReply({
+        ...versionToJson(version),
+        encryptedDataKey,
+        content,
+      } satisfies ConfigVersionResponse)
     },
   })
 }
@@ -219,7 +235,7 @@ function listClients({ configs, configClients }: HttpDeps): AnyEndpoint {
         }
       })
       const md5 = configs.find(grant)?.formal?.md5 ?? ''
-      return jsonReply({ md5, isWhole, clients: rows })
+      return jsonReply({ md5, isWhole, clients: rows } satisfies ConfigClientsResponse)
     },
   })
 }
@@ -240,9 +256,10 @@ function checkContent({ contents, limits }: HttpDeps): AnyEndpoint {
     async handle({ type, content }, grant) {
       const result = await contents.checkDraft(grant, type, content)
       const isChecked = result !== 'unread'
-      if (typeof result === 'string') return jsonReply({ isChecked, mistakes: [] })
-      const { line, column, reason: message, code } = result
-      return jsonReply({ isChecked, mistakes: [{ line, column, message, code }] })
+      const mistakes = (typeof result === 'string' ? [] : [result]).map(
+        ({ line, column, reason, code }) => ({ line, column, message: reason, code }),
+      )
+      return jsonReply({ isChecked, mistakes } satisfies SyntaxCheckResponse)
     },
   })
 }

@@ -1,20 +1,9 @@
 import { DENIAL_REASONS, type DenialReason } from '../../../core/auth/denial-reason.ts'
 import type { Explanation } from '../../../core/dns/explain/explainer.ts'
-import type { InstanceReason } from '../../../core/dns/why/instance-reason.ts'
+import type { ExplainedInstance } from '../../../api/dns.ts'
+import type { InstanceReason } from '../../../core/dns/why/reasons.ts'
 import { splitGroupedName } from '../../../core/registry/ids.ts'
 import type { DeniedHeartbeats } from '../../../engine/auth/denied-heartbeats.ts'
-
-/**
- * One service instance in the response of `/dns/explain`, with the reason why DNS includes or omits
- * it.
- */
-export interface ExplainedRow {
-  readonly host: string
-  readonly port: number
-  readonly reason: InstanceReason
-  readonly text: string
-  readonly refused?: DenialReason
-}
 
 /**
  * The reasons in a `/dns/explain` result that can mean that an instance has missed heartbeats. For
@@ -26,16 +15,16 @@ const POSSIBLY_DENIED: ReadonlySet<InstanceReason> = new Set([
   'protect_threshold',
 ])
 
-export function mayHaveDeniedHeartbeats({ reason }: ExplainedRow): boolean {
+export function mayHaveDeniedHeartbeats({ reason }: ExplainedInstance): boolean {
   return POSSIBLY_DENIED.has(reason)
 }
 
 /** Adds the denial reason to each instance row whose heartbeats are being denied. */
-export async function withDenialReasons<Row extends ExplainedRow>(
+export async function withDenialReasons(
   deniedHeartbeats: Pick<DeniedHeartbeats, 'queryCluster'>,
   { name, namespace }: NonNullable<Explanation['service']>,
-  rows: readonly Row[],
-): Promise<readonly Row[]> {
+  rows: readonly ExplainedInstance[],
+): Promise<readonly ExplainedInstance[]> {
   const denialOf = await deniedHeartbeats.queryCluster({ namespace, ...splitGroupedName(name) })
   return rows.map((row) => {
     const refused = mayHaveDeniedHeartbeats(row)
@@ -45,7 +34,7 @@ export async function withDenialReasons<Row extends ExplainedRow>(
   })
 }
 
-function explanationText({ reason, text }: ExplainedRow, denial: DenialReason): string {
+function explanationText({ reason, text }: ExplainedInstance, denial: DenialReason): string {
   const why = `its heartbeats are refused: ${DENIAL_REASONS[denial]}`
   return reason === 'silent' ? why : `${text}; ${why}`
 }

@@ -1,3 +1,4 @@
+import type { DnsExplainResponse, ExplainedInstance } from '../../../api/dns.ts'
 import type {
   InstanceExplanation,
   Explanation,
@@ -155,7 +156,7 @@ function explanationToJson(
   question: ExplainQuery,
   explanation: VisibleExplanation,
   instances: readonly InstanceExplanation[],
-): object {
+): Omit<DnsExplainResponse, 'instances'> {
   const inAnswer = instances.filter(({ isIncluded }) => isIncluded).length
   const { name, type, rcode, hint, hidden, suggestion: meant, isTruncated, serial } = explanation
   const { answers, location: place, forwarded, service, selection } = explanation
@@ -208,11 +209,7 @@ function createDetailsLookup(
   }
 }
 
-interface InstanceDetails {
-  readonly override?: object | undefined
-  /** Name of the bridge that imported the instance. */
-  readonly copiedFrom?: string | undefined
-}
+type InstanceDetails = Pick<ExplainedInstance, 'override' | 'copiedFrom'>
 
 const NO_DETAILS: InstanceDetails = {}
 
@@ -225,7 +222,7 @@ function addressKey(host: string, port: number): string {
 function encodeInstance(
   { instance, isIncluded, reason }: InstanceExplanation,
   details: InstanceDetails,
-) {
+): ExplainedInstance {
   const { host, port, cluster, weight, since } = instance
   return {
     host,

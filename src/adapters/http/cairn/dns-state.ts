@@ -1,3 +1,5 @@
+import type { ZonesResponse } from '../../../api/dns.ts'
+import type { TopNamesResponse, SeriesResponse } from '../../../api/overview.ts'
 import { optionalParam, parseInteger, type RequestParams } from '../../../core/nacos/params.ts'
 import { splitGroupedName } from '../../../core/registry/ids.ts'
 import type { DnsSeriesResult } from '../../../engine/views/dns-series.ts'
@@ -7,12 +9,16 @@ import type { HttpDeps, TopNamesWithServices } from '../dependencies.ts'
 import { admin, metrics, listsNamespaces } from '../auth-actions.ts'
 import { mayReadExplainedService } from './dns-explain.ts'
 import { parseListLimit } from './limit-param.ts'
-import { isoDateOrNull, jsonReply } from './json-replies.ts'
+import { jsonReply, isoDate } from './json-replies.ts'
 
 export function dnsStateEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
   return [
     // The zones loaded from files, with their errors.
-    simpleGet('/dns/zones', () => jsonReply({ zones: deps.zones() }), admin),
+    simpleGet(
+      '/dns/zones',
+      () => jsonReply({ zones: deps.zones() } satisfies ZonesResponse),
+      admin,
+    ),
     // The upstream servers for forwarded names, with their status.
     simpleGet('/dns/forwarding', async () => jsonReply(await deps.forwarding()), admin),
     topNamesEndpoint(deps),
@@ -38,7 +44,11 @@ function topNamesEndpoint(deps: HttpDeps): AnyEndpoint {
         )
         .slice(0, limit)
         .map(topNameToJson)
-      return jsonReply({ seconds: Math.round(seconds), names: rows, silentMembers: silent })
+      return jsonReply({
+        seconds: Math.round(seconds),
+        names: rows,
+        silentMembers: silent,
+      } satisfies TopNamesResponse)
     },
   })
 }
@@ -65,9 +75,16 @@ function seriesEndpoint(deps: HttpDeps): AnyEndpoint {
   })
 }
 
-function seriesToJson({ from, took, delay, total, silent, ...stats }: DnsSeriesResult): object {
+function seriesToJson({
+  from,
+  took,
+  delay,
+  total,
+  silent,
+  ...stats
+}: DnsSeriesResult): SeriesResponse {
   return {
-    from: isoDateOrNull(from),
+    from: isoDate(from),
     ...stats,
     tookMs: took.map(toRoundedMs),
     delayMs: delay.map(toRoundedMs),

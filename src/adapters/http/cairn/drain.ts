@@ -1,3 +1,4 @@
+import type { InstanceIdentityJson, DrainResponse } from '../../../api/services.ts'
 import { parseInstanceAddress } from '../../../core/nacos/parse-instance.ts'
 import type { Drain } from '../../../core/registry/instance.ts'
 import { endpoint, type AnyEndpoint } from '../endpoint.ts'
@@ -52,13 +53,21 @@ export function drainEndpoints({ naming, audit }: HttpDeps): readonly AnyEndpoin
           pending,
         )
         if (drain === 'no_instance') throw instanceNotFound(address)
-        return jsonReply({ ...instanceIdentityToJson(address.ref, instance), drain })
+        return jsonReply({
+          ...instanceIdentityToJson(address.ref, instance),
+          drain,
+        } satisfies DrainResponse)
       }),
   })
   return [begin, cancel]
 }
 
-function drainToJson({ by, phase, outAt, clearAt }: Drain): object {
+function drainToJson({
+  by,
+  phase,
+  outAt,
+  clearAt,
+}: Drain): Omit<DrainResponse, keyof InstanceIdentityJson> {
   return {
     drain: phase,
     by,

@@ -10,10 +10,16 @@ import type { HistoryPageQuery, HistoryPage, HistoryCursor } from '../../../engi
 import { invalid } from '../../../kernel/errors.ts'
 import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
-import { rawJsonReply } from '../messages/send.ts'
+import type {
+  ServiceHistoryResponse,
+  HistoryResponse,
+  PastChangeJson,
+  PastInstanceJson,
+} from '../../../api/history.ts'
+import type { OverrideJson } from '../../../api/services.ts'
 import { readsService, seesChanges } from '../auth-actions.ts'
 import { changeEventToJson } from './changes.ts'
-import { isoDateOrNull, stringifyRows, jsonReply } from './json-replies.ts'
+import { stringifyRows, jsonReply, isoDate, listReply } from './json-replies.ts'
 
 const LIMIT_DEFAULT = 100
 const LIMIT_MAX = 1_000
@@ -33,9 +39,9 @@ export function historyEndpoints({ clusterHistory, clock }: HttpDeps): readonly 
       const past = clusterHistory.listServiceChanges(grant, query)
       if (at === undefined) return jsonReply(historyToJson(await past))
       const { state, instances } = await clusterHistory.serviceAt(grant, at)
-      const head = JSON.stringify({ at: isoDateOrNull(at), state, ...historyToJson(await past) })
+      const head = { at: isoDate(at), state, ...historyToJson(await past) }
       const rows = await stringifyRows(clock, instances, pastInstanceToJson)
-      return rawJsonReply(`${head.slice(0, -1)},"instances":${rows}}`)
+      return listReply<ServiceHistoryResponse>(head, 'instances', rows)
     },
   })
   const namespaceHistory = endpoint({
@@ -84,7 +90,7 @@ function parseCursor(text: string): HistoryCursor | undefined {
   throw invalid('before is `next` of the answer before')
 }
 
-function historyToJson({ changes, next, silent: silentMembers }: HistoryPage): object {
+function historyToJson({ changes, next, silent: silentMembers }: HistoryPage): HistoryResponse {
   return {
     changes: changes.map(recordToJson),
     next: next === undefined ? null : `${next.at}-${next.skip}`,
@@ -92,7 +98,7 @@ function historyToJson({ changes, next, silent: silentMembers }: HistoryPage): o
   }
 }
 
-function recordToJson(record: HistoryRecord): object {
+function recordToJson(record: HistoryRecord): PastChangeJson {
   const { instance, weightBefore } = record
   const healthy = instance === undefined || isHealthy(instance.standing)
   const reason = healthy ? null : reasonForStatus(instance.standing, false, 1)
@@ -126,9 +132,9 @@ function pastInstanceToJson({
   isReturned,
   reason,
   members = [],
-}: MergedPastAnswer): object {
+}: MergedPastAnswer): PastInstanceJson {
   const { ip: host, port, cluster, weight, since: at, copiedFrom } = instance
-  const [text, since] = [REASON_TEXT[reason], isoDateOrNull(at)]
+  const [text, since] = [REASON_TEXT[reason], isoDate(at)]
   const override = pastOverrideToJson(instance)
   const answered = { host, port, cluster, weight, in: isReturned, reason, text, since }
   return { ...answered, override, copiedFrom, members }
@@ -138,7 +144,7 @@ function pastInstanceToJson({
  * Serializes the operator's override that applied to an instance at a past time, with the same
  * field names as `overrideToJson`.
  */
-function pastOverrideToJson({ weight, override }: PastInstance): object | undefined {
+function pastOverrideToJson({ weight, override }: PastInstance): Partial<OverrideJson> | undefined {
   if (override === undefined) return undefined
   const { by, reported: client } = override
   const set = {

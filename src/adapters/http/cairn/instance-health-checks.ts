@@ -1,3 +1,4 @@
+import type { ChecksResponse } from '../../../api/services.ts'
 import { parseInstanceAddress } from '../../../core/nacos/parse-instance.ts'
 import type { Instance } from '../../../core/registry/instance.ts'
 import type { InstanceCheckStatus } from '../../../engine/health/probe-driver.ts'
@@ -25,7 +26,7 @@ function healthToJson({ healthy, down, since }: Instance): object {
   return { healthy, downBy: down, since: new Date(since).toISOString() }
 }
 
-function checksToJson(checked: InstanceCheckStatus | undefined): object {
+function checksToJson(checked: InstanceCheckStatus | undefined): ChecksResponse {
   if (checked === undefined) return { checker: 'NONE', results: [] }
   const { check, results, nextInMs } = checked
   return {

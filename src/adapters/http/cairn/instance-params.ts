@@ -1,3 +1,4 @@
+import type { InstanceIdentityJson } from '../../../api/services.ts'
 import { resolveCluster, findInstance } from '../../../core/nacos/find-instance.ts'
 import type { InstanceAddress } from '../../../core/nacos/parse-instance.ts'
 import type { Instance } from '../../../core/registry/instance.ts'
@@ -22,7 +23,7 @@ export function instanceAuditName(ref: ServiceRef, { ip, port }: InstanceLocatio
 export function instanceIdentityToJson(
   ref: ServiceRef,
   { ip, port, cluster }: InstanceLocation,
-): object {
+): InstanceIdentityJson {
   return { namespace: ref.namespace, service: groupedName(ref), ip, port, cluster }
 }
 

@@ -8,9 +8,23 @@ export function jsonReply(value: object): HttpReply {
   return rawJsonReply(JSON.stringify(value))
 }
 
-/** Formats a timestamp in milliseconds as ISO 8601. Returns null for undefined. */
+/** Returns the fields of `head`, followed by the field `key` with rows from `stringifyRows`. */
+export function listReply<Body>(
+  head: Partial<Body>,
+  key: keyof Body & string,
+  rows: string,
+): HttpReply {
+  return rawJsonReply(`${JSON.stringify(head).slice(0, -1)},"${key}":${rows}}`)
+}
+
+/** Formats a timestamp in milliseconds as ISO 8601. */
+export function isoDate(timestamp: number): string {
+  return new Date(timestamp).toISOString()
+}
+
+/** Like `isoDate`, but returns null for undefined. */
 export function isoDateOrNull(timestamp: number | undefined): string | null {
-  return timestamp === undefined ? null : new Date(timestamp).toISOString()
+  return timestamp === undefined ? null : isoDate(timestamp)
 }
 
 /** Number of rows serialized per event-loop iteration. A batch takes a few milliseconds. */

@@ -1,3 +1,4 @@
+import type { NamespaceJson } from '../../../api/administration.ts'
 import { optionalParam, parseFlag } from '../../../core/nacos/params.ts'
 import { parseTenant } from '../../../core/nacos/parse-config.ts'
 import { CairnError } from '../../../kernel/errors.ts'
@@ -17,7 +18,9 @@ export function namespacesEndpoint({ catalog }: Pick<HttpDeps, 'catalog'>): AnyE
     access: admin,
     handle: (_, grant) => {
       const rows = [...catalog.serviceCounts(grant)].filter(([, services]) => services > 0)
-      return jsonReply(rows.map(([namespace, services]) => ({ namespace, services })))
+      return jsonReply(
+        rows.map(([namespace, services]): NamespaceJson => ({ namespace, services })),
+      )
     },
   })
 }

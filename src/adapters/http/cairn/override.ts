@@ -1,3 +1,9 @@
+import type {
+  AddressOverrideJson,
+  OverrideJson,
+  OverriddenFields,
+  OverrideResponse,
+} from '../../../api/services.ts'
 import { resolveInstanceKey } from '../../../core/nacos/find-instance.ts'
 import { optionalParam } from '../../../core/nacos/params.ts'
 import { parseInstanceUpdate } from '../../../core/nacos/parse-batch.ts'
@@ -16,7 +22,7 @@ import {
   instanceAuditName,
   instanceIdentityToJson,
 } from './instance-params.ts'
-import { isoDateOrNull, jsonReply } from './json-replies.ts'
+import { jsonReply, isoDate } from './json-replies.ts'
 
 /**
  * Returns the endpoints that set and end an operator's override of an instance's weight, `enabled`
@@ -44,7 +50,10 @@ export function overrideEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
         pending,
       )
       if (after === undefined) throw instanceNotFound(input)
-      return jsonReply({ ...instanceIdentityToJson(ref, after), override: overrideToJson(after) })
+      return jsonReply({
+        ...instanceIdentityToJson(ref, after),
+        override: overrideToJson(after),
+      } satisfies OverrideResponse)
     },
   })
   const end = endpoint({
@@ -63,7 +72,10 @@ export function overrideEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
         pending,
       )
       if (outcome === 'no_instance') throw instanceNotFound(address)
-      return jsonReply({ ...instanceIdentityToJson(ref, location), override: outcome })
+      return jsonReply({
+        ...instanceIdentityToJson(ref, location),
+        override: outcome,
+      } satisfies OverrideResponse)
     },
   })
   return [set, end]
@@ -83,7 +95,7 @@ function parseOverrideDuration(text: string): number | undefined {
 }
 
 /** Serializes an instance's override. Returns null if the instance has none. */
-export function overrideToJson(instance: Instance): object | null {
+export function overrideToJson(instance: Instance): OverrideJson | null {
   const { override } = instance
   if (override === undefined) return null
   const { scope, said, ...terms } = override
@@ -96,7 +108,7 @@ export function overrideToJson(instance: Instance): object | null {
 }
 
 /** Serializes an address override, which applies to any instance that registers at the address. */
-export function addressOverrideToJson(rule: AddressOverride): object {
+export function addressOverrideToJson(rule: AddressOverride): AddressOverrideJson {
   const { ip, port, cluster } = splitInstanceKey(rule.key)
   return { ip, port, cluster, ...termsToJson(rule), set: fieldsToJson(rule.set) }
 }
@@ -104,11 +116,15 @@ export function addressOverrideToJson(rule: AddressOverride): object {
 /**
  * Serializes an override's author (`by`), creation time (`at`) and expiry time per field (`ends`).
  */
-function termsToJson({ by, at, ends }: Pick<Override, 'by' | 'at' | 'ends'>): object {
-  const dates = ends.map(([field, end]) => [field, isoDateOrNull(end)])
-  return { by, at: isoDateOrNull(at), ends: Object.fromEntries(dates) }
+function termsToJson({
+  by,
+  at,
+  ends,
+}: Pick<Override, 'by' | 'at' | 'ends'>): Pick<OverrideJson, 'by' | 'at' | 'ends'> {
+  const dates = ends.map(([field, end]) => [field, isoDate(end)])
+  return { by, at: isoDate(at), ends: Object.fromEntries(dates) }
 }
 
-function fieldsToJson({ weight, enabled, metadata }: OverridableFields): object {
+function fieldsToJson({ weight, enabled, metadata }: OverridableFields): OverriddenFields {
   return { weight, enabled, metadata: metadata && Object.fromEntries(metadata) }
 }

@@ -1,3 +1,4 @@
+import type { OverviewResponse, ProblemJson } from '../../../api/overview.ts'
 import type { DegradedService } from '../../../engine/views/overviews.ts'
 import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { ServerProblem, HttpDeps } from '../dependencies.ts'
@@ -40,29 +41,24 @@ export function overviewEndpoint(deps: HttpDeps): AnyEndpoint {
     async handle(limit, grant) {
       const { troubled, ...totals } = await deps.overviews.get(grant)
       const concerns = deps.problems().filter(({ code }) => grant.isAdmin || PUBLIC_CODES.has(code))
-      const serverRows = concerns.map(
-        (concern) => [concern.code, serverProblemToJson(concern)] as const,
-      )
-      const services = troubled.slice(0, limit)
-      const serviceRows = services.map(
-        (service) => [service.code, serviceProblemToJson(service)] as const,
-      )
-      const needs = [...serverRows, ...serviceRows]
-        .toSorted(([a], [b]) => ORDER.indexOf(a) - ORDER.indexOf(b))
+      const needs = [
+        ...concerns.map(serverProblemToJson),
+        ...troubled.slice(0, limit).map(serviceProblemToJson),
+      ]
+        .toSorted((a, b) => ORDER.indexOf(a.code) - ORDER.indexOf(b.code))
         .slice(0, limit)
-        .map(([, row]) => row)
       const count = concerns.length + troubled.length
-      return jsonReply({ ...totals, count, needs })
+      return jsonReply({ ...totals, count, needs } satisfies OverviewResponse)
     },
   })
 }
 
-function serverProblemToJson({ code, name, count, of, since }: ServerProblem): object {
+function serverProblemToJson({ code, name, count, of, since }: ServerProblem): ProblemJson {
   const subject = { namespace: null, group: null, name: name ?? null, instance: null }
   return { code, level: LEVELS[code], ...subject, count, of, since: isoDateOrNull(since) }
 }
 
-function serviceProblemToJson(service: DegradedService): object {
+function serviceProblemToJson(service: DegradedService): ProblemJson {
   const { code, ref, last, refused, well, unhealthy, draining, off, troubleSince } = service
   return {
     code,

@@ -1,3 +1,4 @@
+import type { RoleJson, PermissionJson } from '../../../api/administration.ts'
 import {
   parseAccountName,
   parseRoleName,
@@ -43,7 +44,7 @@ function listEndpoint({ accounts }: RoleDeps): AnyEndpoint {
       for (const { name, roles } of accounts.list(grant)) {
         for (const role of roles) users.getOrInsertComputed(role, () => []).push(name)
       }
-      const rows = [...users].map(([role, names]) => {
+      const rows = [...users].map(([role, names]): RoleJson => {
         return { role, rights: permissionsToJson(accounts, role), users: names }
       })
       return jsonReply(rows)
@@ -51,7 +52,10 @@ function listEndpoint({ accounts }: RoleDeps): AnyEndpoint {
   })
 }
 
-function permissionsToJson(accounts: RoleDeps['accounts'], role: RoleName): readonly object[] {
+function permissionsToJson(
+  accounts: RoleDeps['accounts'],
+  role: RoleName,
+): readonly PermissionJson[] {
   const permissions = accounts.role(role)?.rights ?? builtInPermissions(role) ?? []
   return permissions.map((permission) => {
     return {

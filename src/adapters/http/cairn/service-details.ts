@@ -1,3 +1,8 @@
+import type {
+  ServiceResponse,
+  InstanceJson,
+  ServiceClientsResponse,
+} from '../../../api/services.ts'
 import { encodeLabel } from '../../../core/dns/labels.ts'
 import { resolveInstanceKey } from '../../../core/nacos/find-instance.ts'
 import { parseMetadataChange } from '../../../core/nacos/parse-metadata-change.ts'
@@ -9,12 +14,12 @@ import type { InstanceView, ServiceView } from '../../../engine/views/service-de
 import { CairnError } from '../../../kernel/errors.ts'
 import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
-import { rawJsonReply, type HttpReply } from '../messages/send.ts'
+import type { HttpReply } from '../messages/send.ts'
 import { readsService, writesService } from '../auth-actions.ts'
 import { LIST_LIMIT_MAX, parseListLimit } from './limit-param.ts'
 import { overrideToJson, addressOverrideToJson } from './override.ts'
 import { serviceRowToJson } from './service-list.ts'
-import { isoDateOrNull, stringifyRows, jsonReply } from './json-replies.ts'
+import { isoDateOrNull, stringifyRows, jsonReply, isoDate, listReply } from './json-replies.ts'
 
 /**
  * Returns the endpoint that describes one service and its instances. Each instance has its state,
@@ -40,7 +45,7 @@ async function serviceReply(
   const now = deps.clock.wall()
   // Expired overrides stay stored until the next one is set.
   const overrides = view.service.settings.overrides?.filter(({ until }) => until > now) ?? []
-  const head = {
+  const head: Omit<ServiceResponse, 'instances'> = {
     ...serviceRowToJson(view.row, zone),
     isFailOpen: view.isFailOpen,
     metadata: Object.fromEntries(view.service.settings.metadata),
@@ -48,13 +53,13 @@ async function serviceReply(
     overrides: overrides.map(addressOverrideToJson),
   }
   const instances = await stringifyRows(deps.clock, view.instances, instanceToJson)
-  return rawJsonReply(`${JSON.stringify(head).slice(0, -1)},"instances":${instances}}`)
+  return listReply<ServiceResponse>(head, 'instances', instances)
 }
 
 /**
  * Lists the DNS names under which a service can be queried, with the kind of result each returns.
  */
-function dnsNamesOf({ service }: ServiceView, name: string): readonly object[] {
+function dnsNamesOf({ service }: ServiceView, name: string): ServiceResponse['names'] {
   const { clusters } = service.instances
   const labels =
     clusters.size > 1 ? [...clusters].map((cluster) => encodeLabel(cluster, 'cluster')) : []
@@ -63,11 +68,14 @@ function dnsNamesOf({ service }: ServiceView, name: string): readonly object[] {
     { name: `_all.${name}`, finds: 'all' },
     // Ports are returned in SRV records.
     { name, finds: 'ports' },
-    ...[...new Set(labels)].map((label) => ({ name: `_c-${label}.${name}`, finds: 'cluster' })),
+    ...[...new Set(labels)].map((label) => ({
+      name: `_c-${label}.${name}`,
+      finds: 'cluster' as const,
+    })),
   ]
 }
 
-function instanceToJson(view: InstanceView): object {
+function instanceToJson(view: InstanceView): InstanceJson {
   const { ip, port, cluster, weight, kind, metadata, since, drain, copiedFrom } = view.instance
   return {
     ip,
@@ -81,7 +89,7 @@ function instanceToJson(view: InstanceView): object {
     reason: view.reason ?? null,
     error: view.error ?? null,
     refused: view.refused,
-    since: isoDateOrNull(since),
+    since: isoDate(since),
     heardAt: isoDateOrNull(view.heardAt),
     removedAt: isoDateOrNull(view.removedAt),
     drain:
@@ -89,8 +97,8 @@ function instanceToJson(view: InstanceView): object {
         ? null
         : {
             by: drain.by,
-            outAt: isoDateOrNull(drain.outAt),
-            clearAt: isoDateOrNull(drain.clearAt),
+            outAt: isoDate(drain.outAt),
+            clearAt: isoDate(drain.clearAt),
           },
     override: overrideToJson(view.instance),
     share: view.share,
@@ -151,7 +159,7 @@ export function serviceClientsEndpoint({ serviceClients }: HttpDeps): AnyEndpoin
         const at = since === undefined ? null : new Date(since * 1_000).toISOString()
         return { ip, port, app, agent, since: at }
       })
-      return jsonReply({ isWhole, clients: rows })
+      return jsonReply({ isWhole, clients: rows } satisfies ServiceClientsResponse)
     },
   })
 }

@@ -4,10 +4,10 @@ import type { ServiceListQuery, ServiceListRow } from '../../../engine/views/ser
 import { invalid } from '../../../kernel/errors.ts'
 import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
-import { rawJsonReply } from '../messages/send.ts'
+import type { ServiceListResponse, ServiceSummaryJson } from '../../../api/services.ts'
 import { seesServices } from '../auth-actions.ts'
 import { parseListLimit } from './limit-param.ts'
-import { isoDateOrNull, stringifyRows } from './json-replies.ts'
+import { isoDateOrNull, stringifyRows, listReply } from './json-replies.ts'
 
 /** Returns the endpoint that lists a namespace's services, degraded services first. */
 export function servicesEndpoint(deps: HttpDeps): AnyEndpoint {
@@ -26,7 +26,7 @@ export function servicesEndpoint(deps: HttpDeps): AnyEndpoint {
       const { count, services } = await deps.serviceViews.list(grant, query)
       const { zone } = deps.dns()
       const rows = await stringifyRows(deps.clock, services, (row) => serviceRowToJson(row, zone))
-      return rawJsonReply(`{"count":${count},"services":${rows}}`)
+      return listReply<ServiceListResponse>({ count }, 'services', rows)
     },
   })
 }
@@ -52,7 +52,7 @@ function parseState(params: RequestParams): ServiceListQuery['state'] {
 }
 
 /** Serializes a row of the service list. `zone` is the DNS zone appended to the service's name. */
-export function serviceRowToJson(row: ServiceListRow, zone: string): object {
+export function serviceRowToJson(row: ServiceListRow, zone: string): ServiceSummaryJson {
   const { ref, well, unhealthy, draining, off, overridden, clients, changedAt, copiedFrom } = row
   return {
     group: ref.group,

@@ -1,3 +1,4 @@
+import type { SettingsResponse } from '../../../api/administration.ts'
 import { simpleGet, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { admin } from '../auth-actions.ts'
@@ -12,5 +13,9 @@ export function settingsEndpoint(deps: Pick<HttpDeps, 'settings'>): AnyEndpoint 
     deps.settings.map(({ key, formatted, isSecret, origin }) => {
       return { name: key, value: isSecret ? null : formatted, from: origin }
     })
-  return simpleGet('/settings', () => jsonReply({ settings: rows() }), admin)
+  return simpleGet(
+    '/settings',
+    () => jsonReply({ settings: rows() } satisfies SettingsResponse),
+    admin,
+  )
 }

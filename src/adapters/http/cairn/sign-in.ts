@@ -1,3 +1,4 @@
+import type { Me } from '../../../api/administration.ts'
 import { ANONYMOUS } from '../../../core/auth/ids.ts'
 import { splitConsoleToken } from '../../../core/auth/tokens.ts'
 import { optionalParam } from '../../../core/nacos/params.ts'
@@ -117,7 +118,7 @@ export function meEndpoint(deps: HttpDeps): AnyEndpoint {
   })
 }
 
-async function describeCaller(deps: HttpDeps, grant: Grant<ReadOwnAccount>): Promise<object> {
+async function describeCaller(deps: HttpDeps, grant: Grant<ReadOwnAccount>): Promise<Me> {
   const { zone, address, port } = deps.dns()
   return {
     name: grant.account === ANONYMOUS ? null : grant.account,

@@ -1,3 +1,4 @@
+import type { User, NewKeyResponse } from '../../../api/administration.ts'
 import { parseAccountName, parseBcrypt, parseRoleName } from '../../../core/auth/ids.ts'
 import { ADMIN_ROLE } from '../../../core/auth/roles.ts'
 import type { Account } from '../../../core/auth/state.ts'
@@ -113,7 +114,7 @@ function keyEndpoints({ accountAdmin, clock }: UserDeps): readonly AnyEndpoint[]
       const endsAt = days === undefined ? undefined : millis(clock.wall() + days * DAY_MS)
       const key = await accountAdmin.addKey(grant, name, { endsAt, note })
       if (key === undefined) throw userNotFound(name)
-      return jsonReply({ key, ends: isoDateOrNull(endsAt) })
+      return jsonReply({ key, ends: isoDateOrNull(endsAt) } satisfies NewKeyResponse)
     },
   })
   const remove = endpoint({
@@ -142,7 +143,7 @@ function parseDays(text: string): number | undefined {
   throw invalid(`days: 1 to ${DAYS_MAX}, not ${text}`)
 }
 
-function userToJson({ name, roles, password, keys }: Account, isAdmin: boolean): object {
+function userToJson({ name, roles, password, keys }: Account, isAdmin: boolean): User {
   return {
     name,
     roles: isAdmin ? [ADMIN_ROLE, ...roles] : roles,

@@ -1,3 +1,4 @@
+import type { WebhooksResponse, WebhookJson, WebhookTestResponse } from '../../../api/webhooks.ts'
 import { requiredParam } from '../../../core/nacos/params.ts'
 import { parseWebhookInput } from '../../../core/notify/webhook-definition.ts'
 import type { WebhookAdmin, WebhookStatus } from '../../../engine/notify/webhook-admin.ts'
@@ -6,7 +7,7 @@ import { endpoint, mapMaybePromise, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import type { ApiRequest } from '../messages/request.ts'
 import { admin } from '../auth-actions.ts'
-import { isoDateOrNull, EMPTY_JSON_REPLY, jsonReply } from './json-replies.ts'
+import { isoDateOrNull, EMPTY_JSON_REPLY, jsonReply, isoDate } from './json-replies.ts'
 
 type WebhookDeps = Pick<HttpDeps, 'hookAdmin'>
 
@@ -21,7 +22,10 @@ export function webhookEndpoints(deps: WebhookDeps): readonly AnyEndpoint[] {
     access: admin,
     async handle(_, grant) {
       const { hooks, silent } = await requireWebhookAdmin(deps).list(grant)
-      return jsonReply({ webhooks: hooks.map(webhookToJson), silentMembers: silent })
+      return jsonReply({
+        webhooks: hooks.map(webhookToJson),
+        silentMembers: silent,
+      } satisfies WebhooksResponse)
     },
   })
   const put = endpoint({
@@ -48,7 +52,10 @@ export function webhookEndpoints(deps: WebhookDeps): readonly AnyEndpoint[] {
     async handle(name, grant) {
       const result = await requireWebhookAdmin(deps).test(grant, name)
       if (result === undefined) throw webhookNotFound(name)
-      return jsonReply({ taken: result.fault === undefined, fault: result.fault ?? null })
+      return jsonReply({
+        taken: result.fault === undefined,
+        fault: result.fault ?? null,
+      } satisfies WebhookTestResponse)
     },
   })
   return [list, put, remove, test]
@@ -67,7 +74,7 @@ function webhookNotFound(name: string): CairnError {
   return new CairnError('not_found', `there is no webhook ${name}`)
 }
 
-function webhookToJson({ hook, isStated, counts }: WebhookStatus): object {
+function webhookToJson({ hook, isStated, counts }: WebhookStatus): WebhookJson {
   const { name, url, template, secret, events, namespaces, names, remind } = hook
   const { waiting, sent, failed, dropped, sentAt, fault } = counts
   return {
@@ -86,6 +93,6 @@ function webhookToJson({ hook, isStated, counts }: WebhookStatus): object {
     failed,
     lost: dropped,
     lastSent: sentAt === 0 ? null : isoDateOrNull(sentAt),
-    fault: fault === undefined ? null : { at: isoDateOrNull(fault.at), reason: fault.text },
+    fault: fault === undefined ? null : { at: isoDate(fault.at), reason: fault.text },
   }
 }

@@ -1,4 +1,5 @@
 import { Readable } from 'node:stream'
+import type { UnpackResponse } from '../../../api/configs.ts'
 import type { ExportedConfig, ConfigArchiveContents } from '../../../core/config/exported-config.ts'
 import { optionalParam } from '../../../core/nacos/params.ts'
 import { parseNamespaceId } from '../../../core/registry/ids.ts'
@@ -65,7 +66,7 @@ function toJson({
   app,
   description,
   labels = [],
-}: ExportedConfig): object {
+}: ExportedConfig): UnpackResponse['configs'][number] {
   return {
     group,
     name: dataId,

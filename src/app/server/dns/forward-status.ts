@@ -1,6 +1,6 @@
 import type { DnsWorkerPool } from '../../../adapters/dns/worker-pool.ts'
 import type { UpstreamState } from '../../../adapters/dns/forward/worker-messages.ts'
-import type { ForwardingInfo } from '../../../adapters/http/dependencies.ts'
+import type { ForwardingResponse } from '../../../api/dns.ts'
 import { readScalar } from '../../../core/dns/counters.ts'
 import type { Settings } from '../../settings/settings.ts'
 import { isForwarding } from './forward-settings.ts'
@@ -9,7 +9,7 @@ import { isForwarding } from './forward-settings.ts'
 export async function readForwarding(
   settings: Pick<Settings, 'dns'>,
   workers: Pick<DnsWorkerPool, 'forwardStates' | 'counters'>,
-): Promise<ForwardingInfo> {
+): Promise<ForwardingResponse> {
   const states = isForwarding(settings) ? await workers.forwardStates() : []
   const { counters } = workers
   const sum = (scalar: Parameters<typeof readScalar>[1]): number => {
@@ -32,7 +32,7 @@ export async function readForwarding(
 
 function merge(
   perWorker: readonly UpstreamState[],
-): Omit<ForwardingInfo['servers'][number], 'server'> {
+): Omit<ForwardingResponse['servers'][number], 'server'> {
   const sum = (pick: (state: UpstreamState) => number): number => {
     return perWorker.reduce((total, state) => total + pick(state), 0)
   }
@@ -53,7 +53,7 @@ function stateOf(
   perWorker: readonly UpstreamState[],
   answers: number,
   failures: number,
-): ForwardingInfo['servers'][number]['state'] {
+): ForwardingResponse['servers'][number]['state'] {
   if (perWorker.some(({ isLooping }) => isLooping)) return 'looping'
   if (answers === 0) return failures === 0 ? 'unused' : 'silent'
   return perWorker.some(({ isDown }) => isDown) ? 'silent' : 'well'

@@ -1,5 +1,5 @@
 import { useMemo, useState } from 'preact/hooks'
-import type { ChangeJson, ChangesResponse } from '../../api/types.ts'
+import type { ChangeJson, ChangesResponse } from '../../../api/history.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { currentRoute, namespaceId, updateRouteQuery } from '../../shell/router.ts'
 import { Button } from '../../components/button.tsx'

@@ -1,4 +1,4 @@
-import type { BackupsResponse } from '../../api/administration.ts'
+import type { BackupsResponse } from '../../../api/administration.ts'
 import { authorizedUrl } from '../../api/client.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { Panel } from '../../components/panel.tsx'

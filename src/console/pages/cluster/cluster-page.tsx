@@ -1,4 +1,4 @@
-import type { ClusterResponse, MemberJson } from '../../api/cluster.ts'
+import type { ClusterResponse, MemberJson } from '../../../api/cluster.ts'
 import { me } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { usePolling } from '../../api/use-polling.ts'

@@ -1,4 +1,4 @@
-import type { PeerLivenessJson, MemberJson } from '../../api/cluster.ts'
+import type { PeerLivenessJson, MemberJson } from '../../../api/cluster.ts'
 
 const RANKS = { dead: 0, suspect: 1, alive: 3 } as const
 /**

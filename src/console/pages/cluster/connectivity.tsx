@@ -1,4 +1,4 @@
-import type { PeerLivenessJson, MemberJson } from '../../api/cluster.ts'
+import type { PeerLivenessJson, MemberJson } from '../../../api/cluster.ts'
 import { Panel } from '../../components/panel.tsx'
 import { StatusBadge } from '../../components/state.tsx'
 import { DataTable } from '../../components/table.tsx'

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact'
-import type { MemberJson } from '../../api/cluster.ts'
+import type { MemberJson } from '../../../api/cluster.ts'
 import { StatusBadge } from '../../components/state.tsx'
 import { Day, Time } from '../../components/time.tsx'
 import { MemberStatusBadge } from './member-state.tsx'

@@ -1,4 +1,4 @@
-import type { ChangesResponse } from '../../api/types.ts'
+import type { ChangesResponse } from '../../../api/history.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { linkTo, namespaceId } from '../../shell/router.ts'
 import { ChangeFeed } from '../../components/change-feed.tsx'

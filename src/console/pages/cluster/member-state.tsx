@@ -1,4 +1,4 @@
-import type { MemberJson } from '../../api/cluster.ts'
+import type { MemberJson } from '../../../api/cluster.ts'
 import { StatusBadge } from '../../components/state.tsx'
 import { memberStateOf } from './members.ts'
 import { clusterTexts } from './texts.ts'

@@ -1,4 +1,4 @@
-import type { MemberJson } from '../../api/cluster.ts'
+import type { MemberJson } from '../../../api/cluster.ts'
 
 /** Returns a member's name, or its address if the name is unknown. */
 export function memberLabel({ name, address }: MemberJson): string {

@@ -1,4 +1,4 @@
-import type { ClusterResponse } from '../../api/cluster.ts'
+import type { ClusterResponse } from '../../../api/cluster.ts'
 import { me } from '../../api/me.ts'
 import { Copyable } from '../../components/copyable.tsx'
 import { Panel } from '../../components/panel.tsx'

@@ -1,5 +1,5 @@
 import { useRef, useState } from 'preact/hooks'
-import type { ConfigResponse } from '../../api/configs.ts'
+import type { ConfigResponse } from '../../../api/configs.ts'
 import { apiGet } from '../../api/client.ts'
 import { mayWriteConfigs } from '../../api/me.ts'
 import { goTo } from '../../shell/router.ts'

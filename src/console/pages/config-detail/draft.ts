@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks'
-import type { ConfigText } from '../../api/configs.ts'
+import type { ConfigText } from '../../../api/configs.ts'
 import { writeLocalStorage, readLocalStorage } from '../../shell/local-storage.ts'
 import type { ConfigIdParams } from '../config-list/publish.ts'
 import { splitTextLines } from './line-diff.ts'

@@ -20,7 +20,7 @@ import {
 } from '@codemirror/view'
 import { classHighlighter } from '@lezer/highlight'
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks'
-import type { SyntaxCheckResponse } from '../../api/configs.ts'
+import type { SyntaxCheckResponse } from '../../../api/configs.ts'
 import { WHITESPACE_EXTENSION, enterKeymapFor, editorContentOf } from './whitespace.ts'
 import { languageOf } from './syntax-highlight.ts'
 import { EDITOR_THEME } from './editor-theme.ts'

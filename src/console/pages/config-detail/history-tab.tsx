@@ -1,4 +1,4 @@
-import type { ConfigText, ConfigVersion } from '../../api/configs.ts'
+import type { ConfigText, ConfigVersion } from '../../../api/configs.ts'
 import { apiGet } from '../../api/client.ts'
 import { mayWriteConfigs, otherNamespaces } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'

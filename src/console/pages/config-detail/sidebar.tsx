@@ -1,4 +1,4 @@
-import type { ConfigVersion } from '../../api/configs.ts'
+import type { ConfigVersion } from '../../../api/configs.ts'
 import { linkTo } from '../../shell/router.ts'
 import { Panel } from '../../components/panel.tsx'
 import { StatusBadge } from '../../components/state.tsx'

@@ -1,4 +1,4 @@
-import type { SyntaxCheckResponse } from '../../api/configs.ts'
+import type { SyntaxCheckResponse } from '../../../api/configs.ts'
 import { language } from '../../i18n.ts'
 
 /** Chinese messages by syntax error code. The server's messages are in English. */

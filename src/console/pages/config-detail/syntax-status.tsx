@@ -1,4 +1,4 @@
-import type { SyntaxCheckResponse } from '../../api/configs.ts'
+import type { SyntaxCheckResponse } from '../../../api/configs.ts'
 import { StatusBadge } from '../../components/state.tsx'
 import { configTexts } from './texts.ts'
 

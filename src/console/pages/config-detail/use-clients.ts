@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks'
-import type { ChangeJson } from '../../api/types.ts'
-import type { ConfigClientsResponse } from '../../api/configs.ts'
+import type { ConfigClientsResponse } from '../../../api/configs.ts'
+import type { ChangeJson } from '../../../api/history.ts'
 import { useQuery, type QueryState } from '../../api/use-query.ts'
 import { usePolling } from '../../api/use-polling.ts'
 import { CONFIG_API, type ConfigIdParams } from '../config-list/publish.ts'

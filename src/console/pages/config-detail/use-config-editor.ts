@@ -4,7 +4,7 @@ import type {
   ConfigClientsResponse,
   ConfigVersion,
   ConfigVersions,
-} from '../../api/configs.ts'
+} from '../../../api/configs.ts'
 import { apiGet } from '../../api/client.ts'
 import { useQuery, type QueryState } from '../../api/use-query.ts'
 import { toastOnError, userErrorMessage } from '../../shell/error-toast.ts'

@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks'
-import type { SyntaxCheckResponse } from '../../api/configs.ts'
+import type { SyntaxCheckResponse } from '../../../api/configs.ts'
 import { apiSend } from '../../api/client.ts'
 import { confirmDialog } from '../../shell/confirm-dialog.tsx'
 import { language } from '../../i18n.ts'

@@ -1,4 +1,4 @@
-import type { ConfigVersion, ReleaseInfo } from '../../api/configs.ts'
+import type { ConfigVersion, ReleaseInfo } from '../../../api/configs.ts'
 import { clockTime, dateText } from '../../i18n.ts'
 import { configTexts } from './texts.ts'
 

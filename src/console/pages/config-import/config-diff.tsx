@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import type { ConfigResponse } from '../../api/configs.ts'
+import type { ConfigResponse } from '../../../api/configs.ts'
 import { apiGet } from '../../api/client.ts'
 import { namespaceName } from '../../api/me.ts'
 import { currentRoute, linkTo, namespaceId } from '../../shell/router.ts'

@@ -1,5 +1,5 @@
 import { signal } from '@preact/signals'
-import type { ConfigResponse } from '../../api/configs.ts'
+import type { ConfigResponse } from '../../../api/configs.ts'
 import { apiGet } from '../../api/client.ts'
 import { toastOnError, userErrorMessage } from '../../shell/error-toast.ts'
 import { toast } from '../../shell/toast.tsx'

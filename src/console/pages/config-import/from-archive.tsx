@@ -1,5 +1,5 @@
 import { signal } from '@preact/signals'
-import type { UnpackResponse } from '../../api/configs.ts'
+import type { UnpackResponse } from '../../../api/configs.ts'
 import { upload, buildApiUrl } from '../../api/client.ts'
 import { mayWriteConfigs } from '../../api/me.ts'
 import { namespaceId } from '../../shell/router.ts'

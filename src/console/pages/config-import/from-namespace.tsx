@@ -1,6 +1,6 @@
 import { useMemo } from 'preact/hooks'
-import type { Me } from '../../api/types.ts'
-import type { ConfigListResponse } from '../../api/configs.ts'
+import type { Me } from '../../../api/administration.ts'
+import type { ConfigListResponse } from '../../../api/configs.ts'
 import { otherNamespaces } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { currentRoute, linkTo, namespaceId, updateRouteQuery } from '../../shell/router.ts'

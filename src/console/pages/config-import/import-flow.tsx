@@ -1,6 +1,6 @@
 import type { ComponentChildren, ComponentProps } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
-import type { ConfigListResponse } from '../../api/configs.ts'
+import type { ConfigListResponse } from '../../../api/configs.ts'
 import { mayWriteConfigs, namespaceName } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { currentRoute, linkTo, namespaceId, updateRouteQuery } from '../../shell/router.ts'

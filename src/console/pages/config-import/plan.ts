@@ -1,4 +1,4 @@
-import type { ConfigResponse, ConfigRow, ConfigText } from '../../api/configs.ts'
+import type { ConfigResponse, ConfigRow, ConfigText } from '../../../api/configs.ts'
 import { configRowKey } from '../config-list/sort-and-filter.ts'
 
 /** A config available for copying from another namespace or an archive. */

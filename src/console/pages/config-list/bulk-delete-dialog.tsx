@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import type { ConfigRow } from '../../api/configs.ts'
+import type { ConfigRow } from '../../../api/configs.ts'
 import { apiSend } from '../../api/client.ts'
 import { isClustered } from '../../api/me.ts'
 import { namespaceId } from '../../shell/router.ts'

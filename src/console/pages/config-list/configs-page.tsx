@@ -1,5 +1,5 @@
 import { useMemo } from 'preact/hooks'
-import type { ConfigRow, ConfigListResponse } from '../../api/configs.ts'
+import type { ConfigRow, ConfigListResponse } from '../../../api/configs.ts'
 import { isClustered, mayWriteConfigs, namespace } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { currentRoute, linkTo, namespaceId, updateRouteQuery } from '../../shell/router.ts'

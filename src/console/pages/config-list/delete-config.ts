@@ -1,4 +1,4 @@
-import type { ConfigResponse, ConfigClientsResponse } from '../../api/configs.ts'
+import type { ConfigResponse, ConfigClientsResponse } from '../../../api/configs.ts'
 import { apiGet } from '../../api/client.ts'
 import { toastOnError } from '../../shell/error-toast.ts'
 import { confirmDialog } from '../../shell/confirm-dialog.tsx'

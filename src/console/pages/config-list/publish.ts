@@ -1,4 +1,4 @@
-import type { ConfigResponse } from '../../api/configs.ts'
+import type { ConfigResponse } from '../../../api/configs.ts'
 import { apiSend } from '../../api/client.ts'
 
 /** Identifies a config, in the form of request parameters. */

@@ -1,4 +1,4 @@
-import type { ConfigResponse } from '../../api/configs.ts'
+import type { ConfigResponse } from '../../../api/configs.ts'
 import { apiGet, ApiRequestError } from '../../api/client.ts'
 import { CONFIG_API, postConfig, sendConfigDelete, type ConfigIdParams } from './publish.ts'
 import { configsTexts } from './texts.ts'

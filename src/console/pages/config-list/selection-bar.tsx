@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import type { ConfigRow } from '../../api/configs.ts'
+import type { ConfigRow } from '../../../api/configs.ts'
 import { download } from '../../api/client.ts'
 import { mayWriteConfigs, otherNamespaces } from '../../api/me.ts'
 import { goTo, linkTo, namespaceId } from '../../shell/router.ts'

@@ -1,4 +1,4 @@
-import type { ConfigRow } from '../../api/configs.ts'
+import type { ConfigRow } from '../../../api/configs.ts'
 
 /** Natural sort order, in which `job-2` precedes `job-10`. */
 const ORDER = new Intl.Collator('en', { numeric: true })

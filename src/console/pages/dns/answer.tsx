@@ -1,4 +1,4 @@
-import type { DnsExplainResponse } from '../../api/dns.ts'
+import type { DnsExplainResponse } from '../../../api/dns.ts'
 import { me } from '../../api/me.ts'
 import { Copyable } from '../../components/copyable.tsx'
 import { explanationSteps, withoutDot } from './explanation-steps.tsx'

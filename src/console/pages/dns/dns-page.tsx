@@ -1,5 +1,5 @@
-import type { ServiceListResponse } from '../../api/types.ts'
-import type { DnsExplainResponse } from '../../api/dns.ts'
+import type { DnsExplainResponse } from '../../../api/dns.ts'
+import type { ServiceListResponse } from '../../../api/services.ts'
 import { me } from '../../api/me.ts'
 import { useQuery, type QueryState } from '../../api/use-query.ts'
 import { currentRoute, linkTo, namespaceId } from '../../shell/router.ts'

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact'
-import type { DnsExplainResponse } from '../../api/dns.ts'
+import type { DnsExplainResponse } from '../../../api/dns.ts'
 import { me } from '../../api/me.ts'
 import { currentRoute, linkTo } from '../../shell/router.ts'
 import { dnsTexts } from './texts.tsx'

@@ -1,4 +1,4 @@
-import type { ForwardingResponse } from '../../api/dns.ts'
+import type { ForwardingResponse } from '../../../api/dns.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { usePolling } from '../../api/use-polling.ts'
 import { Panel } from '../../components/panel.tsx'

@@ -1,4 +1,4 @@
-import type { DnsExplainResponse, ExplainedInstance } from '../../api/dns.ts'
+import type { DnsExplainResponse, ExplainedInstance } from '../../../api/dns.ts'
 import { Panel } from '../../components/panel.tsx'
 import { denialTexts } from '../../components/denial-texts.ts'
 import { StatusBadge } from '../../components/state.tsx'

@@ -1,4 +1,4 @@
-import type { ExplainedInstance } from '../../api/dns.ts'
+import type { ExplainedInstance } from '../../../api/dns.ts'
 import { defineTexts } from '../../i18n.ts'
 
 /** UI strings that explain why an instance is or is not in a DNS answer. */

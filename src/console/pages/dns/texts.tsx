@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact'
-import type { DnsExplainResponse } from '../../api/dns.ts'
+import type { DnsExplainResponse } from '../../../api/dns.ts'
 import { defineTexts, number, percent, plural } from '../../i18n.ts'
 
 type Locality = NonNullable<DnsExplainResponse['decided']>['area']

@@ -1,4 +1,4 @@
-import type { ZonesResponse } from '../../api/dns.ts'
+import type { ZonesResponse } from '../../../api/dns.ts'
 import { me } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { usePolling } from '../../api/use-polling.ts'

@@ -1,5 +1,15 @@
-import type { CreatedNamespaces } from '../../api/administration.ts'
-import type { Me } from '../../api/types.ts'
+import type { Me } from '../../../api/administration.ts'
+
+/**
+ * Response of `GET /nacos/v3/admin/core/namespace/list`: the explicitly created namespaces, in the
+ * Nacos envelope.
+ */
+export interface CreatedNamespaces {
+  readonly data: readonly {
+    readonly namespace: string
+    readonly namespaceDesc: string
+  }[]
+}
 
 export interface NamespaceListItem extends Pick<
   Me['namespaces'][number],

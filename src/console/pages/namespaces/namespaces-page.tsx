@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks'
-import type { CreatedNamespaces } from '../../api/administration.ts'
+import type { CreatedNamespaces } from './namespace-rows.ts'
 import { loadMe, me } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { linkTo } from '../../shell/router.ts'

@@ -1,6 +1,6 @@
-import type { ChangeJson } from '../../api/types.ts'
+import type { ChangeJson } from '../../../api/history.ts'
+import type { SeriesResponse } from '../../../api/overview.ts'
 import { isClustered } from '../../api/me.ts'
-import type { SeriesResponse } from '../../api/overview.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { usePolling } from '../../api/use-polling.ts'
 import { instanceTexts, subjectTexts } from '../../components/feed-texts.ts'

@@ -1,4 +1,4 @@
-import type { OverviewResponse } from '../../api/overview.ts'
+import type { OverviewResponse } from '../../../api/overview.ts'
 import { overviewTexts } from './texts.ts'
 
 type Problem = OverviewResponse['needs'][number]

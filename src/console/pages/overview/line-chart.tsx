@@ -1,5 +1,5 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import type { SeriesResponse } from '../../api/overview.ts'
+import type { SeriesResponse } from '../../../api/overview.ts'
 import { clockTime, number } from '../../i18n.ts'
 import {
   placeAnnotations,

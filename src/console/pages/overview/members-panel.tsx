@@ -1,4 +1,4 @@
-import type { ClusterResponse } from '../../api/cluster.ts'
+import type { ClusterResponse } from '../../../api/cluster.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { usePolling } from '../../api/use-polling.ts'
 import { linkTo } from '../../shell/router.ts'

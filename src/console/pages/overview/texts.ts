@@ -1,4 +1,4 @@
-import type { OverviewResponse } from '../../api/overview.ts'
+import type { OverviewResponse } from '../../../api/overview.ts'
 import { denialTexts } from '../../components/denial-texts.ts'
 import { clockTime, defineTexts, locale, number, plural } from '../../i18n.ts'
 

@@ -1,4 +1,4 @@
-import type { TopNamesResponse } from '../../api/overview.ts'
+import type { TopNamesResponse } from '../../../api/overview.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { usePolling } from '../../api/use-polling.ts'
 import { linkTo } from '../../shell/router.ts'

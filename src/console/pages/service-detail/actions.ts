@@ -1,4 +1,4 @@
-import type { InstanceJson, ServiceResponse, SaveWeightsBody } from '../../api/types.ts'
+import type { InstanceJson, ServiceResponse, SaveWeightsBody } from '../../../api/services.ts'
 import { ApiRequestError, apiSend, sendJson } from '../../api/client.ts'
 import { toastOnError } from '../../shell/error-toast.ts'
 import { confirmDialog } from '../../shell/confirm-dialog.tsx'

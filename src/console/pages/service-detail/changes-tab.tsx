@@ -1,6 +1,5 @@
 import { useState } from 'preact/hooks'
-import type { ChangesResponse } from '../../api/types.ts'
-import type { ServiceHistoryResponse } from '../../api/history.ts'
+import type { ChangesResponse, ServiceHistoryResponse } from '../../../api/history.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { Button } from '../../components/button.tsx'
 import { ChangeFeed } from '../../components/change-feed.tsx'

@@ -1,4 +1,4 @@
-import type { ChecksResponse, InstanceJson } from '../../api/types.ts'
+import type { ChecksResponse, InstanceJson } from '../../../api/services.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { usePolling } from '../../api/use-polling.ts'
 import { Copyable } from '../../components/copyable.tsx'

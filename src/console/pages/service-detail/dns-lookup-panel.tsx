@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
-import type { ServiceResponse } from '../../api/types.ts'
-import type { DnsExplainResponse } from '../../api/dns.ts'
+import type { DnsExplainResponse } from '../../../api/dns.ts'
+import type { ServiceResponse } from '../../../api/services.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { linkTo } from '../../shell/router.ts'
 import { Button } from '../../components/button.tsx'

@@ -1,4 +1,4 @@
-import type { InstanceJson } from '../../api/types.ts'
+import type { InstanceJson } from '../../../api/services.ts'
 import { serverNow } from '../../api/client.ts'
 import { isClustered } from '../../api/me.ts'
 import { drainTexts } from './note-texts.tsx'

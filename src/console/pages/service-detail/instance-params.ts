@@ -1,9 +1,9 @@
+import type { ChangeJson } from '../../../api/history.ts'
 import type {
-  ChangeJson,
   InstanceJson,
   ServiceResponse,
   ServiceClientsResponse,
-} from '../../api/types.ts'
+} from '../../../api/services.ts'
 import type { ApiParams } from '../../api/client.ts'
 
 /** Identifies a service, in the form of request parameters. */

@@ -1,4 +1,4 @@
-import type { InstanceJson } from '../../api/types.ts'
+import type { InstanceJson } from '../../../api/services.ts'
 import { apiSend } from '../../api/client.ts'
 import { instanceParamsOf, type ServiceIdParams } from './instance-params.ts'
 

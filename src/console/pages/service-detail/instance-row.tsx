@@ -1,4 +1,4 @@
-import type { InstanceJson } from '../../api/types.ts'
+import type { InstanceJson } from '../../../api/services.ts'
 import { serverNow } from '../../api/client.ts'
 import { me } from '../../api/me.ts'
 import { linkTo } from '../../shell/router.ts'

@@ -1,5 +1,6 @@
 import { useEffect, useMemo, useState } from 'preact/hooks'
-import type { ChangesResponse, InstanceJson, ServiceResponse } from '../../api/types.ts'
+import type { ChangesResponse } from '../../../api/history.ts'
+import type { InstanceJson, ServiceResponse } from '../../../api/services.ts'
 import { serverNow } from '../../api/client.ts'
 import { mayWriteServices } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'

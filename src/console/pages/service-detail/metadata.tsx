@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks'
 import { sendJson } from '../../api/client.ts'
 import { mayWriteServices } from '../../api/me.ts'
-import type { InstanceJson } from '../../api/types.ts'
+import type { InstanceJson } from '../../../api/services.ts'
 import { toastOnError, readOnlyReason } from '../../shell/error-toast.ts'
 import { toast } from '../../shell/toast.tsx'
 import { Button } from '../../components/button.tsx'

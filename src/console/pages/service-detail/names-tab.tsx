@@ -1,4 +1,4 @@
-import type { DnsExplainResponse } from '../../api/dns.ts'
+import type { DnsExplainResponse } from '../../../api/dns.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { Copyable } from '../../components/copyable.tsx'
 import { DataTable } from '../../components/table.tsx'

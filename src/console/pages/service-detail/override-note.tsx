@@ -1,4 +1,4 @@
-import type { InstanceJson } from '../../api/types.ts'
+import type { InstanceJson } from '../../../api/services.ts'
 import { shortTime } from '../../components/time.tsx'
 import { serviceTexts } from './texts.tsx'
 

@@ -1,4 +1,4 @@
-import type { PastInstanceJson, ServiceHistoryResponse } from '../../api/history.ts'
+import type { PastInstanceJson, ServiceHistoryResponse } from '../../../api/history.ts'
 import { VirtualTable } from '../../components/virtual-table.tsx'
 import { StatusBadge } from '../../components/state.tsx'
 import { answerReasonTexts } from '../dns/reason-texts.ts'

@@ -1,4 +1,4 @@
-import type { ServiceHistoryResponse } from '../../api/history.ts'
+import type { ServiceHistoryResponse } from '../../../api/history.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { Time } from '../../components/time.tsx'
 import { ChangesTab } from './changes-tab.tsx'

@@ -1,5 +1,5 @@
 import { useMemo } from 'preact/hooks'
-import type { ServiceResponse, ServiceClientsResponse } from '../../api/types.ts'
+import type { ServiceResponse, ServiceClientsResponse } from '../../../api/services.ts'
 import { mayWriteServices } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { usePolling } from '../../api/use-polling.ts'

@@ -1,4 +1,4 @@
-import type { ServiceResponse } from '../../api/types.ts'
+import type { ServiceResponse } from '../../../api/services.ts'
 import { defineTexts, number, percent, plural } from '../../i18n.ts'
 
 type NameKind = ServiceResponse['names'][number]['finds']

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import type { ServiceResponse } from '../../api/types.ts'
+import type { ServiceResponse } from '../../../api/services.ts'
 import { isPublic, me } from '../../api/me.ts'
 import { copyToClipboard } from '../../shell/toast.tsx'
 import { SegmentedControl } from '../../components/select.tsx'

@@ -1,4 +1,4 @@
-import type { InstanceJson, ServiceResponse } from '../../api/types.ts'
+import type { InstanceJson, ServiceResponse } from '../../../api/services.ts'
 import { instanceRowKey } from './instance-params.ts'
 
 /**

@@ -1,4 +1,4 @@
-import type { InstanceJson, ServiceResponse, ServiceSummaryJson } from '../../api/types.ts'
+import type { InstanceJson, ServiceResponse, ServiceSummaryJson } from '../../../api/services.ts'
 import { apiGet } from '../../api/client.ts'
 import { namespaceId } from '../../shell/router.ts'
 import { toastOnError } from '../../shell/error-toast.ts'

@@ -1,4 +1,4 @@
-import type { ServiceSummaryJson } from '../../api/types.ts'
+import type { ServiceSummaryJson } from '../../../api/services.ts'
 import { currentRoute, updateRouteQuery } from '../../shell/router.ts'
 import { SegmentedControl, Select } from '../../components/select.tsx'
 import { Filter } from '../../components/filter.tsx'

@@ -1,4 +1,4 @@
-import type { ServiceSummaryJson } from '../../api/types.ts'
+import type { ServiceSummaryJson } from '../../../api/services.ts'
 import { mayWriteServices } from '../../api/me.ts'
 import { readOnlyReason } from '../../shell/error-toast.ts'
 import { Button } from '../../components/button.tsx'

@@ -1,5 +1,5 @@
 import { useMemo, useState } from 'preact/hooks'
-import type { ServiceSummaryJson, ServiceListResponse } from '../../api/types.ts'
+import type { ServiceSummaryJson, ServiceListResponse } from '../../../api/services.ts'
 import { isClustered } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { currentRoute, linkTo, namespaceId, updateRouteQuery } from '../../shell/router.ts'

@@ -1,4 +1,4 @@
-import type { ServiceSummaryJson } from '../../api/types.ts'
+import type { ServiceSummaryJson } from '../../../api/services.ts'
 
 export const STATE_FILTERS = ['trouble', 'draining', 'off', 'empty'] as const
 type Filter = (typeof STATE_FILTERS)[number]

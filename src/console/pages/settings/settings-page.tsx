@@ -1,4 +1,4 @@
-import type { SettingsResponse } from '../../api/administration.ts'
+import type { SettingsResponse } from '../../../api/administration.ts'
 import { me } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { currentRoute } from '../../shell/router.ts'

@@ -1,4 +1,4 @@
-import type { AccessRecordJson } from '../../api/administration.ts'
+import type { AccessRecordJson } from '../../../api/administration.ts'
 import { denialTexts } from '../../components/denial-texts.ts'
 import { accessTexts } from './texts.ts'
 
@@ -20,12 +20,13 @@ export function recentAccesses<T extends AccessRecordJson>(
 /** Lists access records: the client, its action, the namespace and any denial reason. */
 export function AccessRecordList({ uses }: { uses: readonly AccessRecordJson[] }) {
   const texts = accessTexts()
+  const reasons: Readonly<Record<string, string>> = denialTexts().why
   return (
     <ul>
       {uses.slice(0, LISTED_MAX).map(({ address, program, account, namespace, does, why }) => (
         <li key={`${address} ${program} ${account} ${namespace} ${does}`}>
           <span class="mono">{address}</span> {program} · {texts.does[does]} {namespace}
-          {why !== undefined && ` · ${denialTexts().why[why]}`}
+          {why !== undefined && ` · ${reasons[why]}`}
         </li>
       ))}
       {uses.length > LISTED_MAX && <li>…</li>}

@@ -1,5 +1,10 @@
 import { useState } from 'preact/hooks'
-import type { AccessResponse, RoleJson, AccessRecordJson, User } from '../../api/administration.ts'
+import type {
+  AccessResponse,
+  RoleJson,
+  AccessRecordJson,
+  User,
+} from '../../../api/administration.ts'
 import { apiSend } from '../../api/client.ts'
 import { loadMe, me } from '../../api/me.ts'
 import { toast } from '../../shell/toast.tsx'

@@ -1,4 +1,4 @@
-import type { PermissionJson } from '../../api/administration.ts'
+import type { PermissionJson } from '../../../api/administration.ts'
 import { apiSend } from '../../api/client.ts'
 import { loadMe, me } from '../../api/me.ts'
 import { toastOnError } from '../../shell/error-toast.ts'

@@ -1,4 +1,4 @@
-import type { PermissionJson } from '../../api/administration.ts'
+import type { PermissionJson } from '../../../api/administration.ts'
 import { defineTexts } from '../../i18n.ts'
 
 /**
@@ -12,10 +12,10 @@ interface ResourcePattern {
   readonly name: string
 }
 
-const VERBS = {
+const VERBS: Readonly<Record<'en' | 'zh', Readonly<Record<string, string>>>> = {
   en: { r: 'See', w: 'Change', rw: 'See and change' },
   zh: { r: '查看', w: '修改', rw: '查看和修改' },
-} as const
+}
 
 const permissionTexts = defineTexts(
   {

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import type { RoleJson } from '../../api/administration.ts'
+import type { RoleJson } from '../../../api/administration.ts'
 import { me, namespace } from '../../api/me.ts'
 import type { FormValues } from '../../components/form-dialog.tsx'
 import { usersTexts } from './texts.ts'

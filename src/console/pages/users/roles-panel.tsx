@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import type { PermissionJson, RoleJson } from '../../api/administration.ts'
+import type { PermissionJson, RoleJson } from '../../../api/administration.ts'
 import { Button } from '../../components/button.tsx'
 import { FormField, FormDialog, type FormValues } from '../../components/form-dialog.tsx'
 import { DataTable } from '../../components/table.tsx'

@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
-import type { AccessResponse, PermissionJson, RoleJson, User } from '../../api/administration.ts'
+import type { AccessResponse, PermissionJson, RoleJson, User } from '../../../api/administration.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { deferredGoTo, linkTo } from '../../shell/router.ts'
 import { Button } from '../../components/button.tsx'

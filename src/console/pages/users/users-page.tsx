@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import type { AccessResponse, RoleJson, User } from '../../api/administration.ts'
+import type { AccessResponse, RoleJson, User } from '../../../api/administration.ts'
 import { me } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { linkTo } from '../../shell/router.ts'

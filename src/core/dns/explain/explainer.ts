@@ -1,3 +1,4 @@
+import { INSTANCE_REASONS, type InstanceReason } from '../why/reasons.ts'
 import { invalid } from '../../../kernel/errors.ts'
 import { parseIPv4, parseIPv6 } from '../../../kernel/ip.ts'
 import type { Rng } from '../../../kernel/rng.ts'
@@ -17,7 +18,7 @@ import { locateName, type NameLocation } from './name-location.ts'
 import type { ForwardingDetails } from './forwarded.ts'
 import { rcodeName } from './rcode-name.ts'
 import { readAnswerRecords, type FormattedRecord } from './read-answer.ts'
-import { isInclusionReason, INSTANCE_REASONS, type InstanceReason } from '../why/instance-reason.ts'
+import { isInclusionReason } from '../why/instance-reason.ts'
 import {
   readClusterLabel,
   readInstanceRows,

@@ -1,3 +1,4 @@
+import { type InstanceReason, INSTANCE_REASONS } from './reasons.ts'
 import { LOCALITY_SCOPE, type SectionSelection } from '../selection/selection.ts'
 import { equalsTableText } from '../selection/sections.ts'
 import type { Selectors } from '../selection/selectors.ts'
@@ -9,33 +10,6 @@ import {
   isHealthy,
   INSTANCE_STATUS,
 } from '../table/instance-status.ts'
-
-/**
- * All reasons why DNS includes an instance in an answer or omits it. The reasons for inclusion come
- * first.
- */
-export const INSTANCE_REASONS = [
-  'healthy',
-  'leaving',
-  'protect_threshold',
-  'fail_open',
-  'silent',
-  'check_failed',
-  'unhealthy',
-  'disabled',
-  'weight_zero',
-  'drained',
-  'no_address',
-  'no_target',
-  'wrong_family',
-  'other_cluster',
-  'other_protocol',
-  'not_local',
-  'far',
-  'not_chosen',
-  'no_room',
-] as const
-export type InstanceReason = (typeof INSTANCE_REASONS)[number]
 
 /**
  * Entries of `INSTANCE_REASONS` up to this index are reasons for including an instance in an

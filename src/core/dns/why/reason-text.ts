@@ -1,4 +1,4 @@
-import type { InstanceReason } from './instance-reason.ts'
+import type { InstanceReason } from './reasons.ts'
 
 /** Human-readable explanation of each reason why DNS includes or omits an instance. */
 export const REASON_TEXT: Readonly<Record<InstanceReason, string>> = {

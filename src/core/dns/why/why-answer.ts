@@ -1,3 +1,4 @@
+import { INSTANCE_REASONS } from './reasons.ts'
 import { COUNT_CAUSES, type AnswerCount } from '../selection/answer-count.ts'
 import { LOCALITY_SCOPE } from '../selection/selection.ts'
 import type { SectionSelector } from '../selection/section-selector.ts'
@@ -8,7 +9,7 @@ import type { Selectors } from '../selection/selectors.ts'
 import { ECS_STATE, type ClientSubnet } from '../locality/client-subnet.ts'
 import { TYPE } from '../protocol.ts'
 import { TABLE_HEADER, ROW, ROW_FAMILY, SECTION, SERVICE } from '../table/layout.ts'
-import { isInclusionReason, INSTANCE_REASONS, type ReasonEvaluator } from './instance-reason.ts'
+import { isInclusionReason, type ReasonEvaluator } from './instance-reason.ts'
 import { TxtWriter, encodeLiteral } from './txt-writer.ts'
 
 /** Size of a record excluding RDATA. */

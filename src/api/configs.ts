@@ -12,7 +12,7 @@ export interface SyntaxCheckResponse {
     readonly column: number
     readonly message: string
     /** The error kind, used to translate the message. Some parsers provide only a message. */
-    readonly code?: string
+    readonly code?: string | undefined
   }[]
 }
 
@@ -109,7 +109,9 @@ export interface ConfigVersions {
   readonly count: number
   readonly versions: readonly ConfigVersion[]
 }
-export interface ConfigVersion extends Omit<ReleaseInfo, 'md5' | 'number'> {
+export interface ConfigVersion extends Omit<ReleaseInfo, 'md5' | 'number' | 'type'> {
+  readonly type: string | undefined
+  readonly id: string
   readonly number: number
   /** The MD5 of the content, or null if this version is a deletion. */
   readonly md5: string | null
@@ -120,4 +122,10 @@ export interface ConfigVersion extends Omit<ReleaseInfo, 'md5' | 'number'> {
    * `tag:NAME` (clients with that tag).
    */
   readonly of: string
+}
+
+/** Response of `GET config/version?groupName=&dataId=&number=`. */
+export interface ConfigVersionResponse extends ConfigVersion {
+  readonly content: string
+  readonly encryptedDataKey: string | undefined
 }

@@ -1,43 +1,4 @@
-/**
- * Response types of the console API. Paths are under `cairn/v1` unless stated otherwise, and times
- * are ISO 8601 strings. All routes except `me` and `overview` take `namespaceId`, where '' means
- * `public`.
- */
-
-/**
- * Response of `GET me` and of `POST /login` (form: username, password, session), which sets the
- * session cookie. `DELETE /login` ends the session.
- */
-export interface Me {
-  /** The user's name, or null if not signed in. */
-  readonly name: string | null
-  /** True if authentication is disabled. */
-  readonly isOpen: boolean
-  readonly isAdmin: boolean
-  /** The namespaces that the user can at least partly read. */
-  readonly namespaces: readonly {
-    readonly id: string
-    readonly name: string
-    readonly services: number
-    readonly configs: number
-    readonly mayWriteServices: boolean
-    readonly mayReadConfigs: boolean
-    readonly mayWriteConfigs: boolean
-    /** True if the namespace rejects configs with syntax errors. */
-    readonly isStrict: boolean
-  }[]
-  /** The server version, or null until the user signs in. */
-  readonly version: string | null
-  readonly server: string
-  /** The number of cluster members; 1 in standalone mode. */
-  readonly members: number
-  /** False if there is no quorum, so durable writes fail. */
-  readonly canSave: boolean
-  /** The DNS zone under which services are published, such as `nacos`. */
-  readonly zone: string
-  /** The server's DNS address, used in example commands. */
-  readonly dns: { readonly address: string; readonly port: number }
-}
+import type { DenialReason } from '../core/auth/denial-reason.ts'
 
 /**
  * Response of `GET services?search=&state=&groupName=&limit=`, degraded services first. The `state`
@@ -58,6 +19,10 @@ export interface ServiceSummaryJson {
   /** The number of clients on this member. */
   readonly clients: number
   readonly changedAt: string | null
+  /** The number of instances that have an override. */
+  readonly overridden: number
+  /** The bridges through which instances were imported. */
+  readonly copiedFrom?: readonly string[] | undefined
 }
 
 /**
@@ -73,10 +38,15 @@ export interface ServiceResponse extends ServiceSummaryJson {
     readonly finds: 'some' | 'all' | 'ports' | 'cluster'
   }[]
   readonly instances: readonly InstanceJson[]
+  readonly overrides: readonly AddressOverrideJson[]
 }
+/** An override that applies to any instance that registers at the address. */
+export type AddressOverrideJson = Pick<InstanceJson, 'ip' | 'port' | 'cluster'> &
+  Omit<OverrideJson, 'scope' | 'client'>
+/** Summary state of an instance: `well` means healthy and `off` means disabled or zero weight. */
 export type InstanceStateCode = 'well' | 'unhealthy' | 'draining' | 'off'
 /** Reason codes for an instance's state, which the console translates. */
-type Reason =
+export type StateReason =
   | 'silent' // missed heartbeats, or its connection closed
   | 'failed_check' // the health check fails; `error` has the message
   | 'told_unhealthy' // marked unhealthy by its client or an operator
@@ -84,23 +54,22 @@ type Reason =
   | 'safe_to_stop'
   | 'switched_off'
   | 'weight_zero'
-/** Why a request was denied: missing or bad credentials, or a missing permission. */
-export type DenialCode = 'none' | 'wrong_password' | 'invalid' | 'expired' | 'no_right'
 export interface InstanceJson {
   readonly ip: string
   readonly port: number
   readonly cluster: string
   readonly weight: number
   readonly isEphemeral: boolean
+  readonly copiedFrom?: string | undefined
   readonly metadata: Readonly<Record<string, string>>
   readonly state: InstanceStateCode
-  readonly reason: Reason | null
+  readonly reason: StateReason | null
   readonly error: string | null
   /**
    * The reason why the server denies the instance's heartbeat requests, such as an expired token.
    * Present only if these denials appear to cause its missed heartbeats.
    */
-  readonly refused?: DenialCode
+  readonly refused?: DenialReason | undefined
   readonly since: string
   readonly heardAt: string | null
   /** When the instance will be removed if its heartbeats do not resume. */
@@ -114,23 +83,26 @@ export interface InstanceJson {
    * The values that an operator has overridden (`set`) and those that the client registered
    * (`client`), or null without an override. Servers of version 0.1.0 omit this field.
    */
-  readonly override?: {
-    readonly by: string
-    /** Expiry times by overridden field, such as `weight`, `enabled` or `metadata.zone`. */
-    readonly ends: Readonly<Record<string, string>>
-    readonly set: OverriddenFields
-    readonly client: OverriddenFields
-  } | null
+  readonly override?: OverrideJson | null | undefined
   /** The instance's share of DNS answers, from 0 to 1. */
   readonly share: number
+}
+export interface OverrideJson {
+  readonly by: string
+  readonly at: string
+  readonly scope: 'instance' | 'address'
+  /** Expiry times by overridden field, such as `weight`, `enabled` or `metadata.zone`. */
+  readonly ends: Readonly<Record<string, string>>
+  readonly set: OverriddenFields
+  readonly client: OverriddenFields
 }
 /**
  * The instance fields that an override can set. A null metadata value means that the key is absent.
  */
-interface OverriddenFields {
-  readonly weight?: number
-  readonly enabled?: boolean
-  readonly metadata?: Readonly<Record<string, string | null>>
+export interface OverriddenFields {
+  readonly weight?: number | undefined
+  readonly enabled?: boolean | undefined
+  readonly metadata?: Readonly<Record<string, string | null>> | undefined
 }
 
 /**
@@ -151,50 +123,28 @@ export interface SaveWeightsBody {
   }[]
 }
 
-/**
- * A change to an instance, service, config or cluster member, as sent in a `change` event of the
- * server-sent event stream `GET events?namespaceId=`. Above 10 changes per second, the server
- * aggregates them. If changes were missed, it sends a `lost` event.
- */
-export interface ChangeJson {
-  /** The change's ID, present only in lists. */
-  readonly id?: string
-  readonly at: string
-  readonly subject: 'instance' | 'service' | 'config' | 'member'
-  readonly what:
-    | 'joined'
-    | 'left'
-    | 'removed'
-    | 'unhealthy'
-    | 'healthy'
-    | 'draining'
-    | 'undrained'
-    | 'off'
-    | 'on'
-    | 'changed'
-    | 'published'
-    | 'deleted'
-    | 'up'
-    | 'silent'
-    | 'reverted'
+/** The instance that a response of `instance/drain` or `instance/override` refers to. */
+export interface InstanceIdentityJson extends Pick<InstanceJson, 'ip' | 'port' | 'cluster'> {
   readonly namespace: string
-  readonly group: string
-  readonly name: string
-  /** The instance's address, if the change concerns a single instance. */
-  readonly instance: string | null
-  readonly count: number
-  readonly by: string | null
+  readonly service: string
 }
-
-/** Response of `GET changes?namespaceId=&serviceName=&groupName=&before=&limit=`, newest first. */
-export interface ChangesResponse {
-  readonly changes: readonly ChangeJson[]
+export interface DrainResponse extends InstanceIdentityJson {
+  readonly drain: string
+  readonly by?: string | undefined
+  readonly outOfAnswersAt?: string | undefined
+  readonly clearOfCachesAt?: string | undefined
+}
+export interface OverrideResponse extends InstanceIdentityJson {
+  /** The override after a POST request, or the outcome of a DELETE request, such as `ended`. */
+  readonly override: OverrideJson | string | null
 }
 
 /** Response of `GET instance/checks`: the latest health check results of an instance. */
 export interface ChecksResponse {
   /** The health checker type, or `NONE` if the instance is not checked. */
   readonly checker: string
+  readonly port?: number | undefined
+  readonly nextInMs?: number | undefined
   readonly results: readonly {
     readonly at: string
     readonly ms: number

@@ -1,4 +1,4 @@
-import type { DenialCode } from './types.ts'
+import type { DenialReason } from '../core/auth/denial-reason.ts'
 
 /**
  * Response of `GET overview`: totals and problems, most severe first. The console supplies the
@@ -10,32 +10,35 @@ export interface OverviewResponse {
   readonly well: number
   readonly configs: number
   readonly instances: number
-  readonly needs: readonly {
-    readonly code:
-      | 'no_majority'
-      | 'no_instance' // the last instance timed out; the service may be deleted too
-      | 'no_healthy'
-      | 'unhealthy'
-      | 'all_drained'
-      | 'member_silent'
-      | 'broken_zone'
-      | 'disk_full'
-      | 'open'
-    readonly level: 'bad' | 'warn'
-    readonly namespace: string | null
-    readonly group: string | null
-    readonly name: string | null
-    /** The address of the last instance, if the service has none left. */
-    readonly instance: string | null
-    /**
-     * The reason why the server denies the heartbeat requests. Present only if heartbeats still
-     * arrive but are denied.
-     */
-    readonly refused?: DenialCode
-    readonly count: number
-    readonly of: number
-    readonly since: string | null
-  }[]
+  /** The number of problems, including those beyond the limit. */
+  readonly count: number
+  readonly needs: readonly ProblemJson[]
+}
+export interface ProblemJson {
+  readonly code:
+    | 'no_majority'
+    | 'no_instance' // the last instance timed out; the service may be deleted too
+    | 'no_healthy'
+    | 'unhealthy'
+    | 'all_drained'
+    | 'member_silent'
+    | 'broken_zone'
+    | 'disk_full'
+    | 'open'
+  readonly level: 'bad' | 'warn'
+  readonly namespace: string | null
+  readonly group: string | null
+  readonly name: string | null
+  /** The address of the last instance, if the service has none left. */
+  readonly instance: string | null
+  /**
+   * The reason why the server denies the heartbeat requests. Present only if heartbeats still
+   * arrive but are denied.
+   */
+  readonly refused?: DenialReason | undefined
+  readonly count: number
+  readonly of: number
+  readonly since: string | null
 }
 
 /**
@@ -66,11 +69,14 @@ export interface SeriesResponse {
   readonly from: string
   readonly stepSeconds: number
   readonly answers: readonly (number | null)[]
+  readonly tookMs: readonly (number | null)[]
+  readonly delayMs: readonly (number | null)[]
   /**
    * Totals for the whole period. `tookMs` is the p99 response time and `delayMs` the p99
    * propagation delay of changes.
    */
   readonly total: {
+    readonly answers: number
     readonly failed: number
     readonly tookMs: number | null
     readonly delayMs: number | null

@@ -1,4 +1,6 @@
-import type { DenialCode } from './types.ts'
+import type { OverrideJson } from './services.ts'
+import type { DenialReason } from '../core/auth/denial-reason.ts'
+import type { InstanceReason } from '../core/dns/why/reasons.ts'
 
 /**
  * Response of `GET dns/explain?name=&type=&client=&typed=&limit=`: the DNS answer that a client
@@ -11,17 +13,18 @@ export interface DnsExplainResponse {
   readonly client: string
   readonly rcode: string
   /** Explains why the answer is empty. */
-  readonly hint?: string
+  readonly hint?: string | undefined
   /** The number of records omitted because the caller may not read their service. */
-  readonly hidden?: number
+  readonly hidden?: number | undefined
   /**
    * A "did you mean" suggestion: the DNS name of a service that is spelled like the queried name.
    */
-  readonly meant?: string
+  readonly meant?: string | undefined
   /** True if the response was truncated, so the client retries over TCP. */
   readonly truncated: boolean
+  readonly serial: number
   /** The service behind the DNS name, with `name` as `GROUP@@NAME`. Absent if there is none. */
-  readonly service?: { readonly name: string; readonly namespace: string }
+  readonly service?: { readonly name: string; readonly namespace: string } | undefined
   readonly answer: readonly AnswerRecord[]
   /** The result of looking up the name in this server's zones, after following any aliases. */
   readonly place: {
@@ -37,48 +40,53 @@ export interface DnsExplainResponse {
       | 'not_ready'
       | 'elsewhere'
     /** The zone that contains the name. Absent if this server has no such zone. */
-    readonly zone?: string
+    readonly zone?: string | undefined
     /** The record types that exist at the name. */
     readonly types: readonly string[]
   }
   /** Present if the name is subject to forwarding to upstream servers. */
-  readonly forwarded?: {
-    /** The suffix of the matching forwarding route. Absent if no route matches. */
-    readonly suffix?: string
-    readonly servers: readonly string[]
-    /** The upstream server that responded. */
-    readonly by?: string
-    /** The age of the cached response. Absent if the response was just fetched. */
-    readonly ageSeconds?: number
-    readonly isStale: boolean
-    readonly tookMs: number
-  }
-  readonly decided?: {
-    /** The number of records eligible for the answer. */
-    readonly candidates: number
-    readonly answered: number
-    readonly because?:
-      | 'asked'
-      | 'setting'
-      | 'only_one'
-      | 'weights_differ'
-      | 'same_network'
-      | 'up_to_8'
-    /**
-     * Where the returned instances are, relative to the Nacos cluster that is nearest to the
-     * client.
-     */
-    readonly area: 'any' | 'local' | 'beyond' | 'none'
-    readonly local?: string
-    /** True if unhealthy instances are returned too, because too few are healthy. */
-    readonly isProtected: boolean
-  }
+  readonly forwarded?:
+    | {
+        /** The suffix of the matching forwarding route. Absent if no route matches. */
+        readonly suffix?: string | undefined
+        readonly servers: readonly string[]
+        /** The upstream server that responded. */
+        readonly by?: string | undefined
+        /** The age of the cached response. Absent if the response was just fetched. */
+        readonly ageSeconds?: number | undefined
+        readonly isStale: boolean
+        readonly tookMs: number
+      }
+    | undefined
+  readonly decided?:
+    | {
+        /** The number of records eligible for the answer. */
+        readonly candidates: number
+        readonly answered: number
+        readonly because?:
+          | 'asked'
+          | 'setting'
+          | 'only_one'
+          | 'weights_differ'
+          | 'same_network'
+          | 'up_to_8'
+          | undefined
+        /**
+         * Where the returned instances are, relative to the Nacos cluster that is nearest to the
+         * client.
+         */
+        readonly area: 'any' | 'local' | 'beyond' | 'none'
+        readonly local?: string | undefined
+        /** True if unhealthy instances are returned too, because too few are healthy. */
+        readonly isProtected: boolean
+      }
+    | undefined
   /** The numbers of instances included in (`in`) and excluded from (`out`) the answer. */
   readonly in: number
   readonly out: number
   readonly instances: readonly ExplainedInstance[]
 }
-interface AnswerRecord {
+export interface AnswerRecord {
   readonly name: string
   readonly type: string
   readonly ttl: number
@@ -93,27 +101,15 @@ export interface ExplainedInstance {
    * The reason why the server denies the instance's heartbeat requests, such as an expired token.
    * Present only if these denials appear to cause its missed heartbeats.
    */
-  readonly refused?: DenialCode
-  readonly reason:
-    | 'healthy'
-    | 'leaving'
-    | 'protect_threshold'
-    | 'fail_open'
-    | 'silent'
-    | 'check_failed'
-    | 'unhealthy'
-    | 'disabled'
-    | 'weight_zero'
-    | 'drained'
-    | 'no_address'
-    | 'no_target'
-    | 'wrong_family'
-    | 'other_cluster'
-    | 'other_protocol'
-    | 'not_local'
-    | 'far'
-    | 'not_chosen'
-    | 'no_room'
+  readonly refused?: DenialReason | undefined
+  readonly reason: InstanceReason
+  /** The reason as a sentence. */
+  readonly text: string
+  readonly weight: number
+  readonly since: string
+  readonly override?: Partial<OverrideJson> | undefined
+  /** The name of the bridge that imported the instance. */
+  readonly copiedFrom?: string | undefined
 }
 
 /** Response of `GET dns/zones`: the zones loaded from zone files. Administrators only. */

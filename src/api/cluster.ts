@@ -4,6 +4,8 @@ export interface ClusterResponse {
   readonly leader: string | null
   /** True if etcd is out of space, so durable writes fail. */
   readonly isFull: boolean
+  /** The store revision that this member has applied. */
+  readonly revision: number | null
   readonly members: readonly MemberJson[]
 }
 export interface MemberJson {
@@ -18,6 +20,9 @@ export interface MemberJson {
   readonly role: 'leader' | 'follower' | 'candidate' | 'learner' | 'unreachable' | null
   /** The member's replication lag, as the number of changes that it is behind the other members. */
   readonly lag: number | null
+  readonly term: number | null
+  readonly index: number | null
+  readonly revision: number | null
   readonly etcd: string | null
   readonly diskBytes: number | null
   /** The member's start time, or null if not reported. */

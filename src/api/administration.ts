@@ -1,5 +1,42 @@
 /** Response types for accounts, permissions, namespaces, settings and backups. */
-import type { DenialCode } from './types.ts'
+
+/**
+ * Response of `GET me` and of `POST /login` (form: username, password, session), which sets the
+ * session cookie. `DELETE /login` ends the session.
+ */
+export interface Me {
+  /** The user's name, or null if not signed in. */
+  readonly name: string | null
+  /** True if authentication is disabled. */
+  readonly isOpen: boolean
+  readonly isAdmin: boolean
+  /** The namespaces that the user can at least partly read. */
+  readonly namespaces: readonly VisibleNamespace[]
+  /** The server version, or null until the user signs in. */
+  readonly version: string | null
+  readonly server: string
+  /** The number of cluster members; 1 in standalone mode. */
+  readonly members: number
+  /** False if there is no quorum, so durable writes fail. */
+  readonly canSave: boolean
+  /** The DNS zone under which services are published, such as `nacos`. */
+  readonly zone: string
+  /** The server's DNS address, used in example commands. */
+  readonly dns: { readonly address: string; readonly port: number }
+}
+/** A namespace in which the caller may read at least something. */
+export interface VisibleNamespace {
+  readonly id: string
+  readonly name: string
+  readonly services: number
+  readonly configs: number
+  /** Whether the caller may write at least some services in the namespace. */
+  readonly mayWriteServices: boolean
+  readonly mayReadConfigs: boolean
+  readonly mayWriteConfigs: boolean
+  /** Whether the namespace rejects config content that is invalid for its declared type. */
+  readonly isStrict: boolean
+}
 
 /** A user account in the response of `GET users`. Administrators only. */
 export interface User {
@@ -14,6 +51,18 @@ export interface User {
   }[]
 }
 
+/** Response of `POST users/keys`. */
+export type NewKeyResponse = { readonly key: string; readonly ends: string | null }
+
+/** An entry in the response of `GET namespaces`. */
+export type NamespaceJson = { readonly namespace: string; readonly services: number }
+
+/** Response of `GET access/changes`: the audit log. */
+export type AuditResponse = { readonly changes: readonly AuditRecordJson[] }
+export type AuditRecordJson = Readonly<
+  Record<'at' | 'account' | 'address' | 'what' | 'subject', string>
+>
+
 /** An entry in the response of `GET roles`: a role with its permissions and users. */
 export interface RoleJson {
   readonly role: string
@@ -23,9 +72,10 @@ export interface RoleJson {
 export interface PermissionJson {
   /** The resource pattern, such as `NAMESPACE:GROUP:naming/NAME`. `*` is a wildcard. */
   readonly resource: string
-  readonly action: 'r' | 'w' | 'rw'
+  /** `r`, `w` or `rw`. */
+  readonly action: string
   /** Namespaces to which the permission does not apply. */
-  readonly except?: readonly string[]
+  readonly except?: readonly string[] | undefined
 }
 
 /** Response of `GET access`: the authentication mode and recent anonymous and denied requests. */
@@ -33,6 +83,8 @@ export interface AccessResponse {
   readonly now: string
   /** True if authentication is disabled. */
   readonly open: boolean
+  /** True if authentication is required but no account can log in. */
+  readonly locked: boolean
   /**
    * The namespaces that require authentication while the others do not. Null if the same mode
    * applies to all namespaces.
@@ -41,6 +93,9 @@ export interface AccessResponse {
   readonly anonymousRoles: readonly string[]
   readonly onlyByAnonymous: readonly AccessRecordJson[]
   readonly refused: readonly AccessRecordJson[]
+  /** Anonymous roles that grant access to namespaces which require authentication. */
+  readonly gaps: readonly { readonly role: string; readonly namespaces: readonly string[] }[]
+  readonly silentMembers: readonly string[]
 }
 export interface AccessRecordJson {
   readonly address: string
@@ -49,20 +104,9 @@ export interface AccessRecordJson {
   /** The namespace accessed, or null for a server-wide request. */
   readonly namespace: string | null
   readonly does: 'reads' | 'writes'
-  /** The reason for the denial. Absent if the requests were allowed. */
-  readonly why?: DenialCode
+  /** A `DenialReason` of the member that denied the requests. Absent if they were allowed. */
+  readonly why?: string | undefined
   readonly last: string
-}
-
-/**
- * Response of `GET /nacos/v3/admin/core/namespace/list`: the explicitly created namespaces, in the
- * Nacos envelope.
- */
-export interface CreatedNamespaces {
-  readonly data: readonly {
-    readonly namespace: string
-    readonly namespaceDesc: string
-  }[]
 }
 
 /** Response of `GET settings`: all settings of this server. */

@@ -1,0 +1,66 @@
+import type { ExplainedInstance } from './dns.ts'
+import type { InstanceReason } from '../core/dns/why/reasons.ts'
+import type { ChangeType, ChangeSubject } from '../core/history/change-types.ts'
+
+/**
+ * Response of `GET service/history?groupName=&serviceName=&at=&limit=`: the state of a service at
+ * the time `at`.
+ */
+export interface ServiceHistoryResponse extends HistoryResponse {
+  /**
+   * The state of the service at the requested time. `strict` is the normal state. `fail_open` means
+   * that DNS returned unhealthy instances because none was healthy. The other values give the
+   * reason why there is no data.
+   */
+  readonly state: 'fail_open' | 'strict' | 'no_service' | 'stopped' | 'too_old'
+  readonly instances: readonly PastInstanceJson[]
+  readonly at: string
+}
+
+/** Response of `GET history`, and of `GET service/history` without `at`. */
+export interface HistoryResponse {
+  /** The changes up to the requested time, newest first. */
+  readonly changes: readonly PastChangeJson[]
+  /** The cursor for older changes, or null if there are none. */
+  readonly next: string | null
+  readonly silentMembers: readonly string[]
+}
+export interface PastChangeJson extends ChangeJson {
+  readonly weight: number | null
+  readonly weightBefore: number | null
+  readonly reason: InstanceReason | null
+  readonly text: string | null
+}
+
+/**
+ * A change to an instance, service, config or cluster member, as sent in a `change` event of the
+ * server-sent event stream `GET events?namespaceId=`. Above 10 changes per second, the server
+ * aggregates them. If changes were missed, it sends a `lost` event.
+ */
+export interface ChangeJson {
+  /** The change's ID, present only in lists. */
+  readonly id?: string | undefined
+  readonly at: string
+  readonly subject: ChangeSubject
+  readonly what: ChangeType
+  readonly namespace: string
+  readonly group: string
+  readonly name: string
+  /** The instance's address, if the change concerns a single instance. */
+  readonly instance: string | null
+  readonly count: number
+  readonly by: string | null
+}
+
+/** Response of `GET changes?namespaceId=&serviceName=&groupName=&before=&limit=`, newest first. */
+export interface ChangesResponse {
+  readonly changes: readonly ChangeJson[]
+}
+
+export interface PastInstanceJson extends ExplainedInstance {
+  /**
+   * The cluster members that reported this state of the instance. Filled only if the members
+   * disagreed.
+   */
+  readonly members: readonly string[]
+}

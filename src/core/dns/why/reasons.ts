@@ -1,0 +1,26 @@
+/**
+ * All reasons why DNS includes an instance in an answer or omits it. The reasons for inclusion come
+ * first.
+ */
+export const INSTANCE_REASONS = [
+  'healthy',
+  'leaving',
+  'protect_threshold',
+  'fail_open',
+  'silent',
+  'check_failed',
+  'unhealthy',
+  'disabled',
+  'weight_zero',
+  'drained',
+  'no_address',
+  'no_target',
+  'wrong_family',
+  'other_cluster',
+  'other_protocol',
+  'not_local',
+  'far',
+  'not_chosen',
+  'no_room',
+] as const
+export type InstanceReason = (typeof INSTANCE_REASONS)[number]

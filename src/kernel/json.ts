@@ -3,6 +3,9 @@ import { CairnError } from './errors.ts'
 /** A JSON object whose fields have not been validated. */
 export type JsonObject = Readonly<Record<string, unknown>>
 
+/** A JSON object with the field names of `Shape`. Any field may be missing or have another type. */
+export type Unvalidated<Shape> = { readonly [Key in keyof NonNullable<Shape>]?: unknown }
+
 /** Parses JSON. Returns undefined if the text is invalid. */
 export function parseJson(text: string): unknown {
   try {
@@ -28,6 +31,7 @@ export function objectsIn(value: unknown): readonly JsonObject[] {
 }
 
 /** Returns a shallow copy of an object, or an empty object for any other value. */
+export function asObject<Shape = JsonObject>(value: unknown): Unvalidated<Shape>
 export function asObject(value: unknown): JsonObject {
   return isObject(value) ? { ...value } : {}
 }
@@ -43,6 +47,7 @@ export function asStrings(value: unknown): readonly string[] {
 }
 
 /** Applies `asObject` to each item of an array. Returns an empty array for a non-array. */
+export function asObjects<Shape = JsonObject>(value: unknown): readonly Unvalidated<Shape>[]
 export function asObjects(value: unknown): readonly JsonObject[] {
   return Array.isArray(value) ? value.map(asObject) : []
 }

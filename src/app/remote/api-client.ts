@@ -1,4 +1,6 @@
 import { userInfo } from 'node:os'
+import type { Me, VisibleNamespace } from '../../api/administration.ts'
+import type { Unvalidated } from '../../kernel/json.ts'
 import { DEFAULT_GROUP } from '../../core/registry/ids.ts'
 import { asObjects, asObject, parseJson, asString, type JsonObject } from '../../kernel/json.ts'
 import { CairnError, errorMessage, type ErrorCode } from '../../kernel/errors.ts'
@@ -64,8 +66,10 @@ export class ConfigApi {
   }
 
   /** Sends a GET request to a `/cairn/v1/config` route. */
-  async getCairn(path: string, params: Form): Promise<JsonObject> {
-    return asObject(await getCairnApi(this.#url, `config/${path}`, { ...this.#scope, ...params }))
+  async getCairn<Shape>(path: string, params: Form): Promise<Unvalidated<Shape>> {
+    return asObject<Shape>(
+      await getCairnApi(this.#url, `config/${path}`, { ...this.#scope, ...params }),
+    )
   }
 
   async post(path: string, params: Form, headers: Form = {}): Promise<unknown> {
@@ -170,15 +174,12 @@ export async function requestOrThrow(
 
 export type ResponseErrorMapper = (response: Response, url: string | URL) => Promise<CairnError>
 
-interface VisibleNamespace {
-  readonly id: string
-  readonly services: number
-}
-
 /** Returns the namespaces in which the caller may read something. */
-export async function fetchVisibleNamespaces(url: string): Promise<readonly VisibleNamespace[]> {
-  const me = asObject(await getCairnApi(url, 'me'))
-  return asObjects(me['namespaces']).map(({ id, services }) => {
+export async function fetchVisibleNamespaces(
+  url: string,
+): Promise<readonly Pick<VisibleNamespace, 'id' | 'services'>[]> {
+  const me = asObject<Me>(await getCairnApi(url, 'me'))
+  return asObjects<VisibleNamespace>(me.namespaces).map(({ id, services }) => {
     return { id: asString(id), services: Number(services) }
   })
 }

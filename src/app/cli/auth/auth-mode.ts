@@ -1,4 +1,6 @@
-import { asObjects, asObject, asString, asStrings, type JsonObject } from '../../../kernel/json.ts'
+import type { User, AccessResponse, AccessRecordJson } from '../../../api/administration.ts'
+import type { Unvalidated } from '../../../kernel/json.ts'
+import { asObjects, asObject, asString, asStrings } from '../../../kernel/json.ts'
 import { checkNamespace, getCairnApi, callCairnApi } from '../../remote/api-client.ts'
 import { formatJson, formatRows, type OutputRow } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
@@ -8,6 +10,9 @@ import { CairnError } from '../../../kernel/errors.ts'
 import { requireAuthOffline } from './require-auth-offline.ts'
 import { isLocalServerUrl } from '../../server/operator-key.ts'
 import type { AccessArgs } from './usage.ts'
+
+type RawAccess = Unvalidated<AccessResponse>
+type RawRecord = Unvalidated<AccessRecordJson>
 
 export interface AccessCommandContext extends ClientCommandContext {
   /** The settings of the server on the local host. */
@@ -28,7 +33,7 @@ export async function showAccess(
   const access = await fetchAccess(url)
   if (output === 'json') return write(formatJson(access))
   if (output === 'table') write(`${describeAuthMode(access, url)}\n`)
-  const anonymous = asObjects(access['onlyByAnonymous'])
+  const anonymous = asObjects(access.onlyByAnonymous)
   writeStderr(unreachableWarning(access))
   if (anonymous.length > 0)
     writeStderr('\nLet in without a right of their own, the latest first:\n')
@@ -43,14 +48,14 @@ export async function showAccess(
 const WHY: Readonly<Record<string, string>> = DENIAL_REASONS
 
 /** Returns a warning that names the cluster members that did not respond, or '' if all did. */
-function unreachableWarning({ silentMembers }: JsonObject): string {
+function unreachableWarning({ silentMembers }: RawAccess): string {
   const unreachable = asStrings(silentMembers).join(', ')
   return unreachable === ''
     ? ''
     : `No answer from ${unreachable}: clients there may be missing in the list.\n`
 }
 
-function describeAuthMode(access: JsonObject, url: string): string {
+function describeAuthMode(access: RawAccess, url: string): string {
   const { open, locked, closedNamespaces, anonymousRoles, gaps } = access
   if (open === true) {
     const server = isLocalServerUrl(url) ? '' : ` --server ${new URL(url).origin}`
@@ -70,7 +75,7 @@ function describeAuthMode(access: JsonObject, url: string): string {
 const SERVER_ONLY_MESSAGE =
   'Closed for changes of the server, open in all namespaces. To open it, too: cairn auth disable'
 
-function describeGap({ role, namespaces }: JsonObject): string {
+function describeGap({ role, namespaces }: Unvalidated<AccessResponse['gaps'][number]>): string {
   const where = asStrings(namespaces).join(' ')
   const name = asString(role)
   const fix = `cairn role revoke anonymous ${name}`
@@ -121,7 +126,7 @@ ${missing}`)
   }
   await checkNamespace(namespaceId, url)
   // Without credentials this command is locked out too, so fetch the administrators first.
-  const administrators = access['open'] === true ? await describeAdministrators(url) : ''
+  const administrators = access.open === true ? await describeAdministrators(url) : ''
   await callCairnApi(url, 'POST', 'access/close', { namespaceId })
   if (output !== 'table') return 0
   const state = await fetchAccess(url).catch((error: unknown) => {
@@ -152,7 +157,7 @@ cairn user add NAME --admin
  * authentication is enabled, because until then anyone could have created an administrator.
  */
 async function describeAdministrators(url: string): Promise<string> {
-  const users = asObjects(await getCairnApi(url, 'users'))
+  const users = asObjects<User>(await getCairnApi(url, 'users'))
   const admins = users.filter(({ name, roles }) => {
     return name !== ANONYMOUS && asStrings(roles).includes('admin')
   })
@@ -167,7 +172,7 @@ export async function openAccess(
 ): Promise<void> {
   // A namespace that requires authentication may be empty by now, so skip the existence check for
   // it.
-  const closed = namespaceId === '' ? [] : asStrings((await fetchAccess(url))['closedNamespaces'])
+  const closed = namespaceId === '' ? [] : asStrings((await fetchAccess(url)).closedNamespaces)
   if (!closed.includes(namespaceId)) await checkNamespace(namespaceId, url)
   await callCairnApi(url, 'POST', 'access/open', { namespaceId })
   if (output === 'table') write(`${describeAuthMode(await fetchAccess(url), url)}\n`)
@@ -178,31 +183,31 @@ export async function openAccess(
  * according to the server's clock.
  */
 function recentRecords(
-  access: JsonObject,
+  access: RawAccess,
   list: 'onlyByAnonymous' | 'refused',
-): readonly JsonObject[] {
-  const now = Date.parse(asString(access['now']))
-  return asObjects(access[list]).filter(
+): readonly RawRecord[] {
+  const now = Date.parse(asString(access.now))
+  return asObjects<AccessRecordJson>(access[list]).filter(
     ({ last }) => now - Date.parse(asString(last)) < ACTIVE_WINDOW_MS,
   )
 }
 
-function activeAnonymousClients(access: JsonObject, namespace: string): readonly JsonObject[] {
+function activeAnonymousClients(access: RawAccess, namespace: string): readonly RawRecord[] {
   return recentRecords(access, 'onlyByAnonymous').filter((record) => {
     // Server-wide operations require authentication as soon as any namespace does.
     const isAffected =
       namespace === '' ||
-      record['namespace'] === namespace ||
-      (access['open'] === true && record['namespace'] === null)
+      record.namespace === namespace ||
+      (access.open === true && record.namespace === null)
     // Ignore inspection with the CLI, including this command. Every server-wide request is recorded
     // as a write.
     const isInspection =
-      record['program'] === 'cairn' && (record['does'] === 'reads' || record['namespace'] === null)
+      record.program === 'cairn' && (record.does === 'reads' || record.namespace === null)
     return isAffected && !isInspection
   })
 }
 
-function accessRow({ address, program, account, namespace, does, last }: JsonObject): OutputRow {
+function accessRow({ address, program, account, namespace, does, last }: RawRecord): OutputRow {
   return {
     address: asString(address),
     program: asString(program),
@@ -213,10 +218,10 @@ function accessRow({ address, program, account, namespace, does, last }: JsonObj
   }
 }
 
-function deniedRow(record: JsonObject): OutputRow {
-  return { ...accessRow(record), why: WHY[asString(record['why'])] ?? '' }
+function deniedRow(record: RawRecord): OutputRow {
+  return { ...accessRow(record), why: WHY[asString(record.why)] ?? '' }
 }
 
-async function fetchAccess(url: string): Promise<JsonObject> {
+async function fetchAccess(url: string): Promise<RawAccess> {
   return asObject(await getCairnApi(url, 'access'))
 }

@@ -1,4 +1,14 @@
-import { asObjects, asObject, asString, asStrings, type JsonObject } from '../../../kernel/json.ts'
+import type {
+  Me,
+  User,
+  NewKeyResponse,
+  AuditResponse,
+  AuditRecordJson,
+  RoleJson,
+  PermissionJson,
+} from '../../../api/administration.ts'
+import type { Unvalidated } from '../../../kernel/json.ts'
+import { asObjects, asObject, asString, asStrings } from '../../../kernel/json.ts'
 import { errorMessage } from '../../../kernel/errors.ts'
 import { checkNamespace, getCairnApi, callCairnApi, type Form } from '../../remote/api-client.ts'
 import { formatJson, formatRows, type OutputRow } from '../format-output.ts'
@@ -86,9 +96,9 @@ async function grantRole(
 async function emptyRoleWarnings(url: string, names: readonly string[]): Promise<string> {
   const toCheck = names.filter((name) => !['admin', 'metrics'].includes(name))
   if (toCheck.length === 0) return ''
-  const roles = asObjects(await getCairnApi(url, 'roles'))
+  const roles = asObjects<RoleJson>(await getCairnApi(url, 'roles'))
   const warnings = toCheck.map(async (name) => {
-    const permissions = asObjects(roles.find(({ role }) => role === name)?.['rights'])
+    const permissions = asObjects(roles.find(({ role }) => role === name)?.rights)
     const hint = `cairn role allow ${name} 'NAMESPACE:*:*' r`
     if (permissions.length === 0) return `warning: the role ${name} has no rights yet: ${hint}\n`
     const [, namespace = ''] = /^(?:client|reader|writer)@(.*)$/.exec(name) ?? []
@@ -102,7 +112,7 @@ async function emptyRoleWarnings(url: string, names: readonly string[]): Promise
 
 async function setPassword(args: AccessArgs, { url, write }: ClientCommandContext): Promise<void> {
   const [username = ''] = args.positionals
-  const { name, isAdmin } = asObject(await getCairnApi(url, 'me'))
+  const { name, isAdmin } = asObject<Me>(await getCairnApi(url, 'me'))
   // Users may change their own password but must supply the old one, because an API key may have
   // leaked through a log.
   const isOwn = isAdmin !== true && name === username
@@ -145,8 +155,8 @@ async function manageKey(
   if (id !== undefined)
     return void (await callCairnApi(url, 'DELETE', 'users/keys', { username, id }))
   const form = { username, days: flags.get('days') ?? '', desc: flags.get('note') ?? '' }
-  const created = asObject(await callCairnApi(url, 'POST', 'users/keys', form))
-  const row = { key: asString(created['key']), ends: asString(created['ends']) }
+  const created = asObject<NewKeyResponse>(await callCairnApi(url, 'POST', 'users/keys', form))
+  const row = { key: asString(created.key), ends: asString(created.ends) }
   // Print the key on a line of its own so that scripts can capture it.
   write(output === 'table' ? `${row.key}\n` : formatRows([row], output))
 }
@@ -155,15 +165,15 @@ async function showUsers(
   { positionals: [username = ''], output }: AccessArgs,
   { url, write, writeStderr }: ClientCommandContext,
 ): Promise<void> {
-  const users = asObjects(await getCairnApi(url, 'users', { username }))
+  const users = asObjects<User>(await getCairnApi(url, 'users', { username }))
   if (output === 'json') return write(formatJson(username === '' ? users : users[0]))
   if (users.length === 0) writeStderr('there are no accounts yet: cairn user add NAME\n')
   write(formatRows(users.map(userRow), output))
-  const keys = username === '' ? [] : asObjects(users[0]?.['keys']).map(keyRow)
+  const keys = username === '' ? [] : asObjects(users[0]?.keys).map(keyRow)
   if (keys.length > 0 && output === 'table') write(`\n${formatRows(keys, output)}`)
 }
 
-function userRow({ name, roles, password, keys }: JsonObject): OutputRow {
+function userRow({ name, roles, password, keys }: Unvalidated<User>): OutputRow {
   return {
     name: asString(name),
     roles: asStrings(roles).join(' '),
@@ -172,7 +182,7 @@ function userRow({ name, roles, password, keys }: JsonObject): OutputRow {
   }
 }
 
-function keyRow({ id, ends, note }: JsonObject): OutputRow {
+function keyRow({ id, ends, note }: Unvalidated<User['keys'][number]>): OutputRow {
   return { key: asString(id), ends: asString(ends) || 'never', note: asString(note) }
 }
 
@@ -189,14 +199,20 @@ async function showChanges(
   { url, write, writeStderr }: ClientCommandContext,
 ): Promise<void> {
   const query = { limit: flags.get('limit') ?? '' }
-  const response = asObject(await getCairnApi(url, 'access/changes', query))
-  const changes = asObjects(response['changes'])
+  const response = asObject<AuditResponse>(await getCairnApi(url, 'access/changes', query))
+  const changes = asObjects(response.changes)
   if (output === 'json') write(formatJson(changes))
   else write(formatRows(changes.map(changeRow), output))
   if (changes.length === 0) writeStderr('nobody has changed anything yet\n')
 }
 
-function changeRow({ at, account, address, what, subject }: JsonObject): OutputRow {
+function changeRow({
+  at,
+  account,
+  address,
+  what,
+  subject,
+}: Unvalidated<AuditRecordJson>): OutputRow {
   return {
     at: asString(at),
     user: asString(account),
@@ -210,7 +226,7 @@ async function listRoles(
   { output }: AccessArgs,
   { url, write, writeStderr }: ClientCommandContext,
 ): Promise<void> {
-  const roles = asObjects(await getCairnApi(url, 'roles'))
+  const roles = asObjects<RoleJson>(await getCairnApi(url, 'roles'))
   if (output === 'json') return write(formatJson(roles))
   if (roles.length === 0) writeStderr('no account has a role yet; see cairn help role\n')
   const rows = roles.map(({ role, rights, users }) => {
@@ -220,7 +236,7 @@ async function listRoles(
   write(formatRows(rows, output))
 }
 
-function formatPermission({ resource, action, except }: JsonObject): string {
+function formatPermission({ resource, action, except }: Unvalidated<PermissionJson>): string {
   const all = `${asString(resource)} ${asString(action)}`
   const closed = asStrings(except).join(' ')
   return closed === '' ? all : `${all} but not in ${closed}`

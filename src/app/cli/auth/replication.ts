@@ -1,5 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { asObjects, asObject, asString, type JsonObject } from '../../../kernel/json.ts'
+import type { ClusterResponse, MemberJson } from '../../../api/cluster.ts'
+import type { Unvalidated } from '../../../kernel/json.ts'
+import { asObjects, asObject, asString } from '../../../kernel/json.ts'
 import { errorMessage } from '../../../kernel/errors.ts'
 import { requestOrThrow, getCairnApi } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
@@ -22,7 +24,7 @@ export async function warnIfNotReplicated({
   try {
     const pending = await findPendingMembers(url)
     for (const member of pending) {
-      const name = asString(member['name']) || asString(member['address'])
+      const name = asString(member.name) || asString(member.address)
       writeStderr(`warning: member ${name} has not confirmed this change: ${explain(member)}\n`)
     }
     if (pending.length === 0) return
@@ -36,13 +38,13 @@ export async function warnIfNotReplicated({
   }
 }
 
-async function findPendingMembers(url: string): Promise<readonly JsonObject[]> {
-  let status = asObject(await getCairnApi(url, 'cluster'))
+async function findPendingMembers(url: string): Promise<readonly Unvalidated<MemberJson>[]> {
+  let status = asObject<ClusterResponse>(await getCairnApi(url, 'cluster'))
   // The member that accepted the change has applied it. Older versions report no revision.
-  const target = Number(status['revision'] ?? 0)
+  const target = Number(status.revision ?? 0)
   for (let check = 1; ; check++) {
     // A witness has no server.
-    const servers = asObjects(status['members']).filter(({ server }) => server !== null)
+    const servers = asObjects<MemberJson>(status.members).filter(({ server }) => server !== null)
     if (servers.length < 2) return []
     const pending = servers.filter(
       ({ revision }) => typeof revision !== 'number' || revision < target,
@@ -55,7 +57,7 @@ async function findPendingMembers(url: string): Promise<readonly JsonObject[]> {
   }
 }
 
-function explain({ revision, startedAt }: JsonObject): string {
+function explain({ revision, startedAt }: Unvalidated<MemberJson>): string {
   if (typeof revision === 'number') return 'its copy of the data is behind'
   return asString(startedAt) === '' ? 'it does not respond' : 'its version does not report this'
 }

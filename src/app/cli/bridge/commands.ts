@@ -1,3 +1,5 @@
+import type { BridgeJson, BridgeSubscribersJson, SubscriberJson } from '../../../api/bridges.ts'
+import type { Unvalidated } from '../../../kernel/json.ts'
 import { asObjects, asString, asStrings, type JsonObject } from '../../../kernel/json.ts'
 import { getCairnApi } from '../../remote/api-client.ts'
 import { formatRows, type OutputRow } from '../format-output.ts'
@@ -40,7 +42,7 @@ const SUBSCRIBERS_SHOWN_MAX = 50
  * migrated yet.
  */
 async function describeSubscribers(url: string): Promise<string> {
-  return asObjects(await getCairnApi(url, 'bridges/subscribers'))
+  return asObjects<BridgeSubscribersJson>(await getCairnApi(url, 'bridges/subscribers'))
     .map(({ name, fault, count, subscribers }) => {
       const error = asString(fault)
       if (error !== '')
@@ -55,7 +57,12 @@ async function describeSubscribers(url: string): Promise<string> {
     .join('')
 }
 
-function subscriberRow({ address, agent, count, services }: JsonObject): OutputRow {
+function subscriberRow({
+  address,
+  agent,
+  count,
+  services,
+}: Unvalidated<SubscriberJson>): OutputRow {
   const names = asStrings(services).slice(0, 5).map(shortName)
   const more = Number(count) - names.length
   const all = [...names, ...(more > 0 ? [`${more} more`] : [])].join(', ')
@@ -66,7 +73,7 @@ function shortName(grouped: string): string {
   return grouped.replace(/^DEFAULT_GROUP@@/, '')
 }
 
-function statusRow(bridge: JsonObject): OutputRow {
+function statusRow(bridge: Unvalidated<BridgeJson>): OutputRow {
   const { name, services, instances, given, configs } = bridge
   return {
     bridge: asString(name),
@@ -78,27 +85,31 @@ function statusRow(bridge: JsonObject): OutputRow {
   }
 }
 
-function stateOf(bridge: JsonObject): string {
-  const holder = asString(bridge['holder'])
+function stateOf(bridge: Unvalidated<BridgeJson>): string {
+  const holder = asString(bridge.holder)
   if (holder !== '') return `held by ${holder}`
-  const connections = asObjects(bridge['connections'])
+  const connections = asObjects<BridgeJson['connections'][number]>(bridge.connections)
   const isDisconnected = connections.every(({ isOpen }) => isOpen !== true)
-  if (asString(bridge['cutSince']) !== '' && isDisconnected)
-    return `cut since ${asString(bridge['cutSince'])}`
+  if (asString(bridge.cutSince) !== '' && isDisconnected)
+    return `cut since ${asString(bridge.cutSince)}`
   return problemsOf(bridge).length === 0 ? 'connected' : 'incomplete'
 }
 
-function problemsOf(bridge: JsonObject): readonly string[] {
+function problemsOf(bridge: Unvalidated<BridgeJson>): readonly string[] {
   const { connections, namesFault, faults, configFaults, leftOut } = bridge
-  const name = asString(bridge['name'])
-  const closed = asObjects(connections).filter(({ isOpen }) => isOpen !== true)
+  const name = asString(bridge.name)
+  const closed = asObjects<BridgeJson['connections'][number]>(connections).filter(
+    ({ isOpen }) => isOpen !== true,
+  )
   const disconnected = closed.map(({ namespace, reason }) => {
     return `${asString(namespace)}: ${asString(reason) || 'it has not answered yet'}`
   })
   const names = asString(namesFault)
-  const missing = asObjects(faults).map(({ namespace, service, reason }) => {
-    return `${asString(service)} in ${asString(namespace)}: ${asString(reason)}`
-  })
+  const missing = asObjects<BridgeJson['faults'][number]>(faults).map(
+    ({ namespace, service, reason }) => {
+      return `${asString(service)} in ${asString(namespace)}: ${asString(reason)}`
+    },
+  )
   const more = Number(leftOut)
   return [
     ...(names === '' ? [] : [`names of services: ${names}`]),

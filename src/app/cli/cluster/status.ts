@@ -1,3 +1,5 @@
+import type { ClusterResponse, MemberJson } from '../../../api/cluster.ts'
+import type { Unvalidated } from '../../../kernel/json.ts'
 import { asObjects, asObject, asString, type JsonObject } from '../../../kernel/json.ts'
 import { requestOrThrow, getCairnApi } from '../../remote/api-client.ts'
 import { formatRows, type OutputRow } from '../format-output.ts'
@@ -11,8 +13,8 @@ export async function showClusterStatus(
   { output }: Extract<ClusterArgs, { readonly verb: 'status' }>,
   { url, write }: Pick<ClientCommandContext, 'url' | 'write'>,
 ): Promise<number> {
-  const response = asObject(await getCairnApi(url, 'cluster'))
-  const members = asObjects(response['members'])
+  const response = asObject<ClusterResponse>(await getCairnApi(url, 'cluster'))
+  const members = asObjects(response.members)
   write(formatRows(output === 'table' ? members.map(statusRow) : members.map(rawRow), output))
   const problem = problemOf(response)
   if (problem === undefined) return 0
@@ -20,11 +22,11 @@ export async function showClusterStatus(
   return 1
 }
 
-function problemOf(response: JsonObject): string | undefined {
-  if (asString(response['leader']) === '') {
+function problemOf(response: Unvalidated<ClusterResponse>): string | undefined {
+  if (asString(response.leader) === '') {
     return 'There is no leader. Changes need a majority of the members.'
   }
-  if (response['isFull'] !== true) return undefined
+  if (response.isFull !== true) return undefined
   return 'etcd is full, so changes are refused. systemd/cluster.md says how to make room.'
 }
 
@@ -44,7 +46,7 @@ export async function showOwner(
   return 0
 }
 
-function statusRow(member: JsonObject): OutputRow {
+function statusRow(member: Unvalidated<MemberJson>): OutputRow {
   const { name, address, server, version, role, term, index, lag, etcd, diskBytes } = member
   return {
     name: formatCell(name),

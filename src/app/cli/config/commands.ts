@@ -1,4 +1,6 @@
 import { diff } from 'node:util'
+import type { ConfigVersions, ConfigVersion, ConfigVersionResponse } from '../../../api/configs.ts'
+import type { Unvalidated } from '../../../kernel/json.ts'
 import { asObjects, asObject, asString, type JsonObject } from '../../../kernel/json.ts'
 import { isDesktopFile } from '../../../adapters/config-archive/entry-names.ts'
 import { ZipArchive } from '../../../adapters/config-archive/unzip.ts'
@@ -82,15 +84,15 @@ const HANDLERS: Readonly<Record<ConfigArgs['verb'], VerbHandler>> = {
     const { api } = context
     // A Nacos history ID refers to the content before that change.
     const isId = (await versionsOf(api, dataId)).has(version)
-    const old = isId
+    const old: Unvalidated<ConfigVersionResponse> = isId
       ? asObject(await api.get('history', { dataId, nid: version }))
-      : await api.getCairn('version', { dataId, number: version })
+      : await api.getCairn<ConfigVersionResponse>('version', { dataId, number: version })
     const overrides = {
-      type: asString(old['type']),
-      encryptedDataKey: asString(old['encryptedDataKey']),
+      type: asString(old.type),
+      encryptedDataKey: asString(old.encryptedDataKey),
       changeMessage: isId ? '' : `brought back version ${version}`,
     }
-    await publish(context, dataId, asString(old['content']), overrides)
+    await publish(context, dataId, asString(old.content), overrides)
     return 0
   },
   async export({ api, args, write }, file, pattern) {
@@ -176,9 +178,10 @@ function history(api: ConfigApi, dataId: string): Promise<readonly JsonObject[]>
 async function versionsOf(
   api: ConfigApi,
   dataId: string,
-): Promise<ReadonlyMap<string, JsonObject>> {
-  const versions = asObjects((await api.getCairn('versions', { dataId }))['versions'])
-  return new Map(versions.map((version) => [asString(version['id']), version]))
+): Promise<ReadonlyMap<string, Unvalidated<ConfigVersion>>> {
+  const response = await api.getCairn<ConfigVersions>('versions', { dataId })
+  const versions = asObjects<ConfigVersion>(response.versions)
+  return new Map(versions.map((version) => [asString(version.id), version]))
 }
 
 async function upload(
@@ -262,17 +265,17 @@ function rowOf(config: JsonObject): OutputRow {
 
 const OPERATIONS: Readonly<Record<string, string>> = { I: 'created', U: 'changed', D: 'deleted' }
 
-function historyRow(entry: JsonObject, version: JsonObject = {}): OutputRow {
+function historyRow(entry: JsonObject, version: Unvalidated<ConfigVersion> = {}): OutputRow {
   const { id, opType, publishType, srcUser, srcIp, modifyTime } = entry
   return {
-    version: Number(version['number'] ?? 0),
+    version: Number(version.number ?? 0),
     id: asString(id),
     changed: timeOf(modifyTime),
     what: OPERATIONS[asString(opType).trim()] ?? asString(opType),
     release: asString(publishType),
     user: asString(srcUser),
     address: asString(srcIp),
-    why: asString(version['message']),
+    why: asString(version.message),
   }
 }
 

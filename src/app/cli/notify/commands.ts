@@ -1,3 +1,4 @@
+import type { WebhooksResponse, WebhookJson, WebhookTestResponse } from '../../../api/webhooks.ts'
 import { SystemClock } from '../../../adapters/clock/system-clock.ts'
 import { deliveryError } from '../../../core/notify/webhook-response.ts'
 import { sendSample } from '../../../engine/notify/webhook-admin.ts'
@@ -22,14 +23,15 @@ async function showStatus(
   output: Format,
   { url, write, writeStderr }: CommandContext,
 ): Promise<number> {
-  const webhooks = asObjects(asObject(await getCairnApi(url, 'webhooks'))['webhooks'])
+  const response = asObject<WebhooksResponse>(await getCairnApi(url, 'webhooks'))
+  const webhooks = asObjects<WebhookJson>(response.webhooks)
   if (output === 'table' && webhooks.length === 0) writeStderr('the server has no webhooks\n')
   const rows = webhooks.map(({ name, server, waiting, lastSent, fault }) => ({
     webhook: asString(name),
     server: asString(server),
     waiting: Number(waiting),
     arrived: asString(lastSent),
-    fault: asString(asObject(fault)['reason']),
+    fault: asString(asObject<WebhookJson['fault']>(fault).reason),
   }))
   write(formatRows(rows, output))
   return rows.every(({ fault }) => fault === '') ? 0 : 1
@@ -57,7 +59,9 @@ async function testStoredWebhook(
   { local, url, write, writeStderr }: CommandContext,
 ): Promise<number> {
   try {
-    const { taken, fault } = asObject(await callCairnApi(url, 'POST', 'webhooks/test', { name }))
+    const { taken, fault } = asObject<WebhookTestResponse>(
+      await callCairnApi(url, 'POST', 'webhooks/test', { name }),
+    )
     if (taken === true) write(`${name} has taken it\n`)
     else writeStderr(`cairn: ${name} has not taken it: ${asString(fault)}\n`)
     return taken === true ? 0 : 1

@@ -1,4 +1,6 @@
-import { asObject, asString, type JsonObject } from '../../../kernel/json.ts'
+import type { DrainResponse } from '../../../api/services.ts'
+import type { Unvalidated } from '../../../kernel/json.ts'
+import { asObject, asString } from '../../../kernel/json.ts'
 import { callCairnApi } from '../../remote/api-client.ts'
 import { formatRows } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
@@ -70,7 +72,7 @@ async function drain(args: ServiceArgs, { url, write }: ClientCommandContext): P
   return 0
 }
 
-function drainText({ service, ip, port, clearOfCachesAt }: JsonObject): string {
+function drainText({ service, ip, port, clearOfCachesAt }: Unvalidated<DrainResponse>): string {
   const instance = `${asString(service)} ${asString(ip)}:${Number(port)}`
   if (clearOfCachesAt === undefined) return `${instance} is not drained any more\n`
   return `${instance} is leaving DNS; no cache has it after ${asString(clearOfCachesAt)}\n`

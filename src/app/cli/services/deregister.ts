@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { ServiceResponse, InstanceJson } from '../../../api/services.ts'
 import { DEFAULT_CLUSTER, type InstanceKind } from '../../../core/registry/ids.ts'
 import { asObjects, asObject, asString } from '../../../kernel/json.ts'
 import { CairnError } from '../../../kernel/errors.ts'
@@ -117,8 +118,8 @@ async function findRegistrations(
   form: Form,
 ): Promise<readonly Registration[] | undefined> {
   try {
-    const { instances } = asObject(await getCairnApi(url, 'service', form))
-    return asObjects(instances)
+    const { instances } = asObject<ServiceResponse>(await getCairnApi(url, 'service', form))
+    return asObjects<InstanceJson>(instances)
       .filter(
         ({ ip, port }) => port === Number(form['port']) && normalize(ip) === normalize(form['ip']),
       )

@@ -1,4 +1,12 @@
-import { asObjects, asObject, asString, asStrings, type JsonObject } from '../../../kernel/json.ts'
+import type { DnsExplainResponse } from '../../../api/dns.ts'
+import type {
+  ServiceHistoryResponse,
+  HistoryResponse,
+  PastChangeJson,
+  PastInstanceJson,
+} from '../../../api/history.ts'
+import type { Unvalidated } from '../../../kernel/json.ts'
+import { asObjects, asObject, asString, asStrings } from '../../../kernel/json.ts'
 import { groupedName } from '../../../core/registry/state.ts'
 import { getCairnApi } from '../../remote/api-client.ts'
 import { formatJson, formatRows, type OutputRow } from '../format-output.ts'
@@ -35,6 +43,7 @@ export async function showHistory(
   return name === '' ? 0 : 4
 }
 
+type RawHistory = Unvalidated<ServiceHistoryResponse>
 type Bounds = Readonly<Record<'limit' | 'at', string>>
 
 /**
@@ -45,12 +54,14 @@ async function findHistory(
   args: ServiceArgs,
   context: ClientCommandContext,
   bounds: Bounds,
-): Promise<{ readonly found: JsonObject; readonly hint: string }> {
+): Promise<{ readonly found: RawHistory; readonly hint: string }> {
   const found = await fetchHistory(args, context.url, bounds)
   if (args.name === '' || hasHistory(found)) return { found, hint: '' }
   const { service, hint, place } = await explainName(args, context)
-  const zone = asString(asObject(place)['zone']) || context.zone
-  const { name, namespace } = asObject(service ?? (await removedService(args, context.url, zone)))
+  const zone = asString(asObject<DnsExplainResponse['place']>(place).zone) || context.zone
+  const { name, namespace } = asObject<DnsExplainResponse['service']>(
+    service ?? (await removedService(args, context.url, zone)),
+  )
   if (name === undefined) return { found, hint: asString(hint) === '' ? '' : `: ${asString(hint)}` }
   const resolved = {
     ...args,
@@ -69,13 +80,13 @@ async function removedService(
   { name, flags }: ServiceArgs,
   url: string,
   zone: string,
-): Promise<JsonObject> {
+): Promise<Unvalidated<DnsExplainResponse['service']>> {
   if (flags.has('namespace') || flags.has('group')) return {}
   const ref = await findRemovedService(url, name, zone)
   return ref === undefined ? {} : { name: groupedName(ref), namespace: ref.namespace }
 }
 
-function hasHistory({ instances, changes }: JsonObject): boolean {
+function hasHistory({ instances, changes }: RawHistory): boolean {
   return asObjects(instances).length + asObjects(changes).length > 0
 }
 
@@ -92,14 +103,14 @@ const EMPTY_REASONS: Readonly<Record<string, string>> = {
 function formatPointInTime(
   { name }: ServiceArgs,
   at: Temporal.Instant,
-  result: JsonObject,
+  result: RawHistory,
 ): string {
-  const instances = asObjects(result['instances'])
-  const count = instances.filter((instance) => instance['in'] === true).length
+  const instances = asObjects<PastInstanceJson>(result.instances)
+  const count = instances.filter((instance) => instance.in === true).length
   const summary =
-    EMPTY_REASONS[asString(result['state'])] ??
+    EMPTY_REASONS[asString(result.state)] ??
     `DNS answered ${count} of ${instances.length} instances`
-  const before = asObjects(result['changes'])
+  const before = asObjects(result.changes)
   return [
     `${name} at ${at.toString({ smallestUnit: 'second' })}: ${summary}\n`,
     formatRows(answerRows(result), 'table'),
@@ -107,8 +118,8 @@ function formatPointInTime(
   ].join('')
 }
 
-function answerRows({ instances }: JsonObject): readonly OutputRow[] {
-  const all = asObjects(instances)
+function answerRows({ instances }: RawHistory): readonly OutputRow[] {
+  const all = asObjects<PastInstanceJson>(instances)
   const rows = instanceRows(all)
   if (all.every(({ members }) => asStrings(members).length === 0)) return rows
   // The members disagreed, so each row names the members that it applies to.
@@ -119,7 +130,15 @@ function answerRows({ instances }: JsonObject): readonly OutputRow[] {
 }
 
 /** Formats one change as a table row, without the columns that identify the service. */
-function rowOf({ at, instance, what, weight, weightBefore, text, by }: JsonObject): OutputRow {
+function rowOf({
+  at,
+  instance,
+  what,
+  weight,
+  weightBefore,
+  text,
+  by,
+}: Unvalidated<PastChangeJson>): OutputRow {
   const isWeight = typeof weightBefore === 'number'
   return {
     time: asString(at),
@@ -130,7 +149,7 @@ function rowOf({ at, instance, what, weight, weightBefore, text, by }: JsonObjec
   }
 }
 
-function fullRowOf(change: JsonObject): OutputRow {
+function fullRowOf(change: Unvalidated<PastChangeJson>): OutputRow {
   const { time = '', ...rest } = rowOf(change)
   const { subject, group, name } = change
   const kind = asString(subject) === 'instance' ? 'service' : asString(subject)
@@ -142,19 +161,19 @@ async function fetchHistory(
   { name, flags }: ServiceArgs,
   url: string,
   { limit, at }: Bounds,
-): Promise<JsonObject> {
+): Promise<RawHistory> {
   const path = name === '' ? 'history' : 'service/history'
   const scope = { namespaceId: flags.get('namespace') ?? '', groupName: flags.get('group') ?? '' }
-  const changes: JsonObject[] = []
-  let first: JsonObject | undefined
+  const changes: unknown[] = []
+  let first: RawHistory | undefined
   let before = ''
   for (let page = 0; page < PAGES_MAX; page++) {
     const remaining = String(Number(limit) - changes.length)
     const query = { serviceName: name, ...scope, at, before, limit: remaining }
-    const response = asObject(await getCairnApi(url, path, query))
+    const response = asObject<HistoryResponse>(await getCairnApi(url, path, query))
     first ??= response
-    changes.push(...asObjects(response['changes']))
-    before = asString(response['next'])
+    changes.push(...asObjects(response.changes))
+    before = asString(response.next)
     if (before === '' || changes.length >= Number(limit)) break
   }
   return { ...first, changes, next: before || null }

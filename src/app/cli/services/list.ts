@@ -1,4 +1,7 @@
-import { asObjects, asObject, asString, asStrings, type JsonObject } from '../../../kernel/json.ts'
+import type { NamespaceJson } from '../../../api/administration.ts'
+import type { ServiceListResponse, ServiceSummaryJson } from '../../../api/services.ts'
+import type { Unvalidated } from '../../../kernel/json.ts'
+import { asObjects, asObject, asString, asStrings } from '../../../kernel/json.ts'
 import { parseNamespaceId } from '../../../core/registry/ids.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { matchesGlob, parseGlob } from '../../../kernel/glob.ts'
@@ -66,7 +69,7 @@ async function fetchServices(args: ServiceArgs, url: string): Promise<readonly S
 
 async function namespacesOf(url: string): Promise<readonly string[]> {
   try {
-    return asObjects(await getCairnApi(url, 'namespaces')).map(({ namespace }) =>
+    return asObjects<NamespaceJson>(await getCairnApi(url, 'namespaces')).map(({ namespace }) =>
       asString(namespace),
     )
   } catch (error) {
@@ -95,9 +98,9 @@ async function fetchInNamespace(
       skip: String(skip),
       limit: String(PAGE_SIZE),
     }
-    const page = asObject(await getCairnApi(url, 'services', query))
-    count = Number(page['count'])
-    rows.push(...asObjects(page['services']).map((row) => toRow(row, namespace)))
+    const page = asObject<ServiceListResponse>(await getCairnApi(url, 'services', query))
+    count = Number(page.count)
+    rows.push(...asObjects(page.services).map((row) => toRow(row, namespace)))
   }
   return rows
     .filter((row) => matches(row.service, name) && row.group.toLowerCase().includes(group))
@@ -123,10 +126,10 @@ function matches(name: string, pattern: string): boolean {
 }
 
 function toRow(
-  { name, group, dns, copiedFrom, ...counts }: JsonObject,
+  { name, group, dns, copiedFrom, ...counts }: Unvalidated<ServiceSummaryJson>,
   namespace: string,
 ): ServiceRow {
-  const states = ['well', 'unhealthy', 'draining', 'off'].map((state) => Number(counts[state]))
+  const states = [counts.well, counts.unhealthy, counts.draining, counts.off].map(Number)
   return {
     service: asString(name),
     group: asString(group),
@@ -135,7 +138,7 @@ function toRow(
     dns: `${asString(dns)}.`,
     namespace,
     // Older servers omit this field.
-    overridden: Number(counts['overridden'] ?? 0),
+    overridden: Number(counts.overridden ?? 0),
     from: asStrings(copiedFrom),
   }
 }

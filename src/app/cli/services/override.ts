@@ -1,3 +1,5 @@
+import type { OverrideJson, InstanceIdentityJson, OverrideResponse } from '../../../api/services.ts'
+import type { Unvalidated } from '../../../kernel/json.ts'
 import { asObject, asString, type JsonObject } from '../../../kernel/json.ts'
 import { callCairnApi, type Form } from '../../remote/api-client.ts'
 import { formatRows } from '../format-output.ts'
@@ -19,7 +21,7 @@ export async function runOverride(
   const isUndo = flags.get('undo') === 'true'
   const params = { ...form, ...(isUndo ? {} : overrideParams(flags)) }
   const response = await callCairnApi(url, isUndo ? 'DELETE' : 'POST', 'instance/override', params)
-  const { override: result, ...target } = asObject(response)
+  const { override: result, ...target } = asObject<OverrideResponse>(response)
   if (output === 'table') write(describeResult(target, result, flags))
   else write(formatRows([{ ...stringifyFields(target), override: JSON.stringify(result) }], output))
   return 0
@@ -39,14 +41,14 @@ export function stringifyFields(target: JsonObject): Form {
 }
 
 function describeResult(
-  { service, ip, port }: JsonObject,
+  { service, ip, port }: Unvalidated<InstanceIdentityJson>,
   result: unknown,
   flags: ServiceArgs['flags'],
 ): string {
   const instance = `${asString(service)} ${asString(ip)}:${Number(port)}`
   if (result === 'ended') return `${instance} is as its client says again\n`
   if (result === null || typeof result === 'string') return `${instance} is as its client says\n`
-  const { ends, scope } = asObject(result)
+  const { ends, scope } = asObject<OverrideJson>(result)
   // All fields set by one command expire at the same time.
   const until = Object.entries(asObject(ends)).find(([field]) =>
     flags.has(field.split('.')[0] ?? ''),

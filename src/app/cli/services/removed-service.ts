@@ -1,3 +1,5 @@
+import type { HistoryResponse, ChangeJson } from '../../../api/history.ts'
+import type { Unvalidated } from '../../../kernel/json.ts'
 import { parseNameInput } from '../../../core/dns/explain/user-input-name.ts'
 import {
   canonicalLabels,
@@ -12,7 +14,7 @@ import {
   parseNamespaceId,
   parseServiceName,
 } from '../../../core/registry/ids.ts'
-import { asObjects, asObject, asString, type JsonObject } from '../../../kernel/json.ts'
+import { asObjects, asObject, asString } from '../../../kernel/json.ts'
 import type { ServiceRef } from '../../../core/registry/state.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { tryParse } from '../../../kernel/try-parse.ts'
@@ -71,7 +73,7 @@ function decodeService(labels: readonly string[]): ServiceRef | undefined {
   return parseService({ namespace, group: isDefaultGroup ? DEFAULT_GROUP : group, name })
 }
 
-function parseService({ namespace, group, name }: JsonObject): ServiceRef | undefined {
+function parseService({ namespace, group, name }: Unvalidated<ChangeJson>): ServiceRef | undefined {
   return tryParse(() => ({
     namespace: parseNamespaceId(asString(namespace)),
     group: parseGroupName(asString(group)),
@@ -91,7 +93,7 @@ async function searchChanges(
   dnsName: string,
 ): Promise<ServiceRef | undefined> {
   for await (const change of readChanges(url, 'history', { namespaceId, limit: '1000' })) {
-    const isService = change['subject'] === 'instance' || change['subject'] === 'service'
+    const isService = change.subject === 'instance' || change.subject === 'service'
     const ref = isService ? parseService(change) : undefined
     if (ref === undefined) continue
     const { full, hash } = serviceNames(ref)
@@ -108,11 +110,13 @@ async function* readChanges(
   url: string,
   path: string,
   query: Readonly<Record<string, string>>,
-): AsyncGenerator<JsonObject> {
+): AsyncGenerator<Unvalidated<ChangeJson>> {
   let before = ''
   try {
     for (let page = 0; page < PAGES_MAX; page++) {
-      const { changes, next } = asObject(await getCairnApi(url, path, { ...query, before }))
+      const { changes, next } = asObject<HistoryResponse>(
+        await getCairnApi(url, path, { ...query, before }),
+      )
       yield* asObjects(changes)
       before = asString(next)
       if (before === '') return

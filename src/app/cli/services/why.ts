@@ -1,4 +1,7 @@
-import { asObjects, asObject, asString, type JsonObject } from '../../../kernel/json.ts'
+import type { DnsExplainResponse, AnswerRecord, ExplainedInstance } from '../../../api/dns.ts'
+import type { OverrideJson } from '../../../api/services.ts'
+import type { Unvalidated } from '../../../kernel/json.ts'
+import { asObjects, asObject, asString } from '../../../kernel/json.ts'
 import { hashLabel, displayName } from '../../../core/dns/labels.ts'
 import { parseGroupName, parseNamespaceId, parseServiceName } from '../../../core/registry/ids.ts'
 import { groupedName } from '../../../core/registry/state.ts'
@@ -6,6 +9,8 @@ import { getCairnApi, type Form } from '../../remote/api-client.ts'
 import { formatJson, formatRows, type OutputRow } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import type { ServiceArgs } from './usage.ts'
+
+type RawExplanation = Unvalidated<DnsExplainResponse>
 
 /**
  * Runs `cairn why`, which shows the DNS answer for a name, the instances that it omits, and the
@@ -18,15 +23,15 @@ export async function runWhy(
   const explanation = await explainName(args, { url, zone })
   if (args.output === 'json') write(formatJson(explanation))
   else write(`${headline(explanation)}\n${formatRows(rowsOf(explanation), args.output)}`)
-  const isKnown = explanation['service'] !== undefined || isHidden(explanation)
-  return isKnown || asObjects(explanation['answer']).length > 0 ? 0 : 4
+  const isKnown = explanation.service !== undefined || isHidden(explanation)
+  return isKnown || asObjects(explanation.answer).length > 0 ? 0 : 4
 }
 
 /** Resolves the name argument and fetches the server's explanation of its DNS answer. */
 export function explainName(
   args: ServiceArgs,
   { url, zone }: Pick<ClientCommandContext, 'url' | 'zone'>,
-): Promise<JsonObject> {
+): Promise<RawExplanation> {
   const isService = args.flags.has('namespace') || args.flags.has('group')
   return isService ? explainService(args, url, zone) : explain(args, url)
 }
@@ -35,24 +40,26 @@ export function explainName(
  * Returns the table rows for `cairn why`: one per instance if the DNS answer was built from a
  * service's instances, otherwise one per DNS record.
  */
-function rowsOf(explanation: JsonObject): readonly OutputRow[] {
-  if (explanation['decided'] === undefined) {
-    return asObjects(explanation['answer']).map(({ name, ttl, type, data }) => {
+function rowsOf(explanation: RawExplanation): readonly OutputRow[] {
+  if (explanation.decided === undefined) {
+    return asObjects<AnswerRecord>(explanation.answer).map(({ name, ttl, type, data }) => {
       return { name: asString(name), ttl: Number(ttl), type: asString(type), data: asString(data) }
     })
   }
-  return instanceRows(asObjects(explanation['instances']))
+  return instanceRows(asObjects(explanation.instances))
 }
 
-export function instanceRows(instances: readonly JsonObject[]): readonly OutputRow[] {
+export function instanceRows(
+  instances: readonly Unvalidated<ExplainedInstance>[],
+): readonly OutputRow[] {
   const hasBridges = instances.some(({ copiedFrom }) => copiedFrom !== undefined)
   return instances.map((instance) => rowOf(instance, hasBridges))
 }
 
-function rowOf(instance: JsonObject, hasBridges: boolean): OutputRow {
+function rowOf(instance: Unvalidated<ExplainedInstance>, hasBridges: boolean): OutputRow {
   const { host, port, cluster, weight, text, since, override, copiedFrom } = instance
   return {
-    answered: instance['in'] === true ? 'yes' : 'no',
+    answered: instance.in === true ? 'yes' : 'no',
     address: `${asString(host)}:${Number(port)}`,
     cluster: asString(cluster),
     weight: Number(weight),
@@ -64,7 +71,7 @@ function rowOf(instance: JsonObject, hasBridges: boolean): OutputRow {
 
 /** Describes an instance's override next to the values that its client registered. */
 function overrideText(override: unknown): string {
-  const { by, set, client, ends } = asObject(override)
+  const { by, set, client, ends } = asObject<OverrideJson>(override)
   if (set === undefined) return ''
   const reported = asObject(client)
   const fields = Object.entries(asObject(set)).map(([name, value]) => {
@@ -95,10 +102,10 @@ function earliestExpiry(name: string, ends: unknown): string | undefined {
  * the service that owns the name. The service is shown because several services can map to one DNS
  * name.
  */
-function headline(explanation: JsonObject): string {
+function headline(explanation: RawExplanation): string {
   const { name, type, rcode, service, hint, decided, instances } = explanation
-  const { name: grouped, namespace } = asObject(service)
-  const { by } = asObject(explanation['forwarded'])
+  const { name: grouped, namespace } = asObject<DnsExplainResponse['service']>(service)
+  const { by } = asObject<DnsExplainResponse['forwarded']>(explanation.forwarded)
   const isEmpty = decided !== undefined && asObjects(instances).length === 0
   return [
     `${asString(name)} ${asString(type)}: ${asString(rcode)}`,
@@ -114,7 +121,11 @@ function headline(explanation: JsonObject): string {
  * Several services can map to the same DNS name. If another service owns that name, the explanation
  * is for this service's unique, hash-based name instead.
  */
-async function explainService(args: ServiceArgs, url: string, zone: string): Promise<JsonObject> {
+async function explainService(
+  args: ServiceArgs,
+  url: string,
+  zone: string,
+): Promise<RawExplanation> {
   const { name, flags } = args
   const ref = {
     namespace: parseNamespaceId(flags.get('namespace') ?? ''),
@@ -122,7 +133,7 @@ async function explainService(args: ServiceArgs, url: string, zone: string): Pro
     name: parseServiceName(name),
   }
   const explanation = await fetchExplanation(args, url, { name: `${displayName(ref)}.${zone}` })
-  const { name: grouped, namespace } = asObject(explanation['service'])
+  const { name: grouped, namespace } = asObject<DnsExplainResponse['service']>(explanation.service)
   const isOther =
     grouped !== undefined && (grouped !== groupedName(ref) || namespace !== ref.namespace)
   const isElsewhere = isOther || isHidden(explanation)
@@ -132,18 +143,18 @@ async function explainService(args: ServiceArgs, url: string, zone: string): Pro
 }
 
 /** Returns true if the name belongs to a service that the caller is not permitted to read. */
-function isHidden(explanation: JsonObject): boolean {
-  return explanation['hidden'] !== undefined
+function isHidden(explanation: RawExplanation): boolean {
+  return explanation.hidden !== undefined
 }
 
 /**
  * Fetches the explanation of the DNS answer for the name as the user typed it. Without `--type`,
  * queries SRV first, and then A if the name does not belong to a service.
  */
-async function explain(args: ServiceArgs, url: string): Promise<JsonObject> {
+async function explain(args: ServiceArgs, url: string): Promise<RawExplanation> {
   const typed = { name: args.name, typed: 'true' }
   const explanation = await fetchExplanation(args, url, typed)
-  const { kind } = asObject(explanation['place'])
+  const { kind } = asObject<DnsExplainResponse['place']>(explanation.place)
   const isFinal = args.flags.has('type') || kind === 'service' || kind === 'none'
   return isFinal ? explanation : fetchExplanation(args, url, { type: 'A', ...typed })
 }
@@ -152,7 +163,7 @@ async function fetchExplanation(
   { flags }: ServiceArgs,
   url: string,
   query: Form,
-): Promise<JsonObject> {
+): Promise<RawExplanation> {
   const defaults = { type: flags.get('type') ?? 'SRV', client: flags.get('client') ?? '' }
   return asObject(await getCairnApi(url, 'dns/explain', { ...defaults, ...query }))
 }

@@ -14,7 +14,7 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url))
  * translated README has the same code blocks as the English one.
  */
 const DOCUMENTS = listManual(ROOT).filter(
-  (path) => !/(?:recipes|integrations|README\.zh-CN)\.md$/.test(path),
+  (path) => !/(?:integrations|README\.zh-CN)\.md$/.test(path),
 )
 const START = 'npm start'
 

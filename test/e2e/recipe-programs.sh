@@ -1,5 +1,5 @@
 #!/bin/sh
-# Programs of the recipes in zones/recipes.md that would take a machine over when
+# Programs of the recipes in docs/dns/integrations.md that would take a machine over when
 # installed (systemd-resolved its /etc/resolv.conf, NetworkManager its addresses, Docker its packet
 # filter) or that Debian lacks: unpacked below .cache/recipe-programs, where tests lay them over
 # /usr and /etc of a namespace.

@@ -74,7 +74,7 @@ export function assembleClient(settings: ClientSettings, runtime: ClientRuntime)
       diagnostics.connection('services', state)
     },
   })
-  const registrations = new Registrations({ world: runtime, ...naming, onRetry })
+  const registrations = new Registrations({ runtime, ...naming, onRetry })
   const serviceSnapshots = new ServiceSnapshots({
     store: snapshots,
     namespace: settings.namespace,
@@ -88,7 +88,7 @@ export function assembleClient(settings: ClientSettings, runtime: ClientRuntime)
     run: serviceSnapshots.restore.bind(serviceSnapshots),
   }
   const subscriptions = new ClientSubscriptions({
-    world: runtime,
+    runtime,
     ...naming,
     onRetry,
     recall,
@@ -111,7 +111,7 @@ export function assembleClient(settings: ClientSettings, runtime: ClientRuntime)
   })
   const configSnapshots = new ConfigSnapshots(snapshots, settings.namespace)
   const watched = new WatchedConfigs({
-    world: runtime,
+    runtime,
     ...configs,
     onRetry,
     copied: configSnapshots,

@@ -51,15 +51,15 @@ export interface Status {
 /** A client for a Nacos or Cairn registry. It connects lazily on the first call. */
 export class Nacos {
   readonly #settings: ClientSettings
-  readonly #world: ClientRuntime
+  readonly #runtime: ClientRuntime
   readonly #deps: ClientComponents
-  readonly #leave: () => void
-  readonly #over = new AbortController()
+  readonly #untrack: () => void
+  readonly #closeController = new AbortController()
   /**
    * Maps each ephemeral registration to a release function. The registration keeps the Node process
    * running until that function is called.
    */
-  readonly #holds = new Map<InstanceToAdd, () => void>()
+  readonly #keepAlives = new Map<InstanceToAdd, () => void>()
   #closing: Promise<void> | undefined
 
   /** Creates a client. The `runtime` parameter is for tests. */
@@ -69,9 +69,9 @@ export class Nacos {
     runtime: ClientRuntime = NODE_RUNTIME,
   ) {
     this.#settings = parseClientOptions(servers, options)
-    this.#world = runtime
+    this.#runtime = runtime
     this.#deps = assembleClient(this.#settings, runtime)
-    this.#leave = trackClient(this.#settings)
+    this.#untrack = trackClient(this.#settings)
   }
 
   /**
@@ -87,7 +87,7 @@ export class Nacos {
     const registration = { ip, port, weight, metadata, cluster, healthy: true, enabled: true }
     const key = this.#serviceOf(service, options)
     const { persistent = false, signal } = options
-    const address = await this.#ask(`register ${service}`, naming, signal, async (signal) => {
+    const address = await this.#call(`register ${service}`, naming, signal, async (signal) => {
       const connection = await naming.link.get(signal)
       const ip = registrations.addressOf(registration, connection)
       if (persistent) await connection.setPersistent(key, { ...registration, ip }, true, signal)
@@ -98,14 +98,14 @@ export class Nacos {
     })
     const instance = { ...registration, ip: address }
     recent.record(key, instance, true)
-    if (!persistent) this.#holds.set(registration, this.#world.hold())
+    if (!persistent) this.#keepAlives.set(registration, this.#runtime.hold())
     const remove = async (removeOptions: Pick<CallOptions, 'signal'> = {}): Promise<void> => {
       checkCall('remove', service, removeOptions)
       const { signal } = removeOptions
       // A later registration at the same address may have replaced this one.
-      if (persistent || this.#holds.has(registration)) recent.record(key, instance, false)
+      if (persistent || this.#keepAlives.has(registration)) recent.record(key, instance, false)
       this.#release(registration)
-      await this.#ask(`deregister ${service}`, naming, signal, async (signal) => {
+      await this.#call(`deregister ${service}`, naming, signal, async (signal) => {
         if (!persistent) return registrations.remove(key, registration, signal)
         const connection = await naming.link.get(signal)
         return connection.setPersistent(key, instance, false, signal)
@@ -123,11 +123,11 @@ export class Nacos {
     const key = this.#serviceOf(service, options)
     const { subscriptions, naming, recent } = this.#deps
     const { cluster, signal } = options
-    this.#over.signal.throwIfAborted()
+    this.#closeController.signal.throwIfAborted()
     signal?.throwIfAborted()
     const listed =
       subscriptions.usableNow(key) ??
-      (await this.#ask(`subscribe to ${service}`, naming, signal, (signal) => {
+      (await this.#call(`subscribe to ${service}`, naming, signal, (signal) => {
         return subscriptions.usable(key, signal)
       }))
     const instances = recent.apply(key, listed)
@@ -135,7 +135,7 @@ export class Nacos {
       cluster === undefined
         ? instances
         : instances.filter((instance) => instance.cluster === cluster)
-    const picked = pickWeighted(candidates, this.#world.random())
+    const picked = pickWeighted(candidates, this.#runtime.random())
     if (picked !== undefined) return picked
     throw new NacosError('NO_INSTANCE', `${groupedKeyOf(key)} ${explainNoInstance(candidates)}`)
   }
@@ -158,7 +158,7 @@ export class Nacos {
     const { configs, configSnapshots } = this.#deps
     const key = { group: this.#groupOf(options), dataId }
     try {
-      const text = await this.#ask(`read ${dataId}`, configs, options.signal, (signal) => {
+      const text = await this.#call(`read ${dataId}`, configs, options.signal, (signal) => {
         return retryOnDisconnect(configs.link, signal, (connection) => connection.get(key, signal))
       })
       configSnapshots.save(key, text)
@@ -178,7 +178,7 @@ export class Nacos {
     const { configs } = this.#deps
     const key = { group: this.#groupOf(options), dataId }
     const { ifMd5, type, signal } = options
-    return this.#ask(`publish ${dataId}`, configs, signal, async (signal) => {
+    return this.#call(`publish ${dataId}`, configs, signal, async (signal) => {
       const connection = await configs.link.get(signal)
       return connection.publish(key, { content, type, ifMd5 }, signal)
     })
@@ -222,15 +222,15 @@ export class Nacos {
 
   async #close(): Promise<void> {
     const { naming, registrations, subscriptions, configs, watched, snapshots } = this.#deps
-    this.#over.abort(new NacosError('CLOSED', 'the client is closed'))
-    this.#leave()
+    this.#closeController.abort(new NacosError('CLOSED', 'the client is closed'))
+    this.#untrack()
     subscriptions.close()
     watched.close()
-    const release = this.#world.hold()
+    const release = this.#runtime.hold()
     await naming.limits.run((signal) => registrations.removeAll(signal)).catch(() => undefined)
     naming.link.close()
     configs.link.close()
-    for (const registration of this.#holds.keys()) this.#release(registration)
+    for (const registration of this.#keepAlives.keys()) this.#release(registration)
     await snapshots.flush()
     release()
   }
@@ -239,17 +239,17 @@ export class Nacos {
    * Runs one client call with the request timeout, and reports it on the diagnostics channel.
    * Prevents the Node process from exiting until the call ends.
    */
-  async #ask<T, C extends NamingConnection | ConfigConnection>(
+  async #call<T, C extends NamingConnection | ConfigConnection>(
     operation: string,
     { link, limits }: ClientChannel<C>,
     signal: AbortSignal | undefined,
     run: (signal: AbortSignal) => Promise<T>,
   ): Promise<T> {
-    const release = this.#world.hold()
-    const startedAt = this.#world.now()
+    const release = this.#runtime.hold()
+    const startedAt = this.#runtime.now()
     let failure: unknown
     try {
-      return await limits.run(run, this.#over.signal, signal)
+      return await limits.run(run, this.#closeController.signal, signal)
     } catch (error) {
       failure = error
       throw error
@@ -258,7 +258,7 @@ export class Nacos {
       this.#deps.diagnostics.request(
         operation,
         link.state.server,
-        this.#world.now() - startedAt,
+        this.#runtime.now() - startedAt,
         failure,
       )
     }
@@ -269,11 +269,11 @@ export class Nacos {
     start: (iterator: LatestValueIterator<T>) => () => void,
   ): LatestValueIterator<T> {
     return new LatestValueIterator<T>(signal, (iterator) => {
-      if (this.#over.signal.aborted) {
-        iterator.fail(this.#over.signal.reason)
+      if (this.#closeController.signal.aborted) {
+        iterator.fail(this.#closeController.signal.reason)
         return () => undefined
       }
-      const release = this.#world.hold()
+      const release = this.#runtime.hold()
       const stop = start(iterator)
       return () => {
         stop()
@@ -283,8 +283,8 @@ export class Nacos {
   }
 
   #release(registration: InstanceToAdd): void {
-    this.#holds.get(registration)?.()
-    this.#holds.delete(registration)
+    this.#keepAlives.get(registration)?.()
+    this.#keepAlives.delete(registration)
   }
 
   #serviceOf(

@@ -17,7 +17,7 @@ interface Waiter {
 export interface RedoTaskDeps<C extends TransportConnection> {
   readonly link: Reconnector<C>
   readonly limits: RequestTimeout
-  readonly world: ClientRuntime
+  readonly runtime: ClientRuntime
   /**
    * Called when the server rejects a registration or subscription that it had accepted before. The
    * request will be retried.
@@ -129,12 +129,12 @@ export class RedoTask<C extends TransportConnection> {
   }
 
   #onRejected(error: Error, version: number): void {
-    const { world, onRetry } = this.#deps
+    const { runtime, onRetry } = this.#deps
     if (this.#closed.signal.aborted) return
     for (const waiter of this.#waiters) if (waiter.version <= version) waiter.reject(error)
     if (!this.#isRejected && this.wasConfirmed) onRetry(this.#operation, error)
     this.#isRejected = true
-    const delay = RETRY_DELAY_MS * (0.75 + 0.5 * world.random())
-    this.#cancelRetry = world.after(delay, () => void this.sync())
+    const delay = RETRY_DELAY_MS * (0.75 + 0.5 * runtime.random())
+    this.#cancelRetry = runtime.after(delay, () => void this.sync())
   }
 }

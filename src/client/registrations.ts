@@ -87,7 +87,7 @@ export class Registrations {
   addressOf(spec: InstanceToAdd, connection: NamingConnection): string {
     const local = connection.localAddress.replace(/^::ffff:/, '')
     if (spec.ip !== undefined) return spec.ip
-    return LOOPBACK.test(local) ? (this.#deps.world.address() ?? local) : local
+    return LOOPBACK.test(local) ? (this.#deps.runtime.address() ?? local) : local
   }
 
   #instanceOf(spec: InstanceToAdd, connection: NamingConnection): Instance {

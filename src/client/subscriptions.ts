@@ -66,7 +66,7 @@ export class ClientSubscriptions {
 
   /** Subscribes to all services again on a new connection. */
   async redoAll(): Promise<void> {
-    const now = this.#deps.world.now()
+    const now = this.#deps.runtime.now()
     const all = [...this.#byKey.values()]
     for (const { cache } of all) cache.onReconnect(now)
     await Promise.all(all.map(({ task }) => task.sync()))
@@ -74,7 +74,7 @@ export class ClientSubscriptions {
 
   /** Freezes the cached lists when the connection is lost. */
   onDisconnect(): void {
-    const now = this.#deps.world.now()
+    const now = this.#deps.runtime.now()
     for (const { cache, cancelTimer: cancel } of this.#byKey.values()) {
       cancel()
       cache.onDisconnect(now)
@@ -94,7 +94,7 @@ export class ClientSubscriptions {
     const subscription = this.#subscribe(service)
     await subscription.firstList
     signal.throwIfAborted()
-    return subscription.cache.usable(this.#deps.world.now())
+    return subscription.cache.usable(this.#deps.runtime.now())
   }
 
   /**
@@ -103,7 +103,7 @@ export class ClientSubscriptions {
   usableNow(service: ServiceKey): readonly Instance[] | undefined {
     const subscription = this.#byKey.get(groupedKeyOf(service))
     if (subscription === undefined || subscription.firstList !== undefined) return undefined
-    const now = this.#deps.world.now()
+    const now = this.#deps.runtime.now()
     subscription.usedAt = now
     return subscription.cache.usable(now)
   }
@@ -124,7 +124,7 @@ export class ClientSubscriptions {
     subscription.firstList?.catch((error: unknown) => iterator.fail(error))
     return () => {
       subscription.watchers.delete(watcher)
-      subscription.usedAt = this.#deps.world.now()
+      subscription.usedAt = this.#deps.runtime.now()
     }
   }
 
@@ -136,7 +136,7 @@ export class ClientSubscriptions {
   }
 
   #subscribe(service: ServiceKey): Subscription {
-    const now = this.#deps.world.now()
+    const now = this.#deps.runtime.now()
     const existing = this.#byKey.get(groupedKeyOf(service))
     if (existing !== undefined) {
       existing.usedAt = now
@@ -161,9 +161,9 @@ export class ClientSubscriptions {
   }
 
   #begin(subscription: Subscription): void {
-    const { limits, world, recall } = this.#deps
+    const { limits, runtime, recall } = this.#deps
     const restored = Promise.withResolvers<void>()
-    const cancel = world.after(recall.afterMs, () => {
+    const cancel = runtime.after(recall.afterMs, () => {
       if (recall.run(subscription.service)) restored.resolve()
     })
     const confirmed = limits
@@ -189,10 +189,10 @@ export class ClientSubscriptions {
    * confirming its registration.
    */
   #awaitNonEmpty(subscription: Subscription): Promise<void> | undefined {
-    const { world } = this.#deps
-    if (subscription.cache.usable(world.now()).length > 0) return undefined
+    const { runtime } = this.#deps
+    if (subscription.cache.usable(runtime.now()).length > 0) return undefined
     return new Promise((resolve) => {
-      const cancel = world.after(EMPTY_WAIT_MS, resolve)
+      const cancel = runtime.after(EMPTY_WAIT_MS, resolve)
       subscription.onNonEmpty = () => {
         cancel()
         resolve()
@@ -225,8 +225,8 @@ export class ClientSubscriptions {
 
   /** Pushes the current list to each watcher for which it has changed. */
   #notifyWatchers(subscription: Subscription): void {
-    const { world } = this.#deps
-    const now = world.now()
+    const { runtime } = this.#deps
+    const now = runtime.now()
     const list = subscription.cache.list(now)
     if (list === undefined) return
     for (const watcher of subscription.watchers) {
@@ -240,6 +240,6 @@ export class ClientSubscriptions {
     const until = subscription.cache.graceEndsAt(now)
     subscription.cancelTimer()
     if (until === undefined) return
-    subscription.cancelTimer = world.after(until - now, () => this.#notifyWatchers(subscription))
+    subscription.cancelTimer = runtime.after(until - now, () => this.#notifyWatchers(subscription))
   }
 }

@@ -140,7 +140,7 @@ export class WatchedConfigs {
     }
     // Delay, so that a server that always reports a change does not cause a busy loop.
     if (isNew) listen()
-    else this.#deps.world.after(RELISTEN_DELAY_MS, listen)
+    else this.#deps.runtime.after(RELISTEN_DELAY_MS, listen)
   }
 
   async #send(connection: ConfigConnection, signal: AbortSignal): Promise<void> {

@@ -15,23 +15,23 @@ interface Listing {
   list(): Promise<{ readonly clients: readonly unknown[]; readonly isWhole: boolean }>
 }
 
-function ofService(inquiries: ClusterQueries, addresses: readonly string[]): Listing {
+function ofService(queries: ClusterQueries, addresses: readonly string[]): Listing {
   const clients = addresses.map((ip) => {
     return { client: { id: '', ip, port: 1, agent: '', app: '' }, since: 1 }
   })
   const views = new ServiceClientsView({
     subscriptions: { subscribersOf: () => clients },
-    inquiries,
+    queries,
   })
   return { list: async () => await views.list(toRead(ref('orders'))) }
 }
 
-function ofConfig(inquiries: ClusterQueries, addresses: readonly string[]): Listing {
+function ofConfig(queries: ClusterQueries, addresses: readonly string[]): Listing {
   const holders = addresses.map((address) => {
     return { address, program: '', md5: '', isCurrent: true, requestedAt: 1 }
   })
   const configs = { watches: { listenersAt: () => holders } }
-  const views = new ConfigClientsView({ configs, connections: { clients: new Map() }, inquiries })
+  const views = new ConfigClientsView({ configs, connections: { clients: new Map() }, queries })
   return { list: async () => await views.list(toReadConfig(refOf('a'))) }
 }
 

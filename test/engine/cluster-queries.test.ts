@@ -30,11 +30,11 @@ function cluster(silent: ReadonlySet<string> = new Set()) {
         return { [Symbol.dispose]: () => undefined }
       },
     }
-    const inquiries = new ClusterQueries(peers, { clock, telemetry })
-    inquiries.handle('who', (question) => `${self} hears ${question}`)
+    const queries = new ClusterQueries(peers, { clock, telemetry })
+    queries.handle('who', (question) => `${self} hears ${question}`)
     const others: number[] = []
-    inquiries.listen((_, bytes) => void others.push(bytes.length))
-    return { inquiries, others }
+    queries.listen((_, bytes) => void others.push(bytes.length))
+    return { queries, others }
   })
   return { clock, members, hearers: listeners, events }
 }
@@ -42,27 +42,27 @@ function cluster(silent: ReadonlySet<string> = new Set()) {
 test('all peers reply to a query, and Distro does not receive it', async () => {
   const { members } = cluster()
   const [first] = members
-  expect(await first?.inquiries.query('who', 'is there')).toEqual({
+  expect(await first?.queries.query('who', 'is there')).toEqual({
     answers: ['b hears is there', 'c hears is there'],
     silent: [],
   })
-  first?.inquiries.send(parseMemberName('b'), new Uint8Array([1, 2, 3]))
+  first?.queries.send(parseMemberName('b'), new Uint8Array([1, 2, 3]))
   expect(members.map(({ others }) => others)).toEqual([[], [3], []])
 })
 
 test('a reply may be longer than one message', async () => {
   const { members } = cluster()
   const long = `x${'\u{1F600}'.repeat(1_000_000)}`
-  members[1]?.inquiries.handle('all', () => long)
-  members[2]?.inquiries.handle('all', async () => 'short')
-  const { answers, silent } = (await members[0]?.inquiries.query('all', '')) ?? {}
+  members[1]?.queries.handle('all', () => long)
+  members[2]?.queries.handle('all', async () => 'short')
+  const { answers, silent } = (await members[0]?.queries.query('all', '')) ?? {}
   expect(silent).toEqual([])
   expect(answers?.map((reply) => reply === long || reply)).toEqual([true, 'short'])
 })
 
 test('waits at most one second for an unresponsive member', async () => {
   const { clock, members } = cluster(new Set(['c']))
-  const pending = members[0]?.inquiries.query('who', 'is there')
+  const pending = members[0]?.queries.query('who', 'is there')
   clock.pass(1_000)
   expect(await pending).toEqual({ answers: ['b hears is there'], silent: ['c'] })
 })
@@ -75,10 +75,10 @@ test('a malformed query is logged and ignored', () => {
 
 test('pending queries are bounded per topic and do not block other topics', async () => {
   const { clock, members } = cluster(new Set(['c']))
-  const query = async (topic: string) => await members[0]?.inquiries.query(topic, 'is there')
+  const query = async (topic: string) => await members[0]?.queries.query(topic, 'is there')
   const many = Array.from({ length: 100 }, () => query('who'))
   await expect(query('who')).rejects.toThrow('too many questions')
-  members[1]?.inquiries.handle('other', () => 'yes')
+  members[1]?.queries.handle('other', () => 'yes')
   const other = query('other')
   clock.pass(1_000)
   expect(await other).toEqual({ answers: ['yes'], silent: ['c'] })

@@ -16,7 +16,7 @@ function join(
   steps: readonly (DnsStep | null)[],
 ): DnsSeries {
   const history = { steps, lastAt: wire.clock.now() }
-  return new DnsSeries({ inquiries: wire.join(self), clock: wire.clock, history })
+  return new DnsSeries({ queries: wire.join(self), clock: wire.clock, history })
 }
 
 test('sums the latest steps of all members and skips missing values', async () => {

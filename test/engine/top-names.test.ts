@@ -16,7 +16,7 @@ function join(
 ): TopNamesView {
   const names = Object.entries(counts).map(([name, count]) => ({ name, count }))
   const count = () => ({ seconds, names })
-  return new TopNamesView({ inquiries: wire.join(self), clock: wire.clock, count })
+  return new TopNamesView({ queries: wire.join(self), clock: wire.clock, count })
 }
 
 test('sums query rates by name over all members, each using its own time window', async () => {

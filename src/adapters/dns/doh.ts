@@ -15,7 +15,11 @@ import { ConnectionLimits } from './connection-limits.ts'
 import { DohBodies } from './doh-bodies.ts'
 import { DohConnections, DOH_REQUESTS_MAX, type DohExchange } from './doh-connections.ts'
 import { listenOn } from './listen.ts'
-import { disableTlsRenegotiation, serverTlsOptions, type TlsIdentity } from '../tls/tls-identity.ts'
+import {
+  disableTlsRenegotiation,
+  serverTlsOptions,
+  type TlsIdentity,
+} from '../tls/server-options.ts'
 import type { TcpSettings } from './worker-data.ts'
 
 const PATH = '/dns-query'

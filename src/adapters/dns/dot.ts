@@ -2,7 +2,11 @@ import type { Server } from 'node:net'
 import { createServer, type Server as TlsServer } from 'node:tls'
 import { DnsTcpServer, type ConnectionHandlers } from './tcp.ts'
 import type { DnsTcpDeps } from './tcp-deps.ts'
-import { disableTlsRenegotiation, serverTlsOptions, type TlsIdentity } from '../tls/tls-identity.ts'
+import {
+  disableTlsRenegotiation,
+  serverTlsOptions,
+  type TlsIdentity,
+} from '../tls/server-options.ts'
 
 /** DNS-over-TLS server (RFC 7858), with the framing and limits of the TCP server. */
 export class DotServer extends DnsTcpServer {

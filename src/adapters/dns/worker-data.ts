@@ -3,7 +3,7 @@ import type { RrlSettings } from '../../core/dns/rrl/rrl-policy.ts'
 import type { TransferAccess } from '../../core/dns/transfer/access.ts'
 import type { WorkerForwardSettings, UpstreamLoopEvent } from './forward/worker-settings.ts'
 import type { ForwardStatusRequest, ForwardStatusReply } from './forward/worker-messages.ts'
-import type { TlsIdentity } from '../tls/tls-identity.ts'
+import type { TlsIdentity } from '../tls/server-options.ts'
 import type { FromTransferProxy, ToTransferProxy } from './transfer/worker-messages.ts'
 
 /** Startup data of a DNS worker. Must be structured-cloneable. */

@@ -15,7 +15,7 @@ import { ForwardStatusRequests } from './forward/status-requests.ts'
 import type { ForwardState } from './forward/worker-messages.ts'
 import { QueryLog } from './query-log.ts'
 import { probePort, probeTcpPort } from './port-check.ts'
-import type { TlsIdentity } from '../tls/tls-identity.ts'
+import type { TlsIdentity } from '../tls/server-options.ts'
 import type { FromTransferProxy } from './transfer/worker-messages.ts'
 import type { TransferThread } from './transfer/transfer-thread.ts'
 import { UnboundAddresses } from './unbound-addresses.ts'
@@ -82,7 +82,7 @@ export class DnsWorkerPool {
   #addresses: readonly string[]
   #ports: DnsPorts
   readonly #unbound: UnboundAddresses
-  readonly #inquiries = new ForwardStatusRequests()
+  readonly #forwardRequests = new ForwardStatusRequests()
   #rescan: NodeJS.Timeout | undefined
   readonly #queryLog: QueryLog | undefined
   /** Each worker's UDP sockets, which outlive the worker. */
@@ -166,14 +166,17 @@ export class DnsWorkerPool {
     const [first] = this.#running.values()
     const reply =
       first &&
-      this.#inquiries.request((message) => this.#send(first.worker, message), { packet, client })
+      this.#forwardRequests.request((message) => this.#send(first.worker, message), {
+        packet,
+        client,
+      })
     return (await reply)?.answer
   }
 
   /** Returns each worker's view of its upstream servers. */
   async forwardStates(): Promise<readonly ForwardState[]> {
     const replies = Array.from(this.#running.values(), ({ worker }) => {
-      return this.#inquiries.request((message) => this.#send(worker, message))
+      return this.#forwardRequests.request((message) => this.#send(worker, message))
     })
     return (await Promise.all(replies)).map(({ state }) => state)
   }
@@ -253,7 +256,7 @@ export class DnsWorkerPool {
       else if (message.kind === 'sockets') this.#sockets.set(index, message.sockets)
       else if (message.kind === 'realtime_refused') this.#reportRealtimeDenied(index, message.code)
       else if (message.kind === 'upstream_loop') this.#reportLoop(index, message)
-      else if (message.kind === 'forward_news') this.#inquiries.onReply(message)
+      else if (message.kind === 'forward_news') this.#forwardRequests.onReply(message)
       else if (message.kind !== 'stopped') this.#relayTransfer(running, message)
     })
     worker.on('exit', () => listening.reject(new CairnError('internal', 'a DNS worker ended')))

@@ -4,7 +4,11 @@ import { createServer, type Server as TlsServer } from 'node:tls'
 import { ConnectionsByClient } from '../../kernel/connections-by-client.ts'
 import { clientNetworkOf } from '../../kernel/ip.ts'
 import { detectTls } from '../tls/tls-sniffer.ts'
-import { disableTlsRenegotiation, serverTlsOptions, type TlsIdentity } from '../tls/tls-identity.ts'
+import {
+  disableTlsRenegotiation,
+  serverTlsOptions,
+  type TlsIdentity,
+} from '../tls/server-options.ts'
 
 /** Time allowed for a new connection to finish the TLS handshake or start sending plain HTTP. */
 const SETUP_MS = 10_000

@@ -3,7 +3,7 @@ import { statSync } from 'node:fs'
 import { systemErrorCode, invalid, errorMessage } from '../../kernel/errors.ts'
 import type { Telemetry } from '../../engine/ports.ts'
 import { expiryTime, readKeyPair, type CertificateExpiries, type KeyPair } from './pem-files.ts'
-import type { TlsIdentity } from './tls-identity.ts'
+import type { TlsIdentity } from './server-options.ts'
 
 /**
  * Polling interval for certificate files. They are not watched, because renewal replaces the files

@@ -75,7 +75,7 @@ export function mergeRecord(
   if (!isNewerVersion(sent, last)) {
     return { isHeartbeat: stage !== GONE && last?.stage === stage && sharesLiveness(sent, last) }
   }
-  const record = { name, ref, key, at, by, stage, holder, heardAt: context.now - ageMs }
+  const record = { name, ref, key, at, by, stage, holder, lastSeenAt: context.now - ageMs }
   const fromPeer = { ref, origin: 'member' } as const
   const isElsewhere = before !== undefined && hasClientMoved(last, holder)
   if (stage === GONE) {
@@ -134,12 +134,12 @@ function correctClosedConnection(
   const { ref, key } = ended
   const fromPeer = { ref, origin: 'member' } as const
   const isClosed = last?.stage === CLOSED && isHeldBy(last.holder, self)
-  const record: ReplicaRecord = { ...ended, stage: isClosed ? CLOSED : GONE, heardAt: now }
+  const record: ReplicaRecord = { ...ended, stage: isClosed ? CLOSED : GONE, lastSeenAt: now }
   if (!isClosed) {
     const change = { ...fromPeer, kind: 'instance_removed', key, reason: 'deregistered' } as const
     return { record, change, send: 'record' }
   }
-  const disconnected = { after: { ...after, healthy: false }, ageMs: now - ended.heardAt }
+  const disconnected = { after: { ...after, healthy: false }, ageMs: now - ended.lastSeenAt }
   const change = {
     ...fromPeer,
     ...disconnected,

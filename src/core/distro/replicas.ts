@@ -14,7 +14,7 @@ export interface ReplicaRecord extends RecordVersion {
    * Local time of the instance's last heartbeat, as known when this version of the record was
    * stored.
    */
-  readonly heardAt: number
+  readonly lastSeenAt: number
   /** Set only if the instance was deregistered: the timestamp of its last version before that. */
   readonly ended?: number | undefined
 }
@@ -124,7 +124,7 @@ export class Replicas {
     // Scans all tombstones, because those loaded from peers or disk are not in time order.
     const expired = this.#tombstones
       .values()
-      .filter(({ heardAt }) => heardAt < cutoff)
+      .filter(({ lastSeenAt }) => lastSeenAt < cutoff)
       .toArray()
     for (const { name } of expired) this.delete(name)
     return expired

@@ -53,7 +53,7 @@ export function healthCheckOf(
 
 /** Returns a health check's timeout in ms. */
 export function checkTimeoutMs({ checker }: HealthCheck): number {
-  return checkerTraits(checker).patienceMs
+  return checkerTraits(checker).timeoutMs
 }
 
 /**

@@ -33,7 +33,7 @@ export class RecordAges {
    */
   ageOf(replica: ReplicaRecord): number {
     const { clock, health } = this.#deps
-    if (replica.stage === GONE) return clock.now() - replica.heardAt
+    if (replica.stage === GONE) return clock.now() - replica.lastSeenAt
     const idleMs = health.timeSinceHeartbeat(replica.ref, replica.key) ?? 0
     return Math.max(0, Math.min(idleMs, this.holderAgeOf(replica)))
   }

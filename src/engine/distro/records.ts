@@ -97,7 +97,7 @@ export class DistroRecords {
       key,
       ...version,
       holder,
-      heardAt: clock.now(),
+      lastSeenAt: clock.now(),
       ended,
     }
     this.#put(replica)
@@ -237,7 +237,7 @@ export class DistroRecords {
       const { ref, after } = change
       const existing = this.find(ref, after.key)
       if (existing === undefined) this.write(ref, after.key, after)
-      return { ...change, ageMs: existing === undefined ? 0 : clock.now() - existing.heardAt }
+      return { ...change, ageMs: existing === undefined ? 0 : clock.now() - existing.lastSeenAt }
     })
   }
 
@@ -331,7 +331,7 @@ export class DistroRecords {
   }
 
   #advance(replica: ReplicaRecord, stage: RecordStage): void {
-    this.#put({ ...replica, stage, heardAt: this.#deps.clock.now() })
+    this.#put({ ...replica, stage, lastSeenAt: this.#deps.clock.now() })
     this.#onChanged(replica.name)
   }
 
@@ -339,7 +339,7 @@ export class DistroRecords {
     const { clock, copy } = this.#deps
     const dropped = this.replicas.put(replica)
     if (dropped !== undefined) copy.put(recordVersionKey(dropped), undefined)
-    const lastSeenAt = clock.wall() - (clock.now() - replica.heardAt)
+    const lastSeenAt = clock.wall() - (clock.now() - replica.lastSeenAt)
     copy.put(recordVersionKey(replica), () => encodeRecordVersion(replica, lastSeenAt))
   }
 }

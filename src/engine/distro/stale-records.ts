@@ -70,7 +70,7 @@ export class StaleRecords {
   markOld(recentMs: number): void {
     const cutoff = this.#deps.clock.now() - STALE_RECORD_MS
     for (const replica of this.#replicas.all()) {
-      const isOld = replica.stage !== GONE && replica.heardAt < cutoff
+      const isOld = replica.stage !== GONE && replica.lastSeenAt < cutoff
       if (isOld && this.#ages.ageOf(replica) >= recentMs) this.#local.add(replica.name)
     }
   }

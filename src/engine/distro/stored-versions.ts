@@ -44,7 +44,7 @@ export function readReplica(
     const { ref, key } = readInstanceKey(path)
     const { version, holder, lastSeenAt } = readVersion(value)
     const lastSeen = clock.now() - Math.max(0, clock.wall() - lastSeenAt)
-    return { name: recordIdOf(ref, key), ref, key, ...version, holder, heardAt: lastSeen }
+    return { name: recordIdOf(ref, key), ref, key, ...version, holder, lastSeenAt: lastSeen }
   } catch {
     return undefined
   }

@@ -13,7 +13,7 @@ export interface AggregatedReplies<Value> {
 
 export interface ClusterAggregatorDeps {
   /** Sends queries to the other members. Undefined in standalone mode. */
-  readonly inquiries: ClusterQueries | undefined
+  readonly queries: ClusterQueries | undefined
   readonly clock: Pick<EngineClock, 'now'>
 }
 
@@ -37,7 +37,7 @@ export class ClusterAggregator<Value> {
     this.#deps = deps
     this.#local = local
     this.#parse = parse
-    deps.inquiries?.handle(topic, () => JSON.stringify(local()))
+    deps.queries?.handle(topic, () => JSON.stringify(local()))
   }
 
   async collect(): Promise<AggregatedReplies<Value>> {
@@ -50,7 +50,7 @@ export class ClusterAggregator<Value> {
     const now = this.#deps.clock.now()
     if (now - this.#queriedAt >= CACHE_TTL_MS) {
       this.#queriedAt = now
-      this.#replies = this.#deps.inquiries?.query(this.#topic, '')
+      this.#replies = this.#deps.queries?.query(this.#topic, '')
     }
     return this.#replies
   }

@@ -33,7 +33,7 @@ interface Deps {
   readonly configs: { readonly watches: Pick<ConfigListeners, 'listenersAt'> }
   readonly connections: Pick<ClientConnections, 'clients'>
   /** Sends queries to the other members. Undefined in standalone mode. */
-  readonly inquiries: ClusterQueries | undefined
+  readonly queries: ClusterQueries | undefined
 }
 
 /** Lists the clients of a config across all members, with the version that each client holds. */
@@ -42,13 +42,13 @@ export class ConfigClientsView {
 
   constructor(deps: Deps) {
     this.#deps = deps
-    const { inquiries } = deps
-    inquiries?.handle(TOPIC, (path) => JSON.stringify(this.#localClients(path)))
+    const { queries } = deps
+    queries?.handle(TOPIC, (path) => JSON.stringify(this.#localClients(path)))
   }
 
   async list({ action }: Grant<ReadConfig>): Promise<ClientList<ConfigClient>> {
     const path = configPath(action.config)
-    const others = await this.#deps.inquiries?.query(TOPIC, path)
+    const others = await this.#deps.queries?.query(TOPIC, path)
     return mergeClientLists(this.#localClients(path), others, parseClients)
   }
 

@@ -78,7 +78,7 @@ interface Deps {
   readonly historyWriter: HistoryWriter | undefined
   readonly clock: Pick<EngineClock, 'after'>
   /** Sends queries to the other members. Undefined in standalone mode. */
-  readonly inquiries: ClusterQueries | undefined
+  readonly queries: ClusterQueries | undefined
 }
 
 /** Queries the history of all members for past changes and past DNS answers. */
@@ -87,7 +87,7 @@ export class ClusterHistory implements Disposable {
 
   constructor(deps: Deps) {
     this.#deps = deps
-    deps.inquiries?.handle(TOPIC, (text) => this.#onPeerQuery(text))
+    deps.queries?.handle(TOPIC, (text) => this.#onPeerQuery(text))
   }
 
   /** Returns the state of a service and each of its instances at a past time. */
@@ -139,7 +139,7 @@ export class ClusterHistory implements Disposable {
     isVisible: (change: HistoryRecord) => boolean,
   ): Promise<HistoryPage> {
     const { at, skip } = until
-    const marginMs = this.#deps.inquiries === undefined ? 0 : SAME_CHANGE_WINDOW_MS
+    const marginMs = this.#deps.queries === undefined ? 0 : SAME_CHANGE_WINDOW_MS
     const bounds = { until: at, limit: limit + skip, marginMs }
     const { said, silent } = await this.#queryAll({ about: 'changes', ...filter, ...bounds })
     const lists: MemberResult<ChangeList>[] = []
@@ -169,13 +169,13 @@ export class ClusterHistory implements Disposable {
     readonly said: readonly MemberResult<HistoryResult>[]
     readonly silent: readonly MemberName[]
   }> {
-    const { inquiries } = this.#deps
+    const { queries } = this.#deps
     const [own, others] = await Promise.all([
       this.#queryLocal(query),
-      inquiries?.query(TOPIC, encodeHistoryQuery(query)),
+      queries?.query(TOPIC, encodeHistoryQuery(query)),
     ])
     const replies = others?.answers.flatMap(parseReply) ?? []
-    const member = inquiries?.self ?? ''
+    const member = queries?.self ?? ''
     return { said: [{ member, what: own }, ...replies], silent: others?.silent ?? [] }
   }
 
@@ -190,7 +190,7 @@ export class ClusterHistory implements Disposable {
 
   /** Handles a peer's history query. On error, the reply contains only the member name. */
   async #onPeerQuery(text: string): Promise<string> {
-    const member = this.#deps.inquiries?.self ?? ''
+    const member = this.#deps.queries?.self ?? ''
     try {
       return `${member} ${encodeHistoryResult(await this.#queryLocal(decodeHistoryQuery(text)))}`
     } catch {

@@ -27,7 +27,7 @@ export interface ServiceClient {
 interface Deps {
   readonly subscriptions: Pick<ServiceSubscriptions, 'subscribersOf'>
   /** Sends queries to the other members. Undefined in standalone mode. */
-  readonly inquiries: ClusterQueries | undefined
+  readonly queries: ClusterQueries | undefined
 }
 
 /** Lists the subscribers of a service across all members. */
@@ -36,13 +36,13 @@ export class ServiceClientsView {
 
   constructor(deps: Deps) {
     this.#deps = deps
-    deps.inquiries?.handle(TOPIC, (query) => JSON.stringify(this.#localClients(parseRef(query))))
+    deps.queries?.handle(TOPIC, (query) => JSON.stringify(this.#localClients(parseRef(query))))
   }
 
   async list({ action }: Grant<ReadService>): Promise<ClientList<ServiceClient>> {
     const ref = action.service
     const query = JSON.stringify([ref.namespace, ref.group, ref.name])
-    const others = await this.#deps.inquiries?.query(TOPIC, query)
+    const others = await this.#deps.queries?.query(TOPIC, query)
     const { clients: all, isWhole } = mergeClientLists(
       this.#localClients(ref),
       others,

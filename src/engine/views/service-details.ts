@@ -30,7 +30,7 @@ export interface InstanceView {
    */
   readonly refused?: DenialReason | undefined
   /** Wall-clock time of the instance's last heartbeat. */
-  readonly heardAt: number | undefined
+  readonly lastSeenAt: number | undefined
   readonly removedAt: number | undefined
   /** The instance's share of DNS answers, from 0 to 1. */
   readonly share: number
@@ -112,10 +112,9 @@ export class ServiceDetails {
     const { health, probes, clock } = this.#deps
     const reason = stateReasonOf(instance, clock.wall())
     const probe = reason === 'failed_check' ? probes.find(grant, instance.key) : undefined
-    const { lastSeenAt: heardAt, removedAt } =
-      health.leaseStatusOf(grant.action.service, instance) ?? {}
+    const { lastSeenAt, removedAt } = health.leaseStatusOf(grant.action.service, instance) ?? {}
     const error = probe?.results.find((result) => result.error !== '')?.error
-    return { instance, state: instanceStateOf(instance), reason, error, heardAt, removedAt }
+    return { instance, state: instanceStateOf(instance), reason, error, lastSeenAt, removedAt }
   }
 }
 

@@ -85,14 +85,13 @@ export function createViews(
   const now = createCausalClock(ports.clock, sources.cluster)
   const writerDeps = { ...ports, ...sources, now, failOpen }
   const historyWriter = history && new HistoryWriter({ ...writerDeps, history })
-  const inquiries = sources.cluster?.queries
+  const queries = sources.cluster?.queries
   const notifier = webhooks && new WebhookNotifier({ ...ports, ...sources, webhooks })
   const hookAdmin =
-    notifier &&
-    new WebhookAdmin({ ...ports, ...sources, queries: inquiries, webhooks, notifier, networks })
+    notifier && new WebhookAdmin({ ...ports, ...sources, queries, webhooks, notifier, networks })
   if (hookAdmin !== undefined) sources.durable.addConsumer(hookAdmin)
   const writers = { historyWriter, notifier }
-  const deps = { ...ports, ...sources, inquiries, ...writers }
+  const deps = { ...ports, ...sources, queries, ...writers }
   const recentChanges = new RecentChangeLog(deps)
   const serviceViews = new ServiceViews(deps)
   return {

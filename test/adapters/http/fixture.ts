@@ -276,7 +276,7 @@ export class HttpFixture implements AsyncDisposable {
       }),
       series: (grant, minutes) => {
         const history = { steps: this.dnsSteps, lastAt: 0 }
-        const parts = { inquiries: undefined, clock: this.clock, history }
+        const parts = { queries: undefined, clock: this.clock, history }
         return new DnsSeries(parts).read(grant, minutes)
       },
       dns: () => ({ zone: 'nacos', address: '127.0.0.1', port: 5300 }),

@@ -120,7 +120,7 @@ test.each<readonly [string, Case, string]>([
   const name = recordIdOf(ORDERS, BEATS.key)
   const identity = { name, ref: ORDERS, key: BEATS.key }
   const [knownAt, knownStage = OPEN, knownHolder] = testCase.known ?? []
-  const version = { by: OTHER, stage: knownStage, holder: knownHolder, heardAt: NOW }
+  const version = { by: OTHER, stage: knownStage, holder: knownHolder, lastSeenAt: NOW }
   const record = knownAt === undefined ? undefined : { ...identity, ...version, at: knownAt }
   const known: LocalRecordState = { ...identity, record, instance: before, isRegisteredLocally }
   const isOpen = ({ connection }: Instance): boolean => connection === LOCAL.connection

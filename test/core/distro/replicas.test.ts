@@ -17,7 +17,7 @@ const REF = refOf(1)
 function replica(i: number, change: Partial<ReplicaRecord> = {}): ReplicaRecord {
   const key = parseInstanceKey(`10.0.0.${i}#80#DEFAULT#e`)
   const version = { at: 1, by: parseMemberName('a'), stage: OPEN } as const
-  const own = { name: recordIdOf(REF, key), ref: REF, key, holder: undefined, heardAt: 0 }
+  const own = { name: recordIdOf(REF, key), ref: REF, key, holder: undefined, lastSeenAt: 0 }
   return { ...own, ...version, ...change }
 }
 
@@ -90,16 +90,16 @@ test.each(DIGESTS)(
 
 test('tombstones are limited in number and age', () => {
   const replicas = new Replicas(2)
-  const put = (i: number) => replicas.put(replica(i, { stage: GONE, heardAt: i }))?.heardAt
+  const put = (i: number) => replicas.put(replica(i, { stage: GONE, lastSeenAt: i }))?.lastSeenAt
   expect([1, 2, 3, 4].map(put)).toEqual([undefined, undefined, 1, 2])
   replicas.put(replica(9))
   expect(replicas.tombstoneCount).toBe(2)
-  expect(replicas.expireTombstones(4).map(({ heardAt }) => heardAt)).toEqual([3])
+  expect(replicas.expireTombstones(4).map(({ lastSeenAt }) => lastSeenAt)).toEqual([3])
   expect(replicas.size).toBe(2)
 })
 
 test('an old tombstone that arrives late still expires on time', () => {
   const replicas = new Replicas(9)
-  for (const heardAt of [5, 2]) replicas.put(replica(heardAt, { stage: GONE, heardAt }))
-  expect(replicas.expireTombstones(4).map(({ heardAt }) => heardAt)).toEqual([2])
+  for (const lastSeenAt of [5, 2]) replicas.put(replica(lastSeenAt, { stage: GONE, lastSeenAt }))
+  expect(replicas.expireTombstones(4).map(({ lastSeenAt }) => lastSeenAt)).toEqual([2])
 })

@@ -95,7 +95,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: 'the silence of an instance on disk counts from the restart',
     seed: 109,
     file: RECORDS,
-    find: 'existing === undefined ? 0 : clock.now() - existing.heardAt',
+    find: 'existing === undefined ? 0 : clock.now() - existing.lastSeenAt',
     put: '0',
   },
   {

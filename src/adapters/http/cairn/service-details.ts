@@ -90,7 +90,7 @@ function instanceToJson(view: InstanceView): InstanceJson {
     error: view.error ?? null,
     refused: view.refused,
     since: isoDate(since),
-    heardAt: isoDateOrNull(view.heardAt),
+    heardAt: isoDateOrNull(view.lastSeenAt),
     removedAt: isoDateOrNull(view.removedAt),
     drain:
       drain === undefined

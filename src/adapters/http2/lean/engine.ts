@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net'
 import { createServer, type Server } from 'node:tls'
 import { detectTls } from '../../tls/tls-sniffer.ts'
-import { disableTlsRenegotiation } from '../../tls/tls-identity.ts'
+import { disableTlsRenegotiation } from '../../tls/server-options.ts'
 import { secureOptions, type Certificate } from '../certificate.ts'
 import { CloseQueue } from '../close-queue.ts'
 import type { Http2Transport, Http2Options } from '../transport.ts'

@@ -121,7 +121,7 @@ export class Http2RequestReader {
     if (to - from >= REFUND_BYTES_MIN) this.#floodGuard.refund()
     else if (to - from < USEFUL_BYTES_MIN && !isEnd) this.#floodGuard.charge()
     const stream = this.#sender.streams.get(id)
-    if (stream === undefined || stream.isHeard) {
+    if (stream === undefined || stream.isRemoteEnded) {
       this.#floodGuard.charge()
       if (!this.#sender.wasReset(id)) this.#sender.fail(id, STREAM_CLOSED)
       return
@@ -145,7 +145,7 @@ export class Http2RequestReader {
   forceAck(): void {
     const stream = this.#lastOpened
     this.#lastOpened = undefined
-    if (stream === undefined || stream.isHeard || stream.received > 0) return
+    if (stream === undefined || stream.isRemoteEnded || stream.received > 0) return
     if (this.#received > 0 && !this.#sender.hasOutput) this.#sendWindowUpdate()
   }
 
@@ -160,7 +160,7 @@ export class Http2RequestReader {
       if (isValid) this.#openStream(id, isEnd)
       else this.#rejectStream(id, PROTOCOL_ERROR)
     } else if (stream === undefined && sender.wasReset(id)) this.#floodGuard.charge()
-    else if (stream === undefined || stream.isHeard) {
+    else if (stream === undefined || stream.isRemoteEnded) {
       throw new Http2ConnectionError(STREAM_CLOSED, 'a stream that is over')
     } else if (isEnd && isValid) this.#onEndStream(stream)
     else sender.fail(id, PROTOCOL_ERROR)
@@ -195,8 +195,8 @@ export class Http2RequestReader {
     }
     if (stream.received === 0) this.#floodGuard.charge()
     else this.#floodGuard.refund()
-    stream.isHeard = true
-    if (stream.isSaid) this.#sender.close(stream)
+    stream.isRemoteEnded = true
+    if (stream.isLocalEnded) this.#sender.close(stream)
     else if (stream.last === undefined) stream.call?.end()
   }
 

@@ -111,14 +111,14 @@ export class Http2Sender {
   finish(stream: LeanStream): void {
     if (stream.last === undefined || stream.waiting !== undefined || this.#sink.isBlocked) return
     this.put(HEADERS, END_HEADERS | END_STREAM, stream.id, stream.last)
-    stream.isSaid = true
-    if (stream.isHeard) this.close(stream)
+    stream.isLocalEnded = true
+    if (stream.isRemoteEnded) this.close(stream)
   }
 
   reset(id: number, code: number): void {
     this.putNumber(RST_STREAM, id, code)
     const stream = this.streams.get(id)
-    if (stream?.isHeard !== true) this.#recordReset(id)
+    if (stream?.isRemoteEnded !== true) this.#recordReset(id)
     if (stream !== undefined) this.close(stream)
   }
 
@@ -137,7 +137,7 @@ export class Http2Sender {
   }
 
   credit(stream: LeanStream): void {
-    if (stream.credit < WINDOW_UPDATE_BYTES || stream.isPaused || stream.isHeard) return
+    if (stream.credit < WINDOW_UPDATE_BYTES || stream.isPaused || stream.isRemoteEnded) return
     this.putNumber(WINDOW_UPDATE, stream.id, stream.credit)
     stream.credit = 0
   }
@@ -162,7 +162,7 @@ export class Http2Sender {
       stream.waiting = undefined
       if (stream.last === undefined) stream.call?.drain?.()
     }
-    if (!stream.isSaid) this.finish(stream)
+    if (!stream.isLocalEnded) this.finish(stream)
   }
 
   close(stream: LeanStream): void {

@@ -22,11 +22,11 @@ export class LeanStream implements Http2Stream {
   call: StreamHandler | undefined
   isClosed = false
   /**
-   * True once the client has sent END_STREAM. (`isSaid` is the counterpart for the server's
+   * True once the client has sent END_STREAM. (`isLocalEnded` is the counterpart for the server's
    * END_STREAM.)
    */
-  isHeard = false
-  isSaid = false
+  isRemoteEnded = false
+  isLocalEnded = false
   hasHeaders = false
   isPaused = false
   /** The stream's send window, in bytes. */
@@ -61,7 +61,7 @@ export class LeanStream implements Http2Stream {
    * still has part of it queued.
    */
   get isPending(): boolean {
-    return !this.hasHeaders || (this.last !== undefined && !this.isSaid)
+    return !this.hasHeaders || (this.last !== undefined && !this.isLocalEnded)
   }
 
   sendHeaders(): void {

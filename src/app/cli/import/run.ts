@@ -57,10 +57,10 @@ const PARTIAL = 'The import is partial. Run the same command again to copy the r
  */
 export async function runImport(
   { from, isJson }: ImportArgs,
-  world: Pick<ClientCommandContext, 'url' | 'write' | 'waitForSignal'>,
+  context: Pick<ClientCommandContext, 'url' | 'write' | 'waitForSignal'>,
   progress: Progress,
 ): Promise<number> {
-  const { url, write } = world
+  const { url, write } = context
   const requests = new AbortController()
   const target = new NacosHttpSession(url, new URL(url).password, errorWithAdvice, requests.signal)
   const importer = new Importer(target, progress)
@@ -82,7 +82,7 @@ export async function runImport(
     await importer.addServer(await openNacos(session), namespaces, queryContent)
     if (includesUsers) await copyUsers(session, target, report)
   }
-  const interrupted = world.waitForSignal().then(() => {
+  const interrupted = context.waitForSignal().then(() => {
     throw new CairnError('unavailable', 'interrupted by a signal')
   })
   try {

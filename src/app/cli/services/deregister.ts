@@ -28,8 +28,11 @@ interface Registration {
 }
 
 /** Runs `cairn deregister`. Returns exit code 1 if the instance is still registered afterwards. */
-export async function deregister(args: ServiceArgs, world: ClientCommandContext): Promise<number> {
-  const { url, write, writeStderr } = world
+export async function deregister(
+  args: ServiceArgs,
+  context: ClientCommandContext,
+): Promise<number> {
+  const { url, write, writeStderr } = context
   const form = instanceParams(args)
   const kinds = selectKinds(args.flags.get('persistent'))
   const instance = describeInstance(form)

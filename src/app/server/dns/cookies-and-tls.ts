@@ -3,7 +3,7 @@ import { RATE_TABLE_BYTES } from '../../../core/dns/rrl/rate-limiter.ts'
 import { parseCookieSecret } from '../../../core/dns/cookie/cookies.ts'
 import type { DnsWorkerPoolOptions } from '../../../adapters/dns/worker-pool.ts'
 import { TlsFiles } from '../../../adapters/tls/tls-files.ts'
-import type { TlsIdentity } from '../../../adapters/tls/tls-identity.ts'
+import type { TlsIdentity } from '../../../adapters/tls/server-options.ts'
 import type { Telemetry } from '../../../engine/ports.ts'
 import type { Settings } from '../../settings/settings.ts'
 

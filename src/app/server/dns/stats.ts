@@ -28,7 +28,7 @@ interface DnsStatsDeps {
  */
 export function createDnsStats(deps: DnsStatsDeps): Pick<HttpDeps, 'series' | 'topNames'> {
   const { engine, clock, dns, explainer, history } = deps
-  const queryDeps = { inquiries: engine.cluster?.queries, clock }
+  const queryDeps = { queries: engine.cluster?.queries, clock }
   const series = new DnsSeries({ ...queryDeps, history })
   const topNames = new TopNamesView({ ...queryDeps, count: () => dns.topNames })
   return {

@@ -102,13 +102,11 @@ export class ZoneTable {
     const { views = [] } = settings
     const restricted = views.map(({ namespaces }, i) => {
       const view = createRestrictedView({ ...deps, writer: writer.forView(i + 1) })
-      return { namespaces, shelf: view }
+      return { namespaces, view }
     })
-    this.#views = [new DnsView({ ...deps, writer }), ...restricted.map(({ shelf: view }) => view)]
+    this.#views = [new DnsView({ ...deps, writer }), ...restricted.map(({ view }) => view)]
     this.#viewsByNamespace = new Map(
-      restricted.flatMap(({ namespaces, shelf: view }) =>
-        namespaces.map((id) => [id, view] as const),
-      ),
+      restricted.flatMap(({ namespaces, view }) => namespaces.map((id) => [id, view] as const)),
     )
     // Never treat `ns` as an alias in this case, so that answers do not reveal whether the
     // restricted namespace exists.

@@ -1,6 +1,6 @@
 import { concatNames, parseName } from '../name.ts'
 import { CLASS, RCODE, TYPE } from '../protocol.ts'
-import { encodeTxtStrings } from '../records/strings.ts'
+import { encodeTxtStrings } from '../records/txt-rdata.ts'
 import { EntryBuilder, type CacheEntry } from './cache-entry.ts'
 import type { ForwardQuestion } from './question.ts'
 

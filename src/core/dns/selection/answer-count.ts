@@ -19,7 +19,7 @@ export const COUNT_CAUSES = [
   'same_network',
   'up_to_8',
 ] as const
-const CAUSE = { ASKED: 0, SETTING: 1, ONLY_ONE: 2, WEIGHTS: 3, NETWORK: 4, MANY: 5 } as const
+const CAUSE = { REQUESTED: 0, SETTING: 1, ONLY_ONE: 2, WEIGHTS: 3, NETWORK: 4, MANY: 5 } as const
 
 /**
  * Decides how many address records an answer contains. Returning one weighted random address makes
@@ -30,7 +30,7 @@ export class AnswerCount {
   /** True if the last decision was to return all addresses. */
   isAll = false
   /** The reason for the last decision, as an index into `COUNT_CAUSES`. */
-  cause: number = CAUSE.ASKED
+  cause: number = CAUSE.REQUESTED
   readonly #table: DataView
   readonly #client: DnsClient
   readonly #selectors: Selectors
@@ -60,7 +60,7 @@ export class AnswerCount {
       requested === 0 ? this.#table.getInt32(block + SERVICE.ANSWERS, true) : requested
     this.isAll = answers < 0
     if (answers !== 0) {
-      this.cause = requested === 0 ? CAUSE.SETTING : CAUSE.ASKED
+      this.cause = requested === 0 ? CAUSE.SETTING : CAUSE.REQUESTED
       return answers < 0 ? size : Math.min(answers, size)
     }
     const uneven = octets === 4 ? SECTION_FLAG.A_UNEQUAL : SECTION_FLAG.AAAA_UNEQUAL

@@ -22,7 +22,7 @@ export interface CheckerKind<Checker> {
    */
   keep?(input: Checker, existing: Checker): Partial<Checker>
   /** Timeout of one health check in ms. */
-  readonly patienceMs: number
+  readonly timeoutMs: number
   /** Whether checks use the cluster's check port, or always the instance's own port. */
   readonly port: 'cluster' | 'instance'
 }

@@ -20,7 +20,7 @@ interface Plain<Type> {
 function plain<Type extends string>(type: Type): CheckerKind<Plain<Type>> {
   const checker = { type }
   const same = (): Plain<Type> => checker
-  const traits = { patienceMs: 500, port: 'cluster' } as const
+  const traits = { timeoutMs: 500, port: 'cluster' } as const
   return { template: {}, parse: same, toJson: same, load: same, ...traits }
 }
 
@@ -83,7 +83,7 @@ export function lengthOfChecker(checker: Checker): number {
  * Returns the timeout of this type of health check, and whether it uses the cluster's or the
  * instance's port.
  */
-export function checkerTraits({ type }: Checker): Pick<CheckerKind<never>, 'patienceMs' | 'port'> {
+export function checkerTraits({ type }: Checker): Pick<CheckerKind<never>, 'timeoutMs' | 'port'> {
   return KINDS[type]
 }
 

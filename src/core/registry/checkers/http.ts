@@ -28,7 +28,7 @@ export const HTTP_CHECKER: CheckerKind<HttpChecker> = {
     const request = { path: String(path), headers: readPairs(headers) }
     return { type: 'HTTP', ...request, expected: requireNumber(expected) }
   },
-  patienceMs: 500,
+  timeoutMs: 500,
   port: 'cluster',
 }
 

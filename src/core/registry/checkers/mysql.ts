@@ -27,6 +27,6 @@ export const MYSQL_CHECKER: CheckerKind<MysqlChecker> = {
     return input.password === '' && input.user === user ? { password } : {}
   },
   // Longer than for other types, to allow for handshake, login and query.
-  patienceMs: 1_500,
+  timeoutMs: 1_500,
   port: 'instance',
 }

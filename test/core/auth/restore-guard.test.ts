@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { planRestoredAccess } from '../../../src/core/auth/restore.ts'
+import { planRestoredAccess } from '../../../src/core/auth/restore-guard.ts'
 
 type Records = Readonly<Record<string, unknown>>
 

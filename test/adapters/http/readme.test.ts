@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { EXAMPLES } from './readme-examples.ts'
 import { HttpFixture } from './fixture.ts'
 
-test('every example matches the route in its row', () => {
+test('every example matches its documented route', () => {
   expect(EXAMPLES.length).toBeGreaterThan(100)
   for (const { route, method, path } of EXAMPLES) {
     expect(route).toContain(method)

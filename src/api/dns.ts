@@ -25,7 +25,7 @@ export interface DnsExplainResponse {
   readonly serial: number
   /** The service behind the DNS name, with `name` as `GROUP@@NAME`. Absent if there is none. */
   readonly service?: { readonly name: string; readonly namespace: string } | undefined
-  readonly answer: readonly AnswerRecord[]
+  readonly answer: readonly AnswerRecordJson[]
   /** The result of looking up the name in this server's zones, after following any aliases. */
   readonly place: {
     readonly kind:
@@ -86,7 +86,7 @@ export interface DnsExplainResponse {
   readonly out: number
   readonly instances: readonly ExplainedInstance[]
 }
-export interface AnswerRecord {
+export interface AnswerRecordJson {
   readonly name: string
   readonly type: string
   readonly ttl: number

@@ -1,4 +1,4 @@
-import type { DnsExplainResponse, AnswerRecord, ExplainedInstance } from '../../../api/dns.ts'
+import type { DnsExplainResponse, AnswerRecordJson, ExplainedInstance } from '../../../api/dns.ts'
 import type { OverrideJson } from '../../../api/services.ts'
 import type { Unvalidated } from '../../../kernel/json.ts'
 import { asObjects, asObject, asString } from '../../../kernel/json.ts'
@@ -42,7 +42,7 @@ export function explainName(
  */
 function rowsOf(explanation: RawExplanation): readonly OutputRow[] {
   if (explanation.decided === undefined) {
-    return asObjects<AnswerRecord>(explanation.answer).map(({ name, ttl, type, data }) => {
+    return asObjects<AnswerRecordJson>(explanation.answer).map(({ name, ttl, type, data }) => {
       return { name: asString(name), ttl: Number(ttl), type: asString(type), data: asString(data) }
     })
   }

@@ -1,11 +1,12 @@
 import { rate, type Section } from './dashboard.ts'
 
 export const ACCESS: Section = {
-  title: 'Logins',
+  title: 'Authentication',
   panels: [
     {
-      title: 'Checked passwords',
-      description: 'Logins per second, by result. remembered: the same password was right before.',
+      title: 'Logins',
+      description:
+        'Login attempts per second, by result. "remembered" means that the password was verified from the cache.',
       kind: 'timeseries',
       unit: 'ops',
       width: 8,
@@ -14,8 +15,9 @@ export const ACCESS: Section = {
       ],
     },
     {
-      title: 'Refused requests',
-      description: 'Requests per second that lack a login or a right, by API and reason.',
+      title: 'Denied requests',
+      description:
+        'Requests per second denied for lack of credentials or permission, by protocol and reason.',
       kind: 'timeseries',
       unit: 'ops',
       width: 8,
@@ -27,15 +29,15 @@ export const ACCESS: Section = {
       ],
     },
     {
-      title: 'Open servers and ending keys',
+      title: 'Disabled authentication and expiring keys',
       description:
-        'open is 1 while everybody in the network may change everything. Keys that end in 14 days.',
+        'Shows 1 for servers on the network without authentication, and the number of API keys that expire within 14 days.',
       kind: 'timeseries',
       unit: 'short',
       width: 8,
       queries: [
-        { expr: 'cairn_open{$S}', legend: '{{instance}} open' },
-        { expr: 'max(cairn_keys_ending{$S})', legend: 'keys' },
+        { expr: 'cairn_open{$S}', legend: '{{instance}} authentication disabled' },
+        { expr: 'max(cairn_keys_ending{$S})', legend: 'expiring keys' },
       ],
     },
   ],

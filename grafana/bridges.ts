@@ -4,23 +4,37 @@ export const BRIDGES: Section = {
   title: 'Bridges',
   panels: [
     {
-      title: 'Found through bridges',
-      description: 'Services and instances of other registries that are found here.',
+      title: 'Imports and exports',
+      description:
+        'Services, instances and configs imported from remote registries, and instances exported to them.',
       kind: 'timeseries',
       unit: 'short',
       width: 12,
       queries: [
-        { expr: 'cairn_bridge_services{$S}', legend: '{{instance}} {{bridge}} services' },
-        { expr: 'cairn_bridge_instances{$S}', legend: '{{instance}} {{bridge}} instances' },
-        { expr: 'cairn_bridge_given_instances{$S}', legend: '{{instance}} {{bridge}} given' },
-        { expr: 'cairn_bridge_configs{$S}', legend: '{{instance}} {{bridge}} configs' },
-        { expr: 'cairn_bridge_missing_services{$S}', legend: '{{instance}} {{bridge}} missing' },
-        { expr: 'cairn_bridge_requests_running{$S}', legend: '{{instance}} {{bridge}} requests' },
+        { expr: 'cairn_bridge_services{$S}', legend: '{{instance}} {{bridge}} imported services' },
+        {
+          expr: 'cairn_bridge_instances{$S}',
+          legend: '{{instance}} {{bridge}} imported instances',
+        },
+        {
+          expr: 'cairn_bridge_given_instances{$S}',
+          legend: '{{instance}} {{bridge}} exported instances',
+        },
+        { expr: 'cairn_bridge_configs{$S}', legend: '{{instance}} {{bridge}} mirrored configs' },
+        {
+          expr: 'cairn_bridge_missing_services{$S}',
+          legend: '{{instance}} {{bridge}} incomplete services',
+        },
+        {
+          expr: 'cairn_bridge_requests_running{$S}',
+          legend: '{{instance}} {{bridge}} requests in flight',
+        },
       ],
     },
     {
-      title: 'Silence of other registries',
-      description: 'Time since which another registry is not heard. Its instances stay meanwhile.',
+      title: 'Remote registry downtime',
+      description:
+        'Time for which a remote registry has been unreachable. Cairn keeps the imported instances during that time.',
       kind: 'timeseries',
       unit: 's',
       width: 12,

@@ -6,7 +6,7 @@ export const CHECKS: Section = {
     {
       title: 'Health checks',
       description:
-        'Checks per second, by result. "untried": the check could not be started; health stays as it was.',
+        'Checks per second, by result. "silent" is a timeout. "untried" checks could not start and do not change health.',
       kind: 'timeseries',
       unit: 'ops',
       width: 12,
@@ -20,7 +20,7 @@ export const CHECKS: Section = {
     {
       title: 'Checked instances',
       description:
-        'Instances with health checks, and running checks (health.checks_at_once is the limit).',
+        'Instances with health checks, and checks in progress (limit: health.checks_at_once).',
       kind: 'timeseries',
       unit: 'short',
       width: 6,
@@ -29,19 +29,20 @@ export const CHECKS: Section = {
         { expr: 'cairn_checks_running{$S}', legend: '{{instance}} running' },
         {
           expr: 'cairn_checks_cut_off{$S}',
-          legend: '{{instance}} checks cut off',
+          legend: '{{instance}} isolated (health checks)',
           unit: 'bool_yes_no',
         },
         {
           expr: 'cairn_clients_cut_off{$S}',
-          legend: '{{instance}} clients cut off',
+          legend: '{{instance}} isolated (heartbeats)',
           unit: 'bool_yes_no',
         },
       ],
     },
     {
-      title: 'Delay of health checks',
-      description: 'Above 1 s: a limit of health.* is reached, or the main thread is busy.',
+      title: 'Health check start delay',
+      description:
+        'A delay above 1 s means that a health.* limit is reached or the main thread is overloaded.',
       kind: 'timeseries',
       unit: 's',
       width: 6,

@@ -1,39 +1,41 @@
-import { rate, type Board, type Section } from './dashboard.ts'
+import { rate, type Dashboard, type Section } from './dashboard.ts'
 
 const RAFT: Section = {
-  title: 'Raft: can configs and persistent instances be changed?',
+  title: 'etcd and Raft',
   panels: [
     {
-      title: 'Members that accept changes',
+      title: 'Members that accept writes',
       description:
-        'These members reach an etcd with a majority. The others only answer from their copy.',
+        'Members that can reach an etcd quorum. Other members serve reads from their local replica.',
       kind: 'stat',
       unit: 'short',
       width: 6,
       queries: [
-        { expr: 'sum(cairn_store_reachable{$S})', legend: 'accept changes' },
-        { expr: 'sum(cairn_raft_has_leader{$S})', legend: 'know a leader' },
+        { expr: 'sum(cairn_store_reachable{$S})', legend: 'accept writes' },
+        { expr: 'sum(cairn_raft_has_leader{$S})', legend: 'have a leader' },
       ],
     },
     {
       title: 'Elections',
-      description: 'The Raft term. Each step is a new election: the leader failed or is slow.',
+      description:
+        'The Raft term. Each increase is an election, which means that the leader failed or was slow.',
       kind: 'timeseries',
       unit: 'short',
       width: 6,
       queries: [{ expr: 'cairn_raft_term{$S}', legend: '{{instance}}' }],
     },
     {
-      title: 'Changes',
-      description: 'Raft entries per second that a majority has stored.',
+      title: 'Committed entries',
+      description: 'Raft entries committed per second.',
       kind: 'timeseries',
       unit: 'ops',
       width: 6,
       queries: [{ expr: `max(${rate('cairn_raft_index{$S}')})`, legend: 'entries' }],
     },
     {
-      title: 'Behind the others',
-      description: 'Entries that a member does not have yet. If it stays high, the disk is slow.',
+      title: 'Replication lag',
+      description:
+        'Entries that a member has not applied yet. A persistently high value indicates a slow disk.',
       kind: 'timeseries',
       unit: 'short',
       width: 6,
@@ -41,19 +43,19 @@ const RAFT: Section = {
         { expr: 'cairn_raft_lag{$S}', legend: '{{instance}}: etcd' },
         {
           expr: 'scalar(max(cairn_store_revision{$S})) - cairn_store_revision{$S}',
-          legend: '{{instance}}: copy',
+          legend: '{{instance}}: local replica',
         },
       ],
     },
   ],
 }
 
-const LINKS: Section = {
-  title: 'Are the members connected?',
+const PEERS: Section = {
+  title: 'Connections between members',
   panels: [
     {
       title: 'Connections between members',
-      description: 'From each member to the others. 0: not connected.',
+      description: 'Open connections from each member to each other member. 0 means disconnected.',
       kind: 'timeseries',
       unit: 'short',
       width: 8,
@@ -61,7 +63,8 @@ const LINKS: Section = {
     },
     {
       title: 'Traffic between members',
-      description: 'Bytes per second from each member to the others, before TLS.',
+      description:
+        'Bytes per second from each member to each other member, excluding TLS overhead.',
       kind: 'timeseries',
       unit: 'Bps',
       width: 8,
@@ -74,7 +77,7 @@ const LINKS: Section = {
     },
     {
       title: 'Messages between members',
-      description: 'Messages per second. A few per second are normal, even without changes.',
+      description: 'Messages per second. A few per second are normal in an idle cluster.',
       kind: 'timeseries',
       unit: 'ops',
       width: 8,
@@ -86,16 +89,18 @@ const LINKS: Section = {
       ],
     },
     {
-      title: 'Bytes waiting to be sent',
-      description: 'Grows when the network is too slow, and for a moment when a member starts.',
+      title: 'Send queue',
+      description:
+        'The queue grows when the network is too slow, and briefly when a member starts.',
       kind: 'timeseries',
       unit: 'bytes',
       width: 8,
       queries: [{ expr: 'cairn_peer_waiting_bytes{$S}', legend: '{{instance}} → {{peer}}' }],
     },
     {
-      title: 'Dropped messages and refused connections',
-      description: 'Messages that were not sent, and refused connections to peer.port.',
+      title: 'Dropped messages and rejected connections',
+      description:
+        'Dropped messages to other members, and rejected connections to peer.port, per second.',
       kind: 'timeseries',
       unit: 'ops',
       width: 8,
@@ -106,14 +111,14 @@ const LINKS: Section = {
         },
         {
           expr: `sum by (instance, cause) (${rate('cairn_peer_refused_total{$S}')})`,
-          legend: '{{instance}} refused: {{cause}}',
+          legend: '{{instance}} rejected: {{cause}}',
         },
       ],
     },
     {
-      title: 'Certificates expire in',
+      title: 'Time until certificates expire',
       description:
-        'Time left for the certificates in use. Clients and other members refuse expired ones.',
+        'Remaining validity of the certificates in use. Clients and other members reject expired certificates.',
       kind: 'timeseries',
       unit: 's',
       width: 8,
@@ -132,20 +137,21 @@ const LINKS: Section = {
 }
 
 const MEMBERS: Section = {
-  title: 'Are all members alive, and do they agree?',
+  title: 'Membership and replication',
   panels: [
     {
       title: 'Members',
-      description: 'As seen by each member. "dead": nothing received from it for 10 s.',
+      description:
+        'Member states as seen by each member. A member is "dead" after 10 s without contact.',
       kind: 'timeseries',
       unit: 'short',
       width: 8,
       queries: [{ expr: 'cairn_members{$S}', legend: '{{instance}}: {{state}}' }],
     },
     {
-      title: 'Responsibility for services',
+      title: 'Service ownership',
       description:
-        'Share of services whose heartbeats and health this member checks. Together 100 %.',
+        'Fraction of services for which each member tracks heartbeats and runs health checks. The total is 100%.',
       kind: 'timeseries',
       unit: 'percentunit',
       width: 8,
@@ -154,19 +160,19 @@ const MEMBERS: Section = {
     {
       title: 'Ephemeral instances, by member',
       description:
-        'All members should show the same number, except for changes of the last second.',
+        'All members should show the same number, apart from changes made in the last second.',
       kind: 'timeseries',
       unit: 'short',
       width: 8,
       queries: [
         { expr: 'cairn_distro_records{state="known",$S}', legend: '{{instance}}' },
-        { expr: 'cairn_distro_records{state="gone",$S}', legend: '{{instance}} gone' },
+        { expr: 'cairn_distro_records{state="gone",$S}', legend: '{{instance}} tombstones' },
       ],
     },
     {
-      title: 'Delay between members',
+      title: 'Replication delay',
       description:
-        'Time until a registration at one member is known at another. Wrong clocks distort it.',
+        'Time until a registration on one member reaches another member. Clock skew distorts this value.',
       kind: 'timeseries',
       unit: 's',
       width: 12,
@@ -175,7 +181,7 @@ const MEMBERS: Section = {
     {
       title: 'Repaired records',
       description:
-        'Records sent again because a member did not have them. Normal after a restart or a network failure.',
+        'Records resent because a member was missing them. This is normal after a restart or a network failure.',
       kind: 'timeseries',
       unit: 'ops',
       width: 12,
@@ -184,7 +190,7 @@ const MEMBERS: Section = {
     {
       title: 'Services over a limit',
       description:
-        'Members that did not hear each other took registrations up to a limit each. New ones are refused until there is room.',
+        'Services that exceed a limit after concurrent registrations on several members. Their new instances are rejected.',
       kind: 'timeseries',
       unit: 'short',
       width: 12,
@@ -193,10 +199,9 @@ const MEMBERS: Section = {
   ],
 }
 
-export const CLUSTER: Board = {
+export const CLUSTER: Dashboard = {
   uid: 'cairn-cluster',
-  title: 'Cairn cluster',
-  description:
-    'The members of a cluster: are they alive, connected, and do they have the same data?',
-  sections: [MEMBERS, RAFT, LINKS],
+  title: 'Cairn / Cluster',
+  description: 'Membership, replication and connections between the members of a cluster.',
+  sections: [MEMBERS, RAFT, PEERS],
 }

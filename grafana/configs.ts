@@ -5,40 +5,40 @@ export const CONFIGS: Section = {
   panels: [
     {
       title: 'Configs and listeners',
-      description: 'Number of configs, and of clients that wait for changes.',
+      description: 'Number of configs, and of long-polling requests that are waiting for changes.',
       kind: 'timeseries',
       unit: 'short',
       width: 12,
       queries: [
         { expr: 'cairn_configs{$S}', legend: '{{instance}} configs' },
-        { expr: 'cairn_config_polls{$S}', legend: '{{instance}} waiting clients' },
+        { expr: 'cairn_config_polls{$S}', legend: '{{instance}} long polls' },
       ],
     },
     {
-      title: 'Memory',
+      title: 'Config memory',
       description:
-        'Cached contents (limit: config.cache_bytes), and the lists that clients wait for (limit: config.watched_bytes).',
+        'Cached config content (limit: config.cache_bytes) and listener lists (limit: config.watched_bytes).',
       kind: 'timeseries',
       unit: 'bytes',
       width: 6,
       queries: [
-        { expr: 'cairn_config_cache_bytes{$S}', legend: '{{instance}} contents' },
-        { expr: 'cairn_config_watched_bytes{$S}', legend: '{{instance}} lists of clients' },
+        { expr: 'cairn_config_cache_bytes{$S}', legend: '{{instance}} content cache' },
+        { expr: 'cairn_config_watched_bytes{$S}', legend: '{{instance}} listener lists' },
       ],
     },
     {
-      title: 'Contents read from disk',
+      title: 'Config cache misses',
       description:
-        'Contents per second that were not in the cache. If there are many, raise config.cache_bytes.',
+        'Config reads per second that needed the disk. If this rate is high, raise config.cache_bytes.',
       kind: 'timeseries',
       unit: 'ops',
       width: 6,
       queries: [{ expr: rate('cairn_config_disk_reads_total{$S}'), legend: '{{instance}}' }],
     },
     {
-      title: 'Size on disk',
+      title: 'Config disk usage',
       description:
-        'Current contents (limit: config.contents_max) and the history (limit: config.history_bytes).',
+        'Current config content (limit: config.contents_max) and config history (limit: config.history_bytes).',
       kind: 'timeseries',
       unit: 'bytes',
       width: 6,
@@ -48,8 +48,9 @@ export const CONFIGS: Section = {
       ],
     },
     {
-      title: 'Refused publications',
-      description: 'Per second, by the limit that was reached. See the alert CairnConfigsFull.',
+      title: 'Rejected publish requests',
+      description:
+        'Rejected publish requests per second, by the limit that was reached. See the alert CairnConfigsFull.',
       kind: 'timeseries',
       unit: 'ops',
       width: 6,
@@ -60,7 +61,7 @@ export const CONFIGS: Section = {
     {
       title: 'Syntax checks',
       description:
-        '"faulty": wrong syntax; the log event config_content_faulty names the config. "unread": too long or complex.',
+        '"faulty" is a syntax error, logged as config_content_faulty. "unread" means that the config was too large or complex to check.',
       kind: 'timeseries',
       unit: 'ops',
       width: 12,
@@ -72,17 +73,18 @@ export const CONFIGS: Section = {
       ],
     },
     {
-      title: 'History',
-      description: 'Stored changes of all configs. Each can be viewed and rolled back.',
+      title: 'Config versions',
+      description:
+        'Versions stored in the config history. You can view or roll back to each version.',
       kind: 'timeseries',
       unit: 'short',
       width: 6,
       queries: [{ expr: 'cairn_config_history_versions{$S}', legend: '{{instance}}' }],
     },
     {
-      title: 'Changes removed from the history',
+      title: 'Deleted config versions',
       description:
-        'By the limit that was reached. "bytes": the history is shorter than config.history_days.',
+        'Versions deleted per second, by limit. "bytes" means that versions are deleted before config.history_days.',
       kind: 'timeseries',
       unit: 'ops',
       width: 6,

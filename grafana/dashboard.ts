@@ -22,7 +22,7 @@ import { DataqueryBuilder } from '@grafana/grafana-foundation-sdk/prometheus'
 import { PanelBuilder as StatBuilder } from '@grafana/grafana-foundation-sdk/stat'
 import { PanelBuilder as GraphBuilder } from '@grafana/grafana-foundation-sdk/timeseries'
 
-export interface Board {
+export interface Dashboard {
   readonly uid: string
   readonly title: string
   readonly description: string
@@ -40,7 +40,7 @@ interface Panel {
   /** What the panel shows, and what a high or a low value means. */
   readonly description: string
   readonly kind: 'timeseries' | 'stat'
-  /** A unit of Grafana: `reqps`, `s`, `bytes`, `percentunit`, `short`. */
+  /** A Grafana unit, such as `reqps`, `s`, `bytes`, `percentunit` or `short`. */
   readonly unit: string
   /** The width in columns, of which there are 24. */
   readonly width: number
@@ -58,12 +58,12 @@ export interface Query {
 const SELECTION = 'job=~"$job",instance=~"$instance"'
 const SOURCE = { type: 'prometheus', uid: '${datasource}' }
 
-/** A counter's rate per second. */
+/** Returns the PromQL expression for a counter's rate per second. */
 export function rate(metric: string): string {
   return `rate(${metric}[$__rate_interval])`
 }
 
-/** A quantile of a histogram; `by` are the labels to keep. */
+/** Returns the PromQL expression for a histogram quantile. `by` lists the labels to keep. */
 export function quantile(q: number, metric: string, by = ''): string {
   const labels = by === '' ? 'le' : `le, ${by}`
   return `histogram_quantile(${q}, sum by (${labels}) (${rate(`${metric}_bucket{$S}`)}))`
@@ -74,15 +74,17 @@ export function exprOf({ expr }: Query): string {
 }
 
 /** Returns the dashboard JSON for Grafana. */
-export function renderBoard({ uid, title, description, sections }: Board): object {
-  const board = new DashboardBuilder(title)
+export function renderDashboard({ uid, title, description, sections }: Dashboard): object {
+  const dashboard = new DashboardBuilder(title)
     .uid(uid)
     .description(description)
     .tags(['cairn'])
     .tooltip(DashboardCursorSync.Crosshair)
     .refresh('30s')
     .time({ from: 'now-3h', to: 'now' })
-    .withVariable(new DatasourceVariableBuilder('datasource').label('Source').type('prometheus'))
+    .withVariable(
+      new DatasourceVariableBuilder('datasource').label('Data source').type('prometheus'),
+    )
     .withVariable(labelVariable('job', ''))
     .withVariable(labelVariable('instance', '{job=~"$job"}'))
     .link(
@@ -93,10 +95,10 @@ export function renderBoard({ uid, title, description, sections }: Board): objec
     )
   let id = 0
   for (const section of sections) {
-    board.withRow(new RowBuilder(section.title).id(++id))
-    for (const panel of section.panels) board.withPanel(render(panel).id(++id))
+    dashboard.withRow(new RowBuilder(section.title).id(++id))
+    for (const panel of section.panels) dashboard.withPanel(render(panel).id(++id))
   }
-  return board.build()
+  return dashboard.build()
 }
 
 function labelVariable(label: string, selector: string): QueryVariableBuilder {

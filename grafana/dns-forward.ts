@@ -7,7 +7,7 @@ export const FORWARD: Section = {
     {
       title: 'Cache',
       description:
-        'Stale: an expired answer was sent because no upstream answered. Evictions: the cache is full.',
+        '"stale" counts expired entries served because no upstream responded. Evictions mean that the cache is full.',
       kind: 'timeseries',
       unit: 'reqps',
       width: 8,
@@ -20,9 +20,9 @@ export const FORWARD: Section = {
       ],
     },
     {
-      title: 'Time for upstreams',
+      title: 'Upstream latency',
       description:
-        'Time until an upstream answered, including retries. Most clients give up after 5 s.',
+        'Time until an upstream server responded, including retries. Most clients time out after 5 s.',
       kind: 'timeseries',
       unit: 's',
       width: 8,
@@ -32,8 +32,9 @@ export const FORWARD: Section = {
       ],
     },
     {
-      title: 'Queries to upstreams',
-      description: 'Much TCP: long answers, or an upstream that changes the case of names.',
+      title: 'Upstream queries',
+      description:
+        'A high TCP rate indicates large responses, or an upstream server that changes the case of names.',
       kind: 'timeseries',
       unit: 'reqps',
       width: 8,
@@ -45,9 +46,9 @@ export const FORWARD: Section = {
       ],
     },
     {
-      title: 'Errors of upstreams',
+      title: 'Upstream errors',
       description:
-        'Queries without an answer in time, questions that failed, ignored packets, refused questions.',
+        'Upstream timeouts, queries for which all upstreams failed, discarded packets, and queries shed under load.',
       kind: 'timeseries',
       unit: 'reqps',
       width: 8,
@@ -59,9 +60,9 @@ export const FORWARD: Section = {
       ],
     },
     {
-      title: 'Questions in progress',
+      title: 'Pending forwarded queries',
       description:
-        'Sent to upstreams, waiting, and upstreams not used because they forward back to Cairn.',
+        'Queries in flight and queued, and upstream servers skipped because they forward queries back to Cairn.',
       kind: 'timeseries',
       unit: 'short',
       width: 8,
@@ -73,7 +74,7 @@ export const FORWARD: Section = {
     },
     {
       title: 'Cache memory',
-      description: 'Size and number of cached answers; dns.cache_bytes is the limit.',
+      description: 'Size and number of cache entries (limit: dns.cache_bytes).',
       kind: 'timeseries',
       unit: 'bytes',
       width: 8,

@@ -1,12 +1,12 @@
 import { rate, type Section } from './dashboard.ts'
 
 export const DNS_LOCALITY: Section = {
-  title: 'Locality, drains and the query log',
+  title: 'Locality, draining and the query log',
   panels: [
     {
       title: 'Locality',
       description:
-        'Answers to clients that have a cluster. "beyond": it had no healthy instance, so others were answered.',
+        'Responses to clients that map to a cluster. "beyond" means that instances from other clusters were returned.',
       kind: 'timeseries',
       unit: 'reqps',
       width: 8,
@@ -17,7 +17,7 @@ export const DNS_LOCALITY: Section = {
     {
       title: 'EDNS Client Subnet',
       description:
-        'Queries with ECS. "untrusted": ignored, because the sender is not in dns.ecs_trusted.',
+        'Queries with ECS. "untrusted" means that the option was ignored because the sender is not in dns.ecs_trusted.',
       kind: 'timeseries',
       unit: 'reqps',
       width: 8,
@@ -26,15 +26,19 @@ export const DNS_LOCALITY: Section = {
       ],
     },
     {
-      title: 'Drains and lost log lines',
+      title: 'Draining instances and dropped log lines',
       description:
-        'Instances that are being drained, and sampled answers that were not logged in time.',
+        'Instances that are draining, and sampled queries that were not logged because logging was too slow.',
       kind: 'timeseries',
       unit: 'short',
       width: 8,
       queries: [
         { expr: 'sum(cairn_draining_instances{$S})', legend: 'draining' },
-        { expr: `sum(${rate('cairn_dns_log_lost_total{$S}')})`, legend: 'lines lost', unit: 'ops' },
+        {
+          expr: `sum(${rate('cairn_dns_log_lost_total{$S}')})`,
+          legend: 'dropped log lines',
+          unit: 'ops',
+        },
       ],
     },
   ],

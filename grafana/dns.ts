@@ -1,30 +1,30 @@
 import { FORWARD } from './dns-forward.ts'
-import { quantile, rate, type Board, type Section } from './dashboard.ts'
+import { quantile, rate, type Dashboard, type Section } from './dashboard.ts'
 import { DNS_LOCALITY } from './dns-locality.ts'
 
 const AVAILABILITY: Section = {
-  title: 'Is it up?',
+  title: 'Availability',
   panels: [
     {
       title: 'Queries',
-      description: 'Answers per second, all transports.',
+      description: 'DNS responses per second over all transports.',
       kind: 'stat',
       unit: 'reqps',
       width: 6,
-      queries: [{ expr: `sum(${rate('cairn_dns_responses_total{$S}')})`, legend: 'answers' }],
+      queries: [{ expr: `sum(${rate('cairn_dns_responses_total{$S}')})`, legend: 'responses' }],
     },
     {
-      title: 'Slowest DNS thread',
+      title: 'Slowest DNS worker',
       description:
-        'Longest time since a DNS thread reported that it is alive. A few seconds are normal.',
+        'Longest time since a DNS worker reported that it is alive. A few seconds is normal.',
       kind: 'stat',
       unit: 's',
       width: 6,
       queries: [{ expr: 'max(cairn_dns_worker_age_seconds{$S})', legend: 'age' }],
     },
     {
-      title: 'Members by engine',
-      description: 'How UDP is sent and received. batch is faster; dgram works on every system.',
+      title: 'Members by UDP engine',
+      description: 'The batch engine is faster. The dgram engine works on every system.',
       kind: 'stat',
       unit: 'short',
       width: 6,
@@ -39,7 +39,7 @@ const AVAILABILITY: Section = {
       queries: [{ expr: 'sum(cairn_dns_names{$S})', legend: 'names' }],
     },
     {
-      title: 'Records of zone files',
+      title: 'Zone file records',
       description: 'Records in the zone files, by zone.',
       kind: 'stat',
       unit: 'short',
@@ -49,14 +49,13 @@ const AVAILABILITY: Section = {
   ],
 }
 
-const ANSWERS: Section = {
-  title: 'Is it right? Answers',
+const RESPONSES: Section = {
+  title: 'Responses',
   panels: [
     {
-      title: 'By rcode',
+      title: 'Responses by rcode',
       description:
-        'SERVFAIL: the server has just started, upstreams fail, or dns.forward is not set. ' +
-        'REFUSED: a client asks for a name that it may not ask for.',
+        'SERVFAIL: the server is starting, upstreams are failing, or dns.forward is unset. REFUSED: the client may not query that name.',
       kind: 'timeseries',
       unit: 'reqps',
       width: 8,
@@ -65,8 +64,9 @@ const ANSWERS: Section = {
       ],
     },
     {
-      title: 'By type and transport',
-      description: 'Queries per second. Much TCP: answers are too long for UDP.',
+      title: 'Queries by type and transport',
+      description:
+        'Queries per second. A high TCP rate indicates responses that are too large for UDP.',
       kind: 'timeseries',
       unit: 'reqps',
       width: 8,
@@ -80,8 +80,7 @@ const ANSWERS: Section = {
     {
       title: 'Dropped packets',
       description:
-        'Packets without an answer. buffer, send: socket buffers are full; ' +
-        'rate: over the rate limit; overload: the query was too old.',
+        '"buffer" and "send" indicate full socket buffers, "rate" is rate limiting, and "overload" means that the query waited too long.',
       kind: 'timeseries',
       unit: 'reqps',
       width: 8,
@@ -92,28 +91,28 @@ const ANSWERS: Section = {
     {
       title: 'Fail open',
       description:
-        'No instance of the service is healthy, so DNS answers the unhealthy ones. 0 is normal.',
+        'Responses that contained unhealthy instances because the service had no healthy instance. The normal value is 0.',
       kind: 'timeseries',
       unit: 'reqps',
       width: 8,
       queries: [{ expr: rate('cairn_dns_fail_open_total{$S}'), legend: '{{instance}}' }],
     },
     {
-      title: 'No data and truncated',
+      title: 'NODATA and truncated responses',
       description:
-        'No data: the name has no record of this type. Truncated: the client asks again over TCP.',
+        'NODATA means that the name has no record of the requested type. After a truncated response, the client retries over TCP.',
       kind: 'timeseries',
       unit: 'reqps',
       width: 8,
       queries: [
-        { expr: `sum(${rate('cairn_dns_no_data_total{$S}')})`, legend: 'no data' },
+        { expr: `sum(${rate('cairn_dns_no_data_total{$S}')})`, legend: 'NODATA' },
         { expr: `sum(${rate('cairn_dns_truncated_total{$S}')})`, legend: 'truncated' },
       ],
     },
     {
-      title: 'Problems with names',
+      title: 'Name and zone errors',
       description:
-        'Services with the same DNS name, instances that DNS cannot answer, errors in zone files.',
+        'Name collisions between services, instances that DNS cannot return, and errors in zone files.',
       kind: 'timeseries',
       unit: 'short',
       width: 8,
@@ -126,12 +125,12 @@ const ANSWERS: Section = {
   ],
 }
 
-const FRESH_AND_FAST: Section = {
-  title: 'Is it fresh and fast?',
+const LATENCY: Section = {
+  title: 'Latency and propagation',
   panels: [
     {
-      title: 'Duration',
-      description: 'Time from reading a query to sending its answer.',
+      title: 'Query latency',
+      description: 'Time from reading a query to sending its response.',
       kind: 'timeseries',
       unit: 's',
       width: 8,
@@ -147,8 +146,8 @@ const FRESH_AND_FAST: Section = {
       ],
     },
     {
-      title: 'Delay of changes',
-      description: 'Time from a change in the registry until DNS answers with it.',
+      title: 'Propagation delay',
+      description: 'Time from a registry change until the change is visible in DNS.',
       kind: 'timeseries',
       unit: 's',
       width: 8,
@@ -158,8 +157,9 @@ const FRESH_AND_FAST: Section = {
       ],
     },
     {
-      title: 'Changes that DNS threads have not seen',
-      description: 'Normally 0 or a few. If it grows for one thread, that thread hangs.',
+      title: 'DNS worker lag',
+      description:
+        'Changes that each DNS worker has not seen yet, normally close to 0. A growing value means that the worker is stuck.',
       kind: 'timeseries',
       unit: 'short',
       width: 8,
@@ -171,25 +171,25 @@ const FRESH_AND_FAST: Section = {
 }
 
 const DIAGNOSTICS: Section = {
-  title: 'Why?',
+  title: 'Resources and limits',
   panels: [
     {
-      title: 'Sizes',
+      title: 'Message sizes',
       description:
-        'Sizes of queries and answers. Answers above the EDNS buffer size are truncated.',
+        'Sizes of queries and responses. UDP responses larger than the EDNS buffer size are truncated.',
       kind: 'timeseries',
       unit: 'bytes',
       width: 8,
       queries: [
         { expr: quantile(0.99, 'cairn_dns_request_size_bytes'), legend: 'query p99' },
-        { expr: quantile(0.5, 'cairn_dns_response_size_bytes'), legend: 'answer p50' },
-        { expr: quantile(0.99, 'cairn_dns_response_size_bytes'), legend: 'answer p99' },
+        { expr: quantile(0.5, 'cairn_dns_response_size_bytes'), legend: 'response p50' },
+        { expr: quantile(0.99, 'cairn_dns_response_size_bytes'), legend: 'response p99' },
       ],
     },
     {
       title: 'Connections',
       description:
-        'TCP, DoT and DoH: open, accepted, refused at a limit, and closed because they were idle.',
+        'TCP, DoT and DoH connections that are open, accepted, rejected at a limit, or closed after a timeout.',
       kind: 'timeseries',
       unit: 'short',
       width: 8,
@@ -202,7 +202,7 @@ const DIAGNOSTICS: Section = {
         },
         {
           expr: `sum by (proto) (${rate('cairn_dns_tcp_refused_total{$S}')})`,
-          legend: '{{proto}} refused',
+          legend: '{{proto}} rejected',
           unit: 'ops',
         },
         {
@@ -213,8 +213,9 @@ const DIAGNOSTICS: Section = {
       ],
     },
     {
-      title: 'Memory of the DNS table',
-      description: 'Bytes in use, and the memory that the table takes.',
+      title: 'DNS table memory',
+      description:
+        '"used" bytes hold entries, "waiting" bytes are about to be freed, and "touched" is the actual memory use.',
       kind: 'timeseries',
       unit: 'bytes',
       width: 8,
@@ -226,9 +227,9 @@ const DIAGNOSTICS: Section = {
       ],
     },
     {
-      title: 'DNS table in use',
+      title: 'DNS table utilization',
       description:
-        'Share of dns.table_bytes and of the index of names. Above 81 %, new services are refused.',
+        'Used fraction of dns.table_bytes and of the name index. When the table exceeds 81%, new services are rejected.',
       kind: 'timeseries',
       unit: 'percentunit',
       width: 8,
@@ -242,9 +243,9 @@ const DIAGNOSTICS: Section = {
       ],
     },
     {
-      title: 'Changes waiting for DNS',
+      title: 'DNS update backlog',
       description:
-        'Changed services that DNS does not answer yet, and how long the oldest has waited.',
+        'Changed services that are not yet visible in DNS, and the age of the oldest change.',
       kind: 'timeseries',
       unit: 'short',
       width: 8,
@@ -254,9 +255,9 @@ const DIAGNOSTICS: Section = {
       ],
     },
     {
-      title: 'Rate limit and cookies',
+      title: 'Rate limiting and cookies',
       description:
-        'Answers truncated or dropped by the rate limit, and DNS cookies in queries, by state.',
+        'Responses truncated or dropped by rate limiting, and queries with DNS cookies by state.',
       kind: 'timeseries',
       unit: 'reqps',
       width: 8,
@@ -276,7 +277,7 @@ const DIAGNOSTICS: Section = {
 }
 
 const SECONDARIES: Section = {
-  title: 'Are the secondaries up to date?',
+  title: 'Zone transfers',
   panels: [
     {
       title: 'Zone transfers',
@@ -293,9 +294,9 @@ const SECONDARIES: Section = {
       ],
     },
     {
-      title: 'NOTIFY and signatures',
+      title: 'NOTIFY and TSIG',
       description:
-        'NOTIFY messages to secondaries, by result, and queries with a wrong TSIG signature.',
+        'NOTIFY messages to secondaries by result, and queries that failed TSIG verification.',
       kind: 'timeseries',
       unit: 'ops',
       width: 6,
@@ -311,16 +312,17 @@ const SECONDARIES: Section = {
       ],
     },
     {
-      title: 'Bytes of transfers',
-      description: 'Bytes per second that are sent to secondaries.',
+      title: 'Zone transfer traffic',
+      description: 'Bytes per second sent to secondaries.',
       kind: 'timeseries',
       unit: 'Bps',
       width: 6,
       queries: [{ expr: rate('cairn_dns_transfer_bytes_total{$S}'), legend: '{{instance}}' }],
     },
     {
-      title: 'Journal of changes',
-      description: 'Changes that secondaries can fetch by IXFR, without the whole zone.',
+      title: 'IXFR journal',
+      description:
+        'Changes that secondaries can fetch incrementally instead of transferring the whole zone.',
       kind: 'timeseries',
       unit: 'bytes',
       width: 6,
@@ -332,17 +334,9 @@ const SECONDARIES: Section = {
   ],
 }
 
-export const DNS: Board = {
+export const DNS: Dashboard = {
   uid: 'cairn-dns',
   title: 'Cairn / DNS',
-  description: 'Queries and answers, their errors, their speed, and how soon changes are seen.',
-  sections: [
-    AVAILABILITY,
-    ANSWERS,
-    FRESH_AND_FAST,
-    SECONDARIES,
-    FORWARD,
-    DIAGNOSTICS,
-    DNS_LOCALITY,
-  ],
+  description: 'DNS traffic, errors, latency, forwarding and zone transfers.',
+  sections: [AVAILABILITY, RESPONSES, LATENCY, SECONDARIES, FORWARD, DIAGNOSTICS, DNS_LOCALITY],
 }

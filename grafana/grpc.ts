@@ -5,7 +5,8 @@ export const GRPC: Section = {
   panels: [
     {
       title: 'Connections and subscriptions',
-      description: 'Nacos 2.x and 3.x clients, and the services and configs that they watch.',
+      description:
+        'Connections from Nacos 2.x and 3.x clients, and their subscriptions to services and configs.',
       kind: 'timeseries',
       unit: 'short',
       width: 8,
@@ -17,7 +18,7 @@ export const GRPC: Section = {
     },
     {
       title: 'gRPC requests',
-      description: 'Answers per second, by type and error code. 0 is success.',
+      description: 'Requests per second, by type and error code. Code 0 means success.',
       kind: 'timeseries',
       unit: 'ops',
       width: 8,
@@ -29,8 +30,9 @@ export const GRPC: Section = {
       ],
     },
     {
-      title: 'gRPC request time',
-      description: 'The 99th percentile by type, from the whole request to its answer.',
+      title: 'gRPC latency',
+      description:
+        'The 99th percentile of the time from a complete request to its response, by request type.',
       kind: 'timeseries',
       unit: 's',
       width: 8,
@@ -44,7 +46,7 @@ export const GRPC: Section = {
     {
       title: 'Pushes',
       description:
-        'Pushes per second, over gRPC and UDP. "lost": not acknowledged in time; sent again.',
+        'Pushes per second over gRPC and UDP. "taken" pushes were acknowledged. "lost" pushes timed out and are retried.',
       kind: 'timeseries',
       unit: 'ops',
       width: 8,
@@ -56,9 +58,9 @@ export const GRPC: Section = {
       ],
     },
     {
-      title: 'Clients of Nacos 1.x',
+      title: 'Nacos 1.x clients',
       description:
-        'Subscriptions over UDP, and failed pushes per minute. After a failed push a client polls.',
+        'UDP subscriptions, and failed pushes per minute. After a failed push, the client falls back to polling.',
       kind: 'timeseries',
       unit: 'short',
       width: 8,
@@ -66,7 +68,7 @@ export const GRPC: Section = {
         { expr: 'cairn_subscriptions{way="udp",$S}', legend: '{{instance}} subscriptions' },
         {
           expr: `60 * sum by (cause) (${rate('cairn_udp_missed_total{$S}')})`,
-          legend: '{{cause}} not pushed',
+          legend: 'failed pushes: {{cause}}',
           unit: 'opm',
         },
       ],
@@ -74,15 +76,15 @@ export const GRPC: Section = {
     {
       title: 'Unread gRPC bytes',
       description:
-        'Answers and pushes that clients have not read yet; grpc.unread_max is the limit.',
+        'Bytes of responses and pushes that clients have not read yet (limit: grpc.unread_max).',
       kind: 'timeseries',
       unit: 'bytes',
       width: 8,
       queries: [{ expr: 'cairn_grpc_unread_bytes{$S}', legend: '{{instance}}' }],
     },
     {
-      title: 'Refused gRPC requests',
-      description: 'Closed connections and refused requests per second, by cause.',
+      title: 'Rejected gRPC requests',
+      description: 'Connections closed and requests rejected by the server per second, by cause.',
       kind: 'timeseries',
       unit: 'ops',
       width: 8,

@@ -2,16 +2,16 @@ import { ACCESS } from './access.ts'
 import { BRIDGES } from './bridges.ts'
 import { CHECKS } from './checks.ts'
 import { CONFIGS } from './configs.ts'
-import { quantile, rate, type Board, type Section } from './dashboard.ts'
+import { quantile, rate, type Dashboard, type Section } from './dashboard.ts'
 import { GRPC } from './grpc.ts'
 
 const AVAILABILITY: Section = {
-  title: 'Is it up?',
+  title: 'Availability',
   panels: [
     {
       title: 'Members',
       description:
-        'Members that Prometheus scrapes, by version. Two versions: an update is in progress.',
+        'Members that Prometheus scrapes, by version. Two versions indicate an upgrade in progress.',
       kind: 'stat',
       unit: 'short',
       width: 8,
@@ -20,14 +20,14 @@ const AVAILABILITY: Section = {
     {
       title: 'Uptime',
       description:
-        'Time since each member started. A short time without an update: look for a crash.',
+        'Time since each member started. An unexpectedly short uptime indicates a crash.',
       kind: 'stat',
       unit: 's',
       width: 8,
       queries: [{ expr: 'time() - process_start_time_seconds{$S}', legend: '{{instance}}' }],
     },
     {
-      title: 'Registered',
+      title: 'Services and instances',
       description: 'Registered services and instances.',
       kind: 'stat',
       unit: 'short',
@@ -40,13 +40,13 @@ const AVAILABILITY: Section = {
   ],
 }
 
-const CORRECTNESS: Section = {
-  title: 'Is it right?',
+const REGISTRY: Section = {
+  title: 'Registry and responses',
   panels: [
     {
       title: 'Instances by state',
       description:
-        'A sudden drop of healthy instances: clients have failed, or cannot reach Cairn.',
+        'A sudden drop in healthy instances means that clients have failed or cannot reach Cairn.',
       kind: 'timeseries',
       unit: 'short',
       width: 12,
@@ -55,9 +55,9 @@ const CORRECTNESS: Section = {
       ],
     },
     {
-      title: 'Changes in the registry',
+      title: 'Registry changes',
       description:
-        'Changes per second, by reason. Many expired or recovered instances: heartbeats come late.',
+        'Changes per second, by reason. Many expired or recovered instances indicate late heartbeats.',
       kind: 'timeseries',
       unit: 'ops',
       width: 12,
@@ -79,8 +79,9 @@ const CORRECTNESS: Section = {
       ],
     },
     {
-      title: 'HTTP answers by code',
-      description: 'Requests per second. 5xx: errors of the server. 4xx: errors of clients.',
+      title: 'HTTP responses by status',
+      description:
+        'Responses per second. 5xx codes are server errors, and 4xx codes are client errors.',
       kind: 'timeseries',
       unit: 'reqps',
       width: 8,
@@ -89,9 +90,9 @@ const CORRECTNESS: Section = {
       ],
     },
     {
-      title: 'DNS answers by rcode',
+      title: 'DNS responses by rcode',
       description:
-        'Answers per second. SERVFAIL: see the runbook. NXDOMAIN: mostly search lists of clients.',
+        'Responses per second. For SERVFAIL, see the alert CairnDnsServfail. NXDOMAIN mostly comes from client search lists.',
       kind: 'timeseries',
       unit: 'reqps',
       width: 8,
@@ -103,11 +104,11 @@ const CORRECTNESS: Section = {
 }
 
 const LATENCY: Section = {
-  title: 'Is it fast?',
+  title: 'Latency',
   panels: [
     {
-      title: 'HTTP, slowest routes',
-      description: 'The 99th percentile of the ten slowest routes, without long polls.',
+      title: 'Slowest HTTP routes',
+      description: 'The 99th percentile latency of the ten slowest routes, excluding long polls.',
       kind: 'timeseries',
       unit: 's',
       width: 8,
@@ -122,8 +123,8 @@ const LATENCY: Section = {
       ],
     },
     {
-      title: 'DNS',
-      description: 'Time from reading a query to sending its answer.',
+      title: 'DNS latency',
+      description: 'Time from reading a query to sending its response.',
       kind: 'timeseries',
       unit: 's',
       width: 8,
@@ -133,8 +134,8 @@ const LATENCY: Section = {
       ],
     },
     {
-      title: 'Event loop',
-      description: 'Delay of the main thread. DNS has threads of its own and does not wait for it.',
+      title: 'Event loop delay',
+      description: 'Delay of the main thread. DNS runs in separate threads and is not affected.',
       kind: 'timeseries',
       unit: 's',
       width: 8,
@@ -149,12 +150,12 @@ const LATENCY: Section = {
 }
 
 const STORAGE: Section = {
-  title: 'Is the data stored?',
+  title: 'Storage and webhooks',
   panels: [
     {
-      title: 'Writes to disk',
+      title: 'Disk writes',
       description:
-        'Writes per second, by result. "full": the disk is full, see the alert CairnDiskFull.',
+        'Writes per second, by result. "full" means that the disk is full. See the alert CairnDiskFull.',
       kind: 'timeseries',
       unit: 'ops',
       width: 8,
@@ -166,9 +167,9 @@ const STORAGE: Section = {
       ],
     },
     {
-      title: 'Time per commit',
+      title: 'Commit latency',
       description:
-        'Mean time of a transaction, including fsync. Clients wait for those of the file "durable".',
+        'Mean duration of a transaction, including fsync. Clients wait for transactions on the "durable" file.',
       kind: 'timeseries',
       unit: 's',
       width: 8,
@@ -183,8 +184,9 @@ const STORAGE: Section = {
       ],
     },
     {
-      title: 'Waiting writes',
-      description: 'Changes that are not on disk yet. They grow while the disk is slow or full.',
+      title: 'Pending writes',
+      description:
+        'Changes that are not yet on disk. The number grows while the disk is slow or full.',
       kind: 'timeseries',
       unit: 'short',
       width: 8,
@@ -198,8 +200,8 @@ const STORAGE: Section = {
       ],
     },
     {
-      title: 'Size on disk',
-      description: 'The files of the data folder, and the last scheduled backup.',
+      title: 'Disk usage',
+      description: 'Size of the files in the data directory, and of the last scheduled backup.',
       kind: 'timeseries',
       unit: 'bytes',
       width: 8,
@@ -211,7 +213,8 @@ const STORAGE: Section = {
     },
     {
       title: 'Age of the last backup',
-      description: 'Scheduled backups only. Empty: none was made since the start.',
+      description:
+        'Covers scheduled backups only. The panel is empty if none has run since the server started.',
       kind: 'stat',
       unit: 's',
       width: 8,
@@ -224,7 +227,8 @@ const STORAGE: Section = {
     },
     {
       title: 'Scheduled backups',
-      description: 'Scheduled backups of the last day, by result. The log says why one failed.',
+      description:
+        'Scheduled backups in the last 24 hours, by result. The log event backup_failed shows why a backup failed.',
       kind: 'stat',
       unit: 'short',
       width: 8,
@@ -235,25 +239,25 @@ const STORAGE: Section = {
     {
       title: 'Unreadable entries',
       description:
-        'Stored entries that are left out: damaged, or of a later version. The log names them.',
+        'Stored entries skipped because they are corrupt or from a newer version. See the log event entry_unreadable.',
       kind: 'stat',
       unit: 'short',
       width: 8,
       queries: [{ expr: 'cairn_storage_unreadable_entries{$S}', legend: '{{instance}}' }],
     },
     {
-      title: 'Changes missing in the history',
+      title: 'Gaps in the service history',
       description:
-        'Changes of the last day that cairn history does not know: the disk was full or too slow.',
+        'Changes in the last 24 hours that were not recorded because the disk was full or too slow.',
       kind: 'stat',
       unit: 'short',
       width: 8,
       queries: [{ expr: 'increase(cairn_history_lost_total{$S}[1d])', legend: '{{instance}}' }],
     },
     {
-      title: 'Messages to webhooks',
+      title: 'Webhook deliveries',
       description:
-        'Messages of the last day. "failed": they are sent again. "lost": too many events waited.',
+        'Webhook requests and dropped events in the last 24 hours. Failed requests are retried.',
       kind: 'stat',
       unit: 'short',
       width: 8,
@@ -264,13 +268,13 @@ const STORAGE: Section = {
         },
         {
           expr: 'sum by (hook) (increase(cairn_notify_dropped_total{$S}[1d]))',
-          legend: '{{hook}} lost',
+          legend: '{{hook}} dropped events',
         },
       ],
     },
     {
-      title: 'Events that wait for a webhook',
-      description: 'All members keep them until one has said them.',
+      title: 'Queued webhook events',
+      description: 'Every member keeps an event in its queue until one member has delivered it.',
       kind: 'timeseries',
       unit: 'short',
       width: 8,
@@ -280,11 +284,11 @@ const STORAGE: Section = {
 }
 
 const DIAGNOSTICS: Section = {
-  title: 'Why?',
+  title: 'Resources and limits',
   panels: [
     {
       title: 'CPU',
-      description: 'Number of processors in use, by all threads.',
+      description: 'CPU cores in use by all threads.',
       kind: 'timeseries',
       unit: 'short',
       width: 8,
@@ -293,7 +297,7 @@ const DIAGNOSTICS: Section = {
     {
       title: 'Memory',
       description:
-        'Resident memory of the process, the heap of the main thread, and the registry in it.',
+        'Resident memory of the process, heap of the main thread, and the part of the heap used by the registry.',
       kind: 'timeseries',
       unit: 'bytes',
       width: 8,
@@ -306,7 +310,7 @@ const DIAGNOSTICS: Section = {
     },
     {
       title: 'Garbage collection',
-      description: 'Share of time that the main thread spends on garbage collection.',
+      description: 'Fraction of time that the main thread spends on garbage collection.',
       kind: 'timeseries',
       unit: 'percentunit',
       width: 8,
@@ -330,9 +334,9 @@ const DIAGNOSTICS: Section = {
       ],
     },
     {
-      title: 'Stalls',
+      title: 'Process pauses',
       description:
-        'Share of time in which the process was paused. No instance expires because of it.',
+        'Fraction of time for which the process was paused. Pauses do not cause instances to expire.',
       kind: 'timeseries',
       unit: 'percentunit',
       width: 8,
@@ -340,28 +344,27 @@ const DIAGNOSTICS: Section = {
     },
     {
       title: 'HTTP connections',
-      description: 'Open connections per member; http.connections_max is the limit.',
+      description: 'Open connections per member (limit: http.connections_max).',
       kind: 'timeseries',
       unit: 'short',
       width: 8,
       queries: [
         { expr: 'cairn_http_connections{$S}', legend: '{{instance}}' },
-        { expr: 'cairn_event_streams{$S}', legend: '{{instance}} windows of the console' },
+        { expr: 'cairn_event_streams{$S}', legend: '{{instance}} event streams' },
       ],
     },
     {
-      title: 'Unread HTTP answers',
-      description:
-        'Bytes of answers that clients have not read yet; http.answers_max is the limit.',
+      title: 'Unread HTTP responses',
+      description: 'Bytes of responses that clients have not read yet (limit: http.responses_max).',
       kind: 'timeseries',
       unit: 'bytes',
       width: 8,
       queries: [{ expr: 'cairn_http_unread_answer_bytes{$S}', legend: '{{instance}}' }],
     },
     {
-      title: 'Refused HTTP requests',
+      title: 'Rejected HTTP requests',
       description:
-        'Closed connections and refused requests per second, by the limit that was reached.',
+        'Connections closed and requests rejected by the server per second, by the limit that was reached.',
       kind: 'timeseries',
       unit: 'ops',
       width: 8,
@@ -373,9 +376,9 @@ const DIAGNOSTICS: Section = {
       ],
     },
     {
-      title: 'Files and lost log lines',
+      title: 'Open files and dropped log lines',
       description:
-        'Open file descriptors, and log lines lost because standard error is read too slowly.',
+        'Open file descriptors, and log lines dropped because the reader of standard error was too slow.',
       kind: 'timeseries',
       unit: 'short',
       width: 8,
@@ -383,7 +386,7 @@ const DIAGNOSTICS: Section = {
         { expr: 'process_open_fds{$S}', legend: '{{instance}} open files' },
         {
           expr: rate('cairn_log_dropped_total{$S}'),
-          legend: '{{instance}} lines lost',
+          legend: '{{instance}} dropped log lines',
           unit: 'ops',
         },
       ],
@@ -391,13 +394,13 @@ const DIAGNOSTICS: Section = {
   ],
 }
 
-export const OVERVIEW: Board = {
+export const OVERVIEW: Dashboard = {
   uid: 'cairn-overview',
   title: 'Cairn / Overview',
-  description: 'Is it up, are the answers right and fast, is the data stored, and why not.',
+  description: 'Availability, traffic, latency, storage and resource usage.',
   sections: [
     AVAILABILITY,
-    CORRECTNESS,
+    REGISTRY,
     LATENCY,
     STORAGE,
     CHECKS,

@@ -1,5 +1,5 @@
-# Alerts for Prometheus; the scrape job must be called "cairn". grafana/README.md has the command that installs
-# this file and gives each runbook_url the address of your copy of the runbook.
+# Prometheus alert rules. The scrape job must be named "cairn". The install command in
+# docs/operations/monitoring.md also turns each runbook_url into an absolute URL.
 groups:
   - name: cairn
     rules:
@@ -9,7 +9,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'Prometheus cannot reach Cairn{{ with $labels.instance }} on {{ . }}{{ end }}.'
-          runbook_url: grafana/README.md#cairndown
+          runbook_url: docs/operations/alerts.md#cairndown
       - alert: CairnDnsServfail
         expr: |
           sum by (instance) (rate(cairn_dns_responses_total{rcode="SERVFAIL"}[5m]))
@@ -17,23 +17,23 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $value | humanizePercentage }} of DNS answers of {{ $labels.instance }} are SERVFAIL.'
-          runbook_url: grafana/README.md#cairndnsservfail
+          summary: '{{ $value | humanizePercentage }} of DNS responses from {{ $labels.instance }} are SERVFAIL.'
+          runbook_url: docs/operations/alerts.md#cairndnsservfail
       - alert: CairnDnsSlow
         expr: |
           histogram_quantile(0.99, sum by (instance, le) (rate(cairn_dns_request_duration_seconds_bucket[5m]))) > 0.05
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: 'DNS of {{ $labels.instance }} is slow: the 99th percentile is {{ $value | humanizeDuration }}.'
-          runbook_url: grafana/README.md#cairndnsslow
+          summary: 'DNS on {{ $labels.instance }} is slow: the 99th percentile latency is {{ $value | humanizeDuration }}.'
+          runbook_url: docs/operations/alerts.md#cairndnsslow
       - alert: CairnDnsWorkerSilent
         expr: cairn_dns_worker_age_seconds > 15
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: 'DNS thread {{ $labels.worker }} of {{ $labels.instance }} has not responded for {{ $value | humanizeDuration }}.'
-          runbook_url: grafana/README.md#cairndnsworkersilent
+          summary: 'DNS worker {{ $labels.worker }} on {{ $labels.instance }} has been unresponsive for {{ $value | humanizeDuration }}.'
+          runbook_url: docs/operations/alerts.md#cairndnsworkersilent
       - alert: CairnDnsTableFull
         expr: |
           cairn_dns_table_bytes{state="used"}
@@ -41,8 +41,8 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'The DNS table of {{ $labels.instance }} is {{ $value | humanizePercentage }} full.'
-          runbook_url: grafana/README.md#cairndnstablefull
+          summary: 'The DNS table on {{ $labels.instance }} is {{ $value | humanizePercentage }} full.'
+          runbook_url: docs/operations/alerts.md#cairndnstablefull
       - alert: CairnRegistrationsRefused
         expr: |
           cairn_dns_table_full == 1
@@ -51,36 +51,36 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} refuses new services and instances: it has no room for more.'
-          runbook_url: grafana/README.md#cairnregistrationsrefused
+          summary: '{{ $labels.instance }} is rejecting new services and instances because a memory limit was reached.'
+          runbook_url: docs/operations/alerts.md#cairnregistrationsrefused
       - alert: CairnDnsPublishLate
         expr: cairn_dns_publish_lag_seconds > 5
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: 'DNS of {{ $labels.instance }} is {{ $value | humanizeDuration }} behind the registry.'
-          runbook_url: grafana/README.md#cairndnspublishlate
+          summary: 'DNS on {{ $labels.instance }} is {{ $value | humanizeDuration }} behind the registry.'
+          runbook_url: docs/operations/alerts.md#cairndnspublishlate
       - alert: CairnDnsSendFails
         expr: rate(cairn_dns_dropped_total{cause="send"}[5m]) > 1
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} cannot send {{ $value | humanize }} DNS answers per second.'
-          runbook_url: grafana/README.md#cairndnssendfails
+          summary: '{{ $labels.instance }} is failing to send {{ $value | humanize }} DNS responses per second.'
+          runbook_url: docs/operations/alerts.md#cairndnssendfails
       - alert: CairnDnsTcpRefused
         expr: rate(cairn_dns_tcp_refused_total[5m]) > 1
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} closes {{ $value | humanize }} DNS connections per second: a limit is reached.'
-          runbook_url: grafana/README.md#cairndnstcprefused
+          summary: '{{ $labels.instance }} is closing {{ $value | humanize }} DNS connections per second because a connection limit was reached.'
+          runbook_url: docs/operations/alerts.md#cairndnstcprefused
       - alert: CairnFailOpen
         expr: rate(cairn_dns_fail_open_total[5m]) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} answers DNS queries with unhealthy instances: a service has no healthy one.'
-          runbook_url: grafana/README.md#cairnfailopen
+          summary: 'A service has no healthy instance, so DNS on {{ $labels.instance }} is returning unhealthy instances.'
+          runbook_url: docs/operations/alerts.md#cairnfailopen
       - alert: CairnManyUnhealthy
         expr: |
           sum by (instance, namespace) (cairn_instances{state="unhealthy"})
@@ -89,68 +89,68 @@ groups:
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $value | humanizePercentage }} of the instances in {{ $labels.namespace }} are unhealthy.'
-          runbook_url: grafana/README.md#cairnmanyunhealthy
+          summary: '{{ $value | humanizePercentage }} of the instances in namespace {{ $labels.namespace }} are unhealthy.'
+          runbook_url: docs/operations/alerts.md#cairnmanyunhealthy
       - alert: CairnChecksCutOff
         expr: cairn_checks_cut_off == 1
         labels: { severity: critical }
         annotations:
-          summary: 'Many hosts do not answer the health checks of {{ $labels.instance }}. It may be cut off from the network.'
-          runbook_url: grafana/README.md#cairncheckscutoff
+          summary: 'Health checks from {{ $labels.instance }} are timing out on many hosts. The server may have lost its network.'
+          runbook_url: docs/operations/alerts.md#cairncheckscutoff
       - alert: CairnClientsCutOff
         expr: cairn_clients_cut_off == 1
         labels: { severity: critical }
         annotations:
-          summary: 'Clients of {{ $labels.instance }} are silent and do not answer. It may be cut off from the network.'
-          runbook_url: grafana/README.md#cairnclientscutoff
+          summary: 'Most clients of {{ $labels.instance }} stopped sending heartbeats and are unreachable. The server may have lost its network.'
+          runbook_url: docs/operations/alerts.md#cairnclientscutoff
       - alert: CairnBridgeCut
         expr: cairn_bridge_cut_seconds > 60
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} hears nothing of the other registry {{ $labels.bridge }}.'
-          runbook_url: grafana/README.md#cairnbridgecut
+          summary: '{{ $labels.instance }} cannot reach the remote registry of bridge {{ $labels.bridge }}.'
+          runbook_url: docs/operations/alerts.md#cairnbridgecut
       - alert: CairnBridgeMissing
         expr: cairn_bridge_missing_services > 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value }} services are not, or not wholly, found on one side of the bridge {{ $labels.bridge }} of {{ $labels.instance }}.'
-          runbook_url: grafana/README.md#cairnbridgemissing
+          summary: 'Bridge {{ $labels.bridge }} on {{ $labels.instance }} could not fully import or export {{ $value }} services.'
+          runbook_url: docs/operations/alerts.md#cairnbridgemissing
       - alert: CairnZoneBroken
         expr: cairn_zone_errors > 0
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: 'The file of the zone {{ $labels.zone }} has {{ $value }} errors; {{ $labels.instance }} serves its previous version.'
-          runbook_url: grafana/README.md#cairnzonebroken
+          summary: 'The zone file for {{ $labels.zone }} on {{ $labels.instance }} has {{ $value }} errors and was not loaded.'
+          runbook_url: docs/operations/alerts.md#cairnzonebroken
       - alert: CairnNameCollision
         expr: cairn_dns_name_collisions > 0
         for: 10m
         labels: { severity: info }
         annotations:
-          summary: 'On {{ $labels.instance }}, {{ $value }} services have the DNS name of another service.'
-          runbook_url: grafana/README.md#cairnnamecollision
+          summary: '{{ $value }} services on {{ $labels.instance }} have a DNS name that another service already uses.'
+          runbook_url: docs/operations/alerts.md#cairnnamecollision
       - alert: CairnNoMajority
         expr: cairn_store_reachable == 0
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} refuses changes of configs and persistent instances: etcd has no majority, or is full.'
-          runbook_url: grafana/README.md#cairnnomajority
+          summary: '{{ $labels.instance }} is rejecting writes to configs and persistent instances because etcd has no quorum or is full.'
+          runbook_url: docs/operations/alerts.md#cairnnomajority
       - alert: CairnRaftLag
         expr: cairn_raft_lag > 1000
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'The etcd of {{ $labels.instance }} is {{ $value }} Raft entries behind.'
-          runbook_url: grafana/README.md#cairnraftlag
+          summary: 'etcd on {{ $labels.instance }} is {{ $value }} Raft entries behind.'
+          runbook_url: docs/operations/alerts.md#cairnraftlag
       - alert: CairnMemberDead
         expr: max by (job) (cairn_members{state="dead"}) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $value }} of the members of {{ $labels.job }} do not respond.'
-          runbook_url: grafana/README.md#cairnmemberdead
+          summary: 'The cluster in job {{ $labels.job }} has unreachable members: {{ $value }}.'
+          runbook_url: docs/operations/alerts.md#cairnmemberdead
       - alert: CairnMembersSplit
         expr: |
           max by (job) (cairn_distro_records{state="known"}) - min by (job) (cairn_distro_records{state="known"})
@@ -158,28 +158,28 @@ groups:
         for: 3m
         labels: { severity: warning }
         annotations:
-          summary: 'The members of {{ $labels.job }} disagree about {{ $value }} ephemeral instances.'
-          runbook_url: grafana/README.md#cairnmemberssplit
+          summary: 'Ephemeral instance counts differ by {{ $value }} between the members in job {{ $labels.job }}.'
+          runbook_url: docs/operations/alerts.md#cairnmemberssplit
       - alert: CairnPeerLost
         expr: cairn_peer_connections == 0
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} has no connection to the member {{ $labels.peer }}.'
-          runbook_url: grafana/README.md#cairnpeerlost
+          summary: '{{ $labels.instance }} has no connection to member {{ $labels.peer }}.'
+          runbook_url: docs/operations/alerts.md#cairnpeerlost
       - alert: CairnPeerMessagesDropped
         expr: rate(cairn_peer_dropped_total{cause="full"}[5m]) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} drops messages to the member {{ $labels.peer }}.'
-          runbook_url: grafana/README.md#cairnpeermessagesdropped
+          summary: '{{ $labels.instance }} is dropping messages to member {{ $labels.peer }}.'
+          runbook_url: docs/operations/alerts.md#cairnpeermessagesdropped
       - alert: CairnPeerCertificateEnds
         expr: cairn_peer_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels: { severity: warning }
         annotations:
-          summary: 'The certificate of the member {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.'
-          runbook_url: grafana/README.md#cairnpeercertificateends
+          summary: 'The member certificate on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.'
+          runbook_url: docs/operations/alerts.md#cairnpeercertificateends
       - alert: CairnCertificateExpiring
         # CairnPeerCertificateEnds covers cluster.cert on members that have peers.
         expr: |
@@ -188,8 +188,8 @@ groups:
               and on (instance) cairn_peer_certificate_expiry_timestamp_seconds)
         labels: { severity: warning }
         annotations:
-          summary: 'The certificate {{ $labels.setting }} of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.'
-          runbook_url: grafana/README.md#cairncertificateexpiring
+          summary: 'The certificate {{ $labels.setting }} on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.'
+          runbook_url: docs/operations/alerts.md#cairncertificateexpiring
       - alert: CairnDiskFull
         expr: |
           max by (instance, file) (cairn_storage_full) == 1
@@ -197,53 +197,53 @@ groups:
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: 'The disk of {{ $labels.instance }} is full: it cannot write to {{ $labels.file }}.'
-          runbook_url: grafana/README.md#cairndiskfull
+          summary: 'The disk on {{ $labels.instance }} is full, so writes to the {{ $labels.file }} database fail.'
+          runbook_url: docs/operations/alerts.md#cairndiskfull
       - alert: CairnEntriesUnreadable
         expr: cairn_storage_unreadable_entries > 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} cannot read {{ $value }} entries of its store, and works without them.'
-          runbook_url: grafana/README.md#cairnentriesunreadable
+          summary: '{{ $labels.instance }} skipped {{ $value }} stored entries that it cannot read.'
+          runbook_url: docs/operations/alerts.md#cairnentriesunreadable
       - alert: CairnBackupFailed
         expr: increase(cairn_backups_total{result="failed"}[1d]) > 0
         labels: { severity: warning }
         annotations:
-          summary: 'A scheduled backup of {{ $labels.instance }} failed.'
-          runbook_url: grafana/README.md#cairnbackupfailed
+          summary: 'A scheduled backup failed on {{ $labels.instance }}.'
+          runbook_url: docs/operations/alerts.md#cairnbackupfailed
       - alert: CairnOpen
         expr: cairn_open == 1
         for: 5m
         labels: { severity: info }
         annotations:
-          summary: 'Everybody who reaches {{ $labels.instance }} may change everything.'
-          runbook_url: grafana/README.md#cairnopen
+          summary: 'Authentication is disabled on {{ $labels.instance }}, so anyone who can reach it has full access.'
+          runbook_url: docs/operations/alerts.md#cairnopen
       - alert: CairnClientsRefused
         expr: sum by (instance, front, reason) (rate(cairn_refused_total[5m])) > 0
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} refuses requests: {{ $labels.reason }}.'
-          runbook_url: grafana/README.md#cairnclientsrefused
+          summary: '{{ $labels.instance }} keeps denying requests for lack of credentials or permission (reason: {{ $labels.reason }}).'
+          runbook_url: docs/operations/alerts.md#cairnclientsrefused
       - alert: CairnKeysEnd
         expr: max(cairn_keys_ending) > 0
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value }} keys of accounts end within 14 days.'
-          runbook_url: grafana/README.md#cairnkeysend
+          summary: '{{ $value }} API keys expire within 14 days.'
+          runbook_url: docs/operations/alerts.md#cairnkeysend
       - alert: CairnConfigsFull
         expr: sum by (instance, limit) (increase(cairn_config_refused_total{limit!="size"}[15m])) > 0
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} refuses new configs: the limit on {{ $labels.limit }} is reached.'
-          runbook_url: grafana/README.md#cairnconfigsfull
+          summary: '{{ $labels.instance }} is rejecting new configs because the {{ $labels.limit }} limit was reached.'
+          runbook_url: docs/operations/alerts.md#cairnconfigsfull
       - alert: CairnConfigHistoryShort
         expr: increase(cairn_config_history_removed_total{limit="bytes"}[1d]) > 0
         labels: { severity: info }
         annotations:
-          summary: 'The history of configs of {{ $labels.instance }} is full: old changes are deleted early.'
-          runbook_url: grafana/README.md#cairnconfighistoryshort
+          summary: 'The config history on {{ $labels.instance }} is full, so old versions are being deleted early.'
+          runbook_url: docs/operations/alerts.md#cairnconfighistoryshort
       - alert: CairnMessagesFail
         expr: |
           sum by (hook) (increase(cairn_notify_messages_total{result="failed"}[30m])) > 0
@@ -251,8 +251,8 @@ groups:
         for: 30m
         labels: { severity: warning }
         annotations:
-          summary: 'The webhook {{ $labels.hook }} takes no messages.'
-          runbook_url: grafana/README.md#cairnmessagesfail
+          summary: 'Deliveries to webhook {{ $labels.hook }} are failing.'
+          runbook_url: docs/operations/alerts.md#cairnmessagesfail
       - alert: CairnHttpErrors
         expr: |
           sum by (instance) (rate(cairn_http_requests_total{code=~"5..",code!="501"}[5m]))
@@ -260,24 +260,24 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value | humanizePercentage }} of the HTTP requests to {{ $labels.instance }} fail.'
-          runbook_url: grafana/README.md#cairnhttperrors
+          summary: '{{ $value | humanizePercentage }} of HTTP requests to {{ $labels.instance }} are failing with a server error.'
+          runbook_url: docs/operations/alerts.md#cairnhttperrors
       - alert: CairnEventLoopBlocked
         expr: cairn_eventloop_delay_seconds{quantile="0.99"} > 0.5
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: 'The main thread of {{ $labels.instance }} is busy: requests wait for {{ $value | humanizeDuration }}.'
-          runbook_url: grafana/README.md#cairneventloopblocked
+          summary: 'The main thread on {{ $labels.instance }} is overloaded, which delays requests by {{ $value | humanizeDuration }}.'
+          runbook_url: docs/operations/alerts.md#cairneventloopblocked
       - alert: CairnStalls
         expr: increase(cairn_lease_stalled_seconds_total[10m]) > 5
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} was paused for {{ $value | humanizeDuration }} within 10 minutes.'
-          runbook_url: grafana/README.md#cairnstalls
+          summary: '{{ $labels.instance }} was paused for {{ $value | humanizeDuration }} in the last 10 minutes.'
+          runbook_url: docs/operations/alerts.md#cairnstalls
       - alert: CairnLogDropping
         expr: increase(cairn_log_dropped_total[10m]) > 0
         labels: { severity: info }
         annotations:
-          summary: '{{ $labels.instance }} lost {{ $value | humanize }} lines of its log.'
-          runbook_url: grafana/README.md#cairnlogdropping
+          summary: '{{ $labels.instance }} dropped {{ $value | humanize }} log lines.'
+          runbook_url: docs/operations/alerts.md#cairnlogdropping

@@ -16,8 +16,8 @@ tests:
           - exp_labels: { severity: critical, job: cairn, instance: a }
             exp_annotations:
               summary: Prometheus cannot reach Cairn on a.
-              runbook_url: grafana/README.md#cairndown
-  - name: SERVFAIL of 1 in 10 is told, 1 in 1,000 is not
+              runbook_url: docs/operations/alerts.md#cairndown
+  - name: a SERVFAIL rate of 10% alerts, but 0.1% does not
     interval: 30s
     input_series:
       - series: 'cairn_dns_responses_total{instance="a", rcode="NOERROR"}'
@@ -34,9 +34,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, instance: a }
             exp_annotations:
-              summary: 10% of DNS answers of a are SERVFAIL.
-              runbook_url: grafana/README.md#cairndnsservfail
-  - name: another registry is silent, or does not fit
+              summary: 10% of DNS responses from a are SERVFAIL.
+              runbook_url: docs/operations/alerts.md#cairndnsservfail
+  - name: a remote registry is unreachable, or its services are incomplete
     interval: 30s
     input_series:
       - series: 'cairn_bridge_cut_seconds{instance="a", bridge="old"}'
@@ -52,15 +52,15 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: a, bridge: old }
             exp_annotations:
-              summary: a hears nothing of the other registry old.
-              runbook_url: grafana/README.md#cairnbridgecut
+              summary: a cannot reach the remote registry of bridge old.
+              runbook_url: docs/operations/alerts.md#cairnbridgecut
       - eval_time: 6m
         alertname: CairnBridgeMissing
         exp_alerts:
           - exp_labels: { severity: warning, instance: a, bridge: old }
             exp_annotations:
-              summary: 3 services are not, or not wholly, found on one side of the bridge old of a.
-              runbook_url: grafana/README.md#cairnbridgemissing
+              summary: Bridge old on a could not fully import or export 3 services.
+              runbook_url: docs/operations/alerts.md#cairnbridgemissing
   - name: health checks reach too few hosts
     interval: 30s
     input_series:
@@ -75,9 +75,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, instance: a }
             exp_annotations:
-              summary: Many hosts do not answer the health checks of a. It may be cut off from the network.
-              runbook_url: grafana/README.md#cairncheckscutoff
-  - name: most clients are silent
+              summary: Health checks from a are timing out on many hosts. The server may have lost its network.
+              runbook_url: docs/operations/alerts.md#cairncheckscutoff
+  - name: most clients stop sending heartbeats
     interval: 30s
     input_series:
       - series: 'cairn_clients_cut_off{instance="a"}'
@@ -91,9 +91,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, instance: a }
             exp_annotations:
-              summary: Clients of a are silent and do not answer. It may be cut off from the network.
-              runbook_url: grafana/README.md#cairnclientscutoff
-  - name: most of a namespace is unhealthy, but a namespace of two may be
+              summary: Most clients of a stopped sending heartbeats and are unreachable. The server may have lost its network.
+              runbook_url: docs/operations/alerts.md#cairnclientscutoff
+  - name: a mostly unhealthy namespace alerts unless it is very small
     interval: 30s
     input_series:
       - series: 'cairn_instances{instance="a", namespace="public", state="healthy", kind="ephemeral"}'
@@ -108,9 +108,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, instance: a, namespace: public }
             exp_annotations:
-              summary: 80% of the instances in public are unhealthy.
-              runbook_url: grafana/README.md#cairnmanyunhealthy
-  - name: a full disk is told, a disk with space is not
+              summary: 80% of the instances in namespace public are unhealthy.
+              runbook_url: docs/operations/alerts.md#cairnmanyunhealthy
+  - name: only a full disk alerts
     interval: 30s
     input_series:
       - series: 'cairn_storage_full{instance="a", file="durable"}'
@@ -123,9 +123,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, instance: a, file: durable }
             exp_annotations:
-              summary: 'The disk of a is full: it cannot write to durable.'
-              runbook_url: grafana/README.md#cairndiskfull
-  - name: entries that cannot be read are left out
+              summary: The disk on a is full, so writes to the durable database fail.
+              runbook_url: docs/operations/alerts.md#cairndiskfull
+  - name: unreadable entries are skipped
     interval: 30s
     input_series:
       - series: 'cairn_storage_unreadable_entries{instance="a"}'
@@ -138,8 +138,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: a }
             exp_annotations:
-              summary: a cannot read 2 entries of its store, and works without them.
-              runbook_url: grafana/README.md#cairnentriesunreadable
+              summary: a skipped 2 stored entries that it cannot read.
+              runbook_url: docs/operations/alerts.md#cairnentriesunreadable
   - name: changes wait to be compiled
     interval: 30s
     input_series:
@@ -153,8 +153,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: a }
             exp_annotations:
-              summary: DNS of a is 8s behind the registry.
-              runbook_url: grafana/README.md#cairndnspublishlate
+              summary: DNS on a is 8s behind the registry.
+              runbook_url: docs/operations/alerts.md#cairndnspublishlate
   - name: registrations are refused
     interval: 30s
     input_series:
@@ -176,12 +176,12 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, instance: a }
             exp_annotations:
-              summary: 'a refuses new services and instances: it has no room for more.'
-              runbook_url: grafana/README.md#cairnregistrationsrefused
+              summary: a is rejecting new services and instances because a memory limit was reached.
+              runbook_url: docs/operations/alerts.md#cairnregistrationsrefused
           - exp_labels: { severity: critical, instance: c }
             exp_annotations:
-              summary: 'c refuses new services and instances: it has no room for more.'
-              runbook_url: grafana/README.md#cairnregistrationsrefused
+              summary: c is rejecting new services and instances because a memory limit was reached.
+              runbook_url: docs/operations/alerts.md#cairnregistrationsrefused
   - name: the table is nearly full
     interval: 30s
     input_series:
@@ -195,9 +195,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: a }
             exp_annotations:
-              summary: The DNS table of a is 90% full.
-              runbook_url: grafana/README.md#cairndnstablefull
-  - name: a full namespace raises an alert, a content that is too long does not
+              summary: The DNS table on a is 90% full.
+              runbook_url: docs/operations/alerts.md#cairndnstablefull
+  - name: a full namespace alerts, but an oversized config does not
     interval: 30s
     input_series:
       - series: 'cairn_config_refused_total{instance="a", limit="namespace"}'
@@ -210,8 +210,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: a, limit: namespace }
             exp_annotations:
-              summary: 'a refuses new configs: the limit on namespace is reached.'
-              runbook_url: grafana/README.md#cairnconfigsfull
+              summary: a is rejecting new configs because the namespace limit was reached.
+              runbook_url: docs/operations/alerts.md#cairnconfigsfull
   - name: a member without a majority, and one whose etcd is slow
     interval: 30s
     input_series:
@@ -230,16 +230,16 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, instance: a }
             exp_annotations:
-              summary: 'a refuses changes of configs and persistent instances: etcd has no majority, or is full.'
-              runbook_url: grafana/README.md#cairnnomajority
+              summary: a is rejecting writes to configs and persistent instances because etcd has no quorum or is full.
+              runbook_url: docs/operations/alerts.md#cairnnomajority
       - eval_time: 6m
         alertname: CairnRaftLag
         exp_alerts:
           - exp_labels: { severity: warning, instance: b }
             exp_annotations:
-              summary: The etcd of b is 5000 Raft entries behind.
-              runbook_url: grafana/README.md#cairnraftlag
-  - name: two members that do not hear each other
+              summary: etcd on b is 5000 Raft entries behind.
+              runbook_url: docs/operations/alerts.md#cairnraftlag
+  - name: two members are disconnected
     interval: 30s
     input_series:
       - series: 'cairn_peer_connections{instance="a", peer="b"}'
@@ -255,9 +255,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: a, peer: b }
             exp_annotations:
-              summary: a has no connection to the member b.
-              runbook_url: grafana/README.md#cairnpeerlost
-  - name: messages to a slow member are dropped; those to one that is down are no news
+              summary: a has no connection to member b.
+              runbook_url: docs/operations/alerts.md#cairnpeerlost
+  - name: dropped messages alert for a slow member, but not for a stopped member
     interval: 30s
     input_series:
       - series: 'cairn_peer_dropped_total{instance="a", peer="b", cause="full"}'
@@ -270,9 +270,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: a, peer: b, cause: full }
             exp_annotations:
-              summary: a drops messages to the member b.
-              runbook_url: grafana/README.md#cairnpeermessagesdropped
-  - name: a certificate that ends in 10 days, and one that has a year
+              summary: a is dropping messages to member b.
+              runbook_url: docs/operations/alerts.md#cairnpeermessagesdropped
+  - name: a certificate alerts 10 days before it expires, but not a year before
     interval: 1h
     input_series:
       - series: 'cairn_peer_certificate_expiry_timestamp_seconds{instance="a"}'
@@ -285,8 +285,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: a }
             exp_annotations:
-              summary: The certificate of the member a expires in 10d 0h 0m 0s.
-              runbook_url: grafana/README.md#cairnpeercertificateends
+              summary: The member certificate on a expires in 10d 0h 0m 0s.
+              runbook_url: docs/operations/alerts.md#cairnpeercertificateends
   - name: an expiring listener certificate alerts, and a member certificate does not alert twice
     interval: 1h
     input_series:
@@ -304,9 +304,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: a, setting: http.tls_cert }
             exp_annotations:
-              summary: The certificate http.tls_cert of a expires in 10d 0h 0m 0s.
-              runbook_url: grafana/README.md#cairncertificateexpiring
-  - name: a member that two others do not hear
+              summary: The certificate http.tls_cert on a expires in 10d 0h 0m 0s.
+              runbook_url: docs/operations/alerts.md#cairncertificateexpiring
+  - name: two members cannot reach the third
     interval: 30s
     input_series:
       - series: 'cairn_members{job="cairn", instance="a", state="dead"}'
@@ -322,9 +322,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: cairn }
             exp_annotations:
-              summary: 1 of the members of cairn do not respond.
-              runbook_url: grafana/README.md#cairnmemberdead
-  - name: a member that knows fewer instances for minutes; a difference of a moment is none
+              summary: 'The cluster in job cairn has unreachable members: 1.'
+              runbook_url: docs/operations/alerts.md#cairnmemberdead
+  - name: a lasting difference in instance counts alerts, but a brief one does not
     interval: 30s
     input_series:
       - series: 'cairn_distro_records{job="cairn", instance="a", state="known"}'
@@ -340,9 +340,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: cairn }
             exp_annotations:
-              summary: The members of cairn disagree about 100 ephemeral instances.
-              runbook_url: grafana/README.md#cairnmemberssplit
-  - name: a webhook that takes nothing is told, one that fails now and then is not
+              summary: Ephemeral instance counts differ by 100 between the members in job cairn.
+              runbook_url: docs/operations/alerts.md#cairnmemberssplit
+  - name: a webhook alerts if it always fails, but not if it sometimes fails
     interval: 1m
     input_series:
       - series: 'cairn_notify_messages_total{instance="a", hook="team", result="failed"}'
@@ -359,5 +359,5 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, hook: team }
             exp_annotations:
-              summary: The webhook team takes no messages.
-              runbook_url: grafana/README.md#cairnmessagesfail
+              summary: Deliveries to webhook team are failing.
+              runbook_url: docs/operations/alerts.md#cairnmessagesfail

@@ -11,7 +11,7 @@ export function logStep(message: string): void {
   console.log(`${(performance.now() / 1_000).toFixed(1).padStart(6)} s  ${message}`)
 }
 
-/** Starts three standalone servers and then runs the cluster setup from `systemd/cluster.md`. */
+/** Starts three standalone servers and then runs the cluster setup from `docs/operations/cluster.md`. */
 export function setUp(machines: Machines, installed: string): void {
   for (const name of NAMES) {
     machines.add(name, HOSTS[name], installed)
@@ -22,11 +22,11 @@ export function setUp(machines: Machines, installed: string): void {
   runBlock(machines, commands())
 }
 
-/** Returns the shell block of `systemd/cluster.md`, including the comments that name the host. */
+/** Returns the shell block of `docs/operations/cluster.md`, including the comments that name the host. */
 function commands(): string {
-  const text = readFileSync(new URL('systemd/cluster.md', ROOT), 'utf8')
+  const text = readFileSync(new URL('docs/operations/cluster.md', ROOT), 'utf8')
   const found = /```sh\n(# on a\n[^]*?)```/.exec(text)?.[1]
-  if (found === undefined) throw new Error('systemd/cluster.md does not say how to make a cluster')
+  if (found === undefined) throw new Error('docs/operations/cluster.md has no cluster setup block')
   return found
 }
 

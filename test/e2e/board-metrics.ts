@@ -1,4 +1,4 @@
-import { exprOf, type Board } from '../../grafana/dashboard.ts'
+import { exprOf, type Dashboard } from '../../grafana/dashboard.ts'
 import { GrpcClient } from '../adapters/grpc/client.ts'
 import { queryOverTcp, DnsClient } from './dns-client.ts'
 import { EPHEMERAL, NacosApi } from './nacos-api.ts'
@@ -50,7 +50,7 @@ export async function emptyIn(port: number, exprs: readonly string[]): Promise<r
 }
 
 /** Returns the Prometheus queries of all panels of a dashboard. */
-export function exprsOf({ sections }: Board): readonly string[] {
+export function exprsOf({ sections }: Dashboard): readonly string[] {
   return sections.flatMap(({ panels }) => panels.flatMap(({ queries }) => queries.map(exprOf)))
 }
 

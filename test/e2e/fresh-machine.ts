@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { BOARDS } from '../../grafana/build.ts'
+import { DASHBOARDS } from '../../grafana/build.ts'
 import { CLUSTER } from '../../grafana/cluster.ts'
 import { parseExamples } from '../architecture/readme-examples.ts'
 import { emptyIn, exprsOf, makeTraffic, seriesOf } from './board-metrics.ts'
@@ -68,7 +68,7 @@ function followDocuments(leader: string): void {
     sudo sed -i 's|^#transfer_allow = .*|transfer_allow = ["127.0.0.1"]|' /etc/cairn/cairn.toml
     sudo sed -i 's|^#listen = .*|listen = ["0.0.0.0"]|; s|^#open = .*|open = true|' /etc/cairn/cairn.toml
     cairn server --check-config && sudo systemctl restart cairn`)
-  type(blockWith('grafana/README.md', 'apt install prometheus'))
+  type(blockWith('docs/operations/monitoring.md', 'apt install prometheus'))
   console.log('from another machine:')
   run('curl', ['-sf', `http://${ADDRESS}:8848/nacos/v1/ns/instance/list?serviceName=orders`])
   run('dig', ['+short', `@${ADDRESS}`, 'orders.nacos'])
@@ -92,7 +92,7 @@ function run(program: string, args: readonly string[]): void {
  * namespace.
  */
 async function checkBoards(): Promise<void> {
-  const exprs = BOARDS.filter((board) => board !== CLUSTER).flatMap(exprsOf)
+  const exprs = DASHBOARDS.filter((dashboard) => dashboard !== CLUSTER).flatMap(exprsOf)
   let empty: readonly string[] = exprs
   for (let round = 0; round < ROUNDS && empty.length > 0; round++) {
     await makeTraffic(PORTS)

@@ -5,7 +5,7 @@ import { rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { BOARDS } from '../../grafana/build.ts'
+import { DASHBOARDS } from '../../grafana/build.ts'
 import { CLUSTER } from '../../grafana/cluster.ts'
 import { absentIn, emptyIn, exprsOf, makeTraffic, seriesOf } from './board-metrics.ts'
 import { NacosApi } from './nacos-api.ts'
@@ -45,7 +45,7 @@ function sumOf(text: string, name: string): number {
 }
 
 /** Dashboard queries for a standalone server. `cluster.test.ts` covers the cluster dashboard. */
-const exprs = BOARDS.filter((board) => board !== CLUSTER)
+const exprs = DASHBOARDS.filter((dashboard) => dashboard !== CLUSTER)
   .flatMap(exprsOf)
   // Bridges need another registry: `test/nacos` has one.
   .filter((expr) => !expr.includes('cairn_bridge_'))

@@ -1,4 +1,4 @@
-# Copy to /etc/grafana/provisioning/datasources/ unless Grafana knows your Prometheus already.
+# Copy to /etc/grafana/provisioning/datasources/ unless Grafana already has a Prometheus data source.
 apiVersion: 1
 datasources:
   - name: Prometheus

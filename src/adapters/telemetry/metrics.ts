@@ -91,7 +91,7 @@ export function createMetrics(sources: MetricSources): Metrics {
   declarePeerMetrics(from(sources.peers))
   from(sources.certificates).gauge(
     'cairn_tls_certificate_expiry_timestamp_seconds',
-    'Expiry time of each certificate in use, by the setting that names its file.',
+    'Unix time at which each certificate in use expires, by the setting that names its file.',
     (expiries) => expiries,
     'setting',
   )

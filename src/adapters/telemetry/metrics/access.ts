@@ -12,22 +12,22 @@ export function declareAccessMetrics(
 ): void {
   createCollectors(registry, isOpenToNetwork).gauge(
     'cairn_open',
-    '1: everybody in the network may change everything on this server.',
+    '1 if the server listens on the network with authentication disabled.',
     Number,
   )
   const { gauge, counter } = createCollectors(registry, engine)
-  gauge('cairn_keys_ending', 'Keys of accounts that end within 14 days.', ({ accounts }) =>
+  gauge('cairn_keys_ending', 'API keys that expire within 14 days.', ({ accounts }) =>
     countExpiring([...accounts.keyExpiryTimes()], Date.now()),
   )
   counter(
     'cairn_logins_total',
-    'Checked passwords, by result. remembered: the same one was right before.',
+    'Login attempts, by result.',
     ({ logins }) => logins.counts,
     'result',
   )
   counter(
     'cairn_refused_total',
-    'Requests without the right that they need, by API and reason.',
+    'Requests and logins denied for lack of credentials or permission, by protocol and reason.',
     ({ access }) => access.denialCounts,
     'front',
     'reason',

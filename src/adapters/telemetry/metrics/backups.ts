@@ -11,13 +11,13 @@ export interface BackupStats {
 export function declareBackupMetrics({ gauge, counter }: MetricCollectors<BackupStats>): void {
   counter(
     'cairn_backups_total',
-    'Scheduled backups by result: made or failed.',
+    'Scheduled backups, by result.',
     ({ made, failed }) => ({ made, failed }),
     'result',
   )
   gauge(
     'cairn_backup_last_timestamp_seconds',
-    'Time of the last scheduled backup; 0: there is none.',
+    'Unix time of the last scheduled backup, or 0 if there is none.',
     ({ lastSeconds }) => lastSeconds,
   )
   gauge(

@@ -8,7 +8,7 @@ import type { MetricCollectors, MetricRow } from './collectors.ts'
 export function declareBridgeMetrics({ gauge }: MetricCollectors<readonly BridgeStatus[]>): void {
   gauge(
     'cairn_bridge_cut_seconds',
-    'Time since which another registry, or a part of it, is not heard; 0: all of it is.',
+    'Time for which the remote registry has been fully or partly unreachable, or 0.',
     perBridge(({ unreachableSince }) =>
       unreachableSince === undefined ? 0 : (Date.now() - unreachableSince) / 1_000,
     ),
@@ -16,31 +16,31 @@ export function declareBridgeMetrics({ gauge }: MetricCollectors<readonly Bridge
   )
   gauge(
     'cairn_bridge_services',
-    'Services of another registry that are found here.',
+    'Services imported from the remote registry.',
     perBridge(({ services }) => services),
     'bridge',
   )
   gauge(
     'cairn_bridge_instances',
-    'Instances of another registry that are found here.',
+    'Instances imported from the remote registry.',
     perBridge(({ instances }) => instances),
     'bridge',
   )
   gauge(
     'cairn_bridge_given_instances',
-    'Instances of this registry that are found in another one.',
+    'Instances exported to the remote registry.',
     perBridge(({ exported }) => exported),
     'bridge',
   )
   gauge(
     'cairn_bridge_configs',
-    'Configs of another registry that are followed here.',
+    'Configs mirrored from the remote registry.',
     perBridge(({ configs }) => configs),
     'bridge',
   )
   gauge(
     'cairn_bridge_missing_services',
-    'Services that are not, or not wholly, found on one side of a bridge.',
+    'Services that the bridge could not fully import or export.',
     perBridge(({ serviceErrors, leftOut }) =>
       Iterator.from(serviceErrors()).reduce((sum) => sum + 1, leftOut),
     ),
@@ -48,7 +48,7 @@ export function declareBridgeMetrics({ gauge }: MetricCollectors<readonly Bridge
   )
   gauge(
     'cairn_bridge_requests_running',
-    'Requests to another registry that are under way.',
+    'Requests to the remote registry that are in flight.',
     perBridge(({ requests }) => requests),
     'bridge',
   )

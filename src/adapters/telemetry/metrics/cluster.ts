@@ -25,7 +25,7 @@ export function declareClusterMetrics({
 }: MetricCollectors<NonNullable<Engine['cluster']>>): void {
   gauge(
     'cairn_members',
-    'Members of the cluster, as seen by this one: alive, suspect or dead.',
+    'Cluster members by state, as seen by this member.',
     ({ membership }) => {
       const counts = { alive: 0, suspect: 0, dead: 0 }
       for (const { state } of membership.members) counts[state]++
@@ -35,12 +35,12 @@ export function declareClusterMetrics({
   )
   gauge(
     'cairn_owned_services_ratio',
-    'Share of services that this member is responsible for (expiry and health checks).',
+    'Fraction of services for which this member tracks heartbeats and runs health checks.',
     ({ membership }) => SAMPLE.filter((ref) => membership.isOwner(ref)).length / SAMPLE.length,
   )
   gauge(
     'cairn_distro_records',
-    'Ephemeral instances that this member knows (known) and deleted ones (gone).',
+    'Ephemeral instance records on this member: live (known) and tombstones (gone).',
     ({ distro }) => {
       const { size, tombstoneCount: gone } = distro.records.replicas
       return { known: size - gone, gone }
@@ -49,17 +49,17 @@ export function declareClusterMetrics({
   )
   gauge(
     'cairn_distro_late_seconds',
-    'Largest delay of changes from other members since the last scrape.',
+    'Maximum replication delay of changes from other members since the last scrape.',
     ({ distro }) => distro.takeMaxLag() / 1_000,
   )
   counter(
     'cairn_distro_repaired_total',
-    'Records sent again because another member did not have them.',
+    'Ephemeral instance records resent because another member was missing them.',
     ({ distro }) => distro.antiEntropy.repaired,
   )
   gauge(
     'cairn_services_over_limit',
-    'Services above a limit of naming.*, because several members took registrations at once.',
+    'Services that exceed a naming.* limit after concurrent registrations on several members.',
     ({ distro }) => distro.records.quota.overCount,
   )
 }

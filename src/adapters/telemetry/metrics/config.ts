@@ -7,35 +7,39 @@ export function declareConfigMetrics(registry: Registry, engine: () => Engine | 
   gauge('cairn_configs', 'Number of configs.', ({ configs }) => configs)
   gauge(
     'cairn_config_content_bytes',
-    'Size of the current contents of all configs.',
+    'Total size of the current content of all configs.',
     ({ bytes }) => bytes,
   )
   counter(
     'cairn_config_refused_total',
-    'Refused publications, by the limit that was reached.',
+    'Config publish requests rejected, by the limit that was reached.',
     ({ refused }) => refused,
     'limit',
   )
   counter(
     'cairn_config_checks_total',
-    'Syntax checks of contents, by result.',
+    'Syntax checks of published configs, by result.',
     ({ checked }) => checked,
     'result',
   )
   gauge(
     'cairn_config_polls',
-    'Clients that wait for changes of configs (long polls).',
+    'Long-polling requests that are waiting for config changes.',
     ({ waiting }) => waiting,
   )
   gauge(
     'cairn_config_watched_bytes',
-    'Memory for the lists of configs that clients wait for.',
+    'Memory used for the lists of configs that clients listen to.',
     ({ watchedBytes }) => watchedBytes,
   )
-  gauge('cairn_config_cache_bytes', 'Memory for contents of configs.', (stats) => stats.cachedBytes)
+  gauge(
+    'cairn_config_cache_bytes',
+    'Memory used by the config content cache.',
+    (stats) => stats.cachedBytes,
+  )
   counter(
     'cairn_config_disk_reads_total',
-    'Contents of configs read from disk.',
+    'Reads of config content from disk.',
     (stats) => stats.loads,
   )
   declareHistory(registry, engine)
@@ -45,17 +49,17 @@ function declareHistory(registry: Registry, engine: () => Engine | undefined): v
   const { gauge, counter } = createCollectors(registry, () => engine()?.history.count())
   gauge(
     'cairn_config_history_versions',
-    'Changes in the history of configs.',
+    'Versions stored in the config history.',
     ({ versions }) => versions,
   )
   gauge(
     'cairn_config_history_bytes',
-    'Disk space for the history of configs, without current contents.',
+    'Disk space used by the config history, excluding current content.',
     ({ bytes }) => bytes,
   )
   counter(
     'cairn_config_history_removed_total',
-    'Changes deleted from the history of configs, by the limit that was reached.',
+    'Versions deleted from the config history, by the limit that was reached.',
     ({ removed }) => removed,
     'limit',
   )

@@ -6,7 +6,7 @@ import { createCollectors } from './collectors.ts'
  * with a constant value of 0.
  */
 export const DEPRECATED_METRICS: Readonly<Record<string, string>> = {
-  cairn_dns_stranger_cut_total: 'Always 0: no answer is cut for a stranger any more.',
+  cairn_dns_stranger_cut_total: 'Deprecated and always 0. Kept for existing queries.',
 }
 
 /** Declares the deprecated metrics, so that existing dashboards and alerts still find them. */

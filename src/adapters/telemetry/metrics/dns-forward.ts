@@ -11,7 +11,7 @@ import type { MetricCollectors } from './collectors.ts'
 export function declareDnsForward({ gauge, counter, histogram }: MetricCollectors<DnsStats>): void {
   counter(
     'cairn_dns_forward_queries_total',
-    'Queries sent to upstreams, by transport.',
+    'DNS queries sent to upstream servers, by transport.',
     sumsByLabel({ udp: 'forward_udp', tcp: 'forward_tcp' }),
     'proto',
   )
@@ -20,13 +20,13 @@ export function declareDnsForward({ gauge, counter, histogram }: MetricCollector
   for (const [scalar, name, help] of GAUGES) gauge(name, help, (dns) => sumOverWorkers(dns, scalar))
   gauge(
     'cairn_dns_forward_looping',
-    'Upstreams not used because they forward queries back to this server.',
+    'Upstream DNS servers that are skipped because they forward queries back to Cairn.',
     // Every worker detects the same loops, so take the maximum.
     ({ workers }) => Math.max(0, ...readScalar(workers, 'forward_looping')),
   )
   histogram(
     'cairn_dns_forward_duration_seconds',
-    'Time until an upstream answered, including retries.',
+    'Time until an upstream DNS server responded, including retries.',
     ({ workers }) => [{ bounds: FORWARD_BUCKETS, ...readForward(workers) }],
   )
 }
@@ -37,49 +37,57 @@ const TOTALS: ScalarMetrics = [
   [
     'forward_timeouts',
     'cairn_dns_forward_timeouts_total',
-    'Queries to upstreams without an answer in time.',
+    'Queries to upstream DNS servers that timed out.',
   ],
   [
     'forward_failures',
     'cairn_dns_forward_failures_total',
-    'Questions for which every upstream failed.',
+    'Forwarded queries for which every upstream DNS server failed.',
   ],
   [
     'forward_discarded',
     'cairn_dns_forward_discarded_total',
-    'Ignored packets from upstreams: late, damaged or forged.',
+    'Packets from upstream DNS servers discarded as late, malformed or spoofed.',
   ],
   [
     'forward_shed',
     'cairn_dns_forward_shed_total',
-    'Questions refused because too many were in progress or waiting.',
+    'Queries not forwarded because too many were in flight or queued.',
   ],
-  ['cache_hits', 'cairn_dns_cache_hits_total', 'Questions answered from the cache.'],
-  ['cache_misses', 'cairn_dns_cache_misses_total', 'Questions that were not in the cache.'],
+  ['cache_hits', 'cairn_dns_cache_hits_total', 'Queries answered from the forwarding cache.'],
+  ['cache_misses', 'cairn_dns_cache_misses_total', 'Queries not found in the forwarding cache.'],
   [
     'cache_stale',
     'cairn_dns_cache_stale_total',
-    'Expired answers sent because no upstream answered (RFC 8767).',
+    'Expired cache entries served because no upstream server responded (RFC 8767).',
   ],
   [
     'cache_prefetches',
     'cairn_dns_cache_prefetches_total',
-    'Popular answers refreshed before they expired.',
+    'Popular cache entries refreshed before they expired.',
   ],
   [
     'cache_evictions',
     'cairn_dns_cache_evictions_total',
-    'Answers removed because the cache was full.',
+    'Entries evicted because the forwarding cache was full.',
   ],
 ]
 
 const GAUGES: ScalarMetrics = [
-  ['cache_entries', 'cairn_dns_cache_entries', 'Answers in the caches of all workers.'],
-  ['cache_bytes', 'cairn_dns_cache_bytes', 'Memory for the caches of all workers.'],
+  [
+    'cache_entries',
+    'cairn_dns_cache_entries',
+    'Entries in the forwarding caches of all DNS workers.',
+  ],
+  [
+    'cache_bytes',
+    'cairn_dns_cache_bytes',
+    'Memory used by the forwarding caches of all DNS workers.',
+  ],
   [
     'forward_in_flight',
     'cairn_dns_forward_in_flight',
-    'Questions sent to upstreams and not answered yet.',
+    'Forwarded queries that are waiting for an upstream response.',
   ],
-  ['forward_queued', 'cairn_dns_forward_queued', 'Questions waiting to be sent to upstreams.'],
+  ['forward_queued', 'cairn_dns_forward_queued', 'Queries that are waiting to be forwarded.'],
 ]

@@ -8,13 +8,13 @@ import type { MetricCollectors } from './collectors.ts'
 export function declareDnsLocality({ counter }: MetricCollectors<DnsStats>): void {
   counter(
     'cairn_dns_locality_total',
-    'Answers to clients that have a cluster: local, beyond (other clusters) or none.',
+    'DNS responses to clients that map to a cluster, by the location of the instances.',
     sumsByLabel({ local: 'area_local', beyond: 'area_beyond', none: 'area_none' }),
     'area',
   )
   counter(
     'cairn_dns_ecs_total',
-    'Queries with EDNS Client Subnet, by how it was used.',
+    'Queries with EDNS Client Subnet, by how the option was handled.',
     sumsByLabel({
       used: 'ecs_used',
       opt_out: 'ecs_opt_out',
@@ -25,7 +25,7 @@ export function declareDnsLocality({ counter }: MetricCollectors<DnsStats>): voi
   )
   counter(
     'cairn_dns_log_lost_total',
-    'Sampled answers that were not logged because the log was too slow.',
+    'Sampled DNS queries that were not logged because logging was too slow.',
     (dns) => sumOverWorkers(dns, 'log_lost'),
   )
 }

@@ -14,13 +14,13 @@ export function declareDnsStateMetrics(registry: Registry, read: ReadStats): voi
   const { gauge } = createCollectors(registry, () => read()?.zones)
   gauge(
     'cairn_zone_records',
-    'Records of a zone file.',
+    'Records loaded from each zone file.',
     (zones) => zones.map(({ zone, records }) => [zone, records]),
     'zone',
   )
   gauge(
     'cairn_zone_errors',
-    'Errors in the latest version of a zone file; above 0, the previous version is served.',
+    'Errors in each zone file. While there are errors, the previous version is served.',
     (zones) => zones.map(({ zone, errors }) => [zone, errors]),
     'zone',
   )
@@ -30,25 +30,25 @@ function declareWorkers(registry: Registry, read: ReadStats): void {
   const { gauge } = createCollectors(registry, read)
   gauge(
     'cairn_dns_engine_info',
-    'How UDP is sent and received: in batches (batch) or by sockets of Node.js (dgram).',
+    'Always 1. The label shows the UDP engine in use: batch or dgram.',
     ({ engine }) => ({ [engine]: 1 }),
     'engine',
   )
   gauge(
     'cairn_dns_tcp_connections',
-    'Open connections.',
+    'Open DNS connections over TCP, TLS and HTTPS.',
     sumsByLabel({ tcp: 'tcp_connections', dot: 'dot_connections', doh: 'doh_connections' }),
     'proto',
   )
   gauge(
     'cairn_dns_worker_serial_lag',
-    'Number of changes that a worker has not seen yet; reported 4 times a second.',
+    'Changes that a DNS worker has not seen yet, sampled four times per second.',
     (dns) => perWorker(dns, 'serial_seen', serialLag),
     'worker',
   )
   gauge(
     'cairn_dns_worker_age_seconds',
-    'Time since a worker last reported that it is alive.',
+    'Time since a DNS worker last reported that it is alive.',
     (dns) => perWorker(dns, 'alive_ms', ({ nowMs }, alive) => (nowMs - alive) / 1_000),
     'worker',
   )
@@ -81,7 +81,7 @@ function declareTable(registry: Registry, read: ReadStats): void {
   const { gauge } = createCollectors(registry, () => read()?.table)
   gauge(
     'cairn_dns_table_bytes',
-    'DNS table: used; waiting (to be freed); touched (memory); reserved (address space).',
+    'Size of the in-memory DNS table, by state.',
     (table) => ({
       used: table.usedBytes,
       waiting: table.waitingBytes,
@@ -92,33 +92,33 @@ function declareTable(registry: Registry, read: ReadStats): void {
   )
   gauge(
     'cairn_dns_table_full',
-    '1 while new services and instances are refused because the DNS table is full.',
+    '1 while new services and instances are rejected because the DNS table is full.',
     ({ isFull }) => Number(isFull),
   )
   gauge('cairn_dns_names', 'Names in the DNS table.', ({ names }) => names)
   gauge(
     'cairn_dns_index_load_ratio',
-    'Share of the index of the DNS table that is in use; at most 0.625.',
+    'Load factor of the name index of the DNS table. The maximum is 0.625.',
     ({ names, nameSlots }) => names / nameSlots,
   )
   gauge(
     'cairn_dns_publish_backlog',
-    'Changed services that are not in the DNS table yet.',
+    'Changed services that are waiting to be written to the DNS table.',
     ({ backlog }) => backlog,
   )
   gauge(
     'cairn_dns_publish_lag_seconds',
-    'How long the oldest change has waited to get into the DNS table.',
+    'Age of the oldest change that is waiting to be written to the DNS table.',
     ({ lagSeconds }) => lagSeconds,
   )
   gauge(
     'cairn_dns_name_collisions',
-    'Services not in DNS because another service has the same DNS name.',
+    'Services whose DNS name is already used by another service.',
     ({ collisions }) => collisions,
   )
   gauge(
     'cairn_dns_unpublished_instances',
-    'Instances that DNS cannot answer, such as those registered by host name.',
+    'Instances that DNS cannot return, such as instances registered by host name.',
     ({ unpublishedInstances }) => unpublishedInstances,
   )
 }

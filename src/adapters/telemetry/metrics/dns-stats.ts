@@ -58,7 +58,7 @@ interface TableStats {
   readonly lagSeconds: number
   /** Number of DNS names stored in the table. */
   readonly names: number
-  /** Number of DNS names that more than one service maps to. */
+  /** Number of services whose DNS name is already used by another service. */
   readonly collisions: number
   /**
    * Number of instances that DNS cannot return, such as those with a host name where an address is

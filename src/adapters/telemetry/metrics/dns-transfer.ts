@@ -21,7 +21,7 @@ export function declareDnsTransferMetrics({ gauge, counter }: MetricCollectors<D
   )
   counter(
     'cairn_dns_tsig_failures_total',
-    'Questions with a wrong TSIG signature, by error (RFC 8945).',
+    'Queries that failed TSIG verification, by error (RFC 8945).',
     sumsByLabel({ badsig: 'tsig_badsig', badkey: 'tsig_badkey', badtime: 'tsig_badtime' }),
     'error',
   )
@@ -32,7 +32,7 @@ export function declareDnsTransferMetrics({ gauge, counter }: MetricCollectors<D
   )
   gauge(
     'cairn_dns_transfers_running',
-    'Zone transfers that are running now.',
+    'Zone transfers in progress.',
     ({ transfer }) => transfer?.running ?? 0,
   )
   counter(
@@ -43,12 +43,12 @@ export function declareDnsTransferMetrics({ gauge, counter }: MetricCollectors<D
   )
   gauge(
     'cairn_dns_journal_entries',
-    'Changes stored for IXFR, of all zones.',
+    'Changes stored in the IXFR journals of all zones.',
     ({ transfer }) => transfer?.journal.entries ?? 0,
   )
   gauge(
     'cairn_dns_journal_bytes',
-    'Memory for the changes stored for IXFR.',
+    'Memory used by the IXFR journals.',
     ({ transfer }) => transfer?.journal.bytes ?? 0,
   )
 }

@@ -20,7 +20,7 @@ export function declareDnsMetrics(registry: Registry, read: ReadStats): (seconds
   const { counter, histogram } = createCollectors(registry, read)
   counter(
     'cairn_dns_responses_total',
-    'Answers sent, by transport, query type and rcode.',
+    'DNS responses sent, by transport, query type and response code.',
     ({ workers }) => readResponses(workers),
     'proto',
     'type',
@@ -28,7 +28,7 @@ export function declareDnsMetrics(registry: Registry, read: ReadStats): (seconds
   )
   counter(
     'cairn_dns_dropped_total',
-    'Packets dropped without an answer, by cause.',
+    'DNS packets dropped without a response, by cause.',
     sumsByLabel(DROP_CAUSES),
     'cause',
   )
@@ -74,50 +74,54 @@ function declareConnections(counter: MetricCollectors<DnsStats>['counter']): voi
 }
 
 const CONNECTIONS = [
-  ['accepted', 'cairn_dns_tcp_accepted_total', 'Accepted connections.'],
-  ['refused', 'cairn_dns_tcp_refused_total', 'Connections closed because a limit was reached.'],
+  ['accepted', 'cairn_dns_tcp_accepted_total', 'DNS connections accepted over TCP, TLS and HTTPS.'],
+  [
+    'refused',
+    'cairn_dns_tcp_refused_total',
+    'DNS connections closed because a connection limit was reached.',
+  ],
   [
     'timeouts',
     'cairn_dns_tcp_timeouts_total',
-    'Connections closed because the client was idle or too slow.',
+    'DNS connections closed because the client was idle or too slow.',
   ],
 ] as const
 
 const TOTALS: readonly (readonly [Scalar, name: string, help: string])[] = [
-  ['truncated', 'cairn_dns_truncated_total', 'Answers over UDP that were truncated (TC=1).'],
+  ['truncated', 'cairn_dns_truncated_total', 'Truncated UDP responses (TC=1).'],
   [
     'no_data',
     'cairn_dns_no_data_total',
-    'Answers without records: the name exists, but not with this type (NODATA).',
+    'NODATA responses: the name exists but has no record of the requested type.',
   ],
   [
     'fail_open',
     'cairn_dns_fail_open_total',
-    'Answers with unhealthy instances because no instance was healthy.',
+    'DNS responses that contained unhealthy instances because no instance was healthy.',
   ],
   [
     'rate_slipped',
     'cairn_dns_rate_slipped_total',
-    'Answers sent empty with TC=1 by the rate limit.',
+    'Empty truncated responses (TC=1) sent by response rate limiting.',
   ],
 ]
 
 function declareDistributions(histogram: MetricCollectors<DnsStats>['histogram']): void {
   histogram(
     'cairn_dns_request_size_bytes',
-    'Size of queries.',
+    'Size of DNS queries.',
     distributionsOf('request_size', SIZE_BUCKETS),
     'proto',
   )
   histogram(
     'cairn_dns_response_size_bytes',
-    'Size of answers.',
+    'Size of DNS responses.',
     distributionsOf('response_size', SIZE_BUCKETS),
     'proto',
   )
   histogram(
     'cairn_dns_request_duration_seconds',
-    'Time from reading a query to sending its answer.',
+    'Time from reading a DNS query to sending its response.',
     distributionsOf('duration', DURATION_BUCKETS),
     'proto',
   )
@@ -136,7 +140,7 @@ function distributionsOf(
 function declarePublishDelay(registry: Registry): (seconds: number) => void {
   const delay = new Histogram({
     name: 'cairn_dns_publish_delay_seconds',
-    help: 'Time from a change in the registry until DNS answers with it.',
+    help: 'Time from a registry change until the change is visible in DNS.',
     buckets: [1e-5, 2.5e-5, 5e-5, 1e-4, 2.5e-4, 5e-4, 1e-3, 2.5e-3, 5e-3, 0.01, 0.05, 0.25, 1],
     registers: [registry],
   })

@@ -26,7 +26,7 @@ export function declareGrpcMetrics(
   gauge('cairn_grpc_connections', 'Open gRPC connections.', (stats) => stats.connections)
   gauge(
     'cairn_grpc_config_watches',
-    'Configs that clients listen to over gRPC.',
+    'Config subscriptions over gRPC.',
     (stats) => stats.configWatches,
   )
   gauge(
@@ -36,18 +36,18 @@ export function declareGrpcMetrics(
   )
   counter(
     'cairn_grpc_refused_total',
-    'Closed gRPC connections and refused requests, by cause.',
+    'gRPC connections closed and requests rejected by the server, by cause.',
     ({ refused }) => refused,
     'cause',
   )
   const count = declareRequestMetrics(registry, {
     total: [
       'cairn_grpc_requests_total',
-      'Answered gRPC requests. code is the error code of Nacos, 0 for success.',
+      'gRPC requests handled, by type and Nacos error code. Code 0 means success.',
     ],
     duration: [
       'cairn_grpc_request_duration_seconds',
-      'Time from the end of a gRPC request to its answer.',
+      'Time from receiving a complete gRPC request to sending its response.',
     ],
     label: 'type',
     extraLabels: ['code'],

@@ -6,23 +6,23 @@ export function declareCheckMetrics({
   counter,
   histogram,
 }: MetricCollectors<ProbeStats>): void {
-  gauge('cairn_check_targets', 'Instances with health checks.', ({ targets }) => targets)
-  gauge('cairn_checks_running', 'Health checks that are running now.', ({ running }) => running)
+  gauge('cairn_check_targets', 'Instances that have health checks.', ({ targets }) => targets)
+  gauge('cairn_checks_running', 'Health checks in progress.', ({ running }) => running)
   gauge(
     'cairn_checks_cut_off',
-    '1 while many hosts do not answer health checks: no instance is marked unhealthy.',
+    '1 while health checks time out on so many hosts that this server may be isolated.',
     ({ isIsolated }) => Number(isIsolated),
   )
   counter(
     'cairn_checks_total',
-    'Health checks by result. untried: the check could not be started.',
+    'Completed health checks, by type and result.',
     ({ results }) => results,
     'type',
     'result',
   )
   histogram(
     'cairn_check_late_seconds',
-    'Delay between the planned and the actual start of a health check.',
+    'Delay between the scheduled and the actual start of a health check.',
     ({ delays }) => [delays],
   )
 }

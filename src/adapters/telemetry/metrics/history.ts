@@ -9,10 +9,10 @@ export function declareHistoryMetrics({
   gauge,
   counter,
 }: MetricCollectors<ServiceHistoryStats>): void {
-  gauge('cairn_history_bytes', 'Disk space of the history of services.', ({ bytes }) => bytes)
+  gauge('cairn_history_bytes', 'Disk space used by the service history.', ({ bytes }) => bytes)
   counter(
     'cairn_history_lost_total',
-    'Changes that are missing in the history: the disk was full or too slow.',
+    'Changes missing from the service history because the disk was full or too slow.',
     ({ lost }) => lost,
   )
 }

@@ -27,20 +27,23 @@ export function declareHttpMetrics(registry: Registry, read: () => HttpStats): O
   gauge('cairn_http_connections', 'Open HTTP connections.', ({ connections }) => connections)
   gauge(
     'cairn_http_unread_answer_bytes',
-    'Bytes of HTTP answers that clients have not read yet.',
+    'Bytes of HTTP responses that clients have not read yet.',
     ({ responseBytes }) => responseBytes,
   )
   counter(
     'cairn_http_refused_total',
-    'Refused HTTP connections and requests, and aborted answers, by limit.',
+    'HTTP connections and requests rejected, and responses aborted, by cause.',
     ({ refused }) => refused,
     'cause',
   )
   const count = declareRequestMetrics(registry, {
-    total: ['cairn_http_requests_total', 'HTTP requests answered.'],
+    total: [
+      'cairn_http_requests_total',
+      'HTTP requests handled, by route, method and status code.',
+    ],
     duration: [
       'cairn_http_request_duration_seconds',
-      'Time from the head of a request to the end of its answer.',
+      'Time from receiving the headers of an HTTP request to the end of its response.',
     ],
     label: 'route',
     extraLabels: ['method', 'code'],

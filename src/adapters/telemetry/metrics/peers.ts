@@ -8,7 +8,7 @@ import type { MetricCollectors, MetricRow } from './collectors.ts'
 export function declarePeerMetrics({ gauge, counter }: MetricCollectors<PeerStats>): void {
   gauge(
     'cairn_peer_connections',
-    'Connections to another member; normally 1.',
+    'Open connections to another member. The normal value is 1.',
     ({ peers }) => peers.map(({ name, connections }) => [name, connections]),
     'peer',
   )
@@ -20,7 +20,7 @@ export function declarePeerMetrics({ gauge, counter }: MetricCollectors<PeerStat
   )
   counter(
     'cairn_peer_messages_total',
-    'Messages to and from another member.',
+    'Messages sent to and received from another member.',
     ({ peers }) =>
       peers.flatMap(({ name, counts }) => directionRows(name, counts.sent, counts.received)),
     'peer',
@@ -28,7 +28,7 @@ export function declarePeerMetrics({ gauge, counter }: MetricCollectors<PeerStat
   )
   counter(
     'cairn_peer_bytes_total',
-    'Bytes of messages to and from another member, before TLS.',
+    'Bytes sent to and received from another member, excluding TLS overhead.',
     ({ peers }) =>
       peers.flatMap(({ name, counts }) =>
         directionRows(name, counts.sentBytes, counts.receivedBytes),
@@ -38,7 +38,7 @@ export function declarePeerMetrics({ gauge, counter }: MetricCollectors<PeerStat
   )
   counter(
     'cairn_peer_dropped_total',
-    'Messages not sent to another member: no connection (absent) or queue full (full).',
+    'Messages to another member that were dropped, by cause.',
     ({ peers }) =>
       peers.flatMap(({ name, counts }) =>
         Object.entries(counts.dropped).map(([cause, count]): MetricRow => [name, cause, count]),
@@ -48,13 +48,13 @@ export function declarePeerMetrics({ gauge, counter }: MetricCollectors<PeerStat
   )
   counter(
     'cairn_peer_refused_total',
-    'Refused connections to peer.port, by cause.',
+    'Connections to peer.port that were rejected, by cause.',
     ({ refused }) => refused,
     'cause',
   )
   gauge(
     'cairn_peer_certificate_expiry_timestamp_seconds',
-    'Expiry of the certificate of this member (cluster.cert).',
+    'Unix time at which the certificate of this member (cluster.cert) expires.',
     (stats) => stats.certificateExpiry,
   )
 }

@@ -25,14 +25,14 @@ export function declareProcessMetrics(
   const { gauge, counter } = createCollectors(registry, log)
   gauge(
     'cairn_build_info',
-    'Versions of Cairn and Node.js; always 1.',
+    'Always 1. The labels show the versions of Cairn and Node.js.',
     () => [[version, node, 1]],
     'version',
     'node',
   )
   counter(
     'cairn_log_dropped_total',
-    'Log lines lost because standard error was read too slowly.',
+    'Log lines dropped because the reader of standard error was too slow.',
     ({ droppedLines }) => droppedLines,
   )
 }
@@ -81,7 +81,7 @@ function isReplaced(name: string): boolean {
 const RESOLUTION_MS = 10
 const DELAY = {
   name: 'cairn_eventloop_delay_seconds',
-  help: 'Delay of the event loop of the main thread since the last scrape.',
+  help: 'Event loop delay of the main thread. Quantiles cover the time since the last scrape.',
 }
 const QUANTILES: readonly number[] = [0.5, 0.9, 0.99, 1]
 

@@ -27,7 +27,7 @@ export function declarePushMetrics(
   )
   gauge(
     'cairn_subscriptions',
-    'Subscriptions to services, by transport.',
+    'Service subscriptions, by transport.',
     ({ subscriptions }) => {
       const size = udp()?.size ?? 0
       return { grpc: subscriptions.size - size, udp: size }
@@ -36,12 +36,12 @@ export function declarePushMetrics(
   )
   gauge(
     'cairn_event_streams',
-    'Windows of the web console that hear of changes.',
+    'Open event streams, such as live-update connections from the web console.',
     ({ changeStreams }) => changeStreams.size,
   )
   createCollectors(registry, udp).counter(
     'cairn_udp_missed_total',
-    'Pushes over UDP that failed, by cause; these clients poll instead.',
+    'Failed UDP pushes, by cause. The affected clients fall back to polling.',
     ({ missed }) => missed,
     'cause',
   )

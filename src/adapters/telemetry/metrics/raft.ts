@@ -11,17 +11,25 @@ export function declareRaftMetrics({ gauge }: MetricCollectors<StoreStatus>): vo
     '1 while etcd accepts changes and sends them to this member.',
     ({ isReachable }) => Number(isReachable),
   )
-  gauge('cairn_store_revision', 'Revision of the copy of this member.', (stats) => stats.revision)
+  gauge(
+    'cairn_store_revision',
+    'etcd revision of the local replica on this member.',
+    (stats) => stats.revision,
+  )
   gauge('cairn_raft_has_leader', '1 while etcd has a leader.', ({ etcd }) =>
     Number(etcd?.leader !== undefined),
   )
-  gauge('cairn_raft_term', 'Raft term; it grows with each election.', ({ etcd }) => etcd?.term ?? 0)
+  gauge(
+    'cairn_raft_term',
+    'Current Raft term of etcd. It increases with each election.',
+    ({ etcd }) => etcd?.term ?? 0,
+  )
   gauge(
     'cairn_raft_index',
-    'Raft index: the last entry that a majority has stored.',
+    'Index of the last committed Raft entry in etcd.',
     ({ etcd }) => etcd?.index ?? 0,
   )
-  gauge('cairn_raft_lag', 'Raft entries that etcd has not applied yet.', ({ etcd }) =>
+  gauge('cairn_raft_lag', 'Committed Raft entries that etcd has not applied yet.', ({ etcd }) =>
     etcd === undefined ? 0 : etcd.index - etcd.applied,
   )
 }

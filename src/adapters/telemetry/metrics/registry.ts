@@ -45,13 +45,13 @@ export function declareRegistryMetrics(
   const { gauge } = createCollectors(registry, engine)
   gauge(
     'cairn_services',
-    'Registered services.',
+    'Registered services, by namespace.',
     ({ registry: { snapshot } }) => foldServices(snapshot.namespaces),
     'namespace',
   )
   gauge(
     'cairn_instances',
-    'Registered instances by state: healthy, unhealthy or disabled.',
+    'Registered instances, by namespace, state and kind.',
     ({ counts }) => foldInstances(counts.rows()),
     'namespace',
     'state',
@@ -64,22 +64,22 @@ export function declareRegistryMetrics(
   )
   gauge(
     'cairn_clients_cut_off',
-    '1 while no client answers any more: silent instances are unhealthy, but not removed.',
+    '1 while removal of expired instances is delayed because this server may be isolated.',
     ({ health }) => Number(health.isIsolated),
   )
   gauge(
     'cairn_draining_instances',
-    'Instances that are being drained: still answered, with a short TTL.',
+    'Instances that are draining. DNS still returns them, with a short TTL.',
     ({ drains }) => drains.drainingCount,
   )
   gauge(
     'cairn_metadata_bytes',
-    'Size of the metadata of services and instances, in characters.',
+    'Total length of service and instance metadata, in characters.',
     ({ registry: { snapshot } }) => snapshot.metadataLength,
   )
   gauge(
     'cairn_registry_memory_bytes',
-    'Memory of services and instances, about. At max, new ones are refused.',
+    'Estimated memory used by services and instances (used), and its limit (max).',
     ({ registry: { snapshot }, limits }) => ({ used: snapshot.memory, max: limits.memoryMax }),
     'state',
   )
@@ -98,12 +98,12 @@ function declareCounters(registry: Registry): IncrementCounter {
   )
   const expiryChecks = new Counter({
     name: 'cairn_lease_looks_total',
-    help: 'Checks whether an instance has expired.',
+    help: 'Expiry checks of ephemeral instances.',
     registers,
   })
   const stalled = new Counter({
     name: 'cairn_lease_stalled_seconds_total',
-    help: 'Time added to leases because this server was paused or refused clients.',
+    help: 'Time added to heartbeat deadlines because this server was paused or rejected clients.',
     registers,
   })
   return (counter, label, by) => {

@@ -26,7 +26,7 @@ export function declareStorageMetrics(
   const { gauge, counter } = createCollectors(registry, read)
   counter(
     'cairn_storage_writes_total',
-    'Writes by result: written, conflict (repeated) or full (refused: disk full).',
+    'Database writes, by file and result.',
     (files) =>
       [...files].flatMap(([file, { counts }]) =>
         Object.entries(counts.writes).map(([result, count]): MetricRow => [file, result, count]),
@@ -36,13 +36,13 @@ export function declareStorageMetrics(
   )
   counter(
     'cairn_storage_commits_total',
-    'Transactions. One transaction can store several writes.',
+    'Database transactions. One transaction can contain several writes.',
     perFile(({ counts }) => counts.commits),
     'file',
   )
   counter(
     'cairn_storage_commit_seconds_total',
-    'Time for transactions, including fsync.',
+    'Total time spent in database transactions, including fsync.',
     perFile(({ counts }) => counts.commitSeconds),
     'file',
   )
@@ -54,19 +54,19 @@ export function declareStorageMetrics(
   )
   gauge(
     'cairn_storage_bytes',
-    'Size on disk.',
+    'Size of each database file.',
     perFile(({ bytes }) => bytes),
     'file',
   )
   gauge(
     'cairn_storage_full',
-    '1 while the disk is full.',
+    '1 while the disk that holds the database file is full.',
     perFile(({ counts }) => Number(counts.isFull)),
     'file',
   )
   createCollectors(registry, engine).gauge(
     'cairn_storage_unreadable_entries',
-    'Stored entries that are left out: damaged, or written by a later version.',
+    'Stored entries skipped because they are corrupt or were written by a newer version.',
     ({ durable }) => durable.unreadable,
   )
 }

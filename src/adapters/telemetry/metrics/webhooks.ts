@@ -11,7 +11,7 @@ export function declareNotifyMetrics({
 }: MetricCollectors<readonly WebhookStats[]>): void {
   counter(
     'cairn_notify_messages_total',
-    'Messages to webhooks by result: sent or failed. A message that fails is sent again.',
+    'Webhook requests, by result. Failed requests are retried.',
     (webhooks) =>
       webhooks.flatMap(({ name, sent, failed }): readonly MetricRow[] => [
         [name, 'sent', sent],
@@ -22,13 +22,13 @@ export function declareNotifyMetrics({
   )
   counter(
     'cairn_notify_dropped_total',
-    'Events that a webhook never hears of, for too many waited.',
+    'Webhook events dropped because the queue was full or the webhook kept rejecting them.',
     (webhooks) => webhooks.map(({ name, dropped }): MetricRow => [name, dropped]),
     'hook',
   )
   gauge(
     'cairn_notify_waiting',
-    'Events that a webhook has not heard of yet.',
+    'Events queued for delivery to a webhook.',
     (webhooks) => webhooks.map(({ name, waiting }): MetricRow => [name, waiting]),
     'hook',
   )

@@ -32,7 +32,7 @@ export class ScanQueue {
   /** Queues an arbitrary scan. Throws `overloaded` if too many are waiting. */
   async enqueue<T>(client: string, scan: () => Promise<T>): Promise<T> {
     const waiting = this.#waiting.get(client) ?? 0
-    if (waiting >= WAITING_EACH_MAX) throw tooMany(`${WAITING_EACH_MAX} searches of this client`)
+    if (waiting >= WAITING_EACH_MAX) throw tooMany(`${WAITING_EACH_MAX} searches from this client`)
     if (this.#size >= WAITING_MAX) throw tooMany(`${WAITING_MAX} searches`)
     this.#count(client, 1)
     const result = this.#last.then(scan)
@@ -64,5 +64,5 @@ export class ScanQueue {
 }
 
 function tooMany(what: string): CairnError {
-  return new CairnError('overloaded', `${what} are waiting already: try again`)
+  return new CairnError('overloaded', `${what} are already queued: try again`)
 }

@@ -111,12 +111,13 @@ export class StallDetector {
   }
 }
 
+/** The console retries on the exact words after the colon, here and in `expiredRequestError`. */
 export function stalledRequestError(): CairnError {
-  const cause = 'this server was paused, and your request may be from before that'
+  const cause = 'this server was paused, so the request may be outdated'
   return new CairnError('late', `${cause}: nothing was changed, send it again`)
 }
 
 export function expiredRequestError(): CairnError {
-  const cause = 'your request has waited for too long, and others may have changed the same'
+  const cause = 'the request was queued for too long and could overwrite newer changes'
   return new CairnError('late', `${cause}: nothing was changed, send it again`)
 }

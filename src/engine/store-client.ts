@@ -297,10 +297,13 @@ export class StoreClient implements Disposable {
         const written = await this.#commit(write, context)
         if (written !== 'conflict') {
           if (await this.#until(() => this.#applied >= written.revision)) return decision.outcome
-          throw new CairnError('timeout', 'it is stored, but this member does not show it yet')
+          throw new CairnError(
+            'timeout',
+            'the change was stored, but this member has not applied it yet',
+          )
         }
         if (tries === ATTEMPTS_MAX)
-          throw new CairnError('conflict', 'somebody else is changing this: try again')
+          throw new CairnError('conflict', 'the write conflicts with concurrent changes: try again')
         // Wait for the conflicting change to arrive.
         await this.#until(() => !write.expect.every((precondition) => this.#holds(precondition)))
         if (context.address !== '' && this.#isFenced(write)) throw stalledRequestError()

@@ -43,7 +43,7 @@ export class UnreadableEntries {
     if (this.#keys.has(key)) return
     this.#keys.add(key)
     // Other error messages quote the value, which may contain a password.
-    const message = error instanceof CairnError ? error.message : 'it is not JSON'
+    const message = error instanceof CairnError ? error.message : 'invalid JSON'
     this.#telemetry.event('error', 'entry_unreadable', { key, message })
   }
 }

@@ -42,7 +42,7 @@ export class WriteQueues {
     if (this.#waitingSize + size > WAITING_SIZE) {
       throw new CairnError(
         'overloaded',
-        'too many changes of the same entry are waiting: try again later',
+        'too many writes to the same entry are queued: try again later',
       )
     }
     this.#waitingSize += size

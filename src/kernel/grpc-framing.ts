@@ -80,11 +80,8 @@ export class GrpcFrameDecoder {
       length = length * 256 + (bytes[at] ?? 0)
     const { messageBytesMax, limit } = this.#budget
     if (length <= messageBytesMax) return length
-    const setting = limit === undefined ? '' : `, the limit ${limit}`
-    throw new CairnError(
-      'too_large',
-      `the message has more than ${messageBytesMax} bytes${setting}`,
-    )
+    const setting = limit === undefined ? '' : ` (${limit})`
+    throw new CairnError('too_large', `the message exceeds ${messageBytesMax} bytes${setting}`)
   }
 
   #append(chunk: Uint8Array): void {

@@ -18,7 +18,7 @@ export function parseJson(text: string): unknown {
 export function parseRecordJson(value: string): JsonObject {
   const parsed: unknown = JSON.parse(value)
   if (isObject(parsed)) return parsed
-  throw new CairnError('invalid_argument', 'no record')
+  throw new CairnError('invalid_argument', 'the record is not a JSON object')
 }
 
 export function isObject(value: unknown): value is JsonObject {
@@ -58,7 +58,7 @@ export function asObjects(value: unknown): readonly JsonObject[] {
  */
 export function requireNumber(value: unknown): number {
   if (typeof value === 'number') return value
-  throw new CairnError('invalid_argument', 'a number is missing')
+  throw new CairnError('invalid_argument', 'a required numeric field is missing')
 }
 
 /**

@@ -92,8 +92,10 @@ test('roles are lists of permissions', async () => {
   await expect(cairn('role disallow deploy prod:*:config/* rw')).rejects.toThrow('has no right')
   await expect(cairn('role allow deploy prod rw')).rejects.toThrow('NAMESPACE:GROUP')
   await expect(cairn('role revoke ci deploi')).rejects.toThrow('no user ci with the role deploi')
-  await expect(cairn('role grant ci reader@*')).rejects.toThrow('make a role with a right to *:*:*')
-  await expect(cairn('role allow admin prod:*:* rw')).rejects.toThrow('may do everything')
+  await expect(cairn('role grant ci reader@*')).rejects.toThrow(
+    'create a role with a permission on *:*:*',
+  )
+  await expect(cairn('role allow admin prod:*:* rw')).rejects.toThrow('is reserved')
   expect(await cairn('role gramt ci deploy')).toContain('did you mean grant')
 })
 
@@ -141,8 +143,8 @@ test('denied clients are listed with the reason', async () => {
   const output = refused.split('\n').map((line) => line.split(/  +/).toSpliced(5, 1).join(', '))
   expect(output).toEqual([
     'ADDRESS, PROGRAM, USER, NAMESPACE, DOES, WHY',
-    '127.0.0.1, old-app, shop, prod, writes, no right to this',
-    '127.0.0.1, old-app, anonymous, prod, writes, no login',
+    '127.0.0.1, old-app, shop, prod, writes, permission denied',
+    '127.0.0.1, old-app, anonymous, prod, writes, no credentials',
     '',
   ])
 })

@@ -138,7 +138,7 @@ describe('--check-config', () => {
     [CLUSTER, OF_B, /is the certificate of b/],
     [CLUSTER, { secret: 'caf\uFFFD' }, /cluster\.etcd_password_file: .* not UTF-8/],
     [ADMIN, { admin: 'ops\n' }, /access\.first_admin_file: expected one line/],
-    [ADMIN, { admin: 'ops x\n' }, /access\.first_admin_file: a password has/],
+    [ADMIN, { admin: 'ops x\n' }, /access\.first_admin_file: a password must be/],
   ])('names the cause that stops startup (%#)', (toml, files, cause) => {
     const { settings, rows } = setUp(toml, files)
     expect(checkFiles(settings, rows)).toEqual({

@@ -28,7 +28,7 @@ test('fails over to another data centre while no local instance is left', async 
   const own = await localClient.register('orders', { ip: '10.1.0.1', port: 80 })
   await expectResolved('10.1.0.1')
   const { stdout } = await runCairn(['why', 'orders', '--server', server.url])
-  expect(stdout).toMatch(/^no +10\.2\.0\.1:80 .*in another data centre.* west$/m)
+  expect(stdout).toMatch(/^no +10\.2\.0\.1:80 .*in a remote data centre.* west$/m)
   await own.remove()
   await expectResolved('10.2.0.1')
   await Promise.all([localClient.close(), remoteClient.close()])

@@ -40,8 +40,8 @@ test('data that predates logins keeps authentication disabled, with a warning', 
   await using server = await TestServer.start({ flags: NETWORK_FLAGS }, folder)
   expect(await statusOf(server)).toBe(200)
   const { level, message } = await server.logged('open_to_network')
-  expect([level, message]).toEqual(['warn', expect.stringContaining('`cairn access close`')])
-  expect(await verbose(server)).toContain('`cairn access close`')
+  expect([level, message]).toEqual(['warn', expect.stringContaining('`cairn auth enable`')])
+  expect(await verbose(server)).toContain('`cairn auth enable`')
   expect(await (await fetch(`${server.url}/metrics`)).text()).toContain('\ncairn_open 1\n')
 })
 
@@ -52,7 +52,7 @@ test('a localhost-only server is not exposed without authentication by accident'
   await first.stop()
   const refused = await runCairn([...ports, ...NETWORK_FLAGS], { folder })
   expect(refused.code).toBe(78)
-  expect(refused.stderr).toMatch(/`cairn access close`.*access\.open = true/)
+  expect(refused.stderr).toMatch(/`cairn auth enable`.*access\.allow_unauthenticated = true/)
   const here = [`--http.port=${await freeHttpPort()}`, ...NETWORK_FLAGS]
   expect((await runCairn(['access', 'close', ...here], { folder })).code).toBe(0)
   await using server = await TestServer.start({ flags: NETWORK_FLAGS }, folder)

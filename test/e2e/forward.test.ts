@@ -131,7 +131,7 @@ test('with login required, unauthenticated HTTP requests trigger no forwarding',
   const explained = await getDnsApi(server, 'explain?name=told.example')
   expect(explained).toMatchObject({
     answer: [],
-    hint: 'other servers have it: log in to hear what they answer',
+    hint: 'this name is forwarded: authenticate to see the upstream answer',
   })
   expect(explained).not.toHaveProperty('forwarded')
   expect(upstream.names).toEqual([])

@@ -49,6 +49,6 @@ test('history is disabled when history.size is 0', async () => {
   const answer = await fetch(`${server.url}/cairn/v1/history`)
   expect([answer.status, await answer.text()]).toEqual([
     404,
-    '{"code":"not_found","message":"this server keeps no history (history.size)"}',
+    '{"code":"not_found","message":"history is disabled on this server (history.size)"}',
   ])
 })

@@ -25,7 +25,7 @@ test('mirrored configs follow the remote registry and are read-only locally', as
   await expectMirrored(text)
   await remoteClient.publish('a.yaml', 'b: 2')
   await expectMirrored('b: 2')
-  const message = `a.yaml is followed from another registry, bridge.old: change it at ${remote.url}`
+  const message = `a.yaml is mirrored from a remote registry by bridge.old: change it at ${remote.url}`
   await expect(localClient.publish('a.yaml', 'c: 3')).rejects.toThrow(message)
   const { stdout } = await runCairn(['bridge', 'status', '--server', server.url])
   expect(stdout).toMatch(/^old +connected +0 +0 +0 +1$/m)

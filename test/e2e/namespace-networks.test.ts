@@ -97,7 +97,7 @@ test('explain shows unauthorized callers only their DNS view, and readers more',
   // Operators see the client's view.
   expect(await cairn('why', NAME, '--client', INSIDE)).toContain('10.0.0.1')
   const output = await runCairn(['why', NAME, '--client', OUTSIDE, port], { folder: server.folder })
-  expect(output.stdout).toContain('only those in dns.namespace_networks find')
+  expect(output.stdout).toContain('dns.namespace_networks restricts')
   const { hint, ...rest } = await explain(OUTSIDE, `name=${NAME}`)
   const never = await explain(OUTSIDE, 'name=orders.default.prodd.nacos')
   expect({ ...rest, name: '' }).toEqual({ ...never, name: '', hint: undefined })

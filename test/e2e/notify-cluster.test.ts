@@ -43,7 +43,7 @@ test.skipIf(!isAble)(NAME, async () => {
   await publish(left, 'second')
   await killed.stop('SIGKILL')
   await eventually(() => expect(times('config second was published')).toBeGreaterThan(0))
-  await eventually(() => expect(times(`member ${sender} does not answer`)).toBe(1))
+  await eventually(() => expect(times(`member ${sender} is unreachable`)).toBe(1))
   await publish(left, 'third')
   await eventually(() => expect(times('config third was published')).toBe(1))
   expect(times('config first was published')).toBe(1)

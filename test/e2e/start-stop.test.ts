@@ -248,7 +248,7 @@ test('--check-config reads the zone files and the aliases, too', async () => {
   const { code, stdout, stderr } = await runCairn(['--check-config'], { folder: good })
   expect({ code, stdout }).toEqual({ code: 78, stdout: '' })
   expect(stderr).toMatch(/^zones\/b\.test\.zone:6:\d+: /m)
-  expect(stderr).toMatch(/^zones\/nacos\.zone: .*zone of registered services/m)
+  expect(stderr).toMatch(/^zones\/nacos\.zone: .*reserved for registered services/m)
   const flags = ['--check-config', '--dns.group-aliases', 'default=SHOP,_x=A']
   const aliases = await runCairn(flags)
   expect(aliases.code).toBe(78)

@@ -92,7 +92,7 @@ test('password guesses are throttled without locking the account', async () => {
     }
   }
   for (let n = 0; n < 5; n++) expect(await guess('evil', `guess ${n}`)).toBe('unknown user!')
-  expect(await guess('evil', 'guess 6')).toMatch(/too many wrong passwords/)
+  expect(await guess('evil', 'guess 6')).toMatch(/too many failed logins/)
   expect(await guess('good', RIGHT)).toBe('in')
   // A cached correct password is accepted before throttling applies.
   expect(await guess('evil', RIGHT)).toBe('in')
@@ -225,7 +225,7 @@ test('changing a password requires the old password, not an API key', async () =
   const action = { action: 'change_password', account: shop } as const
   const grant = await access.authorize(action, 'a', withToken(key))
   await expect(sessions.changePassword(grant, 'new secret', key)).rejects.toThrow(
-    'oldPassword is not the right one',
+    'oldPassword is incorrect',
   )
   expect(await sessions.changePassword(grant, 'new secret', RIGHT)).toBe('done')
 })

@@ -32,7 +32,7 @@ test('exposing a local server without auth to a network must be explicit', async
   await member.start()
   const { anonymousAccess, accounts } = member
   await anonymousAccess.initialize(LOCAL)
-  await expect(anonymousAccess.initialize(STANDALONE)).rejects.toThrow('cairn access close')
+  await expect(anonymousAccess.initialize(STANDALONE)).rejects.toThrow('cairn auth enable')
   await anonymousAccess.initialize({ ...STANDALONE, mayBeOpen: true })
   // A member of a new cluster starts anyway, locked, because its peers wait for it.
   await anonymousAccess.initialize({ ...STANDALONE, isMember: true })

@@ -59,7 +59,7 @@ describe('mirrored configs', () => {
   test('are read-only locally, unlike local configs', async () => {
     const built = await following({ a: '1' })
     await expect((async () => publish(built, refOf('a'), '2'))()).rejects.toThrow(
-      'a is followed from another registry, bridge.old: change it at http://10.0.0.5:8848',
+      'a is mirrored from a remote registry by bridge.old: change it at http://10.0.0.5:8848',
     )
     expect(await publish(built, refOf('ours'), '1')).toBe('published')
     built.member.bridges.retain(new Set())
@@ -173,7 +173,9 @@ describe('mirrored configs', () => {
     await pass(built, MINUTE)
     expect(await textsOf(built, 'a', 'b', 'c')).toEqual(['1', '2', '3'])
     const faults = [...(bridgeStats(built)?.configErrors() ?? [])]
-    expect(faults).toEqual(['public: 3 are gone there, and stay until somebody removes them here'])
+    expect(faults).toEqual([
+      'public: configs missing from the remote registry, kept until you delete them: 3',
+    ])
   })
 
   test('are not read again after a restart, unless they have changed', async () => {

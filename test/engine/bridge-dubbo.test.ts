@@ -106,5 +106,7 @@ test('reports the affected applications if the login may not write configs', asy
   void built.member.naming.register(toWrite(STOCK), { ...instance(2), metadata })
   await pass(built, 10 * SECOND)
   const faults = [...(bridgeStats(built)?.serviceErrors() ?? [])]
-  expect(faults).toEqual([{ ref: STOCK, reason: 'Dubbo may not find it: no right' }])
+  expect(faults).toEqual([
+    { ref: STOCK, reason: 'Dubbo consumers may not find this service: no right' },
+  ])
 })

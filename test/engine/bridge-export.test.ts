@@ -186,7 +186,7 @@ describe('exported services', () => {
     await pass(built, 2 * SECOND)
     const faults = [...(bridgeStats(built)?.serviceErrors() ?? [])]
     expect(faults.map(({ reason }) => reason)).toEqual([
-      'not found there: it has persistent instances',
+      'export failed: it has persistent instances',
     ])
   })
 })

@@ -109,12 +109,16 @@ describe('when the remote registry is unreachable', () => {
     const { naming } = built.member
     built.other.cut()
     await pass(built, 6 * SECOND)
-    expect(() => naming.deregister(toWrite(ORDERS), instance(1).key)).toThrow('change it there')
+    expect(() => naming.deregister(toWrite(ORDERS), instance(1).key)).toThrow(
+      'change it in the remote registry',
+    )
     built.other.set(ORDERS, remoteInstance(2))
     built.other.mend()
     await pass(built, SECOND)
     void naming.deregister(toWrite(ORDERS), instance(1).key)
-    expect(() => naming.deregister(toWrite(ORDERS), instance(2).key)).toThrow('change it there')
+    expect(() => naming.deregister(toWrite(ORDERS), instance(2).key)).toThrow(
+      'change it in the remote registry',
+    )
     await pass(built, MINUTE)
     expect(instanceSummary(built)).toBe('2+')
   })

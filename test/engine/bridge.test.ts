@@ -54,7 +54,7 @@ describe('imported services', () => {
     const { serviceErrors, leftOut } = bridgeStats(built) ?? { serviceErrors: () => [] }
     expect(leftOut).toBe(1)
     expect([...serviceErrors()].map(({ reason }) => reason)).toEqual([
-      '1 more instances than bridge.old.instances_max = 1',
+      'bridge.old.instances_max = 1 reached; instances not imported: 1',
     ])
   })
 
@@ -135,7 +135,7 @@ test('an imported instance is read-only locally but can be drained', async () =>
   const built = await bridged()
   const { naming } = built.member
   const { key } = instance(1)
-  const refusal = '10.0.0.1:8080 is registered in another registry, bridge.old: change it there'
+  const refusal = '10.0.0.1:8080 is imported by bridge.old: change it in the remote registry'
   expect(() => naming.patch(toWrite(ORDERS), key, { enabled: false })).toThrow(refusal)
   expect(() => naming.deregister(toWrite(ORDERS), key)).toThrow(refusal)
   void naming.drain(toWrite(ORDERS), key)

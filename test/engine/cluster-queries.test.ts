@@ -77,7 +77,7 @@ test('pending queries are bounded per topic and do not block other topics', asyn
   const { clock, members } = cluster(new Set(['c']))
   const query = async (topic: string) => await members[0]?.queries.query(topic, 'is there')
   const many = Array.from({ length: 100 }, () => query('who'))
-  await expect(query('who')).rejects.toThrow('too many questions')
+  await expect(query('who')).rejects.toThrow('too many queries')
   members[1]?.queries.handle('other', () => 'yes')
   const other = query('other')
   clock.pass(1_000)

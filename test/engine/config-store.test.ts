@@ -242,8 +242,8 @@ test('namespaces have their own limits, and existing configs stay writable', asy
   await namespaces.setRules(admin, parseNamespaceId('dev'), { contentBytesMax: 8 })
   await namespaces.update(admin, { id: parseNamespaceId('dev'), name: 'Dev', description: '' })
   expect(await publish('dev/b', '1')).toBe('published')
-  await expect(publish('dev/c', '1')).rejects.toThrow('its quota')
-  await expect(publish('dev/a', '123456789')).rejects.toThrow('the limit of namespace dev')
+  await expect(publish('dev/c', '1')).rejects.toThrow('(namespace quota)')
+  await expect(publish('dev/a', '123456789')).rejects.toThrow('(quota of namespace dev)')
   expect(await publish('dev/a', '12345678')).toBe('published')
   await expect(publish('dev/b', '12')).rejects.toThrow('config.contents_max')
   expect(await publish('dev/a', '123')).toBe('published')
@@ -294,7 +294,7 @@ test('a config mirrored from another registry is read-only', async () => {
   configs.sources = { mirrorSourceOf: (name) => (name === from ? url : undefined) }
   const publish = async (text: string, more = {}): Promise<string> =>
     configs.publish(toWrite(ref), publicationOf(text, more), AUTHOR)
-  const refusal = `a is followed from another registry, bridge.old: change it at ${url}`
+  const refusal = `a is mirrored from a remote registry by bridge.old: change it at ${url}`
   await expect(publish('2')).rejects.toThrow(refusal)
   await expect(publish('1', { channel: BETA })).rejects.toThrow(refusal)
   await expect((async () => configs.remove(toWrite(ref), FORMAL, AUTHOR))()).rejects.toThrow(

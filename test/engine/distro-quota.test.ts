@@ -47,7 +47,7 @@ test('after a partition, members keep all instances and report the exceeded limi
   expect(members.map(sizeOf)).toEqual([3 * MAX, 3 * MAX, 3 * MAX])
   expect(members.map(countOver)).toEqual([1, 1, 1])
   expect(events.filter((name) => name === 'limit_exceeded')).toHaveLength(3)
-  for (const member of members) expect(() => register(member, 1_000)).toThrow('the limit naming.')
+  for (const member of members) expect(() => register(member, 1_000)).toThrow('instances (naming.')
   clock.pass(60_000)
   expect(members.map(countOver)).toEqual([0, 0, 0])
   for (const member of members) member[Symbol.dispose]()

@@ -79,7 +79,7 @@ test('only an administrator can create a namespace whose name is a DNS alias', a
   for (const id of ['ns', 'NS', 'tests']) {
     const namespace = parseNamespaceId(id)
     const grant = await byAnn(member, { ...PLAIN, namespace })
-    const why = `in DNS, "${id}" stands for another namespace: an administrator must make it first`
+    const why = `in DNS, "${id}" is an alias of another namespace: an administrator must create the namespace first`
     expect(() => member.naming.register(grant, ONE)).toThrow(why)
     await member.namespaces.create(ADMIN, { id: namespace, name: id, description: '' })
     expect(member.naming.register(grant, ONE)).toBeUndefined()
@@ -92,7 +92,9 @@ test('registering in a group whose name is an alias needs permission for both', 
   const aliases = { namespaces: new Map(), groups }
   const one = await buildWithAuth(['public:shop:*'], { aliases })
   const grant = await byAnn(one, { ...PLAIN, group })
-  expect(() => one.naming.register(grant, ONE)).toThrow('in DNS, "shop" stands for another group')
+  expect(() => one.naming.register(grant, ONE)).toThrow(
+    'in DNS, "shop" is an alias of another group',
+  )
   const both = await buildWithAuth(['public:*:*'], { aliases })
   expect(both.naming.register(await byAnn(both, { ...PLAIN, group }), ONE)).toBeUndefined()
 })

@@ -61,7 +61,7 @@ test('limits the number of patterns per client', () => {
       push: () => undefined,
     })
   const own = Array.from({ length: 50 }, (_, n) => watch('a', `${n}`))
-  expect(() => watch('a', 'x')).toThrow(/this client has brought 50 patterns/)
+  expect(() => watch('a', 'x')).toThrow(/this client has reached the limit of 50 watched patterns/)
   watch('a', '7')
   watch('b', 'x')
   own[0]?.[Symbol.dispose]()

@@ -18,7 +18,7 @@ test('notifications queued when a server is killed are sent after the restart', 
   await fixture.pass(60)
   const texts = [
     'config app.yaml (group shop, namespace prod) was published by alice',
-    'orders has no healthy instance: the last one is silent',
+    'orders has no healthy instance: the last one stopped sending heartbeats',
   ]
   expect(textsOf(fixture)).toEqual(texts)
 })
@@ -75,8 +75,8 @@ test('reports the recovery of a service that was down before a restart', async (
   fixture.add('a', false, new MemoryCopy(copy.entries))
   await fixture.pass(60)
   expect(textsOf(fixture)).toEqual([
-    'orders has no healthy instance: the last one is silent',
-    'billing has no healthy instance: the last one is silent',
+    'orders has no healthy instance: the last one stopped sending heartbeats',
+    'billing has no healthy instance: the last one stopped sending heartbeats',
     'orders has a healthy instance again',
   ])
 })
@@ -161,8 +161,8 @@ test('sends reminders while a service stays down, once per cluster', async () =>
   await fixture.pass(3_600)
   const texts = textsOf(fixture)
   expect(texts).toHaveLength(4)
-  expect(texts[0]).toBe('orders has no healthy instance: the last one is silent')
-  const still = /^orders still has no healthy instance, since \d{4}-\d\d-\d\d \d\d:\d\d UTC$/
+  expect(texts[0]).toBe('orders has no healthy instance: the last one stopped sending heartbeats')
+  const still = /^orders has had no healthy instance since \d{4}-\d\d-\d\d \d\d:\d\d UTC$/
   expect(texts.slice(1, 3)).toEqual([expect.stringMatching(still), expect.stringMatching(still)])
   expect(texts[3]).toBe('orders has a healthy instance again')
 })
@@ -174,7 +174,9 @@ test("notifications stay queued while the webhook's secret is unreadable", async
   fixture.publish(1)
   await fixture.pass(300)
   expect([fixture.sent.length, fixture.waiting]).toEqual([0, [1]])
-  expect(notifier.stats[0]?.fault?.text).toBe('the file with its secret cannot be read')
+  expect(notifier.stats[0]?.fault?.text).toBe(
+    'the webhook is disabled because its secret_file cannot be read',
+  )
   notifier.setStatic([HOOK])
   await fixture.pass(10)
   expect([fixture.sent.length, fixture.waiting]).toEqual([1, [0]])

@@ -15,7 +15,9 @@ test('notifies when the last healthy instance is gone and when one is back', asy
   fixture.remove(ONE)
   fixture.remove(TWO)
   await fixture.pass(60)
-  expect(textsOf(fixture)).toEqual(['orders has no healthy instance: the last one is silent'])
+  expect(textsOf(fixture)).toEqual([
+    'orders has no healthy instance: the last one stopped sending heartbeats',
+  ])
   fixture.put(ONE, 'registered')
   await fixture.pass(60)
   expect(textsOf(fixture).slice(1)).toEqual(['orders has a healthy instance again'])
@@ -49,7 +51,7 @@ test('reports a flapping instance', async () => {
     fixture.put(unhealthy(ONE), 'silent')
     await fixture.pass(20)
   }
-  expect(textsOf(fixture)).toEqual(['10.0.0.1:8080 of orders comes and goes'])
+  expect(textsOf(fixture)).toEqual(['10.0.0.1:8080 of orders is flapping'])
 })
 
 test('retries a failing webhook and logs the failure and the recovery', async () => {
@@ -94,7 +96,7 @@ test('if the sender dies, another member sends only the undelivered notification
   expect(fixture.sent.map(({ by }) => by === sender)).toEqual([true, false, false])
   expect(textsOf(fixture).slice(1)).toEqual([
     'config app.yaml (group shop, namespace prod) was published by alice',
-    `member ${sender} does not answer`,
+    `member ${sender} is unreachable`,
   ])
 })
 
@@ -128,7 +130,7 @@ test('a restarted member does not repeat notifications that its peers sent', asy
   const fixture = new NotifierFixture(['a', 'b'])
   fixture.note('c', 'silent')
   await fixture.pass(600)
-  expect(textsOf(fixture)).toEqual(['member c does not answer'])
+  expect(textsOf(fixture)).toEqual(['member c is unreachable'])
   for (const name of ['a', 'b']) {
     // Rolling restart, as in an upgrade.
     fixture.kill(name)
@@ -138,7 +140,7 @@ test('a restarted member does not repeat notifications that its peers sent', asy
       .recordEvent('member', 'silent', { namespace: '', group: '', name: 'c' }, {})
     await fixture.pass(600)
   }
-  expect(textsOf(fixture)).toEqual(['member c does not answer'])
+  expect(textsOf(fixture)).toEqual(['member c is unreachable'])
 })
 
 test('events that a member missed during its restart are still delivered', async () => {
@@ -251,7 +253,7 @@ test.each(['a', 'b'])(
       fixture.kill(name)
       fixture.add(name, true)
     }
-    expect(textsOf(fixture)).toEqual(['10.0.0.1:8080 of orders comes and goes'])
+    expect(textsOf(fixture)).toEqual(['10.0.0.1:8080 of orders is flapping'])
   },
 )
 

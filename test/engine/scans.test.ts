@@ -11,7 +11,7 @@ test('each client may queue at most ten searches', async () => {
       return client
     })
   const waiting = Array.from({ length: 10 }, () => look('a'))
-  await expect(look('a')).rejects.toThrow(/10 searches of this client are waiting/)
+  await expect(look('a')).rejects.toThrow(/10 searches from this client are already queued/)
   const other = look('b')
   begin.resolve()
   expect(await other).toBe('b')
@@ -22,5 +22,5 @@ test('each client may queue at most ten searches', async () => {
 test('all clients together may queue 100 searches', async () => {
   const scans = new ScanQueue(new SimClock())
   for (let n = 0; n < 100; n++) void scans.enqueue(`${n % 10}`, () => new Promise(() => undefined))
-  await expect(scans.enqueue('x', async () => 1)).rejects.toThrow(/100 searches are waiting/)
+  await expect(scans.enqueue('x', async () => 1)).rejects.toThrow(/100 searches are already queued/)
 })

@@ -1,10 +1,10 @@
 /** Human-readable text for each reason why authentication or authorization can fail. */
 export const DENIAL_REASONS = {
-  none: 'no login',
+  none: 'no credentials',
   wrong_password: 'wrong password',
-  invalid: 'login or key has ended',
-  expired: 'login or key has ended',
-  no_right: 'no right to this',
+  invalid: 'token or API key is invalid or expired',
+  expired: 'token or API key is invalid or expired',
+  no_right: 'permission denied',
 } as const
 
 export type DenialReason = keyof typeof DENIAL_REASONS

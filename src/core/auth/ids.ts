@@ -34,8 +34,8 @@ export function parseAccountName(raw: string): AccountName {
 
 export function parseRoleName(raw: string): RoleName {
   if (/^(?:client|reader|writer)@\*$/.test(raw)) {
-    const advice = 'make a role with a right to *:*:*, as cairn help role shows'
-    throw invalid(`${raw} is no role. For all namespaces ${advice}`)
+    const advice = 'create a role with a permission on *:*:* (see cairn help role)'
+    throw invalid(`${raw} is not a valid role. To cover all namespaces, ${advice}`)
   }
   return parseName('role', raw, ROLE_LENGTH_MAX) as RoleName
 }
@@ -47,7 +47,7 @@ export function securityStamp(text: string): SecurityStamp {
 function parseName(param: string, raw: string, max: number): string {
   if (/^[\w.@-]+$/.test(raw) && raw.length <= max) return raw
   const rule = `1 to ${max} letters, digits and the characters . _ @ -`
-  throw invalid(`Param '${param}' is illegal: it may have ${rule}.`)
+  throw invalid(`Param '${param}' is illegal: it must consist of ${rule}.`)
 }
 
 /** Matches a bcrypt hash as Nacos stores it, and captures the cost. */
@@ -59,6 +59,6 @@ export const BCRYPT_COST_MAX = 12
 export function parseBcrypt(text: string): string {
   const cost = BCRYPT.exec(text)?.[1]
   if (cost !== undefined && Number(cost) <= BCRYPT_COST_MAX) return text
-  const rule = `a bcrypt hash with a cost of ${BCRYPT_COST_MAX} at most`
-  throw invalid(`hash: this is not ${rule}`)
+  const rule = `a bcrypt hash with a cost of at most ${BCRYPT_COST_MAX}`
+  throw invalid(`hash: expected ${rule}`)
 }

@@ -66,9 +66,9 @@ function coversPart(pattern: string, requested: string | undefined): boolean {
  */
 export function parseRight(resource: string, action: string): Permission {
   const verbs = ACTIONS.get(action)
-  if (verbs === undefined) throw invalid(`action '${action}' is none of r, w, rw`)
+  if (verbs === undefined) throw invalid(`action '${action}' must be r, w or rw`)
   if (resource.length > RESOURCE_LENGTH_MAX) {
-    throw invalid(`a resource has ${RESOURCE_LENGTH_MAX} characters at most`)
+    throw invalid(`a resource must not exceed ${RESOURCE_LENGTH_MAX} characters`)
   }
   return { ...parseResource(resource), ...verbs }
 }
@@ -81,7 +81,7 @@ function parseResource(resource: string): Omit<Permission, Verb> {
   // Groups may contain a colon and names also a slash, so split at the first resource type.
   const [, group, subject, name] = /^(.+?):(?:(naming|config|\*)\/(.+)|\*)$/.exec(rest) ?? []
   if (group === undefined) {
-    throw invalid(`'${resource}' is not NAMESPACE:GROUP:naming/NAME; * stands for any text`)
+    throw invalid(`'${resource}' must have the form NAMESPACE:GROUP:naming/NAME; * is a wildcard`)
   }
   return { namespace, group, subject: subjectOf(subject), name: name ?? '*' }
 }

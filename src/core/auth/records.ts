@@ -58,7 +58,7 @@ export function readAuthEntry({ key, value }: EntryChange): AuthEntry {
     const id = key.slice(SIGNING_KEY_PREFIX.length)
     return { kind: 'signing', id, key: value === undefined ? value : readSigningKey(id, value) }
   }
-  throw invalid('no entry of accounts')
+  throw invalid('invalid key of an account record')
 }
 
 export function accountEntry(account: Account): EntryChange {
@@ -163,5 +163,5 @@ function asArray(value: unknown): readonly unknown[] {
 
 function requireString(value: unknown): string {
   if (typeof value === 'string' && value !== '') return value
-  throw invalid('a text is missing')
+  throw invalid('a required string field is missing')
 }

@@ -79,8 +79,8 @@ function keepAuthentication(current: AccessRecords, backup: AccessRecords): Rest
       ? 'There is no administrator: run `cairn user add NAME --admin`.'
       : `Existing accounts are kept. Administrators: ${[...names].join(', ')}.`
   const warning =
-    'The backup does not require a login, but authentication stays enabled. ' +
-    `${accounts} To disable authentication, run \`cairn access open\`.`
+    'The backup has authentication disabled, but it stays enabled on this server. ' +
+    `${accounts} To disable authentication, run \`cairn auth disable\`.`
   return { changes, requiresAuth: true, warning }
 }
 
@@ -99,8 +99,8 @@ function limitAnonymous(current: AccessRecords, backup: AccessRecords): Restored
   ]
   if (affected.length === 0) return { changes: [], requiresAuth: true }
   const warning =
-    'A restore never grants permissions to requests without a login, so these roles of ' +
-    `${ANONYMOUS} were not restored: ${affected.join(', ')}. Check \`cairn access\`.`
+    'A restore never grants permissions to unauthenticated requests, so these roles of ' +
+    `${ANONYMOUS} were not restored: ${affected.join(', ')}. Check \`cairn auth status\`.`
   return { changes: [accountEntry(limited), ...roles], requiresAuth: true, warning }
 }
 

@@ -53,7 +53,8 @@ export function parseRemoteInstance({
 }: RawRemoteInstance): RemoteInstance {
   const pairs = Object.entries(raw.metadata)
   const metadata = pairs.length === 0 ? NO_METADATA : new Map(pairs)
-  if (metadataCharCount(metadata) > METADATA_MAX) throw invalid('it has too much metadata')
+  if (metadataCharCount(metadata) > METADATA_MAX)
+    throw invalid('the instance metadata is too large')
   return {
     ip: parseHost(raw.ip),
     port: parsePort(String(raw.port)),

@@ -15,6 +15,6 @@ export interface MemberProcess {
 
 export function parseMemberName(raw: string): MemberName {
   if (/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(raw)) return raw as MemberName
-  const rule = 'letters a to z, digits and hyphens, 63 at most'
-  throw new CairnError('invalid_argument', `no name of a member: "${raw.slice(0, 80)}" (${rule})`)
+  const rule = 'use up to 63 letters a-z, digits and hyphens'
+  throw new CairnError('invalid_argument', `invalid member name: "${raw.slice(0, 80)}" (${rule})`)
 }

@@ -5,7 +5,7 @@
  */
 export function ownerOf<Name extends string>(service: string, liveMembers: readonly Name[]): Name {
   const [first] = liveMembers
-  if (first === undefined) throw new RangeError('a cluster has one living member at least')
+  if (first === undefined) throw new RangeError('expected at least one live member')
   const serviceHash = hash(service)
   let owner = first
   let highest = -1

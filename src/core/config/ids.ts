@@ -48,7 +48,7 @@ export function formatVersionId(id: VersionId): string {
 /** Parses the output of `formatVersionId`. */
 export function readVersionId(text: string): VersionId {
   if (/^\d+$/.test(text)) return versionId(Number(text))
-  throw new CairnError('invalid_argument', 'no version of a config')
+  throw new CairnError('invalid_argument', 'invalid config version')
 }
 
 function parseName(param: string, raw: string, max: number): string {

@@ -115,7 +115,7 @@ function encodeConfig(config: Config): string {
 
 function readPath(path: string): ConfigRef {
   const [namespace = '', group = '', dataId = '', ...more] = path.split('/')
-  if (more.length > 0) throw new CairnError('invalid_argument', 'no key of a config')
+  if (more.length > 0) throw new CairnError('invalid_argument', 'invalid config key')
   return {
     namespace: parseNamespaceId(namespace),
     group: parseConfigGroup(group),

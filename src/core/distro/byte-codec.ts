@@ -122,5 +122,5 @@ export class ByteReader {
 }
 
 function malformed(): CairnError {
-  return new CairnError('invalid_argument', 'a message of another member cannot be read')
+  return new CairnError('invalid_argument', 'cannot decode a message from another member')
 }

@@ -70,12 +70,13 @@ export function encodeClusterQuery({ kind, id, text, part }: ClusterQueryMessage
 export function decodeClusterQuery(bytes: Uint8Array): ClusterQueryMessage {
   const reader = new ByteReader(bytes)
   const code = reader.byte()
-  if (!CODES.has(code)) throw new CairnError('invalid_argument', `${code} begins no inquiry`)
+  if (!CODES.has(code))
+    throw new CairnError('invalid_argument', `unknown cluster query code ${code}`)
   const id = reader.uint()
   if (code !== PART) return { kind: code === QUERY ? 'ask' : 'answer', id, text: reader.text() }
   const part = { number: reader.uint(), count: reader.uint() }
   if (part.count > PARTS_MAX || part.number >= part.count) {
-    throw new CairnError('invalid_argument', `no part of an answer: ${part.number}/${part.count}`)
+    throw new CairnError('invalid_argument', `invalid response part: ${part.number}/${part.count}`)
   }
   return { kind: 'answer', id, part, text: reader.text() }
 }

@@ -256,7 +256,7 @@ function readMessage(reader: ByteReader, code: number): DistroMessage | undefine
 function readState(reader: ByteReader): ReportedCheck['state'] {
   const state = reader.byte()
   if (state === UP || state === DOWN || state === UNKNOWN) return state
-  throw malformed(`${state} is no state`)
+  throw malformed(`unknown state ${state}`)
 }
 
 function writeReport(writer: ByteWriter, report: MemberReport): void {
@@ -353,5 +353,5 @@ function writeList<Item>(
 }
 
 function malformed(reason: string): CairnError {
-  return new CairnError('invalid_argument', `a message of another member is damaged: ${reason}`)
+  return new CairnError('invalid_argument', `malformed message from another member: ${reason}`)
 }

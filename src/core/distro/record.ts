@@ -18,7 +18,7 @@ export type RecordStage = typeof OPEN | typeof CLOSED | typeof GONE
 
 export function parseStage(value: number): RecordStage {
   if (value === OPEN || value === CLOSED || value === GONE) return value
-  throw new CairnError('invalid_argument', `${value} is no stage of a record`)
+  throw new CairnError('invalid_argument', `unknown record stage ${value}`)
 }
 
 /** Version of a Distro record. The highest version wins on every member. */

@@ -31,13 +31,13 @@ export function parseName(text: string, origin: Uint8Array = ROOT): Uint8Array {
   if (text === '') throw badName(text, 'is empty')
   // An octet takes at most four characters (\DDD).
   if (text.length > 4 * DOMAIN_NAME_MAX)
-    throw badName(text, `is longer than ${DOMAIN_NAME_MAX} octets`)
+    throw badName(text, `is longer than ${DOMAIN_NAME_MAX} bytes`)
   const octets = unescapeText(text)
   const isAbsolute = octets.at(-1) === DOT
   const prefixLength = isAbsolute ? octets.length : octets.length + 1
   const tail = isAbsolute ? ROOT : origin
   if (prefixLength + tail.length > DOMAIN_NAME_MAX)
-    throw badName(text, `is longer than ${DOMAIN_NAME_MAX} octets`)
+    throw badName(text, `is longer than ${DOMAIN_NAME_MAX} bytes`)
   const wire = new Uint8Array(prefixLength + tail.length)
   writeLabels(wire, octets, isAbsolute ? prefixLength - 1 : octets.length, text)
   wire.set(tail, prefixLength)
@@ -105,7 +105,7 @@ export function concatNames(head: Uint8Array, tail: Uint8Array): Uint8Array {
   if (prefixLength + tail.length > DOMAIN_NAME_MAX) {
     throw badName(
       formatName(head),
-      `with ${formatName(tail)} is longer than ${DOMAIN_NAME_MAX} octets`,
+      `with ${formatName(tail)} is longer than ${DOMAIN_NAME_MAX} bytes`,
     )
   }
   return Uint8Array.of(...head.subarray(0, prefixLength), ...tail)
@@ -118,7 +118,7 @@ export function prefixName(labels: readonly string[], tail: Uint8Array): Uint8Ar
   if (prefixLength + tail.length > DOMAIN_NAME_MAX) {
     throw badName(
       labels.join('.'),
-      `with ${formatName(tail)} is longer than ${DOMAIN_NAME_MAX} octets`,
+      `with ${formatName(tail)} is longer than ${DOMAIN_NAME_MAX} bytes`,
     )
   }
   const wire = new Uint8Array(prefixLength + tail.length)
@@ -185,7 +185,7 @@ function writeLabels(wire: Uint8Array, octets: readonly number[], end: number, t
 
 function checkLabel(length: number, text: string): void {
   if (length === 0) throw badName(text, 'has an empty label')
-  if (length > LABEL_MAX) throw badName(text, `has a label longer than ${LABEL_MAX} octets`)
+  if (length > LABEL_MAX) throw badName(text, `has a label longer than ${LABEL_MAX} bytes`)
 }
 
 function escapedCharacter(octet: number | undefined, text: string): number {
@@ -199,7 +199,7 @@ function decimalOctet(raw: Uint8Array, at: number, text: string): number {
     if (!isDigit(raw[i])) throw badName(text, 'has a \\DDD escape of fewer than three digits')
     value = value * 10 + ((raw[i] ?? 0) - 0x30)
   }
-  if (value > 255) throw badName(text, 'has a \\DDD escape beyond 255')
+  if (value > 255) throw badName(text, 'has a \\DDD escape above 255')
   return value
 }
 

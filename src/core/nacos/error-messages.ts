@@ -110,7 +110,7 @@ export function clusterIsNotFound(cluster: string): string {
 }
 
 export function tooManyInstances(count: number, max: number): string {
-  return `these services have ${count} instances, and one answer has ${max} at most: ask for fewer`
+  return `these services have ${count} instances, above the limit of ${max} per response: request fewer services`
 }
 
 // Clients.

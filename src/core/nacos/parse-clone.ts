@@ -30,7 +30,7 @@ const V3_FIELDS = ['configId', 'targetDataId', 'targetGroupName'] as const
 export function parseCloneSpecs(text: string): readonly ConfigCloneSpec[] {
   if (countJsonValues(text) > COPIES_MAX * VALUES_EACH) throw tooMany()
   const items = parseJsonArray(text)
-  if (items === undefined) throw new CairnError('invalid_argument', 'the body is no JSON list')
+  if (items === undefined) throw new CairnError('invalid_argument', 'the body must be a JSON array')
   if (items.length > COPIES_MAX) throw tooMany()
   return items.map((item) => {
     const fields = fieldMapOf(item)

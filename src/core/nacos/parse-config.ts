@@ -110,7 +110,7 @@ export function parsePublication(
 ): ConfigPublication {
   const content = requireParam(params, 'content', names)
   // JSON can contain lone surrogates, which UTF-8 cannot, so they could not be stored or hashed.
-  if (!content.isWellFormed()) throw invalid('content has half of a character')
+  if (!content.isWellFormed()) throw invalid('content is not valid Unicode (unpaired surrogate)')
   if (content.trim() === '') throw invalid(`content is blank : ${content.slice(0, 100)}`)
   return {
     channel: headers.betaIps === '' ? parseChannel(params) : BETA,

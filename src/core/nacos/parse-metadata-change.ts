@@ -24,7 +24,7 @@ export function parseMetadataChange(text: string, limits: MetadataLimits): Metad
   const body = JsonBody.parse(text)
   if (body?.object('from') === undefined || body.object('to') === undefined) {
     const form = '{"serviceName":…,"from":{…},"to":{…}}'
-    throw new CairnError('invalid_argument', `the body is JSON: ${form}`)
+    throw new CairnError('invalid_argument', `expected a JSON body: ${form}`)
   }
   const [namespace, group] = [body.text('namespaceId'), body.text('groupName')]
   const ref = serviceRefOf(namespace, group, body.text('serviceName'))

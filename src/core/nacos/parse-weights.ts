@@ -59,5 +59,5 @@ export function parseAddressJson(body: JsonBody, ref: ServiceRef): InstanceAddre
 
 function incorrect(): CairnError {
   const form = '{"serviceName":…,"weights":[{"ip":…,"port":…,"from":1,"to":2}]}'
-  return new CairnError('invalid_argument', `the body is JSON: ${form}`)
+  return new CairnError('invalid_argument', `expected a JSON body: ${form}`)
 }

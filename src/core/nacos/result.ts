@@ -26,7 +26,7 @@ const MESSAGES = {
   30000: 'server error',
   40001: 'API function disabled.',
   100001: 'the target namespace does not exist',
-  100005: 'the file is empty, or there is none',
+  100005: 'the file is missing or empty',
   100006: 'No configuration selected',
 } as const
 

@@ -168,9 +168,9 @@ function parseStatus(entry: string, value: string): ServerStatus | null {
 export function switchWarnings({ healthCheckEnabled, overriddenServerStatus }: Switches): string[] {
   const warnings: string[] = []
   if (!healthCheckEnabled)
-    warnings.push('the switch check is off: silent instances stay as they are')
+    warnings.push('the Nacos switch check is off: missed heartbeats do not affect instances')
   if (overriddenServerStatus !== null) {
-    warnings.push(`the switch overriddenServerStatus says ${overriddenServerStatus}`)
+    warnings.push(`the Nacos switch overriddenServerStatus is set to ${overriddenServerStatus}`)
   }
   return warnings
 }

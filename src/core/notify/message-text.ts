@@ -6,30 +6,30 @@ const NAME_MAX = 100
 const LINES_MAX = 20
 
 const REASON_TEXTS: Readonly<Record<string, string>> = {
-  silent: 'the last one is silent',
-  expired: 'the last one is silent',
-  unheard: 'the last one is silent',
-  disconnected: 'the last one has closed its connection',
-  checks_failed: 'the last one fails its health checks',
+  silent: 'the last one stopped sending heartbeats',
+  expired: 'the last one stopped sending heartbeats',
+  unheard: 'the last one stopped sending heartbeats',
+  disconnected: 'the last one disconnected',
+  checks_failed: 'the last one failed its health checks',
   deregistered: 'the last one was deregistered',
 }
 
 const TEXTS: Readonly<Record<NotificationEvent, (item: EventNotification) => string>> = {
   service_down: (item) => {
     if (item.since !== undefined) {
-      return `${displayName(item)} still has no healthy instance, since ${minuteOf(item.since)}`
+      return `${displayName(item)} has had no healthy instance since ${minuteOf(item.since)}`
     }
-    const why = REASON_TEXTS[item.reason ?? ''] ?? 'the last one was taken out'
+    const why = REASON_TEXTS[item.reason ?? ''] ?? 'the last one was taken out of service'
     return `${displayName(item)} has no healthy instance: ${why}${authorOf(item)}`
   },
   service_up: (item) => `${displayName(item)} has a healthy instance again`,
   instance_flapping: (item) => {
     const { ip = '', port = 0 } = item.instance ?? {}
     const address = `${ip.includes(':') ? `[${sanitize(ip)}]` : sanitize(ip)}:${port}`
-    return `${address} of ${displayName(item)} comes and goes`
+    return `${address} of ${displayName(item)} is flapping`
   },
-  member_lost: ({ name }) => `member ${sanitize(name)} does not answer`,
-  member_back: ({ name }) => `member ${sanitize(name)} answers again`,
+  member_lost: ({ name }) => `member ${sanitize(name)} is unreachable`,
+  member_back: ({ name }) => `member ${sanitize(name)} is reachable again`,
   config_published: (item) => `config ${displayName(item)} was published${authorOf(item)}`,
   config_deleted: (item) => `config ${displayName(item)} was deleted${authorOf(item)}`,
 }
@@ -37,10 +37,10 @@ const TEXTS: Readonly<Record<NotificationEvent, (item: EventNotification) => str
 /** Plural labels for counts of events. */
 const PLURALS: Readonly<Record<NotificationEvent, string>> = {
   service_down: 'services without a healthy instance',
-  service_up: 'services that have one again',
-  instance_flapping: 'instances that come and go',
-  member_lost: 'members lost',
-  member_back: 'members back',
+  service_up: 'services recovered',
+  instance_flapping: 'instances flapping',
+  member_lost: 'members unreachable',
+  member_back: 'members reachable again',
   config_published: 'configs published',
   config_deleted: 'configs deleted',
 }

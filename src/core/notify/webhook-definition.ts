@@ -52,13 +52,16 @@ const KEYS: readonly string[] = [
  */
 export function parseWebhookInput(text: string): WebhookInput {
   const json = parseJson(text)
-  if (!isObject(json)) throw fieldError('the body', 'is JSON: {"name":"team","url":"https://…"}')
+  if (!isObject(json))
+    throw fieldError('the body', 'expected JSON such as {"name":"team","url":"https://…"}')
   for (const key of Object.keys(json)) {
-    if (key === 'networks') throw fieldError(key, 'only the settings say where webhooks may be')
-    if (!KEYS.includes(key)) throw fieldError(key, `is not known; there are ${KEYS.join(', ')}`)
+    if (key === 'networks') throw fieldError(key, 'can be set only in the settings file')
+    if (!KEYS.includes(key))
+      throw fieldError(key, `unknown field; valid fields are ${KEYS.join(', ')}`)
   }
   const name = asString(json['name'])
-  if (!isShortName(name)) throw fieldError('name', 'has small letters, digits and "-", 32 at most')
+  if (!isShortName(name))
+    throw fieldError('name', 'must be 1 to 32 lowercase letters, digits or "-"')
   const secret = stringField(json, 'secret', (text) => text.length <= SECRET_MAX)
   const template = stringField(json, 'template', (text) => text !== '') ?? 'json'
   return {
@@ -85,7 +88,7 @@ export function resolveWebhook(
   const { url = before?.url, secret = before?.secret ?? '', template } = input
   if (url === undefined) throw fieldError('url', 'is missing')
   if (secret !== '' && !supportsSigning(template)) {
-    throw fieldError('secret', `${template} knows no signatures; "" takes it away`)
+    throw fieldError('secret', `${template} does not support signing; set the secret to ""`)
   }
   return { ...input, url, secret }
 }
@@ -93,7 +96,7 @@ export function resolveWebhook(
 /** Decodes a stored webhook. Throws if the record is corrupt or from a newer version. */
 export function decodeStoredWebhook(name: string, record: string): StoredWebhook {
   const { url, template, secret, events, namespaces, names, remind } = parseRecordJson(record)
-  if (!isWebhookUrl(asString(url))) throw fieldError('url', 'is damaged')
+  if (!isWebhookUrl(asString(url))) throw fieldError('url', 'the stored URL is invalid')
   return {
     name,
     url: asString(url),
@@ -115,8 +118,8 @@ export function encodeStoredWebhook(webhook: StoredWebhook, before: string | und
 }
 
 const EXPECTED: Partial<Readonly<Record<Key, string>>> = {
-  url: 'is a URL such as https://hooks.example.com/cairn',
-  remind: 'is "off", or a duration from 10m to 30d',
+  url: 'expected a URL such as https://hooks.example.com/cairn',
+  remind: 'expected "off" or a duration from 10m to 30d',
 }
 
 type Fields = Readonly<Record<string, unknown>>
@@ -129,12 +132,12 @@ function stringField(
   const value = json[key]
   if (value === undefined) return undefined
   if (typeof value === 'string' && isValid(value)) return value
-  throw fieldError(key, EXPECTED[key] ?? 'is wrong')
+  throw fieldError(key, EXPECTED[key] ?? 'invalid value')
 }
 
 function eventsField(json: Fields): StoredWebhook['events'] {
   const events = listField(json, 'events')
-  if (events?.length === 0) throw fieldError('events', 'is empty')
+  if (events?.length === 0) throw fieldError('events', 'must not be empty')
   return events?.map((event) => oneOf(NOTIFICATION_EVENTS, event, 'events')) ?? ALERT_EVENTS
 }
 
@@ -148,12 +151,13 @@ function listField(json: Fields, key: Key): readonly string[] | undefined {
   if (Array.isArray(value) && value.length <= LIST_MAX && asStrings(value).every(isName)) {
     return asStrings(value)
   }
-  throw fieldError(key, `is a list of texts, ${LIST_MAX} at most`)
+  throw fieldError(key, `expected a list of at most ${LIST_MAX} strings`)
 }
 
 function oneOf<const T extends string>(all: readonly T[], text: string, key: Key): T {
   const match = all.find((option) => option === text)
-  if (match === undefined) throw fieldError(key, `${all.join(', ')}; not ${JSON.stringify(text)}`)
+  if (match === undefined)
+    throw fieldError(key, `expected one of ${all.join(', ')}; got ${JSON.stringify(text)}`)
   return match
 }
 

@@ -140,5 +140,8 @@ function findFailure(
       return { reason: `${field} ${code}`, isRejection: !codes.transient.includes(code) }
     }
   }
-  return { reason: `status ${status} without the chat's confirmation`, isRejection: false }
+  return {
+    reason: `status ${status} without a confirmation from the chat service`,
+    isRejection: false,
+  }
 }

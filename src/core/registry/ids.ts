@@ -190,5 +190,5 @@ export function portOf(key: InstanceKey): number {
 /** Checks the shape of a stored instance key. `splitInstanceKey` validates its components. */
 export function parseInstanceKey(raw: string): InstanceKey {
   if (/#\d+#[^#]+#[ep]$/.test(raw)) return raw as InstanceKey
-  throw invalid(`no key of an instance: ${raw.slice(0, 60)}`)
+  throw invalid(`invalid instance key: ${raw.slice(0, 60)}`)
 }

@@ -321,6 +321,6 @@ export function readOverridableFields(value: unknown): OverridableFields {
 }
 
 function tooManyRules(): CairnError {
-  const limit = `what is set for addresses of a service has ${RULES_LENGTH_MAX} characters at most`
-  return new CairnError('too_large', `${limit}: end some of it`)
+  const limit = `the address overrides of a service exceed ${RULES_LENGTH_MAX} characters`
+  return new CairnError('too_large', `${limit}: remove some of them`)
 }

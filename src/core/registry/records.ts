@@ -237,7 +237,7 @@ function readMetadata(value: unknown): Metadata {
 
 function readRef(path: string): ServiceRef {
   const [namespace = '', group = '', name = '', ...more] = path.split('/').map(unescapeName)
-  if (more.length > 0) throw new CairnError('invalid_argument', 'no key of a service')
+  if (more.length > 0) throw new CairnError('invalid_argument', 'invalid service key')
   return {
     namespace: parseNamespaceId(namespace),
     group: parseGroupName(group),

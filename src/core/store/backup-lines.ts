@@ -41,5 +41,5 @@ function parse(line: string): unknown {
 }
 
 function invalidLine(line: string): CairnError {
-  return invalid(`no line of a backup: ${line.slice(0, 60)}`)
+  return invalid(`invalid line in the backup: ${line.slice(0, 60)}`)
 }

@@ -45,7 +45,7 @@ export function splitAtArchive({ from, to }: KeyRange): readonly KeyRange[] {
 
 /** Returns the range of all keys with a prefix, which must end in `/`. */
 export function keysUnder(prefix: string): KeyRange {
-  assert(prefix.endsWith('/'), 'a folder ends in a slash')
+  assert(prefix.endsWith('/'), 'a key prefix ends in a slash')
   return { from: prefix, to: `${prefix.slice(0, -1)}0` }
 }
 
@@ -84,16 +84,16 @@ export interface StoreWrite {
 export function checkWrite({ expect, changes }: StoreWrite): void {
   assert(changes.length > 0, 'a write changes something')
   if (Math.max(changes.length, expect.length) > WRITE_ENTRIES_MAX) {
-    throw new CairnError('too_large', `a write has at most ${WRITE_ENTRIES_MAX} entries`)
+    throw new CairnError('too_large', `a write must not exceed ${WRITE_ENTRIES_MAX} entries`)
   }
   const keys = changes.map(({ key }) => key)
   for (const [i, { key, value = '' }] of changes.entries()) {
-    assert(keys.indexOf(key) === i, 'a write has a key once')
+    assert(keys.indexOf(key) === i, 'the keys of a write are unique')
     assert(key.isWellFormed() && value.isWellFormed(), 'keys and values are well-formed text')
   }
   const mayBeLong = changesLength(changes) * BYTES_PER_CHARACTER > WRITE_BYTES_MAX
   if (mayBeLong && bytesOf(changes) > WRITE_BYTES_MAX) {
-    throw new CairnError('too_large', `a write has at most ${WRITE_BYTES_MAX} bytes`)
+    throw new CairnError('too_large', `a write must not exceed ${WRITE_BYTES_MAX} bytes`)
   }
 }
 

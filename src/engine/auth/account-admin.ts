@@ -49,7 +49,7 @@ const DONE = 'done'
 type Done = typeof DONE
 
 const CANNOT_REMOVE_ANONYMOUS =
-  ANONYMOUS + ' stands for everybody without a login: take its roles instead'
+  ANONYMOUS + ' represents unauthenticated clients and cannot be removed: revoke its roles instead'
 
 export interface NewAccount {
   readonly name: AccountName
@@ -175,7 +175,7 @@ export class AccountAdmin {
       if (account === undefined) return NOT_FOUND
       if (account.roles.includes(role)) return EXISTS
       if (account.roles.length >= ROLES_PER_ACCOUNT_MAX) {
-        throw limitError('roles of an account', ROLES_PER_ACCOUNT_MAX)
+        throw limitError('roles per account', ROLES_PER_ACCOUNT_MAX)
       }
       return {
         changes: [accountEntry({ ...account, roles: [...account.roles, role] })],
@@ -213,7 +213,8 @@ export class AccountAdmin {
     const key = { id: generated.id, hash: secretHash(generated.secret), endsAt, note }
     const subject = `${name} ${generated.id}`
     const outcome = await this.#updateAccount(grant, 'key_added', subject, name, (account) => {
-      if (account.keys.length >= API_KEYS_MAX) throw limitError('keys of an account', API_KEYS_MAX)
+      if (account.keys.length >= API_KEYS_MAX)
+        throw limitError('API keys per account', API_KEYS_MAX)
       return { ...account, keys: [...account.keys, key] }
     })
     return outcome === DONE ? formatApiKey(generated) : undefined
@@ -246,7 +247,7 @@ export class AccountAdmin {
       const permissions = role?.rights ?? builtInPermissions(name) ?? []
       if (permissions.some((other) => isSamePermission(other, permission))) return EXISTS
       if (permissions.length >= PERMISSIONS_MAX)
-        throw limitError('rights of a role', PERMISSIONS_MAX)
+        throw limitError('permissions per role', PERMISSIONS_MAX)
       if (role === undefined && this.#deps.accounts.sizes.roles >= ROLES_MAX)
         throw limitError('roles', ROLES_MAX)
       return {
@@ -338,18 +339,18 @@ export class AccountAdmin {
 
 function checkRole(role: RoleName): void {
   if (role !== ADMIN_ROLE) return
-  const reason = 'such a role may do everything, and needs no rights'
-  const message = `the name ${ADMIN_ROLE} is taken: ${reason}`
+  const reason = 'administrators already have all permissions'
+  const message = `the role name ${ADMIN_ROLE} is reserved: ${reason}`
   throw invalid(message)
 }
 
 function limitError(subject: string, max: number): CairnError {
-  return new CairnError('too_large', `there are ${max} ${subject}, which is the limit`)
+  return new CairnError('too_large', `the limit of ${max} ${subject} has been reached`)
 }
 
 /** Throws `invalid_argument` if the password is too short or too long. */
 export function checkPasswordLength(password: string): void {
   const bytes = new TextEncoder().encode(password).length
   if (bytes >= PASSWORD_BYTES_MIN && bytes <= PASSWORD_BYTES_MAX) return
-  throw invalid(`a password has ${PASSWORD_BYTES_MIN} to ${PASSWORD_BYTES_MAX} bytes`)
+  throw invalid(`a password must be ${PASSWORD_BYTES_MIN} to ${PASSWORD_BYTES_MAX} bytes long`)
 }

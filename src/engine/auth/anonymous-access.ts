@@ -53,8 +53,8 @@ export interface AnonymousAccessDeps {
 const DONE = { changes: [], outcome: 'done' } as const
 
 const LOOPBACK_ONLY_MESSAGE =
-  'server.listen: everybody may do everything on this server, which only its own machine has ' +
-  'reached so far. Run `cairn access close`, or set access.open = true to open it to the network'
+  'server.listen: refusing to listen on the network without authentication. ' +
+  'Run `cairn auth enable`, or set access.allow_unauthenticated = true'
 
 /**
  * Controls whether unauthenticated requests have full access, either server-wide or in some
@@ -231,14 +231,15 @@ export class AnonymousAccess {
 }
 
 export const OPEN_TO_NETWORK =
-  'everybody who reaches this server may change everything: `cairn access close` ends that'
+  'authentication is disabled, so any client can change any data: run `cairn auth enable`'
 
 function initialAdministrators(
   isFirst: boolean,
   { isLocal, mayBeOpen, wasClosed = false }: StartupConditions,
 ): Administrators {
   // The data was lost, or replaced by a copy from before logins existed. Only an explicit
-  // `access.open` opens an emptied store: a loopback address may be behind a reverse proxy.
+  // `access.allow_unauthenticated` opens an emptied store: a loopback address may be behind a
+  // reverse proxy.
   if (wasClosed && !(isFirst && mayBeOpen)) return { names: new Set() }
   const everybody = new Set([ANONYMOUS])
   if (mayBeOpen) return { names: everybody }

@@ -159,7 +159,7 @@ export class Authenticator {
   #withTimeout(identity: Promise<CallerIdentity>): Promise<CallerIdentity> {
     return new Promise((resolve, reject) => {
       const timer = this.#deps.clock.after(CHECK_TIMEOUT_MS, () => {
-        reject(new CairnError('overloaded', 'many passwords are being checked: try again'))
+        reject(new CairnError('overloaded', 'too many password checks in progress: try again'))
       })
       identity.then(resolve, reject).finally(() => timer[Symbol.dispose]())
     })

@@ -44,7 +44,7 @@ export class LoginThrottle {
     const waitMs = Math.max(this.#byAccount.waitMs(pair, now), clientWaitMs)
     if (waitMs === 0) return
     const seconds = Math.ceil(waitMs / 1_000)
-    throw new LimitedError(`too many wrong passwords: try again in ${seconds} s`, seconds)
+    throw new LimitedError(`too many failed logins: try again in ${seconds} s`, seconds)
   }
 
   rankOf(username: string, client: string, now: Millis): LoginRank {

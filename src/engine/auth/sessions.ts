@@ -234,11 +234,11 @@ export class Sessions {
     if (!grant.isAdmin || oldPassword !== '') {
       const { fault } = await logins.checkPassword(account, oldPassword, grant.client)
       if (fault !== undefined) {
-        throw new CairnError('permission_denied', 'oldPassword is not the right one')
+        throw new CairnError('permission_denied', 'oldPassword is incorrect')
       }
     }
     if (!grant.isAdmin && !this.#changes.take(account, clock.now())) {
-      const message = 'this password has changed several times: try again in a minute'
+      const message = 'too many password changes: try again in a minute'
       throw new LimitedError(message, CHANGE_REFILL_MS / 1_000)
     }
     return accountAdmin.setPassword(grant, account, password)

@@ -104,7 +104,7 @@ export class BridgedNamespace implements Disposable {
       const reason = subscribeError ?? service.error
       if (reason !== undefined) yield { ref: service.ref, reason }
       if (exportError !== undefined)
-        yield { ref: service.ref, reason: `not found there: ${exportError}` }
+        yield { ref: service.ref, reason: `export failed: ${exportError}` }
     }
     yield* this.#dubbo.errors()
   }

@@ -127,7 +127,7 @@ export class ConfigMirror implements Disposable {
     }
     const orphanCount = this.#orphans.size
     if (orphanCount > 0)
-      yield `${orphanCount} are gone there, and stay until somebody removes them here`
+      yield `configs missing from the remote registry, kept until you delete them: ${orphanCount}`
   }
 
   tick(): void {

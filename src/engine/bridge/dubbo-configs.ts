@@ -93,7 +93,7 @@ export class DubboConfigs implements Disposable {
   /** Yields the services that Dubbo consumers may fail to find, with the reason. */
   *errors(): Iterable<{ readonly ref: ServiceRef; readonly reason: string }> {
     if (this.#error === undefined) return
-    const reason = `Dubbo may not find it: ${this.#error}`
+    const reason = `Dubbo consumers may not find this service: ${this.#error}`
     for (const applications of Object.values(this.#applications)) {
       for (const { ref } of applications.values()) yield { ref, reason }
     }
@@ -140,7 +140,8 @@ export class DubboConfigs implements Disposable {
       await exchange.run(texts, ownConfigs.mappingsIn(this.#namespace).names)
       const excess = names.length - INTERFACES_MAX
       return (
-        exchange.errors[0] ?? (excess > 0 ? `there are ${excess} interfaces too many` : undefined)
+        exchange.errors[0] ??
+        (excess > 0 ? `the interface limit is exceeded by ${excess}` : undefined)
       )
     } catch (error) {
       return errorMessage(error)

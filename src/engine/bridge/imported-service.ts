@@ -112,7 +112,7 @@ export class ImportedService {
   get error(): string | undefined {
     const { name, instancesMax } = this.#options
     const limit = `bridge.${name}.instances_max = ${instancesMax}`
-    const full = `${this.#skippedCount} more instances than ${limit}`
+    const full = `${limit} reached; instances not imported: ${this.#skippedCount}`
     return this.#commitError ?? (this.#skippedCount > 0 ? full : this.#parseError)
   }
 

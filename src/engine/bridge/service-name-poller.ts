@@ -34,7 +34,7 @@ export class ServiceNamePoller implements Disposable {
   readonly #listener: PollListener
   readonly #countChecks = new Map<NamespaceId, ServiceCountCheck>()
   #timer: Disposable | undefined
-  #error: string | undefined = 'it was not asked yet'
+  #error: string | undefined = 'not queried yet'
   #errorSince: number | undefined
   /** Total duration of the successful requests in the current round. */
   #spentMs = 0

@@ -108,7 +108,7 @@ export class ConfigHistory implements Disposable {
   checkCapacity(): void {
     if (this.#bytes < this.#ceiling) return
     const message =
-      'the history of configs is full (config.history_bytes); old changes are being deleted'
+      'the config history is full (config.history_bytes) and old versions are being deleted'
     throw new CairnError('overloaded', `${message}: try again`)
   }
 

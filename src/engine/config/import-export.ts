@@ -127,8 +127,8 @@ export class ConfigImportExport {
     if (total > ARCHIVE_CONFIGS_MAX) throw tooMany(total)
     const bytes = items.reduce((sum, { formal }) => sum + (formal?.bytes ?? 0), 0)
     if (bytes <= ARCHIVE_BYTES_MAX) return items
-    const problem = `the contents have ${bytes} bytes, more than ${ARCHIVE_BYTES_MAX}`
-    throw new CairnError('too_large', `${problem}: choose fewer configs`)
+    const problem = `the configs total ${bytes} bytes, above the limit of ${ARCHIVE_BYTES_MAX}`
+    throw new CairnError('too_large', `${problem}: select fewer configs`)
   }
 }
 
@@ -137,7 +137,7 @@ async function* toPortable(configs: AsyncIterable<ServedConfig>): AsyncGenerator
 }
 
 function tooMany(total: number): CairnError {
-  const message = `${total} configs are too many: choose ${ARCHIVE_CONFIGS_MAX} or fewer`
+  const message = `${total} configs exceed the limit: select at most ${ARCHIVE_CONFIGS_MAX}`
   return new CairnError('too_large', message)
 }
 

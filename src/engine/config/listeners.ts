@@ -290,6 +290,6 @@ export class ConfigListeners {
 }
 
 function memoryLimitError(bytesMax: number): CairnError {
-  const limit = `${bytesMax} bytes, the limit config.watched_bytes`
-  return new CairnError('overloaded', `the lists that clients wait for take ${limit}`)
+  const limit = `${bytesMax} bytes (config.watched_bytes)`
+  return new CairnError('overloaded', `config listeners have reached the memory limit of ${limit}`)
 }

@@ -31,6 +31,6 @@ export function checkMirroredWrite(
   const url = sources?.mirrorSourceOf(from, existing.ref)
   if (url === undefined) return false
   if (md5 !== undefined && existing.formal?.md5 === md5) return true
-  const problem = `${existing.ref.dataId} is followed from another registry, bridge.${from}`
+  const problem = `${existing.ref.dataId} is mirrored from a remote registry by bridge.${from}`
   throw new CairnError('conflict', `${problem}: change it at ${url}`)
 }

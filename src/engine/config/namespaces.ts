@@ -120,5 +120,8 @@ function toEntry(info: NamespaceInfo): EntryChange {
 }
 
 function limitError(max: number): CairnError {
-  return new CairnError('too_large', `there are ${max} namespaces, the limit naming.namespaces_max`)
+  return new CairnError(
+    'too_large',
+    `the limit of ${max} namespaces has been reached (naming.namespaces_max)`,
+  )
 }

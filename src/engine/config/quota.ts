@@ -96,8 +96,8 @@ export class ConfigQuota {
     const { contentBytesMax } = this.capacityOf(namespace)
     if (bytes <= contentBytesMax) return
     const isNamespaceLimit = contentBytesMax < this.#limits.contentBytesMax
-    const limit = isNamespaceLimit ? `of namespace ${namespace}` : 'config.content_max'
-    const message = `invalid content, over ${contentBytesMax} bytes, the limit ${limit}`
+    const limit = isNamespaceLimit ? `quota of namespace ${namespace}` : 'config.content_max'
+    const message = `invalid content, over ${contentBytesMax} bytes (${limit})`
     throw this.#reject('size', message)
   }
 
@@ -106,32 +106,32 @@ export class ConfigQuota {
     if (before === undefined) this.#checkCount(after.ref)
     const tags = after.tagged.size
     if (tags > Math.max(TAGS_MAX, before?.tagged.size ?? 0)) {
-      throw this.#reject('size', `a config has at most ${TAGS_MAX} tags`)
+      throw this.#reject('size', `a config can have at most ${TAGS_MAX} tags`)
     }
     const { contentsBytesMax, detailsBytesMax } = this.#limits
     const delta = bytesOf(after) - bytesOf(before)
     if (delta > 0 && this.#bytes + delta > contentsBytesMax) {
-      const message = `the configs have ${contentsBytesMax} bytes, the limit config.contents_max`
+      const message = `all configs together would exceed ${contentsBytesMax} bytes (config.contents_max)`
       throw this.#reject('bytes', message)
     }
     const detailsDelta = detailsBytesOf(after) - detailsBytesOf(before)
     if (detailsDelta > 0 && this.#detailsBytes + detailsDelta > detailsBytesMax) {
-      const limit = `${detailsBytesMax} bytes, the limit config.details_bytes`
-      throw this.#reject('details', `descriptions, tags and schemas of configs take ${limit}`)
+      const limit = `${detailsBytesMax} bytes (config.details_bytes)`
+      throw this.#reject('details', `config descriptions, tags and schemas would exceed ${limit}`)
     }
   }
 
   #checkCount({ namespace }: ConfigRef): void {
     const { configsMax } = this.#limits
     if (this.#count >= configsMax) {
-      const message = `there are ${configsMax} configs, the limit config.configs_max`
+      const message = `the limit of ${configsMax} configs has been reached (config.configs_max)`
       throw this.#reject('configs', message)
     }
     const capacity = this.capacityOf(namespace)
     if (capacity.configs < capacity.configsMax) return
     const hasQuota = this.#namespaces.rulesOf(namespace).configsMax !== undefined
-    const limit = hasQuota ? 'its quota' : 'the limit config.configs_per_namespace_max'
-    const message = `namespace ${namespace} has ${capacity.configs} configs, ${limit}`
+    const limit = hasQuota ? 'namespace quota' : 'config.configs_per_namespace_max'
+    const message = `namespace ${namespace} is full with ${capacity.configs} configs (${limit})`
     throw this.#reject('namespace', message)
   }
 

@@ -77,8 +77,11 @@ async function filterByContent(
 }
 
 function searchLimitError(max: number): CairnError {
-  const limit = `${max} bytes, the limit config.searched_bytes`
-  return new CairnError('too_large', `the contents take more than ${limit}: name a dataId or group`)
+  const limit = `${max} bytes (config.searched_bytes)`
+  return new CairnError(
+    'too_large',
+    `the search would read more than ${limit}: filter by dataId or group`,
+  )
 }
 
 /**

@@ -125,7 +125,10 @@ const RESPONSE_LENGTH_MAX = 16 * 2 ** 20
 const UNCHANGED = { changes: [], outcome: 'published' } as const
 
 function tooLong(max: number): CairnError {
-  return new CairnError('too_large', `the contents have more than ${max} characters: ask for fewer`)
+  return new CairnError(
+    'too_large',
+    `the response would exceed ${max} characters: request fewer configs`,
+  )
 }
 
 /**
@@ -244,7 +247,7 @@ export class ConfigStore {
     if (content !== undefined) return { config, channel: FORMAL, release: config.formal, content }
     // A concurrent write replaced the release and deleted its text.
     if (this.#configs.get(path) !== config) return this.#readUncached(path)
-    throw new CairnError('internal', `the text of ${path} is missing`)
+    throw new CairnError('internal', `the content of ${path} is missing`)
   }
 
   /**
@@ -494,7 +497,7 @@ export class ConfigStore {
       if (content !== undefined) return { config, channel, release, content }
       // The config changed meanwhile, and this release's content was deleted.
       if (this.#configs.get(configPath(config.ref)) !== config) return retry()
-      throw new CairnError('internal', `the text of ${configPath(config.ref)} is missing`)
+      throw new CairnError('internal', `the content of ${configPath(config.ref)} is missing`)
     })
   }
 

@@ -89,7 +89,7 @@ export class ClusterQueries implements Peers {
   async query(topic: string, query: string): Promise<ClusterReplies> {
     const sameTopic = this.#pending.values().filter((other) => other.topic === topic)
     if (sameTopic.toArray().length >= PENDING_MAX) {
-      throw new CairnError('overloaded', 'too many questions to other members are under way')
+      throw new CairnError('overloaded', 'too many queries to other members are in progress')
     }
     const id = ++this.#lastId
     const message = encodeClusterQuery({ kind: 'ask', id, text: `${topic} ${query}` })

@@ -172,7 +172,7 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     if (this.isReady) return
     throw new CairnError(
       'unavailable',
-      'this server is still loading data from the others: use another one',
+      'this member is still loading data from the cluster: use another member',
     )
   }
 

@@ -278,7 +278,7 @@ export class DistroRecords {
     context: MergeContext,
   ): RegistryChange | undefined {
     if (this.#isFarFuture(sent.at) || sent.ageMs > CENTURY_MS) {
-      throw new CairnError('invalid_argument', `${sent.path} has a time of the far future`)
+      throw new CairnError('invalid_argument', `${sent.path} has a timestamp too far in the future`)
     }
     this.catchUp(sent.at)
     const name = recordIdOf(ref, key)

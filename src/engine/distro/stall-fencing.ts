@@ -64,7 +64,7 @@ export class StallFencing implements WriteFencing, EntryConsumer<FenceMarker> {
   read({ key, value = '0 0 0' }: EntryChange): FenceMarker {
     const [start = NaN, sequence = NaN, silentMs = NaN] = value.split(' ').map(Number)
     if (Number.isNaN(start + sequence + silentMs)) {
-      throw new CairnError('invalid_argument', `no note of a silence: ${value}`)
+      throw new CairnError('invalid_argument', `invalid fence marker: ${value}`)
     }
     return { key, start, sequence, silentMs }
   }

@@ -30,15 +30,19 @@ export function checkAliases(
   const label = encodeLabel(namespace, 'namespace')
   const target = aliases.namespaces.get(label) ?? (label === 'ns' ? PUBLIC_NAMESPACE : namespace)
   if (target !== namespace && !isDeclared && !grant.may({ ...required, namespace: target })) {
-    throw aliasTakenError('namespace', namespace, 'an administrator must make it first')
+    throw aliasTakenError(
+      'namespace',
+      namespace,
+      'an administrator must create the namespace first',
+    )
   }
   const targetGroup = aliases.groups.get(encodeLabel(group, 'group')) ?? group
   if (targetGroup !== group && !grant.may({ ...required, namespace, group: targetGroup })) {
-    throw aliasTakenError('group', group, 'you need a right for that one, too')
+    throw aliasTakenError('group', group, 'write permission for that group is also required')
   }
 }
 
 function aliasTakenError(kind: string, name: string, remedy: string): CairnError {
-  const reason = `in DNS, "${name}" stands for another ${kind}`
+  const reason = `in DNS, "${name}" is an alias of another ${kind}`
   return new CairnError('permission_denied', `${reason}: ${remedy}`)
 }

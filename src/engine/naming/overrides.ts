@@ -217,10 +217,11 @@ export class InstanceOverrides implements Disposable {
 }
 
 function persistentError(): CairnError {
-  const problem = 'a persistent instance has no client that would say otherwise'
-  return new CairnError('invalid_argument', `${problem}: change it with PUT`)
+  const problem = 'overrides apply only to ephemeral instances'
+  const remedy = 'use cairn register --persistent or PUT /nacos/v1/ns/instance'
+  return new CairnError('invalid_argument', `${problem}: ${remedy}`)
 }
 
 function tooLongError(): CairnError {
-  return new CairnError('invalid_argument', 'an override lasts 365 days at most')
+  return new CairnError('invalid_argument', 'an override can last at most 365 days')
 }

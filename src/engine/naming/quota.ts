@@ -176,8 +176,8 @@ function checkMetadataGrowth(
  */
 function checkMemory({ memory }: Snapshot, { memoryMax }: NamingLimits): void {
   if (memory < memoryMax) return
-  const subject = `the registry takes ${Math.floor(memoryMax / MIB)} MiB of memory, the limit`
-  const remedy = 'raise naming.memory_max, or give this machine more memory'
+  const subject = `the registry has reached its memory limit of ${Math.floor(memoryMax / MIB)} MiB`
+  const remedy = 'raise naming.memory_max, or add memory to this host'
   throw new CairnError('too_large', `${subject}: ${remedy}`)
 }
 
@@ -205,5 +205,5 @@ function checkServiceQuota(
 }
 
 function limitError(subject: string, amount: string, setting: string): CairnError {
-  return new CairnError('too_large', `${subject} holds ${amount}, the limit ${setting}`)
+  return new CairnError('too_large', `${subject} has reached the limit of ${amount} (${setting})`)
 }

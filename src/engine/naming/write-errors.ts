@@ -5,14 +5,14 @@ import type { ServiceRef } from '../../core/registry/state.ts'
 import { CairnError } from '../../kernel/errors.ts'
 
 export function partialUpdateError(): CairnError {
-  const problem = 'this server was paused, and persistent instances alone were changed'
+  const problem = 'this server was paused, so only the persistent instances were changed'
   return new CairnError('timeout', `${problem}: send it again`)
 }
 
 export function tooManyChangesError(count: number): CairnError {
-  const limit = `one request changes ${CHANGES_PER_WRITE_MAX} at most`
-  const problem = `${count} instances would change, and ${limit}`
-  return new CairnError('too_large', `${problem}: name them in several requests`)
+  const limit = `the limit per request is ${CHANGES_PER_WRITE_MAX}`
+  const problem = `${count} instances would change, but ${limit}`
+  return new CairnError('too_large', `${problem}: split them into several requests`)
 }
 
 /**
@@ -44,7 +44,10 @@ export function removableOrThrow(
 ): Instance | undefined {
   if (instance?.copiedFrom === undefined || imports.isUnverified(ref, instance)) return instance
   const member = imports.ownerOf(instance.copiedFrom)
-  const hint = member === undefined ? '' : `, or if it has left there, remove it on ${member}`
+  const hint =
+    member === undefined
+      ? ''
+      : `; if it is no longer registered there, remove it on member ${member}`
   throw new CairnError('conflict', `${importedMessage(instance)}${hint}`)
 }
 
@@ -59,16 +62,16 @@ export interface ImportStatus {
 }
 
 function importedMessage({ ip, port, copiedFrom }: Instance): string {
-  return `${ip}:${port} is registered in another registry, bridge.${copiedFrom}: change it there`
+  return `${ip}:${port} is imported by bridge.${copiedFrom}: change it in the remote registry`
 }
 
 export function weightConflictError(key: InstanceKey): CairnError {
   const { ip, port } = splitInstanceKey(key)
-  const problem = `${ip}:${port} is gone, or its weight is no longer the one that you saw`
+  const problem = `${ip}:${port} was removed, or its weight has changed since you read it`
   return new CairnError('conflict', `${problem}: nothing was changed`)
 }
 
 export function metadataConflictError(): CairnError {
-  const problem = 'it is gone, or its metadata is no longer the one that you saw'
+  const problem = 'the target was removed, or its metadata has changed since you read it'
   return new CairnError('conflict', `${problem}: nothing was changed`)
 }

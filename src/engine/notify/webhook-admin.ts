@@ -97,7 +97,7 @@ export class WebhookAdmin implements EntryConsumer<WebhookEntry> {
       this.#rejectStatic(name)
       const before = this.#stored.get(name)
       if (before === undefined && this.#stored.size >= WEBHOOKS_MAX) {
-        throw new CairnError('too_large', `there are ${WEBHOOKS_MAX} webhooks, which is the limit`)
+        throw new CairnError('too_large', `the limit of ${WEBHOOKS_MAX} webhooks has been reached`)
       }
       const value = encodeStoredWebhook(resolveWebhook(input, before?.webhook), before?.record)
       const outcome = before === undefined ? 'created' : 'replaced'
@@ -124,7 +124,8 @@ export class WebhookAdmin implements EntryConsumer<WebhookEntry> {
     const hook = notifier.webhooks.find((webhook) => webhook.name === name)
     if (hook === undefined) return undefined
     if (hook.isOff === true) return { fault: WEBHOOK_DISABLED_MESSAGE }
-    if (this.#testing.has(name)) throw new CairnError('overloaded', `${name} is being tried`)
+    if (this.#testing.has(name))
+      throw new CairnError('overloaded', `a test of webhook ${name} is already running`)
     this.#testing.add(name)
     const response = await sendSample(webhooks, hook, clock.wall())
     this.#testing.delete(name)
@@ -151,7 +152,7 @@ export class WebhookAdmin implements EntryConsumer<WebhookEntry> {
 
   #rejectStatic(name: string): void {
     if (!this.#deps.notifier.isStatic(name)) return
-    const message = `[notify.${name}] is in the settings: change it there, or take another name`
+    const message = `[notify.${name}] is defined in the settings file: edit it there, or use another name`
     throw new CairnError('conflict', message)
   }
 }

@@ -43,7 +43,8 @@ const QUERY_MAX_MS = 60_000
 const FAILOVER_MS = 30_000
 
 /** Error message shown for a webhook that is disabled because its secret is unreadable. */
-export const WEBHOOK_DISABLED_MESSAGE = 'the file with its secret cannot be read'
+export const WEBHOOK_DISABLED_MESSAGE =
+  'the webhook is disabled because its secret_file cannot be read'
 
 export interface WebhookSenderDeps {
   readonly webhooks: Webhooks

@@ -139,7 +139,10 @@ export class FuzzyWatches<W extends ReadServices | ReadConfigs> {
     { pattern, received, isInitializing, push }: FuzzyWatchOptions,
   ): Disposable {
     if (this.#size >= WATCHES_MAX) {
-      throw new CairnError('too_large', `clients have ${WATCHES_MAX} watches of patterns already`)
+      throw new CairnError(
+        'too_large',
+        `the limit of ${WATCHES_MAX} fuzzy watches has been reached`,
+      )
     }
     const watched = this.#byPattern.get(pattern.text) ?? this.#add(grant, pattern)
     const pending = new Map<string, boolean>()
@@ -174,12 +177,15 @@ export class FuzzyWatches<W extends ReadServices | ReadConfigs> {
 
   #add(grant: Grant<W>, pattern: NamePattern): WatchedPattern {
     if (this.#byPattern.size >= PATTERNS_MAX) {
-      throw new CairnError('too_large', `clients watch ${PATTERNS_MAX} patterns already`)
+      throw new CairnError(
+        'too_large',
+        `the limit of ${PATTERNS_MAX} watched patterns has been reached`,
+      )
     }
     const { client, action } = grant
     const { namespace } = action
     if (this.#countOf(client) >= CLIENT_PATTERNS_MAX) {
-      const message = `this client has brought ${CLIENT_PATTERNS_MAX} patterns already`
+      const message = `this client has reached the limit of ${CLIENT_PATTERNS_MAX} watched patterns`
       throw new CairnError('too_large', message)
     }
     const watched: WatchedPattern = {

@@ -112,7 +112,10 @@ export class ChangeStreams implements Disposable {
     const isGreedy =
       this.#byClient.countOf(client) + 1 >= this.#byClient.countOf(oldest?.client ?? '')
     if (oldest === undefined || isGreedy) {
-      throw new CairnError('overloaded', 'too many windows are open: http.event_streams_max')
+      throw new CairnError(
+        'overloaded',
+        'too many live-update connections (http.event_streams_max)',
+      )
     }
     this.#end(oldest)
   }

@@ -182,7 +182,7 @@ export class ClusterHistory implements Disposable {
   #queryLocal(query: HistoryQuery): Promise<HistoryResult> {
     const { history, historyWriter } = this.#deps
     if (history === undefined) {
-      throw new CairnError('not_found', 'this server keeps no history (history.size)')
+      throw new CairnError('not_found', 'history is disabled on this server (history.size)')
     }
     historyWriter?.flush()
     return history.query(query)

@@ -76,5 +76,5 @@ export class PrometheusTargets {
 
 function tooManyError(): CairnError {
   const message = `there are more than ${TARGETS_MAX} instances`
-  return new CairnError('too_large', `${message}: ask for a namespace, a group or a service`)
+  return new CairnError('too_large', `${message}: filter by namespace, group or service`)
 }

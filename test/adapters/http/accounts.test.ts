@@ -57,7 +57,7 @@ test('many wrong passwords result in 429 with Retry-After', async () => {
       answers.push(await world.request(`POST ${path}`, `username=nacos&password=${path}${n}`))
     }
   }
-  const text = 'too many wrong passwords: try again in 10 s'
+  const text = 'too many failed logins: try again in 10 s'
   for (const { status, text: body, headers } of [5, 6, 17].flatMap((n) => answers[n] ?? [])) {
     expect([status, headers['retry-after']]).toEqual([429, '10'])
     expect(body).toContain(text)
@@ -168,7 +168,7 @@ test.each(FIRST_ADMIN)(
     await using world = new HttpFixture()
     const url = `POST /nacos/${path}`
     expect((await world.request(url, 'password=short')).text).toContain(
-      'a password has 8 to 256 bytes',
+      'a password must be 8 to 256 bytes long',
     )
     const made = wrap('{"username":"nacos","password":"secret12"}')
     expect(await world.text(url, 'password=secret12')).toBe(made)
@@ -234,7 +234,9 @@ test('unknown roles, repeated revocation and the admin role behave as in Nacos',
   )
   expect(world.member.accounts.isAdmin(parseAccountName('ann'))).toBe(false)
   // The CLI shows administrators with this role name.
-  expect(await send('POST roles', 'role=admin&username=ann')).toContain('the name admin is taken')
+  expect(await send('POST roles', 'role=admin&username=ann')).toContain(
+    'the role name admin is reserved',
+  )
   expect(await send('PUT users', 'username=bob&newPassword=secret34')).toBe(
     '400 caused: user bob not exist!;',
   )
@@ -253,7 +255,7 @@ test('the anonymous account is not listed as a Nacos user and cannot be removed'
     '"pageItems":[{"role":"ROLE_ADMIN","username":"nacos"}]',
   )
   const removed = `DELETE /nacos/v1/auth/users?username=anonymous&accessToken=${token}`
-  expect(await world.text(removed)).toContain('400 anonymous stands for everybody without a login')
+  expect(await world.text(removed)).toContain('400 anonymous represents unauthenticated clients')
   await world[Symbol.asyncDispose]()
 })
 

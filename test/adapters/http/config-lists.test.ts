@@ -65,7 +65,7 @@ test('pages contain the requested range and the totals', async () => {
 test('a page with more than 16 MiB of content is rejected', async () => {
   for (let n = 0; n < 17; n++) await publish(`c${n}`, 'x'.repeat(1_000_000))
   const query = `GET ${V1}/configs?search=blur&dataId=&group=&pageSize`
-  expect(await fixture.text(`${query}=100`)).toContain('413 caused: the contents have more than')
+  expect(await fixture.text(`${query}=100`)).toContain('413 caused: the response would exceed')
   expect(await fixture.text(`${query}=16`)).toContain('"totalCount":17')
 })
 

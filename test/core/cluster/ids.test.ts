@@ -8,6 +8,6 @@ test.each(['a', '7', 'node-1', 'a'.repeat(63)])('%s is a valid member name', (na
 test.each(['', 'A', '-a', 'a-', 'a.b', 'a b', 'a'.repeat(64)])(
   '"%s" is not a valid member name',
   (name) => {
-    expect(() => parseMemberName(name)).toThrow('no name of a member')
+    expect(() => parseMemberName(name)).toThrow('invalid member name')
   },
 )

@@ -67,7 +67,7 @@ describe('presentation to wire', () => {
     ['a\\', 'backslash'],
     ['a\\2', 'three digits'],
     ['a\\25x', 'three digits'],
-    ['a\\256', 'beyond 255'],
+    ['a\\256', 'above 255'],
   ])('rejects %s: %s', (text, why) => {
     expect(() => parseName(text, ORIGIN)).toThrow(why)
   })

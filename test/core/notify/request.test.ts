@@ -37,14 +37,14 @@ test('plain JSON includes every field of each event', () => {
       {
         event: 'service_down',
         ...orders,
-        text: 'orders has no healthy instance: the last one is silent',
+        text: 'orders has no healthy instance: the last one stopped sending heartbeats',
       },
       {
         event: 'instance_flapping',
         ...orders,
         ip: '10.0.0.7',
         port: 80,
-        text: '10.0.0.7:80 of orders comes and goes',
+        text: '10.0.0.7:80 of orders is flapping',
       },
       {
         event: 'config_published',
@@ -54,7 +54,7 @@ test('plain JSON includes every field of each event', () => {
         by: 'alice',
         text: 'config app.yaml was published by alice',
       },
-      { event: 'member_lost', time, member: 'b', text: 'member b does not answer' },
+      { event: 'member_lost', time, member: 'b', text: 'member b is unreachable' },
     ],
   })
   expect(headers).toMatchObject({ 'webhook-id': 'msg_1', 'webhook-timestamp': '1795132805' })
@@ -91,7 +91,8 @@ test('Feishu gets the time in seconds and the signature in the body', () => {
   expect(request('feishu', [buildNotification()]).body).not.toHaveProperty('sign')
 })
 
-const LINE = 'orders has no healthy instance: the last one is silent (00:00:00 UTC)'
+const LINE =
+  'orders has no healthy instance: the last one stopped sending heartbeats (00:00:00 UTC)'
 
 test.each([
   ['slack', { text: `Cairn a:\n${LINE}` }],

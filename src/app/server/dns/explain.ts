@@ -5,7 +5,7 @@ import { explainUserInput } from '../../../core/dns/explain/explain-input.ts'
 import { withForwardedAnswer } from '../../../core/dns/explain/forwarded-answer.ts'
 import { suggestName } from '../../../core/dns/explain/name-suggestion.ts'
 import { EDE } from '../../../core/dns/protocol.ts'
-import { SERVFAIL_TEXT } from '../../../core/dns/why/servfail-reason.ts'
+import { SERVFAIL_HINTS } from '../../../core/dns/explain/servfail-hints.ts'
 import { buildQueryPacket } from '../../../core/dns/explain/build-query.ts'
 import { parseName } from '../../../core/dns/name.ts'
 import { makeAliases } from '../../../core/dns/labels.ts'
@@ -100,7 +100,8 @@ function isBelow(name: string, zone: string): boolean {
   return name.toLowerCase().endsWith(`.${zone}`)
 }
 
-const LOCAL_TARGET_HINT = 'other servers lead back to a name of this one: ask for that one'
-const LOGIN_HINT = 'other servers have it: log in to hear what they answer'
-const ADMIN_ONLY_HINT = 'other servers have it: only an administrator hears what they tell others'
-const NO_UPSTREAM_HINT = SERVFAIL_TEXT.get(EDE.NOT_AUTHORITATIVE) ?? ''
+const LOCAL_TARGET_HINT = 'the upstream answer points to a local service: query that name directly'
+const LOGIN_HINT = 'this name is forwarded: authenticate to see the upstream answer'
+const ADMIN_ONLY_HINT =
+  'this name is forwarded: only an administrator can query on behalf of another client'
+const NO_UPSTREAM_HINT = SERVFAIL_HINTS.get(EDE.NOT_AUTHORITATIVE) ?? ''

@@ -272,7 +272,7 @@ export class ZoneTable {
       const names = `${formatName(apex)} is inside ${formatName(outer)}`
       throw new CairnError(
         'conflict',
-        `${names}, a zone of registered services, which has no zone file`,
+        `${names}, which is reserved for registered services (dns.zone)`,
       )
     }
     const id = latin1(apex)
@@ -343,7 +343,7 @@ function checkNoNesting(zones: readonly Uint8Array[], reverseZones: readonly Uin
     const outer = zones.find((zone, j) => i !== j && isSubdomain(inner, zone))
     if (outer === undefined) continue
     const message = `dns.zone: ${formatName(inner)} is inside ${formatName(outer)}`
-    throw new CairnError('invalid_argument', `${message}: no zone may contain another one`)
+    throw new CairnError('invalid_argument', `${message}: service zones must not be nested`)
   }
 }
 

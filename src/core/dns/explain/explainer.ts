@@ -12,7 +12,7 @@ import { TYPE, RCODE } from '../protocol.ts'
 import { TABLE_HEADER, ROW_FAMILY, SECTION, SECTION_FLAG, SERVICE } from '../table/layout.ts'
 import type { TableMemory } from '../table/memory.ts'
 import { parseQueryType } from './query-type.ts'
-import { SERVFAIL_TEXT } from '../why/servfail-reason.ts'
+import { SERVFAIL_HINTS } from './servfail-hints.ts'
 import { buildQueryPacket } from './build-query.ts'
 import { locateName, type NameLocation } from './name-location.ts'
 import type { ForwardingDetails } from './forwarded.ts'
@@ -277,9 +277,12 @@ function withPort(v4: number, port: number): number {
  */
 function noAnswerHint(input: HintInput): string | undefined {
   const { location, rcode, ede, hasAnswers, hasInstances } = input
-  if (rcode === RCODE.SERVFAIL) return SERVFAIL_TEXT.get(ede)
+  if (rcode === RCODE.SERVFAIL) return SERVFAIL_HINTS.get(ede)
   if (hasAnswers || hasInstances) return undefined
-  if (location.kind === 'parent') return 'there are only names below it'
-  if (location.kind === 'delegated') return `${location.zone} leaves it to other servers`
-  return location.types.length === 0 ? undefined : `it has ${location.types.join(', ')}`
+  if (location.kind === 'parent') return 'the name has no records of its own, only subdomains'
+  if (location.kind === 'delegated')
+    return `zone ${location.zone} delegates this name to other servers`
+  return location.types.length === 0
+    ? undefined
+    : `the name has only these record types: ${location.types.join(', ')}`
 }

@@ -1,6 +1,6 @@
 import { parseDnsResponse } from '../forward/parse-response.ts'
 import { EDE } from '../protocol.ts'
-import { SERVFAIL_TEXT } from '../why/servfail-reason.ts'
+import { SERVFAIL_HINTS } from './servfail-hints.ts'
 import type { Explanation } from './explainer.ts'
 import type { ForwardingDetails } from './forwarded.ts'
 import { readAnswerRecords } from './read-answer.ts'
@@ -14,8 +14,8 @@ export interface ForwardedAnswer extends ForwardingDetails {
 }
 
 const HINTS_BY_EDE = new Map([
-  ...SERVFAIL_TEXT,
-  [EDE.PROHIBITED, 'this client may not have others asked (dns.recursion_allow)'],
+  ...SERVFAIL_HINTS,
+  [EDE.PROHIBITED, 'forwarding is not allowed for this client (dns.recursion_allow)'],
 ])
 
 /**

@@ -16,7 +16,7 @@ const DISTANCE_MAX = 4
  */
 const ZONE_CHARS_PER_TYPO = 3
 
-const RESTRICTED_HINT = 'only those in dns.namespace_networks find names of this namespace'
+const RESTRICTED_HINT = 'dns.namespace_networks restricts this namespace to other networks'
 
 interface SuggestionDeps {
   readonly aliases: LabelAliases
@@ -81,7 +81,7 @@ function suggestZone(name: string, zones: readonly string[]): NameSuggestion | u
     const match = closestName(end, [zone], Math.floor(zone.length / ZONE_CHARS_PER_TYPO))
     if (labels.length <= count || match === undefined) continue
     const suggestion = [...labels.slice(0, -count), zone].join('.')
-    return { hint: `names of services end in ${zone}, did you mean ${suggestion}?`, suggestion }
+    return { hint: `service names end in ${zone}, did you mean ${suggestion}?`, suggestion }
   }
   return undefined
 }

@@ -5,5 +5,5 @@ import { isMetaType, typeNumber } from '../records/type-names.ts'
 export function parseQueryType(text: string): number {
   const type = typeNumber(text) ?? 0
   if (!isMetaType(type)) return type
-  throw invalid(`type must be one of DNS, as A or TXT, got ${text}`)
+  throw invalid(`type must be a DNS record type such as A or TXT, got ${text}`)
 }

@@ -72,7 +72,7 @@ export class QueryLogWriter {
   constructor(ring: SharedArrayBuffer, sample: number, rng: Rng) {
     assert(
       ring.byteLength >= QUERY_LOG_BYTES && sample >= 1,
-      'a ring and a share of 1 in 1 or more',
+      'the ring size and the sampling interval are valid',
     )
     this.#words = new Int32Array(ring)
     this.#view = new DataView(ring)

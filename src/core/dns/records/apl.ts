@@ -32,7 +32,7 @@ export const aplPrefixes: FieldCodec = {
       const octets = reader.take(length & ~NEGATED)
       const bytes = FAMILIES[family]?.bytes ?? -1
       if (octets.length > bytes || bits > 8 * bytes || octets.at(-1) === 0) {
-        throw zoneSyntaxError('the data has an unsound prefix')
+        throw zoneSyntaxError('the record data has an invalid prefix')
       }
       const address = new Uint8Array(bytes)
       address.set(octets)
@@ -49,7 +49,7 @@ function parsePrefix(text: string): ArrayLike<number> {
   const family = FAMILIES[Number(number)]
   if (family === undefined || Number(bits) > 8 * family.bytes) {
     throw zoneSyntaxError(
-      `a prefix is like 1:192.0.2.0/24 or !2:2001:db8::/32, got "${shorten(text)}"`,
+      `expected a prefix such as 1:192.0.2.0/24 or !2:2001:db8::/32, got "${shorten(text)}"`,
     )
   }
   const octets = family.parse(address)

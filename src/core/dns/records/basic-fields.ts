@@ -54,7 +54,7 @@ export function mnemonic(
       const { text } = fields.take(label)
       const number = /^\d{1,5}$/.test(text) ? Number(text) : numbers.get(text.toUpperCase())
       if (number === undefined || number > max) {
-        throw zoneSyntaxError(`there is no ${label} "${shorten(text)}"`)
+        throw zoneSyntaxError(`unknown ${label} "${shorten(text)}"`)
       }
       return size === 1 ? [number] : u16(number)
     },

@@ -65,7 +65,7 @@ export function digest(lengths: Readonly<Record<number, number>>): FieldCodec {
     const expected = lengths[digestType] ?? octets.length
     if (expected === octets.length) return octets
     throw zoneSyntaxError(
-      `a digest of type ${digestType} has ${expected} octets, not ${octets.length}`,
+      `a digest of type ${digestType} must be ${expected} bytes, got ${octets.length}`,
     )
   }
   return {
@@ -139,9 +139,9 @@ export const typeBitmap: FieldCodec = {
     for (let previous = -1; reader.hasMore;) {
       const window = reader.u8()
       const octets = reader.take(reader.u8())
-      if (window <= previous) throw zoneSyntaxError('windows of types are not in order')
+      if (window <= previous) throw zoneSyntaxError('type bitmap windows are out of order')
       if (octets.length > WINDOW_BYTES || (octets.at(-1) ?? 0) === 0) {
-        throw zoneSyntaxError('a window of types has 1 to 32 octets, the last one not zero')
+        throw zoneSyntaxError('a type bitmap window must be 1 to 32 bytes and must not end in zero')
       }
       previous = window
       names.push(...decodeBitmap(octets).map((bit) => typeName(window * 256 + bit)))
@@ -164,7 +164,7 @@ export const nxtTypeBitmap: FieldCodec = {
   format: (reader) => {
     const octets = reader.rest()
     if (octets.length > 16 || octets.at(-1) === 0) {
-      throw zoneSyntaxError('the types have 16 octets at most, the last one not zero')
+      throw zoneSyntaxError('the type bitmap must be at most 16 bytes and must not end in zero')
     }
     return decodeBitmap(octets).map(typeName).join(' ')
   },
@@ -174,7 +174,7 @@ function takeType(fields: TokenReader, label: string, max = 0xffff): number {
   const { text } = fields.take(label)
   const number = typeNumber(text)
   if (number !== undefined && number <= max) return number
-  throw zoneSyntaxError(`there is no record type "${shorten(text)}"`)
+  throw zoneSyntaxError(`unknown record type "${shorten(text)}"`)
 }
 
 /**

@@ -54,7 +54,7 @@ function parseGateway(
   if (type === 2) return parseIPv6Field(text)
   if (type === 0 && text === '.') return []
   throw zoneSyntaxError(
-    type === 0 ? `${label} must be "." for type 0` : `there is no ${label} type ${type}`,
+    type === 0 ? `${label} must be "." for type 0` : `unknown ${label} type ${type}`,
   )
 }
 
@@ -64,5 +64,5 @@ function formatGateway(reader: RdataReader, type: number): string {
   if (type === 2) return formatIPv6(reader.take(16))
   if (type === 3) return formatName(reader.name())
   if (type === 0) return '.'
-  throw zoneSyntaxError(`there is no gateway type ${type}`)
+  throw zoneSyntaxError(`unknown gateway type ${type}`)
 }

@@ -15,7 +15,7 @@ export const hipIdentity: FieldCodec = {
   parse: (fields, origin) => {
     const keyAlgorithm = algorithm.parse(fields, origin)
     const tag = decodeHex(fields.take('identity tag').text, 'identity tag')
-    if (tag.length > 0xff) throw zoneSyntaxError('identity tag has more than 255 octets')
+    if (tag.length > 0xff) throw zoneSyntaxError('identity tag is longer than 255 bytes')
     const key = decodeBase64(fields.take('public key').text, 'public key')
     const servers: Uint8Array[] = []
     while (fields.hasMore) servers.push(fields.name('server', origin))

@@ -32,7 +32,7 @@ export const locData: FieldCodec = {
     return joinOctets([[0, ...sizes], u32(latitude), u32(longitude), u32(altitude)])
   },
   format: (reader) => {
-    if (reader.u8() !== 0) throw zoneSyntaxError('LOC has a version other than 0')
+    if (reader.u8() !== 0) throw zoneSyntaxError('LOC version must be 0')
     const sizes = SIZES.map(() => formatSize(unpackSize(reader.u8())))
     const latitude = formatArc(reader.u32(), 90, 'NS')
     const longitude = formatArc(reader.u32(), 180, 'EW')
@@ -64,7 +64,7 @@ function takeArc(
     const limit = limits[parts.length] ?? -1
     if (!pattern.test(text) || Number(text) > limit) {
       throw zoneSyntaxError(
-        `${label} must be like 42 21 54.5 ${hemispheres.charAt(0)}, got "${shorten(text)}"`,
+        `${label} must have the form 42 21 54.5 ${hemispheres.charAt(0)}, got "${shorten(text)}"`,
       )
     }
     parts.push(Number(text))
@@ -77,7 +77,7 @@ function takeMetres(fields: TokenReader, label: string, min: number, max: number
   const match = /^(-?\d{1,8}(?:\.\d{0,2})?)m?$/i.exec(text)
   const metres = Number(match?.[1] ?? Number.NaN)
   if (metres >= min && metres <= max) return Math.round(metres * 100)
-  throw zoneSyntaxError(`${label} must be metres of ${min} to ${max}, got "${shorten(text)}"`)
+  throw zoneSyntaxError(`${label} must be ${min} to ${max} metres, got "${shorten(text)}"`)
 }
 
 /** Encodes a size as one digit and a power of ten, four bits each. Further digits are truncated. */
@@ -92,7 +92,7 @@ function unpackSize(octet: number): number {
   const digit = octet >> 4
   const power = octet & 15
   if (digit > 9 || power > 9 || (digit === 0 && power > 0))
-    throw zoneSyntaxError('LOC has an unsound size')
+    throw zoneSyntaxError('LOC has an invalid size')
   return digit * 10 ** power
 }
 

@@ -47,7 +47,7 @@ export const wksPorts: FieldCodec = {
       const { text } = fields.take('port')
       const port = /^\d{1,5}$/.test(text) ? Number(text) : PORTS.get(text.toLowerCase())
       if (port === undefined || port > 0xffff) {
-        throw zoneSyntaxError(`there is no service "${shorten(text)}": write its port`)
+        throw zoneSyntaxError(`unknown service "${shorten(text)}": use its port number`)
       }
       bits.push(port)
     }
@@ -55,7 +55,8 @@ export const wksPorts: FieldCodec = {
   },
   format: (reader) => {
     const octets = reader.rest()
-    if (octets.length > 8192 || octets.at(-1) === 0) throw zoneSyntaxError('the ports are unsound')
+    if (octets.length > 8192 || octets.at(-1) === 0)
+      throw zoneSyntaxError('the port bitmap is invalid')
     return decodeBitmap(octets).join(' ')
   },
 }
@@ -88,7 +89,7 @@ export const atmAddress: FieldCodec = {
     const octets = readNonEmptyRest(reader, 'address')
     if (kind === 0) return octets.toHex()
     const isNumber = octets.every((octet) => octet >= 0x30 && octet <= 0x39)
-    if (kind > 1 || !isNumber) throw zoneSyntaxError('the address is unsound')
+    if (kind > 1 || !isNumber) throw zoneSyntaxError('the address is invalid')
     return `+${latin1(octets)}`
   },
 }
@@ -104,11 +105,11 @@ export const a6Data: FieldCodec = {
   },
   format: (reader) => {
     const bits = reader.u8()
-    if (bits > 128) throw zoneSyntaxError('the prefix is longer than an address')
+    if (bits > 128) throw zoneSyntaxError('prefix length must be at most 128')
     const octets = new Uint8Array(16)
     octets.set(reader.take(16 - (bits >> 3)), bits >> 3)
     if ((octets[bits >> 3] ?? 0) >> (8 - (bits % 8)))
-      throw zoneSyntaxError('the address has its prefix')
+      throw zoneSyntaxError('the prefix bits of the address must be zero')
     const tokens = [String(bits)]
     if (bits < 128) tokens.push(formatIPv6(octets))
     if (bits > 0) tokens.push(formatName(reader.name()))

@@ -24,7 +24,7 @@ export function parseRdata(type: number, tokens: TokenReader, origin: Uint8Array
     return rdata
   }
   if (schema === undefined)
-    throw zoneSyntaxError(`${typeName(type)} is only read as \\# length hex`)
+    throw zoneSyntaxError(`${typeName(type)} must use the generic form \\# length hex`)
   const rdata = joinOctets(schema.map((codec) => codec.parse(tokens, origin)))
   tokens.expectEnd()
   return rdata
@@ -47,7 +47,7 @@ function parseGeneric(tokens: TokenReader): Uint8Array {
   const length = tokens.integer('length', 0xffff)
   const rdata = tokens.hasMore ? takeHex(tokens, 'the data') : new Uint8Array(0)
   if (rdata.length === length) return rdata
-  throw zoneSyntaxError(`the data has ${rdata.length} octets, ${length} were announced`)
+  throw zoneSyntaxError(`the data is ${rdata.length} bytes, but its declared length is ${length}`)
 }
 
 function formatGeneric(rdata: Uint8Array): string {

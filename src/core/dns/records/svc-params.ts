@@ -32,7 +32,7 @@ function formatParams(reader: RdataReader): string {
     params.push({ key, value: reader.take(reader.u16()) })
   }
   for (const [i, { key }] of params.entries()) {
-    if (key < (params[i - 1]?.key ?? 0)) throw zoneSyntaxError('parameters are not in order')
+    if (key < (params[i - 1]?.key ?? 0)) throw zoneSyntaxError('parameters are out of order')
   }
   checkParams(params)
   const tokens = params.map(({ key, value }) => {
@@ -73,7 +73,7 @@ function checkParams(params: readonly Param[]): void {
   if (keys.has(SVC_KEY.INVALID)) throw zoneSyntaxError('key65535 is reserved')
   for (const { key, value } of params) SVC_VALUE_CODECS[key]?.format(value)
   if (keys.has(SVC_KEY.NO_DEFAULT_ALPN) && !keys.has(SVC_KEY.ALPN)) {
-    throw zoneSyntaxError('no-default-alpn needs alpn')
+    throw zoneSyntaxError('no-default-alpn requires alpn')
   }
   const mandatory = params.find(({ key }) => key === SVC_KEY.MANDATORY)
   if (mandatory === undefined) return

@@ -59,7 +59,7 @@ export const SVC_VALUE_CODECS: Readonly<Record<number, SvcValueCodec>> = {
       const text = latin1(octets)
       const port = /^\d{1,5}$/.test(text) ? Number(text) : Number.NaN
       if (port <= 0xffff) return Uint8Array.from(u16(port))
-      throw zoneSyntaxError(`port must be a whole number of 0 to 65535, got "${shorten(text)}"`)
+      throw zoneSyntaxError(`port must be an integer from 0 to 65535, got "${shorten(text)}"`)
     },
     format: (value) => {
       const reader = new RdataReader(value)
@@ -94,7 +94,7 @@ export function parseSvcKey(name: string): number {
   const match = /^key(0|[1-9]\d{0,4})$/i.exec(name)
   const number = Number(match?.[1] ?? Number.NaN)
   if (number <= 0xffff) return number
-  throw zoneSyntaxError(`there is no parameter "${shorten(name)}"`)
+  throw zoneSyntaxError(`unknown parameter "${shorten(name)}"`)
 }
 
 /**
@@ -138,12 +138,12 @@ function splitList(octets: Uint8Array): number[][] {
     } else if (octet === BACKSLASH) {
       const next = octets[++i]
       if (next !== COMMA && next !== BACKSLASH)
-        throw zoneSyntaxError('only "," and "\\" are escaped in a list')
+        throw zoneSyntaxError('only "," and "\\" may be escaped in a list')
       item.push(next)
     } else item.push(octet)
   }
   if (items.some(({ length }) => length === 0 || length > 255)) {
-    throw zoneSyntaxError('an item of a list has 1 to 255 octets')
+    throw zoneSyntaxError('a list item must be 1 to 255 bytes')
   }
   return items
 }
@@ -164,11 +164,11 @@ function formatList(
 }
 
 function checkNonEmpty(value: Uint8Array): Uint8Array {
-  if (value.length === 0) throw zoneSyntaxError('a parameter has no value')
+  if (value.length === 0) throw zoneSyntaxError('the parameter requires a value')
   return value
 }
 
 function checkEmpty(value: Uint8Array): Uint8Array {
-  if (value.length > 0) throw zoneSyntaxError('a parameter that takes no value has one')
+  if (value.length > 0) throw zoneSyntaxError('the parameter must not have a value')
   return value
 }

@@ -68,7 +68,7 @@ export class TokenReader {
     const { text } = this.take(label)
     const value = /^\d{1,10}$/.test(text) ? Number(text) : Number.NaN
     if (value <= max) return value
-    throw zoneSyntaxError(`${label} must be a whole number of 0 to ${max}, got "${shorten(text)}"`)
+    throw zoneSyntaxError(`${label} must be an integer from 0 to ${max}, got "${shorten(text)}"`)
   }
 
   /** Parses a duration, given in seconds or with units as in `1h30m`. */
@@ -77,7 +77,7 @@ export class TokenReader {
     const value = parseSeconds(text)
     if (value !== undefined) return value
     throw zoneSyntaxError(
-      `${label} must be seconds or a duration like 1h30m, got "${shorten(text)}"`,
+      `${label} must be seconds or a duration such as 1h30m, got "${shorten(text)}"`,
     )
   }
 
@@ -90,8 +90,8 @@ export class TokenReader {
   characterString(label: string): number[] {
     const octets = this.octets(label)
     if (octets.length > STRING_MAX) {
-      const size = `${octets.length} octets long, at most ${STRING_MAX} are possible`
-      throw zoneSyntaxError(`${label} is ${size}: write it in parts, "…" "…"`)
+      const size = `${octets.length} bytes long, above the limit of ${STRING_MAX}`
+      throw zoneSyntaxError(`${label} is ${size}: split it into several strings, "…" "…"`)
     }
     return [octets.length, ...octets]
   }

@@ -8,7 +8,7 @@ const RDATA_MAX = 65_535
 export function joinOctets(parts: readonly ArrayLike<number>[]): Uint8Array {
   const rdata = concat(parts)
   if (rdata.length <= RDATA_MAX) return rdata
-  throw zoneSyntaxError(`the data is longer than ${RDATA_MAX} octets`)
+  throw zoneSyntaxError(`the data is longer than ${RDATA_MAX} bytes`)
 }
 
 /** Formats octets as a quoted, escaped zone file string (RFC 1035 §5.1). */
@@ -64,12 +64,12 @@ export class RdataReader {
     let length = this.u8()
     while (length > 0) {
       if (length > LABEL_MAX)
-        throw zoneSyntaxError(`a label has ${length} octets, or is compressed`)
+        throw zoneSyntaxError(`a label is too long (${length} bytes) or compressed`)
       this.take(length)
       length = this.u8()
     }
     if (this.#at - start > DOMAIN_NAME_MAX)
-      throw zoneSyntaxError(`a name is longer than ${DOMAIN_NAME_MAX} octets`)
+      throw zoneSyntaxError(`a name is longer than ${DOMAIN_NAME_MAX} bytes`)
     return this.#rdata.subarray(start, this.#at)
   }
 

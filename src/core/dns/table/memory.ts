@@ -64,7 +64,7 @@ export class TableReadGuard {
 
   enter(): void {
     // Not reentrant: an inner `leave` would release the outer guard.
-    assert(!this.#isInside, 'a guard is left before it is entered again')
+    assert(!this.#isInside, 'read sections are not nested')
     this.#isInside = true
     Atomics.store(this.#words, this.#slot, Atomics.load(this.#words, TABLE_HEADER.EPOCH >> 2))
     Atomics.load(this.#words, TABLE_HEADER.INDEX >> 2)

@@ -95,7 +95,7 @@ export class TlsfAllocator {
     let at = offset - HEADER_BYTES
     const tag = this.#word(at)
     let size = tag & SIZE_MASK
-    assert((tag & IS_FREE) === 0 && size >= BLOCK_MIN, 'a block that is given back was taken')
+    assert((tag & IS_FREE) === 0 && size >= BLOCK_MIN, 'a freed block was allocated')
     // Mark the header even if the block gets merged, so that a double free is detected.
     this.#set(at, tag | IS_FREE)
     if (tag & IS_AFTER_FREE) {

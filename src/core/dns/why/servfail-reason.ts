@@ -8,8 +8,8 @@ const QNAME = 12
 const RECORD_OVERHEAD = 12
 const WHY_LABEL = 0x5f77_6879
 
-/** Human-readable reasons for SERVFAIL, by `EDE` code. */
-export const SERVFAIL_TEXT: ReadonlyMap<number, string> = new Map([
+/** The `_why` TXT text for each `EDE` code of a SERVFAIL. These texts are a stable interface. */
+const SERVFAIL_TEXT: ReadonlyMap<number, string> = new Map([
   [EDE.NOT_READY, 'this server has just started, so the name may still come (dns.warm_up)'],
   [EDE.INVALID_DATA, 'the zone file has errors; the log event zone_refused shows them'],
   [

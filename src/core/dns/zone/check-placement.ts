@@ -47,11 +47,11 @@ function checkDname(node: ZoneNode, isApex: boolean, errors: ZoneDiagnostics): v
   const [first, ...extras] = recordsOf(node, TYPE.DNAME)
   if (first === undefined) return
   for (const extra of extras)
-    errors.add(extra.position, `${describeZoneRecord(extra)} is a second DNAME here`)
+    errors.add(extra.position, `${describeZoneRecord(extra)} is a second DNAME at this name`)
   if (node.has(TYPE.NS) && !isApex) {
     errors.add(
       first.position,
-      `${describeZoneRecord(first)} cannot exist beside a delegation (RFC 6672 §2.4)`,
+      `${describeZoneRecord(first)} cannot coexist with a delegation (RFC 6672 §2.4)`,
     )
   }
 }
@@ -60,7 +60,10 @@ function checkDname(node: ZoneNode, isApex: boolean, errors: ZoneDiagnostics): v
 function checkDenial(node: ZoneNode, errors: ZoneDiagnostics): void {
   for (const type of [TYPE.NSEC, TYPE.NSEC3]) {
     for (const extra of recordsOf(node, type).slice(1)) {
-      errors.add(extra.position, `${describeZoneRecord(extra)} is a second one here`)
+      errors.add(
+        extra.position,
+        `${describeZoneRecord(extra)} is a second record of this type at this name`,
+      )
     }
   }
 }
@@ -86,7 +89,7 @@ function checkCut(
   else if (cut === undefined)
     warnings.add(
       ds.position,
-      `${describeZoneRecord(ds)} needs a delegation at the same name (RFC 4035 §2.4)`,
+      `${describeZoneRecord(ds)} requires a delegation at the same name (RFC 4035 §2.4)`,
     )
 }
 
@@ -110,7 +113,7 @@ function checkNsec3(
   }
   const [params] = recordsOf(node, TYPE.NSEC3PARAM)
   if (params === undefined || isApex) return
-  warnings.add(params.position, `${describeZoneRecord(params)} has an effect at the apex only`)
+  warnings.add(params.position, `${describeZoneRecord(params)} has no effect outside the apex`)
 }
 
 /**

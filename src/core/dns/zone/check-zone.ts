@@ -117,7 +117,7 @@ function lowerTtl(set: SourceRrset, record: SourceRecord, warnings: ZoneDiagnost
   const ttl = Math.min(record.ttl, set.ttl)
   warnings.add(
     record.position,
-    `${describeZoneRecord(record)} has several TTLs: the lowest, ${ttl}, is used`,
+    `${describeZoneRecord(record)} has different TTLs: the lowest, ${ttl}, is used`,
   )
   set.ttl = ttl
 }
@@ -139,7 +139,7 @@ function checkAliases(node: ZoneNode, errors: ZoneDiagnostics): void {
   const [first, ...extras] = aliases
   if (first === undefined) return
   for (const extra of extras)
-    errors.add(extra.position, `${describeZoneRecord(extra)} is a second CNAME here`)
+    errors.add(extra.position, `${describeZoneRecord(extra)} is a second CNAME at this name`)
   // RRSIG and NSEC records describe the CNAME itself, so they may accompany it (RFC 4034 §2, §4).
   const others = [...node.keys()].filter(
     (type) => type !== TYPE.CNAME && type !== TYPE.NSEC && (type & SIGNATURES) === 0,
@@ -148,7 +148,7 @@ function checkAliases(node: ZoneNode, errors: ZoneDiagnostics): void {
   const types = others.map((type) => typeName(type)).join(', ')
   errors.add(
     first.position,
-    `${describeZoneRecord(first)} cannot exist beside other data (${types})`,
+    `${describeZoneRecord(first)} cannot coexist with other data (${types})`,
   )
 }
 
@@ -162,10 +162,10 @@ function checkSize({ records }: SourceRrset, warnings: ZoneDiagnostics): void {
   let size = START_BYTES + first.owner.length
   for (const { rdata } of records) size += RECORD_BYTES + rdata.length
   if (size <= MESSAGE_MAX) return
-  const limitText = `and none may have more than ${MESSAGE_MAX}`
+  const limitText = `above the DNS message limit of ${MESSAGE_MAX}`
   warnings.add(
     first.position,
-    `${describeZoneRecord(first)} is ${size} octets as an answer, ${limitText}`,
+    `${describeZoneRecord(first)} needs a response of ${size} bytes, ${limitText}`,
   )
 }
 
@@ -183,7 +183,7 @@ function checkTarget(
   const node = nodes.get(nameKey(target))
   const isAlias = node?.has(TYPE.CNAME) === true
   if (!isAlias && (hasAddress(node) || isAnsweredElsewhere(target, record, nodes, apex))) return
-  const problem = isAlias ? 'is a CNAME (RFC 1912 §2.4)' : 'has no address here'
+  const problem = isAlias ? 'is a CNAME (RFC 1912 §2.4)' : 'has no A or AAAA record in this zone'
   warnings.add(
     record.position,
     `${describeZoneRecord(record)} points to ${formatName(target)}, which ${problem}`,

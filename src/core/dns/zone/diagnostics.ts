@@ -112,7 +112,7 @@ export class ZoneDiagnostics {
     )
     const last = sorted.at(-1)
     if (!this.#isTruncated || last === undefined) return sorted
-    return [...sorted, { ...last, message: 'and more' }]
+    return [...sorted, { ...last, message: 'further messages omitted' }]
   }
 
   /** Compares diagnostics by file name, with the zone's main file first. */

@@ -109,7 +109,7 @@ export class EntryReader {
         this.#generate(tokens)
         break
       default:
-        throw zoneSyntaxError(`there is no directive "${shorten(text)}"`)
+        throw zoneSyntaxError(`unknown directive "${shorten(text)}"`)
     }
     tokens.expectEnd()
   }
@@ -167,7 +167,7 @@ export class EntryReader {
     const scope = this.#scope
     if (!isOwnerBlank) scope.owner = { wire: undefined }
     if (scope.owner === undefined)
-      throw zoneSyntaxError('the line has no owner, and there is none above')
+      throw zoneSyntaxError('the record has no owner name, and there is no previous owner')
     if (!isOwnerBlank) scope.owner = { wire: tokens.name('owner', scope.origin) }
     const owner = scope.owner.wire
     const explicitTtl = this.#readTtlAndClass(tokens)
@@ -209,10 +209,11 @@ export class EntryReader {
   #inheritedTtl(type: number, rdata: Uint8Array, position: ZonePosition | undefined): number {
     const inherited = this.#scope.defaultTtl ?? this.#scope.lastTtl
     if (inherited !== undefined) return inherited
-    if (type !== TYPE.SOA) throw zoneSyntaxError('there is no TTL: write one, or a $TTL line above')
+    if (type !== TYPE.SOA)
+      throw zoneSyntaxError('missing TTL: add one to the record, or add a $TTL line above it')
     const minimum = soaMinimum(rdata)
     const fallback = `the SOA minimum, ${minimum}, is used for records without a TTL`
-    const message = `there is no $TTL: ${fallback}`
+    const message = `missing $TTL: ${fallback}`
     this.#context.warnings.add(position, message)
     this.#scope.defaultTtl = minimum
     return minimum
@@ -240,14 +241,14 @@ function isClass(text: string): boolean {
 function checkClass(text: string): void {
   const upper = text.toUpperCase()
   if (upper === 'IN' || upper === `CLASS${CLASS.IN}`) return
-  throw zoneSyntaxError(`class ${upper} is not served, only IN`)
+  throw zoneSyntaxError(`class ${upper} is not supported; use IN`)
 }
 
 function takeType(tokens: TokenReader): number {
   const { text } = tokens.take('record type')
   const type = typeNumber(text)
-  if (type === undefined) throw zoneSyntaxError(`there is no record type "${shorten(text)}"`)
+  if (type === undefined) throw zoneSyntaxError(`unknown record type "${shorten(text)}"`)
   if (isMetaType(type) || type === TYPE.ANY)
-    throw zoneSyntaxError(`type ${text.toUpperCase()} exists in queries only`)
+    throw zoneSyntaxError(`type ${text.toUpperCase()} is valid only in queries`)
   return type
 }

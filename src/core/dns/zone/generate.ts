@@ -19,7 +19,7 @@ export function parseGenerateDirective(fields: TokenReader): GenerateDirective {
   const match = /^(\d{1,10})-(\d{1,10})(?:\/(\d{1,10}))?$/.exec(text)
   const [start = 0, stop = -1, step = 0] = (match ?? []).slice(1).map((part) => Number(part ?? 1))
   if (stop < start || step < 1 || stop > COUNTER_MAX) {
-    throw zoneSyntaxError('range must be like 1-100 or 1-100/2')
+    throw zoneSyntaxError('range must have the form 1-100 or 1-100/2')
   }
   if (Math.floor((stop - start) / step) >= STEPS_MAX) {
     throw zoneSyntaxError(`range has more than ${STEPS_MAX} steps`)
@@ -85,7 +85,9 @@ function parseModifier(modifier: string): (counter: number) => string {
   const width = Number(match?.[2] ?? 0)
   const base = match?.[3] ?? 'd'
   if (Number.isNaN(offset) || width > WIDTH_MAX) {
-    throw zoneSyntaxError('a modifier is {offset,width,base}, base one of d o x X n N')
+    throw zoneSyntaxError(
+      'a modifier must be {offset,width,base}, where base is d, o, x, X, n or N',
+    )
   }
   return (counter) => formatCounter(counter + offset, width, base)
 }

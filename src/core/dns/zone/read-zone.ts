@@ -51,5 +51,5 @@ function tooLarge(limit: string): CairnError {
 }
 
 function includeNothing(): never {
-  throw zoneSyntaxError('no file can be included here')
+  throw zoneSyntaxError('$INCLUDE is not available for this zone')
 }

@@ -22,7 +22,7 @@ const RECEIVED_MAX = 500
  */
 export function parseFuzzyPattern(text: string): FuzzyPattern {
   if (text.length > LENGTH_MAX) {
-    throw new CairnError('invalid_argument', `a pattern has ${LENGTH_MAX} characters at most`)
+    throw new CairnError('invalid_argument', `a pattern must not exceed ${LENGTH_MAX} characters`)
   }
   const [namespace = '', group = '', name = ''] = text.split('>>', 3)
   const isGroup = matcher(group)

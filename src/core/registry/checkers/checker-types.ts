@@ -58,7 +58,7 @@ export function checkerToJson<Type extends CheckerType>(checker: Checker<Type>):
 export function loadChecker(stored: JsonObject): Checker {
   const { type = 'TCP' } = stored
   if (isType(type)) return { ...stored, ...KINDS[type].load(stored) }
-  throw new CairnError('invalid_argument', 'no such health check here')
+  throw new CairnError('invalid_argument', 'unsupported health check type')
 }
 
 /** Merges an update into a checker. Omitted fields are kept if the type is unchanged. */

@@ -45,18 +45,22 @@ test('an instance with denied heartbeats is distinguished from one that sends no
   ])
   expect((instances as readonly object[])[1]).not.toHaveProperty('refused')
 
-  const why = 'unhealthy, but answered: no instance is healthy (dns.fail_open)'
+  const why = 'unhealthy, but returned: no instance is healthy (dns.fail_open)'
   const explained = await show('dns/explain?name=_all.orders.nacos')
   expect(explained['instances']).toMatchObject([
-    { host: '10.0.0.1', refused: 'none', text: `${why}; its heartbeats are refused: no login` },
+    {
+      host: '10.0.0.1',
+      refused: 'none',
+      text: `${why}; its heartbeats are refused: no credentials`,
+    },
     { host: '10.0.0.2', text: why },
   ])
   // A healthy instance replaces them in DNS.
   const third = `POST /nacos/v1/ns/instance?${ORDERS}&ip=10.0.0.3`
   expect((await fixture.request(third, '', { cookie })).status).toBe(200)
   expect((await show('dns/explain?name=_all.orders.nacos'))['instances']).toMatchObject([
-    { host: '10.0.0.1', reason: 'silent', text: 'its heartbeats are refused: no login' },
-    { host: '10.0.0.2', reason: 'silent', text: 'it sends no heartbeats' },
+    { host: '10.0.0.1', reason: 'silent', text: 'its heartbeats are refused: no credentials' },
+    { host: '10.0.0.2', reason: 'silent', text: 'heartbeats have stopped' },
     { host: '10.0.0.3', reason: 'healthy' },
   ])
 })

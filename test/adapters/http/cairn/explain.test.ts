@@ -83,7 +83,7 @@ test('the limit truncates the instance list but not the counts', async () => {
 test.each([
   ['', "Param 'name' is required."],
   ['name=a..b', 'name "a..b" has an empty label'],
-  ['name=a.nacos&type=AXFR', 'type must be one of DNS, as A or TXT, got AXFR'],
+  ['name=a.nacos&type=AXFR', 'type must be a DNS record type such as A or TXT, got AXFR'],
   ['name=a.nacos&client=nobody', 'client must be an IP address, got nobody'],
   ['name=a.nacos&limit=99999', 'limit must be 0…1000, got 99999'],
 ])('%s: %s', async (query, message) => {

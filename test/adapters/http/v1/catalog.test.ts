@@ -67,7 +67,9 @@ test('a response has at most 10,000 instances', async () => {
     },
   ])
   const busy = { ...emptyService(ref('a')), instances: { size: 5_001, list: [] } as never }
-  expect(() => encodeWithInstances([busy, busy])).toThrow(/10002 instances.*ask for fewer$/)
+  expect(() => encodeWithInstances([busy, busy])).toThrow(
+    /10002 instances.*request fewer services$/,
+  )
   expect(encodeWithInstances([busy])).toHaveLength(1)
 })
 

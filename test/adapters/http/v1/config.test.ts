@@ -33,7 +33,7 @@ test.each([
 test('one byte more than the limit is refused, and the limit is named', async () => {
   const form = `dataId=a&group=G&content=${'x'.repeat((1 << 20) + 1)}`
   const { status, text } = await fixture.request(`POST ${CONFIGS}`, form)
-  expect([status, text]).toEqual([413, expect.stringContaining('the limit config.content_max')])
+  expect([status, text]).toEqual([413, expect.stringContaining('(config.content_max)')])
 })
 
 test('an encrypted data key must be a valid header value', async () => {

@@ -291,6 +291,6 @@ test('a full service rejects new instances with 413', async () => {
   }
   const over = await fixture.request(`POST ${INSTANCE}?serviceName=x&ip=1.1.2.1&port=80`)
   expect(over.status).toBe(413)
-  expect(over.text).toMatch(/holds 100 instances/)
+  expect(over.text).toMatch(/limit of 100 instances/)
   expect(await fixture.text(`POST ${INSTANCE}?serviceName=x&ip=1.1.1.1&port=80`)).toBe('ok')
 })

@@ -82,7 +82,7 @@ test('a full namespace rejects new services with 413', async () => {
   for (let i = 0; i < 200; i++) await fixture.request(`POST ${SERVICE}?serviceName=s${i}`)
   const over = await fixture.request(`POST ${SERVICE}?serviceName=one-more`)
   expect(over.status).toBe(413)
-  expect(over.text).toMatch(/holds 200 services/)
+  expect(over.text).toMatch(/limit of 200 services/)
 })
 
 test.each(['1e999', '-1e999'])(

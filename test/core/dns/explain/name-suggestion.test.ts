@@ -57,7 +57,7 @@ test.each([
     'stock.wep.default.live.nacos',
     'no service stock.wep in prod / DEFAULT_GROUP, did you mean stock.web.default_group.prod.nacos.?',
   ],
-  ['pay.nacso', 'names of services end in nacos., did you mean pay.nacos.?'],
+  ['pay.nacso', 'service names end in nacos., did you mean pay.nacos.?'],
   ['www.example.test', undefined],
   ['nacos', undefined],
 ])('%s: %s', (name, hint) => {
@@ -74,7 +74,7 @@ test('with read permission, the hint reports a client outside the namespace netw
   const hidden = { isHidden: (namespace: string) => namespace === 'prod' }
   expect(hintFor('stock.default.prod.nacos', hidden)).toBe(
     'no service stock in prod / DEFAULT_GROUP for this client: ' +
-      'only those in dns.namespace_networks find names of this namespace',
+      'dns.namespace_networks restricts this namespace to other networks',
   )
   expect(hintFor('stock.default.prod.nacos', { ...hidden, mayRead: () => false })).toBe(
     'no service stock in prod / DEFAULT_GROUP',

@@ -114,7 +114,7 @@ test('blocks held by a dead worker are freed at once, and guards do not nest', (
   const arena = new Arena(memory)
   const dead = new TableReadGuard(memory, 3)
   dead.enter()
-  expect(() => dead.enter()).toThrow(/left before/)
+  expect(() => dead.enter()).toThrow(/not nested/)
   const block = arena.allocate(1_000)
   arena.retire(block)
   arena.reclaim()

@@ -114,5 +114,5 @@ test('a double free is fatal, because the block would be allocated twice', () =>
   const first = blocks.allocate(100)
   blocks.allocate(100)
   blocks.free(first)
-  expect(() => blocks.free(first)).toThrow(/was taken/)
+  expect(() => blocks.free(first)).toThrow(/was allocated/)
 })

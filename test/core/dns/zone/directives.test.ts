@@ -115,7 +115,7 @@ describe('$INCLUDE', () => {
       'z:7:5: "x" is not an IPv4 address',
       'z:8:8: parenthesis is never closed',
       'f:3:5: "x" is not an IPv4 address',
-      'f/g:1:2: the line has no owner, and there is none above',
+      'f/g:1:2: the record has no owner name, and there is no previous owner',
     ])
   })
 
@@ -144,16 +144,19 @@ describe('$INCLUDE', () => {
 describe('record placement rules', () => {
   const ds = `1 8 2 ${'00'.repeat(32)}`
   test.each([
-    ['d DNAME x.\nd DNAME y.', 'z:6:1: d.example.test. DNAME is a second DNAME here'],
+    ['d DNAME x.\nd DNAME y.', 'z:6:1: d.example.test. DNAME is a second DNAME at this name'],
     [
       'a.d A 192.0.2.1\nd DNAME x.',
       'z:5:1: a.d.example.test. A is below the DNAME of d.example.test. (RFC 6672 §2.4)',
     ],
     [
       'd DNAME x.\nd NS ns',
-      'z:5:1: d.example.test. DNAME cannot exist beside a delegation (RFC 6672 §2.4)',
+      'z:5:1: d.example.test. DNAME cannot coexist with a delegation (RFC 6672 §2.4)',
     ],
-    ['a NSEC b A\na NSEC c A', 'z:6:1: a.example.test. NSEC is a second one here'],
+    [
+      'a NSEC b A\na NSEC c A',
+      'z:6:1: a.example.test. NSEC is a second record of this type at this name',
+    ],
     ['*.w NS ns', 'z:5:1: *.w.example.test. NS: a wildcard cannot be delegated (RFC 4592 §4.2)'],
     [`@ DS ${ds}`, 'z:5:1: example.test. DS is not allowed at the apex (RFC 4035 §2.4)'],
     [
@@ -185,7 +188,7 @@ describe('record placement rules', () => {
 
   test('a DS without delegation is reported', () => {
     expect(warnings(`a DS ${ds}\nb DS ${ds}\nb NS x.`)).toEqual([
-      'z:5:1: a.example.test. DS needs a delegation at the same name (RFC 4035 §2.4)',
+      'z:5:1: a.example.test. DS requires a delegation at the same name (RFC 4035 §2.4)',
     ])
   })
 

@@ -92,7 +92,7 @@ describe('entries of a master file (RFC 1035 §5.1)', () => {
     const text = '\uFEFF@ SOA ns h 1 2 3 4 30\n NS ns\nns 9 A 192.0.2.1\n AAAA ::1'
     expect(lines(text).map((line) => line.split(' ')[1])).toEqual(['30', '30', '9', '30'])
     expect(read(text).warnings.map(formatZoneError)).toEqual([
-      'z:1:1: there is no $TTL: the SOA minimum, 30, is used for records without a TTL',
+      'z:1:1: missing $TTL: the SOA minimum, 30, is used for records without a TTL',
     ])
   })
 
@@ -112,27 +112,27 @@ describe('all errors are reported with line and column', () => {
     ['a TXT ( x\nb A 192.0.2.1\n', ['z:5:7: parenthesis is never closed']],
     ['a TXT ) x', ['z:5:7: parenthesis was never opened']],
     ['a TXT x\\', ['z:5:7: name "x\\" ends in a backslash']],
-    ['a FOO x', ['z:5:3: there is no record type "FOO"']],
-    ['a ANY x', ['z:5:3: type ANY exists in queries only']],
-    ['a TYPE255 \\# 0', ['z:5:3: type TYPE255 exists in queries only']],
-    ['a TYPE41 \\# 0', ['z:5:3: type TYPE41 exists in queries only']],
-    ['a CH A 192.0.2.9', ['z:5:3: class CH is not served, only IN']],
-    ['a 1 2 A 192.0.2.9', ['z:5:5: there is no record type "2"']],
+    ['a FOO x', ['z:5:3: unknown record type "FOO"']],
+    ['a ANY x', ['z:5:3: type ANY is valid only in queries']],
+    ['a TYPE255 \\# 0', ['z:5:3: type TYPE255 is valid only in queries']],
+    ['a TYPE41 \\# 0', ['z:5:3: type TYPE41 is valid only in queries']],
+    ['a CH A 192.0.2.9', ['z:5:3: class CH is not supported; use IN']],
+    ['a 1 2 A 192.0.2.9', ['z:5:5: unknown record type "2"']],
     ['a..b A 192.0.2.9', ['z:5:1: name "a..b" has an empty label']],
-    ['$INCLUDE other.zone', ['z:5:10: no file can be included here']],
+    ['$INCLUDE other.zone', ['z:5:10: $INCLUDE is not available for this zone']],
     ['$INCLUDE', ['z:5:1: file is missing']],
     [
       '$INCLUDE a b c',
-      ['z:5:10: no file can be included here', 'z:5:14: unexpected "c" at the end'],
+      ['z:5:10: $INCLUDE is not available for this zone', 'z:5:14: unexpected "c" at the end'],
     ],
-    ['$GENERATE 9-1 a A 1', ['z:5:11: range must be like 1-100 or 1-100/2']],
-    ['$GENERATE 1-9/0 a A 1', ['z:5:11: range must be like 1-100 or 1-100/2']],
+    ['$GENERATE 9-1 a A 1', ['z:5:11: range must have the form 1-100 or 1-100/2']],
+    ['$GENERATE 1-9/0 a A 1', ['z:5:11: range must have the form 1-100 or 1-100/2']],
     ['$GENERATE 0-65536 a A 1', ['z:5:11: range has more than 65536 steps']],
     ['$GENERATE 1-2 a A', ['z:5:17: an owner, a type and data must follow the range']],
     ['$GENERATE 1-2 a', ['z:5:15: an owner, a type and data must follow the range']],
     [
       '$GENERATE 1-9 a$ A 192.0.2.${1,2,z}',
-      ['z:5:20: a modifier is {offset,width,base}, base one of d o x X n N'],
+      ['z:5:20: a modifier must be {offset,width,base}, where base is d, o, x, X, n or N'],
     ],
     ['$GENERATE 1-9 a${-2} A 192.0.2.1', ['z:5:24: the offset makes the counter negative']],
     [
@@ -140,9 +140,9 @@ describe('all errors are reported with line and column', () => {
       ['z:5:24: "a256 A 192.0.2.256": "192.0.2.256" is not an IPv4 address'],
     ],
     ['$GENERATE 1-9 a$ TXT "a(b"', ['z:5:22: "a1 TXT a(b": parenthesis is never closed']],
-    ['$FOO', ['z:5:1: there is no directive "$FOO"']],
+    ['$FOO', ['z:5:1: unknown directive "$FOO"']],
     ['$TTL', ['z:5:1: TTL is missing']],
-    ['$TTL x', ['z:5:6: TTL must be seconds or a duration like 1h30m, got "x"']],
+    ['$TTL x', ['z:5:6: TTL must be seconds or a duration such as 1h30m, got "x"']],
     ['$ORIGIN a b', ['z:5:11: unexpected "b" at the end']],
   ])('%j', (text, expected) => {
     expect(errors(text)).toEqual(expected)
@@ -162,15 +162,15 @@ describe('all errors are reported with line and column', () => {
   test('the first entry needs an owner and, unless it is the SOA, a TTL', () => {
     expect(read(' A 192.0.2.1\nb A 192.0.2.1').errors.map(formatZoneError).slice(1, 4)).toEqual([
       'z:1:1: the zone example.test. has no NS at its apex',
-      'z:1:2: the line has no owner, and there is none above',
-      'z:2:5: there is no TTL: write one, or a $TTL line above',
+      'z:1:2: the record has no owner name, and there is no previous owner',
+      'z:2:5: missing TTL: add one to the record, or add a $TTL line above it',
     ])
   })
 
   test('reports at most 1,000 errors', () => {
     const found = read(`${BASE_ZONE}${'x A y\n'.repeat(5000)}`).errors
     expect(found).toHaveLength(1001)
-    expect(found.at(-1)?.message).toBe('and more')
+    expect(found.at(-1)?.message).toBe('further messages omitted')
   })
 })
 
@@ -196,10 +196,10 @@ describe('the zone as a whole', () => {
 
   test('a CNAME cannot coexist with other data (RFC 1034 §3.6.2)', () => {
     expect(errors('a CNAME b\na A 192.0.2.9\nA TXT x')).toEqual([
-      'z:5:1: a.example.test. CNAME cannot exist beside other data (A, TXT)',
+      'z:5:1: a.example.test. CNAME cannot coexist with other data (A, TXT)',
     ])
     expect(errors('a CNAME b\na CNAME c')).toEqual([
-      'z:6:1: a.example.test. CNAME is a second CNAME here',
+      'z:6:1: a.example.test. CNAME is a second CNAME at this name',
     ])
     const beside = 'a RRSIG CNAME 5 3 1 1 1 1 . AAAA\na RRSIG NSEC 5 3 1 1 1 1 . AAAA\na NSEC b A'
     expect(errors(`a CNAME b\n${beside}`)).toEqual([])
@@ -217,15 +217,15 @@ describe('the zone as a whole', () => {
     const text = 'a 30 A 192.0.2.9\na 20 A 192.0.2.8\na 40 A 192.0.2.7\na 7 TXT x'
     expect(added(text).map((line) => line.split(' ')[1])).toEqual(['20', '20', '20', '7'])
     expect(warnings(text)).toEqual([
-      'z:6:1: a.example.test. A has several TTLs: the lowest, 20, is used',
-      'z:7:1: a.example.test. A has several TTLs: the lowest, 20, is used',
+      'z:6:1: a.example.test. A has different TTLs: the lowest, 20, is used',
+      'z:7:1: a.example.test. A has different TTLs: the lowest, 20, is used',
     ])
   })
 
   test('an RRset too large for any message is reported at its first line', () => {
     expect(warnings(`b TXT x\n${addresses(4_093)}`)).toEqual([])
     expect(warnings(`b TXT x\n${addresses(4_094)}`)).toEqual([
-      'z:6:1: a.example.test. A is 65536 octets as an answer, and none may have more than 65535',
+      'z:6:1: a.example.test. A needs a response of 65536 bytes, above the DNS message limit of 65535',
     ])
   })
 
@@ -244,8 +244,8 @@ describe('the zone as a whole', () => {
 
   test('a target without address is reported, unless another zone or a wildcard may answer', () => {
     expect(warnings('b MX 1 gone\nsub NS a.sub\nsub2 NS a.sub3\nsub3 NS x.org.')).toEqual([
-      'z:5:1: b.example.test. MX points to gone.example.test., which has no address here',
-      'z:6:1: sub.example.test. NS points to a.sub.example.test., which has no address here',
+      'z:5:1: b.example.test. MX points to gone.example.test., which has no A or AAAA record in this zone',
+      'z:6:1: sub.example.test. NS points to a.sub.example.test., which has no A or AAAA record in this zone',
     ])
     expect(warnings('*.w A 192.0.2.9\nb MX 1 x.y.w\nc MX 0 .\nd MX 1 far.org.')).toEqual([])
     expect(warnings('sub NS a.sub\na.sub A 192.0.2.9\nc MX 1 mail.in.sub')).toEqual([])

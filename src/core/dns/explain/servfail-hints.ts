@@ -1,0 +1,14 @@
+import { EDE } from '../protocol.ts'
+
+/** The explanation of a SERVFAIL that `cairn why` and the console show, by `EDE` code. */
+export const SERVFAIL_HINTS: ReadonlyMap<number, string> = new Map([
+  [EDE.NOT_READY, 'the server has just started; the service may still register (dns.warm_up)'],
+  [EDE.INVALID_DATA, 'the zone file has errors; see the zone_refused log event'],
+  [
+    EDE.NOT_AUTHORITATIVE,
+    'the name is outside the local zones, and no forwarders are configured (dns.forward)',
+  ],
+  [EDE.CACHED_ERROR, 'the upstream servers failed recently; retry in 5 s'],
+  [EDE.NO_REACHABLE_AUTHORITY, 'the upstream servers returned no usable response'],
+  [EDE.NETWORK_ERROR, 'the upstream servers are unreachable'],
+])

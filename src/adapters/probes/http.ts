@@ -1,5 +1,5 @@
 import { PASSED, type ProbeResult } from '../../core/health/check.ts'
-import type { HttpChecker } from '../../core/registry/checkers/http.ts'
+import type { HttpChecker } from '../../core/registry/checkers/checker.ts'
 import type { ProbeAttempt } from '../../engine/ports.ts'
 import { socketErrorResult } from './socket-errors.ts'
 

@@ -1,6 +1,6 @@
 import { Worker } from 'node:worker_threads'
 import type { ProbeResult } from '../../core/health/check.ts'
-import type { MysqlChecker } from '../../core/registry/checkers/mysql.ts'
+import type { MysqlChecker } from '../../core/registry/checkers/checker.ts'
 import type { ProbeAttempt } from '../../engine/ports.ts'
 import type { MysqlProbeResponse, MysqlProbeRequest } from './mysql-worker.ts'
 

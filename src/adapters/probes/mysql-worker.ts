@@ -1,6 +1,6 @@
 import { parentPort } from 'node:worker_threads'
 import type { ProbeResult } from '../../core/health/check.ts'
-import type { MysqlChecker } from '../../core/registry/checkers/mysql.ts'
+import type { MysqlChecker } from '../../core/registry/checkers/checker.ts'
 import { probeMysql } from './mysql.ts'
 
 /**

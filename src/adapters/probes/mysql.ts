@@ -1,7 +1,7 @@
 import { connect, Socket } from 'node:net'
 import { createConnection, type Connection, type QueryError, type SslOptions } from 'mysql2'
 import { PASSED, type ProbeResult } from '../../core/health/check.ts'
-import type { MysqlChecker } from '../../core/registry/checkers/mysql.ts'
+import type { MysqlChecker } from '../../core/registry/checkers/checker.ts'
 import type { ProbeAttempt } from '../../engine/ports.ts'
 import { socketErrorResult } from './socket-errors.ts'
 

@@ -1,7 +1,7 @@
 import { Resolver } from 'node:dns/promises'
 import { isIP } from 'node:net'
 import type { HealthCheck, CheckedType, ProbeResult } from '../../core/health/check.ts'
-import type { Checker } from '../../core/registry/checkers/checker-types.ts'
+import type { Checker } from '../../core/registry/checkers/checker.ts'
 import type { ProbeAttempt, EngineClock, Prober } from '../../engine/ports.ts'
 import { ProbeEgressPolicy, type ProbeEgressSettings } from './egress-policy.ts'
 import { probeHttp } from './http.ts'
@@ -29,6 +29,10 @@ export class NetworkProber implements Prober {
   readonly #probes: { readonly [Type in CheckedType]: ProbeFunction<Checker<Type>> } = {
     TCP: (address, port, _, onResult) => runTcpCheck(address, port, onResult),
     HTTP: probeHttp,
+    HTTPS: (_address, _port, _checker, onResult) => untriedAttempt('unsupported', onResult),
+    GRPC: (_address, _port, _checker, onResult) => untriedAttempt('unsupported', onResult),
+    POSTGRES: (_address, _port, _checker, onResult) => untriedAttempt('unsupported', onResult),
+    REDIS: (_address, _port, _checker, onResult) => untriedAttempt('unsupported', onResult),
     MYSQL: (...args) => this.#databases.probe(...args),
   }
   /**

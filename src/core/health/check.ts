@@ -1,8 +1,5 @@
-import {
-  checkerTraits,
-  type Checker,
-  type CheckerType,
-} from '../registry/checkers/checker-types.ts'
+import { checkerTraits } from '../registry/checkers/checker-types.ts'
+import type { Checker, CheckerType } from '../registry/checkers/checker.ts'
 import { needsActiveChecks, DEFAULT_CLUSTER_SETTINGS, type Clusters } from '../registry/clusters.ts'
 import type { Host, Port } from '../registry/ids.ts'
 import type { Instance } from '../registry/instance.ts'
@@ -28,6 +25,10 @@ export interface ProbeResult {
    * A short error code such as `refused`, never text from the instance. Empty if the check passed.
    */
   readonly error: string
+  /** The database's role. Absent if the check type reports none or the check could not read it. */
+  readonly role?: 'primary' | 'replica'
+  /** Wall-clock time in ms at which the instance's TLS certificate expires. */
+  readonly certificateExpiresAt?: number
 }
 
 export const PASSED: ProbeResult = { outcome: 'passed', error: '' }

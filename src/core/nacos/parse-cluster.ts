@@ -1,9 +1,6 @@
 import { CairnError } from '../../kernel/errors.ts'
-import {
-  parseChecker,
-  CHECKER_TEMPLATES,
-  type Checker,
-} from '../registry/checkers/checker-types.ts'
+import { parseChecker, CHECKER_TEMPLATES } from '../registry/checkers/checker-types.ts'
+import type { Checker } from '../registry/checkers/checker.ts'
 import type { ServiceClusterSettings } from '../registry/clusters.ts'
 import { parseClusterName, parsePort, type ClusterName } from '../registry/ids.ts'
 import type { ServiceRef } from '../registry/state.ts'

@@ -1,4 +1,5 @@
-import { lengthOfChecker, mergeChecker, type Checker } from './checkers/checker-types.ts'
+import { lengthOfChecker, mergeChecker } from './checkers/checker-types.ts'
+import type { Checker } from './checkers/checker.ts'
 import type { ClusterName, Port } from './ids.ts'
 import { metadataCharCount } from './instances.ts'
 import type { Instance, Metadata } from './instance.ts'

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net'
 import { expect, test } from 'vitest'
 import { probeHttp } from '../../../src/adapters/probes/http.ts'
 import type { ProbeResult } from '../../../src/core/health/check.ts'
-import type { HttpChecker } from '../../../src/core/registry/checkers/http.ts'
+import type { HttpChecker } from '../../../src/core/registry/checkers/checker.ts'
 
 type Handler = (request: IncomingMessage, response: ServerResponse) => void
 

@@ -33,7 +33,7 @@ import {
   splitInstanceKey,
   randomNamespaceId,
 } from '../../../src/core/registry/ids.ts'
-import type { Checker } from '../../../src/core/registry/checkers/checker-types.ts'
+import type { Checker } from '../../../src/core/registry/checkers/checker.ts'
 import { parseLeaseTimes } from '../../../src/core/registry/lease-times.ts'
 import { encodeNamespace, readNamespace } from '../../../src/core/registry/namespaces.ts'
 import {

@@ -1,16 +1,9 @@
 import { CairnError } from '../../../kernel/errors.ts'
 import type { JsonObject } from '../../../kernel/json.ts'
-import { HTTP_CHECKER, type HttpChecker } from './http.ts'
+import { HTTP_CHECKER } from './http.ts'
 import type { CheckerKind, CheckerFields } from './checker-type.ts'
-import { MYSQL_CHECKER, type MysqlChecker } from './mysql.ts'
-
-/** The settings of each Nacos health check type. */
-interface Checkers {
-  readonly TCP: Plain<'TCP'>
-  readonly HTTP: HttpChecker
-  readonly MYSQL: MysqlChecker
-  readonly NONE: Plain<'NONE'>
-}
+import { MYSQL_CHECKER } from './mysql.ts'
+import type { Checker, CheckerType } from './checker.ts'
 
 interface Plain<Type> {
   readonly type: Type
@@ -24,19 +17,14 @@ function plain<Type extends string>(type: Type): CheckerKind<Plain<Type>> {
   return { template: {}, parse: same, toJson: same, load: same, ...traits }
 }
 
-const KINDS: { readonly [Type in CheckerType]: CheckerKind<Checkers[Type]> } = {
+type NacosType = 'TCP' | 'HTTP' | 'MYSQL' | 'NONE'
+
+const KINDS: { readonly [Type in NacosType]: CheckerKind<Checker<Type>> } = {
   TCP: plain('TCP'),
   HTTP: HTTP_CHECKER,
   MYSQL: MYSQL_CHECKER,
   NONE: plain('NONE'),
 }
-
-export type CheckerType = keyof Checkers
-
-/** The health check settings for a cluster's instances. */
-export type Checker<Type extends CheckerType = CheckerType> = {
-  readonly [Name in Type]: { readonly type: Name } & Checkers[Name]
-}[Type]
 
 /** The fields that Nacos clients may send for each checker type. */
 export const CHECKER_TEMPLATES: ReadonlyMap<string, object> = new Map(
@@ -50,8 +38,12 @@ export function parseChecker(input: CheckerFields): Checker | undefined {
 }
 
 /** Returns a checker in Nacos' JSON format, without secrets. */
-export function checkerToJson<Type extends CheckerType>(checker: Checker<Type>): object {
-  return KINDS[checker.type].toJson(checker)
+export function checkerToJson(checker: Checker): object {
+  return kindOf(checker.type).toJson(checker)
+}
+
+function kindOf(type: CheckerType): CheckerKind<Checker> {
+  return KINDS[isType(type) ? type : 'TCP']
 }
 
 /** Decodes a stored checker, preserving fields written by a newer version. */
@@ -62,12 +54,9 @@ export function loadChecker(stored: JsonObject): Checker {
 }
 
 /** Merges an update into a checker. Omitted fields are kept if the type is unchanged. */
-export function mergeChecker<Type extends CheckerType>(
-  input: Checker<Type>,
-  existing: Checker | undefined,
-): Checker {
+export function mergeChecker(input: Checker, existing: Checker | undefined): Checker {
   if (input.type !== existing?.type) return input
-  const kind = KINDS[input.type]
+  const kind = kindOf(input.type)
   return loadChecker({ ...existing, ...input, ...kind.keep?.(input, kind.load({ ...existing })) })
 }
 
@@ -84,9 +73,9 @@ export function lengthOfChecker(checker: Checker): number {
  * instance's port.
  */
 export function checkerTraits({ type }: Checker): Pick<CheckerKind<never>, 'timeoutMs' | 'port'> {
-  return KINDS[type]
+  return kindOf(type)
 }
 
-function isType(type: unknown): type is CheckerType {
+function isType(type: unknown): type is NacosType {
   return typeof type === 'string' && Object.hasOwn(KINDS, type)
 }

@@ -1,14 +1,6 @@
 import { requireNumber, readPairs } from '../../../kernel/json.ts'
 import type { CheckerKind } from './checker-type.ts'
-
-export interface HttpChecker {
-  readonly type: 'HTTP'
-  /** The request path, including any query string. */
-  readonly path: string
-  readonly headers: readonly (readonly [name: string, value: string])[]
-  /** The HTTP status that indicates a healthy instance. */
-  readonly expected: number
-}
+import type { HttpChecker } from './checker.ts'
 
 export const HTTP_CHECKER: CheckerKind<HttpChecker> = {
   template: { path: '', headers: '', expectedResponseCode: 200 },

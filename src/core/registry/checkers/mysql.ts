@@ -1,12 +1,5 @@
 import type { CheckerKind } from './checker-type.ts'
-
-export interface MysqlChecker {
-  readonly type: 'MYSQL'
-  readonly user: string
-  readonly password: string
-  /** The SQL query that the health check runs. */
-  readonly command: string
-}
+import type { MysqlChecker } from './checker.ts'
 
 export const MYSQL_CHECKER: CheckerKind<MysqlChecker> = {
   template: { user: null, pwd: null, cmd: null },

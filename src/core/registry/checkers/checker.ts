@@ -1,0 +1,110 @@
+import type { Port } from '../ids.ts'
+
+// The settings of each type of health check. They are stored as they are, so property names must
+// not change. An absent option has its default.
+
+/** The options that every type of check accepts. */
+interface CommonOptions {
+  /** Time between two checks. If absent, it is 1 s under a role route, and 2 to 7 s otherwise. */
+  readonly intervalMs?: number
+  readonly timeoutMs?: number
+  /** Number of consecutive passed checks that make an instance healthy. */
+  readonly rise?: number
+  /** Number of consecutive failed checks that make an instance unhealthy. */
+  readonly fall?: number
+  /** The port to check. It takes precedence over the cluster's check port. */
+  readonly port?: Port
+}
+
+export interface TlsOptions {
+  /** The name to send for SNI and to verify. */
+  readonly serverName?: string
+  /** PEM certificates to trust instead of the default roots. */
+  readonly ca?: string
+  /** Whether to verify the certificate. Use `verifiesCertificate`, which applies the default. */
+  readonly verify?: boolean
+}
+
+interface OptionalTls extends TlsOptions {
+  /** Whether TLS is required. Always true if another TLS option is set. */
+  readonly tls?: boolean
+}
+
+interface Credentials {
+  /** Empty if not set. */
+  readonly user: string
+  /** Empty if not set. */
+  readonly password: string
+}
+
+interface HttpOptions extends CommonOptions {
+  /** The request path, including any query string. It is empty or starts with a slash. */
+  readonly path: string
+  readonly headers: readonly (readonly [name: string, value: string])[]
+  /** The HTTP status of a healthy instance, or the lowest one if `statuses` is set. */
+  readonly expected: number
+  /** Several statuses or classes of statuses, such as `204` and `3xx`. See `isExpectedStatus`. */
+  readonly statuses?: readonly string[]
+}
+
+export interface HttpChecker extends HttpOptions {
+  readonly type: 'HTTP'
+}
+
+export interface HttpsChecker extends HttpOptions, TlsOptions {
+  readonly type: 'HTTPS'
+}
+
+/** Without `tls`, the check uses plain HTTP/2. */
+export interface GrpcChecker extends CommonOptions, OptionalTls {
+  readonly type: 'GRPC'
+  /** The service name for `grpc.health.v1`. Empty for the whole server. */
+  readonly service: string
+}
+
+export interface MysqlChecker extends CommonOptions, Credentials {
+  readonly type: 'MYSQL'
+  /** The SQL query that the health check runs. */
+  readonly command: string
+}
+
+/** If `tls` is absent, the check uses TLS where the server offers it. */
+export interface PostgresChecker extends CommonOptions, Credentials, OptionalTls {
+  readonly type: 'POSTGRES'
+  /** Empty if not set. */
+  readonly database: string
+}
+
+/** Without `tls`, the check uses plain TCP. */
+export interface RedisChecker extends CommonOptions, Credentials, OptionalTls {
+  readonly type: 'REDIS'
+}
+
+interface Checkers {
+  readonly TCP: CommonOptions
+  readonly HTTP: HttpChecker
+  readonly HTTPS: HttpsChecker
+  readonly GRPC: GrpcChecker
+  readonly MYSQL: MysqlChecker
+  readonly POSTGRES: PostgresChecker
+  readonly REDIS: RedisChecker
+  readonly NONE: CommonOptions
+}
+
+export type CheckerType = keyof Checkers
+
+/** The health check settings of a service or of one of its clusters. */
+export type Checker<Type extends CheckerType = CheckerType> = {
+  readonly [Name in Type]: { readonly type: Name } & Checkers[Name]
+}[Type]
+
+/** Returns true if an HTTP status indicates a healthy instance. */
+export function isExpectedStatus({ expected, statuses }: HttpOptions, status: number): boolean {
+  if (statuses === undefined) return status === expected
+  return statuses.includes(`${status}`) || statuses.includes(`${Math.floor(status / 100)}xx`)
+}
+
+/** Returns true if a check verifies the certificate. By default it does only if it has a CA. */
+export function verifiesCertificate({ verify, ca }: TlsOptions): boolean {
+  return verify ?? ca !== undefined
+}

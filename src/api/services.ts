@@ -81,7 +81,7 @@ export interface InstanceJson {
   readonly drain: { readonly by: string; readonly outAt: string; readonly clearAt: string } | null
   /**
    * The values that an operator has overridden (`set`) and those that the client registered
-   * (`client`), or null without an override. Servers of version 0.1.0 omit this field.
+   * (`client`), or null without an override. Older servers omit this field.
    */
   readonly override?: OverrideJson | null | undefined
   /** The instance's share of DNS answers, from 0 to 1. */

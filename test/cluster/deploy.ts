@@ -27,7 +27,7 @@ const cairn = versions.first
 /** Files that the machine writes on its own, namely logs and the sudo marker. */
 const others = '-path "/var/l*/systemd/*" -o -path "/var/log/*" -o -name ".sudo_as*"'
 machines.do('a', 'touch /tmp/mark')
-assert.match(machines.operate(`${cairn} deploy admin@10.0.0.1 --dry-run`), /install: 0\.1\.0/)
+assert.match(machines.operate(`${cairn} deploy admin@10.0.0.1 --dry-run`), /install: 0\.3\.0/)
 assert.equal(machines.do('a', `find / -xdev -newer /tmp/mark -type f -not '(' ${others} ')'`), '')
 logStep('a dry run has changed no file')
 
@@ -44,7 +44,7 @@ for (const [name, fault] of Object.entries(FAULTS)) {
     `${versions.add(name, fault)} deploy admin@10.0.0.1 --yes`,
   )
   assert.equal(status, 1)
-  assert.match(stdout, /0\.1\.0 good +0\.1\.0 good +back/)
+  assert.match(stdout, /0\.3\.0 good +0\.3\.0 good +back/)
   if (name === 'broken') assert.match(stderr, /a fault of this version/)
   assert.match(machines.do('a', 'cairn services'), /^db /m)
   logStep(`a version that is ${name} was rolled back`)

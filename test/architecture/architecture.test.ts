@@ -9,6 +9,7 @@ import {
   checkLinks,
   checkManual,
   checkPagePaths,
+  codeBlocksOf,
   dependenciesOf,
   documentedCodes,
 } from './documents.ts'
@@ -51,6 +52,12 @@ describe('the architecture', () => {
 
   test('installed dependencies match the layer table', () => {
     expect(checkPackages(dependenciesOf(ROOT))).toEqual([])
+  })
+
+  test('the Chinese README has the same code blocks and test markers as the English one', () => {
+    const blocks = codeBlocksOf(ROOT, 'README.md')
+    expect(blocks).toContain('<!-- test:start -->\n```sh\nnpm start\n```')
+    expect(codeBlocksOf(ROOT, 'README.zh-CN.md')).toEqual(blocks)
   })
 
   test('every error code is documented, and every documented code exists', () => {

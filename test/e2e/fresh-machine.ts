@@ -1,15 +1,16 @@
 // Installs Cairn on a bare Debian 12 with the exact commands of the documentation, then checks the
-// service, a DNS name, and that Debian's Prometheus has data for every dashboard query. Requires
-// root, debootstrap, systemd-container, nftables and network access for packages. Takes about five
-// minutes.
-import { spawn, spawnSync } from 'node:child_process'
+// service, a DNS name, that Debian's Prometheus has data for every dashboard query, and access from
+// another host. Requires root, debootstrap, systemd-container, nftables and network access for
+// packages. Takes about five minutes.
+import assert from 'node:assert/strict'
+import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdtempSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { DASHBOARDS } from '../../grafana/build.ts'
+import { BOARDS } from '../../grafana/build.ts'
 import { CLUSTER } from '../../grafana/cluster.ts'
 import { parseExamples } from '../architecture/readme-examples.ts'
 import { emptyIn, exprsOf, makeTraffic, seriesOf } from './board-metrics.ts'
@@ -17,6 +18,8 @@ import { emptyIn, exprsOf, makeTraffic, seriesOf } from './board-metrics.ts'
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 const HERE = fileURLToPath(import.meta.url)
 const PORTS = { http: 8848, grpc: 9848, dns: 53 }
+const INSTALL_PAGE = 'docs/install/systemd.md'
+const COMMAND_TIMEOUT_MS = 30_000
 const PROMETHEUS = 9090
 /** The address of the machine, as set in `fresh-machine.sh`. */
 const ADDRESS = '10.77.53.2'
@@ -56,23 +59,50 @@ function followDocuments(leader: string): void {
     const login = ['runuser', '-l', 'ops', '-c', `set -e; cd cairn 2>/dev/null || true\n${script}`]
     run('nsenter', ['-t', leader, '-a', '-r', '-w', ...login])
   }
-  const readme = readFileSync(join(ROOT, 'README.md'), 'utf8')
-  type(`sudo apt update; sudo ${/first\s`(apt install [^`]+)`/.exec(readme)?.[1]}`)
-  type(blockWith('README.md', 'git clone').replace('ADDRESS-OF-THIS-REPOSITORY', '/srv/cairn.git'))
-  type(blockWith('systemd/README.md', 'systemd/install.sh'))
-  type('until curl -sf http://127.0.0.1:8848/readyz; do sleep 0.5; done; cairn services')
-  type('cairn register orders 10.0.0.7:8080 --persistent')
-  type('[ "$(dig +short @127.0.0.1 orders.nacos)" = 10.0.0.7 ] && cairn why orders')
+  const clone = blockWith('docs/getting-started.md', 'git clone')
+  type(clone.replace('ADDRESS-OF-THIS-REPOSITORY', '/srv/cairn.git'))
+  type(blockWith(INSTALL_PAGE, 'systemd/install.sh'))
+  type('cairn health --wait 60s; cairn services')
+  type('cairn register orders 127.0.0.1:8848 --persistent')
+  type('[ "$(dig +short @127.0.0.1 orders.nacos)" = 127.0.0.1 ] && cairn why orders')
   // Zone files and transfers are off by default but have dashboard panels, so enable them.
   type(`sudo cp zones/example.test.zone /etc/cairn/zones/
     sudo sed -i 's|^#transfer_allow = .*|transfer_allow = ["127.0.0.1"]|' /etc/cairn/cairn.toml
-    sudo sed -i 's|^#listen = .*|listen = ["0.0.0.0"]|; s|^#open = .*|open = true|' /etc/cairn/cairn.toml
     cairn server --check-config && sudo systemctl restart cairn`)
   type(blockWith('docs/operations/monitoring.md', 'apt install prometheus'))
-  console.log('from another machine:')
-  run('curl', ['-sf', `http://${ADDRESS}:8848/nacos/v1/ns/instance/list?serviceName=orders`])
-  run('dig', ['+short', `@${ADDRESS}`, 'orders.nacos'])
   run('nsenter', ['-t', leader, '-n', process.execPath, HERE, 'boards'])
+
+  // This comes last, because the traffic for the dashboards has no credentials.
+  type(recipeIn(INSTALL_PAGE, 'serve-network'))
+  const addAccount = blockWith(INSTALL_PAGE, 'client@public')
+  type(`${addAccount}sudo cairn user key orders >/tmp/orders.key`)
+  const [key = ''] =
+    /cairn_\S+/.exec(readFileSync(`/proc/${leader}/root/tmp/orders.key`, 'utf8')) ?? []
+  checkFromOtherHost(key)
+}
+
+/** Checks authentication, service names and forwarding from outside the machine. */
+function checkFromOtherHost(key: string): void {
+  const url = `http://${ADDRESS}:8848/nacos/v1/ns/instance/list?serviceName=orders`
+  const curl = ['-s', '-o', '/dev/null', '-w', '%{http_code}', url]
+  assert.equal(outputOf('curl', curl), '403')
+  assert.equal(outputOf('curl', ['-H', `Authorization: Bearer ${key}`, ...curl]), '200')
+  assert.equal(outputOf('dig', ['+short', `@${ADDRESS}`, 'orders.nacos']), '127.0.0.1')
+  // The machine installs its packages from this host, so its name server must know the name.
+  assert.match(outputOf('dig', ['+short', `@${ADDRESS}`, 'deb.debian.org']), /^[\d.]+$/m)
+  console.log('another host can authenticate, resolve a service and resolve a forwarded name')
+}
+
+function outputOf(program: string, args: readonly string[]): string {
+  return execFileSync(program, args, { encoding: 'utf8', timeout: COMMAND_TIMEOUT_MS }).trim()
+}
+
+/** Returns the shell block that follows the marker `<!-- recipe:NAME -->`. */
+function recipeIn(document: string, name: string): string {
+  const [, rest = ''] = readFileSync(join(ROOT, document), 'utf8').split(`<!-- recipe:${name} -->`)
+  const [example] = parseExamples(rest)
+  if (example === undefined) throw new Error(`${document} has no recipe ${name}`)
+  return example.script
 }
 
 function blockWith(document: string, command: string): string {
@@ -92,7 +122,7 @@ function run(program: string, args: readonly string[]): void {
  * namespace.
  */
 async function checkBoards(): Promise<void> {
-  const exprs = DASHBOARDS.filter((dashboard) => dashboard !== CLUSTER).flatMap(exprsOf)
+  const exprs = BOARDS.filter((board) => board !== CLUSTER).flatMap(exprsOf)
   let empty: readonly string[] = exprs
   for (let round = 0; round < ROUNDS && empty.length > 0; round++) {
     await makeTraffic(PORTS)

@@ -24,7 +24,7 @@ units='cairn.service cairn-etcd.service'
 # shellcheck disable=SC2086
 if has_systemd; then systemctl disable --now --quiet $units 2>/dev/null || true; fi
 rm -rf "$to"/usr/lib/cairn "$to"/usr/lib/cairn.* "$to/usr/bin/cairn" "$to/usr/share/bash-completion/completions/cairn"
-rm -f "$to/usr/share/man/man1/cairn.1.gz"
+rm -rf "$to/usr/share/man/man1/cairn.1.gz" "$to/usr/share/doc/cairn"
 for unit in $units; do rm -f "$to/usr/lib/systemd/system/$unit"; done
 rm -rf "$to/var/cache/cairn" "$to/var/cache/private/cairn"
 if has_systemd; then systemctl daemon-reload; fi

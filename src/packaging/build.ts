@@ -7,6 +7,7 @@ import { bundleConsole } from '../adapters/bundler/bundle-console.ts'
 import about from '../../package.json' with { type: 'json' }
 import { completionScript } from '../app/cli/completion.ts'
 import { COMMAND_SPECS } from '../app/cli/command-table.ts'
+import { listDocumentation } from './documentation.ts'
 import { licencesOf } from './licences.ts'
 import { renderManPage } from './manual.ts'
 
@@ -126,12 +127,13 @@ mkdirSync(OUT_DIR, { recursive: true })
 /** A hash of all output files, which distinguishes builds with the same version number. */
 const buildHash = createHash('sha256')
 function emit(name: string, content: string | Uint8Array): void {
+  mkdirSync(dirname(join(OUT_DIR, name)), { recursive: true })
   writeFileSync(join(OUT_DIR, name), content)
   buildHash.update(`${name}\n`).update(content)
 }
 for (const { path, contents } of outputFiles) emit(basename(path), contents)
 for (const file of COPIED_FILES) emit(basename(file), readFileSync(resolve(ROOT, file)))
-mkdirSync(join(OUT_DIR, 'console'))
+for (const file of listDocumentation(ROOT)) emit(join('doc', file), readFileSync(join(ROOT, file)))
 const pages = await bundleConsole()
 for (const [name, content] of pages.files) emit(join('console', name), content)
 chmodSync(join(OUT_DIR, 'cairn'), 0o755)

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { checkLinks } from '../architecture/documents.ts'
 
 const PACKAGES = fileURLToPath(new URL('../../src/packaging/packages.sh', import.meta.url))
 const RUNTIME = fileURLToPath(new URL('../../src/launcher/runtime/node_modules', import.meta.url))
@@ -49,6 +50,20 @@ async function serves(command: string): Promise<void> {
   expect(spawnSync(command, ['health', '--server', url]).status).toBe(1)
 }
 
+/** Checks that the documentation is present and that only links for developers are broken. */
+function expectDocumentation(directory: string): void {
+  expect(readdirSync(directory, { recursive: true })).toEqual(
+    expect.arrayContaining([
+      'docs/install/systemd.md',
+      'grafana/alerts/cairn.rules.yml',
+      'grafana/dashboards/cairn-overview.json',
+      'grafana/provisioning/dashboards/cairn.yaml',
+    ]),
+  )
+  const forDevelopers = /^docs\/internals\/|\/(?:bench|test)\/|CONTRIBUTING\.md/
+  expect(checkLinks(directory).filter((error) => !forDevelopers.test(error))).toEqual([])
+}
+
 test('npm installs a command that starts the server', async () => {
   const modules = join(folder, 'node_modules')
   writeFileSync(join(folder, 'package.json'), '{}')
@@ -58,6 +73,7 @@ test('npm installs a command that starts the server', async () => {
   // Avoids a 60 MB download.
   symlinkSync(join(RUNTIME, NODE), join(modules, NODE))
   await serves(join(modules, '.bin/cairn'))
+  expectDocumentation(join(modules, 'cairn/doc'))
 })
 
 test.skipIf(!hasDpkg)(
@@ -68,5 +84,6 @@ test.skipIf(!hasDpkg)(
     run('dpkg-deb', ['-x', built('.deb'), root])
     await serves(join(root, 'usr/bin/cairn'))
     expect(run('dpkg-deb', ['-I', built('.deb'), 'conffiles'])).toBe('/etc/cairn/cairn.toml\n')
+    expectDocumentation(join(root, 'usr/share/doc/cairn'))
   },
 )

@@ -71,7 +71,7 @@ function targetExists(root: string, target: string): boolean {
   return listAnchors(read(root, path)).includes(anchor)
 }
 
-/** Returns the anchors that repository browsers generate. Repeated headings get -1, -2, and so on. */
+/** Returns the anchors that repository browsers generate. Repeated headings are numbered. */
 function listAnchors(markdown: string): readonly string[] {
   const counts = new Map<string, number>()
   const headings = markdown.replaceAll(FENCED_BLOCK, '').matchAll(/^#+ (.+)$/gm)

@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { BOARDS } from '../../grafana/build.ts'
+import { DASHBOARDS } from '../../grafana/build.ts'
 import { CLUSTER } from '../../grafana/cluster.ts'
 import { parseExamples } from '../architecture/readme-examples.ts'
 import { emptyIn, exprsOf, makeTraffic, seriesOf } from './board-metrics.ts'
@@ -122,7 +122,7 @@ function run(program: string, args: readonly string[]): void {
  * namespace.
  */
 async function checkBoards(): Promise<void> {
-  const exprs = BOARDS.filter((board) => board !== CLUSTER).flatMap(exprsOf)
+  const exprs = DASHBOARDS.filter((dashboard) => dashboard !== CLUSTER).flatMap(exprsOf)
   let empty: readonly string[] = exprs
   for (let round = 0; round < ROUNDS && empty.length > 0; round++) {
     await makeTraffic(PORTS)

@@ -62,7 +62,7 @@ function followDocuments(leader: string): void {
   const clone = blockWith('docs/getting-started.md', 'git clone')
   type(clone.replace('ADDRESS-OF-THIS-REPOSITORY', '/srv/cairn.git'))
   type(blockWith(INSTALL_PAGE, 'systemd/install.sh'))
-  type('cairn health --wait 60s; cairn services')
+  type('cairn health --wait 60; cairn services')
   type('cairn register orders 127.0.0.1:8848 --persistent')
   type('[ "$(dig +short @127.0.0.1 orders.nacos)" = 127.0.0.1 ] && cairn why orders')
   // Zone files and transfers are off by default but have dashboard panels, so enable them.

@@ -104,7 +104,7 @@ export const PAGES: readonly ConsolePage[] = [
     key: 'p',
     isSetting: true,
     icon: 'people',
-    name: () => shellTexts().people,
+    name: () => shellTexts().accessControl,
     component: UsersPage,
   },
   {

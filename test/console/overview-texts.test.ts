@@ -22,37 +22,37 @@ afterEach(() => setLanguage('en'))
 
 test('a service without instances is reported with the time and the last address', () => {
   setLanguage('en')
-  const { what, why } = overviewTexts().needs.no_instance
-  expect(what(LOST)).toBe('lost its last instance at 09:41, when its heartbeats stopped')
-  expect(why(LOST)).toBe('It was 10.0.0.7:8080. DNS has no address to answer with.')
+  const { summary, detail } = overviewTexts().problems.no_instance
+  expect(summary(LOST)).toBe('lost its last instance at 09:41 after a heartbeat timeout')
+  expect(detail(LOST)).toBe('The instance was 10.0.0.7:8080. DNS returns no addresses.')
   setLanguage('zh')
-  const chinese = overviewTexts().needs.no_instance
-  expect(chinese.what(LOST)).toBe('在 09:41 因心跳停止失去了最后一个实例')
-  expect(chinese.why(LOST)).toBe('该实例是 10.0.0.7:8080。DNS 没有可返回的地址。')
+  const chinese = overviewTexts().problems.no_instance
+  expect(chinese.summary(LOST)).toBe('在 09:41 因心跳超时失去了最后一个实例')
+  expect(chinese.detail(LOST)).toBe('该实例是 10.0.0.7:8080。DNS 没有可返回的地址。')
 })
 
 test('a service whose heartbeats are denied is reported with the reason', () => {
   setLanguage('en')
-  const { what, why } = overviewTexts().needs.no_instance
+  const { summary, detail } = overviewTexts().problems.no_instance
   const refused = { ...LOST, refused: 'none' } as const
-  expect(what(refused)).toBe('lost its last instance at 09:41, because its heartbeats are refused')
-  expect(why(refused)).toBe('It is 10.0.0.7:8080: no login. DNS has no address to answer with.')
+  expect(summary(refused)).toBe('lost its last instance at 09:41 because heartbeats were rejected')
+  expect(detail(refused)).toBe(
+    'The instance was 10.0.0.7:8080 (no credentials). DNS returns no addresses.',
+  )
 })
 
 test('the text counts unhealthy instances in DNS, but not drained ones', () => {
   setLanguage('en')
-  const { why } = overviewTexts().needs.no_healthy
-  expect(why({ ...DEAD, count: 2, of: 5 })).toBe(
-    'DNS still answers with the 2 unhealthy ones, because one may work.',
+  const { detail } = overviewTexts().problems.no_healthy
+  expect(detail({ ...DEAD, count: 2, of: 5 })).toBe(
+    'DNS still returns the 2 unhealthy instances as a fallback.',
   )
-  expect(why({ ...DEAD, of: 5 })).toBe(
-    'DNS still answers with the unhealthy one, because it may work.',
-  )
+  expect(detail({ ...DEAD, of: 5 })).toBe('DNS still returns the unhealthy instance as a fallback.')
 })
 
 test('the headline counts a service without instances as most severe', () => {
   setLanguage('en')
-  expect(headlineOf([])).toBe('All is well')
+  expect(headlineOf([])).toBe('Everything is healthy')
   expect(headlineOf([LOST])).toBe('One service has no healthy instance')
   expect(headlineOf([LOST, DEAD, HALF])).toBe('2 services have no healthy instance')
   expect(headlineOf([HALF])).toBe('One service has unhealthy instances')
@@ -63,8 +63,8 @@ test('the headline counts a service without instances as most severe', () => {
 test('the removal text mentions missed heartbeats, and the address if there is only one', () => {
   setLanguage('en')
   const { removed } = instanceTexts()
-  expect(removed(1, '10.0.0.7:8080')).toBe('10.0.0.7:8080 was silent, and is removed')
-  expect(removed(4, null)).toBe('4 instances were silent, and are removed')
+  expect(removed(1, '10.0.0.7:8080')).toBe('10.0.0.7:8080 removed after heartbeat timeout')
+  expect(removed(4, null)).toBe('4 instances removed after heartbeat timeout')
   setLanguage('zh')
-  expect(instanceTexts().removed(1, '10.0.0.7:8080')).toBe('10.0.0.7:8080 失联，已被移除')
+  expect(instanceTexts().removed(1, '10.0.0.7:8080')).toBe('10.0.0.7:8080 心跳超时，已移除')
 })

@@ -46,5 +46,5 @@ export async function reviewAndPublish(page: Page, version: number): Promise<voi
 /** Publishes from the Review page. */
 export async function publishFromReview(page: Page, version: number): Promise<void> {
   await page.getByRole('button', { name: /^Publish( to \d+ clients?)?$/ }).click()
-  await page.getByText(`Version ${version} is published`).waitFor()
+  await page.getByText(`Version ${version} published`).waitFor()
 }

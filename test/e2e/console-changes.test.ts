@@ -24,8 +24,8 @@ test.skipIf(!HAS_CHROMIUM)(
       await page.getByRole('button', { name: 'Configs' }).press('Enter')
       await page.getByRole('link', { name: 'orders' }).waitFor({ state: 'detached' })
       expect(await names.allTextContents()).toEqual(['app.yaml'])
-      await page.getByLabel('Who').fill('nobody')
-      await page.getByText('No change fits.').waitFor()
+      await page.getByLabel('Changed by').fill('nobody')
+      await page.getByText('No matching changes.').waitFor()
       expect(page.url()).toContain('#/changes?what=config&who=nobody')
     })
   },

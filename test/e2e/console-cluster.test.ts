@@ -13,13 +13,13 @@ test.skipIf(!HAS_CHROMIUM)(
   async () => {
     await using server = await TestServer.start()
     await browser.visit(`${server.url}/#/cluster`, async (page) => {
-      await page.getByRole('heading', { name: 'This server is alone' }).waitFor()
+      await page.getByRole('heading', { name: 'Standalone mode' }).waitFor()
       await page.getByText('Running since').waitFor()
       let answer: object = { leader: 'a', isFull: false, members: MEMBERS }
       await showMembers(page, () => answer)
-      await page.getByRole('heading', { name: 'All 3 members agree' }).waitFor()
-      await page.getByText('Any one of them may stop').waitFor()
-      const order = page.getByRole('table', { name: 'To update or restart' }).getByRole('row')
+      await page.getByRole('heading', { name: 'All 3 members are healthy' }).waitFor()
+      await page.getByText('tolerates the failure of any one member').waitFor()
+      const order = page.getByRole('table', { name: 'Upgrade or restart order' }).getByRole('row')
       expect((await order.allInnerTexts()).map((row) => /Member \w/.exec(row)?.[0])).toEqual([
         'Member b',
         'Member c',
@@ -27,18 +27,20 @@ test.skipIf(!HAS_CHROMIUM)(
       ])
       const [a, b, c] = MEMBERS
       await page.getByText('148 services, 512 instances').first().waitFor()
-      const connectivity = page.getByRole('table', { name: 'Who hears whom' }).getByRole('row')
+      const connectivity = page
+        .getByRole('table', { name: 'Connectivity between members' })
+        .getByRole('row')
       expect(await connectivity.nth(1).innerText()).toMatch(/^a\s+b\s+0\.4 s ago\s+c\s+0\.4 s ago/)
       const cut = { name: 'a', state: 'dead', silentMs: 180_000 }
       const deaf = { ...b, hears: [...alivePeers('c').hears, cut] }
       answer = { leader: 'a', isFull: false, members: [a, deaf, c] }
-      await page.getByRole('heading', { name: 'Member b does not hear a' }).waitFor()
+      await page.getByRole('heading', { name: 'Member b has lost contact with a' }).waitFor()
       expect(await connectivity.nth(1).innerText()).toMatch(
-        /^b\s+a\s+not for 3 min\s+c\s+0\.4 s ago/,
+        /^b\s+a\s+no contact for 3 min\s+c\s+0\.4 s ago/,
       )
       const little = { ...c, freeBytes: 2 ** 20 }
       answer = { leader: 'a', isFull: false, members: [a, b, little] }
-      await page.getByRole('heading', { name: 'Little disk space is left on c' }).waitFor()
+      await page.getByRole('heading', { name: 'Low disk space on c' }).waitFor()
       const cards = page.getByRole('region', { name: /^Member/ })
       expect(await cards.first().innerText()).toMatch(/Member c.*Free disk space\s+1 MiB/s)
       const members = [
@@ -46,9 +48,9 @@ test.skipIf(!HAS_CHROMIUM)(
         { name: 'c', address: '10.0.0.3', ...GONE },
       ]
       answer = { leader: null, isFull: false, members }
-      await page.getByRole('heading', { name: 'Most members are silent' }).waitFor()
+      await page.getByRole('heading', { name: 'No quorum' }).waitFor()
       await page.getByText('Start b or c.').waitFor()
-      await page.getByText('Restart nothing until all members are up.').waitFor()
+      await page.getByText('Do not restart any member until all members are up.').waitFor()
     })
   },
 )
@@ -69,18 +71,18 @@ test.skipIf(!HAS_CHROMIUM)(
       })
       await page.reload()
       await page.goto(`${server.url}/#/configs`)
-      await page.getByRole('button', { name: 'Clients of this member' }).waitFor()
+      await page.getByRole('button', { name: 'Listeners on this member' }).waitFor()
       const remove = async (): Promise<void> => {
-        await page.getByRole('button', { name: 'More for orders.yaml' }).click()
+        await page.getByRole('button', { name: 'More actions for orders.yaml' }).click()
         await page.getByRole('button', { name: 'Delete', exact: true }).click()
       }
       await remove()
       const dialog = page.getByRole('dialog')
-      await dialog.getByText('1 client uses it, and will find nothing there.').waitFor()
+      await dialog.getByText('1 listener will no longer be able to read this config.').waitFor()
       await dialog.getByRole('button', { name: 'Cancel' }).click()
       usage = { isWhole: false, clients: [] }
       await remove()
-      await dialog.getByText('Clients that use it will find nothing there.').waitFor()
+      await dialog.getByText('Clients will no longer be able to read this config.').waitFor()
     })
   },
 )
@@ -97,7 +99,7 @@ test.skipIf(!HAS_CHROMIUM)(
       const rows = page.getByRole('table', { name: 'Backup' }).getByRole('row')
       await rows.nth(1).waitFor()
       expect(await rows.nth(1).innerText()).toMatch(/^17 Jan, \d\d:17\s+3 KiB\s+Download/)
-      await page.getByText(`1 backup is kept in ${backupDir}.`).waitFor()
+      await page.getByText(`1 backup stored in ${backupDir}.`).waitFor()
       const download = page.waitForEvent('download')
       await rows.nth(1).getByRole('link').press('Enter')
       const path = await (await download).path()

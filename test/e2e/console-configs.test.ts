@@ -12,7 +12,7 @@ test.skipIf(!HAS_CHROMIUM)(
     const other = new OtherUser(server.url)
     await browser.visit(`${server.url}/#/configs`, async (page) => {
       await page.getByRole('button', { name: 'New config' }).click()
-      await page.getByLabel('Name', { exact: true }).fill('orders.yaml')
+      await page.getByRole('dialog').getByLabel('Data ID').fill('orders.yaml')
       await page.getByRole('dialog').getByLabel('Group').fill('shop')
       await page.keyboard.press('Enter')
       await write(page, 'pool: 20\n\ttimeout: 5s\n')
@@ -20,19 +20,19 @@ test.skipIf(!HAS_CHROMIUM)(
       await write(page, 'pool: 20\n')
       await page.getByText('Valid YAML').waitFor()
       await page.keyboard.press('Control+Enter')
-      const why = page.getByPlaceholder('Everybody sees it in the history')
+      const note = page.getByPlaceholder('Shown in the version history')
       for (const width of [1280, 390]) {
         await page.setViewportSize({ width, height: 720 })
         const [field, changes] = [
-          await why.boundingBox(),
+          await note.boundingBox(),
           await page.locator('.diff').boundingBox(),
         ]
         expect(field?.y).toBeLessThan(changes?.y ?? 0)
       }
       await page.setViewportSize({ width: 1280, height: 720 })
-      await why.fill('the first one')
+      await note.fill('the first one')
       await page.keyboard.press('Control+Enter')
-      await page.getByText('Version 1 is published').waitFor()
+      await page.getByText('Version 1 published').waitFor()
       expect(await other.read()).toBe('pool: 20\n')
 
       await page.getByRole('link', { name: 'Edit' }).click()
@@ -41,23 +41,23 @@ test.skipIf(!HAS_CHROMIUM)(
       expect(await page.locator('.diff ins').allTextContents()).toEqual(['40'])
       await publishFromReview(page, 2)
 
-      // Reading the config made this test a client, so the Clients tab opens first.
+      // Reading the config made this test a client, so the Listeners tab opens first.
       const history = page.getByRole('link', { name: 'History' })
       await history.click()
       await page.getByRole('row', { name: 'the first one' }).getByRole('button').click()
       await publishFromReview(page, 3)
       expect(await other.read()).toBe('pool: 20\n')
       await history.click()
-      await page.getByRole('row', { name: 'brought back version 1' }).waitFor()
+      await page.getByRole('row', { name: 'Rollback to version 1' }).waitFor()
       await page.getByRole('button', { name: 'Undo' }).click()
-      await page.getByText('Version 3 is undone').waitFor()
+      await page.getByText('Version 3 undone').waitFor()
       expect(await other.read()).toBe('pool: 40\n')
 
       await page.getByRole('link', { name: 'Edit' }).click()
       await write(page, 'pool: 20\n\ttimeout: 5s\n')
       await page.getByRole('button', { name: /^Review \d/ }).click()
       const publish = page.getByRole('button', { name: /^Publish( to \d+ clients?)?$/ })
-      const confirmation = page.getByRole('dialog', { name: 'Publish with 1 mistake?' })
+      const confirmation = page.getByRole('dialog', { name: 'Publish with 1 syntax error?' })
       await publish.click()
       await confirmation.getByText('Line 2: use spaces instead of the tab').waitFor()
       // Nothing is published while the confirmation is open.
@@ -66,7 +66,7 @@ test.skipIf(!HAS_CHROMIUM)(
       expect(await other.read()).toBe('pool: 40\n')
       await publish.click()
       await confirmation.getByRole('button', { name: 'Publish anyway' }).click()
-      await page.getByText('Version 5 is published').waitFor()
+      await page.getByText('Version 5 published').waitFor()
 
       // Insert text the way a phone keyboard pastes it.
       const long = Array.from({ length: 99 }, (_, i) => `key${i}: 1\n`).join('')
@@ -90,7 +90,7 @@ test.skipIf(!HAS_CHROMIUM)(
     await browser.visit(`${server.url}/#/configs/shop/orders.yaml`, async (page) => {
       await write(page, 'a: 9\nb: 2\nc: 3\n')
       await other.publish('a: 1\nb: 2\nc: 8\n')
-      await page.getByText('release published version 2 while you were writing.').waitFor()
+      await page.getByText('release published version 2 while you were editing.').waitFor()
       await reviewAndPublish(page, 3)
       expect(await other.read()).toBe('a: 9\nb: 2\nc: 8\n')
 
@@ -102,12 +102,12 @@ test.skipIf(!HAS_CHROMIUM)(
       await page.reload()
       await page.getByText('b: theirs').waitFor()
       await page.getByRole('radio', { name: 'Both' }).check()
-      await page.getByRole('button', { name: 'Use these' }).click()
+      await page.getByRole('button', { name: 'Resolve conflicts' }).click()
       await page.getByRole('button', { name: /^Review \d/ }).click()
       await page.getByRole('button', { name: /^Publish/ }).click()
       // The merged content has a duplicate key.
       await page.getByRole('button', { name: 'Publish anyway' }).click()
-      await page.getByText('Version 5 is published').waitFor()
+      await page.getByText('Version 5 published').waitFor()
       expect(await other.read()).toBe('a: 9\nb: mine\nb: theirs\nc: 8\n')
     })
     // A window opened in the background refreshes when it becomes visible.

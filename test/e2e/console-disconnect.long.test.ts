@@ -32,7 +32,7 @@ test.skipIf(!HAS_CHROMIUM)(
       await page.getByRole('button', { name: 'Live', exact: true }).waitFor()
       const paths = recordRequests(page)
       await before.stop()
-      await page.getByText(/^Not live since \d\d:\d\d:\d\d\. Trying again\.$/).waitFor()
+      await page.getByText(/^Disconnected since \d\d:\d\d:\d\d\. Reconnecting…$/).waitFor()
       // Loaded data stays visible and is marked as stale.
       await page.locator('main.old').waitFor()
       expect(await old.count()).toBe(1)
@@ -61,7 +61,7 @@ test.skipIf(!HAS_CHROMIUM)(
       await page.getByRole('button', { name: 'Live', exact: true }).waitFor()
       server.signal('SIGSTOP')
       await page.clock.runFor(50_000)
-      await page.getByText('Not live since').waitFor()
+      await page.getByText('Disconnected since').waitFor()
       server.signal('SIGCONT')
       await page.getByRole('button', { name: 'Live', exact: true }).waitFor()
     })

@@ -22,13 +22,13 @@ describe.skipIf(!HAS_CHROMIUM)('drafts of configs (skipped without Chromium)', (
     await other.publish('one', { type: 'text', encryptedDataKey: 'k1' })
     await other.publish('two', { type: 'text', encryptedDataKey: 'k2' })
     await browser.visit(urlOf('/history'), async (page) => {
-      await page.getByRole('button', { name: 'Bring back version 1' }).click()
-      await page.getByRole('button', { name: 'Try on some clients…' }).click()
-      await page.getByLabel('Addresses').fill('127.0.0.2')
+      await page.getByRole('button', { name: 'Roll back to version 1' }).click()
+      await page.getByRole('button', { name: 'Beta release…' }).click()
+      await page.getByLabel('Client IP addresses').fill('127.0.0.2')
       // The page below the dialog would publish to all.
       await page.keyboard.press('Control+Enter')
-      await page.getByRole('button', { name: 'Begin the trial' }).click()
-      await page.getByText('Version 3 is tried on 127.0.0.2.').waitFor()
+      await page.getByRole('button', { name: 'Start beta' }).click()
+      await page.getByText('Version 3 is in beta on 127.0.0.2.').waitFor()
       expect(await published()).toMatchObject({ content: 'two', encryptedDataKey: 'k2' })
       await page.getByRole('button', { name: 'Discard' }).click()
       await page.getByRole('button', { name: 'Publish to all' }).click()
@@ -44,8 +44,8 @@ describe.skipIf(!HAS_CHROMIUM)('drafts of configs (skipped without Chromium)', (
       await write(page, 'a: 2\n')
       await other.publish('a: 3\n', { type: 'properties' })
       await page.getByRole('radio', { name: 'Yours' }).check()
-      await page.getByRole('button', { name: 'Use these' }).click()
-      expect(await page.getByRole('combobox', { name: 'Type' }).inputValue()).toBe('properties')
+      await page.getByRole('button', { name: 'Resolve conflicts' }).click()
+      expect(await page.getByRole('combobox', { name: 'Format' }).inputValue()).toBe('properties')
     })
   })
 
@@ -59,10 +59,10 @@ describe.skipIf(!HAS_CHROMIUM)('drafts of configs (skipped without Chromium)', (
     const archives = [await exported('a: 1\n'), await exported('a: 2\n')]
     await other.publish('a: 3\n')
     await browser.visit(`${server().url}/#/configs/import`, async (page) => {
-      const tick = page.getByRole('checkbox', { name: 'Choose orders.yaml' })
+      const tick = page.getByRole('checkbox', { name: 'Select orders.yaml' })
       for (const buffer of archives) {
         const file = { name: 'configs.zip', mimeType: 'application/zip', buffer }
-        await page.getByLabel('Choose an archive').setInputFiles(file)
+        await page.getByLabel('Select ZIP file').setInputFiles(file)
         await eventually(async () => expect(await tick.isChecked()).toBe(false))
         await tick.check()
       }

@@ -17,22 +17,22 @@ test.skipIf(!HAS_CHROMIUM)(
     await api.call('DELETE', `/nacos/v1/ns/instance?${gone}`)
     const path = `${server.url}/#/services/DEFAULT_GROUP/orders/changes`
     await browser.visit(path, async (page) => {
-      await page.getByText('10.0.0.7:80 left').waitFor()
-      await page.getByLabel('What did DNS answer at').fill('2020-01-01T00:00')
-      await page.getByText('The history begins later.').waitFor()
+      await page.getByText('10.0.0.7:80 deregistered').waitFor()
+      await page.getByLabel('Show DNS answer at').fill('2020-01-01T00:00')
+      await page.getByText('The history does not go back that far.').waitFor()
       await page.getByRole('button', { name: 'Back to now' }).click()
-      await page.getByText('10.0.0.7:80 left').waitFor()
+      await page.getByText('10.0.0.7:80 deregistered').waitFor()
     })
     await browser.visit(`${path}?at=${at}`, async (page) => {
-      await page.getByText('DNS answered with 1 of 2 instances').waitFor()
+      await page.getByText('DNS returned 1 of 2 instances').waitFor()
       const rows = await page.getByRole('table').getByRole('row').allTextContents()
       expect(rows).toEqual([
-        'InstanceAnsweredWhy',
+        'InstanceReturnedReason',
         '10.0.0.7:80Yeshealthy',
-        '10.0.0.8:80Noswitched off',
+        '10.0.0.8:80Nooffline',
       ])
       await page.getByRole('button', { name: '中文' }).click()
-      await page.getByText('DNS 返回了 2 个实例中的 1 个').waitFor()
+      await page.getByText('当时可解析实例 1/2').waitFor()
     })
   },
 )
@@ -48,21 +48,21 @@ test.skipIf(!HAS_CHROMIUM)(
     await api.call('DELETE', '/nacos/v1/ns/service?serviceName=orders')
     await browser.visit(`${server.url}/#/changes`, async (page) => {
       await page.getByRole('link', { name: 'orders' }).first().click()
-      await page.getByText(/This service is gone since \d\d:\d\d\./).waitFor()
-      await page.getByText('10.0.0.7:80 joined').waitFor()
+      await page.getByText(/This service was removed at \d\d:\d\d\./).waitFor()
+      await page.getByText('10.0.0.7:80 registered').waitFor()
       expect(await page.getByRole('alert').count()).toBe(0)
       await api.register('orders', '10.0.0.8', 80)
-      await page.getByText('answers with 1 of 1 instance').waitFor()
+      await page.getByText('resolves to 1 of 1 instance').waitFor()
     })
     await browser.visit(`${server.url}/#/services/DEFAULT_GROUP/none`, async (page) => {
-      await page.getByText('There is no such service.').waitFor()
+      await page.getByText('Service not found.').waitFor()
     })
     await browser.visit(`${server.url}/#/changes?at=${at}`, async (page) => {
       const rows = page.getByRole('table').getByRole('row')
-      await page.getByText('10.0.0.7:80 joined').waitFor()
-      expect((await rows.allTextContents()).join()).not.toContain('left')
+      await page.getByText('10.0.0.7:80 registered').waitFor()
+      expect((await rows.allTextContents()).join()).not.toContain('deregistered')
       await page.getByLabel('Up to').fill('2020-01-01T00:00')
-      await page.getByText('Nothing is known from before this time.').waitFor()
+      await page.getByText('No changes recorded before this time.').waitFor()
     })
   },
 )

@@ -78,7 +78,7 @@ describe.skipIf(!HAS_CHROMIUM || !hasOpenssl)(
       async (_, base, path) => {
         const url = `${base()}/#/services/DEFAULT_GROUP/orders`
         const job = async (page: Page): Promise<void> => {
-          await page.getByRole('textbox', { name: 'Name' }).fill('ops')
+          await page.getByRole('textbox', { name: 'Username' }).fill('ops')
           await page.getByRole('textbox', { name: 'Password' }).fill(password)
           await page.keyboard.press('Enter')
           await page.getByRole('button', { name: 'Live', exact: true }).waitFor()
@@ -100,7 +100,7 @@ describe.skipIf(!HAS_CHROMIUM || !hasOpenssl)(
           await write(page, `way: '${path}'\n`)
           await page.getByRole('button', { name: /^Review \d/ }).click()
           await page.getByRole('button', { name: 'Publish', exact: true }).click()
-          await page.getByText(/^Version \d is published/).waitFor()
+          await page.getByText(/^Version \d published/).waitFor()
           await page.getByRole('button', { name: 'ops: account' }).click()
           await page.getByRole('button', { name: 'Sign out' }).click()
           await page.getByRole('heading', { name: 'Sign in' }).waitFor()

@@ -17,7 +17,7 @@ describe.skipIf(!HAS_CHROMIUM)('instances in the console (skipped without Chromi
     for (const ip of ['10.0.0.1', '10.0.0.2']) await api.register('typed', ip, 80)
     await browser.visit(pageOf('typed'), async (page) => {
       const field = page.getByLabel('Weight of 10.0.0.1:80')
-      const why = page.getByText('A number from 0 to 10000')
+      const hint = page.getByText('Enter a weight from 0 to 10000')
       const type = async (keys: string): Promise<string> => {
         await field.press('Control+a')
         await page.keyboard.type(keys, { delay: 20 })
@@ -25,16 +25,16 @@ describe.skipIf(!HAS_CHROMIUM)('instances in the console (skipped without Chromi
       }
       expect(await type('0.')).toBe('0.')
       expect(await type('-1')).toBe('-1')
-      await why.waitFor()
+      await hint.waitFor()
       await field.press('Enter')
       expect(await type('0.25')).toBe('0.25')
-      expect(await why.count()).toBe(0)
+      expect(await hint.count()).toBe(0)
       await page
         .getByRole('row', { name: '10.0.0.1:80' })
         .getByText('20%', { exact: true })
         .waitFor()
       await field.press('Enter')
-      await page.getByText('New weights. DNS uses them now.').waitFor()
+      await page.getByText('Weights saved and applied to DNS.').waitFor()
       const text = await api.call('GET', '/nacos/v1/ns/instance/list?serviceName=typed')
       const { hosts } = JSON.parse(text) as { hosts: { ip: string; weight: number }[] }
       expect(hosts.find(({ ip }) => ip === '10.0.0.1')?.weight).toBe(0.25)
@@ -48,7 +48,7 @@ describe.skipIf(!HAS_CHROMIUM)('instances in the console (skipped without Chromi
       await field.press('Enter')
       await eventually(async () => expect(await field.inputValue()).toBe('0.1111'))
       expect(await type('100%')).toBe('100%')
-      await why.waitFor()
+      await hint.waitFor()
     })
   })
 
@@ -82,7 +82,7 @@ describe.skipIf(!HAS_CHROMIUM)('instances in the console (skipped without Chromi
         await other.blur()
       })
       // The header counts instances with a share, so "1 of 2" shows that the response has arrived.
-      await page.getByText('answers with 1 of 2 instances').waitFor()
+      await page.getByText('resolves to 1 of 2 instances').waitFor()
       expect(await other.inputValue()).toBe('4')
       expect(await unsaved.count()).toBe(1)
     })
@@ -96,9 +96,9 @@ describe.skipIf(!HAS_CHROMIUM)('instances in the console (skipped without Chromi
         name: 'Drain',
       })
       const { x, y, width, height } = (await below.boundingBox()) ?? expect.fail('no button')
-      await page.getByRole('button', { name: 'More for 10.0.0.1:80' }).click()
+      await page.getByRole('button', { name: 'More actions for 10.0.0.1:80' }).click()
       await page.mouse.dblclick(x + width / 2, y + height / 2)
-      await page.getByText('10.0.0.1:80 is off.').waitFor()
+      await page.getByText('10.0.0.1:80 is offline.').waitFor()
       // This row is below the menu. An accidental drain of the second instance would finish before
       // this drain.
       const last = page.getByRole('row', { name: '10.0.0.6:80' })
@@ -115,13 +115,13 @@ describe.skipIf(!HAS_CHROMIUM)('instances in the console (skipped without Chromi
     await api.register('set', '10.0.0.1', 80, EPHEMERAL)
     await api.call('POST', `/cairn/v1/instance/override?${where}&weight=3&metadata=zone=b`)
     await browser.visit(pageOf('set'), async (page) => {
-      await page.getByText('set by 127.0.0.1').waitFor()
-      const tooltip = 'Weight: 3. Its client says 1.\nzone: b. Its client says nothing.'
+      await page.getByText('overridden by 127.0.0.1').waitFor()
+      const tooltip = 'Weight: 3 (client value: 1)\nzone: b (client value: not set)'
       await page.getByTitle(tooltip).waitFor()
-      await page.getByRole('button', { name: 'More for 10.0.0.1:80' }).click()
-      await page.getByRole('button', { name: 'Back to what the client says' }).click()
-      await page.getByText('10.0.0.1:80 is as its client says again.').waitFor()
-      await page.getByText('set by 127.0.0.1').waitFor({ state: 'detached' })
+      await page.getByRole('button', { name: 'More actions for 10.0.0.1:80' }).click()
+      await page.getByRole('button', { name: 'Remove override' }).click()
+      await page.getByText('Override removed from 10.0.0.1:80.').waitFor()
+      await page.getByText('overridden by 127.0.0.1').waitFor({ state: 'detached' })
       expect(await page.getByLabel('Weight of 10.0.0.1:80').inputValue()).toBe('1')
     })
   })
@@ -136,11 +136,13 @@ describe.skipIf(!HAS_CHROMIUM)('instances in the console (skipped without Chromi
     await browser.visit(pageOf('used'), async (page) => {
       const row = page.getByRole('row', { name: '10.0.0.1:80' })
       await row.getByRole('button', { name: 'Drain' }).click()
-      const note = page.getByRole('row', { name: 'No cache of DNS has it.' })
-      await note.getByText('1 Nacos client still uses it: switch this instance off, too.').waitFor()
+      const note = page.getByRole('row', { name: 'DNS caches have expired.' })
+      await note
+        .getByText('1 Nacos client still uses this instance. Take it offline too.')
+        .waitFor()
       expect(await page.getByText('Safe to stop').count()).toBe(0)
-      await note.getByRole('button', { name: 'Switch off' }).click()
-      await page.getByText('Safe to stop. No cache has it since').waitFor()
+      await note.getByRole('button', { name: 'Take offline' }).click()
+      await page.getByText('Safe to stop. DNS caches expired at').waitFor()
     })
   })
 
@@ -150,12 +152,12 @@ describe.skipIf(!HAS_CHROMIUM)('instances in the console (skipped without Chromi
     await browser.visit(pageOf('alone'), async (page) => {
       const row = page.getByRole('row', { name: '127.0.0.1:80' })
       await row.getByRole('button', { name: 'Drain' }).click()
-      await page.getByText('Safe to stop. No cache has it since').waitFor()
+      await page.getByText('Safe to stop. DNS caches expired at').waitFor()
       const soon = 'timeout=1000,preserved.heart.beat.interval=500'
       const silent = EPHEMERAL.replace('timeout=3600000', soon)
       await api.register('alone', '127.0.0.2', 80, silent)
-      await page.getByText('It may be the last that works').waitFor()
-      expect(await page.getByText('Safe to stop. No cache').count()).toBe(0)
+      await page.getByText('This may be the last working instance').waitFor()
+      expect(await page.getByText('Safe to stop. DNS caches').count()).toBe(0)
     })
   })
 
@@ -165,12 +167,12 @@ describe.skipIf(!HAS_CHROMIUM)('instances in the console (skipped without Chromi
       const field = page.getByLabel('Weight of 10.0.0.1:80')
       await field.fill('0')
       await field.press('Enter')
-      const dialog = page.getByRole('dialog', { name: 'No healthy instance would be left' })
+      const dialog = page.getByRole('dialog', { name: 'No healthy instance would remain' })
       await dialog.getByRole('button', { name: 'Cancel' }).click()
       expect(await field.inputValue()).toBe('0')
       await page.getByRole('button', { name: 'Save weights' }).click()
       await dialog.getByRole('button', { name: 'Save weights' }).click()
-      await page.getByText('It is not answered, because its weight is 0.').waitFor()
+      await page.getByText('Not returned by DNS because its weight is 0.').waitFor()
     })
   })
 
@@ -181,14 +183,14 @@ describe.skipIf(!HAS_CHROMIUM)('instances in the console (skipped without Chromi
     await browser.visit(`${server().url}/#/services?search=many`, async (page) => {
       await page.getByRole('link', { name: 'many-b', exact: true }).waitFor()
       for (const key of ['j', 'x', 'j', 'x']) await page.keyboard.press(key)
-      const chosen = page.getByRole('region', { name: '2 services chosen' })
-      await chosen.getByRole('button', { name: 'Switch off' }).press('Enter')
-      const dialog = page.getByRole('dialog', { name: 'No healthy instance would be left' })
-      await dialog.getByText('In many-a and many-b.').waitFor()
-      await dialog.getByRole('button', { name: 'Switch off' }).press('Enter')
-      await page.getByText('2 instances are off.').waitFor()
+      const chosen = page.getByRole('region', { name: '2 services selected' })
+      await chosen.getByRole('button', { name: 'Take offline' }).press('Enter')
+      const dialog = page.getByRole('dialog', { name: 'No healthy instance would remain' })
+      await dialog.getByText('Affects many-a and many-b.').waitFor()
+      await dialog.getByRole('button', { name: 'Take offline' }).press('Enter')
+      await page.getByText('2 instances are offline.').waitFor()
       await page.getByRole('button', { name: 'Undo' }).press('Enter')
-      await page.getByText('2 instances are on.').waitFor()
+      await page.getByText('2 instances are online.').waitFor()
       // The instance that was already disabled stays disabled.
       const text = await api.call('GET', '/cairn/v1/services?search=many-b')
       expect(JSON.parse(text)).toMatchObject({ services: [{ well: 1, off: 1 }] })
@@ -207,7 +209,7 @@ describe.skipIf(!HAS_CHROMIUM)('instances in the console (skipped without Chromi
       await page.getByText('owner=<b>shop</b>').waitFor()
       await page.getByRole('button', { name: 'Undo' }).press('Enter')
       await page.getByText('This service has no metadata.').waitFor()
-      await page.getByRole('button', { name: 'More for 10.0.0.1:80' }).press('Enter')
+      await page.getByRole('button', { name: 'More actions for 10.0.0.1:80' }).press('Enter')
       await page.getByRole('button', { name: 'Edit metadata' }).press('Enter')
       await dialog.getByLabel('Key 1').fill('')
       await save.press('Enter')

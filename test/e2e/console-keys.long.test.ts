@@ -43,9 +43,9 @@ async function expectFocus(page: Page, selector: string): Promise<void> {
 }
 
 async function heal(page: Page): Promise<void> {
-  await stepTo(page, /^See why/)
+  await stepTo(page, /^Details/)
   await page.keyboard.press('Enter')
-  await page.getByText('Its client or an operator says that it is unhealthy.').waitFor()
+  await page.getByText('Marked unhealthy by its client or an operator').waitFor()
   await expectFocus(page, 'main')
   await stepTo(page, /^Drain$/)
   await page.keyboard.press('Enter')
@@ -57,7 +57,7 @@ async function heal(page: Page): Promise<void> {
   await page.getByRole('button', { name: 'Stop draining' }).waitFor({ state: 'detached' })
   await stepTo(page, /^Weight of 10.0.0.2:80$/)
   await type(page, 'Control+a', '3', 'Enter')
-  await page.getByText('New weights. DNS uses them now.').waitFor()
+  await page.getByText('Weights saved and applied to DNS.').waitFor()
   await type(page, 'Escape', 'u')
   await page.getByRole('row', { name: '10.0.0.2:80' }).getByText('50%', { exact: true }).waitFor()
 }
@@ -79,14 +79,14 @@ async function publish(page: Page): Promise<void> {
   await page.keyboard.type('a reason')
   await stepTo(page, /^Publish/)
   await page.keyboard.press('Enter')
-  await page.getByText('Version 2 is published').waitFor()
+  await page.getByText('Version 2 published').waitFor()
   await expectFocus(page, 'main')
-  await stepTo(page, /^Bring back version 1$/)
+  await stepTo(page, /^Roll back to version 1$/)
   await page.keyboard.press('Enter')
   await page.getByRole('button', { name: 'Publish' }).waitFor()
   await stepTo(page, /^Publish/)
   await page.keyboard.press('Enter')
-  await page.getByText('Version 3 is published').waitFor()
+  await page.getByText('Version 3 published').waitFor()
 }
 
 test.skipIf(!HAS_CHROMIUM)(
@@ -100,14 +100,14 @@ test.skipIf(!HAS_CHROMIUM)(
       await page.keyboard.press('Tab')
       await page.keyboard.type(password)
       await page.keyboard.press('Enter')
-      await page.getByRole('heading', { name: 'Needs you' }).waitFor()
+      await page.getByRole('heading', { name: 'Needs attention' }).waitFor()
       await heal(page)
       await publish(page)
       // Closing a dialog restores the focus.
       await type(page, 'g', 's')
       await page.getByRole('link', { name: 'orders' }).waitFor()
       await type(page, 'j', '?')
-      await page.getByRole('dialog', { name: 'Keys' }).waitFor()
+      await page.getByRole('dialog', { name: 'Keyboard shortcuts' }).waitFor()
       await page.keyboard.press('Escape')
       await expectFocus(page, 'a.name')
       await stepTo(page, /^ops: account$/, 'Shift+Tab')

@@ -62,7 +62,7 @@ test.skipIf(!HAS_CHROMIUM)(
       await page.goto(`${server.url}/#/configs/import`)
       const bytes = await archiveOf({ 'shop/orders.yaml': `c: '${EVIL}'\n`, [EVIL]: EVIL })
       const file = { name: `${EVIL}.zip`, mimeType: 'application/zip', buffer: bytes }
-      await page.getByLabel('Choose an archive').setInputFiles(file)
+      await page.getByLabel('Select ZIP file').setInputFiles(file)
       await page.getByText('1 different').waitFor()
       await page.locator('summary').click()
       await seeText(page, '.left-out')

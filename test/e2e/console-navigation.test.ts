@@ -8,7 +8,7 @@ import { TestServer } from './server.ts'
 const browser = new TestBrowser()
 
 async function jumpTo(page: Page, service: string): Promise<void> {
-  await page.getByRole('combobox', { name: 'Find anything' }).fill(service)
+  await page.getByRole('combobox', { name: 'Search, or query DNS' }).fill(service)
   await page.getByRole('option', { name: service }).first().waitFor()
   await page.keyboard.press('Enter')
   await page.getByRole('heading', { name: service, level: 1 }).waitFor()
@@ -24,9 +24,9 @@ test.skipIf(!HAS_CHROMIUM)(
     for (const name of ['aaa', 'bbb']) await api.register(name, '127.0.0.2', 80)
     await api.register('aaa', '127.0.0.2', 80, '&namespaceId=prod')
     await browser.visit(`${server.url}/#/services`, async (page) => {
-      const tick = page.getByRole('checkbox', { name: 'Choose aaa' })
+      const tick = page.getByRole('checkbox', { name: 'Select aaa' })
       await tick.check()
-      await page.getByRole('region', { name: '1 service chosen' }).waitFor()
+      await page.getByRole('region', { name: '1 service selected' }).waitFor()
       await page.getByRole('combobox', { name: 'Namespace' }).selectOption('prod')
       await page.getByRole('link', { name: 'bbb' }).waitFor({ state: 'detached' })
       await tick.waitFor()
@@ -59,8 +59,8 @@ test.skipIf(!HAS_CHROMIUM)(
     await new OtherUser(server.url).publish('a: 2\n')
     await browser.visit(`${server.url}/#/configs`, async (page) => {
       await page.goto(`${server.url}/#/services`)
-      await page.getByRole('checkbox', { name: 'Choose aaa' }).check()
-      await page.getByRole('button', { name: 'Switch off' }).click()
+      await page.getByRole('checkbox', { name: 'Select aaa' }).check()
+      await page.getByRole('button', { name: 'Take offline' }).click()
       await page.getByRole('dialog').waitFor()
       await page.goBack()
       await page.getByRole('dialog').waitFor({ state: 'detached' })
@@ -71,11 +71,11 @@ test.skipIf(!HAS_CHROMIUM)(
         await hasLeft.promise
         await route.continue()
       })
-      await page.getByRole('button', { name: 'Bring back version 1' }).click()
+      await page.getByRole('button', { name: 'Roll back to version 1' }).click()
       await page.goto(`${server.url}/#/services`)
       await page.getByRole('link', { name: 'aaa' }).waitFor()
       hasLeft.resolve()
-      await page.getByText('Your draft has the text of version 1 now').waitFor()
+      await page.getByText('Version 1 loaded into your draft').waitFor()
       expect(page.url()).toBe(`${server.url}/#/services`)
     })
   },
@@ -92,7 +92,7 @@ test.skipIf(!HAS_CHROMIUM)(
         await route.fulfill({ status: 403, json: { message: 'no' } })
       })
       await page.getByRole('searchbox').fill('a')
-      await page.getByText('You may not see this.').waitFor()
+      await page.getByText('Permission denied.').waitFor()
       expect(await page.getByRole('link', { name: 'aaa' }).count()).toBe(0)
     })
   },
@@ -107,11 +107,11 @@ test.skipIf(!HAS_CHROMIUM)(
       const scripts = '**/assets/*.js*'
       await page.route(scripts, async (route) => await route.abort())
       await page.goto(`${server.url}/#/configs/shop/orders.yaml`)
-      await page.getByText('The server does not answer.').waitFor()
+      await page.getByText('Cannot reach the server.').waitFor()
       await page.unroute(scripts)
       await page.route(scripts, async (route) => await route.fulfill({ status: 404 }))
-      await page.getByRole('button', { name: 'Try again' }).click()
-      await page.getByText('Cairn was updated.').waitFor()
+      await page.getByRole('button', { name: 'Retry' }).click()
+      await page.getByText('Cairn was upgraded.').waitFor()
       await page.unroute(scripts)
       await page.getByRole('button', { name: 'Reload' }).click()
       await page.getByRole('heading', { name: 'orders.yaml' }).waitFor()

@@ -23,7 +23,7 @@ test.skipIf(!HAS_CHROMIUM)(
     await browser.visit(server.url, async (page) => {
       const fact = (name: string): Promise<string> =>
         page.locator('.facts > div', { hasText: name }).innerText()
-      await page.getByText('nobody asked in the last 10 minutes').waitFor()
+      await page.getByText('no queries in the last 10 minutes').waitFor()
       expect(await page.getByRole('heading', { name: 'Members' }).count()).toBe(0)
 
       const total = { answers: 50, failed: 3, tookMs: 0.031, delayMs: 0.92 }
@@ -37,17 +37,17 @@ test.skipIf(!HAS_CHROMIUM)(
         members: [{ ...a, answersPerSecond: 6_204 }, b, c],
       }))
       await page.reload()
-      await page.getByText('Without b and c, which do not answer.').waitFor()
+      await page.getByText('Excludes unreachable members b and c.').waitFor()
       await page.getByText('All 3 members are up.').waitFor()
-      expect(await fact('Time for an answer')).toMatch(/31 µs\s+99 of 100 are faster/)
-      expect(await fact('Failed answers')).toMatch(/3\s+in the last 10 minutes/)
-      expect(await fact('A change reaches DNS in')).toMatch(/0\.9 ms/)
+      expect(await fact('Response time')).toMatch(/31 µs\s+p99/)
+      expect(await fact('Failed queries')).toMatch(/3\s+in the last 10 minutes/)
+      expect(await fact('DNS update delay')).toMatch(/0\.9 ms/)
       const rows = page.getByRole('table', { name: 'Members' }).getByRole('row')
       await rows.first().waitFor()
       const lines = (await rows.allInnerTexts()).map((row) => row.replaceAll(/\s+/g, ' ').trim())
-      expect(lines).toEqual(['c Silent', 'a leads Up 6,204 /s', 'b Up'])
+      expect(lines).toEqual(['c Unreachable', 'a leader Up 6,204 /s', 'b Up'])
       await page.getByRole('link', { name: 'Cluster', exact: true }).last().press('Enter')
-      await page.getByRole('heading', { name: 'Member c is silent' }).waitFor()
+      await page.getByRole('heading', { name: 'Member c is unreachable' }).waitFor()
       await page.getByText('6,204').waitFor()
     })
   },
@@ -60,7 +60,7 @@ test.skipIf(!HAS_CHROMIUM)(
     await new NacosApi(server.url).call('POST', '/nacos/v1/ns/service?serviceName=empty')
     const place = '#/services/DEFAULT_GROUP/empty/checks'
     await browser.visit(`${server.url}/${place}`, async (page) => {
-      await page.getByText('There is nothing to check: this service has no instances.').waitFor()
+      await page.getByText('This service has no instances to check.').waitFor()
     })
   },
 )

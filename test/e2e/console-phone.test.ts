@@ -30,7 +30,7 @@ test.skipIf(!HAS_CHROMIUM)(
         await row.locator('.weighs', { hasText: '75%' }).waitFor()
         expect([await field.count(), await field.inputValue()]).toEqual([1, '3'])
         await page.getByRole('button', { name: 'Save weights' }).click()
-        await page.getByText('New weights. DNS uses them now.').waitFor()
+        await page.getByText('Weights saved and applied to DNS.').waitFor()
         const text = await api.call('GET', '/nacos/v1/ns/instance/list?serviceName=orders')
         const { hosts } = JSON.parse(text) as { hosts: { ip: string; weight: number }[] }
         expect(hosts.find(({ ip }) => ip === '10.0.0.1')?.weight).toBe(3)
@@ -47,13 +47,13 @@ test.skipIf(!HAS_CHROMIUM)(
     await browser.visit(
       server.url,
       async (page) => {
-        const menu = page.getByRole('button', { name: 'Language, light or dark' })
+        const menu = page.getByRole('button', { name: 'Language and theme' })
         await menu.click()
-        await page.getByRole('button', { name: 'Light or dark', exact: true }).click()
+        await page.getByRole('button', { name: 'Toggle theme', exact: true }).click()
         await page.locator(':root[data-theme=dark]').waitFor()
         await menu.click()
         await page.getByRole('button', { name: '中文' }).click()
-        await page.getByRole('link', { name: '总览' }).waitFor()
+        await page.getByRole('link', { name: '概览' }).waitFor()
       },
       { ...PHONE, colorScheme: 'light' },
     )
@@ -70,13 +70,13 @@ test.skipIf(!HAS_CHROMIUM)(
       await page.clock.install()
       await page.route('**/cairn/v1/**', (route) => route.abort())
       await page.reload()
-      await page.getByText('The server does not answer.').first().waitFor()
+      await page.getByText('Cannot reach the server.').first().waitFor()
       await page.unroute('**/cairn/v1/**')
       await page.clock.runFor(POLL_MS)
       await page.getByRole('button', { name: 'Live', exact: true }).waitFor()
       await page.clock.runFor(1_000)
       await page.getByRole('link', { name: 'orders', exact: true }).waitFor()
-      expect(await page.getByText('The server does not answer.').count()).toBe(0)
+      expect(await page.getByText('Cannot reach the server.').count()).toBe(0)
     })
   },
 )

@@ -10,7 +10,7 @@ import { eventually } from './server.ts'
 const browser = new TestBrowser()
 
 async function signIn(page: Page, password: string): Promise<void> {
-  await page.getByRole('textbox', { name: 'Name' }).fill('ops')
+  await page.getByRole('textbox', { name: 'Username' }).fill('ops')
   await page.getByRole('textbox', { name: 'Password' }).fill(password)
   await page.getByRole('button', { name: 'Sign in' }).click()
   await waitUntilLive(page)

@@ -25,7 +25,7 @@ describe.skipIf(!HAS_CHROMIUM)('the console (skipped without Chromium)', () => {
       await page.getByLabel('Weight of 10.0.1.1:80').fill('3')
       await row.getByText('75%', { exact: true }).waitFor()
       await page.getByRole('button', { name: 'Save weights' }).click()
-      await page.getByText('New weights. DNS uses them now.').waitFor()
+      await page.getByText('Weights saved and applied to DNS.').waitFor()
       await eventually(() => {
         const [low = 0, high = 0] = weightsIn(server().dns, 'weighed.nacos')
         expect(high / low).toBeCloseTo(3, 1)
@@ -44,7 +44,7 @@ describe.skipIf(!HAS_CHROMIUM)('the console (skipped without Chromium)', () => {
       const other = 'serviceName=twice&ip=10.0.1.1&port=80&ephemeral=false&weight=7'
       await api.call('PUT', `/nacos/v3/admin/ns/instance/partial?${other}`)
       await page.getByRole('button', { name: 'Save weights' }).click()
-      await page.getByText('Somebody else has changed a weight.').waitFor()
+      await page.getByText('A weight has changed since you loaded this page.').waitFor()
       const text = await api.call('GET', '/nacos/v1/ns/instance/list?serviceName=twice')
       expect(JSON.parse(text)).toMatchObject({ hosts: [{ weight: 7 }] })
     })
@@ -133,16 +133,16 @@ describe.skipIf(!HAS_CHROMIUM)('the console (skipped without Chromium)', () => {
     await browser.visit(server().url, async (page) => {
       const find = async (text: string, found: string): Promise<void> => {
         await page.getByRole('heading', { level: 1 }).waitFor()
-        await page.getByRole('combobox', { name: 'Find anything' }).fill(text)
+        await page.getByRole('combobox', { name: 'Search, or query DNS' }).fill(text)
         await page.getByRole('option', { name: found }).first().waitFor()
         await page.keyboard.press('Enter')
       }
-      await find('found.nacos', 'DNS answers 10.0.1.1')
-      await page.getByText('A service has this name').waitFor()
+      await find('found.nacos', 'Resolves to 10.0.1.1')
+      await page.getByText('The name matches a service').waitFor()
       await find('orders.y', 'orders.yaml')
       await page.getByRole('heading', { name: 'orders.yaml' }).waitFor()
-      await find('fund.nacos', 'DNS has no address: see why')
-      await page.getByText('No service has this name').waitFor()
+      await find('fund.nacos', 'Does not resolve: see why')
+      await page.getByText('No service matches this name').waitFor()
     })
   })
 
@@ -184,7 +184,7 @@ test.skipIf(!HAS_CHROMIUM)(
     await cairn('access close --yes')
     await browser.visit(`${server.url}/#/services/DEFAULT_GROUP/orders`, async (page) => {
       await signIn(page, 'ops', 'wrong')
-      await page.getByText('The name or the password is wrong.').waitFor()
+      await page.getByText('Incorrect username or password.').waitFor()
       await signIn(page, 'ops', ops)
       const drain = page.getByRole('button', { name: 'Drain' }).first()
       await drain.waitFor()
@@ -194,12 +194,12 @@ test.skipIf(!HAS_CHROMIUM)(
       await drain.click()
       await signIn(page, 'reader', reader)
       await page.getByRole('button', { name: 'reader: account' }).waitFor()
-      await page.getByText('You may read this, but not change it.').waitFor()
+      await page.getByText('You have read-only access.').waitFor()
       expect(await drain.getAttribute('aria-disabled')).toBe('true')
-      expect(await drain.getAttribute('title')).toBe('You may read this, but not change it.')
+      expect(await drain.getAttribute('title')).toBe('You have read-only access.')
       await page.goto(`${server.url}/#/configs/shop/orders.yaml`)
       await page.getByRole('button', { name: 'Review' }).waitFor()
-      await page.getByText('You may read this, but not change it.').waitFor()
+      await page.getByText('You have read-only access.').waitFor()
     })
   },
 )
@@ -211,7 +211,7 @@ function weightsIn(port: number, name: string): readonly number[] {
 }
 
 async function signIn(page: Page, name: string, password: string): Promise<void> {
-  await page.getByRole('textbox', { name: 'Name' }).fill(name)
+  await page.getByRole('textbox', { name: 'Username' }).fill(name)
   await page.getByRole('textbox', { name: 'Password' }).fill(password)
   await page.getByRole('button', { name: 'Sign in' }).click()
 }

@@ -25,10 +25,10 @@ test.skipIf(!HAS_CHROMIUM)(
       // Degraded services are listed first.
       expect(await page.locator('.name').allTextContents()).toEqual(['orders', 'billing'])
       await page.getByRole('link', { name: 'orders' }).click()
-      await page.getByText('Its client or an operator says that it is unhealthy.').waitFor()
+      await page.getByText('Marked unhealthy by its client or an operator').waitFor()
       const row = page.getByRole('row', { name: '10.0.0.1:80' })
       await row.getByRole('button', { name: 'Drain' }).click()
-      await page.getByText('Safe to stop. No cache has it since').waitFor()
+      await page.getByText('Safe to stop. DNS caches expired at').waitFor()
       expect(await dns.addresses('_all.orders.nacos')).toEqual(['10.0.0.2'])
       await page.getByRole('button', { name: 'Stop draining' }).click()
       await eventually(async () => {

@@ -46,7 +46,7 @@ test.skipIf(!HAS_CHROMIUM)(
     await using server = await TestServer.start()
     await sendQueries(server)
     await browser.visit(server.url, async (page) => {
-      const most = page.getByRole('table', { name: 'Asked most' })
+      const most = page.getByRole('table', { name: 'Top queries' })
       await most.waitFor()
       expect(await most.getByRole('link').allInnerTexts()).toEqual([
         'orders.nacos',

@@ -1,7 +1,7 @@
 interface Props {
   readonly text: string
   /** CSS classes in addition to `button`, such as `small plain`. */
-  readonly look?: string
+  readonly variant?: string
   /** The accessible name, for when the text alone is not descriptive. */
   readonly label?: string
   /** If set, disables the button and is shown as its tooltip. */
@@ -9,11 +9,11 @@ interface Props {
   readonly onClick: () => unknown
 }
 
-export function Button({ text, look = '', label, disabledReason, onClick }: Props) {
+export function Button({ text, variant = '', label, disabledReason, onClick }: Props) {
   return (
     <button
       type="button"
-      class={`button ${look}`}
+      class={`button ${variant}`}
       aria-label={label}
       aria-disabled={disabledReason === undefined ? undefined : true}
       title={disabledReason}

@@ -19,7 +19,7 @@ export function ChangeFeed({
   isNamed?: boolean
   max?: number
 }) {
-  if (changes.length === 0) return <p class="inset quiet">{feedTexts().nothing}</p>
+  if (changes.length === 0) return <p class="inset quiet">{feedTexts().empty}</p>
   return (
     <ul class="feed">
       {mergePublishes(mergeInstanceChanges(changes))

@@ -4,28 +4,28 @@ import { defineTexts } from '../i18n.ts'
 type ReasonTexts = Readonly<Record<DenialReason, string>>
 
 const REASONS_EN: ReasonTexts = {
-  none: 'no login',
+  none: 'no credentials',
   wrong_password: 'wrong password',
-  invalid: 'login or key has ended',
-  expired: 'login or key has ended',
-  no_right: 'no right to this',
+  invalid: 'invalid token or key',
+  expired: 'expired token or key',
+  no_right: 'permission denied',
 }
 const REASONS_ZH: ReasonTexts = {
-  none: '未登录',
+  none: '未提供凭证',
   wrong_password: '密码错误',
-  invalid: '登录或密钥已失效',
-  expired: '登录或密钥已失效',
+  invalid: '令牌或密钥无效',
+  expired: '令牌或密钥已过期',
   no_right: '没有权限',
 }
 
 /** UI strings for the reasons why the server denies a client. */
 export const denialTexts = defineTexts(
   {
-    why: REASONS_EN,
-    heartbeats: (why: DenialReason) => `its heartbeats are refused: ${REASONS_EN[why]}`,
+    reasons: REASONS_EN,
+    heartbeats: (code: DenialReason) => `heartbeats rejected: ${REASONS_EN[code]}`,
   },
   {
-    why: REASONS_ZH,
-    heartbeats: (why) => `心跳被拒绝：${REASONS_ZH[why]}`,
+    reasons: REASONS_ZH,
+    heartbeats: (code) => `心跳被拒绝：${REASONS_ZH[code]}`,
   },
 )

@@ -5,11 +5,11 @@ type ChangeKind = ChangeJson['what']
 type Formatter = (count: number, address: string | null) => string
 
 /**
- * Returns an English formatter for texts such as `10.0.0.7:8080 joined` and `4 instances joined`.
+ * Returns an English formatter for texts such as `10.0.0.7:8080 registered` and `4 instances registered`.
  */
 function en(phrase: string, plural = phrase): Formatter {
   return (count, address) =>
-    count === 1 ? `${address ?? 'it'} ${phrase}` : `${number(count)} instances ${plural}`
+    count === 1 ? `${address ?? 'instance'} ${phrase}` : `${number(count)} instances ${plural}`
 }
 
 function zh(phrase: string): Formatter {
@@ -20,26 +20,26 @@ function zh(phrase: string): Formatter {
 /** Descriptions of instance changes, without the service name. */
 export const instanceTexts = defineTexts<Readonly<Record<ChangeKind, Formatter>>>(
   {
-    joined: en('joined'),
-    left: en('left'),
-    removed: en('was silent, and is removed', 'were silent, and are removed'),
+    joined: en('registered'),
+    left: en('deregistered'),
+    removed: en('removed after heartbeat timeout'),
     unhealthy: en('became unhealthy'),
     healthy: en('is healthy again', 'are healthy again'),
     draining: en('is draining', 'are draining'),
-    undrained: en('is answered again', 'are answered again'),
-    off: en('was switched off', 'were switched off'),
-    on: en('was switched on', 'were switched on'),
-    changed: en('changed'),
-    published: en('changed'),
-    deleted: en('was removed', 'were removed'),
+    undrained: en('is back in DNS', 'are back in DNS'),
+    off: en('taken offline'),
+    on: en('brought online'),
+    changed: en('updated'),
+    published: en('updated'),
+    deleted: en('removed'),
     up: en('is up', 'are up'),
-    silent: en('is silent', 'are silent'),
-    reverted: en('came to the end of an override'),
+    silent: en('is unreachable', 'are unreachable'),
+    reverted: en('override expired', 'had an override expire'),
   },
   {
-    joined: zh('加入'),
-    left: zh('离开'),
-    removed: zh('失联，已被移除'),
+    joined: zh('已注册'),
+    left: zh('已注销'),
+    removed: zh('心跳超时，已移除'),
     unhealthy: zh('变为不健康'),
     healthy: zh('恢复健康'),
     draining: zh('正在摘流'),
@@ -48,7 +48,7 @@ export const instanceTexts = defineTexts<Readonly<Record<ChangeKind, Formatter>>
     on: zh('已上线'),
     changed: zh('已修改'),
     published: zh('已修改'),
-    deleted: zh('被移除'),
+    deleted: zh('已移除'),
     up: zh('在线'),
     silent: zh('失联'),
     reverted: zh('覆盖设置已到期'),
@@ -58,25 +58,25 @@ export const instanceTexts = defineTexts<Readonly<Record<ChangeKind, Formatter>>
 /** Descriptions of changes to a whole service, config or member. */
 export const subjectTexts = defineTexts<Readonly<Record<ChangeKind, string>>>(
   {
-    joined: 'is new',
-    left: 'is gone',
-    removed: 'was removed',
+    joined: 'created',
+    left: 'removed',
+    removed: 'removed',
     unhealthy: 'became unhealthy',
     healthy: 'is healthy again',
     draining: 'is draining',
-    undrained: 'is answered again',
-    off: 'was switched off',
-    on: 'was switched on',
-    changed: 'changed',
-    published: 'was published',
-    deleted: 'was deleted',
+    undrained: 'is back in DNS',
+    off: 'taken offline',
+    on: 'brought online',
+    changed: 'updated',
+    published: 'published',
+    deleted: 'deleted',
     up: 'is up',
-    silent: 'is silent',
-    reverted: 'came to the end of an override',
+    silent: 'is unreachable',
+    reverted: 'override expired',
   },
   {
-    joined: '是新的',
-    left: '已离开',
+    joined: '已创建',
+    left: '已移除',
     removed: '已移除',
     unhealthy: '变为不健康',
     healthy: '恢复健康',
@@ -95,16 +95,16 @@ export const subjectTexts = defineTexts<Readonly<Record<ChangeKind, string>>>(
 
 export const feedTexts = defineTexts(
   {
-    justNow: 'Just now',
+    recent: 'Recent changes',
     all: 'All changes',
-    nothing: 'Nothing has happened since this server started.',
+    empty: 'No changes since this server started.',
     many: (count: number) => `${number(count)} changes at once`,
-    published: (count: number) => `${number(count)} configs were published`,
+    published: (count: number) => `${number(count)} configs published`,
   },
   {
-    justNow: '刚刚发生',
+    recent: '最近变更',
     all: '全部变更',
-    nothing: '服务器启动以来没有变更。',
+    empty: '服务器启动以来没有变更。',
     many: (count) => `同时发生了 ${number(count)} 项变更`,
     published: (count) => `已发布 ${number(count)} 个配置`,
   },

@@ -10,7 +10,7 @@ export type FormValues = Readonly<Record<string, string>>
 interface Props {
   readonly title: string
   /** The label of the submit button. */
-  readonly yes: string
+  readonly confirmText: string
   readonly isReady?: boolean
   readonly save: (values: FormValues) => Promise<unknown>
   /** Called after the dialog closes, so that the parent can unmount it. */
@@ -19,7 +19,7 @@ interface Props {
 }
 
 /** A modal form. If saving fails, the dialog stays open and shows the error. */
-export function FormDialog({ title, yes, isReady = true, save, onClose, children }: Props) {
+export function FormDialog({ title, confirmText, isReady = true, save, onClose, children }: Props) {
   const id = useId()
   const dialog = useRef<HTMLDialogElement>(null)
   const [errorText, setErrorText] = useState('')
@@ -53,7 +53,7 @@ export function FormDialog({ title, yes, isReady = true, save, onClose, children
         <div class="actions">
           <Button text={shellTexts().cancel} onClick={() => dialog.current?.close()} />
           <button type="submit" class="button main" disabled={isBusy || !isReady}>
-            {yes}
+            {confirmText}
           </button>
         </div>
       </form>

@@ -18,24 +18,24 @@ export function InstanceDots(counts: Pick<ServiceSummaryJson, InstanceStateCode>
   const texts = stateTexts()
   const { well, unhealthy, draining, off } = counts
   const kinds = [
-    { count: well, look: '', word: texts.well },
-    { count: unhealthy, look: 'bad', word: texts.unhealthy },
-    { count: draining, look: 'away', word: texts.draining },
-    { count: off, look: 'off', word: texts.off },
+    { count: well, variant: '', label: texts.well },
+    { count: unhealthy, variant: 'bad', label: texts.unhealthy },
+    { count: draining, variant: 'away', label: texts.draining },
+    { count: off, variant: 'off', label: texts.off },
   ].filter(({ count }) => count > 0)
   const total = totalInstances(counts)
-  const summary = kinds.map(({ count, word }) => `${number(count)} ${word}`).join(', ')
+  const summary = kinds.map(({ count, label }) => `${number(count)} ${label}`).join(', ')
   const isBar = total > DOTS_MAX
   return (
     <span class={`stones${!isBar && total > WIDE_MAX ? ' many' : ''}`} title={summary}>
       <span class="hidden">{summary}</span>
       {isBar
-        ? kinds.map(({ count, look }) => {
+        ? kinds.map(({ count, variant }) => {
             const width = Math.max(SEGMENT_PX_MIN, (count / total) * BAR_PX)
-            return <i key={look} class={`part ${look}`} style={{ width: `${width}px` }} />
+            return <i key={variant} class={`part ${variant}`} style={{ width: `${width}px` }} />
           })
-        : kinds.flatMap(({ count, look }) =>
-            Array.from({ length: count }, (_, i) => <i key={`${look}${i}`} class={look} />),
+        : kinds.flatMap(({ count, variant }) =>
+            Array.from({ length: count }, (_, i) => <i key={`${variant}${i}`} class={variant} />),
           )}
     </span>
   )

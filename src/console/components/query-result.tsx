@@ -44,7 +44,7 @@ export function QueryError({
     return (
       <p class="note">
         <span>
-          <b>{texts.mayNotSee}</b> {texts.askForRight(namespaceId.value || 'public')}
+          <b>{texts.permissionDenied}</b> {texts.requestPermission(namespaceId.value || 'public')}
         </span>
       </p>
     )
@@ -52,10 +52,10 @@ export function QueryError({
   return (
     <div class="note bad" role="alert">
       <span>
-        <b>{status === 0 ? texts.noAnswer : texts.notLoaded}</b> {message}
+        <b>{status === 0 ? texts.unreachable : texts.loadFailed}</b> {message}
       </span>
       <span class="end">
-        <Button look="small" text={texts.tryAgain} onClick={refetch} />
+        <Button variant="small" text={texts.retry} onClick={refetch} />
       </span>
     </div>
   )

@@ -4,25 +4,25 @@ import type { Me } from '../../api/administration.ts'
 interface Props<Value> {
   /** The control's accessible name. */
   readonly label: string
-  readonly look?: string
+  readonly variant?: string
   readonly all: readonly Value[]
   readonly value: string
-  readonly choose: (option: Value) => void
+  readonly onSelect: (option: Value) => void
 }
 
 /** A row of toggle buttons of which one is selected. */
 export function SegmentedControl<Value extends string>(
   props: Props<Value> & { textOf?: (option: Value) => ComponentChildren },
 ) {
-  const { label, look = '', all, value, choose, textOf = String } = props
+  const { label, variant = '', all, value, onSelect, textOf = String } = props
   return (
-    <div class={`choice ${look}`} role="group" aria-label={label}>
+    <div class={`choice ${variant}`} role="group" aria-label={label}>
       {all.map((option) => (
         <button
           key={option}
           type="button"
           aria-pressed={option === value}
-          onClick={() => choose(option)}
+          onClick={() => onSelect(option)}
         >
           {textOf(option)}
         </button>
@@ -33,14 +33,14 @@ export function SegmentedControl<Value extends string>(
 
 /** A dropdown. `none` is the label of an optional first entry with an empty value. */
 export function Select(props: Props<string> & { none?: string; disabled?: boolean }) {
-  const { label, look = '', all, value, choose, none, disabled } = props
+  const { label, variant = '', all, value, onSelect, none, disabled } = props
   return (
     <select
-      class={`button ${look}`}
+      class={`button ${variant}`}
       aria-label={label}
       value={value}
       disabled={disabled}
-      onChange={({ currentTarget }) => choose(currentTarget.value)}
+      onChange={({ currentTarget }) => onSelect(currentTarget.value)}
     >
       {none !== undefined && <option value="">{none}</option>}
       {[...new Set(all)].filter(Boolean).map((option) => (

@@ -4,7 +4,7 @@ import { defineTexts } from '../i18n.ts'
 import { Icon } from './icon.tsx'
 
 export const stateTexts = defineTexts<Readonly<Record<InstanceStateCode, string>>>(
-  { well: 'healthy', unhealthy: 'unhealthy', draining: 'draining', off: 'off' },
+  { well: 'healthy', unhealthy: 'unhealthy', draining: 'draining', off: 'offline' },
   { well: '健康', unhealthy: '不健康', draining: '摘流中', off: '已下线' },
 )
 
@@ -16,7 +16,7 @@ export function StateLabel({ state }: { state: InstanceStateCode }) {
   return (
     <StatusBadge
       icon={icon}
-      look={`capital ${ICON_CLASSES[icon]}`}
+      variant={`capital ${ICON_CLASSES[icon]}`}
       text={<span>{stateTexts()[state]}</span>}
     />
   )
@@ -26,14 +26,14 @@ interface Props {
   readonly icon: keyof typeof ICON_CLASSES
   readonly text: ComponentChildren
   /** CSS classes of the badge. Defaults to the icon's colour class. */
-  readonly look?: string | undefined
+  readonly variant?: string | undefined
   readonly role?: 'status'
 }
 
 /** Shows a status as an icon with text, never as colour alone. */
-export function StatusBadge({ icon, text, look = ICON_CLASSES[icon], role }: Props) {
+export function StatusBadge({ icon, text, variant = ICON_CLASSES[icon], role }: Props) {
   return (
-    <span class={`state ${look}`} role={role}>
+    <span class={`state ${variant}`} role={role}>
       <Icon name={icon} />
       {text}
     </span>

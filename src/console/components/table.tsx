@@ -4,7 +4,7 @@ import { updateRouteQuery } from '../shell/router.ts'
 /**
  * A table column heading: a string, a pair of string and CSS classes, or a ready-made `th` element.
  */
-type Heading = string | readonly [text: string, look: string] | VNode
+type Heading = string | readonly [text: string, variant: string] | VNode
 
 export interface TableProps {
   /** The table's accessible name. */
@@ -14,12 +14,12 @@ export interface TableProps {
 
 /** A table whose children are its rows. */
 export function DataTable({
-  look,
+  variant,
   children,
   ...top
-}: TableProps & { look?: string; children: ComponentChildren }) {
+}: TableProps & { variant?: string; children: ComponentChildren }) {
   return (
-    <table class={look}>
+    <table class={variant}>
       <TableHeader {...top} />
       <tbody>{children}</tbody>
     </table>
@@ -42,14 +42,14 @@ export function TableHeader({ caption, heads }: TableProps) {
 function renderHeading(heading: Heading) {
   if (typeof heading === 'string') return <th>{heading}</th>
   if ('type' in heading) return heading
-  const [text, look] = heading
+  const [text, variant] = heading
   // Hide only the text, so that the cell keeps its place in the layout.
-  return look === 'hidden' ? (
+  return variant === 'hidden' ? (
     <th>
-      <span class={look}>{text}</span>
+      <span class={variant}>{text}</span>
     </th>
   ) : (
-    <th class={look}>{text}</th>
+    <th class={variant}>{text}</th>
   )
 }
 
@@ -61,11 +61,11 @@ export function sortableHeading<Column extends string>(
   by: Column,
   column: Column,
   text: string,
-  look = '',
+  variant = '',
 ): VNode {
   const order = column === 'name' ? 'ascending' : 'descending'
   return (
-    <th class={look} aria-sort={by === column ? order : undefined}>
+    <th class={variant} aria-sort={by === column ? order : undefined}>
       <button type="button" onClick={() => updateRouteQuery({ sort: column })}>
         {text}
       </button>

@@ -27,7 +27,7 @@ export function TimePicker({ label }: { readonly label: string }) {
       </label>
       {at !== '' && (
         <Button
-          look="small"
+          variant="small"
           text={shellTexts().backToNow}
           onClick={() => updateRouteQuery({ at: '' })}
         />

@@ -22,7 +22,7 @@ const running = signal<Job | undefined>(undefined)
 /** The items that a bulk job completed, and the message of its first error. */
 interface BulkResult<Item> {
   readonly done: readonly Item[]
-  readonly mistake: string | undefined
+  readonly error: string | undefined
 }
 
 /** Runs an operation on many items. The job continues after navigation and can be cancelled. */
@@ -52,7 +52,7 @@ export async function runBulkJob<Item>(
   }
   await Promise.all(Array.from({ length: CONCURRENCY }, worker))
   running.value = undefined
-  return { done, mistake: firstError }
+  return { done, error: firstError }
 }
 
 export function BulkJobProgress() {

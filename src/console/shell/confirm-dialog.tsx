@@ -7,7 +7,7 @@ interface ConfirmOptions {
   readonly title: string
   readonly text: string
   /** The label of the confirm button. */
-  readonly yes: string
+  readonly confirmText: string
 }
 
 interface PendingConfirm extends ConfirmOptions {
@@ -44,7 +44,7 @@ export function ConfirmDialogHost() {
       <p>{value.text}</p>
       <div class="actions">
         <Button text={shellTexts().cancel} onClick={() => value.answer(false)} />
-        <Button look="main" text={value.yes} onClick={() => value.answer(true)} />
+        <Button variant="main" text={value.confirmText} onClick={() => value.answer(true)} />
       </div>
     </dialog>
   )

@@ -17,8 +17,8 @@ export function userErrorMessage(error: unknown): string {
   const texts = shellTexts()
   if (!(error instanceof ApiRequestError))
     return error instanceof Error ? error.message : String(error)
-  if (error.status === 0) return texts.noAnswer
-  return error.status === 403 ? texts.mayOnlyRead : `${texts.notDone} ${error.message}`
+  if (error.status === 0) return texts.unreachable
+  return error.status === 403 ? texts.readOnly : `${texts.actionFailed} ${error.message}`
 }
 
 /**
@@ -26,5 +26,5 @@ export function userErrorMessage(error: unknown): string {
  * allowed.
  */
 export function readOnlyReason(mayWrite: boolean): string | undefined {
-  return mayWrite ? undefined : shellTexts().mayOnlyRead
+  return mayWrite ? undefined : shellTexts().readOnly
 }

@@ -57,9 +57,9 @@ export function goTo(path: readonly string[], query: RouteQuery = {}): void {
  * navigate after an async operation, unless the user has already left the page.
  */
 export function deferredGoTo(): typeof goTo {
-  const { hash: here } = location
+  const { hash: startHash } = location
   return (path, query) => {
-    if (location.hash === here) goTo(path, query)
+    if (location.hash === startHash) goTo(path, query)
   }
 }
 

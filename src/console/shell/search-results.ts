@@ -46,8 +46,8 @@ export function useSearchHits(text: string): readonly SearchHit[] {
   const hits = [...answered, ...services, ...configs]
   if (hits.length > 0) return hits
   if (unanswered.length > 0) return unanswered
-  const { nothingFound, services: what } = shellTexts()
-  return [{ href: serviceSearchLink(text), icon: 'search', name: nothingFound, what }]
+  const { noMatches, services: what } = shellTexts()
+  return [{ href: serviceSearchLink(text), icon: 'search', name: noMatches, what }]
 }
 
 /**
@@ -70,8 +70,8 @@ function useDnsLookup(text: string): Record<'answered' | 'unanswered', readonly 
     isEarlier,
   } as const
   return addresses.length === 0
-    ? { answered: [], unanswered: [{ ...hit, what: texts.notAnswered }] }
-    : { answered: [{ ...hit, what: texts.answered(addresses.join(', ')) }], unanswered: [] }
+    ? { answered: [], unanswered: [{ ...hit, what: texts.notResolved }] }
+    : { answered: [{ ...hit, what: texts.resolved(addresses.join(', ')) }], unanswered: [] }
 }
 
 function useServices(text: string): readonly SearchHit[] {
@@ -88,7 +88,7 @@ function useServices(text: string): readonly SearchHit[] {
     return { href, icon: 'boxes', name, what: dns, isEarlier } as const
   })
   if (count === hits.length) return hits
-  const all = { name: texts.allFound(count), what: texts.services }
+  const all = { name: texts.allMatches(count), what: texts.services }
   return [...hits, { href: serviceSearchLink(text), icon: 'search', ...all }]
 }
 

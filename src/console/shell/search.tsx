@@ -32,9 +32,9 @@ export function SearchBox() {
       setIndex((index + step + hits.length) % hits.length)
     } else if (event.key === 'Enter' && text !== '') {
       // The typed text may be newer than the results.
-      const chosen = search === text.trim() ? hits[index] : undefined
-      const isCurrent = chosen !== undefined && chosen.isEarlier !== true
-      location.hash = isCurrent ? chosen.href : fallbackSearchLink(text.trim())
+      const selected = search === text.trim() ? hits[index] : undefined
+      const isCurrent = selected !== undefined && selected.isEarlier !== true
+      location.hash = isCurrent ? selected.href : fallbackSearchLink(text.trim())
       close()
     }
   }
@@ -51,8 +51,8 @@ export function SearchBox() {
         aria-activedescendant={isShown ? `${id}${index}` : undefined}
         autocomplete="off"
         spellcheck={false}
-        aria-label={texts.find}
-        placeholder={isPhone.value ? texts.findShort : texts.find}
+        aria-label={texts.search}
+        placeholder={isPhone.value ? texts.searchShort : texts.search}
         value={text}
         onInput={({ currentTarget }) => {
           setText(currentTarget.value)
@@ -78,7 +78,7 @@ interface ListProps {
 
 function List({ id, hits, activeIndex, onChoose }: ListProps) {
   return (
-    <ul id={id} class="find-out" role="listbox" aria-label={shellTexts().find}>
+    <ul id={id} class="find-out" role="listbox" aria-label={shellTexts().search}>
       {hits.map(({ href, icon, name, what }, i) => (
         <li
           key={href + icon}

@@ -58,12 +58,12 @@ export function Shell() {
         {texts.skip}
       </a>
       <div class="frame">
-        <Sidebar here={page} />
+        <Sidebar activePage={page} />
         <div>
           <TopBar />
           <main id="main" class={isStale ? 'old' : undefined} tabIndex={-1}>
             <Warnings />
-            {page?.isSetting === true && <SettingsTabs here={page} />}
+            {page?.isSetting === true && <SettingsTabs activePage={page} />}
             {page === undefined ? (
               <PageNotFound />
             ) : (
@@ -74,9 +74,9 @@ export function Shell() {
         </div>
         <nav class="pill-nav" aria-label={texts.pages}>
           {MAIN_PAGES.map((entry) => (
-            <PageLink key={entry.at} page={entry} isHere={entry === page} size={20} />
+            <PageLink key={entry.at} page={entry} isActive={entry === page} size={20} />
           ))}
-          <SettingsLink isHere={page?.isSetting === true} />
+          <SettingsLink isActive={page?.isSetting === true} />
         </nav>
       </div>
       <Toaster />
@@ -96,7 +96,7 @@ function focusMain(event: Event): void {
   focusPage()
 }
 
-function Sidebar({ here }: { here: ConsolePage | undefined }) {
+function Sidebar({ activePage }: { activePage: ConsolePage | undefined }) {
   const texts = shellTexts()
   const { value } = me
   return (
@@ -107,13 +107,13 @@ function Sidebar({ here }: { here: ConsolePage | undefined }) {
       </a>
       <nav class="nav" aria-label={texts.pages}>
         {MAIN_PAGES.map((page) => (
-          <PageLink key={page.at} page={page} isHere={page === here} />
+          <PageLink key={page.at} page={page} isActive={page === activePage} />
         ))}
       </nav>
       <nav class="nav" aria-label={texts.settings}>
         <p class="nav-title">{texts.settings}</p>
         {SETTINGS_PAGES.map((page) => (
-          <PageLink key={page.at} page={page} isHere={page === here} />
+          <PageLink key={page.at} page={page} isActive={page === activePage} />
         ))}
       </nav>
       {value !== undefined && (
@@ -123,7 +123,7 @@ function Sidebar({ here }: { here: ConsolePage | undefined }) {
           Cairn {value.version}
           <br />
           <button type="button" class="link" onClick={() => (isShortcutHelpOpen.value = true)}>
-            {texts.keys}
+            {texts.shortcuts}
           </button>
         </p>
       )}
@@ -131,11 +131,19 @@ function Sidebar({ here }: { here: ConsolePage | undefined }) {
   )
 }
 
-function PageLink({ page, isHere, size }: { page: ConsolePage; isHere: boolean; size?: number }) {
+function PageLink({
+  page,
+  isActive,
+  size,
+}: {
+  page: ConsolePage
+  isActive: boolean
+  size?: number
+}) {
   const space = namespace.value
   const count = size === undefined && space !== undefined ? page.count?.(space) : undefined
   return (
-    <a href={linkTo([page.at])} aria-current={isHere ? 'page' : undefined}>
+    <a href={linkTo([page.at])} aria-current={isActive ? 'page' : undefined}>
       <Icon name={page.icon} size={size ?? 16} />
       <span>{page.name()}</span>
       {count !== undefined && <span class="count">{number(count)}</span>}
@@ -147,25 +155,25 @@ function PageLink({ page, isHere, size }: { page: ConsolePage; isHere: boolean; 
  * The Settings link in the bottom bar on phones. It opens the first settings page, where tabs lead
  * to the others.
  */
-function SettingsLink({ isHere }: { isHere: boolean }) {
+function SettingsLink({ isActive }: { isActive: boolean }) {
   const [first] = SETTINGS_PAGES
   if (first === undefined) return null
   return (
-    <a href={linkTo([first.at])} aria-current={isHere ? 'page' : undefined}>
+    <a href={linkTo([first.at])} aria-current={isActive ? 'page' : undefined}>
       <Icon name="layers" size={20} />
       <span>{shellTexts().settings}</span>
     </a>
   )
 }
 
-function SettingsTabs({ here }: { here: ConsolePage }) {
+function SettingsTabs({ activePage }: { activePage: ConsolePage }) {
   return (
     <nav class="tabs only-narrow" aria-label={shellTexts().settings}>
       {SETTINGS_PAGES.map((entry) => (
         <a
           key={entry.at}
           href={linkTo([entry.at])}
-          aria-current={entry === here ? 'page' : undefined}
+          aria-current={entry === activePage ? 'page' : undefined}
         >
           {entry.name()}
         </a>
@@ -199,12 +207,12 @@ function Warnings() {
         <p class="note warn above">
           <Icon name="warn" />
           <span>
-            {texts.isOpen} {texts.closeIn}{' '}
+            {texts.authDisabled} {texts.enableAuthIn}{' '}
             <a class="link" href={linkTo(['people'])}>
-              {texts.people}
+              {texts.accessControl}
             </a>
             <span class="narrow">
-              {texts.orWith} <code>{cliCommand('cairn access close')}</code>
+              {texts.orRun} <code>{cliCommand('cairn auth enable')}</code>
             </span>
           </span>
         </p>

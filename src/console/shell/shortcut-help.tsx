@@ -30,16 +30,16 @@ export function ShortcutHelp() {
   }, [isOpen])
   if (!isOpen) return null
   const keys = [
-    [['/'], texts.keyFind],
+    [['/'], texts.keySearch],
     [['j', 'k'], texts.keyRows],
-    [['x'], texts.keyChoose],
+    [['x'], texts.keySelect],
     [['u'], texts.undo],
     ...PAGES.map(({ key, name }) => [['g', key], name()] as const),
     [['Esc'], texts.keyLeave],
   ] as const
   return (
     <dialog ref={dialog} aria-labelledby="keys" onClose={close}>
-      <h2 id="keys">{texts.keys}</h2>
+      <h2 id="keys">{texts.shortcuts}</h2>
       <dl class="keys">
         {keys.map(([names, label]) => (
           <div key={names.join('')}>
@@ -58,7 +58,7 @@ export function ShortcutHelp() {
           checked={areShortcutsEnabled.value}
           onChange={({ currentTarget }) => setShortcutsEnabled(currentTarget.checked)}
         />
-        {texts.keysOn}
+        {texts.enableShortcuts}
       </label>
       <div class="actions">
         <Button text={texts.close} onClick={close} />

@@ -56,7 +56,7 @@ function LanguageToggle() {
 function AppearanceMenu() {
   if (!isPhone.value) return null
   return (
-    <Menu label={shellTexts().looks}>
+    <Menu label={shellTexts().appearance}>
       <AppearanceButtons />
     </Menu>
   )
@@ -66,7 +66,7 @@ function AppearanceButtons() {
   return (
     <>
       <LanguageToggle />
-      <Button look="small plain" text={shellTexts().theme} onClick={toggleTheme} />
+      <Button variant="small plain" text={shellTexts().theme} onClick={toggleTheme} />
     </>
   )
 }
@@ -79,10 +79,10 @@ function AccountMenu({ name }: { name: string }) {
     <>
       <Menu label={shellTexts().account(name)} letter={name.slice(0, 1).toUpperCase()}>
         <p>{name}</p>
-        <Button look="small plain" text={texts.change} onClick={() => setChanging(true)} />
+        <Button variant="small plain" text={texts.change} onClick={() => setChanging(true)} />
         {isPhone.value && <AppearanceButtons />}
         <Button
-          look="small plain"
+          variant="small plain"
           text={texts.signOut}
           onClick={() => toastOnError(endSession())}
         />
@@ -127,7 +127,7 @@ function LiveIndicator() {
   const now = liveness.value
   const text =
     now.state === 'lost'
-      ? texts.notLiveSince(shortTime(now.since.toISOString(), true))
+      ? texts.disconnectedSince(shortTime(now.since.toISOString(), true))
       : texts[now.state]
   return (
     <button

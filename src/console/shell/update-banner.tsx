@@ -9,7 +9,7 @@ export function UpdateBanner() {
     <p class="note warn above" role="status">
       <Icon name="warn" />
       <span>{texts.updated}</span>
-      <Button look="small" text={texts.reload} onClick={() => location.reload()} />
+      <Button variant="small" text={texts.reload} onClick={() => location.reload()} />
     </p>
   )
 }

@@ -45,7 +45,11 @@ export function ChangesPage() {
               {at === '' && changes.length === INITIAL_LIMIT && limit === INITIAL_LIMIT && (
                 <p class="foot">
                   {texts.onlyLast(INITIAL_LIMIT)}
-                  <Button look="small" text={texts.lookBack} onClick={() => setLimit(FULL_LIMIT)} />
+                  <Button
+                    variant="small"
+                    text={texts.loadOlder}
+                    onClick={() => setLimit(FULL_LIMIT)}
+                  />
                 </p>
               )}
             </>
@@ -62,12 +66,12 @@ function Filters() {
   return (
     <div class="filters">
       <Filter label={texts.name} hint={texts.name} />
-      <Filter name="who" label={texts.who} hint={texts.whoHint} />
+      <Filter name="who" label={texts.changedBy} hint={texts.changedByHint} />
       <SegmentedControl
-        label={texts.what}
+        label={texts.change}
         all={SUBJECTS}
         value={what}
-        choose={(subject) => updateRouteQuery({ what: subject })}
+        onSelect={(subject) => updateRouteQuery({ what: subject })}
         textOf={(subject) => texts.subjects[subject]}
       />
       <TimePicker label={texts.upTo} />
@@ -79,25 +83,25 @@ function ChangeList({ changes }: ChangesResponse) {
   const texts = changesTexts()
   const { query } = currentRoute.value
   const what = query.get('what') ?? ''
-  const who = (query.get('who') ?? '').toLowerCase()
+  const author = (query.get('who') ?? '').toLowerCase()
   const search = (query.get('search') ?? '').toLowerCase()
   const rows = useMemo(() => {
     const matching = changes.filter(
       ({ subject, name, by }) =>
         (what === '' || subject === what) &&
         name.toLowerCase().includes(search) &&
-        (by ?? '').toLowerCase().includes(who),
+        (by ?? '').toLowerCase().includes(author),
     )
     return mergeInstanceChanges(matching)
-  }, [changes, what, who, search])
+  }, [changes, what, author, search])
   if (rows.length === 0) {
-    const nothing = selectedTime() === '' ? texts.nothing : texts.nothingThen
-    return <p class="empty-page">{changes.length === 0 ? nothing : texts.nothingFits}</p>
+    const emptyText = selectedTime() === '' ? texts.empty : texts.emptyBefore
+    return <p class="empty-page">{changes.length === 0 ? emptyText : texts.noMatches}</p>
   }
   return (
     <VirtualTable
       caption={texts.title}
-      heads={[texts.when, texts.what, texts.who]}
+      heads={[texts.time, texts.change, texts.changedBy]}
       items={rows}
       keyOf={keyOf}
       row={(change) => (

@@ -40,7 +40,7 @@ export function BackupPanel() {
       <QueryResult query={query}>
         {({ count, folder, dailyAt }) => (
           <p class="foot">
-            {count > 0 && texts.where(count, folder)} {dailyAt === null && texts.none}
+            {count > 0 && texts.location(count, folder)} {dailyAt === null && texts.none}
           </p>
         )}
       </QueryResult>

@@ -89,17 +89,17 @@ function headlineOf({ leader, isFull, members }: ClusterResponse): string {
   if (leader === null) return texts.noMajority
   if (isFull) return texts.isFull
   const unreachable = members.filter((member) => memberStateOf(member) === 'silent')
-  if (unreachable.length > 0) return texts.silent(unreachable.map(memberLabel))
+  if (unreachable.length > 0) return texts.unreachable(unreachable.map(memberLabel))
   const degraded = members.filter((member) => memberStateOf(member) !== 'up')
-  if (degraded.length > 0) return texts.troubled(degraded.map(memberLabel))
+  if (degraded.length > 0) return texts.degraded(degraded.map(memberLabel))
   const partitioned = members.find((member) => deadPeersOf(member).length > 0)
   if (partitioned !== undefined)
-    return texts.doesNotHear(memberLabel(partitioned), deadPeersOf(partitioned))
+    return texts.noContact(memberLabel(partitioned), deadPeersOf(partitioned))
   for (const warning of ['disk', 'certificate'] as const) {
     const affected = members.filter((member) => memberWarningOf(member) === warning)
-    if (affected.length > 0) return texts.worries[warning](affected.map(memberLabel))
+    if (affected.length > 0) return texts.warnings[warning](affected.map(memberLabel))
   }
-  return texts.allAgree(members.length)
+  return texts.allHealthy(members.length)
 }
 
 function describeStoppable(members: readonly MemberJson[]): string {
@@ -122,12 +122,12 @@ function RecoveryAlert({ leader, isFull, members }: ClusterResponse) {
       <Icon name="bad" size={18} />
       {leader === null ? (
         <span>
-          <b>{texts.start(unreachable)}</b> {texts.nothingLost} {texts.lostForGood}{' '}
+          <b>{texts.start(unreachable)}</b> {texts.noDataLost} {texts.ifUnrecoverable}{' '}
           <Copyable text="cairn cluster rescue" isShown />
         </span>
       ) : (
         <span>
-          <b>{texts.makeRoom}</b> {texts.howToMakeRoom}
+          <b>{texts.freeSpace}</b> {texts.freeSpaceHelp}
         </span>
       )}
     </div>

@@ -22,19 +22,19 @@ const CHINESE = { seconds: '秒', minutes: '分钟', hours: '小时' }
 
 export const connectivityTexts = defineTexts(
   {
-    title: 'Who hears whom',
+    title: 'Connectivity between members',
     member: 'Member',
-    last: 'Last heard',
+    last: 'Last contact',
     ago: (ms: number) => `${formatElapsed(ms, ENGLISH)} ago`,
-    silent: (ms: number) => `not for ${formatElapsed(ms, ENGLISH)}`,
-    unknown: 'does not say',
+    noContact: (ms: number) => `no contact for ${formatElapsed(ms, ENGLISH)}`,
+    unknown: 'not reported',
   },
   {
-    title: '节点互通',
+    title: '节点连通性',
     member: '节点',
-    last: '上次收到消息',
+    last: '最近通信',
     ago: (ms) => `${formatElapsed(ms, CHINESE)}前`,
-    silent: (ms) => `${formatElapsed(ms, CHINESE)}没有消息`,
-    unknown: '未知',
+    noContact: (ms) => `已 ${formatElapsed(ms, CHINESE)}无通信`,
+    unknown: '未上报',
   },
 )

@@ -16,7 +16,7 @@ export function ConnectivityPanel({ members }: { members: readonly MemberJson[] 
   const texts = connectivityTexts()
   return (
     <Panel title={texts.title}>
-      <DataTable look="hearings" caption={texts.title} heads={[texts.member, texts.last]}>
+      <DataTable variant="hearings" caption={texts.title} heads={[texts.member, texts.last]}>
         {sortByConnectivity(members).map((member) => (
           <tr key={memberLabel(member)}>
             <td>{memberLabel(member)}</td>
@@ -38,7 +38,7 @@ export function ConnectivityPanel({ members }: { members: readonly MemberJson[] 
 
 function PeerStatus({ name, state, silentMs }: PeerLivenessJson) {
   const texts = connectivityTexts()
-  const time = state === 'alive' ? texts.ago(silentMs) : texts.silent(silentMs)
+  const time = state === 'alive' ? texts.ago(silentMs) : texts.noContact(silentMs)
   return (
     <StatusBadge
       icon={ICONS[state]}

@@ -38,17 +38,17 @@ function MemberDetails(member: MemberJson) {
   const warning = memberWarningOf(member)
   return (
     <dl>
-      {address !== '' && <Detail name={texts.address} value={address} look="mono" />}
+      {address !== '' && <Detail name={texts.address} value={address} variant="mono" />}
       {answersPerSecond !== null && (
         <Detail
-          name={texts.answers}
+          name={texts.queryRate}
           value={number(answersPerSecond, answersPerSecond < 10 ? 1 : 0)}
         />
       )}
       {services !== null && instances !== null && (
-        <Detail name={texts.looksAfter} value={texts.owned(services, instances)} />
+        <Detail name={texts.responsibleFor} value={texts.owned(services, instances)} />
       )}
-      {lag !== null && <Detail name={texts.behind} value={texts.changes(lag)} />}
+      {lag !== null && <Detail name={texts.lag} value={texts.changes(lag)} />}
       {diskBytes !== null && <Detail name={texts.data} value={formatByteSize(diskBytes)} />}
       {freeBytes !== null && (
         <Detail
@@ -74,15 +74,15 @@ function MemberDetails(member: MemberJson) {
 interface DetailProps {
   readonly name: string
   readonly value: ComponentChildren
-  readonly look?: string
+  readonly variant?: string
   readonly isWarning?: boolean
 }
 
-function Detail({ name, value, look, isWarning = false }: DetailProps) {
+function Detail({ name, value, variant, isWarning = false }: DetailProps) {
   return (
     <>
       <dt>{name}</dt>
-      <dd class={look}>{isWarning ? <StatusBadge icon="warn" text={value} /> : value}</dd>
+      <dd class={variant}>{isWarning ? <StatusBadge icon="warn" text={value} /> : value}</dd>
     </>
   )
 }

@@ -23,12 +23,12 @@ export function MemberEvents() {
     ({ subject }) => subject === 'member',
   )
   return (
-    <Panel title={texts.happened} link={[feedTexts().all, linkTo(['changes'], { what: 'member' })]}>
+    <Panel title={texts.events} link={[feedTexts().all, linkTo(['changes'], { what: 'member' })]}>
       <QueryResult query={query}>
         {({ changes }) => {
           const events = changes.filter(({ subject }) => subject === 'member')
           return events.length === 0 ? (
-            <p class="inset quiet">{texts.nothingHappened}</p>
+            <p class="inset quiet">{texts.noEvents}</p>
           ) : (
             <ChangeFeed changes={events} isNamed max={LISTED_MAX} />
           )

@@ -9,6 +9,6 @@ const ICONS = { up: 'well', starting: 'away', half: 'warn', silent: 'bad' } as c
 export function MemberStatusBadge({ member }: { member: MemberJson }) {
   const texts = clusterTexts()
   const state = memberStateOf(member)
-  const text = state === 'half' ? texts.half(member.server === 'UP') : texts.states[state]
+  const text = state === 'half' ? texts.partlyDown(member.server === 'UP') : texts.states[state]
   return <StatusBadge icon={ICONS[state]} text={text} />
 }

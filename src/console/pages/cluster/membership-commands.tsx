@@ -15,7 +15,7 @@ export function MembershipCommands() {
     [texts.renew, 'cairn cluster renew'],
   ] as const
   return (
-    <Panel title={texts.changeMembers} end={texts.where}>
+    <Panel title={texts.changeMembers} end={texts.runOn}>
       <DataTable caption={texts.changeMembers}>
         {rows.map(([label, command]) => (
           <tr key={command}>

@@ -21,15 +21,15 @@ export function StandaloneView({ members }: Pick<ClusterResponse, 'members'>) {
     <>
       <div class="head">
         <div>
-          <h1>{texts.alone}</h1>
-          <p>{texts.aloneMeans}</p>
+          <h1>{texts.standalone}</h1>
+          <p>{texts.standaloneNote}</p>
         </div>
       </div>
       <div class="stack">
         {members.map((member) => (
           <ClusterMemberCard key={member.name} member={member} />
         ))}
-        <Panel title={texts.make}>
+        <Panel title={texts.createCluster}>
           <ol class="steps">
             {steps.map(([label, command]) => (
               <li key={command}>

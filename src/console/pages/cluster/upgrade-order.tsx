@@ -23,7 +23,7 @@ export function UpgradeOrder({ members }: ClusterResponse) {
                 </td>
                 <td>{texts.member(memberLabel(member))}</td>
                 <td class="quiet">
-                  {previous === undefined ? texts.safeNow : texts.when(memberLabel(previous))}
+                  {previous === undefined ? texts.safeNow : texts.after(memberLabel(previous))}
                 </td>
                 <td class="num">
                   <Copyable

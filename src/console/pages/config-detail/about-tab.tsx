@@ -56,7 +56,7 @@ export function AboutTab({ editor }: { editor: ConfigEditor }) {
       </dl>
       {published !== null && mayWriteConfigs.value && (
         <div class="foot">
-          <Button look="small" text={texts.remove} onClick={remove} />
+          <Button variant="small" text={texts.remove} onClick={remove} />
         </div>
       )}
     </section>

@@ -37,11 +37,11 @@ export function BetaReleaseButton({ editor }: { editor: ConfigEditor }) {
   }
   return (
     <>
-      <Button text={texts.tryIt} onClick={() => dialog.current?.showModal()} />
-      <dialog ref={dialog} aria-labelledby="trial">
+      <Button text={texts.beta} onClick={() => dialog.current?.showModal()} />
+      <dialog ref={dialog} aria-labelledby="beta">
         <form onSubmit={(event) => void submit(event)}>
-          <h2 id="trial">{texts.trialTitle}</h2>
-          <p>{texts.trialText}</p>
+          <h2 id="beta">{texts.betaTitle}</h2>
+          <p>{texts.betaText}</p>
           {suggestions.length > 0 && (
             <ul class="offered">
               {suggestions.slice(0, SUGGESTIONS_MAX).map((ip) => (
@@ -68,7 +68,7 @@ export function BetaReleaseButton({ editor }: { editor: ConfigEditor }) {
           <div class="actions">
             <Button text={shellTexts().cancel} onClick={() => dialog.current?.close()} />
             <button type="submit" class="button main">
-              {texts.begin}
+              {texts.startBeta}
             </button>
           </div>
         </form>
@@ -96,7 +96,7 @@ async function publishBeta(editor: ConfigEditor, addresses: readonly string[]): 
     setConfig(await apiGet<ConfigResponse>(CONFIG_API, { ...configId }))
   }
   if (!(await toastOnError(start()))) return false
-  toast(configTexts().trialBegun(addresses.length))
+  toast(configTexts().betaStarted(addresses.length))
   return true
 }
 
@@ -110,7 +110,7 @@ export function BetaBanner({ editor }: { editor: ConfigEditor }) {
     const ending = endBetaRelease(configId).then(async () => {
       setConfig(await apiGet<ConfigResponse>(CONFIG_API, { ...configId }))
     })
-    if (await toastOnError(ending)) toast(texts.trialEnded)
+    if (await toastOnError(ending)) toast(texts.betaStopped)
   }
   const promote = (): void => {
     const { content, type, message, encryptedDataKey } = trial
@@ -120,11 +120,11 @@ export function BetaBanner({ editor }: { editor: ConfigEditor }) {
   return (
     <div class="note warn above">
       <Icon name="clock" />
-      <span>{texts.trialRuns(texts.version(trial.number), trial.addresses.join(', '))}</span>
+      <span>{texts.betaActive(texts.version(trial.number), trial.addresses.join(', '))}</span>
       {mayWriteConfigs.value && (
         <span class="end">
-          <Button look="small" text={texts.endTrial} onClick={() => end()} />
-          <Button look="small" text={texts.toAll} onClick={promote} />
+          <Button variant="small" text={texts.stopBeta} onClick={() => end()} />
+          <Button variant="small" text={texts.toAll} onClick={promote} />
         </span>
       )}
     </div>

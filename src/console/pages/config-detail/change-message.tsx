@@ -11,11 +11,11 @@ export function ChangeMessageField({
   const texts = configTexts()
   return (
     <label class="reasoned">
-      {texts.why}
+      {texts.changeNote}
       <input
         class="why"
         maxLength={512}
-        placeholder={texts.whyHint}
+        placeholder={texts.changeNoteHint}
         value={value}
         onInput={({ currentTarget }) => write(currentTarget.value)}
       />

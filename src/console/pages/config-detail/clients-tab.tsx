@@ -19,7 +19,7 @@ export function ConfigClientsTab({ editor }: { editor: ConfigEditor }) {
     <section class="panel">
       <QueryResult query={editor.clients}>
         {({ clients, isWhole }) => {
-          const missing = isWhole ? null : <p class="note warn within">{texts.notWhole}</p>
+          const missing = isWhole ? null : <p class="note warn within">{texts.incomplete}</p>
           if (clients.length === 0) {
             return missing ?? <p class="empty-page">{texts.noClients}</p>
           }
@@ -33,18 +33,18 @@ export function ConfigClientsTab({ editor }: { editor: ConfigEditor }) {
               <header>
                 <StatusBadge
                   icon={current === clients.length ? 'well' : 'clock'}
-                  text={texts.haveIt(current, clients.length)}
+                  text={texts.upToDate(current, clients.length)}
                   role="status"
                 />
               </header>
               {missing}
               <VirtualTable
-                caption={texts.whoHas}
+                caption={texts.listenerVersions}
                 heads={[
                   texts.client,
                   texts.versionOf,
-                  [texts.program, 'narrow'],
-                  [texts.askedAt, 'narrow'],
+                  [texts.application, 'narrow'],
+                  [texts.lastPoll, 'narrow'],
                 ]}
                 items={sorted}
                 keyOf={({ address, program, md5 }) => `${address} ${program ?? ''} ${md5}`}

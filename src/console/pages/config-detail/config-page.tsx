@@ -36,15 +36,18 @@ const TAB_COMPONENTS = {
 export function ConfigPage({ path }: { path: readonly string[] }) {
   const [groupName = '', dataId = '', tabName = ''] = path
   const nsId = namespaceId.value
-  const which = useMemo(() => ({ namespaceId: nsId, groupName, dataId }), [nsId, groupName, dataId])
+  const configId = useMemo(
+    () => ({ namespaceId: nsId, groupName, dataId }),
+    [nsId, groupName, dataId],
+  )
   const tab = TABS.find((name) => name === tabName) ?? ''
-  return <ConfigView key={JSON.stringify(which)} which={which} tab={tab} />
+  return <ConfigView key={JSON.stringify(configId)} configId={configId} tab={tab} />
 }
 
-function ConfigView({ which, tab }: { which: ConfigIdParams; tab: Tab }) {
-  const { query, editor } = useConfigEditor(which)
+function ConfigView({ configId, tab }: { configId: ConfigIdParams; tab: Tab }) {
+  const { query, editor } = useConfigEditor(configId)
   const texts = configTexts()
-  const { groupName, dataId } = which
+  const { groupName, dataId } = configId
   const Body = TAB_COMPONENTS[tab]
   const isEditing = tab === '' || tab === 'review'
   return (
@@ -56,12 +59,12 @@ function ConfigView({ which, tab }: { which: ConfigIdParams; tab: Tab }) {
       >
         {editor !== undefined && <Actions editor={editor} tab={tab} />}
       </PageHeader>
-      <Tabs which={which} tab={tab} editor={editor} />
+      <Tabs configId={configId} tab={tab} editor={editor} />
       <QueryResult query={query}>
         {() =>
           editor !== undefined && (
             <>
-              {!mayWriteConfigs.value && <p class="note above">{shellTexts().mayOnlyRead}</p>}
+              {!mayWriteConfigs.value && <p class="note above">{shellTexts().readOnly}</p>}
               <BetaBanner editor={editor} />
               <RemoteChangeBanner editor={editor} />
               {isEditing && editor.conflict !== undefined ? (
@@ -84,7 +87,7 @@ function summaryOf({ config: { published }, versions, clients }: ConfigEditor): 
   const count = clients.value?.clients.length
   return [
     texts.published(version, published.by, formatPublishTime(published.at)),
-    count === undefined ? '' : texts.listen(count),
+    count === undefined ? '' : texts.listeners(count),
   ].join(' ')
 }
 
@@ -92,23 +95,23 @@ function summaryOf({ config: { published }, versions, clients }: ConfigEditor): 
 function RemoteChangeBanner({ editor: { remoteChange } }: { editor: ConfigEditor }) {
   const texts = configTexts()
   if (remoteChange === undefined) return null
-  const who = remoteChange.by ?? texts.somebody
+  const author = remoteChange.by ?? texts.anotherUser
   return (
     <p class="note warn above" role="status">
       <Icon name="warn" />
       {remoteChange.kind === 'deleted'
         ? texts.wasDeleted
-        : texts.merged(who, texts.version(remoteChange.number).toLowerCase())}
+        : texts.merged(author, texts.version(remoteChange.number).toLowerCase())}
     </p>
   )
 }
 
 function Tabs({
-  which,
+  configId,
   tab,
   editor,
 }: {
-  which: ConfigIdParams
+  configId: ConfigIdParams
   tab: Tab
   editor: ConfigEditor | undefined
 }) {
@@ -122,11 +125,11 @@ function Tabs({
           history: number(editor.versions.length),
         }
   return (
-    <nav class="tabs" aria-label={which.dataId}>
+    <nav class="tabs" aria-label={configId.dataId}>
       {TABS.map((name) => (
         <a
           key={name}
-          href={linkTo(['configs', which.groupName, which.dataId, name].filter(Boolean))}
+          href={linkTo(['configs', configId.groupName, configId.dataId, name].filter(Boolean))}
           aria-current={name === tab ? 'page' : undefined}
         >
           {texts.tabs[name]}
@@ -162,13 +165,15 @@ function Actions({ editor, tab }: { editor: ConfigEditor; tab: Tab }) {
     toast(texts.discarded, () => setDraft(draft))
   }
   const reason =
-    conflict === undefined ? disabledReason(mayWrite, changes, isReview && isEmpty) : texts.choose
+    conflict === undefined
+      ? disabledReason(mayWrite, changes, isReview && isEmpty)
+      : texts.resolveConflicts
   return (
     <div class="actions">
       {isReview && draft !== undefined && (
         <ChangeMessageField value={draft.message} write={(message) => write({ message })} />
       )}
-      {draft !== undefined && <Button look="plain" text={texts.discard} onClick={discard} />}
+      {draft !== undefined && <Button variant="plain" text={texts.discard} onClick={discard} />}
       {isReady && isReview && !isEmpty && <BetaReleaseButton editor={editor} />}
       <button
         key={tab}
@@ -203,7 +208,7 @@ async function confirmAndPublish(editor: ConfigEditor, onStart: () => void): Pro
 
 function disabledReason(mayWrite: boolean, changes: number, isEmpty: boolean): string | undefined {
   const texts = configTexts()
-  if (!mayWrite) return shellTexts().mayOnlyRead
+  if (!mayWrite) return shellTexts().readOnly
   if (changes === 0) return texts.nothingToReview
   return isEmpty ? texts.isEmpty : undefined
 }
@@ -212,7 +217,7 @@ function disabledReason(mayWrite: boolean, changes: number, isEmpty: boolean): s
  * Installs the keyboard shortcuts of the config page. Ctrl+Enter calls `advance`, which opens the
  * Review tab or, on that tab, publishes. The `e` key opens the editor.
  */
-function useShortcuts(advance: () => Promise<void>, which: ConfigIdParams): void {
+function useShortcuts(advance: () => Promise<void>, configId: ConfigIdParams): void {
   // Rebind before the next keystroke, so that a just-typed change message is included.
   useLayoutEffect(() => {
     const onKeyDown = (event: KeyboardEvent): void => {
@@ -225,7 +230,7 @@ function useShortcuts(advance: () => Promise<void>, which: ConfigIdParams): void
       if (key !== 'e' || isControl || altKey || isTyping(target)) return
       event.preventDefault()
       isEditorFocusRequested.value = true
-      goTo(['configs', which.groupName, which.dataId])
+      goTo(['configs', configId.groupName, configId.dataId])
     }
     addEventListener('keydown', onKeyDown)
     return () => removeEventListener('keydown', onKeyDown)

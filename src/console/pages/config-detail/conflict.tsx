@@ -19,7 +19,7 @@ export function ConflictResolver({
   const { config, draft, now, setDraft } = editor
   const [choiceMap, setChoiceMap] = useState<ReadonlyMap<number, Choice>>(new Map())
   const conflicts = parts.flatMap((part, i) => ('same' in part ? [] : [i]))
-  const who = config.published?.by ?? texts.somebody
+  const author = config.published?.by ?? texts.anotherUser
   const version = texts.version(now.number).toLowerCase()
   const isSameKey = draft === undefined || hasSameKey(draft, now)
   const choices = isSameKey ? CHOICES : CHOICES.filter((choice) => choice !== 'both')
@@ -34,17 +34,17 @@ export function ConflictResolver({
     <section class="panel conflict" aria-labelledby="conflict">
       <header>
         <div>
-          <h2 id="conflict">{texts.conflict(who, version)}</h2>
-          <p>{texts.choose}</p>
+          <h2 id="conflict">{texts.conflict(author, version)}</h2>
+          <p>{texts.resolveConflicts}</p>
         </div>
       </header>
       {conflicts.map((i, at) => {
         const part = parts[i]
         if (part === undefined || 'same' in part) return null
-        const names = { mine: texts.yours, theirs: texts.theirs(who), both: texts.both }
+        const names = { mine: texts.yours, theirs: texts.theirs(author), both: texts.both }
         return (
           <fieldset key={i}>
-            <legend>{texts.place(at + 1, conflicts.length)}</legend>
+            <legend>{texts.conflictNumber(at + 1, conflicts.length)}</legend>
             {choices.map((choice) => (
               <label key={choice} class={choiceMap.get(i) === choice ? 'chosen' : ''}>
                 <span>
@@ -69,7 +69,7 @@ export function ConflictResolver({
           disabled={choiceMap.size < conflicts.length}
           onClick={apply}
         >
-          {texts.useThese}
+          {texts.resolve}
         </button>
       </div>
     </section>
@@ -77,7 +77,7 @@ export function ConflictResolver({
 }
 
 function Lines({ lines }: { lines: readonly string[] }) {
-  if (lines.length === 0) return <span class="faint">{configTexts().nothingThere}</span>
+  if (lines.length === 0) return <span class="faint">{configTexts().empty}</span>
   return <pre class="mono">{lines.join('\n')}</pre>
 }
 

@@ -29,27 +29,27 @@ export function useDiffLayout(): readonly [DiffLayout, (next: DiffLayout) => voi
   const [layout, setLayout] = useState<DiffLayout>(() =>
     readLocalStorage('layout') === 'one' ? 'one' : 'two',
   )
-  const choose = (next: DiffLayout): void => {
+  const onSelect = (next: DiffLayout): void => {
     writeLocalStorage('layout', next)
     setLayout(next)
   }
-  return [isPhone.value ? 'one' : layout, choose]
+  return [isPhone.value ? 'one' : layout, onSelect]
 }
 
 export function LayoutToggle({
   layout,
-  choose,
+  onSelect,
 }: {
   layout: DiffLayout
-  choose: (to: DiffLayout) => void
+  onSelect: (to: DiffLayout) => void
 }) {
   const texts = configTexts()
   return (
     <div class="choice end narrow" role="group" aria-label={texts.layout}>
-      <button type="button" aria-pressed={layout === 'two'} onClick={() => choose('two')}>
+      <button type="button" aria-pressed={layout === 'two'} onClick={() => onSelect('two')}>
         {texts.sideBySide}
       </button>
-      <button type="button" aria-pressed={layout === 'one'} onClick={() => choose('one')}>
+      <button type="button" aria-pressed={layout === 'one'} onClick={() => onSelect('one')}>
         {texts.oneColumn}
       </button>
     </div>
@@ -102,9 +102,9 @@ export function DiffView({ layout, ...sides }: DiffProps & { layout: DiffLayout 
       {hidden > 0 && !isExpanded && (
         <div class="foot">
           <span>
-            {texts.same(hidden)}{' '}
+            {texts.unchangedLines(hidden)}{' '}
             <button type="button" class="link" onClick={() => setExpanded(true)}>
-              {texts.showThem}
+              {texts.showAll}
             </button>
           </span>
         </div>
@@ -145,9 +145,9 @@ function Column({
     <>
       {rows.map((row, i) => {
         const at = row[side]
-        const look = at === undefined ? 'gap' : row.kind === 'same' ? '' : SIDE_CLASSES[side]
+        const variant = at === undefined ? 'gap' : row.kind === 'same' ? '' : SIDE_CLASSES[side]
         return (
-          <p key={i} class={isAfterGap(rows, i) ? `${look} cut` : look}>
+          <p key={i} class={isAfterGap(rows, i) ? `${variant} cut` : variant}>
             <i>{at === undefined ? '' : at + 1}</i>
             <Line
               pieces={at === undefined ? [] : (lines[at] ?? [])}
@@ -213,13 +213,13 @@ function Line({ pieces, marks, as: Mark, sign = '' }: LineProps) {
   return (
     <span>
       {sign}
-      {splitAtMarks(pieces, marks).map(({ text, look, isMarked }, i) =>
+      {splitAtMarks(pieces, marks).map(({ text, variant, isMarked }, i) =>
         isMarked ? (
-          <Mark key={i} class={look}>
+          <Mark key={i} class={variant}>
             {text}
           </Mark>
         ) : (
-          <span key={i} class={look}>
+          <span key={i} class={variant}>
             {text}
           </span>
         ),
@@ -238,7 +238,7 @@ function splitAtMarks(
 ): readonly (HighlightToken & { readonly isMarked: boolean })[] {
   const edges = marks.flatMap(({ from, to }) => [from, to])
   let at = 0
-  return pieces.flatMap(({ text, look }) => {
+  return pieces.flatMap(({ text, variant }) => {
     const start = at
     at += text.length
     const inside = edges.filter((edge) => edge > start && edge < at)
@@ -246,7 +246,7 @@ function splitAtMarks(
     return cuts.slice(1).map((end, i) => {
       const from = cuts[i] ?? start
       const isMarked = marks.some((mark) => mark.from <= from && end <= mark.to)
-      return { text: text.slice(from - start, end - start), look, isMarked }
+      return { text: text.slice(from - start, end - start), variant, isMarked }
     })
   })
 }

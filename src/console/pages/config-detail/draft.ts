@@ -91,16 +91,16 @@ export interface DraftState {
   readonly draft: ConfigDraft | undefined
   readonly setDraft: (next: ConfigDraft | undefined) => void
   /** False if browser storage is full, so the draft is lost when the window closes. */
-  readonly isKept: boolean
+  readonly isSaved: boolean
 }
 
 /** Stores the draft of one config in browser storage, shared by all windows. */
 export function useDraft({ namespaceId, groupName, dataId }: ConfigIdParams): DraftState {
   const name = `draft.${namespaceId}/${groupName}/${dataId}`
-  const [state, setState] = useState(() => ({ draft: loadDraft(name), isKept: true }))
+  const [state, setState] = useState(() => ({ draft: loadDraft(name), isSaved: true }))
   useEffect(() => {
     const onStorage = ({ key }: StorageEvent): void => {
-      if (key?.endsWith(name) === true) setState({ draft: loadDraft(name), isKept: true })
+      if (key?.endsWith(name) === true) setState({ draft: loadDraft(name), isSaved: true })
     }
     addEventListener('storage', onStorage)
     return () => removeEventListener('storage', onStorage)
@@ -108,7 +108,7 @@ export function useDraft({ namespaceId, groupName, dataId }: ConfigIdParams): Dr
   const put = (next: ConfigDraft | undefined): void => {
     const text = next && JSON.stringify(next)
     writeLocalStorage(name, text)
-    setState({ draft: next, isKept: readLocalStorage(name) === text })
+    setState({ draft: next, isSaved: readLocalStorage(name) === text })
   }
   return { ...state, setDraft: put }
 }

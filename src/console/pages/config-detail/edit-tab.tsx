@@ -13,7 +13,7 @@ const NONE = [] as const
 /** The tab with the full-height config editor. */
 export function EditTab({ editor }: { editor: ConfigEditor }) {
   const texts = configTexts()
-  const { configId, now, draft, write, isKept } = editor
+  const { configId, now, draft, write, isSaved } = editor
   const { content, type } = draft ?? now
   const check = useSyntaxCheck(configId.dataId, type, content)
   // Show no errors for empty content.
@@ -23,20 +23,22 @@ export function EditTab({ editor }: { editor: ConfigEditor }) {
       <header>
         <Select
           label={texts.type}
-          look="small"
+          variant="small"
           all={[...EDITOR_TYPES, type]}
           value={type}
           disabled={!mayWriteConfigs.value}
-          choose={(next) => write({ type: next })}
+          onSelect={(next) => write({ type: next })}
         />
         <SyntaxStatus result={check} type={type} content={content} />
-        <span class="end narrow">{draft === undefined ? texts.leave : isKept && texts.isKept}</span>
+        <span class="end narrow">
+          {draft === undefined ? texts.leave : isSaved && texts.draftSaved}
+        </span>
       </header>
-      {!isKept && <p class="note warn">{texts.isNotKept}</p>}
+      {!isSaved && <p class="note warn">{texts.draftNotSaved}</p>}
       <Editor
         content={content}
         type={type}
-        label={texts.text}
+        label={texts.content}
         isReadOnly={!mayWriteConfigs.value}
         errors={errors}
         onEdit={(text) => write({ content: text })}

@@ -42,10 +42,10 @@ function Versions({ editor }: { editor: ConfigEditor }) {
   const picks = [texts.from, texts.to].map((text) => [text, 'narrow pick'] as const)
   const last = (
     <th class="num">
-      <span class="hidden">{texts.bringBackShort}</span>
+      <span class="hidden">{texts.rollBack}</span>
       {readable > 1 && (
         <Button
-          look="small narrow"
+          variant="small narrow"
           text={texts.compareTwo}
           onClick={() => updateRouteQuery({ from: `${from}`, to: `${to}`, view: '' })}
         />
@@ -59,9 +59,9 @@ function Versions({ editor }: { editor: ConfigEditor }) {
         heads={[
           ...(readable > 1 ? picks : []),
           texts.versionOf,
-          texts.who,
-          texts.when,
-          [texts.why, 'narrow'],
+          texts.author,
+          texts.time,
+          [texts.changeNote, 'narrow'],
           last,
         ]}
         items={versions}
@@ -70,8 +70,8 @@ function Versions({ editor }: { editor: ConfigEditor }) {
           <tr>
             {readable > 1 && (
               <>
-                <VersionRadio name="from" version={version} chosen={from} />
-                <VersionRadio name="to" version={version} chosen={to} />
+                <VersionRadio name="from" version={version} selected={from} />
+                <VersionRadio name="to" version={version} selected={to} />
               </>
             )}
             <VersionCells version={version} editor={editor} />
@@ -81,7 +81,7 @@ function Versions({ editor }: { editor: ConfigEditor }) {
       {otherNamespaces.value.length > 0 && (
         <div class="foot">
           <a href={linkTo(['configs', 'compare'], { config: `${groupName}/${dataId}` })}>
-            {texts.compareSpaces}
+            {texts.compareNamespaces}
           </a>
         </div>
       )}
@@ -92,11 +92,11 @@ function Versions({ editor }: { editor: ConfigEditor }) {
 function VersionRadio({
   name,
   version: { number, what },
-  chosen,
+  selected,
 }: {
   name: 'from' | 'to'
   version: ConfigVersion
-  chosen: number
+  selected: number
 }) {
   const texts = configTexts()
   return (
@@ -105,7 +105,7 @@ function VersionRadio({
         <input
           type="radio"
           name={name}
-          checked={number === chosen}
+          checked={number === selected}
           aria-label={`${texts[name]}: ${texts.version(number)}`}
           onChange={() => updateRouteQuery({ [name]: String(number), view: 'list' })}
         />
@@ -126,7 +126,7 @@ function VersionCells({ version, editor }: { version: ConfigVersion; editor: Con
         {what === 'deleted' && <span class="tag bad after">{texts.deleted}</span>}
         {of !== 'all' && (
           <span class="tag warn after">
-            {of === 'trial' ? texts.onTrial : texts.forTag(of.replace('tag:', ''))}
+            {of === 'trial' ? texts.betaTag : texts.forTag(of.replace('tag:', ''))}
           </span>
         )}
       </td>
@@ -138,9 +138,9 @@ function VersionCells({ version, editor }: { version: ConfigVersion; editor: Con
       <td class="num nowrap">
         {what === 'published' && !isCurrent && mayWriteConfigs.value && (
           <Button
-            look="small plain"
-            text={texts.bringBackShort}
-            label={texts.bringBack(number)}
+            variant="small plain"
+            text={texts.rollBack}
+            label={texts.rollBackTo(number)}
             onClick={() => restoreAsDraft(editor, number)}
           />
         )}
@@ -157,7 +157,7 @@ async function restoreAsDraft(editor: ConfigEditor, number: number): Promise<voi
   const load = async (): Promise<void> => {
     const old = await apiGet<ConfigText>(`${CONFIG_API}/version`, { ...configId, number })
     const { content, type, encryptedDataKey } = old
-    setDraft({ base: now, content, type, encryptedDataKey, message: texts.broughtBack(number) })
+    setDraft({ base: now, content, type, encryptedDataKey, message: texts.rollbackNote(number) })
   }
   if (!(await toastOnError(load()))) return
   navigate(['configs', configId.groupName, configId.dataId, 'review'])
@@ -190,8 +190,8 @@ function VersionComparison({
         </a>
         {mayWriteConfigs.value && (
           <Button
-            look="small"
-            text={texts.bringBack(number)}
+            variant="small"
+            text={texts.rollBackTo(number)}
             onClick={() => restoreAsDraft(editor, number)}
           />
         )}

@@ -26,9 +26,9 @@ export function mergeThreeWay(base: string, mine: string, theirs: string): reado
     const from = Math.min(...group.map(({ change }) => change.fromA))
     const to = Math.max(...group.map(({ change }) => change.toA))
     parts.push({ same: lines.slice(at, from) })
-    const mineHere = sideOf(my, group, true, from, to)
-    const theirsHere = sideOf(their, group, false, from, to)
-    parts.push(sectionOf(mineHere, theirsHere))
+    const mySide = sideOf(my, group, true, from, to)
+    const theirSide = sideOf(their, group, false, from, to)
+    parts.push(sectionOf(mySide, theirSide))
     at = to
   }
   parts.push({ same: lines.slice(at) })

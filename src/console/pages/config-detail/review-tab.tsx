@@ -18,7 +18,7 @@ export function ReviewTab({ editor }: { editor: ConfigEditor }) {
   const { configId, now, draft, versions, config } = editor
   const { content, type } = draft ?? now
   const check = useSyntaxCheck(configId.dataId, type, content)
-  const [layout, choose] = useDiffLayout()
+  const [layout, onSelect] = useDiffLayout()
   const comparison = useMemo(() => diffTexts(now.content, content), [now.content, content])
   const { added, removed, changed } = comparison
   const isUnchanged = draft === undefined || comparison.changes === 0
@@ -29,7 +29,7 @@ export function ReviewTab({ editor }: { editor: ConfigEditor }) {
         <header>
           <SyntaxStatus result={check} type={type} content={content} />
           <span class="faint narrow">{texts.counts(added, removed, changed)}</span>
-          <LayoutToggle layout={layout} choose={choose} />
+          <LayoutToggle layout={layout} onSelect={onSelect} />
         </header>
         {check?.mistakes.map(({ line, message }) => (
           <p key={line} class="note bad within">
@@ -51,7 +51,7 @@ export function ReviewTab({ editor }: { editor: ConfigEditor }) {
             comparison={comparison}
             layout={layout}
             titles={[
-              { title: texts.publishedNow, note: now.md5 === '' ? texts.nothingThere : version },
+              { title: texts.publishedNow, note: now.md5 === '' ? texts.empty : version },
               { title: texts.yourDraft, note: texts.savedHere },
             ]}
           />

@@ -22,7 +22,7 @@ export function ReviewSidebar({ editor }: { editor: ConfigEditor }) {
   const current = formalVersionOf(versions, now.md5)
   return (
     <div class="stack">
-      <Panel title={texts.whoHas}>
+      <Panel title={texts.listenerVersions}>
         <VersionDistribution editor={editor} />
       </Panel>
       {versions.length > 0 && (
@@ -116,13 +116,13 @@ function VersionDistribution({ editor }: { editor: ConfigEditor }) {
   return (
     <>
       <div class="inset">
-        <div class="bar" role="img" aria-label={texts.haveIt(current, all.length)}>
+        <div class="bar" role="img" aria-label={texts.upToDate(current, all.length)}>
           {sorted.map(([md5, count]) => (
             <i key={md5} class={isLatest(md5) ? '' : 'warn'} style={{ '--n': count }} />
           ))}
         </div>
       </div>
-      <DataTable caption={texts.whoHas}>
+      <DataTable caption={texts.listenerVersions}>
         {sorted.map(([md5, count]) => (
           <tr key={md5}>
             <td>
@@ -144,7 +144,7 @@ function VersionDistribution({ editor }: { editor: ConfigEditor }) {
 
 export function versionName(md5: string, { versions }: Pick<ConfigEditor, 'versions'>): string {
   const texts = configTexts()
-  if (md5 === '') return texts.nothing
+  if (md5 === '') return texts.noVersion
   const number = versionNumberOf(md5, versions)
   return number === null ? texts.another : texts.version(number)
 }

@@ -39,19 +39,19 @@ export function typeFromFileName(name: string): string {
 /** A span of a line with its syntax-highlighting CSS classes. */
 export interface HighlightToken {
   readonly text: string
-  readonly look: string
+  readonly variant: string
 }
 
 /** Splits a text into lines of syntax-highlighted tokens. */
 export function highlightLines(text: string, type: string): readonly (readonly HighlightToken[])[] {
   const language = languageOf(type)
-  if (language === undefined) return text.split('\n').map((line) => [{ text: line, look: '' }])
+  if (language === undefined) return text.split('\n').map((line) => [{ text: line, variant: '' }])
   const lines: HighlightToken[][] = [[]]
   highlightCode(
     text,
     language.parser.parse(text),
     classHighlighter,
-    (piece, look) => lines.at(-1)?.push({ text: piece, look }),
+    (piece, variant) => lines.at(-1)?.push({ text: piece, variant }),
     () => lines.push([]),
   )
   return lines

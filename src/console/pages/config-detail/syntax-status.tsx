@@ -22,7 +22,9 @@ export function SyntaxStatus({
   const texts = configTexts()
   if (content.trim() === '') return null
   if (result !== undefined && result.mistakes.length > 0) {
-    return <StatusBadge icon="bad" text={texts.mistakes(result.mistakes.length)} role="status" />
+    return (
+      <StatusBadge icon="bad" text={texts.syntaxErrors(result.mistakes.length)} role="status" />
+    )
   }
   const name = NAMES[type]
   if (result?.isChecked !== true || name === undefined) return null

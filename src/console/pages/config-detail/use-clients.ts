@@ -26,10 +26,14 @@ interface ClientsState {
 
 /** Tracks which config version each client has, polling faster after a publish. */
 export function useConfigClients(
-  which: ConfigIdParams,
+  configId: ConfigIdParams,
   isRelevant: (change: ChangeJson) => boolean,
 ): QueryState<ConfigClientsResponse> {
-  const query = useQuery<ConfigClientsResponse>(`${CONFIG_API}/clients`, { ...which }, isRelevant)
+  const query = useQuery<ConfigClientsResponse>(
+    `${CONFIG_API}/clients`,
+    { ...configId },
+    isRelevant,
+  )
   const [state, setState] = useState<ClientsState>()
   const { value, refetch } = query
   useEffect(() => {

@@ -45,9 +45,9 @@ export async function confirmSyntax(
   if (first === undefined) return true
   const texts = configTexts()
   return confirmDialog({
-    title: texts.withMistakes(mistakes.length),
+    title: texts.confirmErrors(mistakes.length),
     text: texts.line(first.line, first.message),
-    yes: texts.publishAnyway,
+    confirmText: texts.publishAnyway,
   })
 }
 

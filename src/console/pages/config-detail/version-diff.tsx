@@ -19,7 +19,7 @@ export function VersionDiff({
   type: string
 }) {
   const texts = configTexts()
-  const [layout, choose] = useDiffLayout()
+  const [layout, onSelect] = useDiffLayout()
   const comparison = useMemo(
     () => diffTexts(before.content, after.content),
     [before.content, after.content],
@@ -32,10 +32,10 @@ export function VersionDiff({
           {before.title} → {after.title}
         </h2>
         <span class="faint">{texts.counts(added, removed, changed)}</span>
-        <LayoutToggle layout={layout} choose={choose} />
+        <LayoutToggle layout={layout} onSelect={onSelect} />
       </header>
       {comparison.changes === 0 ? (
-        <p class="empty-page">{texts.sameText}</p>
+        <p class="empty-page">{texts.identical}</p>
       ) : (
         <DiffView
           before={before.content}

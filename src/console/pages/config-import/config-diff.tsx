@@ -28,12 +28,12 @@ interface Sides {
 export function ConfigDiff({
   name,
   source,
-  again,
+  refetch,
   children,
 }: {
   name: string
   source: ImportSource
-  again: unknown
+  refetch: unknown
   children: ComponentChildren
 }) {
   const texts = importTexts()
@@ -48,7 +48,7 @@ export function ConfigDiff({
     return () => {
       isCancelled = true
     }
-  }, [name, source, again])
+  }, [name, source, refetch])
   const { path, query } = currentRoute.value
   const all = linkTo(path, { ...Object.fromEntries(query), config: '' })
   const [groupName = '', dataId = ''] = name.split('/')
@@ -56,7 +56,7 @@ export function ConfigDiff({
     <>
       <div class="actions above">
         <a class="button small" href={all}>
-          {texts.allOfThem}
+          {texts.allDifferences}
         </a>
         <a class="button small plain" href={linkTo(['configs', groupName, dataId])}>
           {texts.open(dataId)}
@@ -69,7 +69,7 @@ export function ConfigDiff({
         </p>
       )}
       {typeof sides === 'object' && sides.hasOtherKey && (
-        <p class="note above">{texts.encryptedWhy}</p>
+        <p class="note above">{texts.encryptedNote}</p>
       )}
       {typeof sides === 'object' && <VersionDiff {...sides} />}
     </>
@@ -99,7 +99,7 @@ function titled(
   published: { readonly content: string; readonly number: number | null } | null,
 ): TitledText {
   const texts = configTexts()
-  if (published === null) return { title, note: texts.nothingThere, content: '' }
+  if (published === null) return { title, note: texts.empty, content: '' }
   const { content, number } = published
   return { title, note: number === null ? '' : texts.version(number).toLowerCase(), content }
 }

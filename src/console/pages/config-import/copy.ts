@@ -58,13 +58,14 @@ interface CopyRecord {
 
 /**
  * Copies configs into a namespace. Returns error messages by config key; successful copies are not
- * rolled back.
+ * rolled back. `doneText` builds the toast from a count such as `3 configs`.
  */
 export async function copyConfigs(
   namespaceId: string,
   source: Pick<ImportSource, 'read'>,
   steps: readonly CopyOperation[],
   message: string,
+  doneText: (configs: string) => string,
 ): Promise<ReadonlyMap<string, string>> {
   const texts = importTexts()
   const copied: CopyRecord[] = []
@@ -79,7 +80,7 @@ export async function copyConfigs(
   }
   await runInBatches(steps, copyOne)
   toast(
-    texts.copied(copied.length, steps.length),
+    doneText(texts.count(copied.length, steps.length)),
     copied.length === 0 ? undefined : () => void undo(copied),
   )
   return failed
@@ -118,7 +119,7 @@ async function undo(copied: readonly CopyRecord[]): Promise<void> {
   const texts = importTexts()
   const undoing = async (): Promise<void> => {
     const isComplete = await runInBatches(copied, ({ configId, before, md5 }) =>
-      revertConfig(configId, before, md5, texts.undid),
+      revertConfig(configId, before, md5, texts.undoNote),
     )
     if (isComplete) toast(texts.isUndone)
   }

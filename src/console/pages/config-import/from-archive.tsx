@@ -52,7 +52,7 @@ export function FromArchive() {
       <>
         <ImportHeader title={texts.import} />
         <section class="panel empty-page">
-          {texts.whichFile}
+          {texts.fileHint}
           <FileField />
         </section>
       </>
@@ -66,8 +66,8 @@ export function FromArchive() {
       </ImportFlow>
       {skipped.length > 0 && (
         <details class="panel left-out">
-          <summary>{texts.leftOut(skipped.length)}</summary>
-          <p class="quiet">{texts.leftOutWhy}</p>
+          <summary>{texts.skipped(skipped.length)}</summary>
+          <p class="quiet">{texts.skippedReason}</p>
           <ul class="mono">
             {skipped.map((name) => (
               <li key={name}>{name}</li>

@@ -41,7 +41,7 @@ function NamespaceComparison({ id, name, mayWriteConfigs }: Me['namespaces'][num
     if (sourceQuery.value === undefined) return undefined
     const { count, configs: offers } = sourceQuery.value
     const only = isSelectionOnly ? selected : undefined
-    const other = { id, mayWrite: mayWriteConfigs, href, again: sourceQuery.refetch }
+    const other = { id, mayWrite: mayWriteConfigs, href, refetch: sourceQuery.refetch }
     return {
       name,
       isArchive: false,

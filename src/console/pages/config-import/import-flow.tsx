@@ -64,11 +64,11 @@ export function ImportFlow({ title, source, children }: Props) {
   const to = namespaceName.value
   const copy = async (message: string): Promise<void> => {
     const reason = message || labels.from(source.name)
-    setFailed(await copyConfigs(namespaceId.value, source, selected, reason))
+    setFailed(await copyConfigs(namespaceId.value, source, selected, reason, labels.done))
     localQuery.refetch()
   }
   const hasSelection = selected.length > 0
-  const label = configKey === null ? labels.them(selected.length, to) : labels.it(to)
+  const label = configKey === null ? labels.multiple(selected.length, to) : labels.single(to)
   const openStep = plan.steps.find(({ key }) => key === configKey)
   const targets = [
     ...reverseTargets(source, openStep),
@@ -89,7 +89,7 @@ export function ImportFlow({ title, source, children }: Props) {
       </ImportHeader>
       <Progress />
       {hasCipherConfigs(source) && <p class="note warn above">{texts.cipherWarning}</p>}
-      {isTruncated && <p class="note warn above">{texts.notAll}</p>}
+      {isTruncated && <p class="note warn above">{texts.truncated}</p>}
       {configKey === null ? (
         <section class="panel">
           <div class="filters">
@@ -103,7 +103,7 @@ export function ImportFlow({ title, source, children }: Props) {
       ) : (
         <QueryResult query={localQuery}>
           {() => (
-            <ConfigDiff key={configKey} name={configKey} source={source} again={configs}>
+            <ConfigDiff key={configKey} name={configKey} source={source} refetch={configs}>
               {children}
             </ConfigDiff>
           )}
@@ -136,7 +136,7 @@ function reverseTargets(
   step: ImportStep | undefined,
 ): readonly Target[] {
   if (other === undefined || step?.local === undefined) return []
-  const { id, mayWrite, again } = other
+  const { id, mayWrite, refetch } = other
   const { copying } = importTexts()
   const copy = async (message: string): Promise<void> => {
     const reason = message || copying.from(namespaceName.value)
@@ -145,11 +145,12 @@ function reverseTargets(
       { read: namespaceReader(namespaceId.value) },
       [reverseStep(step)],
       reason,
+      copying.done,
     )
     for (const error of failed.values()) toast(error)
-    again()
+    refetch()
   }
-  return [{ label: copying.it(name), mayWrite, copy }]
+  return [{ label: copying.single(name), mayWrite, copy }]
 }
 
 /**
@@ -171,9 +172,9 @@ function SelectionNotice({ only }: ImportSource) {
   if (only === undefined) return null
   return (
     <>
-      <span class="quiet">{texts.onlyChosen(only.size)}</span>
+      <span class="quiet">{texts.onlySelected(only.size)}</span>
       <button type="button" class="link" onClick={() => updateRouteQuery({ chosen: '' })}>
-        {texts.allOfThem}
+        {texts.allDifferences}
       </button>
     </>
   )
@@ -181,8 +182,8 @@ function SelectionNotice({ only }: ImportSource) {
 
 function countsOf(steps: readonly ImportStep[]): readonly [number, number, number] {
   const added = steps.filter(({ local }) => local === undefined).length
-  const onlyHere = steps.filter(({ offer }) => offer === undefined).length
-  return [added, steps.length - added - onlyHere, onlyHere]
+  const localOnlyCount = steps.filter(({ offer }) => offer === undefined).length
+  return [added, steps.length - added - localOnlyCount, localOnlyCount]
 }
 
 export function ImportHeader(props: ComponentProps<typeof PageHeader>) {
@@ -240,7 +241,7 @@ function Progress() {
       <progress value={value.done} max={value.all} aria-label={texts.progress} />
       <span>{texts.doneOf(value.done, value.all)}</span>
       <span class="end">
-        <Button look="small" text={texts.stop} onClick={stopCopying} />
+        <Button variant="small" text={texts.stop} onClick={stopCopying} />
       </span>
     </div>
   )

@@ -41,7 +41,7 @@ interface SourceNamespace {
   /** The link to the same comparison from the source namespace's side. */
   readonly href: string
   /** Reloads the source namespace's configs after they have changed. */
-  readonly again: () => void
+  readonly refetch: () => void
 }
 
 /** A config that differs between this namespace and the import source. */

@@ -29,26 +29,26 @@ export function ImportSteps({ plan, source, failed, choice }: Props) {
   const { isTicked, tick } = choice
   const texts = importTexts()
   const { steps } = plan
-  if (steps.length === 0) return <p class="empty-page">{texts.nothingDiffers}</p>
+  if (steps.length === 0) return <p class="empty-page">{texts.noDifferences}</p>
   const offered = steps.filter(({ offer }) => offer !== undefined)
   const hasEncrypted = steps.some((step) => step.offer && step.local && isEncryptedStep(step))
   return (
     <>
-      {hasEncrypted && <p class="note">{texts.encryptedWhy}</p>}
+      {hasEncrypted && <p class="note">{texts.encryptedNote}</p>}
       <VirtualTable
         caption={texts.caption}
         heads={[
           <th class="pick">
             <input
               type="checkbox"
-              aria-label={configsTexts().chooseAll}
+              aria-label={configsTexts().selectAll}
               checked={offered.length > 0 && offered.every(isTicked)}
               disabled={offered.length === 0}
               onChange={({ currentTarget }) => tick(offered, currentTarget.checked)}
             />
           </th>,
           configsTexts().config,
-          texts.here,
+          texts.local,
           [source.name, 'narrow'],
         ]}
         items={steps}
@@ -82,7 +82,7 @@ function Row({
         {offer !== undefined && (
           <input
             type="checkbox"
-            aria-label={configsTexts().choose(name)}
+            aria-label={configsTexts().select(name)}
             checked={isTicked}
             onChange={({ currentTarget }) => tick([step], currentTarget.checked)}
           />
@@ -100,10 +100,10 @@ function Row({
             {local === undefined && <span class="tag good">{texts.isNew}</span>}
             {local !== undefined && offer !== undefined && (
               <span class="tag warn">
-                {isEncryptedStep(step) ? texts.isEncrypted : texts.isOther}
+                {isEncryptedStep(step) ? texts.isEncrypted : texts.isDifferent}
               </span>
             )}
-            {offer === undefined && <span class="tag">{texts.isOnlyHere}</span>}{' '}
+            {offer === undefined && <span class="tag">{texts.isLocalOnly}</span>}{' '}
             {local !== undefined && <LastChange {...local} />}
           </>
         ) : (

@@ -5,60 +5,62 @@ export const importTexts = defineTexts(
     compare: 'Compare with another namespace',
     import: 'Import configs',
     with: 'With',
-    into: (name: string) => `Copy to ${name}…`,
-    noOther: 'There is no other namespace whose configs you may read.',
-    whichFile: 'An archive of “Export” or of Nacos. You see what is in it before it is imported.',
-    file: 'Choose an archive…',
-    leftOut: (count: number) => `${plural(count, 'entry is', 'entries are')} left out`,
-    leftOutWhy: 'A config is a file in a folder, called GROUP/NAME, and is not empty.',
+    into: (name: string) => `Clone to ${name}…`,
+    noOther: 'You have no read permission for configs in any other namespace.',
+    fileHint:
+      'Select a ZIP file exported from Cairn or Nacos. You can preview it before importing.',
+    file: 'Select ZIP file…',
+    skipped: (count: number) => `${plural(count, 'file', 'files')} skipped`,
+    skippedReason: 'Each config must be a non-empty file with the path GROUP/DATA_ID.',
     cipherWarning:
       'This archive has cipher- configs but no data keys, and Nacos exports such configs as ' +
       'plain text. To keep them encrypted, copy them with “cairn import nacos --url URL”.',
-    summary: ([added, other, onlyHere]: readonly [number, number, number], same: number) =>
+    summary: ([added, other, localOnly]: readonly [number, number, number], same: number) =>
       [
         [added, 'new'],
         [other, 'different'],
-        [onlyHere, 'only here'],
-        [same, 'the same'],
+        [localOnly, 'only in this namespace'],
+        [same, 'identical'],
       ]
         .filter(([count]) => Number(count) > 0)
         .map(([count, word]) => `${number(Number(count))} ${word}`)
         .join(', '),
-    nothingDiffers: 'Nothing differs.',
-    caption: 'What differs',
-    here: 'Here',
+    noDifferences: 'No differences.',
+    caption: 'Differences',
+    local: 'This namespace',
     isNew: 'new',
-    isOther: 'different',
+    isDifferent: 'different',
     isEncrypted: 'encrypted',
-    encryptedWhy:
-      'Encrypted texts look different as soon as their keys differ, even if they say the same.',
-    isOnlyHere: 'only here',
-    onlyChosen: (count: number) => `Only the ${number(count)} chosen`,
+    encryptedNote:
+      'Configs encrypted with different keys appear different even if their plain text is identical.',
+    isLocalOnly: 'only in this namespace',
+    onlySelected: (count: number) => `Showing ${number(count)} selected`,
     copying: {
-      it: (to: string) => `Copy it to ${to}`,
-      them: (count: number, to: string) => `Copy ${plural(count, 'config', 'configs')} to ${to}`,
-      from: (name: string) => `copied from ${name}`,
+      single: (to: string) => `Clone to ${to}`,
+      multiple: (count: number, to: string) =>
+        `Clone ${plural(count, 'config', 'configs')} to ${to}`,
+      from: (name: string) => `Cloned from ${name}`,
+      done: (configs: string) => `Cloned ${configs}`,
     },
     importing: {
-      it: (to: string) => `Import it into ${to}`,
-      them: (count: number, to: string) =>
+      single: (to: string) => `Import into ${to}`,
+      multiple: (count: number, to: string) =>
         `Import ${plural(count, 'config', 'configs')} into ${to}`,
-      from: (name: string) => `imported from ${name}`,
+      from: (name: string) => `Imported from ${name}`,
+      done: (configs: string) => `Imported ${configs}`,
     },
     replaces: (count: number) =>
-      ['', 'One replaces what is here.'][count] ?? `${number(count)} replace what is here.`,
-    notAll: 'Only the first 10,000 configs of each side are compared.',
-    copied: (count: number, all: number) =>
-      count === all
-        ? `${plural(count, 'config is', 'configs are')} here now`
-        : `${number(count)} of ${plural(all, 'config', 'configs')} are here now`,
-    hasChanged: 'Somebody has changed it just now. Look at it again.',
-    undid: 'undone',
-    isUndone: 'All is as it was before',
-    progress: 'Copying',
+      count === 0 ? '' : `Overwrites ${plural(count, 'existing config', 'existing configs')}.`,
+    truncated: 'Only the first 10,000 configs on each side are compared.',
+    count: (count: number, all: number) =>
+      `${count === all ? '' : `${number(count)} of `}${plural(all, 'config', 'configs')}`,
+    hasChanged: 'This config has changed since the comparison. Review it again.',
+    undoNote: 'Undo clone or import',
+    isUndone: 'Changes undone',
+    progress: 'Progress',
     doneOf: (done: number, all: number) => `${number(done)} of ${plural(all, 'config', 'configs')}`,
     stop: 'Stop',
-    allOfThem: 'All that differs',
+    allDifferences: 'All differences',
     open: (name: string) => `Open ${name}`,
   },
   {
@@ -67,54 +69,53 @@ export const importTexts = defineTexts(
     with: '对比',
     into: (name) => `克隆到 ${name}…`,
     noOther: '没有其他可以读取配置的命名空间。',
-    whichFile: '可使用此处或 Nacos 导出的压缩包。导入前会先显示其中的内容。',
-    file: '选择压缩包…',
-    leftOut: (count) => `${number(count)} 个文件未导入`,
-    leftOutWhy: '配置文件必须位于以分组命名的文件夹中（GROUP/NAME），且不能为空。',
+    fileHint: '请选择从 Cairn 或 Nacos 导出的 ZIP 文件，导入前可以预览。',
+    file: '上传文件…',
+    skipped: (count) => `已跳过 ${number(count)} 个文件`,
+    skippedReason: '配置文件的路径必须是 GROUP/DATA_ID，且内容不能为空。',
     cipherWarning:
       '此压缩包含有 cipher- 配置，但没有数据密钥，且 Nacos 会以明文导出这类配置。如需保持加密，请使用“cairn import nacos --url URL”复制。',
-    summary: ([added, other, onlyHere], same) =>
+    summary: ([added, other, localOnly], same) =>
       [
         [added, '新增'],
         [other, '不同'],
-        [onlyHere, '仅在此处'],
+        [localOnly, '仅当前命名空间'],
         [same, '相同'],
       ]
         .filter(([count]) => Number(count) > 0)
         .map(([count, word]) => `${word} ${number(Number(count))} 个`)
         .join('，'),
-    nothingDiffers: '没有差异。',
+    noDifferences: '没有差异。',
     caption: '差异',
-    here: '此处',
+    local: '当前命名空间',
     isNew: '新增',
-    isOther: '不同',
+    isDifferent: '不同',
     isEncrypted: '已加密',
-    encryptedWhy: '加密配置的密钥不同时，密文就不同，明文可能相同。',
-    isOnlyHere: '仅在此处',
-    onlyChosen: (count) => `仅所选 ${number(count)} 个`,
+    encryptedNote: '加密配置的密钥不同时，密文就不同，明文可能相同。',
+    isLocalOnly: '仅当前命名空间',
+    onlySelected: (count) => `仅所选 ${number(count)} 个`,
     copying: {
-      it: (to) => `克隆到 ${to}`,
-      them: (count, to) => `克隆 ${number(count)} 个配置到 ${to}`,
+      single: (to) => `克隆到 ${to}`,
+      multiple: (count, to) => `克隆 ${number(count)} 个配置到 ${to}`,
       from: (name) => `克隆自 ${name}`,
+      done: (configs) => `已克隆 ${configs}`,
     },
     importing: {
-      it: (to) => `导入到 ${to}`,
-      them: (count, to) => `导入 ${number(count)} 个配置到 ${to}`,
+      single: (to) => `导入到 ${to}`,
+      multiple: (count, to) => `导入 ${number(count)} 个配置到 ${to}`,
       from: (name) => `导入自 ${name}`,
+      done: (configs) => `已导入 ${configs}`,
     },
-    replaces: (count) => (count === 0 ? '' : `将替换此处 ${number(count)} 个配置。`),
-    notAll: '每一侧只对比前 10,000 个配置。',
-    copied: (count, all) =>
-      count === all
-        ? `${number(count)} 个配置已完成`
-        : `已完成 ${number(count)} 个，共 ${number(all)} 个配置`,
-    hasChanged: '刚刚有人修改了它，请重新查看。',
-    undid: '已撤销',
-    isUndone: '已恢复原状',
-    progress: '克隆进度',
+    replaces: (count) => (count === 0 ? '' : `将覆盖 ${number(count)} 个已有配置。`),
+    truncated: '每一侧只对比前 10,000 个配置。',
+    count: (count, all) => `${count === all ? '' : `${number(count)} / `}${number(all)} 个配置`,
+    hasChanged: '此配置在对比之后已被修改，请重新查看。',
+    undoNote: '撤销克隆或导入',
+    isUndone: '已撤销',
+    progress: '进度',
     doneOf: (done, all) => `${number(done)} / ${number(all)} 个配置`,
     stop: '停止',
-    allOfThem: '全部差异',
+    allDifferences: '全部差异',
     open: (name) => `打开 ${name}`,
   },
 )

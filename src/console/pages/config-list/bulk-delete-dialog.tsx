@@ -42,7 +42,7 @@ export function BulkDeleteDialog({
   return (
     <FormDialog
       title={texts.removeTitle(texts.count(rows.length))}
-      yes={texts.remove}
+      confirmText={texts.remove}
       isReady={typed.trim() === String(rows.length)}
       save={remove}
       onClose={onClose}

@@ -62,7 +62,7 @@ export function ConfigsPage() {
       <section class="panel">
         <Filters groups={groups} />
         <QueryResult query={result}>
-          {(list) => <ConfigList {...list} again={result.refetch} />}
+          {(list) => <ConfigList {...list} refetch={result.refetch} />}
         </QueryResult>
       </section>
     </>
@@ -81,13 +81,13 @@ function Filters({ groups }: { groups: readonly string[] }) {
         none={texts.allGroups}
         all={[...groups, group]}
         value={group}
-        choose={(next) => updateRouteQuery({ group: next })}
+        onSelect={(next) => updateRouteQuery({ group: next })}
       />
     </div>
   )
 }
 
-function ConfigList({ count, configs, again }: ConfigListResponse & { again: () => void }) {
+function ConfigList({ count, configs, refetch }: ConfigListResponse & { refetch: () => void }) {
   const texts = configsTexts()
   const { query } = currentRoute.value
   const [search, group] = [query.get('search') ?? '', query.get('group') ?? '']
@@ -96,7 +96,7 @@ function ConfigList({ count, configs, again }: ConfigListResponse & { again: () 
   const rows = useMemo(() => filterConfigRows(sorted, search, group), [sorted, search, group])
   const selected = selectedConfigsIn(namespaceId.value)
   const isSelected = (row: ConfigRow): boolean => selected.has(configRowKey(row))
-  const clients = isClustered.value ? texts.clientsHere : texts.clients
+  const clients = isClustered.value ? texts.localClients : texts.clients
   if (rows.length === 0) return <EmptyState />
   return (
     <>
@@ -108,7 +108,7 @@ function ConfigList({ count, configs, again }: ConfigListResponse & { again: () 
             <th class="pick narrow">
               <input
                 type="checkbox"
-                aria-label={texts.chooseAll}
+                aria-label={texts.selectAll}
                 checked={rows.every(isSelected)}
                 onChange={({ currentTarget }) =>
                   setConfigsSelected(rows.map(configRowKey), currentTarget.checked)
@@ -124,7 +124,7 @@ function ConfigList({ count, configs, again }: ConfigListResponse & { again: () 
           ]}
           items={rows}
           keyOf={configRowKey}
-          row={(row) => <Row row={row} isChosen={isSelected(row)} again={again} />}
+          row={(row) => <Row row={row} isChecked={isSelected(row)} refetch={refetch} />}
         />
       </div>
       <div class="foot">
@@ -135,20 +135,28 @@ function ConfigList({ count, configs, again }: ConfigListResponse & { again: () 
   )
 }
 
-function Row({ row, isChosen, again }: { row: ConfigRow; isChosen: boolean; again: () => void }) {
+function Row({
+  row,
+  isChecked,
+  refetch,
+}: {
+  row: ConfigRow
+  isChecked: boolean
+  refetch: () => void
+}) {
   const texts = configsTexts()
   const { group, name, type, bytes, number: version, by, at, message, clients, hasTrial } = row
   const configId = { namespaceId: namespaceId.value, groupName: group, dataId: name }
   const remove = async (): Promise<void> => {
-    if (await confirmAndDeleteConfig(configId)) again()
+    if (await confirmAndDeleteConfig(configId)) refetch()
   }
   return (
     <tr>
       <td class="pick narrow">
         <input
           type="checkbox"
-          aria-label={texts.choose(name)}
-          checked={isChosen}
+          aria-label={texts.select(name)}
+          checked={isChecked}
           onChange={({ currentTarget }) =>
             setConfigsSelected([configRowKey(row)], currentTarget.checked)
           }
@@ -159,7 +167,7 @@ function Row({ row, isChosen, again }: { row: ConfigRow; isChosen: boolean; agai
           {name}
         </a>
         {group !== 'DEFAULT_GROUP' && <span class="tag after">{group}</span>}
-        {hasTrial && <span class="tag warn after">{texts.trial}</span>}
+        {hasTrial && <span class="tag warn after">{texts.beta}</span>}
       </td>
       <td class="narrow quiet">{type}</td>
       <td class="num narrow quiet nowrap">{texts.bytes(bytes)}</td>
@@ -174,7 +182,7 @@ function Row({ row, isChosen, again }: { row: ConfigRow; isChosen: boolean; agai
       <td class="num">
         {mayWriteConfigs.value && (
           <Menu label={texts.menu(name)}>
-            <Button look="small plain" text={texts.remove} onClick={remove} />
+            <Button variant="small plain" text={texts.remove} onClick={remove} />
           </Menu>
         )}
       </td>
@@ -193,8 +201,8 @@ function EmptyState() {
   if (!isFiltered) return <p class="empty-page">{texts.none}</p>
   return (
     <div class="empty-page">
-      {texts.nothingFits}
-      <Button look="small" text={texts.clear} onClick={clear} />
+      {texts.noMatches}
+      <Button variant="small" text={texts.clear} onClick={clear} />
     </div>
   )
 }

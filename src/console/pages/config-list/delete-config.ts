@@ -11,12 +11,12 @@ import { configsTexts } from './texts.ts'
 export async function confirmAndDeleteConfig(configId: ConfigIdParams): Promise<boolean> {
   const texts = configsTexts()
   const name = configId.dataId
-  const yes = await confirmDialog({
+  const isConfirmed = await confirmDialog({
     title: texts.removeTitle(name),
     text: texts.removeText(await countClients(configId)),
-    yes: texts.remove,
+    confirmText: texts.remove,
   })
-  if (!yes) return false
+  if (!isConfirmed) return false
   let before: ConfigResponse | undefined
   const removing = apiGet<ConfigResponse>(CONFIG_API, { ...configId }).then((config) => {
     before = config
@@ -49,6 +49,6 @@ async function restore(
   if (before === undefined) return
   const texts = configsTexts()
   if (await toastOnError(revertConfig(configId, before, '', texts.undone))) {
-    toast(texts.broughtBack(configId.dataId))
+    toast(texts.restored(configId.dataId))
   }
 }

@@ -19,7 +19,7 @@ export function NewConfig({ groups }: { groups: readonly string[] }) {
   return (
     <>
       <Button
-        look="main"
+        variant="main"
         text={texts.create}
         disabledReason={reason}
         onClick={() => setOpen(true)}
@@ -27,7 +27,7 @@ export function NewConfig({ groups }: { groups: readonly string[] }) {
       {isOpen && (
         <FormDialog
           title={texts.create}
-          yes={texts.createIt}
+          confirmText={texts.submit}
           save={openEditor}
           onClose={() => setOpen(false)}
         >
@@ -36,7 +36,7 @@ export function NewConfig({ groups }: { groups: readonly string[] }) {
             name="name"
             {...rules}
             maxLength={256}
-            placeholder={texts.nameHint}
+            placeholder={texts.namePlaceholder}
           />
           <FormField
             label={texts.group}

@@ -48,13 +48,13 @@ export function ConfigSelectionBar({ rows }: { rows: readonly ConfigRow[] }) {
   if (rows.length === 0) return null
   return (
     <div class="filters">
-      <b>{texts.chosen(rows.length)}</b>
+      <b>{texts.selected(rows.length)}</b>
       {otherNamespaces.value.length > 0 && (
         <Button text={texts.copyTo} onClick={() => setOpen('copy')} />
       )}
       <Button text={texts.export} onClick={() => exportConfigs(rows.map(({ id }) => id))} />
       {mayWriteConfigs.value && <Button text={texts.removeAll} onClick={() => setOpen('remove')} />}
-      <Button look="plain" text={texts.chooseNone} onClick={clearConfigSelection} />
+      <Button variant="plain" text={texts.clearSelection} onClick={clearConfigSelection} />
       {open === 'copy' && <CopyTargetDialog count={rows.length} onClose={close} />}
       {open === 'remove' && <BulkDeleteDialog rows={rows} onClose={close} />}
     </div>
@@ -69,7 +69,12 @@ function CopyTargetDialog({ count, onClose }: { count: number; onClose: () => vo
     goTo(['configs', 'compare'], { namespace: to, from, chosen: String(count) })
   }
   return (
-    <FormDialog title={texts.copyMany(count)} yes={texts.compare} save={go} onClose={onClose}>
+    <FormDialog
+      title={texts.copyMany(count)}
+      confirmText={texts.compare}
+      save={go}
+      onClose={onClose}
+    >
       <label class="asked">
         {texts.namespace}
         <select name="to">{namespaceOptions(otherNamespaces.value)}</select>

@@ -22,7 +22,7 @@ export function DnsPage() {
   const name = query.get('name') ?? ''
   return (
     <>
-      <PageHeader title={texts.title} note={texts.what} />
+      <PageHeader title={texts.title} note={texts.intro} />
       {name === '' ? (
         <>
           <DnsQueryForm key="" refetch={() => undefined} />

@@ -19,8 +19,8 @@ export function explanationSteps(explanation: DnsExplainResponse): readonly Expl
     ...aliasSteps(answer),
     ...(service === undefined ? placeSteps(explanation) : [serviceStep(service)]),
     ...(decided === undefined ? typeSteps(explanation) : choiceSteps(explanation, decided)),
-    ...(truncated ? [{ title: texts.truncated, detail: texts.truncatedWhy }] : []),
-    ...(ttl === undefined ? [] : [{ title: texts.cached(ttl), detail: texts.cachedWhy(ttl) }]),
+    ...(truncated ? [{ title: texts.truncated, detail: texts.truncatedDetail }] : []),
+    ...(ttl === undefined ? [] : [{ title: texts.cached(ttl), detail: texts.cachedDetail(ttl) }]),
   ]
 }
 
@@ -41,24 +41,24 @@ function choiceSteps(
   const texts = dnsTexts()
   const all = answered + out
   const excluded = all - candidates
-  const locality = local === undefined ? undefined : texts.near[area]?.(local)
+  const locality = local === undefined ? undefined : texts.locality[area]?.(local)
   const steps: ExplanationStep[] = [
     {
-      title: texts.mayAnswer(candidates, all),
-      detail: isProtected ? texts.isProtected : excluded > 0 ? texts.leftOut(excluded) : undefined,
+      title: texts.eligible(candidates, all),
+      detail: isProtected ? texts.isProtected : excluded > 0 ? texts.excluded(excluded) : undefined,
     },
   ]
   if (locality !== undefined) steps.push({ title: locality })
   if (candidates < 2) return steps
   const isAll = answered >= candidates
-  const why =
-    type === 'SRV' ? texts.srv : because === undefined ? undefined : texts.because[because]
+  const reason =
+    type === 'SRV' ? texts.srv : because === undefined ? undefined : texts.selectionReasons[because]
   const more = isAll || name.startsWith('_') ? undefined : <code>_all.{name.slice(0, -1)}</code>
   steps.push({
-    title: isAll ? texts.allChosen(candidates) : texts.chosen(answered, candidates),
+    title: isAll ? texts.allSelected(candidates) : texts.selected(answered, candidates),
     detail: (
       <>
-        {why} {more !== undefined && texts.getsAll(more)}
+        {reason} {more !== undefined && texts.getsAll(more)}
       </>
     ),
   })
@@ -88,7 +88,7 @@ function aliasSteps(answer: DnsExplainResponse['answer']): readonly ExplanationS
 function placeSteps(explanation: DnsExplainResponse): readonly ExplanationStep[] {
   const { forwarded, meant, hidden } = explanation
   const texts = dnsTexts()
-  if (hidden !== undefined) return [{ title: texts.hidden, detail: texts.hiddenWhy(hidden) }]
+  if (hidden !== undefined) return [{ title: texts.hidden, detail: texts.hiddenDetail(hidden) }]
   if (forwarded === undefined) return [placeStep(explanation)]
   const steps = forwardedSteps(explanation, forwarded)
   return meant === undefined ? steps : [...steps, placeStep(explanation)]
@@ -110,7 +110,7 @@ function forwardedSteps(
   if (servers.length === 0) return [{ title: texts.noZone, detail: hint ?? texts.reserved }]
   const route = { title: texts.isForwarded(servers), detail: texts.route(withoutDot(suffix)) }
   if (by === undefined) return [route, { title: texts.failed, detail: hint }]
-  const outcome = rcode === 'NXDOMAIN' ? texts.saysNo(by) : texts.says(by)
+  const outcome = rcode === 'NXDOMAIN' ? texts.nxdomain(by) : texts.responded(by)
   if (ageSeconds === undefined) return [route, { title: outcome, detail: texts.took(tookMs) }]
   return [route, { title: outcome, detail: isStale ? texts.stale : texts.fromCache(ageSeconds) }]
 }
@@ -127,10 +127,10 @@ function placeStep({ name, rcode, place, hint, meant }: DnsExplainResponse): Exp
   if (kind === 'elsewhere') {
     return { title: texts.noZone, detail: texts.servicesEnd(me.value?.zone ?? '') }
   }
-  if (kind !== 'none') return { title: texts.places[kind](withoutDot(zone)) }
+  if (kind !== 'none') return { title: texts.nameKinds[kind](withoutDot(zone)) }
   const isServiceZone = name.endsWith(`.${me.value?.zone}.`)
   return {
-    title: isServiceZone ? texts.noService : texts.places.none(withoutDot(zone)),
+    title: isServiceZone ? texts.noService : texts.nameKinds.none(withoutDot(zone)),
     detail: hint,
   }
 }

@@ -24,7 +24,7 @@ export function ForwardingPanel() {
       <QueryResult query={query}>
         {({ servers, routes }) =>
           servers.length === 0 ? (
-            <p class="inset quiet">{texts.nobody}</p>
+            <p class="inset quiet">{texts.disabled}</p>
           ) : (
             <DataTable caption={texts.title}>
               {servers.map((upstream) => (
@@ -56,7 +56,7 @@ function Server({ server, state, tookMs, answers, errors, silences, suffixes }: 
       <td>
         <StatusBadge
           icon={ICONS[state]}
-          look={state === 'unused' ? '' : undefined}
+          variant={state === 'unused' ? '' : undefined}
           text={texts.states[state]}
         />
         {failed > 0 && <small class="quiet under">{texts.failed(failed, failed + answers)}</small>}

@@ -12,8 +12,11 @@ export function InstanceReasons({ explanation }: { explanation: DnsExplainRespon
   const { in: answered, out, instances } = explanation
   const rows = instances.toSorted((a, b) => rankOf(a) - rankOf(b))
   return (
-    <Panel title={texts.whyThese} end={texts.inAndOut(answered, out)}>
-      <DataTable caption={texts.whyThese} heads={[texts.instance, texts.inAnswer, texts.why]}>
+    <Panel title={texts.instanceSelection} end={texts.returnedCounts(answered, out)}>
+      <DataTable
+        caption={texts.instanceSelection}
+        heads={[texts.instance, texts.inAnswer, texts.reason]}
+      >
         {rows.map((instance) => (
           <Row key={`${instance.host} ${instance.port} ${instance.cluster}`} {...instance} />
         ))}
@@ -46,8 +49,8 @@ function rankOf({ in: isIn, reason }: ExplainedInstance): 0 | 1 | 2 {
 function describeReason({ reason, refused }: ExplainedInstance): string {
   const text = answerReasonTexts()[reason]
   if (refused === undefined) return text
-  const why = denialTexts().heartbeats(refused)
-  return reason === 'silent' ? why : `${text}; ${why}`
+  const denial = denialTexts().heartbeats(refused)
+  return reason === 'silent' ? denial : `${text}; ${denial}`
 }
 
 function Row(instance: ExplainedInstance) {

@@ -52,18 +52,18 @@ export function DnsQueryForm({ refetch }: { refetch: () => void }) {
         </select>
       </label>
       <label>
-        {texts.askedBy}
+        {texts.clientIp}
         <input
           class="mono"
           name="client"
           spellcheck={false}
           autocomplete="off"
-          placeholder={texts.you}
+          placeholder={texts.clientIpHint}
           defaultValue={query.get('client') ?? ''}
         />
       </label>
       <button class="button main" type="submit">
-        {texts.ask}
+        {texts.submit}
       </button>
     </form>
   )

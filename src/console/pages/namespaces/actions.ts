@@ -50,5 +50,5 @@ export async function setStrict({ id, name }: NamespaceListItem, value: boolean)
     return isDone
   }
   if (!(await apply(value))) return
-  toast(value ? texts.refuses(name) : texts.takes(name), () => void apply(!value))
+  toast(value ? texts.strictEnabled(name) : texts.strictDisabled(name), () => void apply(!value))
 }

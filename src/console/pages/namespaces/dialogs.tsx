@@ -13,11 +13,11 @@ interface Props {
   readonly open: NamespaceDialogState
   readonly onClose: () => void
   /** Reloads the namespace list after a change. */
-  readonly again: () => void
+  readonly refetch: () => void
 }
 
-export function NamespaceDialog({ open, onClose, again }: Props) {
-  const props = { onClose, again }
+export function NamespaceDialog({ open, onClose, refetch }: Props) {
+  const props = { onClose, refetch }
   if (open.what === 'create') return <CreateDialog {...props} />
   const { space } = open
   return open.what === 'rename' ? (
@@ -29,13 +29,13 @@ export function NamespaceDialog({ open, onClose, again }: Props) {
 
 type CommonProps = Omit<Props, 'open'>
 
-function CreateDialog({ onClose, again }: CommonProps) {
+function CreateDialog({ onClose, refetch }: CommonProps) {
   const texts = namespacesTexts()
   return (
     <FormDialog
       title={texts.create}
-      yes={texts.createIt}
-      save={(values) => submitNewNamespace(values).then(again)}
+      confirmText={texts.submit}
+      save={(values) => submitNewNamespace(values).then(refetch)}
       onClose={onClose}
     >
       <NameFields name="" description="" />
@@ -52,13 +52,13 @@ function CreateDialog({ onClose, again }: CommonProps) {
   )
 }
 
-function RenameDialog({ space, onClose, again }: CommonProps & { space: NamespaceListItem }) {
+function RenameDialog({ space, onClose, refetch }: CommonProps & { space: NamespaceListItem }) {
   const texts = namespacesTexts()
   return (
     <FormDialog
       title={texts.renameTitle(space.name)}
-      yes={texts.rename}
-      save={(values) => submitNamespaceRename(space, values).then(again)}
+      confirmText={texts.rename}
+      save={(values) => submitNamespaceRename(space, values).then(refetch)}
       onClose={onClose}
     >
       <p class="quiet">{texts.idStays}</p>
@@ -84,16 +84,16 @@ function NameFields({ name, description }: Pick<NamespaceListItem, 'name' | 'des
   )
 }
 
-function DeleteDialog({ space, onClose, again }: CommonProps & { space: NamespaceListItem }) {
+function DeleteDialog({ space, onClose, refetch }: CommonProps & { space: NamespaceListItem }) {
   const texts = namespacesTexts()
   const [typed, setTyped] = useState('')
   const { name, services, configs } = space
   return (
     <FormDialog
       title={texts.removeTitle(name)}
-      yes={texts.remove}
+      confirmText={texts.remove}
       isReady={typed.trim() === name.trim()}
-      save={() => submitNamespaceDelete(space).then(again)}
+      save={() => submitNamespaceDelete(space).then(refetch)}
       onClose={onClose}
     >
       <p class="quiet">

@@ -32,10 +32,17 @@ export function NamespacesPage() {
   const isAdmin = me.value?.isAdmin === true
   return (
     <>
-      <PageHeader title={texts.title} note={isAdmin ? texts.count(visible.length) : texts.onlySeen}>
+      <PageHeader
+        title={texts.title}
+        note={isAdmin ? texts.count(visible.length) : texts.readOnlyNote}
+      >
         {isAdmin && (
           <div class="actions">
-            <Button look="main" text={texts.create} onClick={() => setOpen({ what: 'create' })} />
+            <Button
+              variant="main"
+              text={texts.create}
+              onClick={() => setOpen({ what: 'create' })}
+            />
           </div>
         )}
       </PageHeader>
@@ -47,7 +54,7 @@ export function NamespacesPage() {
         </QueryResult>
       </section>
       {open !== undefined && (
-        <NamespaceDialog open={open} onClose={() => setOpen(undefined)} again={query.refetch} />
+        <NamespaceDialog open={open} onClose={() => setOpen(undefined)} refetch={query.refetch} />
       )}
     </>
   )
@@ -117,13 +124,13 @@ function Row({ space, isAdmin, setOpen }: CommonProps & { space: NamespaceListIt
           {id !== PUBLIC_NAMESPACE_ID && (
             <Menu label={texts.more(name)}>
               <Button
-                look="small plain"
-                text={isCreated ? texts.rename : texts.giveName}
+                variant="small plain"
+                text={isCreated ? texts.rename : texts.setName}
                 onClick={() => setOpen({ what: 'rename', space })}
               />
               {isCreated && (
                 <Button
-                  look="small plain"
+                  variant="small plain"
                   text={texts.remove}
                   onClick={() => setOpen({ what: 'remove', space })}
                 />

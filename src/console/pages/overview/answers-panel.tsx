@@ -87,18 +87,18 @@ function Stats(series: SeriesResponse) {
   const peak = answers.reduce<number>((max, value) => Math.max(max, value ?? 0), 0)
   return (
     <dl class="facts">
-      <Stat name={texts.now} value={number(now, now < 10 ? 1 : 0)} more={texts.highest(peak)} />
+      <Stat name={texts.queryRate} value={number(now, now < 10 ? 1 : 0)} more={texts.peak(peak)} />
       <DurationStat
-        name={texts.took}
+        name={texts.responseTime}
         ms={total.tookMs}
-        more={texts.faster}
-        none={texts.noAnswers(time)}
+        more={texts.p99}
+        none={texts.noQueries(time)}
       />
       <Stat name={texts.failed} value={number(total.failed)} more={time} />
       <DurationStat
         name={texts.delay}
         ms={total.delayMs}
-        more={texts.sooner}
+        more={texts.p99}
         none={texts.noChanges(time)}
       />
     </dl>

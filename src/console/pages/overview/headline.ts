@@ -7,11 +7,11 @@ type Problem = OverviewResponse['needs'][number]
 export function headlineOf(problems: readonly Problem[]): string {
   const texts = overviewTexts()
   const [worst] = problems
-  if (worst === undefined) return texts.allWell
-  if (worst.code === 'no_majority') return texts.needs.no_majority.what(worst)
+  if (worst === undefined) return texts.allHealthy
+  if (worst.code === 'no_majority') return texts.problems.no_majority.summary(worst)
   if (isDown(worst)) return texts.noHealthy(problems.filter(isDown).length)
   const { length } = problems.filter(({ code }) => code === worst.code)
-  return worst.code === 'unhealthy' ? texts.unhealthy(length) : texts.needsSomebody(problems.length)
+  return worst.code === 'unhealthy' ? texts.unhealthy(length) : texts.issueCount(problems.length)
 }
 
 /** Returns true if the problem is a service without a healthy instance. */

@@ -48,7 +48,7 @@ export function LineChart({
   const timeAt = (fraction: number): string =>
     clockTime(new Date(from + fraction * (answers.length - 1) * stepSeconds * 1_000).toISOString())
   const placed = placeAnnotations(marks, (at) => x((at - from) / stepSeconds / 1_000), width)
-  const label = texts.curve(Math.min(peak, ...samples), peak, answers.at(-1) ?? 0)
+  const label = texts.chartLabel(Math.min(peak, ...samples), peak, answers.at(-1) ?? 0)
   return (
     <div class="chart" ref={box}>
       <svg width={width} height={HEIGHT} role="img" aria-label={label}>
@@ -161,7 +161,7 @@ function AccessibleTable({
       <thead>
         <tr>
           <th>{texts.time}</th>
-          <th>{texts.now}</th>
+          <th>{texts.queryRate}</th>
         </tr>
       </thead>
       <tbody>

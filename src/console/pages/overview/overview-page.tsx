@@ -42,17 +42,17 @@ export function OverviewPage() {
     <QueryResult query={query}>
       {(overview) => {
         // Every page already has a banner for disabled authentication.
-        const needs = overview.needs.filter(({ code }) => code !== 'open')
+        const problems = overview.needs.filter(({ code }) => code !== 'open')
         return (
           <>
-            <StatusHeader overview={overview} needs={needs} />
+            <StatusHeader overview={overview} problems={problems} />
             <div class="columns with-side">
               <div class="stack">
-                {needs.length > 0 && <ProblemList needs={needs} />}
+                {problems.length > 0 && <ProblemList problems={problems} />}
                 <DnsAnswersPanel changes={list} />
               </div>
               <div class="stack">
-                <Panel title={feedTexts().justNow} link={[feedTexts().all, linkTo(['changes'])]}>
+                <Panel title={feedTexts().recent} link={[feedTexts().all, linkTo(['changes'])]}>
                   <QueryResult query={changes}>
                     {() => <ChangeFeed changes={list} isNamed max={RECENT_CHANGES} />}
                   </QueryResult>
@@ -70,14 +70,14 @@ export function OverviewPage() {
 
 function StatusHeader({
   overview,
-  needs,
+  problems,
 }: {
   overview: OverviewResponse
-  needs: readonly Problem[]
+  problems: readonly Problem[]
 }) {
   const texts = overviewTexts()
   const { services, well, instances } = overview
-  const [worst] = needs
+  const [worst] = problems
   if (services === 0 && worst === undefined) {
     return (
       <div class="mood">
@@ -87,25 +87,25 @@ function StatusHeader({
         <div>
           <h1>{texts.none}</h1>
           <p>
-            {texts.noneWhy}{' '}
+            {texts.noneHint}{' '}
             <Copyable text={cliCommand('cairn register orders 10.0.0.7:8080')} isShown />
           </p>
         </div>
       </div>
     )
   }
-  const look = worst === undefined ? 'good' : worst.level
-  const isAboutServices = needs.some(({ group }) => group !== null)
+  const variant = worst === undefined ? 'good' : worst.level
+  const isAboutServices = problems.some(({ group }) => group !== null)
   return (
     <div class="mood">
-      <span class={`badge ${look}`}>
-        <Icon name={look === 'good' ? 'well' : look} size={22} />
+      <span class={`badge ${variant}`}>
+        <Icon name={variant === 'good' ? 'well' : variant} size={22} />
       </span>
       <div>
-        <h1>{headlineOf(needs)}</h1>
+        <h1>{headlineOf(problems)}</h1>
         <p>
           {isAboutServices && well > 0 ? texts.others(well) : texts.counts(services, instances)}
-          {areAllUp(needs) && ` ${texts.allUp(me.value?.members ?? 0)}`}
+          {areAllUp(problems) && ` ${texts.allUp(me.value?.members ?? 0)}`}
         </p>
       </div>
     </div>
@@ -116,46 +116,46 @@ function StatusHeader({
  * Returns true if all cluster members are known to be up. Always false for non-administrators,
  * because the server does not report member problems to them.
  */
-function areAllUp(needs: readonly Problem[]): boolean {
-  const hasUnreachable = needs.some(
+function areAllUp(problems: readonly Problem[]): boolean {
+  const hasUnreachable = problems.some(
     ({ code }) => code === 'member_silent' || code === 'no_majority',
   )
   return isClustered.value && me.value?.isAdmin === true && !hasUnreachable
 }
 
-function ProblemList({ needs }: { needs: readonly Problem[] }) {
+function ProblemList({ problems }: { problems: readonly Problem[] }) {
   const texts = overviewTexts()
   const [isExpanded, setExpanded] = useState(false)
-  const visible = isExpanded ? needs : needs.slice(0, PROBLEMS_MAX)
+  const visible = isExpanded ? problems : problems.slice(0, PROBLEMS_MAX)
   return (
     <section class="panel" aria-live="polite">
       <header>
-        <h2>{texts.needsYou}</h2>
-        <span class="end">{texts.worstFirst(needs.length)}</span>
+        <h2>{texts.needsAttention}</h2>
+        <span class="end">{texts.bySeverity(problems.length)}</span>
       </header>
       <ul class="todo">
-        {visible.map((need) => (
+        {visible.map((problem) => (
           <ProblemItem
-            key={`${need.code}/${need.namespace}/${need.group}/${need.name}`}
-            need={need}
+            key={`${problem.code}/${problem.namespace}/${problem.group}/${problem.name}`}
+            problem={problem}
           />
         ))}
       </ul>
-      {visible.length < needs.length && (
+      {visible.length < problems.length && (
         <p class="foot">
-          <Button look="small" text={texts.seeAll} onClick={() => setExpanded(true)} />
+          <Button variant="small" text={texts.seeAll} onClick={() => setExpanded(true)} />
         </p>
       )}
     </section>
   )
 }
 
-function ProblemItem({ need }: { need: Problem }) {
+function ProblemItem({ problem }: { problem: Problem }) {
   const texts = overviewTexts()
-  const { code, level, name, since } = need
-  const { what, why } = texts.needs[code]
+  const { code, level, name, since } = problem
+  const { summary, detail } = texts.problems[code]
   const isEmpty = code === 'no_instance'
-  const link = detailsLinkOf(need)
+  const link = detailsLinkOf(problem)
   return (
     <li>
       <span class={level}>
@@ -163,14 +163,14 @@ function ProblemItem({ need }: { need: Problem }) {
       </span>
       <div>
         {name !== null && <b>{link === undefined ? name : <a href={link}>{name}</a>}</b>}{' '}
-        {what(need)}
+        {summary(problem)}
       </div>
       <p>
-        {since !== null && !isEmpty && texts.since(shortTime(since, true))} {why(need)}
+        {since !== null && !isEmpty && texts.since(shortTime(since, true))} {detail(problem)}
       </p>
       {link !== undefined && (
         <a class="button small" href={link}>
-          {texts.seeWhy}
+          {texts.details}
           <span class="hidden">: {name}</span>
         </a>
       )}

@@ -11,8 +11,8 @@ interface ProblemTexts {
    * Returns the description of the problem, such as "has no healthy instance". The page puts the
    * name of the affected service, member or zone before it, if there is one.
    */
-  readonly what: (problem: Problem) => string
-  readonly why: (problem: Problem) => string
+  readonly summary: (problem: Problem) => string
+  readonly detail: (problem: Problem) => string
 }
 
 /** Joins names as `a, b and c`. */
@@ -25,91 +25,87 @@ const timeZh = (minutes: number): string => (minutes < 60 ? `${minutes} 分钟` 
 
 const PROBLEMS_EN: Readonly<Record<Code, ProblemTexts>> = {
   no_majority: {
-    what: ({ count, of }) => `${number(count)} of ${number(of)} members are silent`,
-    why: () => 'Nothing can be saved. DNS answers and heartbeats still work.',
+    summary: ({ count, of }) => `${number(count)} of ${number(of)} members are unreachable`,
+    detail: () => 'Changes cannot be saved. DNS queries and heartbeats still work.',
   },
   no_instance: {
-    what: ({ since, refused }) =>
-      `lost its last instance at ${clockTime(since ?? '')}, ` +
-      (refused === undefined
-        ? 'when its heartbeats stopped'
-        : 'because its heartbeats are refused'),
-    why: ({ instance, refused }) =>
-      (refused === undefined
-        ? `It was ${instance}.`
-        : `It is ${instance}: ${denialTexts().why[refused]}.`) +
-      ' DNS has no address to answer with.',
+    summary: ({ since, refused }) =>
+      `lost its last instance at ${clockTime(since ?? '')} ` +
+      (refused === undefined ? 'after a heartbeat timeout' : 'because heartbeats were rejected'),
+    detail: ({ instance, refused }) =>
+      `The instance was ${instance}${refused === undefined ? '' : ` (${denialTexts().reasons[refused]})`}. ` +
+      'DNS returns no addresses.',
   },
   no_healthy: {
-    what: () => 'has no healthy instance',
-    why: ({ count }) =>
+    summary: () => 'has no healthy instance',
+    detail: ({ count }) =>
       count === 1
-        ? 'DNS still answers with the unhealthy one, because it may work.'
-        : `DNS still answers with the ${number(count)} unhealthy ones, because one may work.`,
+        ? 'DNS still returns the unhealthy instance as a fallback.'
+        : `DNS still returns the ${number(count)} unhealthy instances as a fallback.`,
   },
   unhealthy: {
-    what: ({ count, of }) =>
-      `has ${plural(count, 'unhealthy instance', 'unhealthy instances')} of ${number(of)}`,
-    why: () => 'DNS answers with the others.',
+    summary: ({ count, of }) => `has ${number(count)} of ${instanceCount(of)} unhealthy`,
+    detail: () => 'DNS returns the healthy instances.',
   },
   all_drained: {
-    what: ({ of }) => `has ${instanceCount(of)}, and all are drained or off`,
-    why: () => 'DNS answers with none of them.',
+    summary: ({ of }) => `has ${instanceCount(of)}, all drained or offline`,
+    detail: () => 'DNS returns no addresses.',
   },
   member_silent: {
-    what: () => 'is silent',
-    why: () => 'The other members do its work.',
+    summary: () => 'is unreachable',
+    detail: () => 'The other members have taken over.',
   },
   broken_zone: {
-    what: ({ count }) => `has ${plural(count, 'mistake', 'mistakes')}`,
-    why: () => 'DNS goes on with the version before it. The log says where the mistakes are.',
+    summary: ({ count }) => `has ${plural(count, 'error', 'errors')}`,
+    detail: () =>
+      'DNS still serves the last valid version of the zone. See the log for the errors.',
   },
   disk_full: {
-    what: () => 'cannot be written: the disk is full',
-    why: () => 'DNS answers and heartbeats still work.',
+    summary: () => 'cannot be written: the disk is full',
+    detail: () => 'DNS queries and heartbeats still work.',
   },
   open: {
-    what: () => 'Anybody can change everything',
-    why: () => 'No login is asked for.',
+    summary: () => 'Authentication is disabled',
+    detail: () => 'Anyone who can reach this server has full access.',
   },
 }
 
 const PROBLEMS_ZH: Readonly<Record<Code, ProblemTexts>> = {
   no_majority: {
-    what: ({ count, of }) => `${number(of)} 个节点中有 ${number(count)} 个失联`,
-    why: () => '暂时无法保存。DNS 应答和心跳仍正常。',
+    summary: ({ count, of }) => `${number(of)} 个节点中有 ${number(count)} 个失联`,
+    detail: () => '暂时无法保存。DNS 解析和心跳不受影响。',
   },
   no_instance: {
-    what: ({ since, refused }) =>
-      `在 ${clockTime(since ?? '')} 因心跳${refused === undefined ? '停止' : '被拒绝'}失去了最后一个实例`,
-    why: ({ instance, refused }) =>
-      `该实例是 ${instance}${refused === undefined ? '' : `：${denialTexts().why[refused]}`}。` +
+    summary: ({ since, refused }) =>
+      `在 ${clockTime(since ?? '')} 因心跳${refused === undefined ? '超时' : '被拒绝'}失去了最后一个实例`,
+    detail: ({ instance, refused }) =>
+      `该实例是 ${instance}${refused === undefined ? '' : `：${denialTexts().reasons[refused]}`}。` +
       'DNS 没有可返回的地址。',
   },
   no_healthy: {
-    what: () => '没有健康实例',
-    why: ({ count }) => `DNS 仍返回 ${number(count)} 个不健康的实例，因为其中可能有可用的。`,
+    summary: () => '没有健康实例',
+    detail: ({ count }) => `DNS 兜底返回 ${number(count)} 个不健康实例。`,
   },
   unhealthy: {
-    what: ({ count, of }) => `${number(of)} 个实例中有 ${number(count)} 个不健康`,
-    why: () => 'DNS 返回其余实例。',
+    summary: ({ count, of }) => `${number(of)} 个实例中有 ${number(count)} 个不健康`,
+    detail: () => 'DNS 返回健康实例。',
   },
   all_drained: {
-    what: ({ of }) => `全部 ${number(of)} 个实例已摘流或下线`,
-    why: () => 'DNS 不返回任何实例。',
+    summary: ({ of }) => `全部 ${number(of)} 个实例已摘流或下线`,
+    detail: () => 'DNS 不返回任何实例。',
   },
-  member_silent: { what: () => '失联', why: () => '其他节点接管了它的工作。' },
+  member_silent: { summary: () => '失联', detail: () => '已由其他节点接管。' },
   broken_zone: {
-    what: ({ count }) => `有 ${number(count)} 处错误`,
-    why: () => 'DNS 继续使用上一个版本，错误位置见日志。',
+    summary: ({ count }) => `有 ${number(count)} 处错误`,
+    detail: () => 'DNS 继续使用上一个版本，错误位置见日志。',
   },
-  disk_full: { what: () => '无法写入：磁盘已满', why: () => 'DNS 应答和心跳仍正常。' },
-  open: { what: () => '任何人都可以修改一切', why: () => '不需要登录。' },
+  disk_full: { summary: () => '无法写入：磁盘已满', detail: () => 'DNS 解析和心跳不受影响。' },
+  open: { summary: () => '未开启鉴权', detail: () => '能访问此服务器的任何人都拥有全部修改权限。' },
 }
 
 export const overviewTexts = defineTexts(
   {
-    allWell: 'All is well',
+    allHealthy: 'Everything is healthy',
     counts: (services: number, instances: number) =>
       `${plural(services, 'service', 'services')} with ${instanceCount(instances)}.`,
     noHealthy: (count: number) =>
@@ -120,79 +116,78 @@ export const overviewTexts = defineTexts(
       count === 1
         ? 'One service has unhealthy instances'
         : `${number(count)} services have unhealthy instances`,
-    needsSomebody: (count: number) => `${plural(count, 'thing needs', 'things need')} you`,
+    issueCount: (count: number) => `${plural(count, 'issue needs', 'issues need')} attention`,
     others: (count: number) =>
       count === 1
-        ? 'The other service is answered as it should be.'
-        : `The other ${number(count)} services are answered as they should be.`,
+        ? 'The other service resolves normally.'
+        : `The other ${number(count)} services resolve normally.`,
     allUp: (members: number) =>
       members === 2 ? 'Both members are up.' : `All ${number(members)} members are up.`,
-    needsYou: 'Needs you',
-    worstFirst: (count: number) => `${plural(count, 'thing', 'things')}, the worst first`,
+    needsAttention: 'Needs attention',
+    bySeverity: (count: number) => `${plural(count, 'issue', 'issues')}, by severity`,
     since: (time: string) => `Since ${time}.`,
-    seeWhy: 'See why',
-    seeAll: 'See all',
-    needs: PROBLEMS_EN,
-    perSecond: 'DNS answers per second',
+    details: 'Details',
+    seeAll: 'Show all',
+    problems: PROBLEMS_EN,
+    perSecond: 'DNS queries per second',
     ofTime: (minutes: number, isCluster: boolean): string =>
       `last ${timeOf(minutes)}${isCluster ? ', all members' : ''}`,
     inTime: (minutes: number): string => `in the last ${timeOf(minutes)}`,
-    now: 'Answers per second',
-    highest: (count: number) => `${number(count)} at most`,
-    failed: 'Failed answers',
-    took: 'Time for an answer',
-    faster: '99 of 100 are faster',
-    noAnswers: (time: string) => `nobody asked ${time}`,
-    delay: 'A change reaches DNS in',
-    sooner: '99 of 100 are faster',
-    noChanges: (time: string) => `nothing changed ${time}`,
+    queryRate: 'Queries per second',
+    peak: (count: number) => `Peak: ${number(count)}`,
+    failed: 'Failed queries',
+    responseTime: 'Response time',
+    p99: 'p99',
+    noQueries: (time: string) => `no queries ${time}`,
+    delay: 'DNS update delay',
+    noChanges: (time: string) => `no changes ${time}`,
     without: (members: readonly string[]) =>
-      `Without ${all(members)}, which ${members.length === 1 ? 'does' : 'do'} not answer.`,
+      `Excludes unreachable ${members.length === 1 ? 'member' : 'members'} ${all(members)}.`,
     members: 'Members',
-    curve: (least: number, most: number, now: number) =>
-      `Between ${number(least)} and ${number(most)} answers per second, now ${number(now)}`,
+    chartLabel: (min: number, max: number, now: number) =>
+      `Between ${number(min)} and ${number(max)} queries per second, currently ${number(now)}`,
     time: 'Time',
-    askedMost: 'Asked most',
-    questions: 'questions per second',
-    nothingAsked: 'In the last two minutes nobody asked DNS for a name that you may see.',
-    none: 'Nothing is registered yet',
-    noneWhy: 'This registers a first instance, and keeps it until you stop the command:',
+    topQueries: 'Top queries',
+    queryRateUnit: 'queries per second',
+    noTopQueries: 'No queries in the last two minutes for names that you can view.',
+    none: 'No services registered yet',
+    noneHint:
+      'Run this command to register an instance. It stays registered until you stop the command:',
   },
   {
-    allWell: '一切正常',
+    allHealthy: '一切正常',
     counts: (services, instances) => `${number(services)} 个服务，${number(instances)} 个实例。`,
     noHealthy: (count) => `有 ${number(count)} 个服务没有健康实例`,
     unhealthy: (count) => `有 ${number(count)} 个服务存在不健康实例`,
-    needsSomebody: (count) => `有 ${number(count)} 项需要处理`,
+    issueCount: (count) => `有 ${number(count)} 个问题待处理`,
     others: (count) => `其余 ${number(count)} 个服务解析正常。`,
     allUp: (members) => `${number(members)} 个节点全部在线。`,
-    needsYou: '需要处理',
-    worstFirst: (count) => `${number(count)} 项，最严重的在前`,
-    since: (time) => `自 ${time} 起。`,
-    seeWhy: '查看原因',
+    needsAttention: '待处理问题',
+    bySeverity: (count) => `${number(count)} 项，按严重程度排序`,
+    since: (time) => `${time} 起。`,
+    details: '查看详情',
     seeAll: '查看全部',
-    needs: PROBLEMS_ZH,
-    perSecond: '每秒 DNS 应答',
+    problems: PROBLEMS_ZH,
+    perSecond: 'DNS 每秒查询数',
     ofTime: (minutes, isCluster) => `最近 ${timeZh(minutes)}${isCluster ? '，全部节点' : ''}`,
     inTime: (minutes) => `最近 ${timeZh(minutes)}`,
-    now: '每秒应答',
-    highest: (count) => `最高 ${number(count)}`,
-    failed: '失败应答',
-    took: '应答耗时',
-    faster: '99% 的应答更快',
-    noAnswers: (time) => `${time}没有查询`,
+    queryRate: '每秒查询数',
+    peak: (count) => `峰值 ${number(count)}`,
+    failed: '失败查询数',
+    responseTime: '响应时间',
+    p99: 'P99',
+    noQueries: (time) => `${time}没有查询`,
     delay: '变更生效耗时',
-    sooner: '99% 的变更更快',
     noChanges: (time) => `${time}没有变更`,
-    without: (members) => `不含没有响应的节点 ${all(members)}。`,
+    without: (members) => `不含失联节点 ${all(members)}。`,
     members: '节点',
-    curve: (least, most, now) =>
-      `每秒应答 ${number(least)} 到 ${number(most)}，当前 ${number(now)}`,
+    chartLabel: (min, max, now) =>
+      `每秒查询 ${number(min)} 到 ${number(max)} 次，当前 ${number(now)} 次`,
     time: '时间',
-    askedMost: '查询最多',
-    questions: '每秒查询',
-    nothingAsked: '最近两分钟内，DNS 没有收到对你可查看的名称的查询。',
+    topQueries: '热门查询',
+    queryRateUnit: '每秒查询数',
+    noTopQueries: '最近两分钟内，你有权查看的域名没有收到查询。',
     none: '还没有注册任何服务',
-    noneWhy: '这条命令注册第一个实例，停止命令后实例消失：',
+    noneHint: '运行以下命令注册第一个实例，命令停止后实例自动注销：',
   },
 )

@@ -20,14 +20,14 @@ export function TopNamesPanel() {
   const query = useQuery<TopNamesResponse>('cairn/v1/dns/busiest', { limit: NAMES_MAX })
   usePolling(query.refetch, POLL_MS)
   return (
-    <Panel title={texts.askedMost} end={texts.questions}>
+    <Panel title={texts.topQueries} end={texts.queryRateUnit}>
       <QueryResult query={query}>
         {({ names, silentMembers }) => (
           <>
             {names.length === 0 ? (
-              <p class="inset quiet">{texts.nothingAsked}</p>
+              <p class="inset quiet">{texts.noTopQueries}</p>
             ) : (
-              <DataTable look="most" caption={texts.askedMost}>
+              <DataTable variant="most" caption={texts.topQueries}>
                 {names.map((entry) => (
                   <Row key={entry.name} {...entry} most={names[0]?.perSecond ?? entry.perSecond} />
                 ))}

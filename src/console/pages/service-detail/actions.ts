@@ -55,16 +55,16 @@ export class InstanceActions {
 
   async undrain(instance: InstanceJson): Promise<void> {
     const isDone = await this.#run(sendInstanceAction(this.#serviceId, instance, 'undrain'))
-    if (isDone) toast(serviceTexts().answeredAgain(formatInstanceEndpoint(instance)))
+    if (isDone) toast(serviceTexts().backInDns(formatInstanceEndpoint(instance)))
   }
 
   async setEnabled(instance: InstanceJson, enabled: boolean): Promise<void> {
     const texts = serviceTexts()
     const isRisky = !enabled && this.#isLastHealthy(instance)
-    if (isRisky && !(await this.#confirmLastHealthy(texts.switchOff))) return
+    if (isRisky && !(await this.#confirmLastHealthy(texts.takeOffline))) return
     const action = enabled ? 'on' : 'off'
     if (!(await this.#run(sendInstanceAction(this.#serviceId, instance, action)))) return
-    const text = enabled ? texts.isOn : texts.isOff
+    const text = enabled ? texts.isOnline : texts.isOffline
     toast(text(formatInstanceEndpoint(instance)), () => void this.setEnabled(instance, !enabled))
   }
 
@@ -74,14 +74,14 @@ export class InstanceActions {
     const isDone = await this.#run(
       apiSend('DELETE', path, instanceParamsOf(this.#serviceId, instance)),
     )
-    if (isDone) toast(serviceTexts().isAsClientSays(formatInstanceEndpoint(instance)))
+    if (isDone) toast(serviceTexts().overrideRemoved(formatInstanceEndpoint(instance)))
   }
 
   async remove(instance: InstanceJson): Promise<void> {
     const texts = serviceTexts()
     if (instance.isEphemeral && instance.reason !== 'silent') {
-      const { comesBack: title, comesBackWhy: text, remove: yes } = texts
-      if (!(await confirmDialog({ title, text, yes }))) return
+      const { reregisters: title, reregistersDetail: text, remove: confirmText } = texts
+      if (!(await confirmDialog({ title, text, confirmText }))) return
     }
     const isDone = await this.#run(
       apiSend('DELETE', INSTANCE_API, instanceParamsOf(this.#serviceId, instance)),
@@ -135,13 +135,13 @@ export class InstanceActions {
       const to = draft.get(instanceRowKey(instance))
       if (to === undefined) return count
       if (instance.state === 'well') return to === 0 ? count - 1 : count
-      const comesBack = instance.reason === 'weight_zero' && instance.drain === null && to > 0
-      return comesBack ? count + 1 : count
+      const isRestored = instance.reason === 'weight_zero' && instance.drain === null && to > 0
+      return isRestored ? count + 1 : count
     }, well)
   }
 
-  #confirmLastHealthy(yes: string): Promise<boolean> {
-    const { lastOne: title, lastOneWhy: text } = serviceTexts()
-    return confirmDialog({ title, text, yes })
+  #confirmLastHealthy(confirmText: string): Promise<boolean> {
+    const { lastHealthy: title, lastHealthyDetail: text } = serviceTexts()
+    return confirmDialog({ title, text, confirmText })
   }
 }

@@ -14,18 +14,18 @@ const INITIAL_LIMIT = 50
 const LIMIT_MAX = 1_000
 
 /** Shows a service's recent changes and its DNS answer at a chosen past time. */
-export function ChangesTab({ which }: Pick<ServiceTabProps, 'which'>) {
+export function ChangesTab({ serviceId }: Pick<ServiceTabProps, 'serviceId'>) {
   const texts = pastTexts()
   const [limit, setLimit] = useState(INITIAL_LIMIT)
   const at = selectedTime()
-  const params = { ...which, limit, ...(at === '' ? {} : { at }) }
+  const params = { ...serviceId, limit, ...(at === '' ? {} : { at }) }
   const query = useQuery<ServiceHistoryResponse>(
     'cairn/v1/service/history',
     params,
-    affectsService(which),
+    affectsService(serviceId),
   )
   // A 404 means that history is disabled, so fall back to the recent changes in memory.
-  if (query.refusal?.status === 404) return <RecentChanges which={which} />
+  if (query.refusal?.status === 404) return <RecentChanges serviceId={serviceId} />
   return (
     <section class="panel">
       <div class="filters">
@@ -43,7 +43,7 @@ export function ChangesTab({ which }: Pick<ServiceTabProps, 'which'>) {
             {(at === '' || past.changes.length > 0) && <ChangeFeed changes={past.changes} />}
             {past.next !== null && limit < LIMIT_MAX && (
               <p class="foot">
-                <Button look="small" text={texts.more} onClick={() => setLimit(LIMIT_MAX)} />
+                <Button variant="small" text={texts.more} onClick={() => setLimit(LIMIT_MAX)} />
               </p>
             )}
           </>
@@ -53,9 +53,9 @@ export function ChangesTab({ which }: Pick<ServiceTabProps, 'which'>) {
   )
 }
 
-function RecentChanges({ which }: Pick<ServiceTabProps, 'which'>) {
-  const params = { ...which, limit: LIMIT_MAX }
-  const query = useQuery<ChangesResponse>('cairn/v1/changes', params, affectsService(which))
+function RecentChanges({ serviceId }: Pick<ServiceTabProps, 'serviceId'>) {
+  const params = { ...serviceId, limit: LIMIT_MAX }
+  const query = useQuery<ChangesResponse>('cairn/v1/changes', params, affectsService(serviceId))
   return (
     <section class="panel">
       <QueryResult query={query}>{({ changes }) => <ChangeFeed changes={changes} />}</QueryResult>

@@ -6,6 +6,7 @@ import { StateLabel } from '../../components/state.tsx'
 import { DataTable } from '../../components/table.tsx'
 import { Time } from '../../components/time.tsx'
 import type { ServiceTabProps } from './instance-params.ts'
+import { describeCheckError } from './check-error-texts.ts'
 import { serviceTexts, tabTexts } from './texts.tsx'
 import {
   formatInstanceEndpoint,
@@ -23,7 +24,7 @@ const INSTANCES_MAX = 50
 const POLL_MS = 10_000
 
 /** Shows each instance's latest health check results and errors. */
-export function ChecksTab({ which, service }: ServiceTabProps) {
+export function ChecksTab({ serviceId, service }: ServiceTabProps) {
   const texts = tabTexts()
   const { instance, state, onlyFirst } = serviceTexts()
   const { instances } = service
@@ -37,9 +38,9 @@ export function ChecksTab({ which, service }: ServiceTabProps) {
   return (
     <section class="panel">
       <div class="scroll">
-        <DataTable heads={[instance, state, [texts.checked, 'narrow'], texts.results]}>
+        <DataTable heads={[instance, state, [texts.checkType, 'narrow'], texts.results]}>
           {instances.slice(0, INSTANCES_MAX).map((entry) => (
-            <Row key={instanceRowKey(entry)} which={which} instance={entry} />
+            <Row key={instanceRowKey(entry)} serviceId={serviceId} instance={entry} />
           ))}
         </DataTable>
       </div>
@@ -48,12 +49,12 @@ export function ChecksTab({ which, service }: ServiceTabProps) {
   )
 }
 
-function Row({ which, instance }: { which: ServiceIdParams; instance: InstanceJson }) {
+function Row({ serviceId, instance }: { serviceId: ServiceIdParams; instance: InstanceJson }) {
   const texts = tabTexts()
   const { value, refetch } = useQuery<ChecksResponse>(
     'cairn/v1/instance/checks',
-    instanceParamsOf(which, instance),
-    affectsService(which),
+    instanceParamsOf(serviceId, instance),
+    affectsService(serviceId),
   )
   // Poll, because a check with an unchanged result emits no event.
   usePolling(refetch, POLL_MS)
@@ -70,7 +71,8 @@ function Row({ which, instance }: { which: ServiceIdParams; instance: InstanceJs
       <td>
         {value?.results.map(({ at, ms, result, error }) => (
           <div key={at}>
-            <Time at={at} seconds /> {result === 'passed' ? texts.passed : error}{' '}
+            <Time at={at} seconds />{' '}
+            {result === 'passed' ? texts.passed : describeCheckError(error ?? '')}{' '}
             <span class="faint">{texts.inMs(ms)}</span>
           </div>
         ))}

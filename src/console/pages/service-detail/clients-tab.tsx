@@ -11,14 +11,14 @@ export function SubscribersTab({ service }: ServiceTabProps) {
   const { clients, isWhole } = service.users
   return (
     <section class="panel">
-      {!isWhole && <p class="note warn within">{texts.notWhole}</p>}
+      {!isWhole && <p class="note warn within">{texts.incomplete}</p>}
       {clients.length === 0 ? (
         <p class="empty-page">{texts.noClients}</p>
       ) : (
         <VirtualTable
           heads={[
             texts.client,
-            texts.program,
+            texts.application,
             texts.clientVersion,
             [texts.subscribedSince, 'narrow'],
           ]}

@@ -12,7 +12,8 @@ export async function confirmAndDeleteService(serviceId: ServiceIdParams): Promi
   const { serviceName } = serviceId
   const navigate = deferredGoTo()
   const title = texts.removeTitle(serviceName)
-  if (!(await confirmDialog({ title, text: texts.removeText, yes: texts.removeYes }))) return
+  if (!(await confirmDialog({ title, text: texts.removeText, confirmText: texts.removeYes })))
+    return
   if (!(await toastOnError(apiSend('DELETE', 'nacos/v3/admin/ns/service', { ...serviceId }))))
     return
   toast(texts.serviceRemoved(serviceName))

@@ -27,10 +27,10 @@ export function DnsLookupPanel({ service }: { service: ServiceResponse }) {
     query.refetch()
   }, [instances])
   return (
-    <Panel title={texts.askDns} link={[texts.whyThis, linkTo(['dns'], { name: dns, type })]}>
+    <Panel title={texts.lookup} link={[texts.explain, linkTo(['dns'], { name: dns, type })]}>
       <div class="inset actions">
-        <Select label={texts.type} look="small" all={TYPES} value={type} choose={setType} />
-        <Button look="small" text={texts.askAgain} onClick={query.refetch} />
+        <Select label={texts.type} variant="small" all={TYPES} value={type} onSelect={setType} />
+        <Button variant="small" text={texts.queryAgain} onClick={query.refetch} />
       </div>
       <QueryResult query={query}>
         {({ rcode, answer, decided }) => (
@@ -40,7 +40,7 @@ export function DnsLookupPanel({ service }: { service: ServiceResponse }) {
               {answer.length === 0 && (
                 <>
                   {'\n'}
-                  <i>{rcode === 'NOERROR' ? texts.noAnswer : rcode}</i>
+                  <i>{rcode === 'NOERROR' ? texts.noRecords : rcode}</i>
                 </>
               )}
               {answer.map(({ data, ttl }) => (
@@ -52,7 +52,7 @@ export function DnsLookupPanel({ service }: { service: ServiceResponse }) {
             </pre>
             {decided?.because !== undefined && (
               <p class="inset quiet">
-                {texts.because[decided.because]}{' '}
+                {texts.selectionReasons[decided.because]}{' '}
                 {decided.candidates > answer.length && (
                   <>
                     {texts.all} <Copyable text={`_all.${dns}`} isShown />

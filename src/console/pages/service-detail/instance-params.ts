@@ -23,10 +23,10 @@ export interface ServiceWithSubscribers extends ServiceResponse {
 
 /** The props of every tab on the service page. */
 export interface ServiceTabProps {
-  readonly which: ServiceIdParams
+  readonly serviceId: ServiceIdParams
   readonly service: ServiceWithSubscribers
   /** Reloads the service. */
-  readonly again: () => void
+  readonly refetch: () => void
 }
 
 /**

@@ -14,6 +14,7 @@ import { shortTime, Time } from '../../components/time.tsx'
 import type { InstanceActions } from './actions.ts'
 import { isClearOfCaches, lastInstanceWarning, subscriberWarning } from './drain-safety.ts'
 import { OverrideNote } from './override-note.tsx'
+import { describeCheckError } from './check-error-texts.ts'
 import { drainTexts, instanceNoteTexts } from './note-texts.tsx'
 import { serviceTexts } from './texts.tsx'
 import { WeightField } from './weight-field.tsx'
@@ -32,7 +33,7 @@ interface Props {
   readonly mayWrite: boolean
   /** Converts a desired share of DNS answers (0 to 1) into the weight that the instance needs. */
   readonly weightFor: (share: number) => number
-  readonly onWeigh: (weight: number | undefined) => void
+  readonly onWeightChange: (weight: number | undefined) => void
   /** Saves all edited weights. */
   readonly onSave: () => void
   /** Opens the instance's metadata dialog. */
@@ -41,16 +42,18 @@ interface Props {
 
 export function InstanceTableRow(props: Props) {
   const { service, instance, actions, share, weight, mayWrite, onEdit } = props
-  const { weightFor, onWeigh, onSave } = props
+  const { weightFor, onWeightChange, onSave } = props
   const texts = serviceTexts()
   const address = formatInstanceEndpoint(instance)
   const lastWarning = lastInstanceWarning(service)
   // Do not suggest disabling the last instance.
   const using = lastWarning === undefined ? subscriberWarning(service, instance) : undefined
   const note = noteOf(instance, lastWarning ?? using)
-  const why = readOnlyReason(mayWrite)
+  const disabledReason = readOnlyReason(mayWrite)
   // On phones the weight field has no column of its own.
-  const field = <WeightField {...{ address, weight, mayWrite, weightFor, onWeigh, onSave }} />
+  const field = (
+    <WeightField {...{ address, weight, mayWrite, weightFor, onWeightChange, onSave }} />
+  )
   return (
     <>
       <tr class={note === undefined ? '' : 'open'}>
@@ -66,9 +69,7 @@ export function InstanceTableRow(props: Props) {
         </td>
         <td class="nowrap">
           <StateLabel state={instance.state} />{' '}
-          <small class="narrow faint">
-            {texts.since} <Time at={instance.since} />
-          </small>
+          <small class="narrow faint">{texts.since(<Time at={instance.since} />)}</small>
         </td>
         <td class="narrow">{!isPhone.value && field}</td>
         <td class="narrow">
@@ -84,17 +85,17 @@ export function InstanceTableRow(props: Props) {
         </td>
         <td class="num nowrap">
           <span class="row-end">
-            <Buttons {...{ instance, actions, why, onEdit }} />
+            <Buttons {...{ instance, actions, disabledReason, onEdit }} />
           </span>
         </td>
       </tr>
       {note !== undefined && (
         <tr class="more">
           <td colSpan={6}>
-            <div class={`note ${note.look}`}>
+            <div class={`note ${note.variant}`}>
               <span>{note.text}</span>
               <span class="end">
-                <NoteButton {...{ instance, actions, why, using }} />
+                <NoteButton {...{ instance, actions, disabledReason, using }} />
               </span>
             </div>
           </td>
@@ -120,10 +121,15 @@ function Metadata({ pairs }: { pairs: InstanceJson['metadata'] }) {
 
 interface ButtonProps extends Pick<Props, 'instance' | 'actions'> {
   /** The reason why the buttons are disabled, or undefined if they are enabled. */
-  readonly why: string | undefined
+  readonly disabledReason: string | undefined
 }
 
-function Buttons({ instance, actions, why, onEdit }: ButtonProps & Pick<Props, 'onEdit'>) {
+function Buttons({
+  instance,
+  actions,
+  disabledReason,
+  onEdit,
+}: ButtonProps & Pick<Props, 'onEdit'>) {
   const texts = serviceTexts()
   const { state } = instance
   const isOff = state === 'off' && instance.reason === 'switched_off'
@@ -131,54 +137,70 @@ function Buttons({ instance, actions, why, onEdit }: ButtonProps & Pick<Props, '
   return (
     <>
       {state === 'well' && (
-        <ActionButton text={texts.drain} why={why} act={() => actions.drain(instance)} />
+        <ActionButton
+          text={texts.drain}
+          disabledReason={disabledReason}
+          act={() => actions.drain(instance)}
+        />
       )}
       {isOff && (
         <ActionButton
-          text={texts.switchOn}
-          why={why}
+          text={texts.bringOnline}
+          disabledReason={disabledReason}
           act={() => actions.setEnabled(instance, true)}
         />
       )}
       <Menu label={texts.moreFor(formatInstanceEndpoint(instance))}>
         {!isOff && (
           <ActionButton
-            text={texts.switchOff}
-            why={why}
+            text={texts.takeOffline}
+            disabledReason={disabledReason}
             act={() => actions.setEnabled(instance, false)}
           />
         )}
         {instance.drain === null && (
-          <ActionButton text={texts.drain} why={why} act={() => actions.drain(instance)} />
+          <ActionButton
+            text={texts.drain}
+            disabledReason={disabledReason}
+            act={() => actions.drain(instance)}
+          />
         )}
-        <ActionButton text={texts.editMetadata} why={why} act={onEdit} />
+        <ActionButton text={texts.editMetadata} disabledReason={disabledReason} act={onEdit} />
         {isOverridden && (
           <ActionButton
-            text={texts.asClientSays}
-            why={why}
+            text={texts.removeOverride}
+            disabledReason={disabledReason}
             act={() => actions.clearOverride(instance)}
           />
         )}
-        <ActionButton text={texts.remove} why={why} act={() => actions.remove(instance)} />
+        <ActionButton
+          text={texts.remove}
+          disabledReason={disabledReason}
+          act={() => actions.remove(instance)}
+        />
       </Menu>
     </>
   )
 }
 
 function NoteButton(props: ButtonProps & { readonly using: string | undefined }) {
-  const { instance, actions, why, using } = props
+  const { instance, actions, disabledReason, using } = props
   const texts = serviceTexts()
   if (instance.drain !== null) {
     return (
       <>
         {using !== undefined && (
           <ActionButton
-            text={texts.switchOff}
-            why={why}
+            text={texts.takeOffline}
+            disabledReason={disabledReason}
             act={() => actions.setEnabled(instance, false)}
           />
         )}
-        <ActionButton text={texts.stopDraining} why={why} act={() => actions.undrain(instance)} />
+        <ActionButton
+          text={texts.stopDraining}
+          disabledReason={disabledReason}
+          act={() => actions.undrain(instance)}
+        />
       </>
     )
   }
@@ -187,10 +209,14 @@ function NoteButton(props: ButtonProps & { readonly using: string | undefined })
     <>
       {instance.refused !== undefined && me.value?.isAdmin === true && (
         <a class="button small plain" href={linkTo(['people'])}>
-          {shellTexts().people}
+          {shellTexts().accessControl}
         </a>
       )}
-      <ActionButton text={texts.remove} why={why} act={() => actions.remove(instance)} />
+      <ActionButton
+        text={texts.remove}
+        disabledReason={disabledReason}
+        act={() => actions.remove(instance)}
+      />
     </>
   )
 }
@@ -198,14 +224,14 @@ function NoteButton(props: ButtonProps & { readonly using: string | undefined })
 /** A row action button. It stays focusable when disabled, so that it can show the reason. */
 function ActionButton({
   text,
-  why,
+  disabledReason,
   act,
 }: {
   text: string
-  why: string | undefined
+  disabledReason: string | undefined
   act: () => unknown
 }) {
-  return <Button look="small plain" text={text} disabledReason={why} onClick={act} />
+  return <Button variant="small plain" text={text} disabledReason={disabledReason} onClick={act} />
 }
 
 /** Returns a note on why DNS omits the instance and what happens next, or undefined. */
@@ -217,14 +243,15 @@ function noteOf(instance: InstanceJson, warning: string | undefined) {
     const times = [bold(heardAt), bold(removedAt)] as const
     const text =
       refused === undefined
-        ? texts.silent(...times)
-        : texts.refused(denialTexts().why[refused], ...times)
-    return { look: 'bad', text }
+        ? texts.heartbeatTimeout(...times)
+        : texts.heartbeatsRejected(denialTexts().reasons[refused], ...times)
+    return { variant: 'bad', text }
   }
   if (reason === 'failed_check')
-    return { look: 'bad', text: texts.failedCheck(bold(since), error ?? '') }
-  if (reason === 'told_unhealthy') return { look: 'bad', text: texts.saidUnhealthy(bold(since)) }
-  return reason === 'weight_zero' ? { look: '', text: texts.weightZero } : undefined
+    return { variant: 'bad', text: texts.failedCheck(bold(since), describeCheckError(error ?? '')) }
+  if (reason === 'told_unhealthy')
+    return { variant: 'bad', text: texts.markedUnhealthy(bold(since)) }
+  return reason === 'weight_zero' ? { variant: '', text: texts.weightZero } : undefined
 }
 
 function noteOfDrain(
@@ -235,19 +262,19 @@ function noteOfDrain(
 ) {
   const texts = drainTexts()
   if (isClearOfCaches(instance)) {
-    if (warning !== undefined) return { look: 'warn', text: `${texts.noCache} ${warning}` }
+    if (warning !== undefined) return { variant: 'warn', text: `${texts.cachesExpired} ${warning}` }
     const text = (
       <>
         <b>{texts.safeToStop}</b> {texts.safeSince(bold(clearAt))}
       </>
     )
-    return { look: 'good', text }
+    return { variant: 'good', text }
   }
-  const isStillIn = instance.state !== 'off' && serverNow() < Date.parse(outAt)
-  const text = isStillIn
-    ? texts.stillAnswered(bold(outAt))
-    : texts.notAnswered(bold(clearAt), warning)
-  return { look: 'warn', text }
+  const isStillInDns = instance.state !== 'off' && serverNow() < Date.parse(outAt)
+  const text = isStillInDns
+    ? texts.stillInDns(bold(outAt))
+    : texts.removedFromDns(bold(clearAt), warning)
+  return { variant: 'warn', text }
 }
 
 function bold(at: string | null) {

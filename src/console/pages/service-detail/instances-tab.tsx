@@ -35,15 +35,15 @@ const NO_DRAFT: WeightDraft = new Map()
  */
 const REFETCH_MARGIN_MS = 500
 
-export function InstancesTab({ which, service, again, put }: InstancesTabProps) {
+export function InstancesTab({ serviceId, service, refetch, put }: InstancesTabProps) {
   const texts = serviceTexts()
-  const { serviceName, groupName } = which
+  const { serviceName, groupName } = serviceId
   const changes = useQuery<ChangesResponse>(
     'cairn/v1/changes',
-    { ...which, limit: 50 },
-    affectsService(which),
+    { ...serviceId, limit: 50 },
+    affectsService(serviceId),
   )
-  useRefetchAtDeadline(service, again)
+  useRefetchAtDeadline(service, refetch)
   return (
     <div class="columns with-side">
       <div class="stack">
@@ -51,7 +51,7 @@ export function InstancesTab({ which, service, again, put }: InstancesTabProps) 
           <p class="note bad">
             <Icon name="bad" />
             <span>
-              <b>{texts.failOpen}</b> {texts.failOpenWhy}
+              <b>{texts.failOpen}</b> {texts.failOpenDetail}
             </span>
           </p>
         )}
@@ -67,22 +67,22 @@ export function InstancesTab({ which, service, again, put }: InstancesTabProps) 
               />
               {mayWriteServices.value && (
                 <Button
-                  look="small"
+                  variant="small"
                   text={texts.removeService}
-                  onClick={() => confirmAndDeleteService(which)}
+                  onClick={() => confirmAndDeleteService(serviceId)}
                 />
               )}
             </div>
           ) : (
-            <Instances {...{ which, service, again, put }} />
+            <Instances {...{ serviceId, service, refetch, put }} />
           )}
         </section>
-        <UsageExamples which={which} service={service} />
+        <UsageExamples serviceId={serviceId} service={service} />
       </div>
       <div class="stack">
         <DnsLookupPanel service={service} />
-        <ServiceMetadata {...{ which, service, again }} />
-        <Panel title={feedTexts().justNow}>
+        <ServiceMetadata {...{ serviceId, service, refetch }} />
+        <Panel title={feedTexts().recent}>
           <QueryResult query={changes}>
             {({ changes: list }) => <ChangeFeed changes={list} max={RECENT_CHANGES} />}
           </QueryResult>
@@ -96,11 +96,14 @@ function groupFlag(groupName: string): string {
   return groupName === 'DEFAULT_GROUP' ? '' : ` --group ${groupName}`
 }
 
-function Instances({ which, service, again, put }: InstancesTabProps) {
+function Instances({ serviceId, service, refetch, put }: InstancesTabProps) {
   const texts = serviceTexts()
   const [draft, setDraft] = useState(NO_DRAFT)
   const [edited, setEdited] = useState<InstanceJson>()
-  const actions = useMemo(() => new InstanceActions(which, service, again, put), [which, service])
+  const actions = useMemo(
+    () => new InstanceActions(serviceId, service, refetch, put),
+    [serviceId, service],
+  )
   const shareOf = useMemo(() => previewShares(service, draft), [service, draft])
   const setWeight = (instance: InstanceJson, weight: number | undefined): void => {
     const next = new Map(draft)
@@ -140,7 +143,7 @@ function Instances({ which, service, again, put }: InstancesTabProps) {
               weight={draft.get(instanceRowKey(instance)) ?? instance.weight}
               mayWrite={mayWriteServices.value}
               weightFor={(part) => weightForShare(service, draft, instance, part)}
-              onWeigh={(weight) => setWeight(instance, weight)}
+              onWeightChange={(weight) => setWeight(instance, weight)}
               onSave={() => void save()}
               onEdit={() => setEdited(instance)}
             />
@@ -150,7 +153,7 @@ function Instances({ which, service, again, put }: InstancesTabProps) {
       {total > instances.length && <p class="foot">{texts.onlyFirst(instances.length)}</p>}
       {edited !== undefined && (
         <MetadataDialog
-          {...{ which, again }}
+          {...{ serviceId, refetch }}
           instance={edited}
           pairs={edited.metadata}
           onClose={() => setEdited(undefined)}
@@ -167,8 +170,8 @@ function UnsavedWeightsBar({ save, discard }: { save: () => Promise<void>; disca
     <div class="foot">
       <span>{texts.preview}</span>
       <span class="actions end">
-        <Button look="small" text={texts.discard} onClick={discard} />
-        <Button look="small main" text={texts.saveWeights} onClick={save} />
+        <Button variant="small" text={texts.discard} onClick={discard} />
+        <Button variant="small main" text={texts.saveWeights} onClick={save} />
       </span>
     </div>
   )

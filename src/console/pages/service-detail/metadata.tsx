@@ -18,10 +18,10 @@ type Pair = readonly [key: string, value: string]
 
 /** The service or instance whose metadata is edited, and a callback that reloads it. */
 interface MetadataTarget {
-  readonly which: ServiceIdParams
+  readonly serviceId: ServiceIdParams
   /** The instance whose metadata is edited. If absent, the service's metadata is edited. */
   readonly instance?: InstanceJson | undefined
-  readonly again: () => void
+  readonly refetch: () => void
 }
 
 interface MetadataEdit {
@@ -30,17 +30,17 @@ interface MetadataEdit {
 }
 
 async function save(
-  { which, instance, again }: MetadataTarget,
+  { serviceId, instance, refetch }: MetadataTarget,
   { from, to }: MetadataEdit,
 ): Promise<void> {
   const { ip, port, cluster } = instance ?? {}
   const at = instance === undefined ? {} : { instance: { ip, port, cluster } }
-  await sendJson('PUT', 'cairn/v1/service/metadata', { ...which, ...at, from, to })
-  again()
+  await sendJson('PUT', 'cairn/v1/service/metadata', { ...serviceId, ...at, from, to })
+  refetch()
 }
 
 async function undo(target: MetadataTarget, { from, to }: MetadataEdit): Promise<void> {
-  if (await toastOnError(save(target, { from: to, to: from }))) toast(metadataTexts().isBack)
+  if (await toastOnError(save(target, { from: to, to: from }))) toast(metadataTexts().restored)
 }
 
 interface DialogProps extends MetadataTarget {
@@ -59,7 +59,7 @@ export function MetadataDialog({ pairs, onClose, ...target }: DialogProps) {
   const [rows, setRows] = useState<readonly Pair[]>([...Object.entries(pairs), ['', '']])
   const name =
     target.instance === undefined
-      ? target.which.serviceName
+      ? target.serviceId.serviceName
       : formatInstanceEndpoint(target.instance)
   const named = rows.filter(([key]) => key.trim() !== '')
   const keys = new Set(named.map(([key]) => key.trim()))
@@ -76,7 +76,7 @@ export function MetadataDialog({ pairs, onClose, ...target }: DialogProps) {
   return (
     <FormDialog
       title={texts.title(name)}
-      yes={texts.save}
+      confirmText={texts.save}
       isReady={keys.size === named.length}
       save={submit}
       onClose={onClose}
@@ -104,25 +104,25 @@ export function MetadataDialog({ pairs, onClose, ...target }: DialogProps) {
           </div>
         ))}
       </div>
-      <p class="quiet">{keys.size === named.length ? texts.howToRemove : texts.twice}</p>
+      <p class="quiet">{keys.size === named.length ? texts.howToRemove : texts.duplicateKey}</p>
     </FormDialog>
   )
 }
 
 /** Shows the service's own metadata, with a button to edit it. */
-export function ServiceMetadata({ which, service, again }: ServiceTabProps) {
+export function ServiceMetadata({ serviceId, service, refetch }: ServiceTabProps) {
   const texts = metadataTexts()
   const [isOpen, setOpen] = useState(false)
   const pairs = Object.entries(service.metadata)
-  const why = readOnlyReason(mayWriteServices.value)
+  const disabledReason = readOnlyReason(mayWriteServices.value)
   return (
     <section class="panel">
       <header>
         <h2>{texts.ofService}</h2>
         <Button
-          look="small end"
+          variant="small end"
           text={texts.edit}
-          disabledReason={why}
+          disabledReason={disabledReason}
           onClick={() => setOpen(true)}
         />
       </header>
@@ -136,7 +136,7 @@ export function ServiceMetadata({ which, service, again }: ServiceTabProps) {
       </p>
       {isOpen && (
         <MetadataDialog
-          {...{ which, again }}
+          {...{ serviceId, refetch }}
           pairs={service.metadata}
           onClose={() => setOpen(false)}
         />

@@ -10,19 +10,19 @@ import { affectsService, type ServiceIdParams } from './instance-params.ts'
 const RECORDS_MAX = 4
 
 /** Lists the service's DNS names with their current answers. */
-export function NamesTab({ which, service }: ServiceTabProps) {
+export function NamesTab({ serviceId, service }: ServiceTabProps) {
   const texts = tabTexts()
   return (
     <section class="panel scroll">
-      <DataTable heads={[texts.name, [texts.finds, 'narrow'], texts.now]}>
+      <DataTable heads={[texts.name, [texts.returns, 'narrow'], texts.currentAnswer]}>
         {service.names.map(({ name, finds }) => (
           <tr key={name + finds}>
             <td>
               <Copyable text={finds === 'ports' ? `${name} SRV` : name} />
             </td>
-            <td class="narrow quiet nowrap">{texts.finding[finds]}</td>
+            <td class="narrow quiet nowrap">{texts.nameKinds[finds]}</td>
             <td class="mono">
-              <Answer which={which} name={name} type={finds === 'ports' ? 'SRV' : 'A'} />
+              <Answer serviceId={serviceId} name={name} type={finds === 'ports' ? 'SRV' : 'A'} />
             </td>
           </tr>
         ))}
@@ -31,11 +31,19 @@ export function NamesTab({ which, service }: ServiceTabProps) {
   )
 }
 
-function Answer({ which, name, type }: { which: ServiceIdParams; name: string; type: string }) {
+function Answer({
+  serviceId,
+  name,
+  type,
+}: {
+  serviceId: ServiceIdParams
+  name: string
+  type: string
+}) {
   const { value } = useQuery<DnsExplainResponse>(
     'cairn/v1/dns/explain',
     { name, type, limit: 0 },
-    affectsService(which),
+    affectsService(serviceId),
   )
   if (value === undefined) return null
   const { answer, rcode } = value

@@ -4,41 +4,42 @@ import { defineTexts, number, plural } from '../../i18n.ts'
 /** UI strings that explain why DNS omits an instance and what happens next. */
 export const instanceNoteTexts = defineTexts(
   {
-    silent: (last: ComponentChildren, end: ComponentChildren) => (
+    heartbeatTimeout: (last: ComponentChildren, end: ComponentChildren) => (
       <>
-        It sends no heartbeats.
-        {last !== undefined && <> The last one came at {last}.</>}
-        {end !== undefined && <> At {end} it is removed, unless it sends one.</>}
+        Heartbeats have stopped.
+        {last !== undefined && <> The last was received at {last}.</>}
+        {end !== undefined && <> The instance will be removed at {end} unless they resume.</>}
       </>
     ),
-    refused: (why: string, last: ComponentChildren, end: ComponentChildren) => (
+    heartbeatsRejected: (reason: string, last: ComponentChildren, end: ComponentChildren) => (
       <>
-        Its heartbeats are refused: {why}.
-        {last !== undefined && <> The last one that was let in came at {last}.</>}
-        {end !== undefined && <> At {end} it is removed, unless one is let in.</>}
+        Heartbeats are being rejected: {reason}.
+        {last !== undefined && <> The last was accepted at {last}.</>}
+        {end !== undefined && <> The instance will be removed at {end} unless one is accepted.</>}
       </>
     ),
     failedCheck: (since: ComponentChildren, error: string) => (
       <>
-        Since {since} its health check fails{error === '' ? '.' : `: ${error}`}
+        Health check failing since {since}
+        {error === '' ? '.' : `: ${error}`}
       </>
     ),
-    saidUnhealthy: (since: ComponentChildren) => (
-      <>Since {since} its client or an operator says that it is unhealthy.</>
+    markedUnhealthy: (since: ComponentChildren) => (
+      <>Marked unhealthy by its client or an operator at {since}.</>
     ),
-    weightZero: 'It is not answered, because its weight is 0.',
+    weightZero: 'Not returned by DNS because its weight is 0.',
   },
   {
-    silent: (last, end) => (
+    heartbeatTimeout: (last, end) => (
       <>
-        没有心跳。
+        心跳已停止。
         {last !== undefined && <>最后一次心跳在 {last}。</>}
         {end !== undefined && <>若无新心跳，将于 {end} 移除。</>}
       </>
     ),
-    refused: (why, last, end) => (
+    heartbeatsRejected: (reason, last, end) => (
       <>
-        心跳被拒绝：{why}。{last !== undefined && <>最后一次被接受的心跳在 {last}。</>}
+        心跳被拒绝：{reason}。{last !== undefined && <>最后一次被接受的心跳在 {last}。</>}
         {end !== undefined && <>若仍被拒绝，将于 {end} 移除。</>}
       </>
     ),
@@ -47,8 +48,8 @@ export const instanceNoteTexts = defineTexts(
         {since} 起健康检查失败{error === '' ? '。' : `：${error}`}
       </>
     ),
-    saidUnhealthy: (since) => <>{since} 起被它的客户端或运维人员标记为不健康。</>,
-    weightZero: '权重为 0，所以不返回。',
+    markedUnhealthy: (since) => <>{since} 起被客户端或运维人员标记为不健康。</>,
+    weightZero: '权重为 0，DNS 不返回该实例。',
   },
 )
 
@@ -58,36 +59,37 @@ export const instanceNoteTexts = defineTexts(
  */
 export const drainTexts = defineTexts(
   {
-    stillAnswered: (out: ComponentChildren) => <>It is still answered until {out}.</>,
-    notAnswered: (clear: ComponentChildren, using: string | undefined) => (
+    stillInDns: (out: ComponentChildren) => <>DNS returns this instance until {out}.</>,
+    removedFromDns: (clear: ComponentChildren, warning: string | undefined) => (
       <>
-        New answers are without it. After {clear} no cache has it
-        {using === undefined ? ': then you can stop it.' : `. ${using}`}
+        Removed from DNS. Cached answers expire at {clear}
+        {warning === undefined ? '; after that it is safe to stop.' : `. ${warning}`}
       </>
     ),
     safeToStop: 'Safe to stop.',
-    safeSince: (clear: ComponentChildren) => <>No cache has it since {clear}.</>,
-    noCache: 'No cache of DNS has it.',
+    safeSince: (clear: ComponentChildren) => <>DNS caches expired at {clear}.</>,
+    cachesExpired: 'DNS caches have expired.',
     clientsUse: (count: number) => {
-      const who = plural(count, 'Nacos client still uses', 'Nacos clients still use')
-      return `${who} it: switch this instance off, too.`
+      const clients = plural(count, 'Nacos client still uses', 'Nacos clients still use')
+      return `${clients} this instance. Take it offline too.`
     },
-    othersMayUse: 'Other Nacos clients may still use it: switch this instance off, too.',
-    mayBeLast: 'It may be the last that works: DNS has no other healthy instance.',
+    othersMayUse: 'Nacos clients may still use this instance. Take it offline too.',
+    mayBeLast:
+      'This may be the last working instance: DNS has no other healthy instance to return.',
   },
   {
-    stillAnswered: (out) => <>在 {out} 之前仍会返回该实例。</>,
-    notAnswered: (clear, using) => (
+    stillInDns: (out) => <>{out} 之前 DNS 仍会返回该实例。</>,
+    removedFromDns: (clear, warning) => (
       <>
-        新的应答已不含该实例。{clear} 之后所有缓存都已过期
-        {using === undefined ? '，可以安全停机。' : `。${using}`}
+        DNS 已不再返回该实例。缓存将于 {clear} 全部过期
+        {warning === undefined ? '，之后可以安全停机。' : `。${warning}`}
       </>
     ),
     safeToStop: '可以安全停机。',
-    safeSince: (clear) => <>{clear} 起所有缓存都已过期。</>,
-    noCache: 'DNS 缓存均已过期。',
-    clientsUse: (count) => `仍有 ${number(count)} 个 Nacos 客户端在使用它，请同时将其下线。`,
-    othersMayUse: '其他 Nacos 客户端可能仍在使用它，请同时将其下线。',
-    mayBeLast: '它可能是最后一个可用的实例：DNS 没有其他健康实例。',
+    safeSince: (clear) => <>DNS 缓存已于 {clear} 全部过期。</>,
+    cachesExpired: 'DNS 缓存均已过期。',
+    clientsUse: (count) => `仍有 ${number(count)} 个 Nacos 客户端在使用该实例，请同时将其下线。`,
+    othersMayUse: '其他 Nacos 客户端可能仍在使用该实例，请同时将其下线。',
+    mayBeLast: '这可能是最后一个可用实例：DNS 没有其他健康实例可返回。',
   },
 )

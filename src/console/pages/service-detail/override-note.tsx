@@ -24,7 +24,7 @@ type FieldValue = string | number | boolean | null | undefined
 
 /** Returns one line of text per overridden field. */
 function linesOf({ set, client, ends }: Override): readonly string[] {
-  const { weight, enabled, clientSays, nothing, until } = serviceTexts()
+  const { weight, enabled, overrideDetail, notSet, until } = serviceTexts()
   const fields: readonly (readonly [
     what: string,
     now: FieldValue,
@@ -40,7 +40,7 @@ function linesOf({ set, client, ends }: Override): readonly string[] {
   return fields
     .filter(([, now]) => now !== undefined)
     .map(([label, value, reported, end]) => {
-      const line = clientSays(label, `${value ?? nothing}`, `${reported ?? nothing}`)
+      const line = overrideDetail(label, `${value ?? notSet}`, `${reported ?? notSet}`)
       return end === undefined ? line : `${line} ${until(shortTime(end))}`
     })
 }

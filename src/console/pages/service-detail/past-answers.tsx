@@ -22,7 +22,7 @@ export function PastAnswers({ past: { state, instances } }: { past: ServiceHisto
       </header>
       {instances.length > 0 && (
         <VirtualTable
-          heads={[texts.instance, texts.isAnswered, texts.why]}
+          heads={[texts.instance, texts.isAnswered, texts.reason]}
           items={instances}
           keyOf={(instance) =>
             `${pastAddressOf(instance)} ${instance.cluster} ${instance.members.join()}`

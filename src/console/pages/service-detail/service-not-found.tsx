@@ -6,10 +6,10 @@ import { notFoundTexts } from './past-texts.tsx'
 import type { ServiceIdParams } from './instance-params.ts'
 
 /** The page of a service that does not exist, with its removal time and history. */
-export function ServiceNotFound({ which }: { readonly which: ServiceIdParams }) {
+export function ServiceNotFound({ serviceId }: { readonly serviceId: ServiceIdParams }) {
   const texts = notFoundTexts()
   const { value, refusal } = useQuery<ServiceHistoryResponse>('cairn/v1/service/history', {
-    ...which,
+    ...serviceId,
     limit: 1,
   })
   const last = value?.changes[0]
@@ -20,11 +20,11 @@ export function ServiceNotFound({ which }: { readonly which: ServiceIdParams }) 
       {isLoaded && (
         <p class="note above">
           <span>
-            <b>{time === false ? texts.unknown : texts.since(time)}</b> {texts.comesBack}
+            <b>{time === false ? texts.unknown : texts.since(time)}</b> {texts.hint}
           </span>
         </p>
       )}
-      <ChangesTab which={which} />
+      <ChangesTab serviceId={serviceId} />
     </>
   )
 }

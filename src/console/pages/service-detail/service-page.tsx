@@ -35,18 +35,22 @@ const TAB_COMPONENTS = {
 export function ServicePage({ path }: { path: readonly string[] }) {
   const [groupName = '', serviceName = '', tabName = ''] = path
   const nsId = namespaceId.value
-  const which = useMemo(
+  const serviceId = useMemo(
     () => ({ namespaceId: nsId, groupName, serviceName }),
     [nsId, groupName, serviceName],
   )
   const tab = TABS.find((name) => name === tabName) ?? ''
   // Remount per service, so that unsaved edits never apply to another service.
-  return <ServiceView key={JSON.stringify(which)} which={which} tab={tab} />
+  return <ServiceView key={JSON.stringify(serviceId)} serviceId={serviceId} tab={tab} />
 }
 
-function ServiceView({ which, tab }: { which: ServiceIdParams; tab: Tab }) {
-  const query = useQuery<ServiceResponse>('cairn/v1/service', { ...which }, affectsService(which))
-  const subscribers = useQuery<ServiceClientsResponse>('cairn/v1/service/clients', { ...which })
+function ServiceView({ serviceId, tab }: { serviceId: ServiceIdParams; tab: Tab }) {
+  const query = useQuery<ServiceResponse>(
+    'cairn/v1/service',
+    { ...serviceId },
+    affectsService(serviceId),
+  )
+  const subscribers = useQuery<ServiceClientsResponse>('cairn/v1/service/clients', { ...serviceId })
   // Poll, because no event reports that a client subscribes or unsubscribes.
   usePolling(subscribers.refetch, CLIENTS_POLL_MS)
   const service = useMemo(
@@ -56,17 +60,17 @@ function ServiceView({ which, tab }: { which: ServiceIdParams; tab: Tab }) {
   if (query.refusal?.status === 404) {
     return (
       <>
-        <ServiceHeader which={which} service={undefined} />
-        <ServiceNotFound which={which} />
+        <ServiceHeader serviceId={serviceId} service={undefined} />
+        <ServiceNotFound serviceId={serviceId} />
       </>
     )
   }
   const Body = TAB_COMPONENTS[tab]
   return (
     <>
-      <ServiceHeader which={which} service={query.value} />
+      <ServiceHeader serviceId={serviceId} service={query.value} />
       <Tabs
-        which={which}
+        serviceId={serviceId}
         tab={tab}
         service={query.value}
         clients={subscribers.value?.clients.length}
@@ -75,8 +79,13 @@ function ServiceView({ which, tab }: { which: ServiceIdParams; tab: Tab }) {
         {() =>
           service && (
             <>
-              {!mayWriteServices.value && <p class="note above">{shellTexts().mayOnlyRead}</p>}
-              <Body which={which} service={service} again={query.refetch} put={query.setValue} />
+              {!mayWriteServices.value && <p class="note above">{shellTexts().readOnly}</p>}
+              <Body
+                serviceId={serviceId}
+                service={service}
+                refetch={query.refetch}
+                put={query.setValue}
+              />
             </>
           )
         }
@@ -86,10 +95,10 @@ function ServiceView({ which, tab }: { which: ServiceIdParams; tab: Tab }) {
 }
 
 function ServiceHeader({
-  which,
+  serviceId,
   service,
 }: {
-  which: ServiceIdParams
+  serviceId: ServiceIdParams
   service: ServiceResponse | undefined
 }) {
   const texts = serviceTexts()
@@ -100,20 +109,20 @@ function ServiceHeader({
       {texts.answersWith(answered, service.instances.length)}
     </>
   )
-  const trail = <Breadcrumbs page="services" text={texts.services} group={which.groupName} />
-  return <PageHeader title={which.serviceName} trail={trail} note={note} />
+  const trail = <Breadcrumbs page="services" text={texts.services} group={serviceId.groupName} />
+  return <PageHeader title={serviceId.serviceName} trail={trail} note={note} />
 }
 
 interface TabsProps {
-  readonly which: ServiceIdParams
+  readonly serviceId: ServiceIdParams
   readonly tab: Tab
   readonly service: ServiceResponse | undefined
   readonly clients: number | undefined
 }
 
-function Tabs({ which, tab, service, clients }: TabsProps) {
+function Tabs({ serviceId, tab, service, clients }: TabsProps) {
   const texts = serviceTexts()
-  const { groupName, serviceName } = which
+  const { groupName, serviceName } = serviceId
   const counts: Partial<Record<Tab, number>> =
     service === undefined
       ? {}

@@ -12,25 +12,25 @@ type Tool = (typeof TOOLS)[number]
 
 /** Shows copyable examples of how to reach the service, using this server's address. */
 export function UsageExamples({
-  which,
+  serviceId,
   service,
 }: {
-  which: ServiceIdParams
+  serviceId: ServiceIdParams
   service: ServiceResponse
 }) {
   const texts = sideTexts()
   const [tool, setTool] = useState<Tool>('dig')
-  const text = exampleFor(tool, which, service)
+  const text = exampleFor(tool, serviceId, service)
   return (
     <section class="panel">
       <header>
         <h2>{texts.use}</h2>
         <SegmentedControl
-          label={texts.program}
-          look="end"
+          label={texts.tool}
+          variant="end"
           all={TOOLS}
           value={tool}
-          choose={setTool}
+          onSelect={setTool}
         />
       </header>
       <div class="sample">

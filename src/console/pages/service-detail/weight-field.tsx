@@ -18,7 +18,7 @@ interface Props {
   /** Converts a desired share of DNS answers (0 to 1) into the weight that the instance needs. */
   readonly weightFor: (share: number) => number
   /** Receives the parsed weight on each input, or undefined if the text is not a valid weight. */
-  readonly onWeigh: (weight: number | undefined) => void
+  readonly onWeightChange: (weight: number | undefined) => void
   readonly onSave: () => void
 }
 
@@ -27,7 +27,7 @@ interface Props {
  * the text as typed until the user leaves the field or saves.
  */
 export function WeightField(props: Props) {
-  const { address, weight, mayWrite, weightFor, onWeigh, onSave } = props
+  const { address, weight, mayWrite, weightFor, onWeightChange, onSave } = props
   const [typed, setTyped] = useState<string>()
   const isInvalid =
     typed !== undefined && typed.trim() !== '' && parseWeight(typed, weightFor) === undefined
@@ -45,7 +45,7 @@ export function WeightField(props: Props) {
         aria-invalid={isInvalid}
         onInput={({ currentTarget: { value } }) => {
           setTyped(value)
-          onWeigh(parseWeight(value, weightFor))
+          onWeightChange(parseWeight(value, weightFor))
         }}
         onBlur={() => setTyped(undefined)}
         onKeyDown={({ key, isComposing }) => {
@@ -56,7 +56,7 @@ export function WeightField(props: Props) {
       />
       {isInvalid && (
         <span class="weigh-why" role="alert">
-          {texts.noWeight(WEIGHT_MAX)}
+          {texts.invalidWeight(WEIGHT_MAX)}
         </span>
       )}
     </>

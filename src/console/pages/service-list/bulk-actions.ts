@@ -16,7 +16,7 @@ import type { ServiceIdParams } from '../service-detail/instance-params.ts'
 import { bulkTexts } from './texts.ts'
 
 interface Target {
-  readonly which: ServiceIdParams
+  readonly serviceId: ServiceIdParams
   readonly instance: InstanceJson
 }
 
@@ -40,9 +40,9 @@ function confirmAction(
   affected: readonly ServiceSummaryJson[],
   action: InstanceAction,
 ): Promise<boolean> {
-  const { lastOne: title, lastOneWhy } = serviceTexts()
-  const text = `${bulkTexts().losing(affected.map(({ name }) => name))} ${lastOneWhy}`
-  return confirmDialog({ title, text, yes: bulkTexts().does[action] })
+  const { lastHealthy: title, lastHealthyDetail } = serviceTexts()
+  const text = `${bulkTexts().affected(affected.map(({ name }) => name))} ${lastHealthyDetail}`
+  return confirmDialog({ title, text, confirmText: bulkTexts().actions[action] })
 }
 
 async function targetsOf(
@@ -50,11 +50,11 @@ async function targetsOf(
   { group, name }: ServiceSummaryJson,
   action: InstanceAction,
 ): Promise<readonly Target[]> {
-  const which = { namespaceId: nsId, groupName: group, serviceName: name }
-  const { instances } = await apiGet<ServiceResponse>('cairn/v1/service', { ...which })
+  const serviceId = { namespaceId: nsId, groupName: group, serviceName: name }
+  const { instances } = await apiGet<ServiceResponse>('cairn/v1/service', { ...serviceId })
   return instances
     .filter((instance) => isActionApplicable(instance, action))
-    .map((instance) => ({ which, instance }))
+    .map((instance) => ({ serviceId, instance }))
 }
 
 async function run(targets: readonly Target[], action: InstanceAction): Promise<void> {
@@ -63,15 +63,15 @@ async function run(targets: readonly Target[], action: InstanceAction): Promise<
     toast(texts.nothingToDo)
     return
   }
-  const { done, mistake } = await runBulkJob(
-    texts.doing[action],
+  const { done, error } = await runBulkJob(
+    texts.inProgress[action],
     targets,
-    ({ which, instance }) => {
-      return sendInstanceAction(which, instance, action)
+    ({ serviceId, instance }) => {
+      return sendInstanceAction(serviceId, instance, action)
     },
   )
   const summary = texts.done[action](done.length)
   const rest = targets.length - done.length
-  const text = rest === 0 ? summary : `${summary} ${texts.left(rest)} ${mistake ?? ''}`
+  const text = rest === 0 ? summary : `${summary} ${texts.unchanged(rest)} ${error ?? ''}`
   toast(text, done.length === 0 ? undefined : () => void run(done, INVERSE_ACTION[action]))
 }

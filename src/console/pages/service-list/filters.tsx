@@ -32,7 +32,7 @@ export function ServiceFilters({ services }: { services: readonly ServiceSummary
         label={texts.states}
         all={['', ...STATE_FILTERS] as const}
         value={state}
-        choose={(option) => updateRouteQuery({ state: option })}
+        onSelect={(option) => updateRouteQuery({ state: option })}
         textOf={textOf}
       />
       <Select
@@ -40,7 +40,7 @@ export function ServiceFilters({ services }: { services: readonly ServiceSummary
         none={texts.allGroups}
         all={groups}
         value={group}
-        choose={(option) => updateRouteQuery({ group: option })}
+        onSelect={(option) => updateRouteQuery({ group: option })}
       />
     </div>
   )

@@ -16,19 +16,19 @@ interface Props {
 /** The toolbar of actions for the selected services. */
 export function ServiceSelectionBar({ rows, clear }: Props) {
   const texts = bulkTexts()
-  const why = readOnlyReason(mayWriteServices.value)
+  const disabledReason = readOnlyReason(mayWriteServices.value)
   return (
-    <div class="filters" role="region" aria-label={texts.chosen(rows.length)}>
-      <b>{texts.chosen(rows.length)}</b>
+    <div class="filters" role="region" aria-label={texts.selected(rows.length)}>
+      <b>{texts.selected(rows.length)}</b>
       {ACTIONS.map((action) => (
         <Button
           key={action}
-          text={texts.does[action]}
-          disabledReason={why}
+          text={texts.actions[action]}
+          disabledReason={disabledReason}
           onClick={() => applyBulkAction(rows, action)}
         />
       ))}
-      <Button look="plain" text={texts.chooseNone} onClick={clear} />
+      <Button variant="plain" text={texts.clearSelection} onClick={clear} />
     </div>
   )
 }

@@ -58,7 +58,7 @@ export function ServicesPage() {
 function summaryOf(services: readonly ServiceSummaryJson[]): string {
   const all = services.reduce((sum, row) => sum + totalInstances(row), 0)
   const healthy = services.reduce((sum, row) => sum + row.well, 0)
-  return servicesTexts().sum(services.length, all, healthy)
+  return servicesTexts().summary(services.length, all, healthy)
 }
 
 function List({ count, services }: ServiceListResponse) {
@@ -83,7 +83,7 @@ function List({ count, services }: ServiceListResponse) {
       selected.has(key) ? selected.difference(new Set([key])) : new Set([...selected, key]),
     )
   }
-  const clients = isClustered.value ? texts.clientsHere : texts.clients
+  const clients = isClustered.value ? texts.localClients : texts.clients
   if (rows.length === 0) return <EmptyState isEmpty={services.length === 0} />
   return (
     <>
@@ -116,7 +116,7 @@ function List({ count, services }: ServiceListResponse) {
         <span>{texts.shown(rows.length, count)}</span>
         {count > services.length && <span>{texts.more(services.length)}</span>}
         <span class="narrow">
-          {texts.press} <kbd>j</kbd> <kbd>k</kbd> {texts.toMove} <kbd>x</kbd> {texts.toChoose}{' '}
+          {texts.press} <kbd>j</kbd> <kbd>k</kbd> {texts.toMove} <kbd>x</kbd> {texts.toSelect}{' '}
           <kbd>Enter</kbd> {texts.toOpen}
         </span>
       </div>
@@ -138,7 +138,7 @@ function Row({ row, isSelected, onSelect }: RowProps) {
       <td class="pick narrow">
         <input
           type="checkbox"
-          aria-label={bulkTexts().choose(name)}
+          aria-label={bulkTexts().select(name)}
           checked={isSelected}
           onChange={onSelect}
         />
@@ -199,8 +199,8 @@ function EmptyState({ isEmpty }: { isEmpty: boolean }) {
   }
   return (
     <div class="empty-page">
-      <p>{texts.nothingFits}</p>
-      <Button look="small" text={texts.clear} onClick={clear} />
+      <p>{texts.noMatches}</p>
+      <Button variant="small" text={texts.clear} onClick={clear} />
     </div>
   )
 }

@@ -20,7 +20,7 @@ export function SettingsPage() {
   const isAdmin = me.value?.isAdmin === true
   return (
     <>
-      <PageHeader title={texts.title} note={isAdmin && texts.where} />
+      <PageHeader title={texts.title} note={isAdmin && texts.howToChange} />
       {isAdmin ? <SettingsPanel /> : <p class="note panel">{texts.onlyAdmins}</p>}
     </>
   )
@@ -47,11 +47,14 @@ function List({ settings }: SettingsResponse) {
   )
   // List explicitly configured settings first.
   const rows = matching.toSorted((a, b) => Number(a.from === DEFAULT) - Number(b.from === DEFAULT))
-  if (rows.length === 0) return <p class="empty-page">{texts.nothingFits}</p>
+  if (rows.length === 0) return <p class="empty-page">{texts.noMatches}</p>
   return (
     <>
       <div class="scroll">
-        <DataTable caption={texts.title} heads={[texts.name, texts.value, [texts.from, 'narrow']]}>
+        <DataTable
+          caption={texts.title}
+          heads={[texts.name, texts.value, [texts.source, 'narrow']]}
+        >
           {rows.map(({ name, value, from }) => (
             <tr key={name}>
               <td class="setting mono">

@@ -16,24 +16,24 @@ export function ChangePasswordDialog({ name, onClose }: { name: string; onClose:
       await apiSend('PUT', 'cairn/v1/users/password', params)
     } catch (error) {
       const isWrong = error instanceof ApiRequestError && error.status === 403
-      throw isWrong ? new Error(texts.wrongOld) : error
+      throw isWrong ? new Error(texts.wrongCurrent) : error
     }
     await signIn(name, next)
-    toast(texts.isChanged)
+    toast(texts.changed)
   }
   return (
-    <FormDialog title={texts.change} yes={texts.changeIt} save={save} onClose={onClose}>
+    <FormDialog title={texts.change} confirmText={texts.submit} save={save} onClose={onClose}>
       <p class="quiet">{texts.endsOthers}</p>
       <input hidden readOnly name="username" autocomplete="username" value={name} />
       <FormField
-        label={texts.old}
+        label={texts.currentPassword}
         name="old"
         type="password"
         required
         autocomplete="current-password"
       />
       <FormField
-        label={texts.next}
+        label={texts.newPassword}
         name="next"
         type="password"
         required

@@ -23,7 +23,7 @@ export function SignInForm({ children }: { children: ComponentChildren }) {
     } catch (error) {
       const isWrong =
         error instanceof ApiRequestError && (error.status === 403 || error.status === 401)
-      setErrorText(isWrong ? texts.wrong : userErrorMessage(error))
+      setErrorText(isWrong ? texts.invalidCredentials : userErrorMessage(error))
       setBusy(false)
     }
   }
@@ -63,8 +63,8 @@ export function SignInForm({ children }: { children: ComponentChildren }) {
         {isBusy ? texts.signingIn : texts.signIn}
       </button>
       <p class="faint">
-        {texts.forgotten} <code>cairn user password {name === '' ? 'NAME' : name}</code>{' '}
-        {texts.onMember}
+        {texts.forgotPassword} <code>cairn user password {name === '' ? 'NAME' : name}</code>{' '}
+        {texts.onServer}
       </p>
     </form>
   )

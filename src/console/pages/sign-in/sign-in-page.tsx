@@ -25,7 +25,7 @@ export function SignInPage() {
           <div>
             <h1>{texts.signIn}</h1>
             <p class="quiet">
-              {texts.toServices} <b>{location.hostname}</b>
+              {texts.toServer} <b>{location.hostname}</b>
             </p>
           </div>
         </SignInForm>
@@ -58,13 +58,13 @@ export function ReauthDialog() {
     <dialog
       ref={dialog}
       class="sign-in"
-      aria-labelledby="again"
+      aria-labelledby="session-expired"
       onCancel={(event) => event.preventDefault()}
     >
       <SignInForm>
         <div>
-          <h2 id="again">{texts.again}</h2>
-          <p class="quiet">{texts.againWhy}</p>
+          <h2 id="session-expired">{texts.sessionExpired}</h2>
+          <p class="quiet">{texts.sessionExpiredNote}</p>
         </div>
       </SignInForm>
     </dialog>

@@ -20,12 +20,12 @@ export function recentAccesses<T extends AccessRecordJson>(
 /** Lists access records: the client, its action, the namespace and any denial reason. */
 export function AccessRecordList({ uses }: { uses: readonly AccessRecordJson[] }) {
   const texts = accessTexts()
-  const reasons: Readonly<Record<string, string>> = denialTexts().why
+  const reasons: Readonly<Record<string, string>> = denialTexts().reasons
   return (
     <ul>
       {uses.slice(0, LISTED_MAX).map(({ address, program, account, namespace, does, why }) => (
         <li key={`${address} ${program} ${account} ${namespace} ${does}`}>
-          <span class="mono">{address}</span> {program} · {texts.does[does]} {namespace}
+          <span class="mono">{address}</span> {program} · {texts.actions[does]} {namespace}
           {why !== undefined && ` · ${reasons[why]}`}
         </li>
       ))}

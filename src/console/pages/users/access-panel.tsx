@@ -20,35 +20,41 @@ interface Props {
   readonly access: AccessResponse
   readonly users: readonly User[]
   readonly roles: readonly RoleJson[]
-  readonly again: () => void
+  readonly refetch: () => void
 }
 
 /** Shows where authentication is required and lets an administrator change it. */
-export function AccessPanel({ access, users, roles, again }: Props) {
+export function AccessPanel({ access, users, roles, refetch }: Props) {
   const texts = accessTexts()
   const [open, setOpen] = useState<'close' | 'open'>()
   const { open: isOpen, closedNamespaces, anonymousRoles } = access
   const extraRoles = anonymousRoles.filter((role) => role !== 'metrics')
   const denied = recentAccesses(access.refused, access.now)
-  const isClosed = !isOpen && closedNamespaces === null && extraRoles.length === 0
+  const isEnforced = !isOpen && closedNamespaces === null && extraRoles.length === 0
   const close = () => setOpen('close')
   return (
     <Panel
       title={texts.title}
       end={
         <>
-          {!isClosed && <Button look="small" text={texts.close} onClick={close} />}{' '}
-          {!isOpen && <Button look="small" text={texts.openUp} onClick={() => setOpen('open')} />}
+          {!isEnforced && <Button variant="small" text={texts.enable} onClick={close} />}{' '}
+          {!isOpen && (
+            <Button variant="small" text={texts.disable} onClick={() => setOpen('open')} />
+          )}
         </>
       }
     >
       <div class="access">
         <p>
-          {isOpen ? texts.open : closedNamespaces ? texts.partly(closedNamespaces) : texts.closed}
+          {isOpen
+            ? texts.disabled
+            : closedNamespaces
+              ? texts.partly(closedNamespaces)
+              : texts.enabled}
         </p>
         {!isOpen && extraRoles.length > 0 && (
           <div class="quiet">
-            {texts.without}
+            {texts.anonymous}
             {extraRoles.map((role) => (
               <RolePermissions key={role} role={role} roles={roles} />
             ))}
@@ -56,7 +62,7 @@ export function AccessPanel({ access, users, roles, again }: Props) {
         )}
         {denied.length > 0 && (
           <div class="effect">
-            <p>{texts.refused}</p>
+            <p>{texts.denied}</p>
             <AccessRecordList uses={denied} />
           </div>
         )}
@@ -66,7 +72,7 @@ export function AccessPanel({ access, users, roles, again }: Props) {
           access={access}
           users={users}
           what={open}
-          again={again}
+          refetch={refetch}
           onClose={() => setOpen(undefined)}
         />
       )}
@@ -82,26 +88,26 @@ interface ChangeProps extends Omit<Props, 'roles'> {
 /**
  * A dialog that enables or disables authentication and previews the effect for the chosen scope.
  */
-function AuthModeDialog({ access, users, what, again, onClose }: ChangeProps) {
+function AuthModeDialog({ access, users, what, refetch, onClose }: ChangeProps) {
   const texts = accessTexts()
   const [scope, setScope] = useState('')
-  const isClosing = what === 'close'
+  const isEnabling = what === 'close'
   const save = async (): Promise<void> => {
     await apiSend('POST', `cairn/v1/access/${what}`, { namespaceId: scope })
-    toast(isClosing ? texts.isClosed : texts.isOpen)
+    toast(isEnabling ? texts.isEnabled : texts.isDisabled)
     await loadMe()
     // An anonymous user now gets the sign-in page, so only administrators refetch.
-    if (me.value?.isAdmin === true) again()
+    if (me.value?.isAdmin === true) refetch()
   }
   return (
     <FormDialog
-      title={isClosing ? texts.closeTitle : texts.openTitle}
-      yes={isClosing ? texts.closeIt : texts.openIt}
+      title={isEnabling ? texts.enableTitle : texts.disableTitle}
+      confirmText={isEnabling ? texts.confirmEnable : texts.confirmDisable}
       save={save}
       onClose={onClose}
     >
       <label class="asked">
-        {texts.where}
+        {texts.scope}
         <select value={scope} onChange={({ currentTarget }) => setScope(currentTarget.value)}>
           <option value="">{texts.everywhere}</option>
           {me.value?.namespaces.map(({ id }) => (
@@ -112,10 +118,10 @@ function AuthModeDialog({ access, users, what, again, onClose }: ChangeProps) {
         </select>
       </label>
       <div class="effect">
-        {isClosing ? (
+        {isEnabling ? (
           <LockoutPreview access={access} users={users} place={scope} />
         ) : (
-          <p>{scope === '' ? texts.openAll : texts.openOne(scope)}</p>
+          <p>{scope === '' ? texts.disableAllWarning : texts.disableOneWarning(scope)}</p>
         )}
       </div>
     </FormDialog>
@@ -134,10 +140,10 @@ function LockoutPreview({
   )
   return (
     <>
-      <p>{lockedOut.length === 0 ? texts.nobodyOut : texts.shutOut(lockedOut.length)}</p>
+      <p>{lockedOut.length === 0 ? texts.noneLockedOut : texts.lockedOut(lockedOut.length)}</p>
       <AccessRecordList uses={lockedOut} />
       {!hasAdmin && <p class="note warn">{texts.noAdmin}</p>}
-      {hasAdmin && me.value?.name === null && <p>{texts.youToo}</p>}
+      {hasAdmin && me.value?.name === null && <p>{texts.signInRequired}</p>}
     </>
   )
 }

@@ -50,7 +50,7 @@ export async function removeUser(name: string, roles: readonly string[]): Promis
 
 export async function submitRoleGrant(name: string, role: string): Promise<void> {
   await apiSend('POST', ROLES_API, { username: name, role })
-  toast(usersTexts().given(name, role))
+  toast(usersTexts().granted(name, role))
 }
 
 /** Revokes a role and offers an undo. Calls `refetch` after the change and after an undo. */
@@ -62,7 +62,7 @@ export async function submitRoleRevoke(
   if (role === ADMIN_ROLE_NAME && !(await confirmLosingAdmin(name))) return
   if (!(await toastOnError(apiSend('DELETE', ROLES_API, { username: name, role })))) return
   const undo = (): void => void toastOnError(submitRoleGrant(name, role)).then(refetch)
-  toast(usersTexts().taken(name, role), undo)
+  toast(usersTexts().revoked(name, role), undo)
   if (name === me.value?.name) await loadMe()
   refetch()
 }
@@ -72,7 +72,7 @@ export async function submitPermissionGrant(
   { resource, action }: PermissionJson,
 ): Promise<void> {
   await apiSend('POST', PERMISSIONS_API, { role, resource, action })
-  toast(usersTexts().rightAdded(role))
+  toast(usersTexts().permissionAdded(role))
 }
 
 export async function submitPermissionRevoke(
@@ -83,7 +83,7 @@ export async function submitPermissionRevoke(
   const { resource, action } = permission
   if (!(await toastOnError(apiSend('DELETE', PERMISSIONS_API, { role, resource, action })))) return
   const undo = (): void => void toastOnError(submitPermissionGrant(role, permission)).then(refetch)
-  toast(usersTexts().rightTaken(role), undo)
+  toast(usersTexts().permissionRevoked(role), undo)
   refetch()
 }
 
@@ -94,6 +94,6 @@ export async function submitPermissionRevoke(
 async function confirmLosingAdmin(name: string): Promise<boolean> {
   const { value } = me
   if (name !== value?.name || value.isOpen) return true
-  const { lastTitle, lastText, goOn } = usersTexts()
-  return confirmDialog({ title: lastTitle, text: lastText, yes: goOn })
+  const { revokeOwnTitle, revokeOwnText, proceed } = usersTexts()
+  return confirmDialog({ title: revokeOwnTitle, text: revokeOwnText, confirmText: proceed })
 }

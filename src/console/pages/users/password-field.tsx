@@ -26,7 +26,7 @@ export function GeneratedPasswordField() {
         onInput={({ currentTarget }) => setText(currentTarget.value)}
       />
       <p class="faint">
-        {texts.copyIt} <Copyable text={text} isShown />
+        {texts.copyNow} <Copyable text={text} isShown />
       </p>
     </>
   )

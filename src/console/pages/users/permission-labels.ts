@@ -13,23 +13,23 @@ interface ResourcePattern {
 }
 
 const VERBS: Readonly<Record<'en' | 'zh', Readonly<Record<string, string>>>> = {
-  en: { r: 'See', w: 'Change', rw: 'See and change' },
-  zh: { r: '查看', w: '修改', rw: '查看和修改' },
+  en: { r: 'Read', w: 'Write', rw: 'Read and write' },
+  zh: { r: '读取', w: '写入', rw: '读写' },
 }
 
 const permissionTexts = defineTexts(
   {
-    right: (
+    label: (
       action: PermissionJson['action'],
       { namespace, group, subject, name }: ResourcePattern,
     ) =>
       `${VERBS.en[action]} ${englishTarget(subject, name)}` +
-      `${group === '*' ? '' : ` in the group ${group}`} ` +
+      `${group === '*' ? '' : ` in group ${group}`} ` +
       (namespace === '*' ? 'in all namespaces' : `in ${namespace}`),
-    except: (namespaces: readonly string[]) => ` but ${namespaces.join(', ')}`,
+    except: (namespaces: readonly string[]) => ` except ${namespaces.join(', ')}`,
   },
   {
-    right: (action, { namespace, group, subject, name }) =>
+    label: (action, { namespace, group, subject, name }) =>
       `${VERBS.zh[action]}${namespace === '*' ? '所有命名空间' : ` ${namespace} `}中` +
       `${group === '*' ? '' : `分组 ${group} `}的${chineseTarget(subject, name)}`,
     except: (namespaces) => `（${namespaces.join('、')} 除外）`,
@@ -37,23 +37,23 @@ const permissionTexts = defineTexts(
 )
 
 function englishTarget(subject: ResourcePattern['subject'], name: string): string {
-  if (subject === '*') return name === '*' ? 'everything' : `all that is called ${name}`
+  if (subject === '*') return name === '*' ? 'all resources' : `resources matching ${name}`
   const [singular, many] = subject === 'naming' ? ['service', 'services'] : ['config', 'configs']
   if (name === '*') return `all ${many}`
-  return name.includes('*') ? `${many} called ${name}` : `the ${singular} ${name}`
+  return name.includes('*') ? `${many} matching ${name}` : `the ${singular} ${name}`
 }
 
 function chineseTarget(subject: ResourcePattern['subject'], name: string): string {
-  const thing = { naming: '服务', config: '配置', '*': '内容' }[subject]
-  return name === '*' ? `所有${thing}` : `${thing} ${name}`
+  const noun = { naming: '服务', config: '配置', '*': '资源' }[subject]
+  return name === '*' ? `所有${noun}` : `${noun} ${name}`
 }
 
-/** Describes a permission in words, such as `See all configs in prod`. */
+/** Describes a permission in words, such as `Read all configs in prod`. */
 export function permissionLabel({ resource, action, except }: PermissionJson): string {
   const pattern = parseResource(resource)
   if (pattern === undefined) return `${resource} ${action}`
   const texts = permissionTexts()
-  return texts.right(action, pattern) + (except?.length ? texts.except(except) : '')
+  return texts.label(action, pattern) + (except?.length ? texts.except(except) : '')
 }
 
 function parseResource(resource: string): ResourcePattern | undefined {

@@ -10,38 +10,40 @@ import { permissionLabel } from './permission-labels.ts'
 
 interface Props {
   readonly roles: readonly RoleJson[]
-  readonly again: () => void
+  readonly refetch: () => void
 }
 
 /** Lists the user-defined roles and their permissions. */
-export function RolesPanel({ roles, again }: Props) {
+export function RolesPanel({ roles, refetch }: Props) {
   const texts = usersTexts()
   const [isNew, setNew] = useState(false)
   const custom = customRoles(roles)
   return (
     <section class="panel">
       <header>
-        <h2>{texts.ownRoles}</h2>
-        <p class="narrow">{texts.ownRolesWhy}</p>
+        <h2>{texts.customRoles}</h2>
+        <p class="narrow">{texts.customRolesHint}</p>
         <span class="end">
-          <Button look="small" text={texts.newRight} onClick={() => setNew(true)} />
+          <Button variant="small" text={texts.addPermission} onClick={() => setNew(true)} />
         </span>
       </header>
       {custom.length > 0 && (
         <div class="scroll">
-          <DataTable heads={[texts.role, texts.right, [texts.who, 'narrow']]}>
+          <DataTable heads={[texts.role, texts.permission, [texts.users, 'narrow']]}>
             {custom.map((role) => (
-              <Row key={role.role} role={role} again={again} />
+              <Row key={role.role} role={role} refetch={refetch} />
             ))}
           </DataTable>
         </div>
       )}
-      {isNew && <NewPermissionDialog roles={custom} again={again} onClose={() => setNew(false)} />}
+      {isNew && (
+        <NewPermissionDialog roles={custom} refetch={refetch} onClose={() => setNew(false)} />
+      )}
     </section>
   )
 }
 
-function Row({ role: { role, rights, users }, again }: { role: RoleJson; again: () => void }) {
+function Row({ role: { role, rights, users }, refetch }: { role: RoleJson; refetch: () => void }) {
   const texts = usersTexts()
   return (
     <tr>
@@ -49,27 +51,27 @@ function Row({ role: { role, rights, users }, again }: { role: RoleJson; again: 
         <b>{role}</b>
       </td>
       <td class="lines">
-        {rights.length === 0 && <span class="faint">{texts.noRight}</span>}
+        {rights.length === 0 && <span class="faint">{texts.noPermissions}</span>}
         {rights.map((permission) => (
           <div key={permission.resource + permission.action}>
             {permissionLabel(permission)}{' '}
             <Button
-              look="small plain"
-              text={texts.take}
-              label={texts.takeRight(permissionLabel(permission))}
-              onClick={() => submitPermissionRevoke(role, permission, again)}
+              variant="small plain"
+              text={texts.revoke}
+              label={texts.revokePermission(permissionLabel(permission))}
+              onClick={() => submitPermissionRevoke(role, permission, refetch)}
             />
           </div>
         ))}
       </td>
-      <td class="narrow quiet">{users.join(', ') || texts.nobody}</td>
+      <td class="narrow quiet">{users.join(', ') || texts.noUsers}</td>
     </tr>
   )
 }
 
 const ROLE_LIST_ID = 'own-roles'
 
-function NewPermissionDialog({ roles, again, onClose }: Props & { onClose: () => void }) {
+function NewPermissionDialog({ roles, refetch, onClose }: Props & { onClose: () => void }) {
   const texts = usersTexts()
   const wildcardProps = {
     required: true,
@@ -79,10 +81,10 @@ function NewPermissionDialog({ roles, again, onClose }: Props & { onClose: () =>
   }
   return (
     <FormDialog
-      title={texts.newRight}
-      yes={texts.addRight}
+      title={texts.addPermission}
+      confirmText={texts.add}
       save={(values) =>
-        submitPermissionGrant(values['role'] ?? '', permissionFromForm(values)).then(again)
+        submitPermissionGrant(values['role'] ?? '', permissionFromForm(values)).then(refetch)
       }
       onClose={onClose}
     >
@@ -101,14 +103,14 @@ function NewPermissionDialog({ roles, again, onClose }: Props & { onClose: () =>
         ))}
       </datalist>
       <label class="asked">
-        {texts.may}
+        {texts.action}
         <select name="action">
-          <option value="r">{texts.see}</option>
-          <option value="rw">{texts.change}</option>
+          <option value="r">{texts.read}</option>
+          <option value="rw">{texts.readWrite}</option>
         </select>
       </label>
       <label class="asked">
-        {texts.what}
+        {texts.resource}
         <select name="subject">
           <option value="config">{texts.configs}</option>
           <option value="naming">{texts.services}</option>
@@ -120,8 +122,8 @@ function NewPermissionDialog({ roles, again, onClose }: Props & { onClose: () =>
         <NamespaceSelect all={texts.allNamespaces} />
       </label>
       <FormField label={texts.group} name="group" {...wildcardProps} />
-      <FormField label={texts.called} name="called" {...wildcardProps} />
-      <p class="faint">{texts.anyText}</p>
+      <FormField label={texts.namePattern} name="called" {...wildcardProps} />
+      <p class="faint">{texts.wildcardHint}</p>
     </FormDialog>
   )
 }

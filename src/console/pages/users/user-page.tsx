@@ -40,7 +40,7 @@ export function UserPage({ name }: { name: string }) {
   const access = useQuery<AccessResponse>('cairn/v1/access')
   const [open, setOpen] = useState<DialogKind>()
   const user = users.value?.[0]
-  const again = (): void => {
+  const refetch = (): void => {
     users.refetch()
     roles.refetch()
   }
@@ -65,10 +65,10 @@ export function UserPage({ name }: { name: string }) {
                 user={account}
                 roles={roles.value ?? []}
                 everybody={access.value === undefined ? [] : publicRoles(access.value)}
-                again={again}
+                refetch={refetch}
                 onGrant={() => setOpen('role')}
               />
-              <CredentialsPanel user={account} again={again} setOpen={setOpen} />
+              <CredentialsPanel user={account} refetch={refetch} setOpen={setOpen} />
             </div>
           )
         }
@@ -78,7 +78,7 @@ export function UserPage({ name }: { name: string }) {
           open={open}
           name={name}
           roles={roles.value ?? []}
-          again={again}
+          refetch={refetch}
           onClose={() => setOpen(undefined)}
         />
       )}
@@ -101,20 +101,20 @@ interface PermissionsProps {
   readonly roles: readonly RoleJson[]
   /** The roles that every caller has, even without signing in. */
   readonly everybody: readonly string[]
-  readonly again: () => void
+  readonly refetch: () => void
   readonly onGrant: () => void
 }
 
-function PermissionsPanel({ user, roles, everybody, again, onGrant }: PermissionsProps) {
+function PermissionsPanel({ user, roles, everybody, refetch, onGrant }: PermissionsProps) {
   const texts = usersTexts()
   const { name } = user
   return (
     <Panel
-      title={texts.mayDo(name)}
-      end={<Button look="small" text={texts.giveRole} onClick={onGrant} />}
+      title={texts.permissionsOf(name)}
+      end={<Button variant="small" text={texts.grantRole} onClick={onGrant} />}
     >
       <div class="scroll">
-        <DataTable heads={[texts.right, texts.from, [texts.take, 'hidden']]}>
+        <DataTable heads={[texts.permission, texts.source, [texts.revoke, 'hidden']]}>
           {user.roles.map((role) => (
             <tr key={role}>
               <td class="lines">
@@ -125,10 +125,10 @@ function PermissionsPanel({ user, roles, everybody, again, onGrant }: Permission
               </td>
               <td class="num">
                 <Button
-                  look="small plain"
-                  text={texts.take}
-                  label={texts.takeRole(role)}
-                  onClick={() => submitRoleRevoke(name, role, again)}
+                  variant="small plain"
+                  text={texts.revoke}
+                  label={texts.revokeRole(role)}
+                  onClick={() => submitRoleRevoke(name, role, refetch)}
                 />
               </td>
             </tr>
@@ -139,7 +139,7 @@ function PermissionsPanel({ user, roles, everybody, again, onGrant }: Permission
                 <RolePermissions role={role} roles={roles} />
               </td>
               <td class="quiet" colSpan={2}>
-                {texts.everybody}
+                {texts.everyone}
               </td>
             </tr>
           ))}
@@ -152,11 +152,11 @@ function PermissionsPanel({ user, roles, everybody, again, onGrant }: Permission
 /** Describes the permissions of a role in words. */
 export function RolePermissions({ role, roles }: { role: string; roles: readonly RoleJson[] }) {
   const texts = usersTexts()
-  if (role === ADMIN_ROLE_NAME) return <>{texts.everything}</>
+  if (role === ADMIN_ROLE_NAME) return <>{texts.fullAccess}</>
   if (role === 'metrics') return <>{texts.metrics}</>
   const permissions: readonly PermissionJson[] =
     roles.find((entry) => entry.role === role)?.rights ?? []
-  if (permissions.length === 0) return <span class="faint">{texts.noRight}</span>
+  if (permissions.length === 0) return <span class="faint">{texts.noPermissions}</span>
   return (
     <>
       {permissions.map((permission) => (
@@ -168,20 +168,20 @@ export function RolePermissions({ role, roles }: { role: string; roles: readonly
 
 interface CredentialsProps {
   readonly user: User
-  readonly again: () => void
+  readonly refetch: () => void
   readonly setOpen: (open: DialogKind) => void
 }
 
-function CredentialsPanel({ user, again, setOpen }: CredentialsProps) {
+function CredentialsPanel({ user, refetch, setOpen }: CredentialsProps) {
   const texts = usersTexts()
   const { name, password, keys } = user
   return (
     <section class="panel">
       <header>
-        <h2>{texts.signsIn}</h2>
+        <h2>{texts.credentials}</h2>
         <span class="end">
-          <Button look="small" text={texts.newPassword} onClick={() => setOpen('password')} />{' '}
-          <Button look="small" text={texts.newKey} onClick={() => setOpen('key')} />
+          <Button variant="small" text={texts.newPassword} onClick={() => setOpen('password')} />{' '}
+          <Button variant="small" text={texts.newKey} onClick={() => setOpen('key')} />
         </span>
       </header>
       <DataTable>
@@ -195,19 +195,19 @@ function CredentialsPanel({ user, again, setOpen }: CredentialsProps) {
             </td>
             <td class="quiet narrow">
               {ends === null ? (
-                texts.endless
+                texts.neverExpires
               ) : (
                 <>
-                  {texts.ends} <Time at={ends} />
+                  {texts.expires} <Time at={ends} />
                 </>
               )}
             </td>
             <td class="num">
               <Button
-                look="small plain"
+                variant="small plain"
                 text={texts.removeKey}
                 label={texts.removeKeyOf(note || id)}
-                onClick={() => removeKey(name, id).then(again)}
+                onClick={() => removeKey(name, id).then(refetch)}
               />
             </td>
           </tr>
@@ -221,19 +221,19 @@ interface DialogProps {
   readonly open: DialogKind
   readonly name: string
   readonly roles: readonly RoleJson[]
-  readonly again: () => void
+  readonly refetch: () => void
   readonly onClose: () => void
 }
 
-function Dialog({ open, name, roles, again, onClose }: DialogProps) {
+function Dialog({ open, name, roles, refetch, onClose }: DialogProps) {
   const texts = usersTexts()
-  if (open === 'key') return <NewKeyDialog name={name} again={again} onClose={onClose} />
+  if (open === 'key') return <NewKeyDialog name={name} refetch={refetch} onClose={onClose} />
   if (open === 'role') {
     return (
       <FormDialog
-        title={texts.giveRoleTo(name)}
-        yes={texts.giveIt}
-        save={(values) => submitRoleGrant(name, roleFromForm(values)).then(again)}
+        title={texts.grantRoleTo(name)}
+        confirmText={texts.grant}
+        save={(values) => submitRoleGrant(name, roleFromForm(values)).then(refetch)}
         onClose={onClose}
       >
         <RoleFields roles={roles} />
@@ -243,8 +243,8 @@ function Dialog({ open, name, roles, again, onClose }: DialogProps) {
   return (
     <FormDialog
       title={texts.newPasswordFor(name)}
-      yes={texts.setIt}
-      save={({ password = '' }) => setPassword(name, password).then(again)}
+      confirmText={texts.reset}
+      save={({ password = '' }) => setPassword(name, password).then(refetch)}
       onClose={onClose}
     >
       <p class="quiet">{texts.endsLogins}</p>
@@ -253,21 +253,25 @@ function Dialog({ open, name, roles, again, onClose }: DialogProps) {
   )
 }
 
-function NewKeyDialog({ name, again, onClose }: Pick<DialogProps, 'name' | 'again' | 'onClose'>) {
+function NewKeyDialog({
+  name,
+  refetch,
+  onClose,
+}: Pick<DialogProps, 'name' | 'refetch' | 'onClose'>) {
   const texts = usersTexts()
   const [key, setKey] = useState('')
   if (key !== '') return <CreatedKeyDialog name={name} text={key} onClose={onClose} />
   return (
     <FormDialog
       title={texts.newKeyFor(name)}
-      yes={texts.makeKey}
+      confirmText={texts.createKey}
       save={async ({ note = '', days = '' }) => {
         setKey(await submitNewKey(name, note, days))
-        again()
+        refetch()
       }}
       onClose={onClose}
     >
-      <p class="quiet">{texts.keysWhy}</p>
+      <p class="quiet">{texts.keysHint}</p>
       <FormField label={texts.note} name="note" />
       <FormField
         label={texts.days}
@@ -303,13 +307,13 @@ function CreatedKeyDialog({
       onCancel={(event) => event.preventDefault()}
       onClose={onClose}
     >
-      <h2 id="made-key">{texts.theKey(name)}</h2>
-      <p class="quiet">{texts.copyIt}</p>
+      <h2 id="made-key">{texts.keyTitle(name)}</h2>
+      <p class="quiet">{texts.copyNow}</p>
       <p class="secret">
         <Copyable text={text} isShown />
       </p>
       <div class="actions">
-        <Button look="main" text={texts.done} onClick={() => dialog.current?.close()} />
+        <Button variant="main" text={texts.done} onClick={() => dialog.current?.close()} />
       </div>
     </dialog>
   )

@@ -29,7 +29,7 @@ export function UsersPage({ path: [name] }: { path: readonly string[] }) {
       <PageHeader title={texts.title} />
       <p class="note panel">
         <span>
-          <b>{texts.onlyAdmins}</b> {texts.askThem}
+          <b>{texts.onlyAdmins}</b> {texts.contactAdmin}
         </span>
       </p>
     </>
@@ -43,7 +43,7 @@ function UsersOverview() {
   const access = useQuery<AccessResponse>('cairn/v1/access')
   const [isNew, setNew] = useState(false)
   const accounts = users.value?.filter(({ name }) => name !== ANONYMOUS) ?? []
-  const again = (): void => {
+  const refetch = (): void => {
     users.refetch()
     roles.refetch()
     access.refetch()
@@ -55,22 +55,29 @@ function UsersOverview() {
         note={users.value !== undefined && texts.count(accounts.length)}
       >
         <div class="actions">
-          <Button look="main" text={texts.create} onClick={() => setNew(true)} />
+          <Button variant="main" text={texts.create} onClick={() => setNew(true)} />
         </div>
       </PageHeader>
       <div class="stack">
         <section class="panel">
           <QueryResult query={users}>{() => <Accounts accounts={accounts} />}</QueryResult>
         </section>
-        <QueryResult query={roles}>{(all) => <RolesPanel roles={all} again={again} />}</QueryResult>
+        <QueryResult query={roles}>
+          {(all) => <RolesPanel roles={all} refetch={refetch} />}
+        </QueryResult>
         <QueryResult query={access}>
           {(now) => (
-            <AccessPanel access={now} users={accounts} roles={roles.value ?? []} again={again} />
+            <AccessPanel
+              access={now}
+              users={accounts}
+              roles={roles.value ?? []}
+              refetch={refetch}
+            />
           )}
         </QueryResult>
       </div>
       {isNew && (
-        <NewAccount roles={roles.value ?? []} again={again} onClose={() => setNew(false)} />
+        <NewAccount roles={roles.value ?? []} refetch={refetch} onClose={() => setNew(false)} />
       )}
     </>
   )
@@ -83,7 +90,7 @@ function Accounts({ accounts }: { accounts: readonly User[] }) {
     <div class="scroll">
       <DataTable
         caption={texts.title}
-        heads={[texts.account, texts.roles, [texts.signsIn, 'narrow']]}
+        heads={[texts.account, texts.roles, [texts.credentials, 'narrow']]}
       >
         {accounts.map(({ name, roles, password, keys }) => (
           <tr key={name}>
@@ -100,9 +107,12 @@ function Accounts({ accounts }: { accounts: readonly User[] }) {
               ))}
             </td>
             <td class="narrow quiet">
-              {[password && texts.aPassword, keys.length > 0 && texts.keyCount(keys.length)]
+              {[
+                password && texts.passwordCredential,
+                keys.length > 0 && texts.keyCount(keys.length),
+              ]
                 .filter(Boolean)
-                .join(', ') || texts.nothing}
+                .join(', ') || texts.noCredentials}
             </td>
           </tr>
         ))}
@@ -113,18 +123,20 @@ function Accounts({ accounts }: { accounts: readonly User[] }) {
 
 interface NewAccountProps {
   readonly roles: readonly RoleJson[]
-  readonly again: () => void
+  readonly refetch: () => void
   readonly onClose: () => void
 }
 
-function NewAccount({ roles, again, onClose }: NewAccountProps) {
+function NewAccount({ roles, refetch, onClose }: NewAccountProps) {
   const texts = usersTexts()
   return (
     <FormDialog
       title={texts.create}
-      yes={texts.createIt}
+      confirmText={texts.submit}
       save={(values) =>
-        createUser(values['name'] ?? '', values['password'] ?? '', roleFromForm(values)).then(again)
+        createUser(values['name'] ?? '', values['password'] ?? '', roleFromForm(values)).then(
+          refetch,
+        )
       }
       onClose={onClose}
     >

@@ -1,0 +1,34 @@
+import { defineTexts } from '../../i18n.ts'
+
+const checkErrorTexts = defineTexts<Readonly<Record<string, string>>>(
+  {
+    refused: 'connection refused',
+    reset: 'connection reset',
+    timeout: 'timed out',
+    unreachable: 'host unreachable',
+    no_answer: 'no response',
+    no_http: 'invalid HTTP response',
+    too_long: 'response too large',
+    read_only: 'database is read-only',
+    unknown_name: 'host name not resolved',
+  },
+  {
+    refused: '连接被拒绝',
+    reset: '连接被重置',
+    timeout: '超时',
+    unreachable: '主机不可达',
+    no_answer: '无响应',
+    no_http: 'HTTP 响应无效',
+    too_long: '响应过大',
+    read_only: '数据库只读',
+    unknown_name: '主机名无法解析',
+  },
+)
+
+/**
+ * Describes the error code of a health check, such as `HTTP 503` for `status_503`. Returns an
+ * unknown code unchanged.
+ */
+export function describeCheckError(code: string): string {
+  return checkErrorTexts()[code] ?? code.replace(/^status_/, 'HTTP ').replace(/^mysql_/, 'MySQL ')
+}

@@ -1,0 +1,18 @@
+import { afterEach, expect, test } from 'vitest'
+import { setLanguage } from '../../src/console/i18n.ts'
+import { describeCheckError } from '../../src/console/pages/service-detail/check-error-texts.ts'
+
+afterEach(() => setLanguage('en'))
+
+test('health check errors are described in words, and unknown codes are shown unchanged', () => {
+  setLanguage('en')
+  const codes = ['status_503', 'mysql_1045', 'refused', 'new_code']
+  expect(codes.map(describeCheckError)).toEqual([
+    'HTTP 503',
+    'MySQL 1045',
+    'connection refused',
+    'new_code',
+  ])
+  setLanguage('zh')
+  expect(describeCheckError('refused')).toBe('连接被拒绝')
+})

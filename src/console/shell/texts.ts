@@ -20,7 +20,7 @@ export const shellTexts = defineTexts(
     notResolved: 'Does not resolve: see why',
     allMatches: (count: number) => `All matching services (${count})`,
     noMatches: 'No matches',
-    searchShort: 'Search or query DNS',
+    searchShort: 'Search',
     live: 'Live',
     paused: 'Paused',
     starting: 'Connecting',
@@ -31,7 +31,7 @@ export const shellTexts = defineTexts(
     account: (name: string) => `${name}: account`,
     member: (name: string, members: number) =>
       members === 1 ? name : `${name} (${members}-member cluster)`,
-    authDisabled: 'Authentication is disabled: anyone who can reach this server has full access.',
+    authDisabled: 'Authentication is disabled, so anyone can make changes.',
     enableAuthIn: 'Enable it under',
     orRun: ', or run',
     cannotSave: 'Changes cannot be saved: a majority of cluster members is unreachable.',

@@ -63,8 +63,8 @@ export const configTexts = defineTexts(
         [changed, 'changed'],
       ]
         .filter(([count]) => Number(count) > 0)
-        .map(([count, word], i) =>
-          i > 0 ? `${count} ${word}` : `${plural(Number(count), 'line', 'lines')} ${word}`,
+        .map(([count, label], i) =>
+          i > 0 ? `${count} ${label}` : `${plural(Number(count), 'line', 'lines')} ${label}`,
         )
         .join(', '),
     noChanges: 'Your draft is identical to the current version.',
@@ -192,7 +192,7 @@ export const configTexts = defineTexts(
         [changed, '修改'],
       ]
         .filter(([count]) => Number(count) > 0)
-        .map(([count, word]) => `${word} ${count} 行`)
+        .map(([count, label]) => `${label} ${count} 行`)
         .join('，'),
     noChanges: '草稿与当前版本相同。',
     noDraft: '还没有修改，请先编辑配置。',

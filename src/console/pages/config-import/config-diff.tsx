@@ -22,18 +22,17 @@ interface Sides {
 
 /**
  * Shows the diff between a config in the current namespace and the same config in the import source
- * (a namespace or ZIP file). `again` is a reload trigger: both sides are fetched again whenever its
- * value changes.
+ * (a namespace or ZIP file). Both sides are fetched again whenever `reloadKey` changes.
  */
 export function ConfigDiff({
   name,
   source,
-  refetch,
+  reloadKey,
   children,
 }: {
   name: string
   source: ImportSource
-  refetch: unknown
+  reloadKey: unknown
   children: ComponentChildren
 }) {
   const texts = importTexts()
@@ -48,7 +47,7 @@ export function ConfigDiff({
     return () => {
       isCancelled = true
     }
-  }, [name, source, refetch])
+  }, [name, source, reloadKey])
   const { path, query } = currentRoute.value
   const all = linkTo(path, { ...Object.fromEntries(query), config: '' })
   const [groupName = '', dataId = ''] = name.split('/')

@@ -103,7 +103,7 @@ export function ImportFlow({ title, source, children }: Props) {
       ) : (
         <QueryResult query={localQuery}>
           {() => (
-            <ConfigDiff key={configKey} name={configKey} source={source} refetch={configs}>
+            <ConfigDiff key={configKey} name={configKey} source={source} reloadKey={configs}>
               {children}
             </ConfigDiff>
           )}

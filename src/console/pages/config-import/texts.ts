@@ -23,7 +23,7 @@ export const importTexts = defineTexts(
         [same, 'identical'],
       ]
         .filter(([count]) => Number(count) > 0)
-        .map(([count, word]) => `${number(Number(count))} ${word}`)
+        .map(([count, label]) => `${number(Number(count))} ${label}`)
         .join(', '),
     noDifferences: 'No differences.',
     caption: 'Differences',
@@ -83,7 +83,7 @@ export const importTexts = defineTexts(
         [same, '相同'],
       ]
         .filter(([count]) => Number(count) > 0)
-        .map(([count, word]) => `${word} ${number(Number(count))} 个`)
+        .map(([count, label]) => `${label} ${number(Number(count))} 个`)
         .join('，'),
     noDifferences: '没有差异。',
     caption: '差异',

@@ -69,7 +69,7 @@ export const servicesTexts = defineTexts(
       return healthy === instances ? `${all}, all healthy` : `${all}, ${number(healthy)} healthy`
     },
     filter: 'Filter services',
-    hint: 'Name, IP, or metadata such as version=2.14',
+    hint: 'Name, IP or metadata (key=value)',
     states: 'State',
     all: 'All',
     trouble: 'Degraded',

@@ -140,10 +140,10 @@ function timeoutError(
 ): NacosError {
   const within = `within ${timeout / 1_000} s`
   if (state === 'connected') {
-    return new NacosError('TIMEOUT', `${server} has not answered ${within}`, { server })
+    return new NacosError('TIMEOUT', `${server} did not respond ${within}`, { server })
   }
-  const reason = failure?.message ?? `${server ?? 'the endpoint'} does not answer`
+  const reason = failure?.message ?? `${server ?? 'the endpoint'} is not responding`
   const from = failure instanceof NacosError ? failure.server : server
   const details = { server: from, cause: failure }
-  return new NacosError('UNREACHABLE', `no server was reached ${within}: ${reason}`, details)
+  return new NacosError('UNREACHABLE', `could not reach any server ${within}: ${reason}`, details)
 }

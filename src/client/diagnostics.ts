@@ -44,15 +44,19 @@ export class ClientDiagnostics {
    * and that the client will retry it.
    */
   retrying(what: string, error: Error): void {
-    this.#write(`${what}: ${error.message}; it is repeated`)
+    this.#write(`${what}: ${error.message}; retrying`)
   }
 
   snapshotWriteFailed(error: unknown): void {
-    this.#write(`copies cannot be written: ${errorMessage(error)}`)
+    this.#write(`cannot write snapshots to cacheDir: ${errorMessage(error)}`)
   }
 
   failoverSwitched(isOn: boolean): void {
-    this.#write(isOn ? 'the copies are in force, by their switch' : 'the servers count again')
+    this.#write(
+      isOn
+        ? 'failover switch is on: using instance lists from cacheDir'
+        : 'failover switch is off: using instance lists from the server',
+    )
   }
 
   #logStateChange(purpose: Purpose, state: 'up' | 'down', line: string): void {

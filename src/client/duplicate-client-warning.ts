@@ -20,7 +20,7 @@ export function trackClient({
   const count = (OPEN_CLIENTS.get(key) ?? 0) + 1
   OPEN_CLIENTS.set(key, count)
   if (count === 2) {
-    log('nacos: this program has two clients with the same settings; one does for all')
+    log('nacos: this process has two clients with the same settings; share one client instead')
   }
   return () => {
     const remaining = (OPEN_CLIENTS.get(key) ?? 1) - 1

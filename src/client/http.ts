@@ -76,7 +76,7 @@ export function requestUrl(
       response.on('data', (chunk: Buffer) => {
         chunks.push(chunk)
         length += chunk.length
-        if (length > RESPONSE_BYTES_MAX) response.destroy(new Error('the answer is too long'))
+        if (length > RESPONSE_BYTES_MAX) response.destroy(new Error('the response is too large'))
       })
       response.on('end', () => {
         const text = Buffer.concat(chunks).toString('utf8')

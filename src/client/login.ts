@@ -85,7 +85,7 @@ export class PasswordLogin implements TokenProvider {
   /** Logs in and returns the token. Never rejects, because a failure is recorded in the result. */
   async #logIn(server: NacosServerAddress): Promise<Token> {
     const { timeout } = this.#settings
-    const onTimeout = (): Error => new Error(`no answer within ${timeout / 1_000} s`)
+    const onTimeout = (): Error => new Error(`no response within ${timeout / 1_000} s`)
     try {
       const limits = new RequestTimeout(this.#runtime, timeout, onTimeout)
       return await limits.run((signal) => this.#requestToken(server, signal))
@@ -117,14 +117,14 @@ export class PasswordLogin implements TokenProvider {
     // instead.
     const reason =
       failure === undefined ? `: ${error.message}` : ` cannot log in: ${failure.message}`
-    const message = `the user ${this.#settings.login?.username}${reason}`
+    const message = `user ${this.#settings.login?.username}${reason}`
     return new NacosError('DENIED', message, { server: error.server, cause: failure ?? error })
   }
 }
 
 function describeLoginFailure(status: number | undefined): string {
   const isWrong = status === 401 || status === 403
-  const reason = isWrong ? 'the name or the password is wrong' : 'the login was refused'
+  const reason = isWrong ? 'incorrect user name or password' : 'the login was rejected'
   return `${reason} (HTTP ${status})`
 }
 

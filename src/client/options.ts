@@ -101,7 +101,7 @@ const OPTION_HINTS: ReadonlyMap<string, string> = new Map([
   ['serverAddress', 'the first argument'],
   ['serverList', 'the first argument'],
   ['servers', 'the first argument'],
-  ['contextPath', 'a URL as the first argument, say "http://10.0.0.53:8848/nacos"'],
+  ['contextPath', 'a URL as the first argument, such as "http://10.0.0.53:8848/nacos"'],
   ['tenant', '"namespace"'],
   ['namespaceId', '"namespace"'],
   ['groupName', '"group"'],
@@ -131,12 +131,15 @@ export function parseClientOptions(
   if ((list.servers.length === 0) === (endpoint === undefined)) {
     const message =
       endpoint === undefined
-        ? `No server is given: ${EXAMPLE}`
-        : 'Servers and an endpoint are given: give one of both'
+        ? `A server is required: ${EXAMPLE}`
+        : 'Specify either servers or "endpoint", not both'
     throw new NacosError('INVALID', message)
   }
   if (!(timeout >= 1 && timeout <= TIMEOUT_MAX)) {
-    throw new NacosError('INVALID', `The timeout ${timeout} is not between 1 and ${TIMEOUT_MAX} ms`)
+    throw new NacosError(
+      'INVALID',
+      `The timeout must be between 1 and ${TIMEOUT_MAX} ms, got ${timeout}`,
+    )
   }
   const tls = readTls(options.tls, list.isTls)
   return {
@@ -156,20 +159,23 @@ export function parseClientOptions(
 
 function checkServers(input: unknown): void {
   if ([input].flat().every((server) => typeof server === 'string')) return
-  throw new NacosError('INVALID', `The servers come first, as text: ${EXAMPLE}`)
+  throw new NacosError(
+    'INVALID',
+    `The first argument must be a string or an array of servers: ${EXAMPLE}`,
+  )
 }
 
 function readLogin({ username, password }: NacosOptions): ClientSettings['login'] {
   if (username === undefined && password === undefined) return undefined
   if (username === undefined || password === undefined) {
-    throw new NacosError('INVALID', 'A login needs both "username" and "password"')
+    throw new NacosError('INVALID', 'Authentication requires both "username" and "password"')
   }
   return { username, password }
 }
 
 function readTls(input: NacosOptions['tls'], isHttps: boolean): TlsOptions | undefined {
   if (input === false && isHttps) {
-    throw new NacosError('INVALID', 'The servers begin with https://, but "tls" is false')
+    throw new NacosError('INVALID', 'The server URLs use https://, but "tls" is false')
   }
   if (typeof input !== 'object') return input === true || isHttps ? {} : undefined
   checkOptions(input, TLS_OPTION_TYPES, new Map(), "new Nacos('10.0.0.53', { tls: { ca } })")
@@ -186,7 +192,7 @@ function readEndpoint(text: string): string {
   if (url === null)
     throw new NacosError(
       'INVALID',
-      `The endpoint "${redactCredentials(text)}" is neither host nor URL`,
+      `The endpoint "${redactCredentials(text)}" is not a valid host or URL`,
     )
   if (!hasScheme && url.port === '' && !/:80(?:\/|$)/.test(text)) url.port = '8080'
   if (url.pathname === '/') url.pathname = '/nacos/serverlist'

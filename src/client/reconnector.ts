@@ -184,7 +184,7 @@ export class Reconnector<C extends TransportConnection> {
     const onTimeout = (): Error => {
       this.#timeouts += 1
       const server = servers.lastTried
-      return new NacosError('UNREACHABLE', `${server ?? 'the endpoint'} does not answer`, {
+      return new NacosError('UNREACHABLE', `${server ?? 'the endpoint'} is not responding`, {
         server,
       })
     }

@@ -57,7 +57,7 @@ export class ServerRotation {
     const server = this.#servers[this.#next % this.#servers.length]
     this.#next += 1
     if (server === undefined) {
-      throw new Error(`${redactCredentials(this.#settings.endpoint ?? '')} names no server`)
+      throw new Error(`${redactCredentials(this.#settings.endpoint ?? '')} returned no servers`)
     }
     this.#tried = formatServer(server)
     return server
@@ -86,7 +86,7 @@ export class ServerRotation {
       )
       const { status, text } = await limits.run((signal) => requestUrl(url, {}, signal), signal)
       if (status !== 200) {
-        throw new Error(`${redactCredentials(endpoint)} answers with HTTP ${status}`)
+        throw new Error(`${redactCredentials(endpoint)} returned HTTP ${status}`)
       }
       const { servers } = parseServers(text.split(/\s+/))
       if (servers.length === 0) return

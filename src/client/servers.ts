@@ -33,7 +33,7 @@ export function parseServers(input: string | readonly string[]): ServerList {
   const parsed = texts.filter((text) => text !== '').map(parseServer)
   const isTls = parsed.some((entry) => entry.isTls)
   if (isTls && !parsed.every((entry) => entry.isTls)) {
-    throw new NacosError('INVALID', 'Either all servers begin with https:// or none')
+    throw new NacosError('INVALID', 'Server URLs must not mix https:// and http://')
   }
   const servers = new Map(
     parsed.map(({ server }) => [`${formatServer(server)}${server.path}`, server]),
@@ -67,7 +67,10 @@ function parseServer(text: string): Parsed {
   const isAddress = !name.startsWith('[') || parseIPv6(host) !== undefined
   if (match === null || !isAddress || port < 1 || port > 65_535) {
     const redacted = redactCredentials(text)
-    throw new NacosError('INVALID', `"${redacted}" is no server: write host, host:port or a URL`)
+    throw new NacosError(
+      'INVALID',
+      `"${redacted}" is not a valid server: use host, host:port or a URL`,
+    )
   }
   const prefix = path.replace(/\/+$/, '')
   return {

@@ -77,5 +77,5 @@ export function untilAborted<T>(promise: Promise<T>, signal: AbortSignal): Promi
 }
 
 function defaultTimeoutError(ms: number): NacosError {
-  return new NacosError('TIMEOUT', `there was no answer within ${ms / 1_000} s`)
+  return new NacosError('TIMEOUT', `no response within ${ms / 1_000} s`)
 }

@@ -76,7 +76,7 @@ export function createNegotiator<C extends TransportConnection>(
       )
     }
     tryNext()
-    if (order.length === 0) throw new NacosError('INVALID', 'there is no transport')
+    if (order.length === 0) throw new NacosError('INVALID', 'no transport is configured')
     return promise
   }
 }

@@ -6,7 +6,7 @@ import { formatServer, type NacosServerAddress } from './servers.ts'
 export function unreachableError(server: NacosServerAddress, cause: unknown): NacosError {
   const name = formatServer(server)
   const text = errorMessage(cause)
-  return new NacosError('UNREACHABLE', `${name} cannot be reached: ${text}`, {
+  return new NacosError('UNREACHABLE', `${name} is unreachable: ${text}`, {
     server: name,
     cause,
   })

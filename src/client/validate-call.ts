@@ -62,7 +62,7 @@ const OPTION_HINTS: ReadonlyMap<string, string> = new Map([
   ['abortSignal', '"signal"'],
   ['namespace', 'the options of new Nacos(servers, { namespace })'],
   ['timeout', 'the options of new Nacos(servers, { timeout })'],
-  ['healthy', 'remove() while it cannot serve'],
+  ['healthy', 'remove() while the instance is unhealthy'],
   ['enabled', 'a weight of 0'],
 ])
 
@@ -73,19 +73,22 @@ const OPTION_HINTS: ReadonlyMap<string, string> = new Map([
 export function checkCall(call: CallName, name: unknown, options: unknown): void {
   const { name: what, options: kinds, example } = CALLS[call]
   if (typeof name !== 'string' || name === '') {
-    throw new NacosError('INVALID', `The name of the ${what} comes first, as text: ${example}`)
+    throw new NacosError(
+      'INVALID',
+      `The first argument must be the ${what} name, as a string: ${example}`,
+    )
   }
   checkOptions(options, kinds, OPTION_HINTS, example)
   const { signal } = Object.fromEntries(Object.entries<unknown>({ ...Object(options) }))
   if (signal !== undefined && !('aborted' in Object(signal))) {
-    throw new NacosError('INVALID', 'The option "signal" takes an AbortSignal: controller.signal')
+    throw new NacosError('INVALID', 'The option "signal" must be an AbortSignal: controller.signal')
   }
 }
 
 export function checkContent(content: unknown): void {
   if (typeof content === 'string') return
   const example = "publish('app.json', JSON.stringify(value))"
-  throw new NacosError('INVALID', `The content of a config is text: ${example}`)
+  throw new NacosError('INVALID', `The config content must be a string: ${example}`)
 }
 
 const PORT_MAX = 65_535
@@ -100,14 +103,17 @@ export function parseInstancePort(input: unknown): number {
     throw new NacosError('INVALID', `The port is missing: ${CALLS.register.example}`)
   }
   if (port === 0) {
-    const hint = 'server.address().port is the one that the system has chosen'
-    throw new NacosError('INVALID', `Port 0 cannot be reached: ${hint}`)
+    const hint = 'use server.address().port to get the assigned port'
+    throw new NacosError('INVALID', `Port 0 cannot be registered: ${hint}`)
   }
   if (typeof port === 'number' && Number.isInteger(port) && port > 0 && port <= PORT_MAX) {
     return port
   }
   const display = typeof input === 'string' ? JSON.stringify(input) : String(input)
-  throw new NacosError('INVALID', `${display} is no port: it is a number from 1 to ${PORT_MAX}`)
+  throw new NacosError(
+    'INVALID',
+    `The port must be an integer from 1 to ${PORT_MAX}, got ${display}`,
+  )
 }
 
 /**
@@ -116,5 +122,5 @@ export function parseInstancePort(input: unknown): number {
  */
 export function checkWeight(weight: number): void {
   if (Number.isFinite(weight) && weight >= 0) return
-  throw new NacosError('INVALID', `The weight ${weight} is no number from 0 up`)
+  throw new NacosError('INVALID', `The weight must be a non-negative number, got ${weight}`)
 }

@@ -17,14 +17,17 @@ export function checkOptions(
   example: string,
 ): void {
   if (typeof options !== 'object' || options === null || Array.isArray(options)) {
-    throw new NacosError('INVALID', `The options are an object: ${example}`)
+    throw new NacosError('INVALID', `The options must be an object: ${example}`)
   }
   for (const [name, value] of Object.entries<unknown>({ ...options })) {
     const allowed = Object.entries(types).find(([key]) => key === name)?.[1]
     if (allowed === undefined) throw unknownOption(name, Object.keys(types), hints)
     const isValid = value === undefined || allowed.some((kind) => typeof value === kind)
     if (!isValid || value === null) {
-      throw new NacosError('INVALID', `The option "${name}" takes a ${allowed.join(' or ')}`)
+      throw new NacosError(
+        'INVALID',
+        `The option "${name}" must be of type ${allowed.join(' or ')}`,
+      )
     }
   }
 }
@@ -40,6 +43,6 @@ function unknownOption(
     hint !== undefined && (!hint.startsWith('"') || validNames.includes(hint.slice(1, -1)))
   const suggestion = isApplicable ? hint : similar && `"${similar}"`
   const advice =
-    suggestion === undefined ? `Known are ${validNames.join(', ')}` : `Use ${suggestion}`
-  return new NacosError('INVALID', `There is no option "${name}". ${advice}`)
+    suggestion === undefined ? `Valid options are ${validNames.join(', ')}` : `Use ${suggestion}`
+  return new NacosError('INVALID', `Unknown option "${name}". ${advice}`)
 }

@@ -30,7 +30,7 @@ export function pickWeighted<T extends Weighted>(
 export function explainNoInstance(instances: readonly Weighted[]): string {
   if (instances.length === 0) return 'has no instance'
   const healthy = instances.filter((instance) => instance.healthy)
-  if (healthy.length === 0) return 'has no instance that is healthy'
+  if (healthy.length === 0) return 'has no healthy instance'
   const isEnabled = healthy.some(({ enabled }) => enabled)
   return `has no healthy instance ${isEnabled ? 'with a weight above 0' : 'that is enabled'}`
 }

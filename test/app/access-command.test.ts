@@ -76,9 +76,11 @@ test('a key is printed once, and works until it is removed', async () => {
   expect(await register('prod', shop)).toBe(403)
   // A wrong id must be reported, or a leaked key would seem to be revoked.
   await expect(cairn('user key shop', { 'remove-key': 'other' })).rejects.toThrow(
-    'there is no key other of a user shop',
+    'user shop does not exist or has no API key other',
   )
-  await expect(cairn('user key shop', { days: '0' })).rejects.toThrow('days: 1 to 36500')
+  await expect(cairn('user key shop', { days: '0' })).rejects.toThrow(
+    'days must be between 1 and 36500',
+  )
 })
 
 test('roles are lists of permissions', async () => {
@@ -89,9 +91,11 @@ test('roles are lists of permissions', async () => {
     'ROLE    USERS  RIGHTS\ndeploy  ci     prod:*:config/* rw\n',
   )
   await cairn('role disallow deploy prod:*:config/* rw')
-  await expect(cairn('role disallow deploy prod:*:config/* rw')).rejects.toThrow('has no right')
+  await expect(cairn('role disallow deploy prod:*:config/* rw')).rejects.toThrow(
+    'does not have permission',
+  )
   await expect(cairn('role allow deploy prod rw')).rejects.toThrow('NAMESPACE:GROUP')
-  await expect(cairn('role revoke ci deploi')).rejects.toThrow('no user ci with the role deploi')
+  await expect(cairn('role revoke ci deploi')).rejects.toThrow('does not have role deploi')
   await expect(cairn('role grant ci reader@*')).rejects.toThrow(
     'create a role with a permission on *:*:*',
   )
@@ -214,8 +218,8 @@ test('administrators have all permissions, and the last one cannot be removed', 
   await cairn('role grant ann admin')
   expect(await cairn('user remove ops')).toBe('')
   expect(await cairn('user list')).toMatch(/ann +admin +yes +0/)
-  await expect(cairn('user show ops')).rejects.toThrow('there is no user ops')
-  await expect(cairn('user add ann', GENERATE)).rejects.toThrow('user ann exists')
+  await expect(cairn('user show ops')).rejects.toThrow('user ops does not exist')
+  await expect(cairn('user add ann', GENERATE)).rejects.toThrow('user ann already exists')
 })
 
 test('closing a server anonymously explains that the command now needs a login', async () => {

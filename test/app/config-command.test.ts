@@ -89,7 +89,7 @@ test('fields that a command does not specify are preserved', async () => {
 
 test('syntax errors are reported, based on the config type or file extension', async () => {
   const file = fileOf('faulty', 'hosts: *.example.com')
-  const warning = `warning: ${file}:1:8: not valid yaml: there is no such anchor: a text that begins with * needs quotes; it is published all the same\n`
+  const warning = `warning: ${file}:1:8: not valid yaml: unknown anchor: a string that starts with * must be quoted; it is published all the same\n`
   expect(await cairn(`set faulty ${file}`, { type: 'yaml' })).toContain(warning)
   expect(await cairn(`set faulty.yml ${file}`)).toContain(warning)
   expect(await cairn(`set faulty.txt ${file}`)).not.toContain('warning')

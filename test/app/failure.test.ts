@@ -41,7 +41,7 @@ test.each([
     '127.0.0.1:8848 cannot be bound: EMFILE (http.port)',
   ],
   [new CairnError('unavailable', 'dns: no'), 75, 'dns: no'],
-  [new CairnError('internal', 'a DNS worker ended'), 70, 'a DNS worker ended'],
+  [new CairnError('internal', 'a DNS thread exited'), 70, 'a DNS thread exited'],
 ])('%s ends with %d and one line', (error, exitCode, line) => {
   expect(describeStartFailure(error, settings)).toEqual({ exitCode, text: `cairn: ${line}\n` })
 })

@@ -189,7 +189,7 @@ test('why shows which instances DNS returns, and drain removes one', async () =>
   )
   expect(await cairn('history orders.nacos')).toMatch(/10\.0\.0\.7:8080 +left/)
   await expect(cairn('drain orders 10.0.0.7:8080', { cluster: 'east' })).rejects.toThrow(
-    'DEFAULT_GROUP@@orders in public has no instance 10.0.0.7:8080 in the cluster east',
+    'DEFAULT_GROUP@@orders in public has no instance 10.0.0.7:8080 in cluster east',
   )
   expect(await cairn('why orderz')).toMatch(/^orderz\.nacos\. SRV: NXDOMAIN.*exit 4$/s)
 })

@@ -50,7 +50,7 @@ test.each([
   expect(error).toBeInstanceOf(GrpcResponseError)
   expect(error instanceof GrpcResponseError && error.toNacosError('a')).toMatchObject({
     code,
-    message: 'a refuses: zu groß: 100% %',
+    message: 'a rejected the request: zu groß: 100% %',
   })
 })
 

@@ -67,7 +67,7 @@ test('an unresponsive address server does not block connecting; errors hide cred
   const settings = parseClientOptions([], { endpoint: `http://app:secret@127.0.0.1:${port}/list` })
   const fixture = new TestRuntime()
   const directory = new ServerRotation(settings, fixture)
-  const message = `http://…@127.0.0.1:${port}/list names no server`
+  const message = `http://…@127.0.0.1:${port}/list returned no servers`
   await expect(take(directory, 1)).rejects.toThrow(message)
   body = 'a:1'
   expect(await take(directory, 1)).toEqual(['a:1'])

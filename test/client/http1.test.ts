@@ -192,9 +192,9 @@ test('a rejection names the server and the reason', async () => {
 })
 
 test.each([
-  ['of Nacos 2', '{"status":"UP"}', 'it is no Nacos 1.x'],
-  ['of Cairn', '{"status":"UP","serviceCount":0,"clientCount":0}', 'it is no Nacos 1.x'],
-  ['that starts', METRICS.replace('UP', 'STARTING'), 'it is not ready yet'],
+  ['of Nacos 2', '{"status":"UP"}', 'not a Nacos 1.x server'],
+  ['of Cairn', '{"status":"UP","serviceCount":0,"clientCount":0}', 'not a Nacos 1.x server'],
+  ['that starts', METRICS.replace('UP', 'STARTING'), 'the server is not ready yet'],
 ])('a server %s is rejected', async (_, state, reason) => {
   metrics = state
   await expect(transport.openNaming(server, listener, NEVER)).rejects.toThrow(reason)
@@ -205,7 +205,7 @@ test('an unreachable server ends the connection only once', async () => {
   await naming.subscribe(ORDERS, NEVER)
   await naming.setInstances(ORDERS, [at('10.0.0.1')], NEVER)
   proxy.close().closeAllConnections()
-  await until(() => expect(events.at(-1)).toMatch(/^ended: .* cannot be reached/))
+  await until(() => expect(events.at(-1)).toMatch(/^ended: .* is unreachable/))
   await time.pass(20_000)
   expect(events.filter((line) => line.startsWith('ended'))).toHaveLength(1)
 })

@@ -34,7 +34,7 @@ test('a rejected token is renewed only if it is old', async () => {
   expect(await call()).toBe('token 2')
   valid = 'none'
   // Repeated denied requests must not cause a login each time.
-  for (let n = 0; n < 5; n++) await expect(call()).rejects.toThrow('the user app: no right')
+  for (let n = 0; n < 5; n++) await expect(call()).rejects.toThrow('user app: no right')
   expect(logins).toBe(2)
   registry.close()
   registry.closeAllConnections()
@@ -52,7 +52,7 @@ test('a wrong password is reported as such, regardless of the anonymous response
   })
   await expect(pending).rejects.toMatchObject({
     code: 'DENIED',
-    message: 'the user app cannot log in: the name or the password is wrong (HTTP 403)',
+    message: 'user app cannot log in: incorrect user name or password (HTTP 403)',
   })
   registry.close()
   registry.closeAllConnections()

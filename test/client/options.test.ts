@@ -22,13 +22,13 @@ describe('servers', () => {
 
   test.each(['a:b', 'a:0', 'a:65536', 'ftp://a', '[a]:1', 'a b', 'http://', 'a?b'])(
     '%s is rejected with its text in the error',
-    (text) => expect(() => parseClientOptions(text)).toThrow(`"${text}" is no server`),
+    (text) => expect(() => parseClientOptions(text)).toThrow(`"${text}" is not a valid server`),
   )
 
   test.each(['http://app:secret@a', 'app:se/cr@et@a'])(
     '%s is rejected with its credentials redacted',
     (text) => {
-      expect(() => parseClientOptions(text)).toThrow(/^"(http:\/\/)?…@a" is no server/)
+      expect(() => parseClientOptions(text)).toThrow(/^"(http:\/\/)?…@a" is not a valid server/)
     },
   )
 
@@ -48,7 +48,7 @@ describe('servers', () => {
     const tls: TlsOptions = { servername: 'b' }
     expect(parseClientOptions('a', { tls }).tls).toBe(tls)
     expect(() => parseClientOptions('https://a,http://b')).toThrow(
-      'all servers begin with https://',
+      'must not mix https:// and http://',
     )
     expect(() => parseClientOptions('https://a', { tls: false })).toThrow('"tls" is false')
   })
@@ -85,20 +85,20 @@ test('without options there are defaults', () => {
 
 // JavaScript callers can pass arguments of any type.
 test.each<[object, string]>([
-  [{ serverAddr: 'a' }, 'no option "serverAddr". Use the first argument'],
+  [{ serverAddr: 'a' }, 'Unknown option "serverAddr". Use the first argument'],
   [{ tenant: 'a' }, 'Use "namespace"'],
-  [{ userName: 'a' }, 'no option "userName". Use "username"'],
+  [{ userName: 'a' }, 'Unknown option "userName". Use "username"'],
   [{ timeOut: 1 }, 'Use "timeout"'],
-  [{ beat: 1 }, 'Known are namespace, group, username'],
-  [{ tls: { cacert: 'a' } }, 'no option "cacert"'],
+  [{ beat: 1 }, 'Valid options are namespace, group, username'],
+  [{ tls: { cacert: 'a' } }, 'Unknown option "cacert"'],
   [{ tls: { rejectUnauthorised: true } }, 'Use "rejectUnauthorized"'],
-  [{ tls: { rejectUnauthorized: 'false' } }, '"rejectUnauthorized" takes a boolean'],
-  [{ timeout: '3s' }, '"timeout" takes a number'],
-  [{ tls: null }, '"tls" takes a boolean or object'],
-  [{ timeout: 0 }, 'The timeout 0 is not between'],
-  [{ timeout: Number.NaN }, 'The timeout NaN is not between'],
+  [{ tls: { rejectUnauthorized: 'false' } }, '"rejectUnauthorized" must be of type boolean'],
+  [{ timeout: '3s' }, '"timeout" must be of type number'],
+  [{ tls: null }, '"tls" must be of type boolean or object'],
+  [{ timeout: 0 }, 'ms, got 0'],
+  [{ timeout: Number.NaN }, 'ms, got NaN'],
   [{ username: 'app' }, 'both "username" and "password"'],
-  [{ endpoint: 'a' }, 'Servers and an endpoint are given'],
+  [{ endpoint: 'a' }, 'Specify either servers or "endpoint"'],
 ])('%j is rejected with the correct usage', (options, text) => {
   const run = () => parseClientOptions('a', options)
   expect(run).toThrow(NacosError)
@@ -107,10 +107,12 @@ test.each<[object, string]>([
 })
 
 test('rejects missing servers, and options passed instead of servers', () => {
-  expect(() => parseClientOptions()).toThrow("No server is given: new Nacos('10.0.0.53'")
+  expect(() => parseClientOptions()).toThrow("A server is required: new Nacos('10.0.0.53'")
   const nothing = null as unknown as object
-  expect(() => parseClientOptions('a', nothing)).toThrow('The options are an object: new Nacos(')
-  expect(() => parseClientOptions(' , ')).toThrow('No server is given')
+  expect(() => parseClientOptions('a', nothing)).toThrow(
+    'The options must be an object: new Nacos(',
+  )
+  expect(() => parseClientOptions(' , ')).toThrow('A server is required')
   const options = { serverAddr: 'a' } as unknown as string
-  expect(() => parseClientOptions(options)).toThrow('The servers come first, as text')
+  expect(() => parseClientOptions(options)).toThrow('The first argument must be a string')
 })

@@ -56,7 +56,7 @@ test('without a server a call times out, names the server and logs one line', as
   await expect(failed).rejects.toMatchObject({
     code: 'UNREACHABLE',
     server: 'a:8848',
-    message: 'no server was reached within 3 s: a:8848 refuses',
+    message: 'could not reach any server within 3 s: a:8848 refuses',
   })
   await fixture.pass(60_000)
   expect(log).toEqual(['nacos: no connection for services: a:8848 refuses'])

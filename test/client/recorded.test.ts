@@ -177,6 +177,6 @@ test('a server that misses a health check but sends other messages counts as ali
   await fixture.pass(5_500)
   expect(ends).toEqual([])
   await fixture.pass(12_000)
-  expect(ends).toEqual([expect.stringContaining('the server does not answer')])
+  expect(ends).toEqual([expect.stringContaining('the server is not responding')])
   connection.close()
 })

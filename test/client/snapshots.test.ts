@@ -101,7 +101,7 @@ test('only the cache is used while the failover switch is on', async () => {
   expect((await during(nacos.pick('orders'))).port).toBe(99)
   writeFileSync(join(dir, 'failover', SWITCH), '0')
   expect(await ports()).toEqual([80, 82])
-  expect(log.filter((line) => line.includes('in force'))).toHaveLength(1)
+  expect(log.filter((line) => line.includes('switch is on'))).toHaveLength(1)
 })
 
 test('the cache is private to its owner and keeps the last of many changes', async () => {

@@ -48,7 +48,7 @@ test('returns undefined if no instance is available', () => {
 
 test.each([
   [[], 'has no instance'],
-  [[instance('10.0.0.1', 1, { healthy: false })], 'has no instance that is healthy'],
+  [[instance('10.0.0.1', 1, { healthy: false })], 'has no healthy instance'],
   [[instance('10.0.0.1', 1, { enabled: false })], 'has no healthy instance that is enabled'],
   [[instance('10.0.0.1', 0)], 'has no healthy instance with a weight above 0'],
 ])('explains why none of %j can be picked', (instances, why) =>

@@ -49,7 +49,7 @@ async function expectReplaced(folder: string): Promise<void> {
   const whileItRuns = await runCairn(['restore', 'one'], { folder })
   expect(whileItRuns).toMatchObject({ code: 75, stdout: '' })
   expect(whileItRuns.stderr).toMatch(
-    /^cairn: data\/durable\.db is in use by another process: is Cairn running already\?\n$/,
+    /^cairn: data\/durable\.db is in use by another process: stop Cairn \(systemctl .*\)\n$/,
   )
   await second.stop()
 
@@ -86,7 +86,7 @@ test('failures are reported in one line, with a specific exit code', async () =>
   writeFileSync(join(folder, 'broken'), '{"cairn_backup":1}\n["a",1,"x"]\n')
   expect(await run('restore', 'broken')).toEqual([
     1,
-    'cairn: broken is not a complete backup: its end is missing\n',
+    'cairn: broken is not a complete backup: the file is truncated\n',
   ])
   expect(readdirSync(folder)).toEqual(['broken', 'empty'])
 })

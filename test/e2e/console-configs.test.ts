@@ -16,7 +16,7 @@ test.skipIf(!HAS_CHROMIUM)(
       await page.getByRole('dialog').getByLabel('Group').fill('shop')
       await page.keyboard.press('Enter')
       await write(page, 'pool: 20\n\ttimeout: 5s\n')
-      await page.getByText('Line 2: use spaces instead of the tab').waitFor()
+      await page.getByText('Line 2: use spaces instead of tabs').waitFor()
       await write(page, 'pool: 20\n')
       await page.getByText('Valid YAML').waitFor()
       await page.keyboard.press('Control+Enter')
@@ -59,7 +59,7 @@ test.skipIf(!HAS_CHROMIUM)(
       const publish = page.getByRole('button', { name: /^Publish( to \d+ clients?)?$/ })
       const confirmation = page.getByRole('dialog', { name: 'Publish with 1 syntax error?' })
       await publish.click()
-      await confirmation.getByText('Line 2: use spaces instead of the tab').waitFor()
+      await confirmation.getByText('Line 2: use spaces instead of tabs').waitFor()
       // Nothing is published while the confirmation is open.
       expect(await publish.count()).toBe(1)
       await confirmation.getByRole('button', { name: 'Cancel' }).click()

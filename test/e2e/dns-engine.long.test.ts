@@ -60,7 +60,7 @@ describe.each(WITHOUT)('%s', (_, options, why) => {
     expect(stdout).toBe('')
     const found = stderr.split('\n').filter((line) => line.startsWith('cairn: '))
     expect(found).toHaveLength(1)
-    expect(found[0]).toContain('dns.engine = "batch" does not work here: ')
+    expect(found[0]).toContain('dns.engine = "batch" does not work on this host: ')
   })
 })
 

@@ -36,7 +36,7 @@ test('slow, dead, redirecting or huge webhooks block no others; a dead one catch
     expect(faults).toEqual({
       dead: expect.stringContaining('ECONNREFUSED'),
       redirecting: 'status 307',
-      slow: 'no answer within 10 s',
+      slow: 'no response within 10 s',
     })
   })
   await using back = await TestWebhook.start({}, deadPort)
@@ -90,7 +90,7 @@ test("cairn notify test sends a sample and prints the webhook's response", async
     stdout: 'set has taken it\n',
     stderr: '',
   })
-  const absent = `${unknown}there is no webhook tem\n`
+  const absent = `${unknown}webhook tem does not exist\n`
   expect(await run('tem', server.url)).toEqual({ code: 4, stdout: '', stderr: absent })
   rmSync(dirname(file), { recursive: true })
 })

@@ -54,7 +54,7 @@ describe('an idle bridge', () => {
     other.countServices = () => late.promise
     await pass(built, 20 * SECOND)
     other.countServices = count
-    late.reject(new Error('there was no answer'))
+    late.reject(new Error('no response was received'))
     other.set(FRESH, remoteInstance(9))
     await pass(built, 10 * SECOND)
     expect(instanceSummary(built, FRESH)).toBe('9+')

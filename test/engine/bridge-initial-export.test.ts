@@ -12,7 +12,7 @@ function failLists(reason: CairnError): InjectFault {
 }
 
 const UNANSWERED: readonly (readonly [string, InjectFault])[] = [
-  ['list', failLists(new CairnError('timeout', 'there was no answer'))],
+  ['list', failLists(new CairnError('timeout', 'no response was received'))],
   ['write', (other) => void (other.losesAnswers = true)],
 ]
 const REFUSED: readonly (readonly [string, InjectFault])[] = [

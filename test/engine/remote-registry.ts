@@ -125,7 +125,7 @@ export class TestRegistry implements RemoteRegistry {
         }
         this.announced.push(`${ref.name} ${instances.map(({ ip }) => ip).join()}`.trim())
         connected.given[instances.length > 0 ? 'add' : 'delete'](serviceId(ref))
-        if (this.losesAnswers) throw new CairnError('timeout', 'there was no answer')
+        if (this.losesAnswers) throw new CairnError('timeout', 'no response was received')
       },
       [Symbol.dispose]: () => void this.#connections.delete(connected),
     }

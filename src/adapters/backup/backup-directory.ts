@@ -72,7 +72,7 @@ export async function listBackups(
 /** Opens a backup in the directory for reading. Throws `not_found` if there is no such backup. */
 export async function openBackup(path: string, name: string): Promise<Readable> {
   const exists = (await listCompleteNames(path)).includes(name)
-  if (!exists) throw new CairnError('not_found', 'no such backup')
+  if (!exists) throw new CairnError('not_found', 'the backup does not exist')
   const file = await open(join(path, name))
   return file.createReadStream()
 }

@@ -129,7 +129,7 @@ async function withRetries(
       const result = await attempt()
       if (result !== 'conflict') return result
       if (attempts === ATTEMPTS_MAX)
-        throw new CairnError('conflict', 'other writers keep changing the same entries')
+        throw new CairnError('conflict', 'concurrent writes keep conflicting: try again')
     } catch (error) {
       const isTransient = error instanceof CairnError && TRANSIENT_CODES.has(error.code)
       if (!isTransient || attempts === ATTEMPTS_MAX) throw error

@@ -12,9 +12,9 @@ export async function* readBackup(path: string): AsyncGenerator<BackupEntry, voi
   let trailer: string | undefined
   let isFirst = true
   for await (const line of readLines(path)) {
-    if (trailer !== undefined) throw corruptBackupError(path, 'there is data after its last line')
+    if (trailer !== undefined) throw corruptBackupError(path, 'unexpected data follows the trailer')
     if (isFirst && line !== BACKUP_HEADER)
-      throw corruptBackupError(path, 'its first line is not that of a backup')
+      throw corruptBackupError(path, 'the backup header is missing')
     if (line.startsWith('{"sha256"')) {
       trailer = line
       continue
@@ -23,9 +23,9 @@ export async function* readBackup(path: string): AsyncGenerator<BackupEntry, voi
     if (!isFirst) yield parseBackupLine(line)
     isFirst = false
   }
-  if (trailer === undefined) throw corruptBackupError(path, 'its end is missing')
+  if (trailer === undefined) throw corruptBackupError(path, 'the file is truncated')
   if (trailer !== `{"sha256":"${hash.digest('hex')}"}`)
-    throw corruptBackupError(path, 'its checksum is wrong')
+    throw corruptBackupError(path, 'the checksum does not match')
 }
 
 /** Yields the lines of a file. `readline` is unsuitable because it also splits at U+2028. */

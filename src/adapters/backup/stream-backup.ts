@@ -68,7 +68,7 @@ class BackupLineBuffer implements Disposable {
     else this.#buffered += formatBackupLines(event)
     if (event.kind === 'damaged') this.#fail(new CairnError('internal', event.message))
     if (event.kind === 'change' && this.#buffered.length > BUFFERED_MAX) {
-      this.#fail(new CairnError('overloaded', 'the backup is read too slowly'))
+      this.#fail(new CairnError('overloaded', 'the client is reading the backup too slowly'))
     }
     this.#wake()
     if (event.kind === 'page') await new Promise<void>((resolve) => (this.#resume = resolve))

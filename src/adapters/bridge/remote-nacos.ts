@@ -115,7 +115,8 @@ export class RemoteNacos implements Disposable {
           return this.#http.request(request, signal, NOT_FOUND_STATUSES)
         },
       )
-      if (status !== 200) throw new CairnError('not_found', `the server has no ${path}`)
+      if (status !== 200)
+        throw new CairnError('not_found', `the remote registry returned HTTP ${status} for ${path}`)
       return parseResponse(text)
     } catch (error) {
       // Try another server next time.
@@ -151,5 +152,5 @@ function parseResponse(text: string): unknown {
   const json = parseJson(text)
   if (json !== undefined) return json
   const start = JSON.stringify(text.slice(0, 80))
-  throw new CairnError('internal', `this is not an answer of Nacos: ${start}`)
+  throw new CairnError('internal', `the response is not in the Nacos format: ${start}`)
 }

@@ -46,7 +46,7 @@ export async function bundleConsole(): Promise<Bundle> {
       const built = [...files.keys()].find(
         (file) => file.startsWith(`${name}-`) && file.endsWith(extension),
       )
-      if (built === undefined) throw new Error(`index.html names ${name}${extension}`)
+      if (built === undefined) throw new Error(`index.html refers to unknown ${name}${extension}`)
       return `assets/${built}`
     },
   )

@@ -50,7 +50,7 @@ export class SystemClock implements EngineClock {
    * wait 1 ms.
    */
   after(delayMs: Millis, run: () => void): Disposable {
-    assert(Number.isFinite(delayMs), 'a wait is a finite number of ms')
+    assert(Number.isFinite(delayMs), 'the delay must be finite')
     if (delayMs <= 0) {
       const next = setImmediate(run)
       return { [Symbol.dispose]: () => clearImmediate(next) }
@@ -67,7 +67,7 @@ export class SystemClock implements EngineClock {
    * missed runs are skipped.
    */
   every(periodMs: Millis, run: () => void): Disposable {
-    assert(Number.isFinite(periodMs) && periodMs > 0, 'a period is above 0 ms')
+    assert(Number.isFinite(periodMs) && periodMs > 0, 'the period must be positive')
     const start = this.now()
     return new Alarm(this, start + periodMs, () => {
       run()

@@ -40,7 +40,7 @@ function parseItems(text: string): readonly ArchiveMetadataItem[] {
   const { contents } = document
   if (contents === null) return []
   if (!isMap(contents) || !contents.has('metadata')) {
-    throw new Error('there is no list called "metadata"')
+    throw new Error('the "metadata" list is missing')
   }
   const list = contents.get('metadata')
   if (!isSeq(list)) return []

@@ -21,7 +21,7 @@ export async function parseMetadataInWorker(text: string): Promise<readonly Arch
     workerData: text,
     resourceLimits: { maxOldGenerationSizeMb: MEMORY_MB },
   })
-  const timer = setTimeout(() => fail('it takes too long'), TIMEOUT_MS)
+  const timer = setTimeout(() => fail('parsing timed out'), TIMEOUT_MS)
   worker.on('message', resolve)
   worker.on('error', (error) => fail(errorMessage(error)))
   try {

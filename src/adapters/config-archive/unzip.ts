@@ -54,9 +54,9 @@ export class ZipArchive {
     for (const name of names) {
       const size = this.#entries.get(name)?.uncompressedSize ?? 0
       bytes += size
-      if (size > entryBytesMax) throw tooLarge(`has ${name}, over ${entryBytesMax} bytes`)
+      if (size > entryBytesMax) throw tooLarge(`entry ${name} exceeds ${entryBytesMax} bytes`)
       if (bytes > ARCHIVE_BYTES_MAX) {
-        throw tooLarge(`has more than ${ARCHIVE_BYTES_MAX} bytes when it is unpacked`)
+        throw tooLarge(`exceeds ${ARCHIVE_BYTES_MAX} bytes when unpacked`)
       }
     }
     const texts = new Map<string, string>()
@@ -83,7 +83,7 @@ async function readDirectory(zip: ZipFile): Promise<ReadonlyMap<string, Entry>> 
 async function readEntry(zip: ZipFile, entry: Entry): Promise<string> {
   const stream: Readable = await zip.openReadStreamPromise(entry)
   const content = await buffer(stream)
-  if (crc32(content) !== entry.crc32) throw new Error('its checksum is wrong')
+  if (crc32(content) !== entry.crc32) throw new Error('the checksum does not match')
   return UTF8.decode(content)
 }
 

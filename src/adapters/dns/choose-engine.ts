@@ -12,9 +12,12 @@ export function chooseEngine(
   requested: UdpEngineName | 'auto',
   telemetry: Pick<Telemetry, 'event'>,
 ): UdpEngineName {
-  const reason = requested === 'dgram' ? 'as set' : selfTestBatchEngine()
+  const reason = requested === 'dgram' ? 'configured' : selfTestBatchEngine()
   if (reason !== undefined && requested === 'batch') {
-    throw new CairnError('invalid_argument', `dns.engine = "batch" does not work here: ${reason}`)
+    throw new CairnError(
+      'invalid_argument',
+      `dns.engine = "batch" does not work on this host: ${reason}`,
+    )
   }
   const engine = reason === undefined ? 'batch' : 'dgram'
   if (engine === 'dgram' && requested === 'auto') {

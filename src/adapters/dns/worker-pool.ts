@@ -259,7 +259,7 @@ export class DnsWorkerPool {
       else if (message.kind === 'forward_news') this.#forwardRequests.onReply(message)
       else if (message.kind !== 'stopped') this.#relayTransfer(running, message)
     })
-    worker.on('exit', () => listening.reject(new CairnError('internal', 'a DNS worker ended')))
+    worker.on('exit', () => listening.reject(new CairnError('internal', 'a DNS thread exited')))
     return running
   }
 
@@ -395,5 +395,5 @@ function wallMs(): number {
 }
 
 function portError({ address, port, code }: BindFailure): CairnError {
-  return new CairnError('unavailable', `dns: ${address}:${port} cannot be bound: ${code}`)
+  return new CairnError('unavailable', `dns: cannot listen on ${address}:${port}: ${code}`)
 }

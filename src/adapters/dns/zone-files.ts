@@ -120,7 +120,7 @@ export class ZoneFiles implements Disposable {
         await setImmediate()
       } else
         this.#reportFailure(file, file, [
-          `${first} is the same zone, ${zone}, and is served instead`,
+          `this file is ignored because ${first} already defines the zone ${zone}`,
         ])
     }
     for (const zone of [...this.#states.keys()].filter((name) => !present.has(name))) {
@@ -134,7 +134,7 @@ export class ZoneFiles implements Disposable {
       const files = await listZoneFiles(directory)
       if (files !== undefined) return files
       // A directory that disappears may just be unmounted, so keep its zones.
-      if (this.#states.size > 0) throw new CairnError('unavailable', 'no such directory')
+      if (this.#states.size > 0) throw new CairnError('unavailable', 'directory not found')
       telemetry.event('debug', 'zones_absent', { directory })
       return []
     } catch (error) {

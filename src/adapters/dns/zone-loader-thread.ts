@@ -43,7 +43,7 @@ export class ZoneLoaderThread implements Disposable {
     const worker = this.#worker
     this.#worker = undefined
     void worker?.terminate()
-    this.#failAll('reading was stopped')
+    this.#failAll('zone loading was cancelled')
   }
 
   #start(): Worker {

@@ -73,7 +73,10 @@ function decodeZoneText(bytes: Buffer): string {
   if (bytes[0] === 0xff && bytes[1] === 0xfe) return bytes.toString('utf16le')
   const beyondAscii = bytes.reduce((count, byte) => count + (byte >> 7), 0)
   if (bytes.length + 3 * beyondAscii > FILE_BYTES_MAX) {
-    throw new CairnError('too_large', 'the file is not UTF-8 and too large to be read otherwise')
+    throw new CairnError(
+      'too_large',
+      'the file is too large for a non-UTF-8 file: convert it to UTF-8',
+    )
   }
   return bytes
     .toString('latin1')
@@ -98,7 +101,10 @@ function readInclude(
     const root = realpathSync(directory)
     const real = realpathSync(target)
     if (!real.startsWith(root.endsWith(sep) ? root : root + sep)) {
-      throw new CairnError('permission_denied', `${path} is outside the folder of the zone files`)
+      throw new CairnError(
+        'permission_denied',
+        `${path} is outside the zone directory (dns.zones_dir)`,
+      )
     }
     return { file: relative(resolve(directory), target), text: readZoneText(real) }
   } catch (error) {

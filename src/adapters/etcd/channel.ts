@@ -72,7 +72,7 @@ export class EtcdChannel implements Disposable {
     const { promise, resolve, reject } = Promise.withResolvers<void>()
     const session = connect(url, options)
     const fail = (reason: string): void => {
-      reject(new CairnError('unavailable', `etcd at ${url} cannot be reached: ${reason}`))
+      reject(new CairnError('unavailable', `etcd at ${url} is unreachable: ${reason}`))
     }
     session.once('connect', (_session, socket) => {
       // The connection may complete just after the deadline.
@@ -86,7 +86,7 @@ export class EtcdChannel implements Disposable {
     session.once('close', () => fail('the connection was closed'))
     const timer = setTimeout(() => {
       // Reject now: a session connecting to a powered-off host closes only minutes after `destroy`.
-      fail('it does not answer')
+      fail('the connection timed out')
       session.destroy()
     }, deadlineMs)
     try {
@@ -160,7 +160,7 @@ export class EtcdChannel implements Disposable {
     onEnd: (error: CairnError | undefined) => void,
   ): ClientHttp2Stream | undefined {
     if (!this.isOpen) {
-      const error = new CairnError('unavailable', `etcd at ${this.url} has closed the connection`)
+      const error = new CairnError('unavailable', `etcd at ${this.url} closed the connection`)
       queueMicrotask(() => onEnd(error))
       return undefined
     }

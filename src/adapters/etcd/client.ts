@@ -125,7 +125,7 @@ export class EtcdClient implements Disposable {
 
   /** Returns a connection to an etcd member that has a leader. */
   async #getChannel(): Promise<EtcdChannel> {
-    if (this.#isClosed) throw new CairnError('unavailable', 'this client of etcd is closed')
+    if (this.#isClosed) throw new CairnError('unavailable', 'the etcd client is closed')
     if (this.#channel?.isOpen === true) return this.#channel
     const isBackingOff = performance.now() - this.#triedAt < RECONNECT_DELAY_MS
     if (this.#connectError !== undefined && isBackingOff) throw this.#connectError
@@ -201,7 +201,7 @@ export class EtcdClient implements Disposable {
     if (status.leader !== undefined) return status
     throw new CairnError(
       'unavailable',
-      `etcd at ${channel.url} has no leader: a majority of its members is missing`,
+      `etcd at ${channel.url} has no leader: a majority of its members is unreachable`,
     )
   }
 

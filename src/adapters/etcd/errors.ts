@@ -57,7 +57,7 @@ export function parseEtcdStatus(url: string, headers: IncomingHttpHeaders): Cair
 
 /** Creates the error for a missing etcd response. The request may have taken effect. */
 export function etcdTimeoutError(url: string): CairnError {
-  return new CairnError('timeout', `etcd at ${url} did not answer in time`)
+  return new CairnError('timeout', `etcd at ${url} did not respond in time`)
 }
 
 /**
@@ -65,7 +65,8 @@ export function etcdTimeoutError(url: string): CairnError {
  * etcd, for example after a restore.
  */
 export function storeMismatch(): CairnError {
-  const message = 'the data in etcd is not what this member has: see its log, or try again'
+  const message =
+    'the data in etcd differs from the local replica: try again, or check the server log'
   return new CairnError('unavailable', message)
 }
 
@@ -82,7 +83,7 @@ export function isEtcdFull({ message }: CairnError): boolean {
  * etcd. Its code is `timeout`, because the request may have taken effect.
  */
 export function notEtcdError(url: string, { message }: CairnError): CairnError {
-  return new CairnError('timeout', `what answers at ${url} is not etcd: ${message}`)
+  return new CairnError('timeout', `the server at ${url} is not etcd: ${message}`)
 }
 
 function codeOf(status: number, text: string): ErrorCode {

@@ -57,7 +57,7 @@ const ARCHIVE_WAIT_MS = millis(5_000)
  */
 const HISTORY_BYTES = 512 * 2 ** 20
 const ARCHIVE_INCOMPLETE =
-  'this member has not copied all contents of configs yet: try again later, or on another member'
+  'this member is still synchronizing configs: try again later, or use another member'
 
 export interface EtcdStoreOptions {
   readonly client: Etcd
@@ -179,7 +179,7 @@ export class EtcdStore implements DurableStore, Disposable {
     if (pending !== undefined) return pending
     const size = changesLength(write.changes) + WRITE_OVERHEAD
     if (this.#inFlightSize + size > IN_FLIGHT_SIZE_MAX) {
-      throw new CairnError('overloaded', 'etcd is too slow for so many writes')
+      throw new CairnError('overloaded', 'too many writes are waiting for etcd: try again later')
     }
     const outcome = this.#commit(write)
     this.#inFlight.set(write.id, outcome)
@@ -223,7 +223,8 @@ export class EtcdStore implements DurableStore, Disposable {
 
   async #commit(write: StoreWrite): Promise<EtcdWriteOutcome> {
     const store = this.#replica.position?.store
-    if (store === undefined) throw new CairnError('unavailable', 'etcd has not been reachable yet')
+    if (store === undefined)
+      throw new CairnError('unavailable', 'this member has not connected to etcd yet')
     const outcome = await this.#semaphore
       .run(() => this.#writer.commit(store, write))
       .catch((error: unknown) => this.#rethrowForClient(error))

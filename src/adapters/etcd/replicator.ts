@@ -18,8 +18,8 @@ const ARCHIVE = keysUnder('archive/')
 const ALL: KeyRange = { from: '', to: undefined }
 
 const DATA_LOST =
-  'etcd has lost the data of the cluster, and this member keeps its copy: to bring it back, type ' +
-  'here `cairn backup copy.backup`, then `cairn restore copy.backup`'
+  'etcd has lost the cluster data, but this member still has a replica: to restore the data, run ' +
+  '`cairn backup copy.backup`, then `cairn restore copy.backup` on this member'
 
 export interface EtcdReplicatorDeps {
   readonly client: Etcd

@@ -42,7 +42,10 @@ export class RestoreLock {
       this.#client.call(LEASE_EXTEND, { id: this.#id }, DEADLINE_MS),
     ])
     if (response.hasSucceeded) return response
-    throw new CairnError('unavailable', 'it took too long, and another restore may run: try again')
+    throw new CairnError(
+      'unavailable',
+      'the restore lock expired, and another restore may be running: try again',
+    )
   }
 
   async release(): Promise<void> {

@@ -39,7 +39,7 @@ export class Semaphore {
     const { promise, resolve, reject } = Promise.withResolvers<void>()
     const timer = this.#clock.after(WAIT_MS, () => {
       this.#waiting.splice(this.#waiting.indexOf(grant), 1)
-      reject(new CairnError('overloaded', 'etcd is too slow for so many writes'))
+      reject(new CairnError('overloaded', 'too many writes are waiting for etcd: try again later'))
     })
     const grant = (): void => {
       timer[Symbol.dispose]()

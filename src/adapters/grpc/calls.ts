@@ -52,7 +52,7 @@ export class UnaryCallHandler {
       },
       end: () => {
         this.#arriving.delete(stream)
-        if (message === undefined) stream.sendError(INVALID_ARGUMENT, 'the message is missing')
+        if (message === undefined) stream.sendError(INVALID_ARGUMENT, 'the request has no message')
         else this.#queue(connection, stream, { ...message, sentAfter })
       },
       close: () => {
@@ -125,7 +125,7 @@ export class UnaryCallHandler {
     if (queued <= this.#deps.limits.arrivingBytesMax / 4 || queued === length) return
     throw new CairnError(
       'overloaded',
-      'too many requests of this client are waiting (grpc.arriving_max)',
+      'too many requests from this client are queued (grpc.arriving_max)',
     )
   }
 

@@ -264,8 +264,8 @@ export class GrpcClients {
   #reserveIncoming(bytes: number): void {
     const { arrivingBytesMax } = this.#deps.limits
     if (bytes > 0 && this.#arrivingBytes + bytes > arrivingBytesMax) {
-      const limit = `${arrivingBytesMax} bytes, the limit grpc.arriving_max`
-      throw new CairnError('overloaded', `incoming messages take ${limit}`)
+      const limit = `${arrivingBytesMax} bytes (grpc.arriving_max)`
+      throw new CairnError('overloaded', `incoming messages exceed the limit of ${limit}`)
     }
     this.#arrivingBytes += bytes
   }

@@ -110,7 +110,7 @@ export class GrpcServer {
   #serve(connection: GrpcConnection, stream: Http2Stream, path: string): StreamHandler | undefined {
     if (path === '/Request/request') return this.#calls.serve(connection, stream)
     if (path === '/BiRequestStream/requestBiStream') return this.#bidi.serve(connection, stream)
-    stream.sendError(UNIMPLEMENTED, 'no such method')
+    stream.sendError(UNIMPLEMENTED, 'unknown method')
     return undefined
   }
 }

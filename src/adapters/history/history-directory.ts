@@ -138,7 +138,10 @@ export class HistoryDirectory {
   write(records: Uint8Array): void {
     if (this.#isClosePending) this.#close()
     if (!this.#makeRoom(records.length + RESERVED_BYTES)) {
-      throw new CairnError('too_large', 'the disk has no room for it, or history.size is too small')
+      throw new CairnError(
+        'too_large',
+        'cannot write history: the disk is full, or history.size is too small',
+      )
     }
     this.#current ??= SegmentFile.create(this.#pathOf(++this.#number), this.#onLoss)
     const block = this.#current.blockCount
@@ -166,7 +169,7 @@ export class HistoryDirectory {
       this.#current = last
       const dropped = this.#tail.restore({ segment: this.#number, block: last.blockCount })
       if (dropped > 0) {
-        const message = `its last ${dropped} bytes are unreadable`
+        const message = `the last ${dropped} bytes of the file are unreadable`
         this.#onLoss({ cause: 'damaged', file: join(this.#directory, 'tail'), message })
       }
     }
@@ -183,7 +186,7 @@ export class HistoryDirectory {
    */
   #removeEmptyParts(): void {
     for (const segment of this.#finished.filter(({ from }) => from === Infinity)) {
-      segment.reportDamage('it has no records')
+      segment.reportDamage('the file has no records')
       segment.remove()
       this.#finished.splice(this.#finished.indexOf(segment), 1)
     }

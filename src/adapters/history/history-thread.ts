@@ -16,7 +16,7 @@ const QUERY_TIMEOUT_MS = 10_000
  */
 const SEGMENT_BYTES = 8 * 2 ** 20
 
-const TIMEOUT_MESSAGE = 'the history does not answer: the disk is too slow'
+const TIMEOUT_MESSAGE = 'the history query timed out: the disk is too slow'
 
 type QueryReply = Extract<HistoryReply, { readonly kind: 'answered' | 'failed' }>
 
@@ -73,7 +73,7 @@ export class HistoryThread implements HistoryStore, AsyncDisposable {
     this.#worker = new Worker(file, { name: 'history', workerData })
     this.#worker.on('message', (reply: HistoryReply) => this.#onReply(reply))
     this.#worker.on('error', (error) => this.#end(errorMessage(error)))
-    this.#worker.on('exit', () => this.#end('its thread has ended'))
+    this.#worker.on('exit', () => this.#end('the history thread exited'))
   }
 
   get dropped(): number {
@@ -100,9 +100,10 @@ export class HistoryThread implements HistoryStore, AsyncDisposable {
   }
 
   async query(query: HistoryQuery): Promise<HistoryResult> {
-    if (!this.#isRunning) throw new CairnError('unavailable', `no history: ${this.#error}`)
+    if (!this.#isRunning)
+      throw new CairnError('unavailable', `history is unavailable: ${this.#error}`)
     if (this.#pendingQueries.length >= QUERIES_MAX) {
-      throw new CairnError('overloaded', 'too many questions about the past are under way')
+      throw new CairnError('overloaded', 'too many concurrent history queries: try again later')
     }
     const { promise, resolve } = Promise.withResolvers<QueryReply>()
     // A timed-out query stays in the queue, because replies arrive in request order.

@@ -57,7 +57,7 @@ export class SegmentFile implements HistorySegment {
     for (const block of blocks) segment.#recordBlock(block)
     if (index === undefined) {
       if (size > segment.#end)
-        segment.reportDamage(`its last ${size - segment.#end} bytes are unreadable`)
+        segment.reportDamage(`the last ${size - segment.#end} bytes of the file are unreadable`)
       ftruncateSync(file, segment.#end)
       segment.#blocks = [...blocks]
     } else segment.#end = size

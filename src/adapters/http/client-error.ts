@@ -45,11 +45,11 @@ function describeClientError(
           'send the parameters as a form in the body\n',
       ]
     case 'ERR_HTTP_REQUEST_TIMEOUT':
-      return [408, 'the request did not arrive in time\n']
+      return [408, 'timed out waiting for the request\n']
     case 'HPE_CHUNK_EXTENSIONS_OVERFLOW':
       return [413, 'chunk extensions are too long\n']
     default:
-      return [400, 'this is not an HTTP/1.1 request\n']
+      return [400, 'malformed HTTP/1.1 request\n']
   }
 }
 

@@ -29,7 +29,7 @@ const POLICY = [
 /** Paths of the Nacos console, which users may have bookmarked. */
 const NACOS_CONSOLE_PATHS = ['/nacos/index.html', '/nacos/next'] as const
 
-const NO_FILE = textReply('the console has no such file: reload the page\n', 404)
+const NO_FILE = textReply('console file not found: reload the page\n', 404)
 
 /** Returns the endpoints that serve the web console's page and assets. */
 export function consoleEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {

@@ -38,5 +38,8 @@ function parseLevel(request: ApiRequest): LogLevel {
   const name = requiredFormOrJson(request, 'logLevel')
   const level = LEVELS[name.toUpperCase()]
   if (level !== undefined) return level
-  throw new ResultError(20002, `logLevel is one of ${Object.keys(LEVELS).join(', ')}; got ${name}`)
+  throw new ResultError(
+    20002,
+    `logLevel must be one of ${Object.keys(LEVELS).join(', ')}; got ${name}`,
+  )
 }

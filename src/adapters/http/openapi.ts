@@ -117,7 +117,7 @@ const ERROR = { $ref: '#/components/schemas/Error' }
 const COMPONENTS = {
   schemas: {
     Result: {
-      description: "The envelope of Nacos' API v2 and v3.",
+      description: 'The response envelope of the Nacos v2 and v3 APIs.',
       type: 'object',
       required: ['code', 'message', 'data'],
       properties: { code: INTEGER, message: { type: 'string' }, data: { nullable: true } },
@@ -129,7 +129,7 @@ const COMPONENTS = {
     },
   },
   securitySchemes: {
-    key: { type: 'http', scheme: 'bearer', description: 'The key of an account, or a token.' },
+    key: { type: 'http', scheme: 'bearer', description: 'An API key or an access token.' },
     accessToken: { type: 'apiKey', in: 'query', name: 'accessToken' },
   },
 }
@@ -235,8 +235,8 @@ function responsesOf(
   }
   const fileContent = Object.fromEntries(files.map((type) => [type, FILE]))
   return {
-    200: { description: 'done', content: { ...success, ...fileContent } },
-    default: { description: 'refused', content: errorContent[style] },
+    200: { description: 'Success', content: { ...success, ...fileContent } },
+    default: { description: 'Error', content: errorContent[style] },
   }
 }
 

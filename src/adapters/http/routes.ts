@@ -76,7 +76,7 @@ export class HttpRouter {
     this.#deps = deps
     server.addHook('onRoute', ({ config, method, url }) => {
       if (config !== undefined && MARK in config) return
-      throw new Error(`${String(method)} ${url} is no endpoint: see adapters/http/endpoint.ts`)
+      throw new Error(`${String(method)} ${url} is not an endpoint: see adapters/http/endpoint.ts`)
     })
   }
 
@@ -105,7 +105,7 @@ export class HttpRouter {
         ...(reject && { reject }),
       }
       const key = `${method} ${route.path}`
-      assert(!this.#routes.has(key), `there are two endpoints for ${key}`)
+      assert(!this.#routes.has(key), `duplicate endpoint for ${key}`)
       this.#routes.set(key, route)
       if (isConsole === true) this.#consoleRoutes.add(key)
       if (key.indexOf(ANY_NAME) < key.lastIndexOf(ANY_NAME)) {

@@ -89,7 +89,7 @@ function installFastPath(server: FastifyInstance, routes: HttpRouter, deps: Http
   server.server.on('connection', (socket, madeAfter?: number) => admission.admit(socket, madeAfter))
   // Admission runs before Fastify, so that queued or dropped requests stay cheap.
   const [handle] = server.server.listeners('request')
-  assert(handle !== undefined, 'Fastify listens to requests')
+  assert(handle !== undefined, 'Fastify must have a request listener')
   const shortMax = Math.min(BODY_FREE_BYTES, limits.bodyBytesMax)
   server.server.removeAllListeners('request')
   server.server.on('request', (request, response) => {
@@ -192,7 +192,7 @@ function fastifyOptions(deps: HttpDeps): FastifyHttpOptions<RawServerDefault> {
 }
 
 function noSchema(): never {
-  assert(false, 'routes have no schemas')
+  assert(false, 'routes must not have schemas')
 }
 
 const NO_QUERY: Readonly<Record<string, unknown>> = Object.freeze({})

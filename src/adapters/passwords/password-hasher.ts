@@ -8,7 +8,7 @@ import type { PasswordJob } from './worker.ts'
 const MEMORY_MB = 64
 const TIMEOUT_MS = 30_000
 const WAITING_MAX = 100
-const FAILURE_MESSAGE = 'passwords cannot be checked: the log of the server says why'
+const FAILURE_MESSAGE = 'password verification failed unexpectedly: see the server log'
 
 /** Hashes and verifies passwords one at a time in a low-priority worker thread. */
 export class PasswordHasher implements Passwords, Disposable {
@@ -69,5 +69,5 @@ export class PasswordHasher implements Passwords, Disposable {
 }
 
 function busy(): CairnError {
-  return new CairnError('overloaded', 'too many logins at once: try again in a few seconds')
+  return new CairnError('overloaded', 'too many concurrent logins: try again in a few seconds')
 }

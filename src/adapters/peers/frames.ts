@@ -89,7 +89,7 @@ export class PeerFrameReader {
     let from = 0
     while (bytes.length - from >= HEADER_SIZE) {
       const length = bytes.readUInt16BE(from + 2)
-      if (length > PAYLOAD_MAX) throw invalid('a frame is too long')
+      if (length > PAYLOAD_MAX) throw invalid('peer frame too large')
       const end = from + HEADER_SIZE + length
       if (end > bytes.length) break
       this.#onFrame(bytes[from] ?? 0, bytes[from + 1] ?? 0, bytes.subarray(from + HEADER_SIZE, end))
@@ -106,17 +106,18 @@ export class PeerFrameReader {
       this.#listener.onAck(payload.readUInt32BE())
     } else if (kind === PEER_FRAME.part || kind === PEER_FRAME.end) {
       this.#add(lane, payload, kind === PEER_FRAME.end)
-    } else throw invalid(`no such frame: ${kind}`)
+    } else throw invalid(`unknown peer frame type: ${kind}`)
   }
 
   #add(lane: number, payload: Buffer, isLast: boolean): void {
     const [fragments, max] = [this.#fragments[lane], LANE_BYTES_MAX[lane]]
-    if (fragments === undefined || max === undefined) throw invalid(`no such lane: ${lane}`)
+    if (fragments === undefined || max === undefined)
+      throw invalid(`unknown peer message priority: ${lane}`)
     const length = (this.#lengths[lane] ?? 0) + payload.length
-    if (length > max) throw invalid('a message is too long')
+    if (length > max) throw invalid('peer message too large')
     if (lane > 0) this.#listener.onBulkBytes(payload.length)
     if (!isLast) {
-      if (payload.length < PAYLOAD_MAX) throw invalid('a part is too short')
+      if (payload.length < PAYLOAD_MAX) throw invalid('peer message fragment too short')
       // Copy, because `payload` is a slice of a larger read buffer.
       fragments.push(Buffer.from(payload))
       this.#lengths[lane] = length

@@ -77,7 +77,7 @@ export class PeerNetwork implements Peers, Disposable {
   }
 
   listen(...[onMessage, onConnect]: Parameters<Peers['listen']>): Disposable {
-    assert(this.#onMessage === undefined, 'one listens to the other members')
+    assert(this.#onMessage === undefined, 'only one peer message listener is allowed')
     this.#onMessage = onMessage
     this.#onConnect = onConnect
     return { [Symbol.dispose]: () => (this.#onMessage = this.#onConnect = undefined) }

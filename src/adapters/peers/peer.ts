@@ -161,7 +161,9 @@ export class ClusterPeer {
       ALPNProtocols: [PEER_PROTOCOL],
       // Verify the member name in the certificate, not the host address.
       checkServerIdentity: (_host, certificate) =>
-        certificateMemberName(certificate) === name ? undefined : new Error(`this is not ${name}`),
+        certificateMemberName(certificate) === name
+          ? undefined
+          : new Error(`the certificate does not belong to member ${name}`),
     })
     const timeout = this.#deps.clock.after(DIAL_TIMEOUT_MS, () =>
       socket.destroy(new Error('timeout')),
@@ -209,5 +211,7 @@ function newCounts(): PeerCounts {
 function reasonOf(error: Error): string {
   const isAlpnMismatch =
     'code' in error && error.code === 'ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL'
-  return isAlpnMismatch ? 'it runs a version of Cairn that speaks another protocol' : error.message
+  return isAlpnMismatch
+    ? 'the member runs a Cairn version with an incompatible peer protocol'
+    : error.message
 }

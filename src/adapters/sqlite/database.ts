@@ -65,7 +65,7 @@ export function openDatabase(path: string, durability: Durability, onLoss: OnLos
       return openChecked(path, durability)
     }
     if (code === CODE.BUSY) {
-      const message = `${path} is in use by another process: is Cairn running already?`
+      const message = `${path} is in use by another process: stop Cairn (systemctl stop cairn)`
       throw new CairnError('unavailable', message, { cause: error })
     }
     if (isUnusable && !isRejected) throw damagedFileError(path, String(error))
@@ -82,7 +82,7 @@ export function isCorrupt(error: unknown): boolean {
 }
 
 export function damagedFileError(path: string, detail: string): CairnError {
-  const advice = 'move it away and restore a backup'
+  const advice = 'move the file elsewhere and restore a backup'
   return new CairnError('internal', `${path} is damaged (${detail}): ${advice}`)
 }
 
@@ -122,7 +122,7 @@ function openChecked(path: string, durability: Durability): DatabaseSync {
 function migrate(database: DatabaseSync, path: string): void {
   const version = Number(database.prepare('PRAGMA user_version').get()?.['user_version'])
   if (version > MIGRATIONS.length) {
-    throw new CairnError('invalid_argument', `${path} was written by a newer version`)
+    throw new CairnError('invalid_argument', `${path} was written by a newer version of Cairn`)
   }
   if (version === MIGRATIONS.length) return
   database.exec('BEGIN IMMEDIATE')

@@ -266,7 +266,8 @@ export class EntriesFile {
     this.#id = String(row['id'])
     this.#revision = Number(row['revision'])
     const isValid = entryChecksum('', this.#revision, this.#id) === row['sum']
-    if (!isValid && this.#durability === 'truth') throw damagedFileError(this.#path, 'its revision')
+    if (!isValid && this.#durability === 'truth')
+      throw damagedFileError(this.#path, 'invalid revision record')
     return true
   }
 

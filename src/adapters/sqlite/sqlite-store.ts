@@ -107,7 +107,10 @@ export class SqliteStore implements DurableStore, AsyncDisposable {
   async #enqueue(write: StoreWrite): Promise<CommitOutcome> {
     const size = changesLength(write.changes) + WRITE_OVERHEAD
     if (this.#queueSize + size > QUEUE_SIZE_MAX) {
-      throw new CairnError('overloaded', 'the disk is too slow for so many writes')
+      throw new CairnError(
+        'overloaded',
+        'too many writes are waiting for the disk: try again later',
+      )
     }
     const result = Promise.withResolvers<CommitOutcome>()
     this.#queue.push({ write, size, result })

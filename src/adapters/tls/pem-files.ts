@@ -47,7 +47,7 @@ export function readKeyPair(certFile: PemFile, keyFile: PemFile): KeyPair {
   const both = `${label(certFile)} and ${label(keyFile)}`
   // createSecureContext accepts a key of another algorithm, and then every handshake fails.
   if (!leaf.checkPrivateKey(parseKey(keyFile, key))) {
-    throw invalid(`${both} do not belong together: the key does not match the first certificate`)
+    throw invalid(`${both} are not a pair: the key does not match the first certificate`)
   }
   try {
     createSecureContext({ cert: pem, key })

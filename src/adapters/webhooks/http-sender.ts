@@ -46,14 +46,14 @@ export class HttpWebhookSender implements Webhooks {
       const { hostname } = new URL(request.url)
       const host = hostname.replaceAll(/^\[|\]$/g, '')
       const address = await this.#lookUp(host)
-      if (address === undefined) return { status: 0, text: `DNS does not know ${host}` }
+      if (address === undefined) return { status: 0, text: `cannot resolve ${host}` }
       // The name is resolved for every request, and the resolved address is checked.
       const denial = this.#checkEgress(address, networks)
       if (denial !== undefined) return { status: 0, text: `${address}: ${denial}` }
       return await send(request, address, signal)
     } catch (error) {
-      const text = signal.aborted ? 'no answer within 10 s' : errorMessage(error)
-      return { status: 0, text: text || 'no connection' }
+      const text = signal.aborted ? 'no response within 10 s' : errorMessage(error)
+      return { status: 0, text: text || 'connection failed' }
     }
   }
 

@@ -64,10 +64,10 @@ export class GrpcChannel {
     session.on('error', (error: Error) => this.#recordCause(error))
     session.on('goaway', () => {
       // An error created inside this listener would retain the session; see `#recordCause`.
-      queueMicrotask(() => listener.onGoaway(new Error('the server sends its clients away')))
+      queueMicrotask(() => listener.onGoaway(new Error('the server sent GOAWAY')))
     })
     session.on('close', () => {
-      listener.onEnd(this.#cause ?? new Error('the server has closed the connection'))
+      listener.onEnd(this.#cause ?? new Error('the server closed the connection'))
     })
   }
 
@@ -93,7 +93,11 @@ export class GrpcChannel {
       session.on('error', (error: Error) => (cause ??= error))
       session.on('close', () => {
         signal.removeEventListener('abort', abort)
-        reject(signal.aborted ? signal.reason : (cause ?? new Error('closed at once')))
+        reject(
+          signal.aborted
+            ? signal.reason
+            : (cause ?? new Error('the connection closed during setup')),
+        )
       })
       session.on('connect', (_session, socket) => {
         // This event can come after the end, and an exception here would end the process.
@@ -134,7 +138,8 @@ export class GrpcChannel {
         signal.removeEventListener('abort', abort)
         if (response !== undefined) resolve(response)
         else if (signal.aborted) reject(signal.reason)
-        else reject(status.error() ?? failure ?? this.#cause ?? new Error('there was no answer'))
+        else
+          reject(status.error() ?? failure ?? this.#cause ?? new Error('no response was received'))
       })
       stream.end(encodePayloadFrame(Buffer, type, JSON.stringify(body), { headers }))
     })
@@ -149,7 +154,7 @@ export class GrpcChannel {
       this.#read(stream, (message) => this.#listener.onMessage(message))
       stream.on('error', (error: Error) => this.#recordCause(error))
       // The server cannot push without this stream.
-      stream.on('close', () => this.close(new Error('the server has ended the stream')))
+      stream.on('close', () => this.close(new Error('the server closed the stream')))
     }
     const metadata = { clientIp: this.localAddress.replace(/^::ffff:/, '') }
     if (this.#stream.writable) {

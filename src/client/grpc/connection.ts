@@ -114,7 +114,7 @@ export class GrpcClientConnection {
     })
     const sendsAck = check.get('supportAbilityNegotiation') === true
     await (sendsAck ? untilAborted(setupAck.promise, signal) : this.#pollUntilRegistered(signal))
-    if (this.#isEnded) throw new Error('the server has closed the connection')
+    if (this.#isEnded) throw new Error('the server closed the connection')
   }
 
   /**
@@ -139,7 +139,7 @@ export class GrpcClientConnection {
     signal: AbortSignal,
     token?: string,
   ): Promise<ResponseFields> {
-    if (this.#channel === undefined || this.#isEnded) throw new Error('the connection has ended')
+    if (this.#channel === undefined || this.#isEnded) throw new Error('the connection is closed')
     const { app } = this.#deps.settings
     const headers = { ...(token !== undefined && { accessToken: token }), ...(app && { app }) }
     const response = await this.#channel.request(type, body, headers, signal)
@@ -180,7 +180,7 @@ export class GrpcClientConnection {
     const cancelTimer = clock.after(HEALTH_TIMEOUT_MS, () => timeout.abort(noResponseError()))
     this.#stopHealthCheck = () => {
       cancelTimer()
-      timeout.abort(new Error('the connection has ended'))
+      timeout.abort(new Error('the connection is closed'))
     }
     this.#request('HealthCheckRequest', {}, timeout.signal).then(
       () => {
@@ -217,5 +217,5 @@ export class GrpcClientConnection {
 }
 
 function noResponseError(): Error {
-  return new Error('the server does not answer')
+  return new Error('the server is not responding')
 }

@@ -23,7 +23,7 @@ export class GrpcResponseError extends Error {
   }
 
   toNacosError(server: string): NacosError {
-    const message = `${server} refuses: ${this.message}`
+    const message = `${server} rejected the request: ${this.message}`
     return new NacosError(codeOf(this.errorCode), message, { server, cause: this })
   }
 }

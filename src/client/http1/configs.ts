@@ -61,13 +61,13 @@ export class HttpConfigs extends BaseConnection<HttpClientConnection> implements
   ): Promise<boolean> {
     const server = formatServer(this.server)
     if (ifMd5 !== undefined) {
-      const message = `${server} speaks HTTP alone, as Nacos 1.x: it cannot publish on a condition`
+      const message = `${server} supports only the Nacos 1.x HTTP API, but "ifMd5" requires gRPC`
       throw new NacosError('INVALID', message, { server })
     }
     const form = { ...this.#paramsOf(config), content, ...(type !== undefined && { type }) }
     const { text } = await this.inner.request({ method: 'POST', path: PATH, form }, signal)
     if (text.trim() === 'true') return true
-    throw new NacosError('INVALID', `${server} has not published ${config.dataId}`, { server })
+    throw new NacosError('INVALID', `${server} did not publish ${config.dataId}`, { server })
   }
 
   /**

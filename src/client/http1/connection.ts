@@ -102,9 +102,13 @@ function responseError(
   const name = formatServer(server)
   const message = parseJsonObject(text)?.get('message')
   const detail = (typeof message === 'string' ? message : text).trim().slice(0, 200)
-  return new NacosError(codeOf(status), `${name} refuses: ${detail || `HTTP ${status}`}`, {
-    server: name,
-  })
+  return new NacosError(
+    codeOf(status),
+    `${name} rejected the request: ${detail || `HTTP ${status}`}`,
+    {
+      server: name,
+    },
+  )
 }
 
 function codeOf(status: number): NacosErrorCode {

@@ -164,7 +164,7 @@ export class HttpNaming extends BaseConnection<HttpClientConnection> implements 
     const list = parseJsonObject(text)
     if (list?.has('hosts') === true) return list
     const server = formatServer(this.server)
-    throw new NacosError('UNREACHABLE', `${server} answers with no list`, { server })
+    throw new NacosError('UNREACHABLE', `${server} returned no instance list`, { server })
   }
 
   async #write(

@@ -44,8 +44,9 @@ async function probeServer(
   const state = parseJsonObject(response.text)
   const hasGrpc = state?.has('clientCount') === true && state.get('grpc') !== 'off'
   if (state?.has('serviceCount') !== true || hasGrpc) {
-    throw unreachableError(server, new Error('it is no Nacos 1.x'))
+    throw unreachableError(server, new Error('not a Nacos 1.x server'))
   }
-  if (state.get('status') !== 'UP') throw unreachableError(server, new Error('it is not ready yet'))
+  if (state.get('status') !== 'UP')
+    throw unreachableError(server, new Error('the server is not ready yet'))
   return response.localAddress
 }

@@ -28,6 +28,6 @@ test('only what is listed can be read', async () => {
   const folder = withBackups()
   expect(await text(await openBackup(folder, OLD))).toBe('old')
   for (const name of ['other.txt', `${LATEST}.part`, `../${OLD}`, `./${OLD}`, '']) {
-    await expect(openBackup(folder, name)).rejects.toThrow('no such backup')
+    await expect(openBackup(folder, name)).rejects.toThrow('the backup does not exist')
   }
 })

@@ -68,7 +68,7 @@ test('a stall causes one late tick, then the schedule resumes', () => {
 
 test('an invalid delay or period throws instead of waiting forever', () => {
   const clock = new SystemClock()
-  expect(() => clock.after(millis(Number.NaN), vi.fn())).toThrow('wait')
+  expect(() => clock.after(millis(Number.NaN), vi.fn())).toThrow('delay')
   expect(() => clock.every(millis(0), vi.fn())).toThrow('period')
 })
 

@@ -271,7 +271,7 @@ function forgeSize(zip: Buffer, size: number): Buffer {
 test.each([
   ['no zip', () => Buffer.from('hello'), /cannot be unpacked/],
   ['half of one', async () => (await zipOf({ 'G/a': 'x' })).subarray(0, 60), /cannot be unpacked/],
-  ['a large entry', () => zipOf({ 'G/a': Buffer.alloc(3e6) }), /G\/a, over 2097152 bytes/],
+  ['a large entry', () => zipOf({ 'G/a': Buffer.alloc(3e6) }), /G\/a exceeds 2097152 bytes/],
   [
     'a large entry that says it is small',
     async () => forgeSize(await zipOf({ 'G/a': Buffer.alloc(3e6) }), 100),
@@ -283,7 +283,7 @@ test.each([
       zipOf(
         Object.fromEntries(Array.from({ length: 40 }, (_, n) => [`G/${n}`, Buffer.alloc(2e6)])),
       ),
-    /more than 67108864 bytes/,
+    /exceeds 67108864 bytes/,
   ],
   [
     'too many entries',
@@ -306,7 +306,7 @@ test.each([
     () => zipOf({ '.metadata.yml': 'a: "b' }),
     /metadata.yml cannot be read: Missing closing "quote at line 1, column 6/,
   ],
-  ['YAML without a list', () => zipOf({ '.metadata.yml': 'a: b' }), /no list called "metadata"/],
+  ['YAML without a list', () => zipOf({ '.metadata.yml': 'a: b' }), /"metadata" list is missing/],
 ])('rejects %s', async (_what, make, reason) => {
   await expect(unpackConfigs(await make())).rejects.toThrow(reason)
 })

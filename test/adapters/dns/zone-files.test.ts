@@ -116,7 +116,7 @@ describe('the zones of a directory', () => {
     await zones.load()
     expect(fixture.lookup('a.example.test')).toBe('192.0.2.2')
     expect(messages).toEqual([
-      'EXAMPLE.test.zone is the same zone, example.test., and is served instead',
+      'this file is ignored because EXAMPLE.test.zone already defines the zone example.test.',
     ])
     expect(events[1]).toBe('zone_refused example.test.zone')
     expect([...zones.states].map(({ zone, errors }) => `${zone} ${errors}`)).toEqual([
@@ -179,9 +179,9 @@ describe('included files', () => {
     messages = []
     await files().load()
     expect(messages.filter((entry) => entry.startsWith('y.test')).map(lineAndEnd)).toEqual([
-      '5 is outside the folder of the zone files',
-      '6 is outside the folder of the zone files',
-      '7 is outside the folder of the zone files',
+      '5 is outside the zone directory (dns.zones_dir)',
+      '6 is outside the zone directory (dns.zones_dir)',
+      '7 is outside the zone directory (dns.zones_dir)',
       '8 no such file or directory',
       '9 is not a file',
     ])

@@ -89,7 +89,7 @@ describe.skipIf(!hasEtcd)(`after etcd has lost its disk ${hasEtcd ? '' : NO_ETCD
     }
     const a = await start('a')
     const made = writeBackup(streamBackup(a.store), join(folder, 'copy.backup'))
-    await expect(made).rejects.toThrow('not copied all contents of configs yet')
+    await expect(made).rejects.toThrow('still synchronizing configs')
   })
 
   test('a member with an empty replica joins the new store', async () => {

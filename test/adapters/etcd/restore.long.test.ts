@@ -67,7 +67,7 @@ describe.skipIf(!hasEtcd)(`a restore ${hasEtcd ? '' : NO_ETCD}`, () => {
       return still.promise
     }
     const first = restoreEtcd(client, entries(end), LOCK_SECONDS)
-    const ended = expect(first).rejects.toThrow('it took too long')
+    const ended = expect(first).rejects.toThrow('the restore lock expired')
     await begun.promise
     await expect(whole()).rejects.toThrow('another restore is running')
     await eventually(async () => expect((await count()).others).toBeGreaterThan(1))

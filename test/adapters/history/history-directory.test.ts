@@ -172,12 +172,12 @@ test('on a small disk at most half of the available space is used', () => {
   fill(1)
   expect(fileBytes()).toBeGreaterThan(200_000)
   others = 300_000
-  expect(() => files.write(changes(100_001, 1))).toThrow('the disk has no room')
+  expect(() => files.write(changes(100_001, 1))).toThrow('the disk is full')
   time += 600_000
   files.write(changes(100_001, 1))
   expect(fileBytes()).toBeLessThanOrEqual(free())
   others = 800_000
-  expect(() => files.write(changes(100_002, 1))).toThrow('the disk has no room')
+  expect(() => files.write(changes(100_002, 1))).toThrow('the disk is full')
 })
 
 /** Returns a history with one finished part of 100 changes, and 10 more changes in the tail. */
@@ -196,7 +196,7 @@ test('a full disk deletes nothing if deleting would not make enough room', () =>
   const files = openWithChanges({ free: () => free, monotonic: () => time })
   free = 0
   for (time = 0; time <= 3_600_000; time += 600_000) {
-    expect(() => files.write(changes(111, 1))).toThrow('the disk has no room')
+    expect(() => files.write(changes(111, 1))).toThrow('the disk is full')
   }
   expect(timesIn(files)).toEqual(countdown(110, 1))
 })
@@ -214,7 +214,8 @@ test('a disk shortage deletes old parts only when it has lasted, and reports the
     if (at % 5_000 === 4_501) files.begin()
   }
   const crowded = 1.9 * fileBytes()
-  const refuse = (): void => expect(() => files.write(changes(60_001, 1))).toThrow('no room')
+  const refuse = (): void =>
+    expect(() => files.write(changes(60_001, 1))).toThrow('the disk is full')
   capacity = crowded
   refuse()
   capacity = 2 ** 30

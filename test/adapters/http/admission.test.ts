@@ -8,7 +8,7 @@ import { admissionOf, HttpFixture } from './fixture.ts'
 const NS = '/nacos/v1/ns'
 const MIB = 2 ** 20
 const LIVEZ = 'GET /livez HTTP/1.1\r\nHost: x\r\n\r\n'
-const BUSY = /^HTTP\/1\.1 503 [^]*onnection: close\r\n[^]*at once \(http\.bodies_max\)/
+const BUSY = /^HTTP\/1\.1 503 [^]*onnection: close\r\n[^]*request bodies \(http\.bodies_max\)/
 
 const LISTENING = 'Listening-Configs=a%02G%02%01'
 const POLL =

@@ -31,7 +31,7 @@ test('the console is compressed for browsers', async () => {
 test('an asset of another version returns 404', async () => {
   await using fixture = new HttpFixture()
   expect(await fixture.text('GET /assets/main-0.js')).toBe(
-    '404 the console has no such file: reload the page\n',
+    '404 console file not found: reload the page\n',
   )
   expect(await fixture.text('GET /assets/..%2Findex.html')).toMatch(/^404 /)
 })

@@ -19,10 +19,7 @@ test.each([
   await using fixture = new HttpFixture()
   for (const request of [WRITE, DRAIN]) {
     const { status, text } = await fixture.request(request, undefined, headers)
-    expect([status, text]).toEqual([
-      403,
-      'web pages of other origins may not change anything here\n',
-    ])
+    expect([status, text]).toEqual([403, 'cross-origin write requests are not allowed\n'])
   }
   expect((await fixture.request(READ, undefined, headers)).status).toBe(200)
   expect(await fixture.hosts('serviceName=x')).toBe('')

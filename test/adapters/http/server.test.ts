@@ -171,5 +171,5 @@ test('the form limit fits maximal metadata in any encoding, and not a byte more'
 test('a route without an access rule prevents startup', async () => {
   await using fixture = new HttpFixture()
   const add = (): unknown => fixture.server.get('/past-it', () => 'hello')
-  expect(add).toThrow('GET /past-it is no endpoint')
+  expect(add).toThrow('GET /past-it is not an endpoint')
 })

@@ -80,7 +80,7 @@ const RULES: readonly (readonly [answer: string, rules: readonly Rule[]])[] = [
   [
     connectionError(FRAME_SIZE_ERROR),
     [
-      ['§4.2 a frame that is too long', frame(DATA, 0, 1, Buffer.alloc(FRAME_MAX + 1))],
+      ['§4.2 frame too large', frame(DATA, 0, 1, Buffer.alloc(FRAME_MAX + 1))],
       ['§6.4 an end of another size', begun, frame(RST_STREAM, 0, 1, NOTHING)],
       ['§6.5 an acknowledgement that says something', frame(SETTINGS, ACK, 0, Buffer.alloc(6))],
       ['§6.5 a setting that is cut off', frame(SETTINGS, 0, 0, Buffer.alloc(5))],
@@ -183,7 +183,7 @@ const RULES: readonly (readonly [answer: string, rules: readonly Rule[]])[] = [
     connectionError(FLOW_CONTROL_ERROR),
     [
       ['§6.5.2 INITIAL_WINDOW_SIZE', setting(4, 2 ** 31)],
-      ['§6.9.1 a window that is too large', frame(WINDOW_UPDATE, 0, 0, number(WINDOW_MAX))],
+      ['§6.9.1 flow-control window too large', frame(WINDOW_UPDATE, 0, 0, number(WINDOW_MAX))],
       [
         '§6.9.2 a window that a setting makes too large',
         begun,
@@ -223,7 +223,7 @@ const RULES: readonly (readonly [answer: string, rules: readonly Rule[]])[] = [
       ],
       ['§6.1 field 0', call(Buffer.of(0x80))],
       [
-        '§6.3 a table that is too large',
+        '§6.3 dynamic table too large',
         frame(HEADERS, WHOLE, 1, Buffer.concat([Buffer.of(0x3f, 0xe2, 0x1f), block('/a')])),
       ],
     ],

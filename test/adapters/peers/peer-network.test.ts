@@ -72,7 +72,7 @@ describe.skipIf(!hasOpenssl)('peer connections (skipped without openssl):', () =
     await using all = await RealPeers.start(['a'], ['c'])
     const later = createServer({ ...all.identityOf('c'), ALPNProtocols: ['cairn-peers/99'] })
     await once(later.listen(all.ports[1], '127.0.0.1'), 'listening')
-    const message = 'it runs a version of Cairn that speaks another protocol'
+    const message = 'the member runs a Cairn version with an incompatible peer protocol'
     await until(() => all.log.some((entry) => entry['message'] === message))
     await new Promise((resolve) => later.close(resolve))
   })
@@ -126,7 +126,7 @@ describe.skipIf(!hasOpenssl)('non-members are rejected without affecting members
 
   test.each<[string, Uint8Array]>([
     ['bytes that are no frames', Buffer.from('GET / HTTP/1.1\r\nHost: a\r\n\r\n')],
-    ['a frame that is too long', Uint8Array.of(PEER_FRAME.part, 0, 255, 255)],
+    ['frame too large', Uint8Array.of(PEER_FRAME.part, 0, 255, 255)],
     ['an unknown lane', encodePeerFrame(PEER_FRAME.end, 3, Uint8Array.of(1))],
     ['parts that say little', encodePeerFrame(PEER_FRAME.part, 2, Uint8Array.of(1))],
     ['a message without an end', endless()],

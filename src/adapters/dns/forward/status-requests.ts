@@ -20,7 +20,7 @@ export class ForwardStatusRequests {
     const { promise, resolve, reject } = Promise.withResolvers<ForwardStatusReply>()
     this.#pending.set(id, resolve)
     const timer = setTimeout(() => {
-      reject(new CairnError('unavailable', 'a DNS thread does not answer: try again'))
+      reject(new CairnError('unavailable', 'a DNS thread is not responding: try again'))
     }, REPLY_TIMEOUT_MS)
     send({ kind: 'forward_inquiry', id, question })
     try {

@@ -25,7 +25,7 @@ const ANSWER_BYTES = 100
 export function selfTestBatchEngine(open: () => Libc = openLibc): string | undefined {
   try {
     const libc = open()
-    if (new LoopWait(libc).loopMs < -1) return 'the event loop does not say how long it waits'
+    if (new LoopWait(libc).loopMs < -1) return 'cannot read the event loop timeout'
     const failure = testFamily(libc, '127.0.0.1')
     if (failure !== undefined) return `IPv4: ${failure}`
     const sockets = new NativeSockets(libc)
@@ -107,11 +107,11 @@ class RoundTrip {
       const received = this.#received
       const at = i * STRIDE
       const bytes = received.slots.bytes.subarray(at, at + size)
-      if (received.lengthOf(i) !== size || received.isTruncated(i)) return 'a length is wrong'
-      if (bytes.some((byte) => byte !== i + 1)) return 'a datagram was damaged'
-      if (received.portOf(i) !== this.#client.port) return 'a sender is wrong'
+      if (received.lengthOf(i) !== size || received.isTruncated(i)) return 'wrong datagram length'
+      if (bytes.some((byte) => byte !== i + 1)) return 'a datagram was corrupted'
+      if (received.portOf(i) !== this.#client.port) return 'wrong source port'
       if (received.prepareReplyInfo(i) === 0 || !this.#isLoopback(i))
-        return 'a destination is wrong'
+        return 'wrong destination address'
     }
     return undefined
   }
@@ -142,10 +142,11 @@ class RoundTrip {
         const bytes = this.#clientTable.slots.bytes.subarray(at, at + ANSWER_BYTES)
         const isComplete = this.#clientTable.lengthOf(i) === ANSWER_BYTES
         if (!isComplete || bytes.some((byte) => byte !== count + i + 11))
-          return 'an answer is wrong'
-        if (this.#clientTable.portOf(i) !== this.#server.port) return 'an answer has another sender'
+          return 'a response was corrupted'
+        if (this.#clientTable.portOf(i) !== this.#server.port)
+          return 'wrong source port in a response'
       }
-      if (more === 0) return `${count} of 3 answers arrived`
+      if (more === 0) return `${count} of 3 responses arrived`
       count += more
     }
     return areBlocksIntact() && this.#received.isIntact ? undefined : 'memory was overwritten'
@@ -161,7 +162,7 @@ class RoundTrip {
     const address = this.#send.addressOf(0)
     const sent = functions.sendmmsg(from.fd, address, this.#send.count, SYS.MSG_DONTWAIT)
     if (sent === messages) return undefined
-    return sent < 0 ? `sending: errno ${errno()}` : `${sent} of ${messages} messages were sent`
+    return sent < 0 ? `send failed: errno ${errno()}` : `${sent} of ${messages} messages were sent`
   }
 
   #receive(on: BatchSocket, table: ReceiveTable): number {

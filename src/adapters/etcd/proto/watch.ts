@@ -56,7 +56,7 @@ export function decodeWatch(bytes: Uint8Array): EtcdWatchResponse {
     else if (field === 7) isFragment = reader.number() === 1
     else if (field === 11) events.push(readEvent(reader))
   })
-  const ended = isCanceled ? reason || 'etcd ended the watch' : undefined
+  const ended = isCanceled ? reason || 'etcd cancelled the watch' : undefined
   return { revision, isCreated, ended, compactRevision, isFragment, events }
 }
 

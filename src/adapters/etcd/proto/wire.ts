@@ -88,7 +88,7 @@ export class ProtoReader {
     try {
       reader.#fields(bytes.length, visit)
     } catch (error) {
-      const message = `an answer of etcd cannot be read: ${errorMessage(error)}`
+      const message = `cannot decode a response from etcd: ${errorMessage(error)}`
       throw new CairnError('timeout', message, { cause: error })
     }
   }

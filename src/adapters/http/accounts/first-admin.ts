@@ -9,8 +9,8 @@ import type { AuthApiVersion } from './api-version.ts'
 const ADMIN_NAME = parseAccountName('nacos')
 
 const DENIAL_MESSAGE =
-  'the first administrator is made on the machine of this server: ' +
-  '`cairn user add NAME --admin`, or access.first_admin_file'
+  'the first administrator must be created on the server host: run ' +
+  '`cairn user add NAME --admin`, or set access.first_admin_file'
 
 /**
  * Returns the endpoint that creates the first administrator. Nacos lets any client call it, so the

@@ -23,7 +23,7 @@ const CHUNK_OVERHEAD_BYTES = 256
  */
 const UNCOUNTED_BYTES = 1_024
 
-const BUSY_MESSAGE = 'too many request bodies at once (http.bodies_max): try again later\n'
+const BUSY_MESSAGE = 'too many concurrent request bodies (http.bodies_max): try again later\n'
 
 /**
  * Maps a request to the function that returns its body's bytes to the process-wide limit on

@@ -200,7 +200,7 @@ function getVersion({ configs }: HttpDeps): AnyEndpoint {
       const version = versions.find((entry) => entry.number === number)
       const content = version?.after && (await configs.contentOf(grant, version.after))
       if (version === undefined || content === undefined) {
-        throw new CairnError('not_found', `version ${number} has no content, or is no longer kept`)
+        throw new CairnError('not_found', `version ${number} has no content or is no longer stored`)
       }
       const { encryptedDataKey } = version.after ?? {}
       return jsonReply({

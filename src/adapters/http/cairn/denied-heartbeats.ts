@@ -35,6 +35,6 @@ export async function withDenialReasons(
 }
 
 function explanationText({ reason, text }: ExplainedInstance, denial: DenialReason): string {
-  const why = `its heartbeats are refused: ${DENIAL_REASONS[denial]}`
+  const why = `heartbeats are rejected: ${DENIAL_REASONS[denial]}`
   return reason === 'silent' ? why : `${text}; ${why}`
 }

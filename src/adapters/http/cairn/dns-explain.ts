@@ -95,7 +95,7 @@ export function explainEndpoint(deps: HttpDeps): AnyEndpoint {
     const { client } = grant
     const total = costs.values().reduce((sum, cost) => sum + cost, 0)
     if ((costs.get(client) ?? 0) >= COST_PER_CLIENT_MAX || total >= COST_MAX)
-      throw new CairnError('overloaded', 'too many of these requests at once: try again')
+      throw new CairnError('overloaded', 'too many DNS explain requests: try again later')
     if (costs.size === 0) deps.clock.after(SECOND, () => costs.clear())
     const explanation = deps.explain(request.question, grant)
     // Charge upstream lookups in advance, because many can start before the first one ends.
@@ -119,7 +119,7 @@ function redactFor(grant: Grant<ReadOwnAccount>, explanation: Explanation): Visi
   const { service, answers } = explanation
   if (service === undefined || mayReadExplainedService(grant, service)) return explanation
   const hidden = answers.length
-  const hint = `this is a service that you may not read; records in the answer: ${hidden}`
+  const hint = `you do not have permission to read this service; records in the answer: ${hidden}`
   const place = { ...explanation.location, types: [] }
   const redacted = {
     location: place,

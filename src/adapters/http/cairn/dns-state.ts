@@ -107,5 +107,5 @@ function parseMinutes(params: RequestParams): number {
   const text = optionalParam(params, 'minutes')
   const minutes = text === '' ? MINUTES_MAX : parseInteger(text)
   if (minutes >= 1 && minutes <= MINUTES_MAX) return minutes
-  throw invalid(`minutes must be 1…${MINUTES_MAX}, got ${text}`)
+  throw invalid(`minutes must be between 1 and ${MINUTES_MAX}, got ${text}`)
 }

@@ -23,7 +23,7 @@ import { stringifyRows, jsonReply, isoDate, listReply } from './json-replies.ts'
 
 const LIMIT_DEFAULT = 100
 const LIMIT_MAX = 1_000
-const REVERTED_TEXT = 'an override has ended'
+const REVERTED_TEXT = 'the override ended'
 const EXAMPLE_TIME = '2026-12-24T14:03:00Z'
 
 /**
@@ -67,7 +67,7 @@ function parseHistoryParams(params: RequestParams): HistoryParams {
   const text = optionalParam(params, 'at')
   const at = text === '' ? undefined : Date.parse(text)
   if (Number.isNaN(at)) {
-    throw invalid(`at is a time such as ${EXAMPLE_TIME}; got ${text}`)
+    throw invalid(`"at" must be a time such as ${EXAMPLE_TIME}, got ${text}`)
   }
   // Member clocks differ, so the latest change may have a timestamp in the future.
   const latest = { at: at ?? Number.MAX_SAFE_INTEGER, skip: 0 }
@@ -79,7 +79,7 @@ function parseHistoryLimit(params: RequestParams): number {
   const text = optionalParam(params, 'limit')
   const limit = text === '' ? LIMIT_DEFAULT : Number(text)
   if (Number.isInteger(limit) && limit > 0 && limit <= LIMIT_MAX) return limit
-  throw invalid(`limit must be 1…${LIMIT_MAX}, got ${text}`)
+  throw invalid(`limit must be between 1 and ${LIMIT_MAX}, got ${text}`)
 }
 
 /** Parses a pagination cursor, which is the `next` field of the previous response. */
@@ -87,7 +87,7 @@ function parseCursor(text: string): HistoryCursor | undefined {
   if (text === '') return undefined
   const [, at, skip] = /^(\d{1,15})-(\d{1,4})$/.exec(text) ?? []
   if (at !== undefined) return { at: Number(at), skip: Number(skip) }
-  throw invalid('before is `next` of the answer before')
+  throw invalid('"before" must be the "next" value of the previous response')
 }
 
 function historyToJson({ changes, next, silent: silentMembers }: HistoryPage): HistoryResponse {
@@ -123,8 +123,8 @@ function recordToJson(record: HistoryRecord): PastChangeJson {
  */
 function bridgeChangeText({ instance, what }: HistoryRecord): string | null {
   if (instance?.copiedFrom === undefined) return null
-  if (what === 'joined') return `${instance.copiedFrom} has it`
-  return what === 'left' ? `${instance.copiedFrom} has it no more` : null
+  if (what === 'joined') return `imported from ${instance.copiedFrom}`
+  return what === 'left' ? `no longer registered in ${instance.copiedFrom}` : null
 }
 
 function pastInstanceToJson({

@@ -9,7 +9,7 @@ type InstanceSelector = Pick<InstanceAddress, 'ref' | 'ip' | 'port' | 'cluster'>
 type InstanceLocation = Pick<Instance, 'ip' | 'port' | 'cluster'>
 
 export function instanceNotFound({ ref, ip, port, cluster }: InstanceSelector): CairnError {
-  const inCluster = cluster === undefined ? '' : ` in the cluster ${cluster}`
+  const inCluster = cluster === undefined ? '' : ` in cluster ${cluster}`
   const service = `${groupedName(ref)} in ${ref.namespace}`
   const message = `${service} has no instance ${ip}:${port}${inCluster}`
   return new CairnError('not_found', message)

@@ -15,5 +15,5 @@ export function parseListLimit(
   const text = optionalParam(params, 'limit')
   const limit = text === '' ? fallback : parseInteger(text)
   if (limit >= 0 && limit <= max) return limit
-  throw invalid(`limit must be 0…${max}, got ${text}`)
+  throw invalid(`limit must be between 0 and ${max}, got ${text}`)
 }

@@ -84,14 +84,14 @@ export function overrideEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
 function parseScope(text: string): Override['scope'] {
   if (text === '' || text === 'instance') return 'instance'
   if (text === 'address') return 'address'
-  throw invalid(`scope is instance or address; got ${text}`)
+  throw invalid(`scope must be "instance" or "address", got ${text}`)
 }
 
 function parseOverrideDuration(text: string): number | undefined {
   if (text === '') return undefined
   const ms = parseDuration(text, 1_000)
   if (ms !== undefined && ms > 0) return ms
-  throw invalid(`for is a time such as 90m, 8h or 7d; got ${text}`)
+  throw invalid(`"for" must be a duration such as 90m, 8h or 7d, got ${text}`)
 }
 
 /** Serializes an instance's override. Returns null if the instance has none. */

@@ -91,7 +91,7 @@ function assignmentEndpoints({ accountAdmin }: RoleDeps): readonly AnyEndpoint[]
         : accountAdmin.revokeRole(grant, name, role))
       if (outcome === 'last_administrator') throw lastAdminError(name)
       if (outcome === 'done') return EMPTY_JSON_REPLY
-      throw new CairnError('not_found', `there is no user ${name} with the role ${role}`)
+      throw new CairnError('not_found', `user ${name} does not exist or does not have role ${role}`)
     },
   })
   return [assign, revoke]
@@ -115,7 +115,7 @@ function permissionEndpoints({ accountAdmin }: RoleDeps): readonly AnyEndpoint[]
       mapMaybePromise(accountAdmin.removePermission(grant, role, right), (outcome) => {
         if (outcome === 'done') return EMPTY_JSON_REPLY
         const permission = `${resourceOf(right)} ${actionOf(right)}`
-        throw new CairnError('not_found', `the role ${role} has no right ${permission}`)
+        throw new CairnError('not_found', `role ${role} does not have permission ${permission}`)
       }),
   })
   return [allow, forbid]

@@ -40,7 +40,7 @@ async function serviceReply(
   limit: number = LIST_LIMIT_MAX,
 ): Promise<HttpReply> {
   const view = await deps.serviceDetails.get(grant, limit)
-  if (view === undefined) throw new CairnError('not_found', 'no such service')
+  if (view === undefined) throw new CairnError('not_found', 'the service does not exist')
   const { zone } = deps.dns()
   const now = deps.clock.wall()
   // Expired overrides stay stored until the next one is set.

@@ -48,7 +48,7 @@ function parseState(params: RequestParams): ServiceListQuery['state'] {
   const text = optionalParam(params, 'state')
   const state = STATES.find((candidate) => candidate === text)
   if (text === '' || state !== undefined) return state
-  throw invalid(`state is one of ${STATES.join(', ')}; got ${text}`)
+  throw invalid(`state must be one of ${STATES.join(', ')}; got ${text}`)
 }
 
 /** Serializes a row of the service list. `zone` is the DNS zone appended to the service's name. */

@@ -80,7 +80,7 @@ function parseSessionRequest(request: ApiRequest): { token: string; isSecure: bo
  */
 function signOutFailure(error: unknown): HttpReply {
   if (!(error instanceof CairnError)) throw error
-  const warning = 'only this browser is signed out, a copy of its cookie would still work'
+  const warning = 'this browser is signed out, but the session could not be revoked on the server'
   return CAIRN_ERRORS.toReply(new CairnError(error.code, `${warning}: ${error.message}`))
 }
 
@@ -99,7 +99,7 @@ async function requireToken(login: Promise<Session>): Promise<string> {
 }
 
 function invalidCredentials(): CairnError {
-  return new CairnError('permission_denied', 'the name or the password is wrong')
+  return new CairnError('permission_denied', 'incorrect user name or password')
 }
 
 function withCookie(reply: HttpReply, value: string, isSecure: boolean): HttpReply {

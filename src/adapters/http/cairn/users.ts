@@ -67,7 +67,8 @@ function accountEndpoints({
     access: admin,
     async handle(account, grant) {
       const outcome = await accountAdmin.create(grant, account)
-      if (outcome === 'exists') throw new CairnError('conflict', `user ${account.name} exists`)
+      if (outcome === 'exists')
+        throw new CairnError('conflict', `user ${account.name} already exists`)
       return EMPTY_JSON_REPLY
     },
   })
@@ -125,7 +126,7 @@ function keyEndpoints({ accountAdmin, clock }: UserDeps): readonly AnyEndpoint[]
     handle: ({ name, id }, grant) =>
       mapMaybePromise(accountAdmin.removeKey(grant, name, id), (outcome) => {
         if (outcome === 'done') return EMPTY_JSON_REPLY
-        throw new CairnError('not_found', `there is no key ${id} of a user ${name}`)
+        throw new CairnError('not_found', `user ${name} does not exist or has no API key ${id}`)
       }),
   })
   return [add, remove]
@@ -140,7 +141,7 @@ function parseDays(text: string): number | undefined {
   if (text === '') return undefined
   const days = parseInteger(text)
   if (days > 0 && days <= DAYS_MAX) return days
-  throw invalid(`days: 1 to ${DAYS_MAX}, not ${text}`)
+  throw invalid(`days must be between 1 and ${DAYS_MAX}, got ${text}`)
 }
 
 function userToJson({ name, roles, password, keys }: Account, isAdmin: boolean): User {
@@ -158,9 +159,12 @@ export function userChangeReply(outcome: 'done' | 'not_found', name: string): Ht
 }
 
 function userNotFound(name: string): CairnError {
-  return new CairnError('not_found', `there is no user ${name}`)
+  return new CairnError('not_found', `user ${name} does not exist`)
 }
 
 export function lastAdminError(name: string): CairnError {
-  return new CairnError('conflict', `${name} is the last administrator who can log in`)
+  return new CairnError(
+    'conflict',
+    `${name} is the last administrator who can log in: add another administrator first`,
+  )
 }

@@ -67,11 +67,11 @@ function parseName({ params }: ApiRequest): string {
 
 function requireWebhookAdmin({ hookAdmin }: WebhookDeps): WebhookAdmin {
   if (hookAdmin !== undefined) return hookAdmin
-  throw new CairnError('unavailable', 'this server sends no messages')
+  throw new CairnError('unavailable', 'webhooks are not available on this server')
 }
 
 function webhookNotFound(name: string): CairnError {
-  return new CairnError('not_found', `there is no webhook ${name}`)
+  return new CairnError('not_found', `webhook ${name} does not exist`)
 }
 
 function webhookToJson({ hook, isStated, counts }: WebhookStatus): WebhookJson {

@@ -97,11 +97,7 @@ export const CONFIG_V2: ConfigApiVersion = {
 export const CONFIG_V3: ConfigApiVersion = {
   ...ENVELOPE,
   dialect: V3_CONFIG_PARAMS,
-  missingEntry: errorResultReply(
-    404,
-    20004,
-    'there is no such entry in the history of this config',
-  ),
+  missingEntry: errorResultReply(404, 20004, 'the config history entry does not exist'),
   listeners: (queryType, md5s) =>
     resultReply(JSON.stringify({ queryType, listenersStatus: Object.fromEntries(md5s) })),
   historyEntry: historyJsonV3,

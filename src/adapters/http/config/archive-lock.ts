@@ -42,7 +42,9 @@ export class ArchiveLock implements Disposable {
     if (this.#slowStream === undefined) {
       throw new CairnError('overloaded', 'another import or export is running: try again')
     }
-    this.#slowStream.destroy(new CairnError('overloaded', 'others wait for their archives'))
+    this.#slowStream.destroy(
+      new CairnError('overloaded', 'slow download aborted for a waiting request'),
+    )
   }
 
   [Symbol.dispose](): void {

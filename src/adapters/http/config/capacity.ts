@@ -45,13 +45,13 @@ export function capacityEndpoints(
     route: `POST ${path}`,
     parse: ({ params }) => {
       const { namespace, group } = parseQuotaScope(params, api)
-      if (group !== '') throw invalid('groups have no quotas: give a namespace')
+      if (group !== '') throw invalid('group quotas are not supported: specify a namespace')
       return { namespace, rules: parseQuota(params) }
     },
     access: admin,
     handle: ({ namespace, rules }, grant) =>
       mapMaybePromise(namespaces.setRules(grant, namespace, rules), (outcome) => {
-        if (outcome === 'updated') return api.report(`the quota of ${namespace} is set`, 'true')
+        if (outcome === 'updated') return api.report(`updated the quota of ${namespace}`, 'true')
         throw new CairnError('not_found', `namespace ${namespace} does not exist`)
       }),
   })
@@ -73,7 +73,7 @@ function parseQuotaScope(params: RequestParams, { dialect }: ConfigApiVersion): 
 
 function parseQuota(params: RequestParams) {
   const [quota, maxSize] = [optionalParam(params, 'quota'), optionalParam(params, 'maxSize')]
-  if (quota === '' && maxSize === '') throw invalid('quota or maxSize must be given')
+  if (quota === '' && maxSize === '') throw invalid('quota or maxSize is required')
   return {
     ...(quota === '' ? {} : { configsMax: parseLimit(quota) }),
     ...(maxSize === '' ? {} : { contentBytesMax: parseLimit(maxSize) }),
@@ -83,5 +83,5 @@ function parseQuota(params: RequestParams) {
 function parseLimit(text: string): number {
   const value = parseInteger(text)
   if (value >= 1 && value <= QUOTA_MAX) return value
-  throw invalid(`a quota is 1 to ${QUOTA_MAX}`)
+  throw invalid(`quota must be between 1 and ${QUOTA_MAX}`)
 }

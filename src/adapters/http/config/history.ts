@@ -124,7 +124,7 @@ export function namespaceConfigsEndpoint(
       const page = { pageNo: 1, pageSize: UNPAGED_MAX }
       const { total, items } = await configs.search(grant, ALL_CONFIGS, page)
       if (total > UNPAGED_MAX) {
-        const message = `there are ${total} configs, more than ${UNPAGED_MAX}: use the paged search`
+        const message = `${total} configs exceed the limit of ${UNPAGED_MAX}: use the paged search`
         throw new CairnError('too_large', message)
       }
       return api.wrap(`[${configListItems(items, api).join(',')}]`)

@@ -127,7 +127,7 @@ function isLast(body: Buffer, at: number): boolean {
 }
 
 function invalidMultipart(): CairnError {
-  return new CairnError('invalid_argument', 'the request is not a form with a file')
+  return new CairnError('invalid_argument', 'the request must be a multipart form with a file')
 }
 
 /**

@@ -4,11 +4,11 @@ import { textReply, type HttpReply } from './send.ts'
 
 const TWO_HOSTS = textReply('more than one Host header\n', 400)
 const UNKNOWN_HOST = textReply(
-  'this server does not accept that host name: add it to http.hosts, or use an address\n',
+  'the Host header is not allowed: add the host name to http.hosts, or use an IP address\n',
   421,
 )
 const CONSOLE_HEADER = 'cairn-console'
-const CROSS_ORIGIN = textReply('web pages of other origins may not change anything here\n', 403)
+const CROSS_ORIGIN = textReply('cross-origin write requests are not allowed\n', 403)
 
 /**
  * Guards against cross-site request forgery and DNS rebinding. Returns an error response for a

@@ -90,7 +90,11 @@ function rebalanceEndpoint(deps: LoaderDeps): AnyEndpoint {
       }
       if (others.length === 0) return DONE
       const names = others.map(({ address }) => address).join(', ')
-      return errorResultReply(500, 30000, `too many clients are at ${names}: send it there, too`)
+      return errorResultReply(
+        500,
+        30000,
+        `too many clients are connected to ${names}: repeat this request on each member listed`,
+      )
     },
   })
 }

@@ -88,7 +88,7 @@ function envelopeV1(data: string): HttpReply {
 
 function selfOf({ cluster }: HttpDeps): ListedMember {
   const [self] = cluster.members()
-  assert(self !== undefined, 'a member knows itself')
+  assert(self !== undefined, 'the member list must include this member')
   return self
 }
 

@@ -84,7 +84,7 @@ function decode(text: string): string {
   try {
     return decodeURIComponent(text)
   } catch {
-    throw invalid(`the path has a % that escapes nothing: ${text}`)
+    throw invalid(`invalid percent-encoding in the path: ${text}`)
   }
 }
 

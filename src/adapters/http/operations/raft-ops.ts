@@ -28,19 +28,19 @@ export const RESULT_REPLIES: OpsReplies = {
   unsupported: (reason) => errorResultReply(501, 40001, reason),
 }
 
-const MEMBERSHIP_HINT = '`cairn cluster add` and `cairn cluster remove` change the members'
+const MEMBERSHIP_HINT = 'use `cairn cluster add` or `cairn cluster remove` to change members'
 
 /** Maps each Nacos Raft command to a hint about its equivalent in Cairn. */
 const ALTERNATIVES: ReadonlyMap<string, string> = new Map([
-  ['transferLeader', '`etcdctl move-leader` chooses another leader'],
-  ['doSnapshot', 'it makes its snapshots by itself'],
+  ['transferLeader', 'use `etcdctl move-leader` to transfer leadership'],
+  ['doSnapshot', 'snapshots are created automatically'],
   ['resetRaftCluster', MEMBERSHIP_HINT],
   // The misspelling matches Nacos.
   ['restRaftCluster', MEMBERSHIP_HINT],
   ['removePeer', MEMBERSHIP_HINT],
   ['removePeers', MEMBERSHIP_HINT],
   ['changePeers', MEMBERSHIP_HINT],
-  ['resetPeers', '`cairn cluster rescue` continues after a majority is lost'],
+  ['resetPeers', 'use `cairn cluster rescue` to recover from a loss of quorum'],
 ])
 
 /**
@@ -77,7 +77,7 @@ export function lookupEndpoint(
     handle(type) {
       return type === 'file'
         ? success
-        : unsupported('the members are those of the setting cluster.members')
+        : unsupported('the member list always comes from the setting cluster.members')
     },
   })
 }

@@ -18,7 +18,7 @@ const [ENABLE_PUSH, INITIAL_WINDOW_SIZE, MAX_FRAME_SIZE] = [2, 4, 5] as const
  */
 function adjustWindow(window: number, delta: number): number {
   if (window + delta > WINDOW_MAX)
-    throw new Http2ConnectionError(FLOW_CONTROL_ERROR, 'a window that is too large')
+    throw new Http2ConnectionError(FLOW_CONTROL_ERROR, 'flow-control window too large')
   return window + delta
 }
 

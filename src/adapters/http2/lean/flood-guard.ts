@@ -32,7 +32,7 @@ export class FloodGuard {
     this.refund(((now - this.#since) / 1_000) * REFILL_PER_SECOND)
     this.#since = now
     if (this.#debt > BURST_MAX)
-      throw new Http2ConnectionError(ENHANCE_YOUR_CALM, 'too many frames for nothing')
+      throw new Http2ConnectionError(ENHANCE_YOUR_CALM, 'too many unproductive frames')
   }
 
   refund(frames: number = FRAMES_PER_MESSAGE): void {

@@ -55,8 +55,7 @@ export class Http2FrameReader {
     let at = this.#hasPreface ? 0 : this.#readPreface(bytes)
     while (this.#hasPreface && bytes.length - at >= FRAME_HEADER_SIZE && this.#listener.isOpen) {
       const length = bytes.readUIntBE(at, 3)
-      if (length > FRAME_MAX)
-        throw new Http2ConnectionError(FRAME_SIZE_ERROR, 'a frame that is too long')
+      if (length > FRAME_MAX) throw new Http2ConnectionError(FRAME_SIZE_ERROR, 'frame too large')
       const from = at + FRAME_HEADER_SIZE
       if (from + length > bytes.length) break
       const [type = 0, flags = 0] = [bytes[at + 3], bytes[at + 4]]
@@ -74,7 +73,7 @@ export class Http2FrameReader {
   #readPreface(bytes: Buffer): number {
     const length = Math.min(PREFACE.length, bytes.length)
     if (bytes.compare(PREFACE, 0, length, 0, length) !== 0) {
-      throw new Http2ConnectionError(PROTOCOL_ERROR, 'not HTTP/2')
+      throw new Http2ConnectionError(PROTOCOL_ERROR, 'invalid HTTP/2 connection preface')
     }
     if (length < PREFACE.length) return 0
     this.#hasPreface = true

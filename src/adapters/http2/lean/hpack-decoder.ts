@@ -75,7 +75,7 @@ export class HpackDecoder {
       else if (byte >= 64) size += this.#addField(this.#table.add(this.#readLiteral(6)))
       else if (byte < 32) size += this.#addField(this.#readLiteral(4))
       else if (size === 0 && resizes++ < 2) this.#table.resize(this.#readInteger(5))
-      else throw new Http2ConnectionError(COMPRESSION_ERROR, 'a size update too many')
+      else throw new Http2ConnectionError(COMPRESSION_ERROR, 'unexpected table size update')
       if (size > HEADERS_MAX) throw new Http2ConnectionError(ENHANCE_YOUR_CALM, 'too many headers')
     }
     // Do not retain the caller's buffer.
@@ -146,7 +146,7 @@ export class HpackDecoder {
       value += (byte & 127) << shift
       if (byte < 128) return value
     }
-    throw new Http2ConnectionError(COMPRESSION_ERROR, 'a number that is too large')
+    throw new Http2ConnectionError(COMPRESSION_ERROR, 'HPACK integer too large')
   }
 
   #next(): number {
@@ -167,7 +167,7 @@ export class HpackDecoder {
       return length
     }
     const decoded = decodeHuffman(this.#bytes, from, this.#at, SCRATCH)
-    if (decoded < 0) throw new Http2ConnectionError(COMPRESSION_ERROR, 'no Huffman code')
+    if (decoded < 0) throw new Http2ConnectionError(COMPRESSION_ERROR, 'invalid Huffman code')
     return decoded
   }
 }
@@ -178,7 +178,7 @@ function matchesAt(expected: Uint8Array, bytes: Uint8Array, from: number): boole
 }
 
 function truncatedBlock(): Http2ConnectionError {
-  return new Http2ConnectionError(COMPRESSION_ERROR, 'a block that is cut off')
+  return new Http2ConnectionError(COMPRESSION_ERROR, 'truncated header block')
 }
 
 /**
@@ -194,7 +194,8 @@ class HpackTable {
   at(index: number): HpackField {
     const { length } = STATIC_TABLE
     const field = index <= length ? STATIC_TABLE[index - 1] : this.#fields.at(length - index)
-    if (field === undefined) throw new Http2ConnectionError(COMPRESSION_ERROR, 'no such field')
+    if (field === undefined)
+      throw new Http2ConnectionError(COMPRESSION_ERROR, 'invalid header index')
     return field
   }
 
@@ -207,7 +208,7 @@ class HpackTable {
 
   resize(bytes: number): void {
     if (bytes > TABLE_BYTES_MAX)
-      throw new Http2ConnectionError(COMPRESSION_ERROR, 'a table that is too large')
+      throw new Http2ConnectionError(COMPRESSION_ERROR, 'dynamic table too large')
     this.#bytesMax = bytes
     this.#evict()
   }

@@ -52,9 +52,9 @@ export class Http2ConnectionError extends Error {
 }
 
 export function rejectFrameIf(isInvalid: boolean): void {
-  if (isInvalid) throw new Http2ConnectionError(PROTOCOL_ERROR, 'a frame that is not allowed here')
+  if (isInvalid) throw new Http2ConnectionError(PROTOCOL_ERROR, 'unexpected frame')
 }
 
 export function expectSize(isValid: boolean): void {
-  if (!isValid) throw new Http2ConnectionError(FRAME_SIZE_ERROR, 'a frame of the wrong size')
+  if (!isValid) throw new Http2ConnectionError(FRAME_SIZE_ERROR, 'invalid frame size')
 }

@@ -161,7 +161,7 @@ export class Http2RequestReader {
       else this.#rejectStream(id, PROTOCOL_ERROR)
     } else if (stream === undefined && sender.wasReset(id)) this.#floodGuard.charge()
     else if (stream === undefined || stream.isRemoteEnded) {
-      throw new Http2ConnectionError(STREAM_CLOSED, 'a stream that is over')
+      throw new Http2ConnectionError(STREAM_CLOSED, 'frame on a closed stream')
     } else if (isEnd && isValid) this.#onEndStream(stream)
     else sender.fail(id, PROTOCOL_ERROR)
   }

@@ -65,7 +65,7 @@ describe.runIf(worksHere)('the self-test', () => {
       (proxy) => ({ recvmmsg: () => proxy.fail(SYS.EPERM) }),
       /0 of 3 datagrams arrived/,
     ],
-    ['no sendmmsg', (proxy) => ({ sendmmsg: () => proxy.fail(38) }), /sending: errno 38$/],
+    ['no sendmmsg', (proxy) => ({ sendmmsg: () => proxy.fail(38) }), /send failed: errno 38$/],
     [
       'a count that is too small',
       (proxy) => ({ recvmmsg: (...all) => Math.min(2, proxy.real.recvmmsg(...all)) }),
@@ -84,12 +84,12 @@ describe.runIf(worksHere)('the self-test', () => {
         header.setUint32(MMSGHDR.LENGTH + 4, header.getUint32(MMSGHDR.LENGTH, true), true)
         header.setUint32(MMSGHDR.LENGTH, 0, true)
       }),
-      /a length is wrong/,
+      /wrong datagram length/,
     ],
     [
       'flags elsewhere',
       spoilReceived((header) => header.setUint32(MMSGHDR.FLAGS, SYS.MSG_TRUNC, true)),
-      /a length is wrong/,
+      /wrong datagram length/,
     ],
     [
       'octets that came before where they are looked for',
@@ -97,7 +97,7 @@ describe.runIf(worksHere)('the self-test', () => {
         const octets = deref(deref(header, MMSGHDR.VECTOR, proxy), 0, proxy)
         octets.setUint8(11, 0)
       }),
-      /a datagram was damaged/,
+      /a datagram was corrupted/,
     ],
     [
       'another port of the sender',
@@ -105,12 +105,12 @@ describe.runIf(worksHere)('the self-test', () => {
         const name = deref(header, MMSGHDR.NAME, proxy)
         name.setUint16(2, name.getUint16(2) ^ 1)
       }),
-      /a sender is wrong/,
+      /wrong source port/,
     ],
     [
       'no word of the destination',
       spoilReceived((header) => header.setUint32(MMSGHDR.CONTROL_LENGTH, 0, true)),
-      /a destination is wrong/,
+      /wrong destination address/,
     ],
     [
       'another destination',
@@ -118,7 +118,7 @@ describe.runIf(worksHere)('the self-test', () => {
         const control = deref(header, MMSGHDR.CONTROL, proxy)
         for (let k = 0; k < 12; k++) control.setUint8(CMSG.DATA + k, 9)
       }),
-      /a destination is wrong/,
+      /wrong destination address/,
     ],
     [
       'a write behind the slot',

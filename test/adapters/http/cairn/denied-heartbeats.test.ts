@@ -51,7 +51,7 @@ test('an instance with denied heartbeats is distinguished from one that sends no
     {
       host: '10.0.0.1',
       refused: 'none',
-      text: `${why}; its heartbeats are refused: no credentials`,
+      text: `${why}; heartbeats are rejected: no credentials`,
     },
     { host: '10.0.0.2', text: why },
   ])
@@ -59,7 +59,7 @@ test('an instance with denied heartbeats is distinguished from one that sends no
   const third = `POST /nacos/v1/ns/instance?${ORDERS}&ip=10.0.0.3`
   expect((await fixture.request(third, '', { cookie })).status).toBe(200)
   expect((await show('dns/explain?name=_all.orders.nacos'))['instances']).toMatchObject([
-    { host: '10.0.0.1', reason: 'silent', text: 'its heartbeats are refused: no credentials' },
+    { host: '10.0.0.1', reason: 'silent', text: 'heartbeats are rejected: no credentials' },
     { host: '10.0.0.2', reason: 'silent', text: 'heartbeats have stopped' },
     { host: '10.0.0.3', reason: 'healthy' },
   ])

@@ -85,7 +85,7 @@ test.each([
   ['name=a..b', 'name "a..b" has an empty label'],
   ['name=a.nacos&type=AXFR', 'type must be a DNS record type such as A or TXT, got AXFR'],
   ['name=a.nacos&client=nobody', 'client must be an IP address, got nobody'],
-  ['name=a.nacos&limit=99999', 'limit must be 0…1000, got 99999'],
+  ['name=a.nacos&limit=99999', 'limit must be between 0 and 1000, got 99999'],
 ])('%s: %s', async (query, message) => {
   await using fixture = await withOrders()
   const { status, text } = await fixture.request(`GET ${EXPLAIN}?${query}`)

@@ -33,7 +33,7 @@ test('a weight change caused by an expiring override is reported as such', async
   await fixture.json(`POST /cairn/v1/instance/override?${ORDERS}&weight=2&for=10s`)
   fixture.clock.pass(10_000)
   const { changes } = await fixture.json(`${PAST}&limit=1`)
-  const ended = { weight: 1, weightBefore: 2, by: null, text: 'an override has ended' }
+  const ended = { weight: 1, weightBefore: 2, by: null, text: 'the override ended' }
   expect(changes).toMatchObject([{ what: 'reverted', ...ended }])
 })
 

@@ -46,7 +46,7 @@ test('a caller who may not read a service sees whether DNS answers, but no recor
     type: 'A',
     client: '127.0.0.1',
     rcode: 'NOERROR',
-    hint: 'this is a service that you may not read; records in the answer: 1',
+    hint: 'you do not have permission to read this service; records in the answer: 1',
     hidden: 1,
     truncated: false,
     serial: expect.any(Number) as number,

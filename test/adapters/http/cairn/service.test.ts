@@ -125,5 +125,5 @@ test('an unknown service is 404', async () => {
   await using fixture = new HttpFixture()
   const { status, text } = await fixture.request(SERVICE)
   expect(status).toBe(404)
-  expect(JSON.parse(text)).toEqual({ code: 'not_found', message: 'no such service' })
+  expect(JSON.parse(text)).toEqual({ code: 'not_found', message: 'the service does not exist' })
 })

@@ -135,7 +135,7 @@ test.each(['username=ann&password=wrong', 'username=nobody&password=secret34', '
   'sign-in fails with %s, even with authentication disabled',
   async (form) => {
     await using fixture = await securedFixture()
-    const refusal = { code: 'permission_denied', message: 'the name or the password is wrong' }
+    const refusal = { code: 'permission_denied', message: 'incorrect user name or password' }
     const signIn = async (): Promise<object> => {
       const { text, headers } = await fixture.request('POST /login', form)
       expect(headers['set-cookie']).toBeUndefined()

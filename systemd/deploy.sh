@@ -1,33 +1,32 @@
 #!/bin/sh
-# What `cairn deploy` runs on a server, as root. Its first word says what to do:
-#   look                what is there; changes nothing
-#   lock WHO            keeps others away for as long as somebody writes to its input
-#   put SHA256          unpacks the tree in its input beside the installed one, and tries it
-#   switch WHO          exchanges both trees and restarts; goes back if the server does not get ready
-#   back WHO            the same with the tree that was installed before
-#   members             the cluster, as `cairn cluster status` has it
-#   add_etcd            installs it, from the package in its input if there is one
-#   found A=ADDRESS ... makes a cluster, or new certificates for the one that was made here; prints the files
-#                       of the members
-#   join                makes the server the member whose file is in its input
-#   start_member        restarts it as a member
-#   follow              prints what `switch` and `back` say, until their end
+# The script that `cairn deploy` runs as root on each host. The first argument selects the action:
+#   look                print host information; changes nothing
+#   lock WHO            hold the deployment lock while heartbeats arrive on standard input
+#   put SHA256          unpack the tree from standard input next to the installed tree, and test it
+#   switch WHO          swap the trees and restart; roll back if the server does not become ready
+#   back WHO            like switch, but with the previously installed tree
+#   members             print the output of `cairn cluster status`
+#   add_etcd            install etcd, from the package on standard input if there is one
+#   found A=ADDRESS ... create a cluster, or renew its certificates; print the member files
+#   join                join a cluster with the member file on standard input
+#   start_member        restart the server as a member
+#   follow              print the log of `switch` or `back` until that action ends
 set -eu
 umask 022
 lib=/usr/lib/cairn
 run=/run/cairn-deploy
-# With Node's start, the data, and five good answers.
+# Allows for starting Node, loading the data and five successful readiness checks.
 ready_s=90
 
-say() { echo "$*"; }
-fact() { say "$1=$2"; }
+emit() { echo "$*"; }
+fact() { emit "$1=$2"; }
 fail() {
-  say "failed $*"
+  emit "failed $*"
   exit 1
 }
-about() { sed -n "s/^  \"$2\": \"\(.*\)\",*$/\1/p" "$1/package.json" 2>/dev/null | head -n 1; }
-version() { say "$(about "$1" version) $(about "$1" build)" | sed 's/ $//'; }
-is_at_work() { systemctl --quiet is-active cairn-deploy.service; }
+package_field() { sed -n "s/^  \"$2\": \"\(.*\)\",*$/\1/p" "$1/package.json" 2>/dev/null | head -n 1; }
+version() { emit "$(package_field "$1" version) $(package_field "$1" build)" | sed 's/ $//'; }
+is_deploying() { systemctl --quiet is-active cairn-deploy.service; }
 
 free_mb() { [ -e "$1" ] && df -Pm "$1" | awk 'NR == 2 { print $4 }'; }
 
@@ -54,55 +53,55 @@ look() {
     cat /proc/net/$kind /proc/net/${kind}6 2>/dev/null |
       awk -v kind=$kind '$4 == "0A" || (kind == "udp" && $4 == "07") { print "socket=" kind " " $2 }'
   done
-  say end
+  emit end
 }
 
 lock() {
   exec 8>>$run.lock
   if ! flock -n 8; then
-    # Its holder writes every 5 s. One that is silent is gone, or sleeps, and soon loses the lock.
-    silent_s=$(($(date +%s) - $(stat -c %Y $run.lock)))
-    [ $silent_s -lt 12 ] || say waiting
-    if [ $silent_s -lt 12 ] || ! flock -w 30 8; then
-      say "taken $(cat $run.lock)"
+    # The lock holder sends a heartbeat every 5 s. Without heartbeats it soon loses the lock.
+    idle_s=$(($(date +%s) - $(stat -c %Y $run.lock)))
+    [ $idle_s -lt 12 ] || emit waiting
+    if [ $idle_s -lt 12 ] || ! flock -w 30 8; then
+      emit "taken $(cat $run.lock)"
       exit 1
     fi
   fi
-  say "$1 since $(date -u '+%H:%M UTC')" >$run.lock
-  # Somebody's command may have ended before its work here.
-  while is_at_work; do
-    say waiting
+  emit "$1 since $(date -u '+%H:%M UTC')" >$run.lock
+  # An earlier deployment may still be running after its client disconnected.
+  while is_deploying; do
+    emit waiting
     sleep 1
   done
-  say locked
+  emit locked
   while [ -n "$(timeout 30 head -c 1 8>&-)" ]; do touch $run.lock; done
 }
 
 put() {
-  # A machine may have lost its power between two steps of an exchange.
+  # Recover from a power loss during a swap.
   if [ ! -e $lib ] && [ -e $lib.before ]; then mv $lib.before $lib; fi
   rm -rf $lib.new $lib.new.tgz
   trap 'rm -rf $lib.new $lib.new.tgz' EXIT
   cat >$lib.new.tgz
-  say "$1  $lib.new.tgz" | sha256sum --quiet -c >/dev/null 2>&1 || fail 'the files did not arrive whole'
+  emit "$1  $lib.new.tgz" | sha256sum --quiet -c >/dev/null 2>&1 || fail 'the upload is incomplete or corrupt (checksum mismatch)'
   mkdir $lib.new
   tar -xzf $lib.new.tgz -C $lib.new
-  # The largest part seldom changes, and then stays.
+  # Node is not uploaded if it is unchanged.
   [ -e $lib.new/node ] || ln $lib/node $lib.new/node
-  # It comes along, unless the sender has another kind of processor.
+  # libatomic is uploaded too, unless the deploying host has a different CPU architecture.
   if ! [ -e $lib.new/lib ] && ! $lib.new/node -v >/dev/null 2>&1; then
     apt-get install -qq -y --no-install-recommends libatomic1 >&2 || true
   fi
-  said=$($lib.new/cairn version 2>&1) || fail "the program does not start: $said"
+  output=$($lib.new/cairn version 2>&1) || fail "the new version fails to run: $output"
   settings=/etc/cairn/cairn.toml
   if [ ! -e $settings ]; then
     settings=$lib.new/cairn.toml
     mkdir -p /etc/cairn/zones
   fi
-  said=$($lib.new/cairn server --check-config -c $settings 2>&1) || fail "$said"
+  output=$($lib.new/cairn server --check-config -c $settings 2>&1) || fail "$output"
   trap - EXIT
   rm $lib.new.tgz
-  say ready
+  emit ready
 }
 
 members() { $lib/cairn cluster status -o json || true; }
@@ -110,20 +109,20 @@ members() { $lib/cairn cluster status -o json || true; }
 add_etcd() {
   mkdir -p -m 700 $run
   cat >$run/etcd-server.deb
-  # Debian would start one that nobody needs.
+  # Keep Debian from starting its default etcd service.
   systemctl --runtime --quiet mask etcd
   if [ -s $run/etcd-server.deb ]; then
-    said=$(dpkg -i $run/etcd-server.deb 2>&1) || fail "etcd-server: $(say "$said" | tail -n 1)"
+    output=$(dpkg -i $run/etcd-server.deb 2>&1) || fail "etcd-server: $(emit "$output" | tail -n 1)"
   else
-    said=$(apt-get install -qq -y --no-install-recommends etcd-server 2>&1) ||
-      fail "no etcd-server: $(say "$said" | grep '^E:' | head -n 1)"
+    output=$(apt-get install -qq -y --no-install-recommends etcd-server 2>&1) ||
+      fail "cannot install etcd-server: $(emit "$output" | grep '^E:' | head -n 1)"
   fi
   systemctl --quiet disable etcd 2>/dev/null || true
   systemctl --runtime --quiet unmask etcd
   rm $run/etcd-server.deb
 }
 
-# What holds private keys is in memory alone, here and where it goes.
+# Member files contain private keys, so they are written only to /run, which is in memory.
 found() {
   rm -rf $run/members
   mkdir -p -m 700 $run $run/members
@@ -133,7 +132,7 @@ found() {
   else
     $lib/cairn cluster init "$@" >&2
   fi
-  for file in *.cairn-member.json; do say "file ${file%%.*} $(base64 -w 0 "$file")"; done
+  for file in *.cairn-member.json; do emit "file ${file%%.*} $(base64 -w 0 "$file")"; done
   cd /
   rm -r $run/members
 }
@@ -142,7 +141,7 @@ join() {
   mkdir -p -m 700 $run
   (umask 077 && cat >$run/member.json)
   trap 'rm -f $run/member.json' EXIT
-  said=$($lib/cairn cluster join $run/member.json 2>&1) || fail "$said"
+  output=$($lib/cairn cluster join $run/member.json 2>&1) || fail "$output"
 }
 
 start_member() {
@@ -150,7 +149,7 @@ start_member() {
   systemctl --no-block restart cairn
 }
 
-# In a unit of its own, which ends whatever becomes of the connection.
+# Runs in its own unit, so that the swap completes even if the connection is lost.
 start() {
   mkdir -p -m 700 $run
   cat >$run/deploy.sh
@@ -165,42 +164,42 @@ follow() {
   exec 3<$run/log
   while :; do
     while read -r line <&3; do
-      say "$line"
+      emit "$line"
       case "$line" in end*) exit ;; esac
     done
-    is_at_work || [ "$(tail -n 1 $run/log | cut -c 1-3)" = end ] || fail 'the work on this server was cut off'
+    is_deploying || [ "$(tail -n 1 $run/log | cut -c 1-3)" = end ] || fail 'the deployment was interrupted on this host'
     sleep 0.2
   done
 }
 
-# exchange FOLDER WHO: with the tree in FOLDER.
+# exchange DIR WHO: swaps the installed tree with the tree in DIR.
 exchange() {
   other=$1
   exec >>$run/log 2>&1
-  trap 'say "end failed"' EXIT
+  trap 'emit "end failed"' EXIT
   before=
   [ ! -e $lib ] || before=$(version $lib)
   is_new=
   [ -e /etc/cairn/cairn.toml ] || is_new=yes
-  logger -t cairn-deploy "$2 replaces '$before' by '$(version "$other")'"
+  logger -t cairn-deploy "$2 replaces '$before' with '$(version "$other")'"
   if [ -n "$before" ] && ! is_on is-enabled && ! is_on is-active; then
     swap
     systemctl daemon-reload
-    say 'it was stopped, and stays so'
+    emit 'the service was stopped and disabled, so it is not started'
   else
     save
     swap
     [ -n "$before" ] || systemctl --quiet enable cairn
     if ! restart; then
-      say 'the server does not get ready; the last lines of its log:'
+      emit 'the server did not become ready; last lines of its log:'
       journalctl -u cairn -n 10 --no-pager -o cat || true
-      go_back
+      roll_back
       trap - EXIT
-      say 'end back'
+      emit 'end back'
       exit
     fi
   fi
-  # On the way back, it is what an earlier deployment has brought and not used.
+  # After a rollback, any .new tree is an unused upload from an earlier deployment.
   if [ "$other" = $lib.old ]; then
     rm -rf $lib.new
   elif [ -e $lib.new ]; then
@@ -208,50 +207,50 @@ exchange() {
     mv $lib.new $lib.old
   fi
   trap - EXIT
-  say 'end done'
+  emit 'end done'
 }
 
 is_on() { systemctl --quiet "$1" cairn.service; }
 
-# Of both trees the one that knows how; earlier versions do not.
-able() { if [ -e $lib/swap.sh ]; then say $lib; else say "$other"; fi; }
-swap() { sh "$(able)/swap.sh" "$other"; }
+# Prints whichever tree has swap.sh, which earlier versions lack.
+swap_tree() { if [ -e $lib/swap.sh ]; then emit $lib; else emit "$other"; fi; }
+swap() { sh "$(swap_tree)/swap.sh" "$other"; }
 
 save() {
   is_on is-active || return 0
-  say 'saves the data'
+  emit 'backing up the data'
   for _ in 1 2 3; do
     if timeout 60 $lib/cairn backup /var/lib/cairn/before-update.backup >/dev/null; then return 0; fi
     sleep 1
   done
-  say 'there is no backup'
+  emit 'warning: the backup failed; continuing without one'
 }
 
 restarts() { systemctl show -P NRestarts cairn; }
 
 restart() {
   systemctl daemon-reload
-  say "starts $(version $lib)"
+  emit "starting $(version $lib)"
   systemctl restart cairn || return 1
   last=$(($(restarts) + 5))
-  "$(able)/cairn" health --wait $ready_s >/dev/null &
-  asking=$!
-  while kill -0 $asking 2>/dev/null; do
-    # One that fails again and again does not get better.
-    if is_on is-failed || [ "$(restarts)" -ge $last ]; then kill $asking; fi
+  "$(swap_tree)/cairn" health --wait $ready_s >/dev/null &
+  health_pid=$!
+  while kill -0 $health_pid 2>/dev/null; do
+    # Stop waiting for a server that keeps crashing.
+    if is_on is-failed || [ "$(restarts)" -ge $last ]; then kill $health_pid; fi
     sleep 0.5
   done
-  wait $asking
+  wait $health_pid
 }
 
-go_back() {
+roll_back() {
   if [ -n "$before" ]; then
     swap
-    restart || say 'that one does not get ready either'
+    restart || emit 'the previous version did not become ready either'
   else
     sh $lib/uninstall.sh >/dev/null
     [ -z "$is_new" ] || rm -f /etc/cairn/cairn.toml
-    say 'it is removed again'
+    emit 'removed the failed installation'
   fi
   rm -rf $lib.new
 }
@@ -262,5 +261,5 @@ case "$what" in
 look | lock | put | members | add_etcd | found | join | start_member | follow | exchange) "$what" "$@" ;;
 switch) start $lib.new "$@" ;;
 back) start $lib.old "$@" ;;
-*) fail "unknown: $what" ;;
+*) fail "unknown action: $what" ;;
 esac

@@ -1,10 +1,10 @@
 #!/bin/sh
-# Builds this checkout and installs it as a service: the program in /usr/lib/cairn, the command `cairn`,
-# the units and, if there are none yet, the settings. Run it as root; run it again after an update.
-# DESTDIR=/folder puts everything below that folder. Packages also name what is built already:
-# BUILT_TREE, the folder of `npm run build`, and BUILT_NODE, the program.
+# Builds this checkout and installs it as a service: the program in /usr/lib/cairn, the `cairn`
+# command, the units and, if missing, the settings file. Run it as root, and again to upgrade.
+# DESTDIR=/dir installs below that directory. To skip the build, set BUILT_TREE to the output of
+# `npm run build` and BUILT_NODE to the Node binary.
 set -eu
-# The service runs as a user of its own, who must be able to read what root installs here.
+# The service runs as its own user, which must be able to read the installed files.
 umask 022
 root=$(CDPATH='' cd -- "$(dirname -- "$0")/.." && pwd)
 to=${DESTDIR:-}
@@ -15,10 +15,10 @@ if [ -z "$to" ] && [ "$(id -u)" != 0 ]; then
   exit 77
 fi
 if [ -z "$to" ] && dpkg-query -W -f='${db:Status-Status}' cairn 2>/dev/null | grep -qx installed; then
-  echo 'cairn: a package of Debian has installed Cairn; update it with apt, or first: apt remove cairn' >&2
+  echo 'cairn: Cairn is installed as a Debian package; upgrade it with apt, or first run: apt remove cairn' >&2
   exit 69
 fi
-# What is fetched into the checkout belongs to its owner, not to root.
+# Files downloaded into the checkout must belong to its owner, not to root.
 owner=$(stat -c %U "$root")
 as_owner() {
   if [ "$(id -u)" = 0 ] && [ "$owner" != root ] && home=$(getent passwd "$owner"); then
@@ -36,7 +36,7 @@ if [ -z "$tree" ]; then
 fi
 node=${BUILT_NODE:-$(ls "$root"/src/launcher/runtime/node_modules/node-linux-*/bin/node)}
 
-# The new tree is complete before it takes the place of the old one.
+# Complete the new tree before it replaces the old one.
 rm -rf "$lib.new"
 mkdir -p "$lib.new"
 cp -R "$tree"/* "$lib.new/"

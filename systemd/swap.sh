@@ -1,7 +1,7 @@
 #!/bin/sh
-# swap.sh FOLDER: exchanges the installed tree, /usr/lib/cairn, with the one in FOLDER, and puts in place what
-# belongs elsewhere: command, units, documentation, completion, and the settings if there are none. If a
-# tree was installed before, FOLDER has it afterwards. DESTDIR=/folder puts everything below that folder.
+# swap.sh DIR: exchanges the installed tree, /usr/lib/cairn, with the tree in DIR. Also installs the
+# command, units, documentation, completion script and, if missing, the settings file. Afterwards DIR
+# holds the previous tree, if any. DESTDIR=/dir installs below that directory.
 set -eu
 umask 022
 new=$1
@@ -14,9 +14,9 @@ doc="$to/usr/share/doc"
 mkdir -p "$to/etc/cairn/zones" "$to/usr/bin" "$units" "$completions" "$manuals" "$doc"
 
 if [ -e "$lib" ]; then
-  # Trees of earlier versions lack them, and could not come back.
+  # Trees of earlier versions lack the units, which a rollback needs.
   [ -e "$lib/cairn.service" ] || cp "$units"/cairn*.service "$lib/"
-  # A machine may have lost its power between the next steps.
+  # Left over if the host lost power during the following steps.
   rm -rf "$lib.before"
   mv "$lib" "$lib.before"
 fi
@@ -31,8 +31,8 @@ rm -rf "$doc/cairn"
 [ ! -e "$lib/doc" ] || cp -R "$lib/doc" "$doc/cairn"
 [ -e "$to/etc/cairn/cairn.toml" ] || cp "$lib/cairn.toml" "$to/etc/cairn/"
 
-# A removed package of Debian still owns the settings, and would take them along when it is purged. So it is
-# purged now; all else stays, if the package knows that Cairn may be here.
+# A removed Debian package still owns the settings file and would delete it when purged, so purge
+# the package now. This is safe only if its postrm checks for another installation of Cairn.
 settings=/etc/cairn/cairn.toml
 if [ -z "$to" ] && grep -qs /usr/lib/cairn /var/lib/dpkg/info/cairn.postrm &&
   [ "$(dpkg-query -W -f='${db:Status-Status}' cairn)" = config-files ]; then

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Stops Cairn and removes what install.sh has installed. Settings and data stay; with --purge they are
-# removed, too. Run it as root. DESTDIR=/folder removes it from below that folder.
+# Stops Cairn and removes the files that install.sh installed. Settings and data are kept unless
+# --purge is set. Run it as root. DESTDIR=/dir uninstalls from below that directory.
 set -eu
 to=${DESTDIR:-}
 case "$*" in
@@ -15,7 +15,7 @@ if [ -z "$to" ] && [ "$(id -u)" != 0 ]; then
   exit 77
 fi
 if [ -z "$to" ] && dpkg-query -W -f='${db:Status-Status}' cairn 2>/dev/null | grep -qx installed; then
-  echo 'cairn: a package of Debian has installed Cairn; type: apt remove cairn' >&2
+  echo 'cairn: Cairn is installed as a Debian package; run: apt remove cairn' >&2
   exit 69
 fi
 has_systemd() { [ -z "$to" ] && [ -d /run/systemd/system ]; }
@@ -31,7 +31,7 @@ if has_systemd; then systemctl daemon-reload; fi
 
 if [ "$*" = --purge ]; then
   rm -rf "$to/etc/cairn" "$to/var/lib/cairn" "$to/var/lib/private/cairn"
-  echo 'Cairn, its settings and its data are removed.'
+  echo 'Removed Cairn, its settings and its data.'
 else
-  echo 'Cairn is removed. Its settings are still in /etc/cairn, its data in /var/lib/private/cairn.'
+  echo 'Removed Cairn. Settings remain in /etc/cairn, and data in /var/lib/private/cairn.'
 fi

@@ -85,7 +85,7 @@ test('the first start downloads runtime packages and prints sizes; later starts 
     WARM,
     'node src/main.ts',
   ])
-  expect(first.said).toMatch(/Node 26 \(\d+ MB\)[^]*Cairn runs with \(\d+ MB\)/)
+  expect(first.said).toMatch(/Node 26 \(\d+ MB\)[^]*runtime dependencies \(\d+ MB\)/)
   expect(launch('src/main.ts')).toEqual({ status: 0, said: '', asked: ['node src/main.ts'] })
 })
 
@@ -137,7 +137,7 @@ test('apt fetches libatomic through the proxy configured for npm', () => {
   chmodSync(join(folder, 'bin/apt-get'), 0o755)
   const { status, said } = launch('src/main.ts')
   expect(status).toBe(69)
-  expect(said).toContain('As root: apt-get install libatomic1')
+  expect(said).toContain('As root, run: apt-get install libatomic1')
   const seen = readFileSync(join(folder, 'proxies'), 'utf8')
   expect(seen).toBe('http://proxy.test:3128 http://proxy.test:3128\n')
 })

@@ -18,11 +18,11 @@ blame() {
   case "$2" in
   *ENOSPC* | *EDQUOT*)
     free=$(df -Pm "$1" "${HOME:-/}" | awk 'NR > 1 { print $4 " MB on " $6 }' | uniq | paste -sd,)
-    say "the disk is full (free: $free); Cairn needs 350 MB, and its tests 300 MB more"
+    say "the disk is full (free: $free); Cairn needs 350 MB, and its tests another 300 MB"
     ;;
   *EACCES* | *EPERM* | *EROFS*)
     say "cannot write to ${path:-$1} as $(id -un 2>/dev/null || id -u)"
-    say 'make it writable, or clone Cairn into a folder of your own'
+    say 'make it writable, or clone Cairn into a directory that you own'
     ;;
   *EAI_AGAIN* | *ENOTFOUND* | *ECONN* | *ENETUNREACH* | *EHOSTUNREACH* | *ETIMEDOUT*)
     printf '%s\n' "$2" | grep 'reason:' >&2 || true
@@ -67,12 +67,12 @@ fetch_runtime() {
 fetch_packages() {
   npm="$rt/node_modules/npm/bin/npm-cli.js"
   if [ $needs = production ]; then
-    say "fetching the packages that Cairn runs with ($production_mb MB) ..."
+    say "fetching runtime dependencies ($production_mb MB) ..."
     # The optional dependencies are a second copy of Node, needed only by the npm package.
     fetch "$root" "$bin" "$npm" ci --omit=dev --omit=optional
     cp "$root/package-lock.json" "$root/$stamp-production"
   else
-    say "fetching the packages that tests and checks need ($development_mb MB) ..."
+    say "fetching development dependencies ($development_mb MB) ..."
     # Add to the installed packages instead of replacing them, because a server may be using them.
     if is_fresh "$root" $stamp-production; then how='install --no-save'; else how=ci; fi
     # shellcheck disable=SC2086
@@ -85,7 +85,7 @@ fetch_packages() {
 # Serialize concurrent installs. The second process finds the work already done.
 exec 9<"$rt"
 flock -n 9 || {
-  say 'waiting until another cairn has fetched its packages ...'
+  say 'waiting for another cairn process to finish fetching dependencies ...'
   flock 9
 }
 has_runtime || fetch_runtime

@@ -29,7 +29,7 @@ fetch_libatomic() {
       dpkg-deb -x libatomic1_*.deb x && cp -L x/usr/lib/*/libatomic.so.1 "$lib/"
   ) >"$t/log" 2>&1 || {
     grep '^E:' "$t/log" >&2 || true
-    say "not possible (all of it: $t/log). As root: apt-get install libatomic1"
+    say "cannot fetch libatomic1 (full log: $t/log). As root, run: apt-get install libatomic1"
     exit 69
   }
   rm -rf "$t"

@@ -9,21 +9,22 @@ import { COMMAND_NAMES } from '../app/cli/command-table.ts'
 const ANY_HOST = { name: 'HOSTNAME', cores: 1 }
 
 const FILES = [
-  ['/etc/cairn/cairn.toml', 'the settings'],
+  ['/etc/cairn/cairn.toml', 'settings file'],
   ['/etc/cairn/zones', 'zone files'],
-  ['/var/lib/cairn', 'the data of the service'],
+  ['/usr/share/doc/cairn', 'the manual, dashboards and alert rules'],
+  ['/var/lib/cairn', 'data directory of the systemd service'],
 ]
 
 const EXIT_CODES = [
-  ['0', 'done'],
-  ['1', 'not done, or not ready'],
-  ['2', 'wrong usage'],
+  ['0', 'success'],
+  ['1', 'the command failed, or the server is not ready'],
+  ['2', 'invalid command line'],
   ['4', 'not found'],
-  ['69', 'something that is needed is absent'],
-  ['70', 'a fault of Cairn'],
-  ['75', 'a port is taken'],
-  ['77', 'not permitted'],
-  ['78', 'bad settings'],
+  ['69', 'a required program or library is missing'],
+  ['70', 'internal error'],
+  ['75', 'temporary failure, such as a port in use or an unreachable server'],
+  ['77', 'permission denied'],
+  ['78', 'invalid settings'],
 ]
 
 /** Renders the cairn(1) manual page from the `cairn help` texts of all commands. */

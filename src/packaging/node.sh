@@ -11,9 +11,9 @@ until [ -x "$node" ]; do
   [ -n "$above" ] || {
     case "$(uname -sm)" in
     'Linux x86_64' | 'Linux aarch64')
-      say 'the optional npm package with its Node is missing; reinstall Cairn with --include=optional'
+      say 'the optional npm package that contains Node is missing; reinstall Cairn with --include=optional'
       ;;
-    *) say "unsupported machine: $(uname -sm); Cairn runs on Linux x86_64 and aarch64" ;;
+    *) say "unsupported platform: $(uname -sm); Cairn runs on Linux x86_64 and aarch64" ;;
     esac
     exit 69
   }

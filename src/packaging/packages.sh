@@ -30,7 +30,7 @@ fetch_node() {
 copyright() {
   cat <<TEXT
 Cairn is under the Apache License 2.0: /usr/share/common-licenses/Apache-2.0. The licences of the
-packages that are part of it follow, and then that of Node.js, which is /usr/lib/cairn/node.
+bundled packages follow, and then the licence of Node.js (/usr/lib/cairn/node).
 
 TEXT
   cat "$work/tree/LICENCES.txt" "$1/LICENSE"
@@ -48,8 +48,8 @@ Installed-Size: $2
 Depends: init-system-helpers, libatomic1, libc6 (>= 2.28), libstdc++6
 Suggests: etcd-client, etcd-server, prometheus
 Description: service discovery over DNS, compatible with Nacos
- Services register with the Nacos client that they already have, and every
- program that resolves names finds them. One server, or a cluster with etcd.
+ Services register with their existing Nacos client, and any application can
+ discover them through DNS. Runs standalone or as a cluster with etcd.
 CONTROL
 }
 
@@ -57,7 +57,7 @@ build_deb() {
   case "$1" in
   amd64) cpu=x64 ;;
   arm64) cpu=arm64 ;;
-  *) echo "cairn: no package for $1; there is one for amd64 and one for arm64" >&2 && exit 2 ;;
+  *) echo "cairn: unknown package type $1; expected npm, amd64 or arm64" >&2 && exit 2 ;;
   esac
   stage="$work/stage-$1"
   doc="$stage/usr/share/doc/cairn"

@@ -12,7 +12,7 @@ fi
 # With -g, npm prepares a copy without packages, and then links to the copy that it deletes
 # (https://github.com/npm/cli/issues/8440).
 case "${npm_config_global-}:$PWD" in true:*/_cacache/tmp/git-clone*)
-  echo 'cairn: npm cannot install a git address with -g. Make a package first, and install that:' >&2
+  echo 'cairn: npm cannot install a git URL with -g. Pack it first, then install the package:' >&2
   echo '  npm pack git+ADDRESS && npm install -g ./cairn-*.tgz' >&2
   exit 64
   ;;

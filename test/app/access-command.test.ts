@@ -37,7 +37,7 @@ async function cairn(line: string, flags: Readonly<Record<string, string>> = {})
 const GENERATE = { generate: 'true' }
 const JSON_ONLY = { output: 'json' }
 
-const LOCKED = 'No account can log in yet: cairn user add NAME --admin\n'
+const LOCKED = 'No account exists yet. Create one: cairn user add NAME --admin\n'
 
 /** Registers an instance as a client, anonymously by default, and returns the HTTP status. */
 async function register(namespaceId: string, credentials = {}): Promise<number> {
@@ -88,7 +88,7 @@ test('roles are lists of permissions', async () => {
   await cairn('role allow deploy prod:*:config/* rw')
   await cairn('role grant ci deploy')
   expect(await cairn('role list')).toBe(
-    'ROLE    USERS  RIGHTS\ndeploy  ci     prod:*:config/* rw\n',
+    'ROLE    USERS  PERMISSIONS\ndeploy  ci     prod:*:config/* rw\n',
   )
   await cairn('role disallow deploy prod:*:config/* rw')
   await expect(cairn('role disallow deploy prod:*:config/* rw')).rejects.toThrow(
@@ -106,19 +106,23 @@ test('roles are lists of permissions', async () => {
 test('authentication can be required one namespace at a time', async () => {
   await register('prod')
   await register('dev')
-  expect(await cairn('auth')).toMatch(/^Open: (?:.*\n){2}127\.0\.0\.1 +old-app +anonymous +dev /)
-  expect(await cairn('auth enable prod')).toContain('1 of them write')
+  expect(await cairn('auth')).toMatch(
+    /^Authentication is disabled: (?:.*\n){2}127\.0\.0\.1 +old-app +anonymous +dev /,
+  )
+  expect(await cairn('auth enable prod')).toContain('Clients that write: 1.')
   expect(await register('prod')).toBe(200)
   const yes = { yes: 'true' }
-  expect(await cairn('auth enable prod', yes)).toContain('Closed in prod and for changes')
+  expect(await cairn('auth enable prod', yes)).toContain(
+    'enabled in prod and for server administration',
+  )
   expect([await register('prod'), await register('dev'), await register('new')]).toEqual([
     403, 200, 200,
   ])
-  expect(await cairn('auth enable dev', yes)).toContain('Closed in prod dev')
-  expect(await cairn('auth disable prod')).toContain('Closed in dev')
+  expect(await cairn('auth enable dev', yes)).toContain('enabled in prod dev')
+  expect(await cairn('auth disable prod')).toContain('enabled in dev')
   expect([await register('prod'), await register('dev')]).toEqual([200, 403])
   expect(await cairn('auth enable', yes)).toBe(
-    'Closed: a login is needed.\nNo account can log in yet: cairn user add NAME --admin\n',
+    'Authentication is enabled.\nNo account exists yet. Create one: cairn user add NAME --admin\n',
   )
   expect([await register('prod'), await register('new')]).toEqual([403, 403])
   expect(await cairn('auth disable prod')).toContain('writer@prod')
@@ -128,9 +132,11 @@ test('authentication can be required one namespace at a time', async () => {
   await cairn('auth enable dev', yes)
   await cairn('auth disable')
   expect(await register('prod')).toBe(200)
-  expect(await cairn('auth enable prod', yes)).toContain('Closed in prod and for changes')
+  expect(await cairn('auth enable prod', yes)).toContain(
+    'enabled in prod and for server administration',
+  )
   await cairn('auth enable', yes)
-  expect(await cairn('role list')).toBe('ROLE     USERS      RIGHTS\nmetrics  anonymous\n')
+  expect(await cairn('role list')).toBe('ROLE     USERS      PERMISSIONS\nmetrics  anonymous\n')
 })
 
 test('denied clients are listed with the reason', async () => {
@@ -142,11 +148,11 @@ test('denied clients are listed with the reason', async () => {
   await register('prod')
   await register('prod', { username: 'shop', password: key })
   const [, refused = ''] = (await cairn('auth')).split(
-    '\nRefused in the last 10 minutes, the latest first:\n',
+    '\nRequests denied in the last 10 minutes, newest first:\n',
   )
   const output = refused.split('\n').map((line) => line.split(/  +/).toSpliced(5, 1).join(', '))
   expect(output).toEqual([
-    'ADDRESS, PROGRAM, USER, NAMESPACE, DOES, WHY',
+    'ADDRESS, CLIENT, USER, NAMESPACE, OPERATION, REASON',
     '127.0.0.1, old-app, shop, prod, writes, permission denied',
     '127.0.0.1, old-app, anonymous, prod, writes, no credentials',
     '',
@@ -156,12 +162,12 @@ test('denied clients are listed with the reason', async () => {
 test('a mistyped namespace is neither closed nor opened', async () => {
   await register('prod')
   const yes = { yes: 'true' }
-  const error = 'there is no namespace prd, did you mean prod?'
+  const error = 'unknown namespace prd, did you mean prod?'
   await expect(cairn('auth enable prd', yes)).rejects.toThrow(error)
   await cairn('auth enable prod', yes)
   await expect(cairn('auth disable prd')).rejects.toThrow(error)
   expect(await cairn('auth disable prod')).toBe(
-    'Closed for changes of the server, open in all namespaces. To open it, too: cairn auth disable\n' +
+    'Authentication is enabled only for server administration. To disable it: cairn auth disable\n' +
       LOCKED,
   )
   expect(await cairn('role list')).toMatch(/^still-open +anonymous +\*:\*:\* rw$/m)
@@ -176,8 +182,17 @@ test('granting a role without permissions prints a warning', async () => {
   await cairn('user add bob', { ...GENERATE, role: 'reader' })
   await cairn('role grant ann writer@prd')
   expect(notes).toBe(
-    "warning: the role reader has no rights yet: cairn role allow reader 'NAMESPACE:*:*' r\n" +
-      'warning: there is no namespace prd, did you mean prod?\n',
+    "warning: the role reader has no permissions. To add one: cairn role allow reader 'NAMESPACE:*:*' r\n" +
+      'warning: unknown namespace prd, did you mean prod?\n',
+  )
+})
+
+test('granting a mistyped role suggests the intended one', async () => {
+  await cairn('user add shop', { 'without-password': 'true' })
+  notes = ''
+  await cairn('role grant shop raeder@prod')
+  expect(notes).toBe(
+    'warning: the role raeder@prod has no permissions, did you mean reader@prod?\n',
   )
 })
 
@@ -187,18 +202,25 @@ test('errors for a key without permission include advice', async () => {
   await cairn('auth enable')
   const { origin, host } = new URL(url)
   url = origin.replace(host, `:${key}@${host}`)
-  await expect(cairn('user list')).rejects.toThrow('has no right to this')
-  await expect(cairn('user password ann', GENERATE)).rejects.toThrow('without the old one')
+  await expect(cairn('user list')).rejects.toThrow(
+    'permission denied for account ann. An administrator can grant a role: cairn role grant ann ROLE',
+  )
+  await expect(cairn('user password ann', GENERATE)).rejects.toThrow(
+    'without entering the current one',
+  )
   url = origin.replace(host, `:a-password@${host}`)
-  await expect(cairn('user list')).rejects.toThrow('CAIRN_KEY is no key of this server')
+  await expect(cairn('user list')).rejects.toThrow('the API key in CAIRN_KEY is invalid')
 })
 
 test('closing a namespace reports roles that still allow anonymous access', async () => {
   await register('prod')
   await cairn('role allow team prod:*:* r')
   await cairn('role grant anonymous team')
-  const closed = 'Closed in prod and for changes of the server, open in all other namespaces.\n'
-  const gap = 'But the role team still lets everybody into prod: cairn role revoke anonymous team\n'
+  const closed =
+    'Authentication is enabled in prod and for server administration, ' +
+    'and disabled in all other namespaces.\n'
+  const gap =
+    'The role team still allows anonymous access to prod. To remove it: cairn role revoke anonymous team\n'
   expect(await cairn('auth enable prod', { yes: 'true' })).toBe(closed + gap + LOCKED)
   expect(await cairn('auth')).toContain(gap)
   await cairn('role revoke anonymous team')
@@ -209,7 +231,7 @@ test('administrators have all permissions, and the last one cannot be removed', 
   await cairn('user add ops', { ...GENERATE, admin: 'true' })
   await cairn('user add ann', GENERATE)
   // While the server was open, anyone could have created an administrator.
-  expect(await cairn('auth enable')).toContain('\nAdministrators: ops. Until now everybody')
+  expect(await cairn('auth enable')).toContain('\nAdministrators: ops. Until now anyone')
   await expect(cairn('user remove ops')).rejects.toThrow('ops is the last administrator')
   await cairn('user add ghost', { 'without-password': 'true', admin: 'true' })
   await expect(cairn('user remove ops')).rejects.toThrow(
@@ -225,8 +247,8 @@ test('administrators have all permissions, and the last one cannot be removed', 
 test('closing a server anonymously explains that the command now needs a login', async () => {
   const own = url
   url = new URL(url).origin
-  const closed = 'Closed: a login is needed, by this command, too. Set CAIRN_KEY'
-  const nobody = 'No account can log in yet. As root on the server, without CAIRN_SERVER'
+  const closed = 'Authentication is enabled. Further commands need an API key in CAIRN_KEY'
+  const nobody = 'No administrator exists yet. Run this as root on the server'
   const printed = await cairn('auth enable')
   expect(printed).toContain(closed)
   expect(printed).toContain(nobody)
@@ -234,7 +256,9 @@ test('closing a server anonymously explains that the command now needs a login',
   await cairn('user add ops', { ...GENERATE, admin: 'true' })
   await cairn('auth disable')
   url = new URL(url).origin
-  expect(await cairn('auth enable')).toMatch(/^Closed: .*\nAdministrators: ops\. .*\n$/)
+  expect(await cairn('auth enable')).toMatch(
+    /^Authentication is enabled\. .*\nAdministrators: ops\. .*\n$/,
+  )
 })
 
 test('access changes are listed with their author, newest first', async () => {

@@ -27,7 +27,7 @@ test('a connection reset after a small body is reported as an unavailable server
   for (const form of [{}, { serviceName: 'orders', ip: '10.0.0.7', port: '80' }]) {
     await expect(callCairnApi(url, 'POST', 'instance/drain', form)).rejects.toMatchObject({
       code: 'unavailable',
-      message: expect.stringContaining(`no server answers at ${url}: `) as unknown,
+      message: expect.stringContaining(`cannot connect to ${url}: `) as unknown,
     })
   }
 })
@@ -42,6 +42,28 @@ test('a connection reset during a large form or file upload names the size limit
   await expect(api.upload('config/import', form)).rejects.toMatchObject(advice)
 })
 
+test('an https URL for a plain HTTP port suggests http', async () => {
+  const url = (await serve((_, response) => void response.end())).replace('http:', 'https:')
+  await expect(getCairnApi(url, 'cluster')).rejects.toThrow(`${url} does not use TLS; try http://`)
+})
+
+test.each([
+  ['', 'unknown user!', 'authentication required. Use sudo'],
+  ['', 'authorization failed!', 'authentication required. Use sudo'],
+  [':key@', 'token invalid!', 'the API key in CAIRN_KEY is invalid'],
+  [':key@', 'token expired!', 'the API key in CAIRN_KEY has expired'],
+  [':key@', 'authorization failed!', 'permission denied for the account of CAIRN_KEY'],
+  ['operator:key@', 'token invalid!', 'the server rejected the operator key'],
+])('with the credentials %j, the denial %j is explained instead', async (user, denial, text) => {
+  const url = await serve((_, response) => void response.writeHead(403).end(denial))
+  const request = getCairnApi(url.replace('//', `//${user}`), 'users')
+  await expect(request).rejects.toThrow(text)
+  await expect(request).rejects.toMatchObject({
+    code: 'permission_denied',
+    message: expect.not.stringContaining(denial) as unknown,
+  })
+})
+
 test('an HTML response instead of JSON is reported as not being a Cairn server', async () => {
   const url = await serve((_, response) => void response.end('<html>Please sign in</html>'))
   const withKey = url.replace('//', '//:secret@')
@@ -54,7 +76,7 @@ test('an HTML response instead of JSON is reported as not being a Cairn server',
   for (const call of calls) {
     await expect(call()).rejects.toMatchObject({
       code: 'unavailable',
-      message: expect.stringContaining(`no Cairn answers at ${url}: `) as unknown,
+      message: expect.stringContaining(`unexpected response from ${url}: `) as unknown,
     })
   }
 })

@@ -46,5 +46,5 @@ test('the status shows a bridge that has received no response yet', async () => 
     },
   }
   expect(await runBridge({ verb: 'status', output: 'table' }, io)).toBe(1)
-  expect(printed).toContain('\nold: public: it has not answered yet\n')
+  expect(printed).toContain('\nold: public: no response yet\n')
 })

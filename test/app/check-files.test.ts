@@ -22,7 +22,9 @@ test('a missing bridge password file is reported by the check and at startup', (
   const error = `cannot be read: ENOENT: no such file or directory, open '${MISSING}'`
   expect(checkFiles(settings, rows)).toEqual({
     errors: [],
-    warnings: [`cairn.toml:4:17 bridge.old.password_file: ${error}; without it bridge.old is off`],
+    warnings: [
+      `cairn.toml:4:17 bridge.old.password_file: ${error}; bridge.old is disabled until this is fixed`,
+    ],
   })
   const events: unknown[] = []
   const { member } = build()

@@ -53,17 +53,17 @@ test.each([
   ['help backup', 'Usage: cairn backup FILE'],
   ['help backup', 'cairn help settings backup'],
   ['--help drain', '--undo'],
-  ['help settings notify', 'systemd/messages.md has all keys'],
+  ['help settings notify', 'see docs/operations/webhooks.md'],
 ])('%s: %s', (line, text) => {
   const command = run(line)
   expect(command.kind === 'print' && command.text).toContain(text)
 })
 
 test.each([
-  ['help nonsense', 'no help on nonsense'],
-  ['nonsense --help', 'no help on nonsense'],
-  ['--help dsn', 'no help on dsn, did you mean dns?'],
-  ['help settings drain', 'no help on drain'],
+  ['help nonsense', 'unknown help topic nonsense'],
+  ['nonsense --help', 'unknown help topic nonsense'],
+  ['--help dsn', 'unknown help topic dsn, did you mean dns?'],
+  ['help settings drain', 'unknown help topic drain'],
 ])('an unknown help topic is a usage error: %s', (line, text) => {
   expect(run(line)).toEqual({ kind: 'fail', exitCode: 2, text: expect.stringContaining(text) })
 })
@@ -173,7 +173,7 @@ test('--listen is short for --server.listen, and their values are combined', () 
 
 test.each([
   ['serve', 'unknown command serve, did you mean server?'],
-  ['server settings', 'one command at a time: server or settings'],
+  ['server settings', 'expected one command, but got server and settings'],
   ['--dns.tttl 4s', 'unknown flag --dns.tttl, did you mean --dns.ttl?'],
   ['--nope', 'unknown flag --nope'],
   ['--data.dir /x', 'unknown flag --data.dir, did you mean --server.data-dir?'],

@@ -40,23 +40,23 @@ function membersOf(args: readonly string[], witness?: string): InitialMembers {
 }
 
 test.each<[string, Readonly<Record<string, string>>, string]>([
-  ['', {}, 'cluster needs one of init, join, status, owner, add, remove, renew'],
+  ['', {}, 'cluster needs a subcommand: init, join, status, owner, add, remove, renew'],
   ['jion x', {}, 'did you mean join?'],
   ['init', {}, 'usage: cairn cluster init a=10.0.0.1'],
   ['init a=1.1.1.1 b=1.1.1.2', {}, '--witness c=ADDRESS'],
-  ['init a=1.1.1.1 b=1.1.1.2 c=1.1.1.3 d=1.1.1.4', {}, '4 members survive no more failures'],
-  ['init a=1.1.1.1 b=1.1.1.2 b=1.1.1.3', {}, 'a name and an address of its own'],
-  ['init a=1.1.1.1 b=1.1.1.2 c=1.1.1.2', {}, 'a name and an address of its own'],
-  ['init A=1.1.1.1 b=1.1.1.2 c=1.1.1.3', {}, 'A=1.1.1.1 is not a member'],
-  ['init a=1.1.1.1 b=1.1.1.2', { witness: 'c' }, 'c is not a member'],
+  ['init a=1.1.1.1 b=1.1.1.2 c=1.1.1.3 d=1.1.1.4', {}, '4 tolerate no more failures than 3'],
+  ['init a=1.1.1.1 b=1.1.1.2 b=1.1.1.3', {}, 'a unique name and address'],
+  ['init a=1.1.1.1 b=1.1.1.2 c=1.1.1.2', {}, 'a unique name and address'],
+  ['init A=1.1.1.1 b=1.1.1.2 c=1.1.1.3', {}, 'invalid member A=1.1.1.1'],
+  ['init a=1.1.1.1 b=1.1.1.2', { witness: 'c' }, 'invalid member c:'],
   ['join', {}, 'usage: cairn cluster join FILE'],
   ['join a b', {}, 'usage: cairn cluster join FILE'],
-  ['renew x', {}, 'x is not a member such as'],
-  ['add d', {}, 'd is not a member'],
+  ['renew x', {}, 'invalid member x: expected'],
+  ['add d', {}, 'invalid member d:'],
   ['owner', {}, 'usage: cairn cluster owner SERVICE'],
   ['remove', {}, 'usage: cairn cluster remove NAME'],
-  ['status', { output: 'xml' }, '--output is one of table, json, yaml'],
-  ['join a', { discard: 'x' }, '--discard is one of true, false'],
+  ['status', { output: 'xml' }, '--output must be one of table, json, yaml'],
+  ['join a', { discard: 'x' }, '--discard must be one of true, false'],
 ])('cluster %s %j is rejected: %s', (line, flags, message) => {
   const args = line.split(' ').filter(Boolean)
   expect(parseClusterCommand(args, new Map(Object.entries(flags)))).toContain(message)
@@ -156,13 +156,13 @@ describe('a host', () => {
 
   test('rejects a member file for another host', async () => {
     const file = await fileOf('a')
-    expect(() => becomeMember(file, home)).toThrow('a=10.0.0.1 is not an address of this machine')
+    expect(() => becomeMember(file, home)).toThrow('a=10.0.0.1 is not an address of this host')
     expect(existsSync(home.dataDir)).toBe(false)
   })
 
   test('cannot create a second cluster', async () => {
     await fileOf('a')
-    await expect(fileOf('a')).rejects.toThrow('this machine has created a cluster')
+    await expect(fileOf('a')).rejects.toThrow('this host has already created a cluster')
   })
 
   test('that is a witness runs etcd but no server', async () => {
@@ -174,11 +174,15 @@ describe('a host', () => {
   })
 
   test.each<[string, (file: MemberFile, other: MemberFile) => object, string]>([
-    ['of another program', () => ({ cairn_member: 2 }), '`cairn cluster init` writes new ones'],
-    ['with the key of another', (_, { key }) => ({ key }), 'its key does not belong to its'],
+    [
+      'of another program',
+      () => ({ cairn_member: 2 }),
+      'not a member file; create one with `cairn cluster init',
+    ],
+    ['with the key of another', (_, { key }) => ({ key }), 'its key does not match its'],
     ['with a certificate of another', (_, { cert, key }) => ({ cert, key }), 'is for CN=c'],
-    ['without a name', () => ({ name: 1 }), 'it has no name'],
-    ['of a stranger', () => ({ name: 'x' }), 'x is not one of its members'],
+    ['without a name', () => ({ name: 1 }), 'the field name is missing'],
+    ['of a stranger', () => ({ name: 'x' }), 'x is not in its member list'],
     ['with a broken certificate', () => ({ cert: 'x' }), 'cannot be used'],
   ])('rejects a file %s', async (_, change, message) => {
     const files = await createFiles(membersOf(THREE))
@@ -199,7 +203,7 @@ describe('a host', () => {
     rmSync(join(dir, 'cluster'), { recursive: true })
     const { ca } = await fileOf('b')
     const mixed = formatMemberFile({ ...file, ca })
-    expect(() => readMemberFile('b', mixed, NOW)).toThrow('signed by another authority')
+    expect(() => readMemberFile('b', mixed, NOW)).toThrow('signed by a different CA')
   })
 
   test('gets a renewed certificate from the same CA', async () => {
@@ -245,7 +249,7 @@ describe('a host', () => {
       // Connections to the local host use the destination address as their source.
       const voters = [memberAt(`a=${OWN_ADDRESS}`), memberAt('b=10.0.0.2')]
       const refused = checkSourceAddresses({ ...file, voters })
-      await expect(refused).rejects.toThrow(`type \`cairn cluster renew b=${OWN_ADDRESS}\``)
+      await expect(refused).rejects.toThrow(`Run \`cairn cluster renew b=${OWN_ADDRESS}\``)
       const { plan, ...authority } = readAuthority(home.file)
       const again = await issueMemberFiles(
         authority,

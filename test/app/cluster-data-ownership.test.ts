@@ -13,7 +13,7 @@ test('a host that joins another cluster sets aside its data of the former cluste
   const env = { CAIRN_SERVER_DATA_DIR: dataDir, CAIRN_HTTP_PORT: String(await freeHttpPort()) }
   const { settings } = resolveSettings({ file: undefined, env, flags: [] }, { name: 'a', cores: 1 })
   const leave = (discard: boolean) => discardLocalData(settings, discard, () => undefined)
-  await expect(leave(false)).rejects.toThrow('it belongs to another cluster')
+  await expect(leave(false)).rejects.toThrow('this host belongs to another cluster')
   expect(readdirSync(dataDir)).toEqual(['etcd', 'replica.db'])
   await leave(true)
   expect(readdirSync(dataDir)).toEqual([

@@ -76,7 +76,7 @@ test.skipIf(!hasEtcd)(`a surviving member continues alone with its data ${NO_ETC
     if (a === undefined || b === undefined) throw new Error('no etcd')
     const all = accessTo(a.url, b.url)
     const data = join(a.folder, 'data')
-    await eventually(() => expect(requireNoQuorum(all)).rejects.toThrow('leads a majority'))
+    await eventually(() => expect(requireNoQuorum(all)).rejects.toThrow('the cluster has a quorum'))
     {
       using client = new EtcdClient(all)
       const success = [{ put: STORE_KEY, value: 'abc' }]

@@ -34,7 +34,9 @@ const ERROR = `${FILE}:4:8 bridge.old.url: is missing`
 test('a settings error is only a warning for a command that just calls the server', () => {
   const { context, notes } = createSetup('services', ELSEWHERE)
   expect([context.url, context.url]).toEqual(['http://127.0.0.1:18848', 'http://127.0.0.1:18848'])
-  expect(notes).toEqual([`${ERROR}\ncairn: asking http://127.0.0.1:18848 all the same\n`])
+  expect(notes).toEqual([
+    `${ERROR}\ncairn: connecting to http://127.0.0.1:18848 despite these errors\n`,
+  ])
 })
 
 test('a settings error aborts a command that needs the settings', () => {
@@ -48,10 +50,10 @@ test.each([
   ['a section that is mistyped', '[htpp]\nport = 18848'],
   ['no TOML', '[http\nport = 18848'],
 ])('%s: the server must be specified', (_, file) => {
-  expect(() => createSetup('services', file).context.url).toThrow('name it with --server URL')
+  expect(() => createSetup('services', file).context.url).toThrow('use --server URL')
   const { context, notes } = createSetup('services --server http://127.0.0.1:18848', file)
   expect(context.url).toBe('http://127.0.0.1:18848')
-  expect(notes.join('')).toContain('asking http://127.0.0.1:18848 all the same')
+  expect(notes.join('')).toContain('connecting to http://127.0.0.1:18848 despite these errors')
 })
 
 test('valid settings produce no warning', () => {

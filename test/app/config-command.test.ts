@@ -65,7 +65,7 @@ test('a config is set, read, compared, listed and rolled back', async () => {
   await cairn('rollback app.yaml 2')
   expect(await cairn('get app.yaml')).toBe('a: 2\nb: ü\r\n')
   expect(await rows('history app.yaml')).toMatchObject([
-    { version: 4, why: 'brought back version 2' },
+    { version: 4, why: 'rolled back to version 2' },
     { version: 3, why: '' },
     { version: 2 },
     { version: 1 },
@@ -89,7 +89,7 @@ test('fields that a command does not specify are preserved', async () => {
 
 test('syntax errors are reported, based on the config type or file extension', async () => {
   const file = fileOf('faulty', 'hosts: *.example.com')
-  const warning = `warning: ${file}:1:8: not valid yaml: unknown anchor: a string that starts with * must be quoted; it is published all the same\n`
+  const warning = `warning: ${file}:1:8: not valid yaml: unknown anchor: a string that starts with * must be quoted; the config was published anyway\n`
   expect(await cairn(`set faulty ${file}`, { type: 'yaml' })).toContain(warning)
   expect(await cairn(`set faulty.yml ${file}`)).toContain(warning)
   expect(await cairn(`set faulty.txt ${file}`)).not.toContain('warning')
@@ -145,10 +145,10 @@ test('archive entries that an import ignores are listed', async () => {
   expect(await cairn(`import ${zip}`)).toBe(
     `IMPORTED  SKIPPED
 1         0
-LEFT OUT   WHY
-G/in (1)   a name has letters, digits and - _ . : only
-G/x/y      not called GROUP/DATAID
-.DS_Store  made by macOS or Windows
+NOT IMPORTED  REASON
+G/in (1)      names may contain only letters, digits and - _ . :
+G/x/y         not named GROUP/DATAID
+.DS_Store     macOS or Windows metadata file
 `,
   )
   const output = await cairn(`import ${zip}`, { policy: 'skip', output: 'json' })
@@ -158,14 +158,14 @@ G/x/y      not called GROUP/DATAID
 })
 
 test.each([
-  ['a mistyped namespace', 'set a FILE', { namespace: 'typo' }, /no namespace typo/],
-  ['a mistyped namespace', 'list', { namespace: 'typo' }, /no namespace typo/],
-  ['another group', 'get lone', { group: 'G' }, /no config lone in the group G of the name/],
-  ['no config', 'history none', {}, /no config none in the group DEFAULT_GROUP/],
-  ['GBK', 'set lone GBK', {}, /not UTF-8 text.*iconv/],
+  ['a mistyped namespace', 'set a FILE', { namespace: 'typo' }, /unknown namespace typo/],
+  ['a mistyped namespace', 'list', { namespace: 'typo' }, /unknown namespace typo/],
+  ['another group', 'get lone', { group: 'G' }, /config lone not found in group G of namespace/],
+  ['no config', 'history none', {}, /config none not found in group DEFAULT_GROUP/],
+  ['GBK', 'set lone GBK', {}, /not valid UTF-8.*iconv/],
   ['an empty file', 'set lone EMPTY', {}, /cannot be empty/],
-  ['no file', 'diff lone NONE', {}, /NONE: there is no such file/],
-  ['a folder', 'import .', {}, /this is a folder/],
+  ['no file', 'diff lone NONE', {}, /NONE: no such file/],
+  ['a folder', 'import .', {}, /is a directory/],
   ['no match', 'export FILE none*', {}, /nothing to export/],
 ])('%s: `config %s` reports an error', async (_what, line, flags, message) => {
   await cairn(`set lone ${fileOf('FILE', 'x')}`)
@@ -181,7 +181,7 @@ test('reports missing configs and usage errors', async () => {
   await expect(cairn('rollback none 1')).rejects.toMatchObject({ code: 'not_found' })
   expect(await cairn('gte a')).toMatch(/did you mean get/)
   expect(await cairn('set a')).toBe('usage: cairn config set DATAID FILE')
-  expect(await cairn('list', { output: 'xml' })).toBe('--output is one of table, json, yaml')
+  expect(await cairn('list', { output: 'xml' })).toBe('--output must be one of table, json, yaml')
 })
 
 test('a concurrent change is not overwritten', async () => {

@@ -20,5 +20,5 @@ test('the leader comes last', () => {
 })
 
 test('a standalone or unresponsive server has no members', () => {
-  for (const text of ['', 'cairn: no server answers', '{}']) expect(parseMembers(text)).toEqual([])
+  for (const text of ['', 'cairn: cannot connect', '{}']) expect(parseMembers(text)).toEqual([])
 })

@@ -78,14 +78,14 @@ test('all problems are found at once', () => {
     'socket=tcp 0100007F:2290',
   )
   expect(preflightProblems({ ...bad, hasSystemd: false }, DESIRED)).toEqual([
-    'it does not run systemd',
-    'its processor is aarch64: name the program node for it with --node FILE',
+    'the host does not run systemd',
+    'the CPU architecture is aarch64: pass a Node.js binary for it with --node FILE',
     'Debian GNU/Linux 12 (bookworm) is too old: Node needs glibc 2.28',
-    '12 MB are free in /usr; it needs 500 MB',
-    '3 MB are free in /var/lib; it needs 50 MB',
-    'its clock is 60 minutes behind the one here',
-    'another program uses port 53; choose another one with --settings FILE',
-    'another program uses port 8848; choose another one with --settings FILE',
+    '12 MB free in /usr, but 500 MB are required',
+    '3 MB free in /var/lib, but 50 MB are required',
+    "the host's clock is 60 minutes behind the local clock",
+    'port 53 is already in use; choose another port with --settings FILE',
+    'port 8848 is already in use; choose another port with --settings FILE',
   ])
 })
 
@@ -93,15 +93,15 @@ test('an installed server may hold the ports; a rollback needs a previous versio
   const taken = facts('installed=0.1.0 aaaa', 'socket=udp 00000000:0035')
   expect(preflightProblems(taken, DESIRED)).toEqual([])
   const back = { ...DESIRED, isBack: true }
-  expect(preflightProblems(taken, back)).toEqual(['it has no version from before'])
+  expect(preflightProblems(taken, back)).toEqual(['no previous version to roll back to'])
   expect(preflightProblems(facts('before=0.1.0 aaaa'), back)).toEqual([])
 })
 
 test('hosts are required and must be unique', () => {
   expect(parseDeployCommand([], new Map())).toBe('usage: cairn deploy admin@10.0.0.1')
-  expect(parseDeployCommand(['a', 'b', 'a'], new Map())).toBe('a is named twice')
+  expect(parseDeployCommand(['a', 'b', 'a'], new Map())).toBe('a is listed twice')
   const flags = new Map([['output', 'xml']])
-  expect(parseDeployCommand(['a'], flags)).toBe('--output is one of table, json')
+  expect(parseDeployCommand(['a'], flags)).toBe('--output must be one of table, json')
   expect(parseDeployCommand(['a'], new Map([['rollback', 'true']]))).toMatchObject({
     isRollback: true,
   })

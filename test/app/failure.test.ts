@@ -18,22 +18,22 @@ test.each([
   [
     new PortError('http.port', '127.0.0.1', 1, systemError('EADDRINUSE', 'listen')),
     75,
-    '127.0.0.1:1 (TCP) is taken by another program; choose another port with --http.port (http.port)',
+    '127.0.0.1:1 (TCP) is already in use by another process; choose another port with --http.port (http.port)',
   ],
   [
     new PortError('dns.port', '::1', 1, systemError('EADDRINUSE', 'bind')),
     75,
-    '[::1]:1 (UDP) is taken by another program; choose another port with --dns.port (dns.port)',
+    '[::1]:1 (UDP) is already in use by another process; choose another port with --dns.port (dns.port)',
   ],
   [
     new PortError('dns.port', '127.0.0.1', 53, systemError('EACCES', 'bind')),
     77,
-    '127.0.0.1:53 may not be bound: ports below 1024 need CAP_NET_BIND_SERVICE; or choose another port with --dns.port (dns.port)',
+    '127.0.0.1:53 cannot be bound: ports below 1024 need CAP_NET_BIND_SERVICE; grant that capability, or choose another port with --dns.port (dns.port)',
   ],
   [
     new PortError('http.port', '192.0.2.1', 8848, systemError('EADDRNOTAVAIL', 'listen')),
     78,
-    '192.0.2.1 is not an address of this machine; see --listen (server.listen)',
+    '192.0.2.1 is not an address of this host; see --listen (server.listen)',
   ],
   [
     new PortError('http.port', '127.0.0.1', 8848, systemError('EMFILE', 'listen')),
@@ -53,7 +53,7 @@ test('a file permission error suggests running as root', () => {
   root.mockReturnValue(1_000)
   expect(describeCommandFailure(error)).toEqual({
     exitCode: 77,
-    text: expect.stringContaining('; run it as root\n'),
+    text: expect.stringContaining('; run the command as root\n'),
   })
   root.mockRestore()
 })

@@ -27,5 +27,5 @@ test('a server that is not ready or unreachable fails, and the reason is printed
   expect(await health(url)).toBe('note: [-] draining\nnot ready\nexit 1')
   server.closeAllConnections()
   await new Promise((done) => server.close(done))
-  expect(await health(url)).toBe(`note: cairn: no server answers at ${url}\nexit 1`)
+  expect(await health(url)).toBe(`note: cairn: cannot connect to ${url}\nexit 1`)
 })

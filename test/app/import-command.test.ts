@@ -130,7 +130,7 @@ test('the text report lists the services that clients will register themselves',
   report.skipEphemeral('dev/G@@orders', 12)
   report.skipEphemeral('dev/G@@db', 1)
   expect(report.format(false)).toContain(`
-Not copied, because clients register them when they move to this server:
+Ephemeral instances, not imported because their clients register them again:
 SERVICE        INSTANCES
 dev/G@@db      1
 dev/G@@orders  12
@@ -140,7 +140,7 @@ dev/G@@orders  12
 test('nothing is imported without the required login', async () => {
   await using nacos = new FakeNacos(2)
   const flags = { url: await nacos.listen() }
-  const why = `${flags.url} refuses it: "user not found!" (it asks for a login: --username NAME, `
+  const why = `${flags.url} denied the request ("user not found!"); Nacos requires authentication: `
   await expect(importNacos(flags)).rejects.toMatchObject({
     code: 'permission_denied',
     message: expect.stringContaining(why) as string,
@@ -153,7 +153,7 @@ test('a missing user list API is reported, and everything else is imported', asy
   const output = await importNacos({ url: await nacos.listen(), ...LOGIN, users: 'true' })
   expect(output.code).toBe(1)
   expect(output.refused).toEqual([
-    { what: 'user list', why: 'this Nacos has no list of users: leave out --users' },
+    { what: 'user list', why: 'this Nacos server cannot list users; omit --users' },
   ])
   expect(output.imported).toContainEqual(counts('instances', 1, 0, 0))
 })
@@ -162,10 +162,10 @@ test('a wrong Nacos password gives advice about Nacos, not about Cairn keys', as
   await using nacos = new FakeNacos(2)
   nacos.rejectsLogins = true
   const flags = { url: await nacos.listen(), username: 'ann', password: 'wrong' }
-  const advice = '(try the same name and password in the console of Nacos)'
+  const advice = '; check the user name and password in the Nacos console'
   await expect(importNacos(flags)).rejects.toMatchObject({
     code: 'permission_denied',
-    message: `${flags.url} refuses it: "user not found!" ${advice}`,
+    message: `${flags.url} denied the request ("user not found!")${advice}`,
   })
 })
 

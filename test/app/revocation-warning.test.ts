@@ -49,7 +49,7 @@ test.each([
 ])('a revocation warns about a member that does not respond: %s', async (line) => {
   const warnings = await warningsOf(line, [5, 5])
   expect(warnings.match(/^warning.*/gm)).toEqual([
-    expect.stringMatching(/member \S+3 has not confirmed this change: it does not respond/),
+    expect.stringMatching(/member \S+3 has not confirmed this change: it is unreachable/),
   ])
 })
 
@@ -59,6 +59,6 @@ test('a member that catches up causes no warning, even while other writes go on'
 
 test('members that stay behind or report no revision are named', async () => {
   expect(await warningsOf('user remove anna', [5, 4, null])).toMatch(
-    /2 has not confirmed.*is behind\n.*3 has not confirmed.*its version/,
+    /2 has not confirmed.*is lagging\n.*3 has not confirmed.*its version/,
   )
 })

@@ -68,7 +68,7 @@ test('services of all namespaces are listed, and why finds one by its namespace'
   const inProd = 'prod orders.default_group.prod.nacos.'
   expect(await dnsOf()).toEqual(['public orders.nacos.', inProd])
   expect(await dnsOf({ namespace: 'prod' })).toEqual([inProd])
-  expect(await cairn('services', { namespace: 'test' })).toContain('in the namespace test')
+  expect(await cairn('services', { namespace: 'test' })).toContain('in namespace test')
   const why = await cairn('why orders', { namespace: 'prod' })
   expect(why).toContain('DEFAULT_GROUP@@orders in prod')
   expect(why).toContain('10.0.0.8:8080')
@@ -118,7 +118,7 @@ test('a registration lasts as long as its command', async () => {
   const { hosts } = await fixture.json('GET /nacos/v1/ns/instance/list?serviceName=orders')
   expect(hosts).toMatchObject([{ weight: 2, metadata: { zone: 'a', v: '' } }])
   stop(true)
-  expect(await running).toBe('registered until this command ends\n')
+  expect(await running).toBe('registered; press Ctrl+C to deregister\n')
   expect(await fixture.hosts('serviceName=orders')).toBe('')
 })
 
@@ -136,7 +136,7 @@ test('a registration continues when the server key changes', async () => {
   url = withKey(operatorKey)
   expect((await fetchWithKey(`${url}/cairn/v1/access/close`, { method: 'POST' })).status).toBe(200)
   stop(true)
-  expect(await running).toBe('registered until this command ends\n')
+  expect(await running).toBe('registered; press Ctrl+C to deregister\n')
   await fetchWithKey(`${url}/cairn/v1/access/open`, { method: 'POST' })
   url = open
   expect(await fixture.hosts('serviceName=orders')).toBe('')
@@ -158,7 +158,7 @@ test('a user sees only the services of permitted namespaces', async () => {
   const rows = JSON.parse(await cairn('services', { output: 'json' })) as Row[]
   expect(rows.map(({ namespace }) => namespace)).toEqual(['prod'])
   url = withKey('none')
-  await expect(cairn('services')).rejects.toThrow('CAIRN_KEY is no key')
+  await expect(cairn('services')).rejects.toThrow('the API key in CAIRN_KEY is invalid')
 })
 
 test('registration errors use the same messages as other commands', async () => {
@@ -166,9 +166,11 @@ test('registration errors use the same messages as other commands', async () => 
   await fetchWithKey(`${withKey(fixture.member.logins.operatorKey)}/cairn/v1/access/close`, {
     method: 'POST',
   })
-  await expect(cairn(at)).rejects.toThrow('Run this as root on the server, or set CAIRN_KEY')
+  await expect(cairn(at)).rejects.toThrow(
+    'authentication required. Use sudo on the server, or set CAIRN_KEY',
+  )
   await fixture[Symbol.asyncDispose]()
-  await expect(cairn(at)).rejects.toThrow('no server answers at')
+  await expect(cairn(at)).rejects.toThrow('cannot connect to')
 })
 
 test('why shows which instances DNS returns, and drain removes one', async () => {
@@ -177,15 +179,15 @@ test('why shows which instances DNS returns, and drain removes one', async () =>
     /^orders\.nacos\. SRV: NOERROR, service DEFAULT_GROUP@@orders in public\n.*\nyes +10\.0/,
   )
   expect(await cairn('drain orders 10.0.0.7:8080')).toMatch(
-    /^DEFAULT_GROUP@@orders 10\.0\.0\.7:8080 is leaving DNS; no cache has it after \d{4}-.*Z\n$/,
+    /^DEFAULT_GROUP@@orders 10\.0\.0\.7:8080 is drained; .* DNS caches by \d{4}-.*Z\n$/,
   )
   expect(await cairn('drain orders 10.0.0.7:8080', { undo: 'true' })).toBe(
-    'DEFAULT_GROUP@@orders 10.0.0.7:8080 is not drained any more\n',
+    'DEFAULT_GROUP@@orders 10.0.0.7:8080 is no longer drained\n',
   )
   await cairn('deregister orders 10.0.0.7:8080', { persistent: 'true' })
   expect(await cairn('why orders')).toBe(
     'orders.nacos. SRV: NOERROR, service DEFAULT_GROUP@@orders in public: ' +
-      'it has no instances. See cairn history orders.nacos\n',
+      'the service has no instances. See cairn history orders.nacos\n',
   )
   expect(await cairn('history orders.nacos')).toMatch(/10\.0\.0\.7:8080 +left/)
   await expect(cairn('drain orders 10.0.0.7:8080', { cluster: 'east' })).rejects.toThrow(
@@ -194,66 +196,81 @@ test('why shows which instances DNS returns, and drain removes one', async () =>
   expect(await cairn('why orderz')).toMatch(/^orderz\.nacos\. SRV: NXDOMAIN.*exit 4$/s)
 })
 
+test('drain and override accept the DNS name of a service', async () => {
+  const scope = { namespace: 'prod', group: 'shop' }
+  const query = 'serviceName=shop@@orders&namespaceId=prod&ip=10.0.0.7&port=80'
+  await fetchWithKey(`${url}/nacos/v1/ns/instance?${query}`, { method: 'POST' })
+  const target = 'orders.shop.prod.nacos 10.0.0.7:80'
+  expect(await cairn(`override ${target}`, { weight: '2' })).toMatch(/^shop@@orders .* overridden/)
+  expect(await cairn(`drain ${target}`)).toMatch(/^shop@@orders 10\.0\.0\.7:80 is drained/)
+  expect(await cairn('why orders', scope)).toMatch(/ 10\.0\.0\.7:80 .*draining.*weight 2/)
+  // Without the zone, or with a group, the argument is only ever a service name.
+  const missing = { code: 'not_found' }
+  await expect(cairn('drain orders.shop.prod 10.0.0.7:80')).rejects.toMatchObject(missing)
+  await expect(cairn(`drain ${target}`, { group: 'other' })).rejects.toMatchObject(missing)
+  await expect(cairn('drain none.nacos 10.0.0.7:80')).rejects.toMatchObject(missing)
+})
+
 test('override replaces client values, why shows both, and --undo removes it', async () => {
   const client = 'nacos/v1/ns/instance?serviceName=orders&ip=10.0.0.7&port=8080'
   await fetchWithKey(`${url}/${client}`, { method: 'POST' })
   const at = 'override orders 10.0.0.7:8080'
   const orders = 'DEFAULT_GROUP@@orders 10.0.0.7:8080'
   expect(await cairn(at, { weight: '0.5', metadata: 'zone=b', for: '8h' })).toBe(
-    `${orders} stays so until 2026-11-20T08:00:00.000Z, or until the instance ends\n`,
+    `${orders} is overridden until 2026-11-20T08:00:00.000Z, or until the instance is removed\n`,
   )
   await fetchWithKey(`${url}/${client}`, { method: 'POST' })
   expect(await cairn('why orders')).toContain(
-    '(set, last by 127.0.0.1: weight 0.5 until 2026-11-20T08:00:00.000Z, its client says 1; ' +
-      'metadata {"zone":"b"} until 2026-11-20T08:00:00.000Z, its client says {"zone":null})',
+    '(overridden, last by 127.0.0.1: weight 0.5 until 2026-11-20T08:00:00.000Z, client value 1; ' +
+      'metadata {"zone":"b"} until 2026-11-20T08:00:00.000Z, client value {"zone":null})',
   )
   expect(await cairn('services', { output: 'json' })).toContain('"overridden": 1')
-  expect(await cairn(at, { undo: 'true' })).toBe(`${orders} is as its client says again\n`)
-  expect(await cairn(at, { undo: 'true' })).toBe(`${orders} is as its client says\n`)
-  expect(await cairn(at, { enabled: 'no' })).toBe('--enabled is one of true, false')
+  expect(await cairn(at, { undo: 'true' })).toBe(`${orders}: override removed\n`)
+  expect(await cairn(at, { undo: 'true' })).toBe(`${orders} has no override\n`)
+  expect(await cairn(at, { enabled: 'no' })).toBe('--enabled must be one of true, false')
 })
 
 test.each([
   ['register orders', {}, 'usage: cairn register SERVICE ADDRESS:PORT'],
   ['register orders 10.0.0.7', {}, '10.0.0.7 is not ADDRESS:PORT: the port is missing'],
-  ['services', { output: 'xml' }, '--output is one of table, json, yaml'],
+  ['services', { output: 'xml' }, '--output must be one of table, json, yaml'],
   [
     'register orders 10.0.0.7:80',
     { weight: 'much' },
-    '--weight takes a number from 0 to 10000, not "much"',
+    '--weight must be a number from 0 to 10000, not "much"',
   ],
   [
     'override orders 10.0.0.7:80',
     {},
-    'say what to set: --weight, --enabled or --metadata; --undo ends what is set',
+    'override needs --weight, --enabled or --metadata, or --undo to remove an override',
   ],
   [
     'override orders 10.0.0.7:80',
     { weight: 'abc' },
-    '--weight takes a number from 0 to 10000, not "abc"',
+    '--weight must be a number from 0 to 10000, not "abc"',
   ],
   [
     'override orders 10.0.0.7:80',
     { weight: '2', for: 'soon' },
-    '--for takes a time such as 90m, 8h or 7d, not "soon"',
+    '--for must be a duration such as 90m, 8h or 7d, not "soon"',
   ],
   [
     'override orders 10.0.0.7:80',
     { metadata: 'zone' },
-    '--metadata is KEY=VALUE,KEY=VALUE; got zone',
+    '--metadata must be KEY=VALUE,KEY=VALUE; got zone',
   ],
-  ['history orders', { limit: '0' }, '--limit takes a number from 1 up, not "0"'],
+  ['history orders', { limit: '0' }, '--limit must be a positive integer, not "0"'],
   [
     'history orders',
     { at: 'noon' },
-    '--at takes a time such as 14:03 (UTC), 2026-12-24T14:03+01:00 or 20m for 20 minutes ago; got noon',
+    '--at must be a time such as 14:03 (UTC), 2026-12-24T14:03+01:00 or 20m for 20 minutes ago; got noon',
   ],
 ] as const)('%s %j is rejected: %s', async (line, flags, text) => {
   expect(await cairn(line, flags)).toBe(text)
 })
 
 test('history shows changes and the DNS answer at a given time', async () => {
-  expect(await cairn('history orders')).toBe('note: nothing is known of orders\nexit 4')
+  expect(await cairn('history orders')).toBe('note: no history for orders\nexit 4')
   await fixture.text(
     'POST /nacos/v1/ns/instance?serviceName=stock&groupName=shop&ip=10.0.0.9&port=80',
   )
@@ -264,7 +281,7 @@ test('history shows changes and the DNS answer at a given time', async () => {
   fixture.clock.pass(60_000)
   const time = String.raw`2026-11-20T00:00:00.000Z`
   const rows = [
-    'TIME +INSTANCE +WHAT +WHY +BY',
+    'TIME +INSTANCE +EVENT +REASON +BY',
     `${time} +10.0.0.7:8080 +draining +127.0.0.1`,
     `${time} +10.0.0.7:8080 +weight 1 to 2 +127.0.0.1`,
     `${time} +10.0.0.7:8080 +joined +127.0.0.1`,
@@ -272,16 +289,16 @@ test('history shows changes and the DNS answer at a given time', async () => {
   expect(await cairn('history orders')).toMatch(new RegExp(`^${rows.join('\n')}\n$`))
   expect(await cairn('history')).toMatch(/service +DEFAULT_GROUP +orders +10.0.0.7:8080 +draining/)
   const then = await cairn('history orders', { at: '2026-12-01 12:00' })
-  expect(then).toMatch(/^orders at 2026-12-01T12:00:00Z: DNS answered 0 of 1 instances\nANSWERED/)
+  expect(then).toMatch(/^orders at 2026-12-01T12:00:00Z: DNS returned 0 of 1 instances\nRETURNED/)
   expect(then).toMatch(/\nno +10.0.0.7:8080 +DEFAULT +2 +drained/)
-  expect(then).toMatch(/\n\nBefore that:\nTIME/)
+  expect(then).toMatch(/\n\nPreceding changes:\nTIME/)
   await fixture.text('POST /nacos/v1/ns/instance?serviceName=bills&ip=10.0.0.7&port=80')
   await cairn('override bills 10.0.0.7:80', { weight: '0.5' })
   expect(await cairn('history bills', { at: '2026-12-01 12:00' })).toMatch(
-    /healthy \(set by 127.0.0.1: weight 0.5, its client says 1\)/,
+    /healthy \(overridden by 127.0.0.1: weight 0.5, client value 1\)/,
   )
   const none = await cairn('history orders', { at: '2020-01-01 00:00' })
-  expect(none).toContain('the history begins later')
+  expect(none).toContain('the history does not go back that far')
   const flags = { output: 'json', limit: '1', at: '2026-12-01 12:00' }
   expect(JSON.parse(await cairn('history orders', flags))).toMatchObject({
     instances: [{ host: '10.0.0.7', in: false, reason: 'drained' }],
@@ -300,7 +317,7 @@ test('deregister removes instances of both kinds and prints what it removed', as
   )
   expect(await cairn('deregister orders 10.0.0.8:80')).toContain('(ephemeral, cluster DEFAULT)')
   expect(await cairn('deregister orders [2001:db8::7]:80')).toContain('(persistent, cluster east)')
-  expect(await cairn('why orders')).toContain('it has no instances')
+  expect(await cairn('why orders')).toContain('the service has no instances')
 })
 
 test('deregister of an absent instance succeeds with a note', async () => {

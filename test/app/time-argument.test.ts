@@ -19,7 +19,7 @@ test.each([
 })
 
 test.each(['', '25:00', 'noon', '14', '2026-13-01'])('rejects an invalid time: "%s"', (text) => {
-  expect(() => parseTimeFlag(text, NOW)).toThrow('--at takes a time such as 14:03')
+  expect(() => parseTimeFlag(text, NOW)).toThrow('--at must be a time such as 14:03')
 })
 
 test('returns undefined without a time', () => {

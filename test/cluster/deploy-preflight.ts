@@ -18,12 +18,12 @@ const OLD = `sed -i 's/^PRETTY_NAME=.*/PRETTY_NAME="Debian GNU\\/Linux 9 (stretc
 printf '#!/bin/sh\\necho glibc 2.24\\n' >/usr/local/bin/getconf; chmod +x /usr/local/bin/getconf`
 
 const UNFIT = {
-  taken: 'another program uses port 53; choose another one with --settings FILE',
-  full: '… MB are free in /usr; it needs 500 MB',
-  'no-data': '… MB are free in /var/lib; it needs 50 MB',
-  late: 'its clock is 60 minutes behind the one here',
+  taken: 'port 53 is already in use; choose another port with --settings FILE',
+  full: '… MB free in /usr, but 500 MB are required',
+  'no-data': '… MB free in /var/lib, but 50 MB are required',
+  late: "the host's clock is 60 minutes behind the local clock",
   old: 'Debian GNU/Linux 9 (stretch) is too old: Node needs glibc 2.28',
-  plain: 'it does not run systemd',
+  plain: 'the host does not run systemd',
 }
 
 await using machines = new BootedMachines(process.argv[2])
@@ -53,7 +53,7 @@ assert.equal(
   stderr.replaceAll(/\d+ MB are/g, '… MB are'),
   [
     ...names.map((name) => `admin@${addressOf(name)}: ${UNFIT[name as keyof typeof UNFIT]}`),
-    'admin@10.0.0.99: 10.0.0.99: there is no way to it',
+    'admin@10.0.0.99: 10.0.0.99: no route to host',
     'Nothing was changed.',
     '',
   ].join('\n'),

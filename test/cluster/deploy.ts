@@ -44,7 +44,7 @@ for (const [name, fault] of Object.entries(FAULTS)) {
     `${versions.add(name, fault)} deploy admin@10.0.0.1 --yes`,
   )
   assert.equal(status, 1)
-  assert.match(stdout, /0\.3\.0 good +0\.3\.0 good +back/)
+  assert.match(stdout, /0\.3\.0 good +0\.3\.0 good +failed, rolled back/)
   if (name === 'broken') assert.match(stderr, /a fault of this version/)
   assert.match(machines.do('a', 'cairn services'), /^db /m)
   logStep(`a version that is ${name} was rolled back`)
@@ -64,7 +64,7 @@ logStep('they are a cluster')
 
 const { stderr } = machines.attempt(`${versions.add('next')} deploy ${all} --yes & sleep 5
   ${cairn} deploy admin@10.0.0.3 --yes; wait`)
-assert.match(stderr, /admin@10\.0\.0\.3: \S+ since \d\d:\d\d UTC deploys there/)
+assert.match(stderr, /admin@10\.0\.0\.3: another deployment is running: \S+ since \d\d:\d\d UTC/)
 for (const { name } of HOSTS) {
   assert.match(machines.do(name, 'cat /usr/lib/cairn/package.json'), /"build": "next"/)
 }

@@ -51,13 +51,10 @@ for (const type of ['rsa', 'ecdsa', 'ed25519']) {
 machines.do('b', 'printf "Port 22\nPort 2222\n" >>/etc/ssh/sshd_config; systemctl restart ssh')
 setKnownHosts(linesOf('b').replaceAll('10.0.0.2 ', '[10.0.0.2]:2222 '))
 expectAccess('ssh://admin@10.0.0.2:2222')
-expectRejection('admin@10.0.0.2', /the key of 10\.0\.0\.2 is not known here/)
+expectRejection('admin@10.0.0.2', /the host key of 10\.0\.0\.2 is not in known_hosts/)
 const changed = linesOf('b').replaceAll('10.0.0.2', '10.0.0.1')
 setKnownHosts(changed)
-expectRejection(
-  'admin@10.0.0.1',
-  /10\.0\.0\.1 has another key than before .*ssh-keygen -R '10\.0\.0\.1'/,
-)
+expectRejection('admin@10.0.0.1', /10\.0\.0\.1 has changed .*ssh-keygen -R '10\.0\.0\.1'/)
 assert.equal(
   machines.do('a', "journalctl -u ssh -o cat | grep -c 'Failed password' || true"),
   '0\n',
@@ -68,10 +65,10 @@ setKnownHosts(
     .replaceAll(/^/gm, '@revoked ')
     .replace(/@revoked $/, ''),
 )
-expectRejection('admin@10.0.0.1', /the key of 10\.0\.0\.1 is revoked/)
+expectRejection('admin@10.0.0.1', /the host key of 10\.0\.0\.1 is revoked/)
 setKnownHosts()
 const prompted = await runInTerminal(machines, dryRun('admin@10.0.0.1 admin@10.0.0.2'), [
-  ['their keys?', 'y'],
+  ['these keys?', 'y'],
 ])
 assert.match(prompted.screen, isFound)
 logStep('keys: unknown, plain, hashed, of each type, with a port, changed, revoked, confirmed')
@@ -86,9 +83,9 @@ machines.operate('ip route add unreachable 10.0.0.2; ip route add unreachable 10
 setKnownHosts(all)
 expectAccess('third')
 setKnownHosts(linesOf('a'), linesOf('c'))
-expectRejection('third', /the key of 10\.0\.0\.2 is not known here/)
+expectRejection('third', /the host key of 10\.0\.0\.2 is not in known_hosts/)
 setKnownHosts(linesOf('a'), linesOf('c'), linesOf('a').replaceAll('10.0.0.1', '10.0.0.2'))
-expectRejection('third', /10\.0\.0\.2 has another key than before/)
+expectRejection('third', /10\.0\.0\.2 has changed/)
 setKnownHosts(all)
 machines.operate('ip route del unreachable 10.0.0.2; ip route del unreachable 10.0.0.3')
 machines.writeHome('config', '')
@@ -97,10 +94,10 @@ logStep('two jump hosts, with Include and Match; their keys count, too')
 // Logins.
 machines.operate('cd /root/.ssh; cp id_ed25519 spare; ssh-keygen -q -p -N open -f id_ed25519')
 const both = 'admin@10.0.0.1 admin@10.0.0.2'
-expectRejection(both, /id_ed25519 \(it needs a passphrase\)/)
+expectRejection(both, /id_ed25519 \(passphrase required\)/)
 const opened = await runInTerminal(machines, dryRun(both), [
-  ['Passphrase of', 'shut'],
-  ['That is wrong. Passphrase of', 'open'],
+  ['Passphrase for', 'shut'],
+  ['Incorrect, try again. Passphrase for', 'open'],
 ])
 assert.match(opened.screen, isFound)
 machines.operate('rm /root/.ssh/id_ed25519*')
@@ -109,8 +106,8 @@ const agent = (keys: string, hosts: string): string =>
 assert.match(machines.operate(agent('ssh-add -q spare', both)), isFound)
 machines.do('a', `echo 'ops:${PASSWORD}' | chpasswd`)
 const typed = await runInTerminal(machines, dryRun('ops@10.0.0.1'), [
-  ['Password of ops', 'wrong'],
-  ['That is wrong. Password of ops', PASSWORD],
+  ['Password for ops', 'wrong'],
+  ['Incorrect, try again. Password for ops', PASSWORD],
   ['Password for sudo', PASSWORD],
 ])
 assert.match(typed.screen, isFound)
@@ -137,15 +134,15 @@ machines.operate('mv /root/.ssh/spare /root/.ssh/id_ed25519')
 
 // sudo.
 const began = performance.now()
-expectRejection('ops@10.0.0.1', /sudo needs a password, and there is no terminal to ask for it/)
+expectRejection('ops@10.0.0.1', /sudo needs a password, which cannot be entered without a terminal/)
 const guest = await runInTerminal(machines, dryRun('guest@10.0.0.2'), [['sudo on guest', 'secret']])
 assert.match(guest.screen, /guest is not in the sudoers file/)
 const wrong = await runInTerminal(machines, dryRun('ops@10.0.0.2'), [
   ['sudo on ops', 'one'],
-  ['That is wrong.', 'two'],
-  ['That is wrong.', 'three'],
+  ['Incorrect, try again.', 'two'],
+  ['Incorrect, try again.', 'three'],
 ])
-assert.match(wrong.screen, /sudo: the password is wrong/)
+assert.match(wrong.screen, /sudo: incorrect password/)
 assert.deepEqual([guest.status, wrong.status], [1, 1])
 assert.ok(performance.now() - began < 90_000)
 
@@ -179,7 +176,7 @@ const watch = (async () => {
 const command = `env TMPDIR=${machines.directory} ${first} deploy ops@10.0.0.1`
 const installed = await runInTerminal(machines, command, [
   ['sudo on ops', PASSWORD],
-  ['Go on?', 'y'],
+  ['Continue?', 'y'],
 ])
 over.abort()
 await watch
@@ -194,7 +191,10 @@ logStep(`sudo: the password is in no file, no log and none of ${seen} texts of p
 
 // Without a terminal.
 const silent = machines.attempt(`${first} deploy admin@10.0.0.2 </dev/null`)
-assert.match(silent.stderr, /admin@10\.0\.0\.2: there is no terminal to ask: add --yes/)
+assert.match(
+  silent.stderr,
+  /admin@10\.0\.0\.2: cannot ask for confirmation without a terminal; add --yes/,
+)
 const escape = String.fromCodePoint(27)
 const json = machines.attempt(`${first} deploy ${both} --yes -o json </dev/null`)
 const { faults, plan, hosts } = JSON.parse(json.stdout) as Record<string, readonly object[]>

@@ -58,15 +58,15 @@ const { wrong, lost, together, ...counts } = JSON.parse(await seen) as Load
 logStep(`updated under load: ${JSON.stringify(counts)}\n${updated.stdout}`)
 assert.equal(updated.stdout.match(/ next +done /g)?.length, 3, updated.stderr)
 assert.equal(updated.status, 0)
-assert.doesNotMatch(updated.stderr, /there is no backup/)
+assert.doesNotMatch(updated.stderr, /warning: the backup failed; continuing without one/)
 assert.deepEqual({ wrong, lost, together }, { wrong: [], lost: [], together: 0 })
 
 // After the first failure, the other members are not updated.
 const strict = versions.add('strict', "console.error('server.name is wrong'); process.exit(78)")
 const refused = machines.attempt(`${strict} deploy ${all} --yes`)
 assert.equal(refused.status, 1)
-assert.match(refused.stdout, /next +back /)
-assert.equal(refused.stdout.match(/next +left /g)?.length, 2)
+assert.match(refused.stdout, /next +failed, rolled back /)
+assert.equal(refused.stdout.match(/next +skipped/g)?.length, 2)
 assert.match(refused.stderr, /server\.name is wrong/)
 for (const { name } of HOSTS) assert.equal(buildOf(name), 'next')
 logStep(`a version that rejects the settings was rolled back\n${refused.stdout}`)
@@ -91,7 +91,10 @@ const alone = buildOf('a')
 assert.ok(alone === 'cut' || alone === 'next')
 assert.equal(machines.run('a', 'systemctl is-active cairn').status, 0)
 machines.setLink('a', 'up')
-assert.match(await errors, /: the connection is gone; the server goes on alone: type the same /)
+assert.match(
+  await errors,
+  /: the SSH connection was lost; the deployment continues on the host\. Run the /,
+)
 logStep(`cut off in the middle, the server has the version "${alone}"`)
 machines.operate(`${versions.add('cut2')} deploy ${all} --yes`)
 for (const { name } of HOSTS) assert.equal(buildOf(name), 'cut2')

@@ -58,8 +58,8 @@ async function expectReplaced(folder: string): Promise<void> {
   expect(restored).toEqual({
     code: 0,
     stdout:
-      `replacing 3 entries of ./data; they are kept in data/${kept}\n` +
-      './data has the 2 entries of one\n',
+      `replacing 3 entries in ./data; they are backed up in data/${kept}\n` +
+      'restored 2 entries from one to ./data\n',
     stderr: '',
   })
   await using third = await TestServer.start({}, folder)
@@ -76,12 +76,12 @@ test('failures are reported in one line, with a specific exit code', async () =>
   }
   expect(await run('backup')).toEqual([2, expect.stringContaining('needs a file')])
   expect(await run('restore', 'none')).toEqual([4, expect.stringContaining('ENOENT')])
-  expect(await run('backup', 'b', port)).toEqual([4, expect.stringContaining('no server answers')])
+  expect(await run('backup', 'b', port)).toEqual([4, expect.stringContaining('cannot connect')])
   await using empty = await TestServer.start()
   await runCairn(['backup', 'empty', `--server=${empty.url}`], { folder })
   expect(await run('restore', 'empty')).toEqual([
     1,
-    'cairn: empty has no entries, so nothing was replaced\n',
+    'cairn: empty contains no entries; nothing was restored\n',
   ])
   writeFileSync(join(folder, 'broken'), '{"cairn_backup":1}\n["a",1,"x"]\n')
   expect(await run('restore', 'broken')).toEqual([

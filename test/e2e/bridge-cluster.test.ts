@@ -41,7 +41,7 @@ test.skipIf(isSkipped)(
     await eventually(() => areAll([0, 1, 2], '10.0.0.1'))
     const statuses = await Promise.all(cluster.servers.map(status))
     const owner = statuses.findIndex((text) => /^old +connected/m.test(text))
-    expect(statuses.filter((text) => /^old +held by [abc] /m.test(text))).toHaveLength(2)
+    expect(statuses.filter((text) => /^old +runs on [abc] /m.test(text))).toHaveLength(2)
     const left = [0, 1, 2].filter((i) => i !== owner)
     const looking = new AbortController()
     const watching = (async () => {

@@ -118,14 +118,14 @@ test('bridge check reports problems before a bridge is set up', async () => {
   const { code, stdout } = await runCairn(['bridge', 'check', remote.url])
   expect(code).toBe(1)
   expect(stdout).toMatch(/HTTP +ok\n/)
-  expect(stdout).toMatch(/public .*ECONNREFUSED.*: open the port for gRPC/)
+  expect(stdout).toMatch(/public .*ECONNREFUSED.*: make sure that the gRPC port/)
 
   const folder = makeFolder()
   const file = join(folder, 'cairn.toml')
   writeFileSync(file, `[bridge.old]\nurl = "${remote.url}"\nnamespaces = ["dev"]\n`)
   for (const args of [[], [remote.url]]) {
     const result = await runCairn(['bridge', 'check', ...args, '--config', file])
-    expect(result.stdout).toMatch(/ dev .*: open the port for gRPC/)
+    expect(result.stdout).toMatch(/ dev .*: make sure that the gRPC port/)
     expect(result.stdout).not.toMatch(/ (HTTP|public) /)
   }
   rmSync(folder, { recursive: true })
@@ -147,7 +147,7 @@ test.skipIf(!hasOpenssl)('a server with a certificate from a private CA', async 
   }
   expect((await check(`ca = "${cert}"\n`)).stdout).toMatch(/ public +0 services\n/)
   expect((await check('')).stdout).toContain('self-signed certificate')
-  expect((await check('')).stdout).toContain(': set ca = "FILE" in the section of the bridge')
+  expect((await check('')).stdout).toContain(': set ca = "FILE" in [bridge.NAME]')
   const { stderr } = await check(`ca = "${key}"\n`)
   expect(stderr).toContain('bridge.old.ca cannot be read: ')
   rmSync(folder, { recursive: true })

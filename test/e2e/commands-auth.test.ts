@@ -22,7 +22,7 @@ test('with authentication required, commands work for users who can read the dat
   for (const command of ['services', 'backup all']) {
     expect(await runCairn([...command.split(' '), port])).toMatchObject({
       code: 77,
-      stderr: expect.stringContaining('unknown user!'),
+      stderr: expect.stringContaining('cairn: authentication required. Use sudo'),
     })
   }
 })

@@ -37,7 +37,7 @@ test('history suggests the intended name, as the why command does', async () => 
   await new NacosApi(server.url).register('stock', '10.0.0.7', 80, '&groupName=shop')
   const { stderr, code } = await runCairn(['history', 'stock', '--server', server.url])
   expect([stderr, code]).toEqual([
-    'nothing is known of stock: no service stock in public / DEFAULT_GROUP, did you mean stock.shop.nacos.?\n',
+    'no history for stock: no service stock in public / DEFAULT_GROUP, did you mean stock.shop.nacos.?\n',
     4,
   ])
   const { stdout } = await runCairn(['history', 'stock.shop.nacos.', '--server', server.url])

@@ -76,18 +76,22 @@ test("cairn notify test sends a sample and prints the webhook's response", async
   const nobody = `http://127.0.0.1:${await freePort()}`
   const run = (name: string, url = nobody) =>
     runCairn(['notify', 'test', name, '--config', file, '--server', url])
-  expect(await run('team')).toEqual({ code: 0, stdout: 'team has taken it: 200 ok\n', stderr: '' })
+  expect(await run('team')).toEqual({
+    code: 0,
+    stdout: 'Test notification delivered to team: HTTP 200 ok\n',
+    stderr: '',
+  })
   expect(webhook.textsAt('/team')).toEqual(['this-is-a-test has a healthy instance again'])
-  const refused = 'cairn: closed has not taken it: status 403 no such hook\n'
+  const refused = 'cairn: delivery to closed failed: status 403 no such hook\n'
   expect(await run('closed')).toEqual({ code: 1, stdout: '', stderr: refused })
-  const unknown = `cairn: no [notify.tem] in ${file}: there are team, closed. The server: `
-  const silent = expect.stringContaining(`${unknown}no server answers at ${nobody}`) as unknown
+  const unknown = `cairn: no [notify.tem] in ${file} (configured: team, closed)\ncairn: testing it through the server failed: `
+  const silent = expect.stringContaining(`${unknown}cannot connect to ${nobody}`) as unknown
   expect(await run('tem')).toEqual({ code: 4, stdout: '', stderr: silent })
   await using server = await TestServer.start()
   await setOverHttp(server, `${at}/set`)
   expect(await run('set', server.url)).toEqual({
     code: 0,
-    stdout: 'set has taken it\n',
+    stdout: 'Test notification delivered to set\n',
     stderr: '',
   })
   const absent = `${unknown}webhook tem does not exist\n`

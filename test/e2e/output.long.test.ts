@@ -50,5 +50,5 @@ test('a command exits silently when its output pipe is closed', async () => {
 test('reports a full output device in one line', async () => {
   const { code, said } = await run('help all', 'full')
   expect(code).toBe(1)
-  expect(said).toMatch(/^cairn: the output cannot be written: ENOSPC.*\n$/)
+  expect(said).toMatch(/^cairn: cannot write to standard output: ENOSPC.*\n$/)
 })

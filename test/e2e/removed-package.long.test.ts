@@ -22,7 +22,7 @@ test.skipIf(!isAble)(
     const { stdout, stderr } = spawnSync('unshare', args, { encoding: 'utf8' })
     rmSync(folder, { recursive: true })
     expect(stdout, stderr)
-      .toBe(`cairn: a package of Debian has installed Cairn; type: apt remove cairn
+      .toBe(`cairn: Cairn is installed as a Debian package; run: apt remove cairn
 refused: 69
 port = 5353
 its data

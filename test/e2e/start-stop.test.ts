@@ -72,7 +72,7 @@ describe('a server with default settings', () => {
       expect(complaints).toHaveLength(1)
       expect(complaints[0]).toMatch(
         new RegExp(
-          `^cairn: 127\\.0\\.0\\.1${where} is taken by ${owner}; .* --${setting} \\(${setting}\\)$`,
+          `^cairn: 127\\.0\\.0\\.1${where} is already in use by ${owner}; .* --${setting} \\(${setting}\\)$`,
         ),
       )
     }
@@ -115,7 +115,7 @@ test('reports a DNS port that is in use for TCP only', async () => {
   const port = typeof address === 'object' && address !== null ? address.port : 0
   const { code, stderr } = await runCairn(['--http.port=0', `--dns.port=${port}`])
   expect(code).toBe(75)
-  expect(stderr).toContain(`127.0.0.1:${port} (TCP) is taken by `)
+  expect(stderr).toContain(`127.0.0.1:${port} (TCP) is already in use by `)
   expect(stderr).toContain(`(pid ${process.pid}); choose another port with --dns.port`)
 })
 
@@ -124,7 +124,7 @@ test('a non-local listen address is a settings error', async () => {
   expect(code).toBe(78)
   // On a busy host the server may also have logged a stall.
   expect(stderr.split('\n').filter((line) => line.startsWith('cairn: '))).toEqual([
-    'cairn: 192.0.2.1 is not an address of this machine; see --listen (server.listen)',
+    'cairn: 192.0.2.1 is not an address of this host; see --listen (server.listen)',
   ])
 })
 
@@ -366,6 +366,6 @@ test.skipIf(!mayUnshare)(
     const flags = ['--listen=::1', '--http.port=0', '--dns.port=0']
     const alone = await runCairn(flags, { wrapper: WITHOUT_V6 })
     expect(alone).toMatchObject({ code: 78, stdout: '' })
-    expect(alone.stderr).toContain('::1 is not an address of this machine')
+    expect(alone.stderr).toContain('::1 is not an address of this host')
   },
 )

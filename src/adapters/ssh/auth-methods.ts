@@ -67,7 +67,7 @@ export class SshAuthenticator {
       yield { kind: 'publickey', create: () => this.#fromFile(username, file, keys) }
     }
     if (this.needsOpenSsh) return undefined
-    const prompt = `Password of ${username} on ${config.host}`
+    const prompt = `Password for ${username} on ${config.host}`
     yield {
       kind: 'keyboard-interactive',
       create: () => Promise.resolve(this.#keyboardInteractive(username, prompt, promptSecret)),
@@ -97,7 +97,7 @@ export class SshAuthenticator {
     if (count === undefined) return undefined
     if (await agentNeedsOpenSsh(path)) this.needsOpenSsh = true
     if (count === 0) return undefined
-    this.#recordTried(`${count} ${count === 1 ? 'key' : 'keys'} of the agent`)
+    this.#recordTried(`${count} ${count === 1 ? 'key' : 'keys'} from ssh-agent`)
     return { type: 'agent', username, agent }
   }
 

@@ -37,7 +37,7 @@ export class UnknownHostKey extends CairnError {
   readonly key: HostKey
 
   constructor(config: HostConfig, key: HostKey) {
-    super('permission_denied', `the key of ${config.keyName} is not known here`)
+    super('permission_denied', `the host key of ${config.keyName} is not in known_hosts`)
     this.config = config
     this.key = key
   }
@@ -88,7 +88,7 @@ async function resolveHops(
   options: SshConnectOptions,
   depthLeft = JUMPS_MAX,
 ): Promise<readonly HostConfig[]> {
-  if (depthLeft === 0) throw invalid('its jump hosts go round in a circle')
+  if (depthLeft === 0) throw invalid('the ProxyJump hosts form a loop')
   const [first, ...others] = await Promise.all(
     config.jumps.map((jump) => {
       return readHostConfig(jump.includes('://') ? jump : `ssh://${jump}`, options.configFile)
@@ -105,14 +105,14 @@ async function logIn(
   sock: Duplex | undefined,
 ): Promise<Client> {
   if (config.proxyCommand !== undefined) {
-    throw new NeedsOpenSsh('there is a ProxyCommand')
+    throw new NeedsOpenSsh('ProxyCommand is set')
   }
   const [knownKeys, portlessKeys] = await loadKnownKeys(config)
   const login = new SshAuthenticator(config, keys, promptSecret)
   const client = new ssh2.Client()
   let failure: unknown
   const timeout = setTimeout(() => {
-    failure ??= new CairnError('timeout', `${hostLabel(config)} does not answer`)
+    failure ??= new CairnError('timeout', `connection to ${hostLabel(config)} timed out`)
     client.destroy()
   }, HOST_KEY_TIMEOUT_MS)
   const ready = once(client, 'ready')
@@ -179,7 +179,7 @@ async function loadKnownKeys(
   const withoutPort =
     port === 22 || hasKeyAlias ? [] : await findKnownKeys(host.toLowerCase(), knownHosts)
   if ([...knownKeys, ...withoutPort].some(({ marker }) => marker === 'authority')) {
-    throw new NeedsOpenSsh(`the key of ${keyName} is signed by an authority`)
+    throw new NeedsOpenSsh(`the host key of ${keyName} is signed by a CA`)
   }
   return [knownKeys, withoutPort]
 }
@@ -208,16 +208,22 @@ function hostKeyError(
   { kind, location }: Extract<HostKeyStatus, { readonly location: string }>,
 ): CairnError {
   if (kind === 'revoked') {
-    return new CairnError('permission_denied', `the key of ${keyName} is revoked (${location})`)
+    return new CairnError(
+      'permission_denied',
+      `the host key of ${keyName} is revoked (${location})`,
+    )
   }
-  const message = `${keyName} has another key than before (${location}): somebody may listen in`
+  const message = `the host key of ${keyName} has changed (${location}), possibly due to an attack`
   const advice = `ssh-keygen -R '${keyName}' -f ${location.replace(/:\d+$/, '')}`
-  return new CairnError('permission_denied', `${message}. If the machine is new: ${advice}`)
+  return new CairnError(
+    'permission_denied',
+    `${message}. If the host was reinstalled, run: ${advice}`,
+  )
 }
 
 function loginError({ user, host }: HostConfig, login: SshAuthenticator): CairnError {
-  const tried = login.tried.length === 0 ? 'there is no key to try' : login.tried.join(', ')
-  const message = `${host} refuses the login of ${user}: ${tried}`
+  const tried = login.tried.length === 0 ? 'no SSH key found' : `tried ${login.tried.join(', ')}`
+  const message = `SSH authentication failed for ${user} on ${host}: ${tried}`
   return login.needsOpenSsh
     ? new NeedsOpenSsh(message)
     : new CairnError('permission_denied', message)
@@ -254,19 +260,25 @@ async function forward(client: Client, { host, port }: HostConfig): Promise<Dupl
   const { promise, resolve, reject } = Promise.withResolvers<Duplex>()
   client.forwardOut('127.0.0.1', 0, host, port, (error, channel) => {
     if (error === undefined) resolve(channel)
-    else reject(new CairnError('unavailable', `no way on to ${host}:${port}: ${error.message}`))
+    else
+      reject(
+        new CairnError(
+          'unavailable',
+          `the jump host cannot reach ${host}:${port}: ${error.message}`,
+        ),
+      )
   })
   return await promise
 }
 
 const REASONS: Readonly<Record<string, string>> = {
-  ECONNREFUSED: 'no ssh server answers',
-  ECONNRESET: 'the server ends the connection',
-  EHOSTUNREACH: 'there is no way to it',
-  ENETUNREACH: 'there is no way to it',
-  ENOTFOUND: 'there is no machine of this name',
-  EAI_AGAIN: 'the name cannot be looked up',
-  ETIMEDOUT: 'it does not answer',
+  ECONNREFUSED: 'connection refused',
+  ECONNRESET: 'connection reset by the server',
+  EHOSTUNREACH: 'no route to host',
+  ENETUNREACH: 'network unreachable',
+  ENOTFOUND: 'host name not found',
+  EAI_AGAIN: 'DNS lookup failed',
+  ETIMEDOUT: 'connection timed out',
 }
 
 function connectionError(config: HostConfig, error: unknown): CairnError {

@@ -6,7 +6,7 @@ import ssh2, { type ParsedKey } from 'ssh2'
 export type SecretPrompt = (prompt: string) => Promise<string | undefined>
 
 /** Prefix of a prompt that is repeated after a wrong answer. */
-export const RETRY_PREFIX = 'That is wrong. '
+export const RETRY_PREFIX = 'Incorrect, try again. '
 const TRIES = 3
 /** Key types of FIDO security keys, as they appear in public and private key files. */
 const FIDO_KEY_TYPES = ['sk-ssh-ed25519@openssh.com', 'sk-ecdsa-sha2-nistp256@openssh.com']
@@ -33,11 +33,11 @@ export class KeyFiles {
   async #open(file: string): Promise<ParsedKey | Error | undefined> {
     const text = await readOptional(file)
     if (text === undefined || isFidoKey(text)) return undefined
-    const prompt = `Passphrase of ${file} (empty: do not use it)`
+    const prompt = `Passphrase for ${file} (leave empty to skip this key)`
     let key = parse(text)
     for (let i = 0; i < TRIES && key instanceof Error && /passphrase/i.test(key.message); i++) {
       const passphrase = await this.#promptSecret(i === 0 ? prompt : `${RETRY_PREFIX}${prompt}`)
-      if (passphrase === undefined) return new Error('it needs a passphrase')
+      if (passphrase === undefined) return new Error('passphrase required')
       if (passphrase === '') return undefined
       key = parse(text, passphrase)
     }
@@ -82,5 +82,5 @@ function parse(text: string, passphrase?: string): ParsedKey | Error {
   const parsed: ParsedKey | readonly ParsedKey[] | Error = ssh2.utils.parseKey(text, passphrase)
   if (parsed instanceof Error) return parsed
   const [key] = [parsed].flat()
-  return key ?? new Error('it holds no key')
+  return key ?? new Error('no key in the file')
 }

@@ -90,7 +90,7 @@ class OpenSshRemote implements RemoteHost {
     child.stderr?.setEncoding('utf8').on('data', (text: string) => (stderr += text))
     child.on('error', ({ message }) => resolve(message))
     child.on('exit', (code) => {
-      const last = stderr.trim().split('\n').at(-1) || 'the program ssh cannot log in'
+      const last = stderr.trim().split('\n').at(-1) || 'ssh failed to log in'
       setImmediate(() => resolve(code === 0 ? undefined : last))
     })
     return promise

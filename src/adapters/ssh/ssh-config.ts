@@ -58,7 +58,10 @@ export async function readHostConfig(
     return parseHostConfig(stdout, process.env['SSH_AUTH_SOCK'])
   } catch (error) {
     if (systemErrorCode(error) === 'ENOENT') {
-      throw new CairnError('not_found', 'there is no ssh here: apt install openssh-client')
+      throw new CairnError(
+        'not_found',
+        'ssh is not installed. To install it: apt install openssh-client',
+      )
     }
     const stderr = error instanceof Error && 'stderr' in error ? String(error.stderr).trim() : ''
     throw new CairnError('invalid_argument', stderr === '' ? errorMessage(error) : stderr)

@@ -9,7 +9,7 @@ import {
   type RemoteHost,
 } from './remote-host.ts'
 
-const CONNECTION_LOST = 'the connection is gone'
+const CONNECTION_LOST = 'the SSH connection was lost'
 
 /** Runs commands over one ssh2 connection, each in its own channel. */
 export class Ssh2Remote implements RemoteHost {

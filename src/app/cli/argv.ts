@@ -126,9 +126,7 @@ class CommandLineParser {
     }
     this.#switchFlags = switchFlagsOf(argv)
     this.#tokens = tokenize(argv, this.#settings, this.#switchFlags)
-    this.#errors.push(
-      ...argv.filter(hasInvalidUtf8).map((word) => `${word}: this is not UTF-8 text`),
-    )
+    this.#errors.push(...argv.filter(hasInvalidUtf8).map((word) => `${word}: not valid UTF-8`))
   }
 
   read(): CommandLine {
@@ -142,13 +140,13 @@ class CommandLineParser {
     }
     if (this.#server !== undefined && command !== 'backup' && !COMMAND_SPECS.has(command)) {
       this.#errors.push(
-        `--server belongs to the commands ${['backup', ...COMMAND_SPECS.keys()].join(', ')}`,
+        `--server applies only to the commands ${['backup', ...COMMAND_SPECS.keys()].join(', ')}`,
       )
     }
     for (const option of this.#options.keys()) {
       const commands = commandsWith(option)
       if (commands.includes(command)) continue
-      this.#errors.push(`--${option} belongs to the command ${commands.join(' or ')}`)
+      this.#errors.push(`--${option} applies only to cairn ${commands.join(', ')}`)
     }
     return {
       command,
@@ -233,7 +231,7 @@ class CommandLineParser {
     if (command === undefined) {
       this.#errors.push(`unknown command ${value}${didYouMean(value, COMMAND_NAMES)}`)
     } else if (this.#command !== undefined && this.#command !== command) {
-      this.#errors.push(`one command at a time: ${this.#command} or ${command}`)
+      this.#errors.push(`expected one command, but got ${this.#command} and ${command}`)
     } else {
       this.#command = command
     }
@@ -302,7 +300,9 @@ function tokenize(
   const args = [...argv]
   // Not strict, so that all errors are reported at once with Cairn's own messages.
   const parsed = parseArgs({ args, options, strict: false, allowPositionals: true, tokens: true })
-  return parsed.tokens.map((token) =>
-    token.kind === 'option' ? { ...token, name: resolveFlag(token.name) } : token,
-  )
+  return parsed.tokens.map(withCurrentName)
+}
+
+function withCurrentName(token: Token): Token {
+  return token.kind === 'option' ? { ...token, name: resolveFlag(token.name) } : token
 }

@@ -53,7 +53,7 @@ export async function makeBackup(
   const isLocal = args.url === undefined && existsSync(path)
   if (!isLocal) {
     const detail = args.url === undefined ? `, and ${path} does not exist` : ''
-    throw new CairnError('not_found', `no server answers at ${url}${detail}`)
+    throw new CairnError('not_found', `cannot connect to ${url}${detail}`)
   }
   await using store = await SqliteStore.open(path)
   const written = await writeBackup(streamBackup(store), args.target)
@@ -81,7 +81,7 @@ export async function restoreBackup(args: BackupArgs, print: PrintLine): Promise
   checkDirAccess(dataDir)
   // Reject a damaged or empty backup, such as one of a new server, before changing anything.
   if ((await countEntries(args.target)) === 0) {
-    throw new CairnError('conflict', `${args.target} has no entries, so nothing was replaced`)
+    throw new CairnError('conflict', `${args.target} contains no entries; nothing was restored`)
   }
   const access = readEtcdAccess(args.settings.cluster)
   if (access !== undefined) return restoreCluster(args, access, print)
@@ -89,7 +89,7 @@ export async function restoreBackup(args: BackupArgs, print: PrintLine): Promise
   await restoreKeepingAuth(args, savedPath, print, async (backup) => {
     const entries = await restoreSqliteStore(path, backup)
     copyOwner(dataDir, path)
-    print(`${dataDir} has the ${entries} entries of ${args.target}`)
+    print(`restored ${entries} entries from ${args.target} to ${dataDir}`)
   })
 }
 
@@ -107,7 +107,7 @@ async function saveReplacedData(dataDir: string, print: PrintLine): Promise<stri
       await using store = await SqliteStore.open(path)
       const { lines } = await writeBackup(streamBackup(store), savedPath)
       copyOwner(dataDir, savedPath)
-      print(`replacing ${lines} entries of ${dataDir}; they are kept in ${savedPath}`)
+      print(`replacing ${lines} entries in ${dataDir}; they are backed up in ${savedPath}`)
       return savedPath
     } catch (error) {
       if (!isDamagedError(error) && !isMissingStore(error)) throw error
@@ -173,11 +173,11 @@ async function restoreCluster(
     () => undefined,
   )
   copyOwner(settings.server.dataDir, savedPath)
-  print(`replacing ${lines} entries of the cluster; they are kept in ${savedPath}`)
+  print(`replacing ${lines} entries in the cluster; they are backed up in ${savedPath}`)
   using client = new EtcdClient(access)
   await restoreKeepingAuth({ settings, target }, savedPath, print, async (backup) => {
     const entries = await restoreEtcd(client, backup)
-    print(`the cluster has the ${entries} entries of ${target}`)
+    print(`restored ${entries} entries from ${target} to the cluster`)
   })
 }
 
@@ -200,14 +200,14 @@ export async function fetchBackup(
   const response = await fetchWithKey(new URL('/cairn/v1/backup', target), {}).catch(
     (error: unknown) => {
       if (isConnectionRefused(error)) return undefined
-      throw new CairnError('unavailable', `${url} does not answer: ${String(error)}`)
+      throw new CairnError('unavailable', `cannot connect to ${url}: ${String(error)}`)
     },
   )
   if (response === undefined) return undefined
   if (response.ok) return streamBody(response, url)
   if (response.status === 403) throw await errorWithAdvice(response, target)
   const body = (await response.text()).slice(0, 200)
-  throw new CairnError('unavailable', `${url} answered ${response.status}: ${body}`)
+  throw new CairnError('unavailable', `${url} returned HTTP ${response.status}: ${body}`)
 }
 
 /**
@@ -218,7 +218,7 @@ async function* streamBody(response: Response, url: string): AsyncGenerator<Uint
   try {
     if (response.body !== null) yield* response.body
   } catch (cause) {
-    const message = `${url} stopped sending the backup; its log says why`
+    const message = `${url} stopped sending the backup; see the server log for the cause`
     throw new CairnError('unavailable', message, { cause })
   }
 }

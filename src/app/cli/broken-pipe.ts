@@ -11,6 +11,6 @@ export function ignoreBrokenPipe(printError: (text: string) => void): void {
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (CLOSED_PIPE_CODES.has(error.code ?? '') || process.exitCode === 1) return
     process.exitCode = 1
-    printError(`cairn: the output cannot be written: ${error.message}\n`)
+    printError(`cairn: cannot write to standard output: ${error.message}\n`)
   })
 }

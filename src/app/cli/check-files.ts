@@ -66,7 +66,8 @@ export function checkFiles(settings: Settings, rows: readonly EffectiveSetting[]
   ]
   const warnings = optionalFiles.flatMap(([section, key, path, read]) => {
     const lines = checkPath(`${section}.${key}`, path, read)
-    if (lines.length > 0) return lines.map((line) => `${line}; without it ${section} is off`)
+    if (lines.length > 0)
+      return lines.map((line) => `${line}; ${section} is disabled until this is fixed`)
     const { defect } = read(path)
     return defect === undefined
       ? []

@@ -44,11 +44,13 @@ export function createCommandContext(
     get url() {
       if (url === undefined && !isAddressValid) {
         const advice =
-          'cairn: so the address of the server is not sure: name it with --server URL\n'
+          'cairn: cannot determine the server address because of these errors; use --server URL\n'
         throw new InvalidSettingsError(formatSettingsErrors(mistakes) + advice)
       }
       if (!isWarned)
-        io.writeStderr(`${formatSettingsErrors(mistakes)}cairn: asking ${target} all the same\n`)
+        io.writeStderr(
+          `${formatSettingsErrors(mistakes)}cairn: connecting to ${target} despite these errors\n`,
+        )
       isWarned = true
       // Do not send the local server's key to a different server.
       const own = isAddressValid ? server : { ...server, listen: [] }

@@ -102,9 +102,10 @@ const ACCESS = ACCESS_COMMANDS.map((command) => {
 
 const HEALTH: CommandSpec = {
   usage: 'health',
-  summary: 'end with 0 if the server is ready, else with 1',
-  details: `  For containers and scripts. It also prints what is wrong.
-  --wait SECONDS    wait until it has been ready for five seconds, and DNS answers
+  summary: 'exit 0 if the server is ready, 1 otherwise',
+  details: `  A readiness check for containers and scripts. It also prints any problems.
+  --wait SECONDS    wait up to SECONDS for the server to be ready and to respond to
+                    DNS queries for five seconds in a row
 `,
   flags: { wait: undefined },
   parse(positionals, flags) {
@@ -119,7 +120,7 @@ const HEALTH: CommandSpec = {
 
 const COMPLETION: CommandSpec = {
   usage: 'completion bash|zsh',
-  summary: 'print a script that completes commands and flags',
+  summary: 'print a shell completion script',
   details: `  cairn completion bash >/usr/share/bash-completion/completions/cairn
   eval "$(cairn completion zsh)"      in ~/.zshrc
 `,

@@ -61,7 +61,7 @@ export class InvalidSettingsError extends Error {}
 export function describeCommandFailure(error: unknown): Failure {
   if (error instanceof InvalidSettingsError)
     return { text: error.message, exitCode: EXIT.BAD_SETTINGS }
-  const advice = needsRoot(error) ? '; run it as root' : ''
+  const advice = needsRoot(error) ? '; run the command as root' : ''
   const message = `${errorMessage(error)}${advice}`
   const exitCode =
     error instanceof CairnError
@@ -82,18 +82,21 @@ function describePortError({ address, port, setting, code, protocol }: PortError
   const advice = `choose another port with --${setting} (${setting})`
   switch (code) {
     case 'EADDRINUSE': {
-      const owner = findPortOwner(port, protocol) ?? 'another program'
+      const owner = findPortOwner(port, protocol) ?? 'another process'
       const transport = protocol.toUpperCase()
-      const text = `cairn: ${endpoint} (${transport}) is taken by ${owner}; ${advice}\n`
+      const text = `cairn: ${endpoint} (${transport}) is already in use by ${owner}; ${advice}\n`
       return { text, exitCode: EXIT.TRY_AGAIN }
     }
     case 'EACCES':
     case 'EPERM': {
-      const reason = 'may not be bound: ports below 1024 need CAP_NET_BIND_SERVICE'
-      return { text: `cairn: ${endpoint} ${reason}; or ${advice}\n`, exitCode: EXIT.NOT_PERMITTED }
+      const reason = 'cannot be bound: ports below 1024 need CAP_NET_BIND_SERVICE'
+      return {
+        text: `cairn: ${endpoint} ${reason}; grant that capability, or ${advice}\n`,
+        exitCode: EXIT.NOT_PERMITTED,
+      }
     }
     case 'EADDRNOTAVAIL': {
-      const reason = 'is not an address of this machine; see --listen (server.listen)'
+      const reason = 'is not an address of this host; see --listen (server.listen)'
       return { text: `cairn: ${address} ${reason}\n`, exitCode: EXIT.BAD_SETTINGS }
     }
     default: {

@@ -13,7 +13,7 @@ export function checkFlagValues(
 ): string | undefined {
   for (const [flag, value] of flags) {
     const choices = allowed[flag]
-    if (choices?.includes(value) === false) return `--${flag} is one of ${choices.join(', ')}`
+    if (choices?.includes(value) === false) return `--${flag} must be one of ${choices.join(', ')}`
   }
   return undefined
 }
@@ -33,8 +33,7 @@ export function unknownVerbMessage(
   verbs: readonly string[],
 ): string {
   const suggestion = name === '' ? '' : didYouMean(name, verbs)
-  const expected = verbs.length === 1 ? verbs.join('') : `one of ${verbs.join(', ')}`
-  return `${command} needs ${expected}${suggestion}`
+  return `${command} needs a subcommand: ${verbs.join(', ')}${suggestion}`
 }
 
 /**

@@ -5,10 +5,21 @@ export type OutputRow = Readonly<
   Record<string, string | number | readonly string[] | readonly object[]>
 >
 
-export function formatRows(rows: readonly OutputRow[], format: Format): string {
+/** Table column headings by field name. */
+export type Headings = Readonly<Record<string, string>>
+
+/**
+ * Formats rows for output. A table's column headings are the field names, unless `headings` has a
+ * clearer one. JSON and YAML always use the field names, which are stable.
+ */
+export function formatRows(
+  rows: readonly OutputRow[],
+  format: Format,
+  headings: Headings = {},
+): string {
   if (format === 'json') return formatJson(rows)
   if (format === 'yaml') return rows.length === 0 ? '[]\n' : rows.map(yamlItem).join('')
-  return formatTable(rows)
+  return formatTable(rows, headings)
 }
 
 /** Formats a row as a YAML list item. Values are written as JSON, which is valid YAML. */
@@ -17,11 +28,14 @@ function yamlItem(row: OutputRow): string {
   return `- ${lines.join('\n  ')}\n`
 }
 
-function formatTable(rows: readonly OutputRow[]): string {
+function formatTable(rows: readonly OutputRow[], headings: Headings): string {
   const [first] = rows
   if (first === undefined) return ''
   const names = Object.keys(first)
-  const cells = [names.map((name) => name.toUpperCase()), ...rows.map((row) => cellsOf(row, names))]
+  const cells = [
+    names.map((name) => (headings[name] ?? name).toUpperCase()),
+    ...rows.map((row) => cellsOf(row, names)),
+  ]
   const widths = names.map((_, column) =>
     Math.max(...cells.map((line) => line[column]?.length ?? 0)),
   )

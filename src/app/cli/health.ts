@@ -68,7 +68,7 @@ async function probeReadiness(url: string): Promise<ProbeResult> {
     const response = await fetchWithKey(new URL('/readyz?verbose', url), { signal })
     return { isReady: response.ok, said: `${await response.text()}\n` }
   } catch {
-    return { isReady: false, said: `cairn: no server answers at ${new URL(url).origin}\n` }
+    return { isReady: false, said: `cairn: cannot connect to ${new URL(url).origin}\n` }
   }
 }
 
@@ -86,6 +86,6 @@ async function probeDns(url: string | undefined, { dns }: Settings): Promise<str
     await resolver.resolveSoa(zone)
     return undefined
   } catch (error) {
-    return `cairn: DNS at ${server} does not answer for ${zone}: ${errorMessage(error)}\n`
+    return `cairn: DNS query for ${zone} to ${server} failed: ${errorMessage(error)}\n`
   }
 }

@@ -37,14 +37,14 @@ export const COMMON_SETTINGS: readonly string[] = [
  * name, such as `[bridge.NAME]`. `cairn help` refers to these pages instead of listing the keys.
  */
 const NAMED_PAGES: Readonly<Record<(typeof NAMED_SECTIONS)[number], string>> = {
-  bridge: 'systemd/settings.md',
-  notify: 'systemd/messages.md',
+  bridge: 'docs/nacos/bridge.md',
+  notify: 'docs/operations/webhooks.md',
 }
 
 const HELP_AND_VERSION: readonly CommandHelp[] = [
   {
     usage: 'help [COMMAND], version',
-    summary: 'explain a command, as cairn help settings does; show the version',
+    summary: 'show help, such as cairn help settings, or the version',
     details: '',
   },
 ]
@@ -61,8 +61,8 @@ export function helpText(topics: readonly string[], table: readonly SettingInfo[
   const common = table.filter(({ key }) => COMMON_SETTINGS.includes(key))
   return `${commandHelp(about)}
 Sections: ${sectionsOf(table).join(', ')}.
-cairn help settings SECTION shows all of one section, cairn help all every setting.
-The common ones, with their defaults:
+Use cairn help settings SECTION for one section, or cairn help all for all settings.
+Common settings and their defaults:
 ${formatSettingsHelp(common)}`
 }
 
@@ -86,7 +86,7 @@ function sectionHelp(section: string, table: readonly SettingInfo[]): string {
   const named = NAMED_SECTIONS.find((name) => name === section)
   if (named !== undefined) {
     const page = NAMED_PAGES[named]
-    return `Each [${named}.NAME] stands in the settings file alone: ${page} has all keys.\n`
+    return `[${named}.NAME] can be set only in the settings file. For its keys, see ${page}.\n`
   }
   return generalHelp()
 }
@@ -108,7 +108,7 @@ export function checkTopics(
     ...NAMED_SECTIONS,
   ]
   if (topic === undefined || known.includes(topic)) return undefined
-  return `no help on ${topic}${didYouMean(topic, known)}`
+  return `unknown help topic ${topic}${didYouMean(topic, known)}`
 }
 
 function sectionsOf(table: readonly SettingInfo[]): readonly string[] {
@@ -122,7 +122,7 @@ function generalHelp(): string {
   return `Cairn: service discovery over DNS, compatible with Nacos.
 Usage: cairn COMMAND
 ${lines.join('')}
-  -c, --config FILE    settings in TOML; default: /etc/cairn/cairn.toml, if it exists
-      --server URL     the server to ask, also CAIRN_SERVER; default: that of the settings
+  -c, --config FILE    TOML settings file; default: /etc/cairn/cairn.toml, if it exists
+      --server URL     server to connect to (or CAIRN_SERVER); default: the local server
 `
 }

@@ -14,11 +14,10 @@ export const LOCAL_COMMANDS: ReadonlyMap<string, CommandHelp> = new Map([
     'server',
     {
       usage: 'server',
-      summary: 'start a server; so does cairn without a command',
-      details: `  --check-config       check settings and zone files, and end with 78 if there are
-                       mistakes
-  --print-config       the same as cairn settings
-  --SECTION.KEY VALUE  any setting: see cairn help settings
+      summary: 'start the server (default command)',
+      details: `  --check-config       validate the settings and zone files; exit 78 on errors
+  --print-config       same as cairn settings
+  --SECTION.KEY VALUE  override a setting; see cairn help settings
 `,
     },
   ],
@@ -26,9 +25,9 @@ export const LOCAL_COMMANDS: ReadonlyMap<string, CommandHelp> = new Map([
     'settings',
     {
       usage: 'settings',
-      summary: 'show every setting, its value and where it comes from',
-      details: `  Each setting has one name in three spellings; the later one wins:
-    dns.fail_open = false          in the file
+      summary: 'show every setting with its value and source',
+      details: `  Each setting can be set in three ways, listed from lowest to highest precedence:
+    dns.fail_open = false          in the settings file
     CAIRN_DNS_FAIL_OPEN=false      in the environment
     --dns.fail-open=false          on the command line
 `,
@@ -38,8 +37,8 @@ export const LOCAL_COMMANDS: ReadonlyMap<string, CommandHelp> = new Map([
     'backup',
     {
       usage: 'backup FILE',
-      summary: 'save all data, while the server runs or not',
-      details: `  Without a running server it saves the data folder (server.data_dir).
+      summary: 'back up the data of a running or stopped server',
+      details: `  If the server is stopped, the data directory (server.data_dir) is read directly.
 `,
     },
   ],
@@ -47,9 +46,9 @@ export const LOCAL_COMMANDS: ReadonlyMap<string, CommandHelp> = new Map([
     'restore',
     {
       usage: 'restore FILE',
-      summary: 'replace all data by those of a backup',
-      details: `  Stop the server first; in a cluster, keep all servers running.
-  The data that are replaced are saved before, in the data folder.
+      summary: 'replace all data with a backup',
+      details: `  Stop a standalone server first. In a cluster, keep all members running.
+  The current data is backed up to the data directory before it is replaced.
 `,
     },
   ],

@@ -108,7 +108,9 @@ export function readCommand(context: CliContext): Command {
   if (command === 'restore') return { kind: command, ...runnable, target }
   const url = parsed.server ?? (context.env['CAIRN_SERVER'] || undefined)
   if (url !== undefined && !/^https?:\/\//.test(url)) {
-    return usageError([`--server (CAIRN_SERVER) is a URL such as http://10.0.0.1:8848, not ${url}`])
+    return usageError([
+      `--server (CAIRN_SERVER) must be a URL such as http://10.0.0.1:8848, not ${url}`,
+    ])
   }
   if (command === 'backup') return { kind: command, ...runnable, target, url }
   if (spec !== undefined) {

@@ -42,7 +42,7 @@ export class ConfigApi {
   /** A human-readable description of the group and namespace. */
   get scopeLabel(): string {
     const { namespaceId, groupName } = this.#scope
-    return `the group ${groupName} of the namespace ${namespaceId || 'public'}`
+    return `group ${groupName} of namespace ${namespaceId || 'public'}`
   }
 
   /** Fetches a config, or returns undefined if it does not exist. */
@@ -129,8 +129,7 @@ export async function fetchWithKey(url: string | URL, init: RequestInit): Promis
   return fetch(target, { ...init, headers })
 }
 
-const PRIVATE_CA_ADVICE =
-  'If it is yours, name the file with its certificate in NODE_EXTRA_CA_CERTS'
+const PRIVATE_CA_ADVICE = 'To trust a private CA, set NODE_EXTRA_CA_CERTS to its certificate file'
 
 /**
  * If the connection is reset while sending a request body larger than this, the error suggests that
@@ -161,12 +160,15 @@ export async function requestOrThrow(
       const advice = 'the request may be too large (http.body_max)'
       throw new CairnError(
         'too_large',
-        `${origin} closed the connection before it had everything: ${advice}`,
+        `${origin} closed the connection before the request was complete: ${advice}`,
       )
+    }
+    if (reason.includes('wrong version number')) {
+      throw new CairnError('unavailable', `${origin} does not use TLS; try http://`)
     }
     const [summary = '', isCertificate] = reason.split('; if the root CA')
     const advice = isCertificate === undefined ? '' : `. ${PRIVATE_CA_ADVICE}`
-    throw new CairnError('unavailable', `no server answers at ${origin}: ${summary}${advice}`)
+    throw new CairnError('unavailable', `cannot connect to ${origin}: ${summary}${advice}`)
   })
   if (response.ok) return response
   throw await explain(response, url)
@@ -192,18 +194,43 @@ export async function checkNamespace(id: string, url: string): Promise<void> {
   if (['', 'public'].includes(id)) return
   const ids = (await fetchVisibleNamespaces(url)).map((namespace) => namespace.id)
   if (ids.includes(id)) return
-  throw new CairnError('not_found', `there is no namespace ${id}${didYouMean(id, ids)}`)
+  throw new CairnError('not_found', `unknown namespace ${id}${didYouMean(id, ids)}`)
 }
 
-/** Converts an error response to a `CairnError`, adding advice about API keys to a denial. */
+/**
+ * Converts an error response to a `CairnError`. The server words a denial as Nacos does, such as
+ * `unknown user!`, so that text is replaced with the cause and the next step.
+ */
 export async function errorWithAdvice(response: Response, url: string | URL): Promise<CairnError> {
   const error = await errorFromResponse(response)
-  const { username, password } = new URL(url)
-  // The server's own key grants every permission, so no advice applies.
-  if (error.code !== 'permission_denied' || username !== '') return error
-  const advice = password === '' ? NO_KEY : ADVICE[error.message]
-  if (advice === undefined) return error
-  return new CairnError(error.code, `${error.message} ${advice}`)
+  if (error.code !== 'permission_denied') return error
+  return new CairnError(error.code, await explainDenial(error.message, new URL(url)))
+}
+
+async function explainDenial(message: string, url: URL): Promise<string> {
+  const denial = NACOS_DENIAL.exec(message)?.[0]
+  const hasKey = url.password !== ''
+  if (denial === undefined) return hasKey ? message : `${message}. ${NO_KEY}`
+  if (!hasKey) return `authentication required. ${NO_KEY}`
+  // Only the key that the local server wrote to its data directory comes with a user name.
+  if (url.username !== '') return STALE_OPERATOR_KEY
+  if (denial === 'token expired!') return `the API key in CAIRN_KEY has expired. ${NEW_KEY}`
+  if (denial !== 'authorization failed!') return `the API key in CAIRN_KEY is invalid. ${NEW_KEY}`
+  const name = await fetchAccountName(url)
+  const account = name === '' ? 'the account of CAIRN_KEY' : `account ${name}`
+  const advice = `An administrator can grant a role: cairn role grant ${name || 'USER'} ROLE`
+  return `permission denied for ${account}. ${advice}`
+}
+
+/** Returns the name of the account that the URL's key belongs to, or '' if it is unavailable. */
+async function fetchAccountName(url: URL): Promise<string> {
+  try {
+    const signal = AbortSignal.timeout(ACCOUNT_LOOKUP_MS)
+    const response = await fetchWithKey(new URL('/cairn/v1/me', url), { signal })
+    return asString(asObject(await response.json())['name'])
+  } catch {
+    return ''
+  }
 }
 
 /** Converts an error response to a `CairnError` with the server's message. */
@@ -211,19 +238,13 @@ export async function errorFromResponse(response: Response): Promise<CairnError>
   return toError(response.status, await response.text())
 }
 
-const NO_KEY = 'Run this as root on the server, or set CAIRN_KEY (see cairn help user).'
-
-/**
- * Maps the server's authentication error messages, such as `token expired!`, to advice for a user
- * who has set an API key in `CAIRN_KEY`.
- */
-const ADVICE: Readonly<Record<string, string>> = {
-  'token invalid!':
-    'CAIRN_KEY is no key of this server. An administrator makes one: cairn user key',
-  'token expired!': 'The key in CAIRN_KEY has ended. An administrator makes one: cairn user key',
-  'authorization failed!':
-    'The account of CAIRN_KEY has no right to this. An administrator gives one: cairn role grant',
-}
+const NACOS_DENIAL = /(?:unknown user|token invalid|token expired|authorization failed)!/
+const ACCOUNT_LOOKUP_MS = 2_000
+const NO_KEY = 'Use sudo on the server, or set CAIRN_KEY (see cairn help user).'
+const NEW_KEY = 'An administrator can create a new one: cairn user key USER'
+const STALE_OPERATOR_KEY =
+  'the server rejected the operator key from the data directory. ' +
+  'Check that server.data_dir matches the running server, or set CAIRN_KEY.'
 
 /**
  * Returns the OS user name to record as the author of a change, or '' if the user ID has no name,
@@ -249,7 +270,7 @@ function toError(status: number, text: string): CairnError {
   const body = asObject(parseJson(text))
   const message = asString(body['data']) || asString(body['message']) || text.slice(0, 200)
   const code = CODE_BY_NACOS_CODE[Number(body['code'])] ?? CODE_BY_STATUS[status] ?? 'internal'
-  return new CairnError(code, message === '' ? `the server answered ${status}` : message)
+  return new CairnError(code, message === '' ? `the server returned HTTP ${status}` : message)
 }
 
 /**
@@ -299,6 +320,6 @@ export async function callCairnApi(
   const response = await requestOrThrow(target, hasBody ? { method, body } : { method })
   const json = parseJson(await response.text())
   if (json !== undefined) return json
-  const reason = 'the answer is not JSON. Is it the address of a proxy or of another program?'
-  throw new CairnError('unavailable', `no Cairn answers at ${target.origin}: ${reason}`)
+  const reason = 'the response is not JSON. Check that the URL points to Cairn and not to a proxy'
+  throw new CairnError('unavailable', `unexpected response from ${target.origin}: ${reason}`)
 }

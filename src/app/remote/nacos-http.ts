@@ -161,7 +161,7 @@ export class NacosHttpSession implements NacosHttpReader {
       this.#explain,
     )
     return response.text().catch((error: unknown) => {
-      const message = `${new URL(url).origin} stopped in the middle of a response`
+      const message = `${new URL(url).origin} closed the connection during a response`
       throw new CairnError('unavailable', `${message}: ${errorMessage(error)}`, { cause: error })
     })
   }
@@ -450,7 +450,7 @@ function parse(text: string): unknown {
     return JSON.parse(text)
   } catch {
     const start = JSON.stringify(text.slice(0, 80))
-    throw new CairnError('internal', `this is not an answer of Nacos: ${start}`)
+    throw new CairnError('internal', `the response is not from a Nacos API: ${start}`)
   }
 }
 

@@ -28,7 +28,7 @@ import type { RemoteServiceName } from './nacos-forms.ts'
 import { openNacos, type NacosReadApi } from './nacos-http.ts'
 import { NacosConfigSource } from './nacos-config-source.ts'
 
-const NAMESPACES_ADVICE = 'set namespaces = ["public", "ID", ...] in the section of the bridge'
+const NAMESPACES_ADVICE = 'set namespaces = ["public", "ID", ...] in [bridge.NAME]'
 
 /**
  * The remote registry of a bridge, which is a Nacos or another Cairn. Services are listed over HTTP
@@ -45,7 +45,10 @@ export class NacosRegistry implements RemoteRegistry {
   async namespaces(): Promise<readonly NamespaceId[]> {
     const items = await this.#request((nacos) => nacos.namespaces())
     if (items === undefined) {
-      throw new CairnError('not_found', `it does not list its namespaces: ${NAMESPACES_ADVICE}`)
+      throw new CairnError(
+        'not_found',
+        `the remote registry does not list its namespaces: ${NAMESPACES_ADVICE}`,
+      )
     }
     // Skip namespace IDs that are invalid in Cairn, since Nacos allows longer ones.
     return items.flatMap(({ namespace = '' }) => {

@@ -108,7 +108,7 @@ real(`changed and revoked keys are rejected before login ${NOTICE}`, async () =>
   const file = sshd.path('known_hosts')
   for (const more of [[], ['StrictHostKeyChecking no']]) {
     await expect(runEcho(sshd, more, failOnPrompt)).rejects.toThrow(
-      `${address} has another key than before (${file}:2): somebody may listen in. If the machine is new: ssh-keygen -R '${address}' -f ${file}`,
+      `the host key of ${address} has changed (${file}:2), possibly due to an attack. If the host was reinstalled, run: ssh-keygen -R '${address}' -f ${file}`,
     )
   }
   sshd.setKnownHosts(sshd.lineOf('ed25519'), `@revoked ${sshd.lineOf('ed25519', '*')}`)
@@ -126,12 +126,12 @@ real(`a key with a passphrase, and a key that the server rejects ${NOTICE}`, asy
     return Promise.resolve(answers.shift())
   }
   expect(await runEcho(sshd, [], answerPrompt as typeof noSecret)).toBe('hello\n')
-  const question = `Passphrase of ${sshd.path('id')} (empty: do not use it)`
-  expect(prompts).toEqual([question, `That is wrong. ${question}`])
+  const question = `Passphrase for ${sshd.path('id')} (leave empty to skip this key)`
+  expect(prompts).toEqual([question, `Incorrect, try again. ${question}`])
   sshd.makeKey('stranger', 'ed25519')
   const unauthorized = [`IdentityFile ${sshd.path('stranger')}`]
   await expect(runEcho(sshd, unauthorized)).rejects.toThrow(
-    /^127\.0\.0\.1 refuses the login of \S+: \S+stranger, \S+id \(it needs a passphrase\)$/,
+    /authentication failed for \S+ on [\d.]+: tried \S+stranger, \S+id \(passphrase required\)$/,
   )
 })
 
@@ -146,7 +146,7 @@ real(`uses a key from ssh-agent ${NOTICE}`, async () => {
   try {
     const use = [`IdentityAgent ${socket}`]
     renameSync(sshd.path('id'), sshd.path('moved'))
-    await expect(runEcho(sshd, use)).rejects.toThrow('there is no key to try')
+    await expect(runEcho(sshd, use)).rejects.toThrow('no SSH key found')
     const env = { ...process.env, SSH_AUTH_SOCK: socket }
     for (let i = 0; i < 6; i++) sshd.makeKey(`other${i}`, 'ed25519')
     for (const name of ['other0', 'other1', 'other2', 'other3', 'other4', 'other5', 'moved']) {
@@ -157,7 +157,7 @@ real(`uses a key from ssh-agent ${NOTICE}`, async () => {
     expect(await runEcho(sshd, [...use, 'IdentitiesOnly yes'])).toBe('hello\n')
     renameSync(sshd.path('id.pub'), sshd.path('moved.pub'))
     const only = [...use, 'IdentitiesOnly yes']
-    await expect(runEcho(sshd, only)).rejects.toThrow('there is no key to try')
+    await expect(runEcho(sshd, only)).rejects.toThrow('no SSH key found')
   } finally {
     process.kill(Number(pid))
   }
@@ -173,12 +173,14 @@ real(`connects through two jump hosts with different keys ${NOTICE}`, async () =
   for (const hop of [first, second]) hop.trust(sshd)
   const more = [...hosts, 'Host there', 'ProxyJump hop0,hop1']
   sshd.setKnownHosts(sshd.lineOf('ed25519'), first.lineOf('ed25519'))
-  await expect(runEcho(sshd, more)).rejects.toThrow(`[127.0.0.1]:${second.port} is not known here`)
+  await expect(runEcho(sshd, more)).rejects.toThrow(
+    `[127.0.0.1]:${second.port} is not in known_hosts`,
+  )
   sshd.setKnownHosts(...[sshd, first, second].map((host) => host.lineOf('ed25519')))
   expect(await runEcho(sshd, more)).toBe('hello\n')
   // The first hop may be configured in the settings of the second.
   const own = [...hosts, 'ProxyJump hop0', 'Host there', 'ProxyJump hop1']
   expect(await runEcho(sshd, own)).toBe('hello\n')
   const circle = [...hosts, 'ProxyJump there', 'Host there', 'ProxyJump hop1']
-  await expect(runEcho(sshd, circle)).rejects.toThrow('its jump hosts go round in a circle')
+  await expect(runEcho(sshd, circle)).rejects.toThrow('the ProxyJump hosts form a loop')
 })

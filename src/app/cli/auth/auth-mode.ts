@@ -23,8 +23,8 @@ export interface AccessCommandContext extends ClientCommandContext {
 const ACTIVE_WINDOW_MS = 600_000
 
 /**
- * Runs `cairn auth status`, which prints the authentication mode and the recent anonymous and denied
- * clients.
+ * Runs `cairn auth status`, which prints the authentication mode and the recent anonymous and
+ * denied clients.
  */
 export async function showAccess(
   { output }: AccessArgs,
@@ -35,15 +35,16 @@ export async function showAccess(
   if (output === 'table') write(`${describeAuthMode(access, url)}\n`)
   const anonymous = asObjects(access.onlyByAnonymous)
   writeStderr(unreachableWarning(access))
-  if (anonymous.length > 0)
-    writeStderr('\nLet in without a right of their own, the latest first:\n')
-  write(formatRows(anonymous.map(accessRow), output))
+  if (anonymous.length > 0) writeStderr('\nClients that rely on anonymous access, newest first:\n')
+  write(formatRows(anonymous.map(accessRow), output, HEADINGS))
   const denied = output === 'table' ? recentRecords(access, 'refused') : []
   if (denied.length > 0) {
-    const rows = formatRows(denied.map(deniedRow), output)
-    write(`\nRefused in the last 10 minutes, the latest first:\n${rows}`)
+    const rows = formatRows(denied.map(deniedRow), output, HEADINGS)
+    write(`\nRequests denied in the last 10 minutes, newest first:\n${rows}`)
   }
 }
+
+const HEADINGS = { program: 'client', does: 'operation', last: 'last seen', why: 'reason' }
 
 const WHY: Readonly<Record<string, string>> = DENIAL_REASONS
 
@@ -52,34 +53,37 @@ function unreachableWarning({ silentMembers }: RawAccess): string {
   const unreachable = asStrings(silentMembers).join(', ')
   return unreachable === ''
     ? ''
-    : `No answer from ${unreachable}: clients there may be missing in the list.\n`
+    : `Unreachable members: ${unreachable}. Their clients may be missing from the list.\n`
 }
 
 function describeAuthMode(access: RawAccess, url: string): string {
   const { open, locked, closedNamespaces, anonymousRoles, gaps } = access
   if (open === true) {
     const server = isLocalServerUrl(url) ? '' : ` --server ${new URL(url).origin}`
-    return `Open: everybody may do everything. To ask for a login: cairn auth enable${server}`
+    const advice = `To enable it: cairn auth enable${server}`
+    return `Authentication is disabled: all clients have full access. ${advice}`
   }
   const roles = asStrings(anonymousRoles).filter((role) => role !== 'metrics')
-  const rolesNote = roles.length === 0 ? '' : `; without one everybody is ${roles.join(', ')}`
+  const rolesNote =
+    roles.length === 0 ? '' : `; anonymous clients have the roles ${roles.join(', ')}`
   const lockedHint =
-    locked === true ? '\nNo account can log in yet: cairn user add NAME --admin' : ''
-  if (!Array.isArray(closedNamespaces)) return `Closed: a login is needed${rolesNote}.${lockedHint}`
+    locked === true ? '\nNo account exists yet. Create one: cairn user add NAME --admin' : ''
+  if (!Array.isArray(closedNamespaces)) return `Authentication is enabled${rolesNote}.${lockedHint}`
   const closed = asStrings(closedNamespaces).join(' ')
   const notes = `${asObjects(gaps).map(describeGap).join('')}${lockedHint}`
   if (closed === '') return `${SERVER_ONLY_MESSAGE}${notes}`
-  return `Closed in ${closed} and for changes of the server, open in all other namespaces.${notes}`
+  const scope = `in ${closed} and for server administration`
+  return `Authentication is enabled ${scope}, and disabled in all other namespaces.${notes}`
 }
 
 const SERVER_ONLY_MESSAGE =
-  'Closed for changes of the server, open in all namespaces. To open it, too: cairn auth disable'
+  'Authentication is enabled only for server administration. To disable it: cairn auth disable'
 
 function describeGap({ role, namespaces }: Unvalidated<AccessResponse['gaps'][number]>): string {
   const where = asStrings(namespaces).join(' ')
   const name = asString(role)
   const fix = `cairn role revoke anonymous ${name}`
-  return `\nBut the role ${name} still lets everybody into ${where}: ${fix}`
+  return `\nThe role ${name} still allows anonymous access to ${where}. To remove it: ${fix}`
 }
 
 /**
@@ -100,7 +104,7 @@ export async function closeAccess(
     throw error
   })
   if (access === undefined) {
-    write('Closed: a login is needed when the server runs again.\n')
+    write('Authentication will be enabled when the server starts.\n')
     return 0
   }
   const isForced = flags.get('yes') === 'true'
@@ -108,20 +112,20 @@ export async function closeAccess(
   const lockedOut = isForced ? [] : activeAnonymousClients(access, namespaceId)
   if (lockedOut.length > 0) {
     const registering = lockedOut.filter(({ does }) => does === 'writes').length
-    write(formatRows(lockedOut.map(accessRow), output))
+    write(formatRows(lockedOut.map(accessRow), output, HEADINGS))
     if (output === 'table') {
       write(`
-Nothing was changed: these are connected, or were here in the last 10 minutes, without a right of
-their own.
-${registering} of them write; instances that they keep alive by heartbeats would leave DNS.
-Give them a user and a password first (cairn help user), and wait until they have logged in for 10
-minutes; or add --yes.
+Nothing was changed: these clients relied on anonymous access in the last 10 minutes and would be
+locked out. Clients that write: ${registering}. Their ephemeral instances would be removed from DNS.
+Configure credentials for each client (see cairn help user) and wait 10 minutes, or add --yes.
 ${missing}`)
     }
     return 1
   }
   if (missing !== '') {
-    write(`${missing}Nothing was changed: try again when it answers, or add --yes.\n`)
+    write(
+      `${missing}Nothing was changed: try again when all members are reachable, or add --yes.\n`,
+    )
     return 1
   }
   await checkNamespace(namespaceId, url)
@@ -142,13 +146,13 @@ ${missing}`)
 }
 
 function lockedOutMessage(namespaceId: string): string {
-  const where = namespaceId === '' ? '' : ` in ${namespaceId} and for changes of the server`
-  const advice = 'by this command, too. Set CAIRN_KEY (see cairn help user).'
-  return `Closed${where}: a login is needed, ${advice}`
+  const where = namespaceId === '' ? '' : ` in ${namespaceId} and for server administration`
+  const advice = 'Further commands need an API key in CAIRN_KEY (see cairn help user).'
+  return `Authentication is enabled${where}. ${advice}`
 }
 
 const NO_ADMINISTRATOR = `
-No account can log in yet. As root on the server, without CAIRN_SERVER and --server:
+No administrator exists yet. Run this as root on the server, without CAIRN_SERVER or --server:
 cairn user add NAME --admin
 `.trimStart()
 
@@ -163,7 +167,8 @@ async function describeAdministrators(url: string): Promise<string> {
   })
   if (admins.length === 0) return ''
   const names = admins.map(({ name }) => asString(name)).join(', ')
-  return `Administrators: ${names}. Until now everybody could add some: cairn user list\n`
+  const advice = 'Until now anyone could create accounts, so review them: cairn user list'
+  return `Administrators: ${names}. ${advice}\n`
 }
 
 export async function openAccess(

@@ -13,6 +13,7 @@ import { errorMessage } from '../../../kernel/errors.ts'
 import { checkNamespace, getCairnApi, callCairnApi, type Form } from '../../remote/api-client.ts'
 import { formatJson, formatRows, type OutputRow } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
+import { didYouMean } from '../../settings/suggest.ts'
 import { randomPassword, readOldPassword, readPassword } from './password.ts'
 import { closeAccess, openAccess, showAccess, type AccessCommandContext } from './auth-mode.ts'
 import { warnIfNotReplicated } from './replication.ts'
@@ -99,8 +100,7 @@ async function emptyRoleWarnings(url: string, names: readonly string[]): Promise
   const roles = asObjects<RoleJson>(await getCairnApi(url, 'roles'))
   const warnings = toCheck.map(async (name) => {
     const permissions = asObjects(roles.find(({ role }) => role === name)?.rights)
-    const hint = `cairn role allow ${name} 'NAMESPACE:*:*' r`
-    if (permissions.length === 0) return `warning: the role ${name} has no rights yet: ${hint}\n`
+    if (permissions.length === 0) return emptyRoleWarning(name, roles)
     const [, namespace = ''] = /^(?:client|reader|writer)@(.*)$/.exec(name) ?? []
     return checkNamespace(namespace, url).then(
       () => '',
@@ -108,6 +108,20 @@ async function emptyRoleWarnings(url: string, names: readonly string[]): Promise
     )
   })
   return (await Promise.all(warnings)).join('')
+}
+
+function emptyRoleWarning(name: string, roles: readonly Unvalidated<RoleJson>[]): string {
+  const [, namespace] = name.split('@')
+  const builtIn =
+    namespace === undefined
+      ? ['admin', 'metrics']
+      : ['client', 'reader', 'writer'].map((kind) => `${kind}@${namespace}`)
+  const defined = roles
+    .filter(({ rights }) => asObjects(rights).length > 0)
+    .map(({ role }) => asString(role))
+  const suggestion = didYouMean(name, [...new Set([...builtIn, ...defined])])
+  const advice = suggestion || `. To add one: cairn role allow ${name} 'NAMESPACE:*:*' r`
+  return `warning: the role ${name} has no permissions${advice}\n`
 }
 
 async function setPassword(args: AccessArgs, { url, write }: ClientCommandContext): Promise<void> {
@@ -167,10 +181,11 @@ async function showUsers(
 ): Promise<void> {
   const users = asObjects<User>(await getCairnApi(url, 'users', { username }))
   if (output === 'json') return write(formatJson(username === '' ? users : users[0]))
-  if (users.length === 0) writeStderr('there are no accounts yet: cairn user add NAME\n')
+  if (users.length === 0) writeStderr('no accounts exist. Create one: cairn user add NAME\n')
   write(formatRows(users.map(userRow), output))
   const keys = username === '' ? [] : asObjects(users[0]?.keys).map(keyRow)
-  if (keys.length > 0 && output === 'table') write(`\n${formatRows(keys, output)}`)
+  if (keys.length > 0 && output === 'table')
+    write(`\n${formatRows(keys, output, { key: 'key id', ends: 'expires' })}`)
 }
 
 function userRow({ name, roles, password, keys }: Unvalidated<User>): OutputRow {
@@ -189,8 +204,8 @@ function keyRow({ id, ends, note }: Unvalidated<User['keys'][number]>): OutputRo
 async function revokeAllTokens(_: AccessArgs, { url, write }: ClientCommandContext): Promise<void> {
   await callCairnApi(url, 'POST', 'access/renew-keys')
   write(
-    'All logins have ended. People sign in again. Applications do it by themselves: most within\n' +
-      'a minute, older Java clients within an hour.\n',
+    'All login tokens are revoked. Console users must sign in again. Applications log in again\n' +
+      'automatically: most within a minute, older Java clients within an hour.\n',
   )
 }
 
@@ -202,8 +217,9 @@ async function showChanges(
   const response = asObject<AuditResponse>(await getCairnApi(url, 'access/changes', query))
   const changes = asObjects(response.changes)
   if (output === 'json') write(formatJson(changes))
-  else write(formatRows(changes.map(changeRow), output))
-  if (changes.length === 0) writeStderr('nobody has changed anything yet\n')
+  else
+    write(formatRows(changes.map(changeRow), output, { at: 'time', what: 'action', of: 'subject' }))
+  if (changes.length === 0) writeStderr('the audit log is empty\n')
 }
 
 function changeRow({
@@ -233,13 +249,13 @@ async function listRoles(
     const permissions = asObjects(rights).map(formatPermission).join(', ')
     return { role: asString(role), users: asStrings(users).join(' '), rights: permissions }
   })
-  write(formatRows(rows, output))
+  write(formatRows(rows, output, { rights: 'permissions' }))
 }
 
 function formatPermission({ resource, action, except }: Unvalidated<PermissionJson>): string {
   const all = `${asString(resource)} ${asString(action)}`
   const closed = asStrings(except).join(' ')
-  return closed === '' ? all : `${all} but not in ${closed}`
+  return closed === '' ? all : `${all} except in ${closed}`
 }
 
 function userAndRole([username = '', role = '']: readonly string[]): Form {

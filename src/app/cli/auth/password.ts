@@ -18,16 +18,16 @@ export async function readPassword(prompt: string): Promise<string> {
     for await (const line of lines) return line
     return ''
   }
-  const first = await promptHidden(`${prompt} (empty: one is made): `)
-  if (first !== '' && (await promptHidden('Once more: ')) !== first) {
-    throw invalid('the two passwords differ')
+  const first = await promptHidden(`${prompt} (leave empty to generate one): `)
+  if (first !== '' && (await promptHidden('Repeat the password: ')) !== first) {
+    throw invalid('the passwords do not match')
   }
   return first
 }
 
 export async function readOldPassword(name: string): Promise<string> {
-  if (process.stdin.isTTY) return promptHidden(`Old password of ${name}: `)
-  const rule = 'only an administrator sets a password without the old one'
+  if (process.stdin.isTTY) return promptHidden(`Current password for ${name}: `)
+  const rule = 'only an administrator can set a password without entering the current one'
   throw new CairnError('permission_denied', `${rule}. Use a terminal or the web console`)
 }
 

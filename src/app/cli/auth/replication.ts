@@ -29,7 +29,7 @@ export async function warnIfNotReplicated({
     }
     if (pending.length === 0) return
     writeStderr(
-      'A member grants the old access until it has the change. See cairn cluster status.\n',
+      'A member allows revoked access until it applies the change. See cairn cluster status.\n',
     )
   } catch (error) {
     // For example, the caller has just revoked its own access.
@@ -58,8 +58,10 @@ async function findPendingMembers(url: string): Promise<readonly Unvalidated<Mem
 }
 
 function explain({ revision, startedAt }: Unvalidated<MemberJson>): string {
-  if (typeof revision === 'number') return 'its copy of the data is behind'
-  return asString(startedAt) === '' ? 'it does not respond' : 'its version does not report this'
+  if (typeof revision === 'number') return 'its replica is lagging'
+  return asString(startedAt) === ''
+    ? 'it is unreachable'
+    : 'its version does not report replication progress'
 }
 
 async function isStandalone(url: string): Promise<boolean> {

@@ -23,10 +23,10 @@ interface Target extends RemoteNacosOptions {
   readonly configs: 'no' | 'follow'
 }
 
-const GRPC_ADVICE = 'open the port for gRPC, 1000 above that for HTTP'
-const HTTP_ADVICE = 'is it the address of a Nacos, and is the port open to this machine?'
+const GRPC_ADVICE = 'make sure that the gRPC port (the HTTP port plus 1000) is reachable'
+const HTTP_ADVICE = 'check that this is a Nacos server and that this host can reach its port'
 const CA_ADVICE =
-  'set ca = "FILE" in the section of the bridge: the certificate of the authority that signed it'
+  'set ca = "FILE" in [bridge.NAME] to the CA certificate that signed the server certificate'
 
 /**
  * Runs `cairn bridge check`, which tests that a bridge could connect to a remote Nacos, list its
@@ -37,7 +37,7 @@ export async function checkBridge(args: CheckArgs, context: CommandContext): Pro
   const targets =
     url === undefined ? configuredTargets(context.local) : [targetForUrl({ ...args, url }, context)]
   if (targets.length === 0) {
-    throw invalid('the settings have no section [bridge.NAME]: name a URL, as http://HOST:8848')
+    throw invalid('no [bridge.NAME] is configured; pass a URL such as http://HOST:8848')
   }
   // The Nacos client does not keep the process alive by itself.
   const release = NODE_RUNTIME.hold()
@@ -47,7 +47,7 @@ export async function checkBridge(args: CheckArgs, context: CommandContext): Pro
       for (const url of splitServers(target.url))
         rows.push(...(await checkServer({ ...target, url })))
     }
-    context.write(formatRows(rows.map(rowOf), 'table'))
+    context.write(formatRows(rows.map(rowOf), 'table', { what: 'check', found: 'result' }))
     return rows.every(({ advice }) => advice === undefined) ? 0 : 1
   } finally {
     release()

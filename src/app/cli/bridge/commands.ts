@@ -22,9 +22,8 @@ async function showStatus(
 ): Promise<number> {
   const bridges = asObjects(await getCairnApi(url, 'bridges'))
   if (output === 'table') {
-    if (bridges.length === 0)
-      writeStderr('the settings of the server have no section [bridge.NAME]\n')
-    write(formatRows(bridges.map(statusRow), output))
+    if (bridges.length === 0) writeStderr('no [bridge.NAME] is configured on the server\n')
+    write(formatRows(bridges.map(statusRow), output, { given: 'exported' }))
     for (const line of bridges.flatMap(problemsOf)) write(`${line}\n`)
     if (bridges.length > 0) write(await describeSubscribers(url))
   } else write(formatRows(bridges.map(rawRow), output))
@@ -46,13 +45,13 @@ async function describeSubscribers(url: string): Promise<string> {
     .map(({ name, fault, count, subscribers }) => {
       const error = asString(fault)
       if (error !== '')
-        return `\n${asString(name)}: it is not known who subscribes there: ${error}\n`
-      if (count === 0) return `\n${asString(name)}: nobody subscribes there any more\n`
+        return `\n${asString(name)}: cannot list the subscribers of the remote registry: ${error}\n`
+      if (count === 0) return `\n${asString(name)}: the remote registry has no subscribers left\n`
       const shown = asObjects(subscribers).slice(0, SUBSCRIBERS_SHOWN_MAX)
       const more = Number(count) - shown.length
-      const rest = more > 0 ? `${more} more programs\n` : ''
+      const rest = more > 0 ? `${more} more clients\n` : ''
       const table = formatRows(shown.map(subscriberRow), 'table')
-      return `\n${asString(name)}: these still ask it\n${table}${rest}`
+      return `\n${asString(name)}: remaining subscribers of the remote registry\n${table}${rest}`
     })
     .join('')
 }
@@ -66,7 +65,7 @@ function subscriberRow({
   const names = asStrings(services).slice(0, 5).map(shortName)
   const more = Number(count) - names.length
   const all = [...names, ...(more > 0 ? [`${more} more`] : [])].join(', ')
-  return { program: asString(address), client: asString(agent), 'subscribes to': all }
+  return { address: asString(address), client: asString(agent), 'subscribes to': all }
 }
 
 function shortName(grouped: string): string {
@@ -87,11 +86,11 @@ function statusRow(bridge: Unvalidated<BridgeJson>): OutputRow {
 
 function stateOf(bridge: Unvalidated<BridgeJson>): string {
   const holder = asString(bridge.holder)
-  if (holder !== '') return `held by ${holder}`
+  if (holder !== '') return `runs on ${holder}`
   const connections = asObjects<BridgeJson['connections'][number]>(bridge.connections)
   const isDisconnected = connections.every(({ isOpen }) => isOpen !== true)
   if (asString(bridge.cutSince) !== '' && isDisconnected)
-    return `cut since ${asString(bridge.cutSince)}`
+    return `disconnected since ${asString(bridge.cutSince)}`
   return problemsOf(bridge).length === 0 ? 'connected' : 'incomplete'
 }
 
@@ -102,7 +101,7 @@ function problemsOf(bridge: Unvalidated<BridgeJson>): readonly string[] {
     ({ isOpen }) => isOpen !== true,
   )
   const disconnected = closed.map(({ namespace, reason }) => {
-    return `${asString(namespace)}: ${asString(reason) || 'it has not answered yet'}`
+    return `${asString(namespace)}: ${asString(reason) || 'no response yet'}`
   })
   const names = asString(namesFault)
   const missing = asObjects<BridgeJson['faults'][number]>(faults).map(
@@ -112,11 +111,11 @@ function problemsOf(bridge: Unvalidated<BridgeJson>): readonly string[] {
   )
   const more = Number(leftOut)
   return [
-    ...(names === '' ? [] : [`names of services: ${names}`]),
+    ...(names === '' ? [] : [`cannot list services: ${names}`]),
     ...disconnected,
     ...missing,
     ...asStrings(configFaults).map((fault) => `configs of ${fault}`),
-    ...(more > 0 ? [`${more} more services than services_max`] : []),
+    ...(more > 0 ? [`${more} services were not imported because services_max is reached`] : []),
   ].map((line) => `${name}: ${line}`)
 }
 

@@ -19,16 +19,16 @@ export const BRIDGE_FLAGS: Flags = {
 }
 
 export const BRIDGE_HELP: CommandHelp = {
-  usage: 'bridge VERB ...',
-  summary: 'find the services of a running Nacos here, too: status, check',
-  details: `  status        show for each bridge whether it is connected, what is found here, and
-                which programs still ask the other side
+  usage: 'bridge SUBCOMMAND ...',
+  summary: 'inspect bridges to running Nacos servers: status, check',
+  details: `  status        show each bridge's connection state, its imported and exported totals,
+                and the clients that still subscribe to the remote registry
                   -o table|json|yaml
-  check [URL]   try whether a bridge to this Nacos would work, and change nothing there;
-                without a URL the bridges in the settings of this machine
-                  --username NAME    the password comes from NACOS_PASSWORD or --password
+  check [URL]   test the connection to a Nacos server, without changing any data.
+                Without URL, test the bridges in this host's settings file
+                  --username NAME    Nacos user; set NACOS_PASSWORD or --password too
 
-  A bridge is a section [bridge.NAME] in the settings, with url = "http://HOST:8848".
+  To configure a bridge, add a section [bridge.NAME] with url = "http://HOST:8848".
 `,
 }
 
@@ -58,6 +58,6 @@ export function parseBridgeCommand(
   // The environment variable is offered because other users of the host can read command-line
   // flags.
   const password = flags.get('password') ?? env['NACOS_PASSWORD'] ?? ''
-  if (hasInvalidUtf8(password)) return 'NACOS_PASSWORD is not UTF-8 text'
+  if (hasInvalidUtf8(password)) return 'NACOS_PASSWORD is not valid UTF-8'
   return { verb, url: positionals[0], username: flags.get('username') ?? '', password }
 }

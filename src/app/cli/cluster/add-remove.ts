@@ -25,7 +25,7 @@ export async function addMember(
   if (existing !== undefined) {
     throw new CairnError(
       'already_exists',
-      `${existing.text} is a member: \`cairn cluster remove\` it`,
+      `${existing.text} is already a member; remove it first with \`cairn cluster remove\``,
     )
   }
   using client = new EtcdClient(access)

@@ -37,7 +37,7 @@ export function readAuthority(settingsFile: string): ClusterAuthority {
   const [key, cert, members] = (['ca.key', 'ca.crt', 'members.json'] as const).map((name) => {
     const path = pathOf(settingsFile, name)
     if (existsSync(path)) return readFileSync(path, 'utf8')
-    const message = `${path} does not exist: run this where \`cairn cluster init\` was run`
+    const message = `${path} does not exist: run this on the host that ran \`cairn cluster init\``
     throw new CairnError('not_found', message)
   })
   return {

@@ -100,19 +100,20 @@ async function rescue(
 ): Promise<number> {
   const access = accessOf(settings)
   const self = settings.cluster.members.find(({ name }) => name === settings.server.name)
-  if (self === undefined) throw new CairnError('not_found', 'this server is not a member')
+  if (self === undefined)
+    throw new CairnError('not_found', 'this server is not listed in cluster.members')
   const { etcd } = memberPaths(home.dataDir)
   if (!discard) {
     const { index, lastChange, others } = await readSurvivingState(self.name, access, etcd)
     // An etcd that has never contacted its peers does not list them.
-    print(`There is no majority${others.length === 0 ? '' : ` without ${others.join(', ')}`}.`)
-    print(`This member has all changes until ${lastChange.toISOString()}, entry ${index}.`)
-    print('Later changes, which only the other members have, are lost for good.')
+    print(`There is no quorum${others.length === 0 ? '' : ` without ${others.join(', ')}`}.`)
+    print(`This member has all changes up to ${lastChange.toISOString()} (Raft index ${index}).`)
+    print('Later changes that only other members have will be lost permanently.')
     print(
-      'If another remaining member has a higher index in `cairn cluster status`, run this there.',
+      'If `cairn cluster status` shows a surviving member with a higher index, rescue that one.',
     )
-    print('To go on with this one alone: systemctl stop cairn-etcd')
-    print('                              cairn cluster rescue --discard')
+    print('To continue with only this member: systemctl stop cairn-etcd')
+    print('                                   cairn cluster rescue --discard')
     return 0
   }
   await requireNoQuorum(access)
@@ -121,7 +122,7 @@ async function rescue(
   const file = await reinitCluster(self, home.file, new Date())
   applyMemberFile(file, home, print)
   print('Then add members again: cairn cluster add NAME=ADDRESS')
-  print('Machines that were members before must join with --discard.')
+  print('Former members must join with --discard.')
   return 0
 }
 
@@ -141,9 +142,9 @@ function distributeFiles(files: readonly MemberFile[], home: LocalInstall, print
   if (own !== undefined) applyMemberFile(own, home, print)
   for (const file of files) {
     if (file !== own)
-      print(`for ${file.name}: ${saveMemberFile(file)}, which holds its private key`)
+      print(`Member file for ${file.name}: ${saveMemberFile(file)} (contains a private key)`)
   }
-  print('Copy each file to its machine, and there: cairn cluster join FILE')
+  print('Copy each file to its host and run there: cairn cluster join FILE')
 }
 
 async function joinCluster(
@@ -167,7 +168,8 @@ async function joinCluster(
 
 function homeOf({ settings, rows, file }: LocalSettings): LocalInstall {
   if (file === undefined) {
-    const message = 'there is no /etc/cairn/cairn.toml: install Cairn first, or use --config FILE'
+    const message =
+      '/etc/cairn/cairn.toml does not exist: install Cairn first, or use --config FILE'
     throw new CairnError('not_found', message)
   }
   const { dataDir, listen } = settings.server
@@ -188,8 +190,8 @@ function hasEtcd(): boolean {
 }
 
 function reportMissingEtcd(print: PrintLine): number {
-  print('cairn: there is no etcd on this machine: apt install etcd-server')
-  print('Debian then also starts an etcd that you do not need: systemctl disable --now etcd')
+  print('cairn: etcd is not installed. To install it: apt install etcd-server')
+  print('Then disable the default etcd service that Debian starts: systemctl disable --now etcd')
   return EXIT_UNAVAILABLE
 }
 
@@ -201,11 +203,11 @@ function applyMemberFile(file: MemberFile, home: LocalInstall, print: PrintLine)
   const isSameCluster = installedCa(home) === file.ca
   const hadEtcd = existsSync(etcdFile(home))
   const changes = becomeMember(file, home)
-  if (changes.length === 0) print(`This machine is ${file.name}.`)
-  else print(`This machine is ${file.name}. ${home.file} has:`)
+  if (changes.length === 0) print(`This host is member ${file.name}.`)
+  else print(`This host is member ${file.name}. Changed in ${home.file}:`)
   for (const change of changes) print(`  ${change}`)
   // A standalone server has no peer port open yet, so it needs a restart instead of a reload.
-  if (isSameCluster && home.memberCount > 1) print('To apply it: systemctl reload cairn')
+  if (isSameCluster && home.memberCount > 1) print('To apply the change: systemctl reload cairn')
   else printStartHint(file, home, hadEtcd && !isSameCluster, print)
 }
 

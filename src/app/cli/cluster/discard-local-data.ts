@@ -26,9 +26,9 @@ export async function discardLocalData(
   if (!discard && (entries > 0 || isMember)) {
     rmSync(backupPath, { force: true })
     const reason = isMember
-      ? 'it belongs to another cluster'
-      : `it has ${entries} entries of its own`
-    const message = `${reason}; --discard replaces its data, and makes a backup first`
+      ? 'this host belongs to another cluster'
+      : `this host already has data (${entries} entries)`
+    const message = `${reason}; add --discard to back up and replace its data`
     throw new CairnError('conflict', message)
   }
   // Otherwise the next start would migrate this database into the cluster.
@@ -37,7 +37,7 @@ export async function discardLocalData(
     join(dataDir, `${DURABLE_DB_FILE}.replaced-${timestamp}`),
   )
   if (entries > 0) {
-    print(`What this machine had is kept in ${backupPath}`)
+    print(`The previous data of this host is backed up in ${backupPath}`)
   } else rmSync(backupPath, { force: true })
   if (isMember) renameSync(etcd, `${etcd}-replaced-${timestamp}`)
   // Otherwise the next start would protect this replica from being replaced by the new cluster's

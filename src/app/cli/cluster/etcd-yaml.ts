@@ -48,7 +48,7 @@ export function etcdYaml(file: MemberFile, self: MemberSetting, paths: MemberPat
   key-file: ${JSON.stringify(paths.key)}
   trusted-ca-file: ${JSON.stringify(paths.ca)}
   client-cert-auth: true`
-  return `# Written by \`cairn cluster\`, which replaces it. cairn-etcd.service runs etcd with it.
+  return `# etcd settings for cairn-etcd.service. \`cairn cluster\` overwrites this file.
 name: ${JSON.stringify(file.name)}
 data-dir: ${JSON.stringify(paths.etcd)}
 
@@ -60,21 +60,21 @@ listen-peer-urls: ${peer}
 initial-advertise-peer-urls: ${peer}
 peer-transport-security:${tls}
 
-# Read at the first start alone.
+# Used only at the first start.
 initial-cluster: ${JSON.stringify(initial)}
 initial-cluster-state: ${file.state}
 initial-cluster-token: ${JSON.stringify(file.token)}
 
-# A member that was cut off does not end the term of the others when it is back.
+# A member that returns after a partition does not force an election.
 pre-vote: true
 
-# Old revisions go after ten minutes: a member that was away for longer loads everything again.
+# Revisions are compacted after ten minutes. A member that was down longer reloads all data.
 auto-compaction-mode: periodic
 auto-compaction-retention: "10m"
-# At 8 GiB etcd takes no more writes; it is the most that its authors advise.
+# etcd rejects writes at 8 GiB, the largest quota that its authors recommend.
 quota-backend-bytes: 8589934592
-# Changes since the last snapshot stay in memory, and so many before it. By default they are
-# 105,000. The second name is that of etcd 3.4, the third that of later ones.
+# Limits the Raft entries in memory: those since the last snapshot, plus the catch-up entries.
+# The default total is 105,000. The second key is for etcd 3.4, the third for later versions.
 snapshot-count: 500
 SnapshotCatchUpEntries: 500
 experimental-snapshot-catch-up-entries: 500

@@ -25,7 +25,7 @@ export async function initCluster(
 ): Promise<readonly MemberFile[]> {
   if (hasAuthority(settingsFile)) {
     const message =
-      'this machine has created a cluster already: `cairn cluster renew` makes new files'
+      'this host has already created a cluster; for new member files, run `cairn cluster renew`'
     throw new CairnError('already_exists', message)
   }
   const voters = witness === undefined ? servers : [...servers, witness]

@@ -57,7 +57,8 @@ function isLoopback(host: string): boolean {
 export function localMember(file: MemberFile, install: LocalInstall): MemberSetting {
   const self = file.voters.find(({ name }) => name === file.name)
   if (self !== undefined && isForLocalHost(file, install)) return self
-  const message = `${self?.text} is not an address of this machine: ${install.addresses.join(', ')}`
+  const addresses = install.addresses.join(', ')
+  const message = `${self?.text} is not an address of this host, which has ${addresses}`
   throw invalid(message)
 }
 

@@ -40,7 +40,7 @@ export function readMemberFile(path: string, text: string, now: Date): MemberFil
 function parse(text: string): MemberFile {
   const parsed = asObject(parseJson(text))
   if (parsed['cairn_member'] !== VERSION) {
-    throw invalid('`cairn cluster init` writes new ones')
+    throw invalid('not a member file; create one with `cairn cluster init`')
   }
   const read = (name: string): string => {
     const value = parsed[name]
@@ -53,11 +53,10 @@ function parse(text: string): MemberFile {
 }
 
 function validate({ name, ca, cert, key, voters }: MemberFile, now: Date): string | undefined {
-  if (!voters.some((voter) => voter.name === name)) return `${name} is not one of its members`
+  if (!voters.some((voter) => voter.name === name)) return `${name} is not in its member list`
   const [own, authority] = [new X509Certificate(cert), new X509Certificate(ca)]
-  if (!own.checkPrivateKey(createPrivateKey(key)))
-    return 'its key does not belong to its certificate'
-  if (!own.verify(authority.publicKey)) return 'its certificate was signed by another authority'
+  if (!own.checkPrivateKey(createPrivateKey(key))) return 'its key does not match its certificate'
+  if (!own.verify(authority.publicKey)) return 'its certificate was signed by a different CA'
   if (own.subject !== `CN=${name}`) return `its certificate is for ${own.subject}`
   return own.validToDate < now ? `its certificate expired on ${own.validTo}` : undefined
 }

@@ -44,14 +44,14 @@ export function parseClusterPlan(parsed: Readonly<Record<string, unknown>>): Clu
 }
 
 export function missingFieldError(name: string): CairnError {
-  return invalid(`it has no ${name}`)
+  return invalid(`the field ${name} is missing`)
 }
 
 function parseMemberList(items: unknown, name: string): readonly MemberSetting[] {
   if (!Array.isArray(items)) throw missingFieldError(name)
   return items.map((item) => {
     const member = parseMemberSetting(String(item))
-    if (member === undefined) throw missingFieldError(`such member: ${String(item)}`)
+    if (member === undefined) throw invalid(`invalid member ${String(item)}`)
     return member
   })
 }

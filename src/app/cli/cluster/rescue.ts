@@ -28,7 +28,8 @@ export async function requireNoQuorum(access: EtcdClientOptions): Promise<void> 
 
 function requireNoLeader(view: RaftView | undefined): void {
   if (view?.leader === undefined) return
-  const message = `${view.leader.name} leads a majority: use \`cairn cluster remove\``
+  const advice = 'to drop a lost member, use `cairn cluster remove`'
+  const message = `the cluster has a quorum (leader: ${view.leader.name}); ${advice}`
   throw new CairnError('conflict', message)
 }
 
@@ -69,7 +70,7 @@ export async function forceNewCluster(
     const deadline = performance.now() + START_MAX_MS
     while ((await queryRaft(access))?.leader === undefined) {
       if (etcd.exitCode !== null || performance.now() > deadline) {
-        throw new CairnError('unavailable', `etcd does not start:\n${stderr}`)
+        throw new CairnError('unavailable', `etcd failed to start:\n${stderr}`)
       }
       await setTimeout(POLL_INTERVAL_MS)
     }

@@ -35,9 +35,9 @@ export async function checkSourceAddresses({ name, cert, voters }: MemberFile): 
   const addresses = uncovered.map(({ host }) => host).join(' and ')
   const renew = `cairn cluster renew ${uncovered.map(({ text }) => text).join(' ')}`
   const message =
-    `this machine connects to others from ${addresses}, which its certificate lacks, so their ` +
-    `etcd would refuse it. Where you ran \`cairn cluster init\`, type \`${renew}\`, and join ` +
-    'with the new file'
+    `this host connects to other members from ${addresses}, which is not in its certificate, so ` +
+    `etcd would reject it. Run \`${renew}\` on the host that ran \`cairn cluster init\`, then ` +
+    'join with the new file'
   throw invalid(message)
 }
 

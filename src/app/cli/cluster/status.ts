@@ -24,10 +24,10 @@ export async function showClusterStatus(
 
 function problemOf(response: Unvalidated<ClusterResponse>): string | undefined {
   if (asString(response.leader) === '') {
-    return 'There is no leader. Changes need a majority of the members.'
+    return 'The cluster has no leader. Writes fail until a majority of the members is reachable.'
   }
   if (response.isFull !== true) return undefined
-  return 'etcd is full, so changes are refused. systemd/cluster.md says how to make room.'
+  return 'etcd has reached its quota and rejects writes. See docs/operations/cluster-recovery.md.'
 }
 
 /**

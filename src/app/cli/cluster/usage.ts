@@ -12,8 +12,8 @@ import { parseMemberSetting, type MemberSetting } from '../../settings/sections/
 const VERBS = ['init', 'join', 'status', 'owner', 'add', 'remove', 'renew', 'rescue'] as const
 
 export const CLUSTER_USAGE: CommandUsage = {
-  usage: 'cluster VERB ...',
-  summary: 'make and operate a cluster: init, join, status, ...',
+  usage: 'cluster SUBCOMMAND ...',
+  summary: 'create and manage a cluster: init, join, status, ...',
   verbs: VERBS,
   flags: {
     witness: undefined,
@@ -23,24 +23,24 @@ export const CLUSTER_USAGE: CommandUsage = {
     group: undefined,
   },
   details: `  init a=ADDRESS b=ADDRESS c=ADDRESS
-            make certificates and settings, and a file for each other machine
-              --witness c=ADDRESS    with two servers: a third machine that runs etcd only
+            create certificates, settings and a member file for each other host
+              --witness c=ADDRESS    for two servers: a third host that runs only etcd
   join FILE
-            make this machine a member, with the file that init wrote for it
-              --discard              replace the data of this machine; a backup is kept
-  status    list the members: which respond, which one leads, which ones lag behind
+            make this host a member, using the member file that init wrote for it
+              --discard              back up and replace this host's existing data
+  status    list the members with their state, version, Raft role and replication lag
               -o table|json|yaml
   owner SERVICE
-            show which member checks the heartbeats and the health of a service
-              --namespace, --group
+            show which member runs the heartbeat and health checks of a service
+              --namespace ID, --group NAME
   add NAME=ADDRESS
-            add a member; writes a new file for each member
+            add a member and write a new member file for each member
   remove NAME
             remove a member
-  renew     make new certificates; writes a new file for each member
-              NAME=ADDRESS           a member connects from this address, too
-  rescue    if a majority is lost for good: show what this member still has
-              --discard              continue with this member alone
+  renew     renew the certificates and write a new member file for each member
+              NAME=ADDRESS           add a source address to that member's certificate
+  rescue    after permanent loss of quorum, show how recent this member's data is
+              --discard              form a new cluster from this member's data
 `,
 }
 
@@ -116,13 +116,15 @@ function parseInit(
   const names = new Set(all.map((member) => member.name))
   const hosts = new Set(all.map((member) => member.host))
   if (names.size < all.length || hosts.size < all.length) {
-    return 'each member needs a name and an address of its own'
+    return 'each member needs a unique name and address'
   }
   if (all.length < 3) {
-    return `${USAGE}; with two servers, --witness c=ADDRESS is a third machine that runs etcd alone`
+    return `${USAGE}; for two servers, add an etcd-only third host with --witness c=ADDRESS`
   }
-  if (all.length % 2 === 0)
-    return `${all.length} members survive no more failures than one member less`
+  if (all.length % 2 === 0) {
+    const reason = `${all.length} tolerate no more failures than ${all.length - 1}`
+    return `use an odd number of members: ${reason}`
+  }
   return { verb: 'init', members: { servers, witness } }
 }
 
@@ -139,5 +141,5 @@ function parseMembers(positionals: readonly string[]): readonly MemberSetting[] 
 const USAGE = 'usage: cairn cluster init a=10.0.0.1 b=10.0.0.2 c=10.0.0.3'
 
 function invalidMemberMessage(arg: string): string {
-  return `${arg} is not a member such as a=10.0.0.1`
+  return `invalid member ${arg}: expected NAME=ADDRESS, such as a=10.0.0.1`
 }

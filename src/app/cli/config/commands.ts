@@ -18,6 +18,7 @@ import { DEFAULT_GROUP } from '../../../core/registry/ids.ts'
 const LONG_POLL_MS = 30_000
 
 const PAGE_SIZE = 500
+const HEADINGS = { what: 'action', why: 'message' }
 /** The largest file, in characters, whose syntax is checked. */
 const SYNTAX_CHECK_MAX = 2 ** 20
 /** Config attributes that a publish request clears unless it sends them again. */
@@ -35,7 +36,7 @@ export function runConfig(
   { url, write, writeStderr }: Pick<ClientCommandContext, 'url' | 'write' | 'writeStderr'>,
 ): Promise<number> {
   const api = new ConfigApi(url, args.namespace, args.group)
-  const print = (rows: readonly OutputRow[]): void => write(formatRows(rows, args.output))
+  const print = (rows: readonly OutputRow[]): void => write(formatRows(rows, args.output, HEADINGS))
   return HANDLERS[args.verb]({ api, args, write, writeStderr, print }, ...args.positionals)
 }
 
@@ -55,13 +56,13 @@ const HANDLERS: Readonly<Record<ConfigArgs['verb'], VerbHandler>> = {
     const published = await publish(context, dataId, content, type === undefined ? {} : { type })
     const syntaxError = await findSyntaxError(asString(published['type']), dataId, content)
     if (syntaxError !== undefined)
-      context.writeStderr(`warning: ${file}:${syntaxError}; it is published all the same\n`)
+      context.writeStderr(`warning: ${file}:${syntaxError}; the config was published anyway\n`)
     return 0
   },
   async list({ api, args, print, writeStderr }, pattern) {
     const configs = await search(api, args, pattern)
     if (configs.length === 0) await api.checkNamespace()
-    if (configs.length === 0 && args.output === 'table') writeStderr('there is no such config\n')
+    if (configs.length === 0 && args.output === 'table') writeStderr('no configs found\n')
     print(configs.map(rowOf))
     return 0
   },
@@ -90,7 +91,7 @@ const HANDLERS: Readonly<Record<ConfigArgs['verb'], VerbHandler>> = {
     const overrides = {
       type: asString(old.type),
       encryptedDataKey: asString(old.encryptedDataKey),
-      changeMessage: isId ? '' : `brought back version ${version}`,
+      changeMessage: isId ? '' : `rolled back to version ${version}`,
     }
     await publish(context, dataId, asString(old.content), overrides)
     return 0
@@ -113,7 +114,7 @@ const HANDLERS: Readonly<Record<ConfigArgs['verb'], VerbHandler>> = {
 async function requireConfig(api: ConfigApi, dataId: string): Promise<JsonObject> {
   const config = await api.find(dataId)
   if (config !== undefined) return config
-  throw new CairnError('not_found', `there is no config ${dataId} in ${api.scopeLabel}`)
+  throw new CairnError('not_found', `config ${dataId} not found in ${api.scopeLabel}`)
 }
 
 /**
@@ -200,19 +201,22 @@ async function upload(
   const [imported, skipped] = [Number(succCount), Number(skipCount)]
   if (existing !== undefined) {
     const name = `${asString(existing['group'])}/${asString(existing['dataId'])}`
-    const rest = `${imported} were imported, the rest was not`
-    throw new CairnError('conflict', `${name} exists: ${rest}; see --policy skip or overwrite`)
+    const rest = `stopped after importing ${imported} configs`
+    throw new CairnError(
+      'conflict',
+      `${name} already exists: ${rest}; use --policy skip or overwrite`,
+    )
   }
   const unrecognized = asObjects(unrecognizedData).map(({ itemName }) => asString(itemName))
   if (imported + skipped === 0) {
     const found = unrecognized.length === 0 ? '' : `, only ${unrecognized.slice(0, 5).join(', ')}`
-    throw invalid(`${file}: no entry is called GROUP/DATAID${found}`)
+    throw invalid(`${file}: the archive has no entries named GROUP/DATAID${found}`)
   }
   if (unrecognized.length === 0) print([{ imported, skipped }])
   else if (output !== 'table') print([{ imported, skipped, leftOut: unrecognized }])
   else {
     print([{ imported, skipped }])
-    print(unrecognized.map((name) => ({ 'left out': name, why: whyLeftOut(name) })))
+    print(unrecognized.map((name) => ({ 'not imported': name, reason: whyLeftOut(name) })))
   }
   return 0
 }
@@ -234,9 +238,9 @@ async function warnOfCipherConfigs(
 }
 
 function whyLeftOut(name: string): string {
-  if (isDesktopFile(name)) return 'made by macOS or Windows'
-  if (!/^[\w\-.:/]*$/.test(name)) return 'a name has letters, digits and - _ . : only'
-  return name.split('/').length === 2 ? 'it is empty' : 'not called GROUP/DATAID'
+  if (isDesktopFile(name)) return 'macOS or Windows metadata file'
+  if (!/^[\w\-.:/]*$/.test(name)) return 'names may contain only letters, digits and - _ . :'
+  return name.split('/').length === 2 ? 'empty file' : 'not named GROUP/DATAID'
 }
 
 /**

@@ -4,9 +4,9 @@ import { CairnError, systemErrorCode, invalid, type ErrorCode } from '../../../k
 // Reads and writes files named on the command line, with readable error messages.
 
 const REASONS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
-  ENOENT: ['not_found', 'there is no such file'],
-  ENOTDIR: ['not_found', 'there is no such file'],
-  EISDIR: ['invalid_argument', 'this is a folder'],
+  ENOENT: ['not_found', 'no such file'],
+  ENOTDIR: ['not_found', 'no such file'],
+  EISDIR: ['invalid_argument', 'is a directory'],
   EACCES: ['permission_denied', 'permission denied'],
 }
 
@@ -22,7 +22,7 @@ export function readUtf8File(file: string): string {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes)
   } catch {
     const advice = 'convert it first, for example with `iconv -f GBK -t UTF-8`'
-    throw invalid(`${file}: this is not UTF-8 text: ${advice}`)
+    throw invalid(`${file}: not valid UTF-8: ${advice}`)
   }
 }
 

@@ -19,7 +19,7 @@ type Verb = keyof typeof ARGUMENTS
 const VERBS: readonly string[] = Object.keys(ARGUMENTS)
 
 export const CONFIG_USAGE: CommandUsage = {
-  usage: 'config VERB ...',
+  usage: 'config SUBCOMMAND ...',
   summary: 'read and change configs: get, set, list, diff, history, ...',
   verbs: VERBS,
   flags: {
@@ -31,16 +31,17 @@ export const CONFIG_USAGE: CommandUsage = {
   },
   details: `  get DATAID              print the content
   set DATAID FILE         publish a file; - is standard input
-  list [PATTERN]          list names, types and md5; * matches any text
+  list [PATTERN]          list data IDs, types and MD5 hashes; * matches any text
   diff DATAID FILE        show what publishing the file would change
-  history DATAID          list versions, the latest first: who, when and why
-  rollback DATAID VERSION publish the content of an earlier version again
-  export FILE [PATTERN]   write a zip file, which Nacos can import, too
-  import FILE             read a zip file; --policy abort, skip or overwrite
-  watch DATAID            print one line for each change, until you stop it
+  history DATAID          list versions with author, time and message, newest first
+  rollback DATAID VERSION republish an earlier version
+  export FILE [PATTERN]   export configs to a zip file that Nacos can also import
+  import FILE             import configs from a zip file
+  watch DATAID            print one line for each change until interrupted
 
   --namespace ID, --group NAME     default: public and DEFAULT_GROUP
   --type TYPE                      for set: json, yaml, toml, properties, xml, html, text
+  --policy abort|skip|overwrite    for import, if a config exists; default: abort
   -o, --output table|json|yaml
 `,
 }

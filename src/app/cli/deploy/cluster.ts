@@ -25,7 +25,7 @@ export async function installEtcd(
   log: DeployLog,
 ): Promise<void> {
   if (facts.hasEtcd) return
-  log(`${host}: gets etcd\n`)
+  log(`${host}: installing etcd\n`)
   await machine.installEtcd(await fetchEtcd(facts))
 }
 
@@ -66,7 +66,7 @@ export async function makeCluster(
       const file = files.get(NAMES.charAt(index))
       // The first host has already applied its own member file.
       if (file !== undefined) await machine.join(file)
-      log(`${host}: is ${names[index]}\n`)
+      log(`${host}: configured as member ${names[index]}\n`)
     }
     await Promise.all(jobs.map(({ machine }) => machine.startMember()))
   }
@@ -84,7 +84,7 @@ async function awaitCluster(
     if (up.length >= count && members.some(({ isLeader }) => isLeader)) return members
     if (performance.now() > deadline) {
       const upNames = up.map(({ name }) => name).join(', ') || 'none'
-      const ports = 'they need the ports 2379, 2380 and 7848 of each other'
+      const ports = 'members must reach each other on ports 2379, 2380 and 7848'
       throw new CairnError('timeout', `not all members are up (up: ${upNames}); ${ports}`)
     }
     await sleep(POLL_INTERVAL_MS)

@@ -55,7 +55,7 @@ export async function connectHosts(
     if (unknown.length === 0) break
     if (!(await confirmKeys(unknown, prompter))) {
       for (const name of names)
-        if (!connected.has(name)) errors.set(name, 'its key was not confirmed')
+        if (!connected.has(name)) errors.set(name, 'the host key was not confirmed')
       break
     }
   }
@@ -93,7 +93,7 @@ async function confirmKeys(
   const lines = [...byName].map(
     ([name, { key }]) => `  ${name}  ${key.type}  ${fingerprintOf(key)}`,
   )
-  const question = `These machines are not known here:\n${lines.join('\n')}\nAre these their keys?`
+  const question = `Unknown SSH host keys:\n${lines.join('\n')}\nTrust these keys?`
   if (!(await prompter.confirm(question))) return false
   for (const { config, key } of byName.values()) await addKnownHost(config, key)
   return true
@@ -107,5 +107,5 @@ async function confirmKeys(
 function hostKeyAdvice({ message, config, key }: UnknownHostKey): string {
   const line = `${config.keyName} ${key.type} ${key.base64}`
   const command = `echo '${line}' >>${config.knownHosts[0] ?? ''}`
-  return `${message}. If ${fingerprintOf(key)} is right: ${command}`
+  return `${message}. If ${fingerprintOf(key)} is the correct fingerprint, run: ${command}`
 }

@@ -60,7 +60,11 @@ export class DeployHost implements Disposable {
   }
 
   async inspect(): Promise<RemoteHostInfo> {
-    const result = await withDeadline(QUERY_TIMEOUT_MS, 'its answer', this.#runScript(['look']))
+    const result = await withDeadline(
+      QUERY_TIMEOUT_MS,
+      'the remote command',
+      this.#runScript(['look']),
+    )
     const facts = parseHostInfo(result.stdout)
     if (facts === undefined) throw new CairnError('unavailable', reasonOf(result))
     return facts
@@ -76,9 +80,9 @@ export class DeployHost implements Disposable {
     const { promise: isLocked, resolve, reject } = Promise.withResolvers<undefined>()
     const onLine = (line: string): void => {
       if (line === 'locked') resolve(undefined)
-      if (line === 'waiting') log('waits for the end of an earlier deployment')
+      if (line === 'waiting') log('waiting for an earlier deployment to finish')
       if (line.startsWith('taken ')) {
-        reject(new CairnError('conflict', `${line.slice(6)} deploys there`))
+        reject(new CairnError('conflict', `another deployment is running: ${line.slice(6)}`))
       }
     }
     this.#disposal.signal.addEventListener('abort', () => input.end())
@@ -111,7 +115,7 @@ export class DeployHost implements Disposable {
     if (outcome !== '') return outcome
     const advice =
       result.code === SSH_FAILURE_CODE
-        ? '; the server goes on alone: type the same command again'
+        ? '; the deployment continues on the host. Run the command again to see the result'
         : ''
     throw new CairnError('unavailable', `${reasonOf(result)}${advice}`)
   }
@@ -123,7 +127,7 @@ export class DeployHost implements Disposable {
   async members(): Promise<readonly MemberSummary[]> {
     const { stdout } = await withDeadline(
       QUERY_TIMEOUT_MS,
-      'its answer',
+      'the remote command',
       this.#runScript(['members']),
     )
     return parseMembers(stdout)
@@ -204,5 +208,5 @@ export class DeployHost implements Disposable {
 function reasonOf({ code, stdout, stderr }: RemoteResult): string {
   const at = stdout.lastIndexOf('failed ')
   if (at >= 0) return stdout.slice(at + 7).trim()
-  return stderr.trim().split('\n').at(-1) || `it ended with ${code}`
+  return stderr.trim().split('\n').at(-1) || `the remote command exited with code ${code}`
 }

@@ -136,7 +136,7 @@ function readElfArch(file: string): string {
   const isElf = Buffer.from(bytes.subarray(0, 4)).toString('latin1') === '\u007FELF'
   const machine = isElf ? { 62: 'x86_64', 183: 'aarch64' }[bytes[18] ?? 0] : undefined
   if (machine === undefined) {
-    throw invalid(`${file} is no program for x86_64 or aarch64`)
+    throw invalid(`${file} is not a Linux executable for x86_64 or aarch64`)
   }
   return machine
 }

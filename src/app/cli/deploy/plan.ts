@@ -50,27 +50,32 @@ export function preflightProblems(info: RemoteHostInfo, goal: DeployGoal): reado
   const { system, machine, glibc, clock, freeMb, dataMb } = info
   const problems: string[] = []
   const minutesBehind = Math.round((goal.now - clock) / 60)
-  if (!info.hasSystemd) problems.push('it does not run systemd')
+  if (!info.hasSystemd) problems.push('the host does not run systemd')
   if (info.isPackage) {
-    const advice = 'or type `apt remove cairn` there, which keeps settings and data'
-    problems.push(`its Cairn is a package of Debian: update it with apt, ${advice}`)
+    const advice = 'or run `apt remove cairn`, which keeps settings and data'
+    problems.push(`Cairn is installed as a Debian package: update it with apt, ${advice}`)
   }
   if (goal.isBack) {
-    if (info.before === undefined) problems.push('it has no version from before')
+    if (info.before === undefined) problems.push('no previous version to roll back to')
     return problems
   }
-  if (!SUPPORTED_ARCHS.has(machine)) problems.push(`there is no Node for its processor, ${machine}`)
+  if (!SUPPORTED_ARCHS.has(machine)) problems.push(`unsupported CPU architecture ${machine}`)
   else if (!goal.machines.includes(machine)) {
-    problems.push(`its processor is ${machine}: name the program node for it with --node FILE`)
+    problems.push(
+      `the CPU architecture is ${machine}: pass a Node.js binary for it with --node FILE`,
+    )
   }
   if (glibc < GLIBC_MINOR_MIN)
     problems.push(`${system} is too old: Node needs glibc 2.${GLIBC_MINOR_MIN}`)
-  if (freeMb < NEEDED_MB) problems.push(`${freeMb} MB are free in /usr; it needs ${NEEDED_MB} MB`)
+  if (freeMb < NEEDED_MB)
+    problems.push(`${freeMb} MB free in /usr, but ${NEEDED_MB} MB are required`)
   if (dataMb < DATA_MB && dataMb !== freeMb)
-    problems.push(`${dataMb} MB are free in /var/lib; it needs ${DATA_MB} MB`)
+    problems.push(`${dataMb} MB free in /var/lib, but ${DATA_MB} MB are required`)
   if (Math.abs(goal.now - clock) > CLOCK_SKEW_MAX_S) {
     const direction = minutesBehind > 0 ? 'behind' : 'ahead of'
-    problems.push(`its clock is ${Math.abs(minutesBehind)} minutes ${direction} the one here`)
+    problems.push(
+      `the host's clock is ${Math.abs(minutesBehind)} minutes ${direction} the local clock`,
+    )
   }
   if (info.installed === undefined) problems.push(...portConflicts(info.sockets, goal.sockets))
   return problems
@@ -82,7 +87,7 @@ function portConflicts(
 ): readonly string[] {
   const conflicts = needed.filter((socket) => bound.some((other) => overlaps(socket, other)))
   return [...new Set(conflicts.map(({ port }) => port))].map(
-    (port) => `another program uses port ${port}; choose another one with --settings FILE`,
+    (port) => `port ${port} is already in use; choose another port with --settings FILE`,
   )
 }
 

@@ -17,7 +17,7 @@ export class Prompter {
       const secret = this.#isStopped
         ? undefined
         : await this.#awaitReply(promptHidden(`${prompt}: `))
-      if (secret === undefined) throw new CairnError('permission_denied', 'stopped by Ctrl+C')
+      if (secret === undefined) throw new CairnError('permission_denied', 'cancelled by Ctrl+C')
       return secret
     })
   }

@@ -16,8 +16,16 @@ export interface DeployOutcome {
 const ACTION_LABELS: Readonly<Record<DeployAction, string>> = {
   install: 'install',
   update: 'update',
-  back: 'go back',
+  back: 'roll back',
   nothing: 'up to date',
+}
+
+const RESULT_LABELS: Readonly<Record<DeployOutcome['result'], string>> = {
+  done: 'done',
+  same: 'unchanged',
+  back: 'failed, rolled back',
+  failed: 'failed',
+  left: 'skipped',
 }
 
 export interface HostPlan {
@@ -33,7 +41,7 @@ export function formatDeployPlan(plan: readonly HostPlan[]): string {
       host,
       system: `${facts.system}, ${facts.machine}`,
       installed: facts.installed ?? '-',
-      'will be': `${ACTION_LABELS[action]}${action === 'nothing' ? '' : `: ${version}`}`,
+      action: `${ACTION_LABELS[action]}${action === 'nothing' ? '' : `: ${version}`}`,
     })),
     'table',
   )
@@ -45,7 +53,11 @@ export function formatHostErrors(errors: readonly HostError[]): string {
 
 export function formatOutcomes(outcomes: readonly DeployOutcome[]): string {
   return formatRows(
-    outcomes.map((outcome) => ({ ...outcome, seconds: outcome.seconds.toFixed(1) })),
+    outcomes.map((outcome) => ({
+      ...outcome,
+      result: RESULT_LABELS[outcome.result],
+      seconds: outcome.seconds.toFixed(1),
+    })),
     'table',
   )
 }
@@ -53,8 +65,8 @@ export function formatOutcomes(outcomes: readonly DeployOutcome[]): string {
 /** Formats the message that lists a new cluster's members and the operator's remaining steps. */
 export function formatNextSteps(members: readonly MemberSummary[]): string {
   const names = members.map(({ name, address }) => `${name} (${address})`).join(', ')
-  return `The members ${names} are up. Their clients need a login: cairn help user
-The ports 2379, 2380 and 7848 are for the members alone: close them to others.
+  return `The members ${names} are up. Clients must authenticate: see cairn help user
+Use a firewall to restrict ports 2379, 2380 and 7848 to the members.
 `
 }
 

@@ -71,13 +71,13 @@ export async function runDeploy(
   const todo = jobs.filter(({ action }) => action !== 'nothing')
   if (todo.length > 0) writeStderr(plan)
   if (todo.length > 0 && !args.isConfirmed) {
-    const what = 'there is no terminal to ask: add --yes'
+    const what = 'cannot ask for confirmation without a terminal; add --yes'
     if (!prompter.isInteractive)
       return stop(
         todo.map(({ host }) => ({ host, what })),
         jobs,
       )
-    if (!(await prompter.confirm('Go on?'))) return stop([], jobs) || 1
+    if (!(await prompter.confirm('Continue?'))) return stop([], jobs) || 1
   }
   const uploadErrors = await uploadAll(args, { todo, jobs }, tree, nodes, writeStderr)
   if (uploadErrors.length > 0) return stop(uploadErrors, jobs)
@@ -170,7 +170,7 @@ async function uploadAll(
       if (isCluster) await installEtcd(job, note)
       if (action === 'back' || action === 'nothing') return
       const { bytes, sha256 } = await payloadFor(facts)
-      note(`${host}: gets the program, ${Math.round(bytes.length / 1e6)} MB\n`)
+      note(`${host}: uploading Cairn, ${Math.round(bytes.length / 1e6)} MB\n`)
       await machine.upload(bytes, sha256)
     } catch (error) {
       errors.push({ host, what: errorMessage(error) })

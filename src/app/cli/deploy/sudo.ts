@@ -40,9 +40,9 @@ export class SudoPasswords {
    */
   prompt(name: string, verify: (password: string) => Promise<string | undefined>): Promise<string> {
     return this.#serialize(async () => {
-      const same = this.#last === '' ? '' : ' (empty: the same as before)'
+      const same = this.#last === '' ? '' : ' (leave empty to reuse the last one)'
       const question = `Password for sudo on ${name}${same}`
-      let message = 'sudo needs a password, and there is no terminal to ask for it'
+      let message = 'sudo needs a password, which cannot be entered without a terminal'
       for (let i = 0; i < ATTEMPTS_MAX; i++) {
         const typed = await this.#promptSecret(i === 0 ? question : `${RETRY_PREFIX}${question}`)
         const password = typed === '' ? this.#last : typed
@@ -77,7 +77,7 @@ export async function becomeRoot(
   const passwordless = await attempt('sudo -k -n true')
   if (passwordless.code === 0) return { prefix: 'sudo -n ', password: '', address }
   if (passwordless.code === 127) {
-    throw new CairnError('permission_denied', 'this user is not root, and there is no sudo')
+    throw new CairnError('permission_denied', 'the user is not root, and sudo is not installed')
   }
   const password = await passwords.prompt(name, async (password) => {
     const { code, stderr } = await attempt("sudo -k -S -p '' true", `${password}\n`)
@@ -86,7 +86,7 @@ export async function becomeRoot(
   return { prefix: "sudo -k -S -p '' ", password: `${password}\n`, address }
 }
 
-const WRONG_PASSWORD = 'the password is wrong'
+const WRONG_PASSWORD = 'incorrect password'
 
 function reasonOf(stderr: string): string {
   if (/incorrect password|try again/i.test(stderr)) return WRONG_PASSWORD
@@ -96,7 +96,7 @@ function reasonOf(stderr: string): string {
 export async function withDeadline<T>(ms: number, label: string, work: Promise<T>): Promise<T> {
   const controller = new AbortController()
   const timeout = sleep(ms, undefined, { signal: controller.signal }).then(() => {
-    throw new CairnError('timeout', `${label} takes longer than ${ms / 1_000} s`)
+    throw new CairnError('timeout', `${label} timed out after ${ms / 1_000} s`)
   })
   try {
     return await Promise.race([work, timeout])

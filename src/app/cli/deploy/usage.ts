@@ -3,7 +3,7 @@ import type { CommandUsage } from '../command-types.ts'
 
 export const DEPLOY_USAGE: CommandUsage = {
   usage: 'deploy HOST ...',
-  summary: 'install or update Cairn on other machines, over ssh',
+  summary: 'install or update Cairn on other hosts over SSH',
   flags: {
     'dry-run': BOOLEAN_VALUES,
     yes: BOOLEAN_VALUES,
@@ -15,20 +15,20 @@ export const DEPLOY_USAGE: CommandUsage = {
     output: ['table', 'json'],
   },
   details: `  cairn deploy admin@10.0.0.1
-  HOST is what you type after ssh. You need root there, or sudo. The machine needs Linux
-  with systemd, such as Debian 12, and no internet. It gets the version that you run here.
+  HOST is an SSH destination on which you are root or can use sudo. The host needs Linux
+  with systemd, such as Debian 12, but no internet access. It receives this Cairn version.
 
-  Machines are updated one after the other. A server that does not get ready with the new
-  version gets its old one back, and the others are left as they are.
+  Hosts are updated one at a time. If a server does not become ready after its update, it
+  is rolled back and the remaining hosts are skipped.
 
-  --dry-run          show what would be done, and change nothing
-  --yes              do not ask; needed where there is no terminal
-  --cluster          make a cluster of three or five new servers
-  --settings FILE    a cairn.toml for new servers; others keep their own
-  --rollback         return to the version that was installed before
-  --openssh          always connect with the program ssh; without it, only where it is
-                     needed, say for a ProxyCommand or a key on a stick (FIDO)
-  --node FILE        the program node for machines with another kind of processor
+  --dry-run          show the plan without changing anything
+  --yes              skip the confirmation; required without a terminal
+  --cluster          create a cluster of three or five new servers
+  --settings FILE    cairn.toml for new servers; existing servers keep their settings
+  --rollback         restore the previously installed version
+  --openssh          always connect with the ssh program. By default it is used only when
+                     needed, such as for ProxyCommand or a hardware security key (FIDO)
+  --node FILE        Node.js binary for hosts with a different CPU architecture
   -o, --output table|json
 `,
 }
@@ -57,13 +57,13 @@ export function parseDeployCommand(
   if (error !== undefined) return error
   if (hosts.length === 0) return USAGE
   const duplicate = hosts.find((host, index) => hosts.indexOf(host) !== index)
-  if (duplicate !== undefined) return `${duplicate} is named twice`
+  if (duplicate !== undefined) return `${duplicate} is listed twice`
   const isOn = (name: string): boolean => flags.get(name) === 'true'
   const isCluster = isOn('cluster')
   if (isCluster && (hosts.length < 3 || hosts.length % 2 === 0)) {
-    return 'a cluster has three or five servers: cairn deploy --cluster HOST HOST HOST'
+    return 'a cluster needs three or five servers: cairn deploy --cluster HOST HOST HOST'
   }
-  if (isCluster && isOn('rollback')) return 'one at a time: --cluster or --rollback'
+  if (isCluster && isOn('rollback')) return '--cluster and --rollback cannot be combined'
   return {
     hosts,
     isDryRun: isOn('dry-run'),

@@ -2,10 +2,9 @@ import { errorFromResponse, type ResponseErrorMapper } from '../../remote/api-cl
 import { CairnError } from '../../../kernel/errors.ts'
 
 export const LOGIN_ADVICE =
-  'it asks for a login: --username NAME, and the password in NACOS_PASSWORD'
-export const PASSWORD_ADVICE = 'try the same name and password in the console of Nacos'
-export const PERMISSION_ADVICE =
-  'in Nacos, give a role of this user the right to read the namespace'
+  'Nacos requires authentication: use --username NAME and set NACOS_PASSWORD'
+export const PASSWORD_ADVICE = 'check the user name and password in the Nacos console'
+export const PERMISSION_ADVICE = 'in Nacos, grant this user read permission on the namespace'
 
 /**
  * Returns an error mapper that adds advice when a remote Nacos denies a request. The usual advice
@@ -18,6 +17,6 @@ export function nacosErrorMapper(username: string): ResponseErrorMapper {
     const { origin, pathname } = new URL(url)
     const userAdvice = pathname.endsWith('/login') ? PASSWORD_ADVICE : PERMISSION_ADVICE
     const advice = username === '' ? LOGIN_ADVICE : userAdvice
-    return new CairnError(error.code, `${origin} refuses it: ${error.message} (${advice})`)
+    return new CairnError(error.code, `${origin} denied the request (${error.message}); ${advice}`)
   }
 }

@@ -34,7 +34,8 @@ export async function withStoredContent(
 ): Promise<JsonObject> {
   const isStored = (content: string): boolean => md5(content) === details['md5']
   if (!isCipherId(name.dataId) || isStored(asString(details['content']))) return details
-  if (query === undefined) throw new CairnError('conflict', 'the server returned it decrypted')
+  if (query === undefined)
+    throw new CairnError('conflict', 'the server returned the config decrypted')
   for (let attempt = 1; attempt <= CACHE_ATTEMPTS; attempt++) {
     if (attempt > 1) await sleep(CACHE_RETRY_MS)
     const content = await query(name).catch(explainQueryFailure)
@@ -42,7 +43,7 @@ export async function withStoredContent(
   }
   throw new CairnError(
     'conflict',
-    'it is encrypted, and Nacos serves this host another version than the published one: ' +
+    'the config is encrypted, and Nacos returns a version other than the published one: ' +
       'stop its beta release if it has one, and try again',
   )
 }
@@ -54,7 +55,7 @@ export async function withStoredContent(
  */
 function explainQueryFailure(error: unknown): never {
   const message =
-    `it is encrypted, and reading its ciphertext over gRPC failed: ${errorMessage(error)} ` +
+    `cannot read the encrypted config's ciphertext over gRPC: ${errorMessage(error)} ` +
     '(this host needs access to the gRPC port of Nacos, the HTTP port plus 1000)'
   throw new CairnError('internal', message, { cause: error })
 }

@@ -140,7 +140,7 @@ export class ImportReport {
       const all = { imported: rows, refused: this.#rejected, left: skipped }
       return formatJson({ ...all, totals, missing: this.#shortfalls, warnings, complete })
     }
-    const reasons = this.#rejected.map(({ what, why }) => ({ refused: what, why }))
+    const reasons = this.#rejected.map(({ what, why }) => ({ rejected: what, reason: why }))
     const sections = [
       rows.length === 0 && complete ? 'nothing to import\n' : formatTable('', rows),
       formatTable('', reasons),
@@ -155,10 +155,12 @@ export class ImportReport {
 }
 
 function formatTable(heading: string, rows: readonly OutputRow[]): string {
-  return rows.length === 0 ? '' : heading + formatRows(rows, 'table')
+  return rows.length === 0 ? '' : heading + formatRows(rows, 'table', HEADINGS)
 }
 
-const INCOMPLETE =
-  'The import is incomplete. Fix what was refused, if anything, and run the command again.'
+const HEADINGS = { what: 'kind', same: 'unchanged', refused: 'rejected' }
 
-const SKIPPED_HEADING = 'Not copied, because clients register them when they move to this server:'
+const INCOMPLETE = 'The import is incomplete. Fix any rejected items and run the command again.'
+
+const SKIPPED_HEADING =
+  'Ephemeral instances, not imported because their clients register them again:'

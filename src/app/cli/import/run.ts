@@ -152,7 +152,7 @@ class Importer {
   async addArchive(file: string, namespace: string): Promise<void> {
     const { configs, others } = await unpackConfigs(readBytes(file))
     const unreadable = others.filter((name) => !isDesktopFile(name))
-    for (const name of unreadable) this.report.reject('configs', name, 'not GROUP/DATAID')
+    for (const name of unreadable) this.report.reject('configs', name, 'not named GROUP/DATAID')
     await this.#addNamespaces([namespace], [])
     this.#progress.add(configs.length)
     let imported = 0
@@ -205,7 +205,7 @@ class Importer {
       const lacksKey = desired['encryptedDataKey'] === undefined
       const isEncrypted = (existing?.['encryptedDataKey'] ?? '') !== ''
       if (lacksKey && isEncrypted && existing?.['content'] !== desired['content']) {
-        throw invalid('it is encrypted on this server, and an archive has no data key: use --url')
+        throw invalid('the existing config is encrypted, and archives have no data keys: use --url')
       }
       await this.#put('configs', desired, existing)
       isImported = true

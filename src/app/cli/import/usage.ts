@@ -6,7 +6,7 @@ import { toTenantId } from '../../remote/nacos-forms.ts'
 
 export const IMPORT_USAGE: CommandUsage = {
   usage: 'import nacos',
-  summary: 'copy everything from a running Nacos to the running server',
+  summary: 'import data from Nacos into the running server',
   verbs: ['nacos'],
   flags: {
     url: undefined,
@@ -17,13 +17,13 @@ export const IMPORT_USAGE: CommandUsage = {
     users: BOOLEAN_VALUES,
     output: ['table', 'json'],
   },
-  details: `  --url URL            copy namespaces, configs, services and persistent instances of
-                       this Nacos; run it again to copy what has changed since
-  --zip FILE           copy an archive of configs
-  --username NAME      the password comes from NACOS_PASSWORD or --password
-  --users              also users with their passwords, roles and permissions; NAME must
-                       be an administrator there
-  --namespace A,B      only these namespaces; with --zip the one to copy into
+  details: `  --url URL            import namespaces, configs, services and persistent instances
+                       from this Nacos server; run it again to import later changes
+  --zip FILE           import a config archive that Nacos exported
+  --username NAME      Nacos user; set NACOS_PASSWORD or --password too
+  --users              also import users, passwords, roles and permissions; requires a
+                       Nacos administrator
+  --namespace A,B      import only these namespaces; with --zip, the target namespace
   -o, --output table|json
 `,
 }
@@ -75,7 +75,7 @@ export function parseImportCommand(
   // The environment variable is offered because other users of the host can read command-line
   // flags.
   const password = flags.get('password') ?? env['NACOS_PASSWORD'] ?? ''
-  if (hasInvalidUtf8(password)) return 'NACOS_PASSWORD is not UTF-8 text'
+  if (hasInvalidUtf8(password)) return 'NACOS_PASSWORD is not valid UTF-8'
   const namespaces = namespace?.split(',').map(toTenantId)
   const hasUsers = flags.get('users') === 'true'
   return {

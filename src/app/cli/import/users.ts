@@ -39,7 +39,7 @@ export async function copyUsers(
     const existing = new Set((await listAll(to, kind)).map((item) => nameOf(kind, item)))
     const listed = await listAll(from, kind).catch(undefinedIfNotFound)
     if (listed === undefined) {
-      report.reject(kind, 'list', `this Nacos has no list of ${kind}: leave out --users`)
+      report.reject(kind, 'list', `this Nacos server cannot list ${kind}; omit --users`)
       return
     }
     const imported = new Set<string>()

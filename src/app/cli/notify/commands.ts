@@ -25,7 +25,8 @@ async function showStatus(
 ): Promise<number> {
   const response = asObject<WebhooksResponse>(await getCairnApi(url, 'webhooks'))
   const webhooks = asObjects<WebhookJson>(response.webhooks)
-  if (output === 'table' && webhooks.length === 0) writeStderr('the server has no webhooks\n')
+  if (output === 'table' && webhooks.length === 0)
+    writeStderr('no webhooks are configured on the server\n')
   const rows = webhooks.map(({ name, server, waiting, lastSent, fault }) => ({
     webhook: asString(name),
     server: asString(server),
@@ -33,7 +34,7 @@ async function showStatus(
     arrived: asString(lastSent),
     fault: asString(asObject<WebhookJson['fault']>(fault).reason),
   }))
-  write(formatRows(rows, output))
+  write(formatRows(rows, output, { waiting: 'queued', arrived: 'last delivered', fault: 'error' }))
   return rows.every(({ fault }) => fault === '') ? 0 : 1
 }
 
@@ -47,9 +48,9 @@ async function testWebhook(name: string, context: CommandContext): Promise<numbe
   const webhook = readWebhook(section)
   const response = await sendSample(poster, webhook, clock.wall())
   const error = deliveryError(webhook, response)
-  if (error === undefined)
-    write(`${name} has taken it: ${response.status} ${excerpt(response.text)}\n`)
-  else writeStderr(`cairn: ${name} has not taken it: ${error}\n`)
+  const status = `HTTP ${response.status} ${excerpt(response.text)}`
+  if (error === undefined) write(`Test notification delivered to ${name}: ${status}\n`)
+  else writeStderr(`cairn: delivery to ${name} failed: ${error}\n`)
   return error === undefined ? 0 : 1
 }
 
@@ -62,16 +63,15 @@ async function testStoredWebhook(
     const { taken, fault } = asObject<WebhookTestResponse>(
       await callCairnApi(url, 'POST', 'webhooks/test', { name }),
     )
-    if (taken === true) write(`${name} has taken it\n`)
-    else writeStderr(`cairn: ${name} has not taken it: ${asString(fault)}\n`)
+    if (taken === true) write(`Test notification delivered to ${name}\n`)
+    else writeStderr(`cairn: delivery to ${name} failed: ${asString(fault)}\n`)
     return taken === true ? 0 : 1
   } catch (error) {
     const names = local.settings.notify.map((entry) => entry.name)
-    const available = names.length === 0 ? 'there is none' : `there are ${names.join(', ')}`
+    const available = names.join(', ') || 'none'
     const source = local.file ?? 'the settings'
-    writeStderr(
-      `cairn: no [notify.${name}] in ${source}: ${available}. The server: ${errorMessage(error)}\n`,
-    )
+    writeStderr(`cairn: no [notify.${name}] in ${source} (configured: ${available})\n`)
+    writeStderr(`cairn: testing it through the server failed: ${errorMessage(error)}\n`)
     return 4
   }
 }

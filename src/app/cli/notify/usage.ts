@@ -4,17 +4,17 @@ import type { CommandUsage } from '../command-types.ts'
 const VERBS = ['status', 'test'] as const
 
 export const NOTIFY_USAGE: CommandUsage = {
-  usage: 'notify VERB ...',
-  summary: 'messages to webhooks: status, test',
+  usage: 'notify SUBCOMMAND ...',
+  summary: 'check webhook notifications: status, test',
   verbs: VERBS,
   flags: { output: FORMATS },
-  details: `  status       show for each webhook what waits, and whether messages arrive; ends with
-               1 if one fails
+  details: `  status       show each webhook's queued notifications and last delivery; exit 1 if
+               a webhook is failing
                  -o table|json|yaml
-  test NAME    send a sample to a webhook, and say whether it was taken; ends with 1 if
-               not. For those of the settings no server need run
+  test NAME    send a test notification to a webhook; exit 1 if delivery fails.
+               Webhooks in the settings file can be tested without a running server
 
-  NAME is that of its section [notify.NAME], or the one that was set by HTTP.
+  NAME is the name of a [notify.NAME] section or of a webhook created through the API.
 `,
 }
 

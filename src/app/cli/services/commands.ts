@@ -5,7 +5,7 @@ import { callCairnApi } from '../../remote/api-client.ts'
 import { formatRows } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { deregister } from './deregister.ts'
-import { changeInstance, instanceParams } from './instance-params.ts'
+import { changeInstance, instanceParams, withInstance } from './instance-params.ts'
 import { showHistory } from './history.ts'
 import { listServices } from './list.ts'
 import { runOverride, stringifyFields } from './override.ts'
@@ -63,17 +63,22 @@ async function register(args: ServiceArgs, context: ClientCommandContext): Promi
 }
 
 /** Removes an instance from DNS answers without deregistering it. */
-async function drain(args: ServiceArgs, { url, write }: ClientCommandContext): Promise<number> {
-  const { ephemeral: _, ...form } = instanceParams(args)
+async function drain(args: ServiceArgs, context: ClientCommandContext): Promise<number> {
   const method = args.flags.get('undo') === 'true' ? 'DELETE' : 'POST'
-  const response = asObject(await callCairnApi(url, method, 'instance/drain', form))
+  const response = asObject(
+    await withInstance(args, context, (form) =>
+      callCairnApi(context.url, method, 'instance/drain', form),
+    ),
+  )
   const isTable = args.output === 'table'
-  write(isTable ? drainText(response) : formatRows([stringifyFields(response)], args.output))
+  context.write(
+    isTable ? drainText(response) : formatRows([stringifyFields(response)], args.output),
+  )
   return 0
 }
 
 function drainText({ service, ip, port, clearOfCachesAt }: Unvalidated<DrainResponse>): string {
   const instance = `${asString(service)} ${asString(ip)}:${Number(port)}`
-  if (clearOfCachesAt === undefined) return `${instance} is not drained any more\n`
-  return `${instance} is leaving DNS; no cache has it after ${asString(clearOfCachesAt)}\n`
+  if (clearOfCachesAt === undefined) return `${instance} is no longer drained\n`
+  return `${instance} is drained; it expires from DNS caches by ${asString(clearOfCachesAt)}\n`
 }

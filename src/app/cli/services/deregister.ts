@@ -64,7 +64,9 @@ function reportUnmatched(
   note: ClientCommandContext['writeStderr'],
 ): number {
   if (found === undefined) {
-    note(`requested the removal of ${instance}; this account may not read the result\n`)
+    note(
+      `requested the removal of ${instance}; this account lacks the read permission to verify it\n`,
+    )
     return 0
   }
   if (found.length === 0) {

@@ -11,16 +11,16 @@ const WEIGHT_MAX = 10_000
 const VALIDATORS: Readonly<Record<string, (text: string) => unknown>> = {
   weight(text) {
     const isNumber = text.trim() !== '' && Number(text) >= 0 && Number(text) <= WEIGHT_MAX
-    if (!isNumber) throw formatError('--weight takes a number from 0 to 10000', text)
+    if (!isNumber) throw formatError('--weight must be a number from 0 to 10000', text)
   },
   metadata: parseMetadataFlag,
   for(text) {
     const isTime = (parseDuration(text, 1_000) ?? 0) > 0
-    if (!isTime) throw formatError('--for takes a time such as 90m, 8h or 7d', text)
+    if (!isTime) throw formatError('--for must be a duration such as 90m, 8h or 7d', text)
   },
   at: (text) => parseTimeFlag(text, Temporal.Now.instant()),
   limit(text) {
-    if (!/^[1-9]\d*$/.test(text)) throw formatError('--limit takes a number from 1 up', text)
+    if (!/^[1-9]\d*$/.test(text)) throw formatError('--limit must be a positive integer', text)
   },
 }
 
@@ -46,7 +46,7 @@ export function parseMetadataFlag(text: string): Readonly<Record<string, string>
     pairs.map((pair) => {
       const at = pair.indexOf('=')
       if (at > 0) return [pair.slice(0, at), pair.slice(at + 1)]
-      throw invalid(`--metadata is KEY=VALUE,KEY=VALUE; got ${pair}`)
+      throw invalid(`--metadata must be KEY=VALUE,KEY=VALUE; got ${pair}`)
     }),
   )
 }

@@ -14,13 +14,14 @@ import type { ClientCommandContext } from '../command-types.ts'
 import { parseTimeFlag } from './parse-time.ts'
 import { findRemovedService } from './removed-service.ts'
 import type { ServiceArgs } from './usage.ts'
-import { explainName, instanceRows } from './why.ts'
+import { explainName, INSTANCE_HEADINGS, instanceRows } from './why.ts'
 
 const DEFAULT_LIMIT = '50'
 /** The default number of changes that `cairn history --at TIME` lists from before that time. */
 const DEFAULT_LIMIT_WITH_AT = '5'
 /** Maximum requests per command. The server scans only part of its history for each request. */
 const PAGES_MAX = 100
+const HEADINGS = { what: 'event', why: 'reason' }
 
 /** Runs `cairn history`, which lists changes or, with `--at`, shows the DNS answer at that time. */
 export async function showHistory(
@@ -35,11 +36,13 @@ export async function showHistory(
   const { changes } = found
   if (output === 'json') context.write(formatJson(found))
   else if (!isPointInTime)
-    context.write(formatRows(asObjects(changes).map(name === '' ? fullRowOf : rowOf), output))
+    context.write(
+      formatRows(asObjects(changes).map(name === '' ? fullRowOf : rowOf), output, HEADINGS),
+    )
   else if (output === 'yaml') context.write(formatRows(answerRows(found), output))
   else context.write(formatPointInTime(args, at, found))
   if (hasHistory(found)) return 0
-  if (output === 'table') context.writeStderr(`nothing is known of ${name || 'that time'}${hint}\n`)
+  if (output === 'table') context.writeStderr(`no history for ${name || 'that time'}${hint}\n`)
   return name === '' ? 0 : 4
 }
 
@@ -95,9 +98,9 @@ function hasHistory({ instances, changes }: RawHistory): boolean {
  * field of the server's response.
  */
 const EMPTY_REASONS: Readonly<Record<string, string>> = {
-  no_service: 'there was no such service',
-  stopped: 'the server did not run',
-  too_old: 'the history begins later',
+  no_service: 'the service did not exist',
+  stopped: 'the server was not running',
+  too_old: 'the history does not go back that far',
 }
 
 function formatPointInTime(
@@ -109,12 +112,14 @@ function formatPointInTime(
   const count = instances.filter((instance) => instance.in === true).length
   const summary =
     EMPTY_REASONS[asString(result.state)] ??
-    `DNS answered ${count} of ${instances.length} instances`
+    `DNS returned ${count} of ${instances.length} instances`
   const before = asObjects(result.changes)
   return [
     `${name} at ${at.toString({ smallestUnit: 'second' })}: ${summary}\n`,
-    formatRows(answerRows(result), 'table'),
-    before.length === 0 ? '' : `\nBefore that:\n${formatRows(before.map(rowOf), 'table')}`,
+    formatRows(answerRows(result), 'table', { ...INSTANCE_HEADINGS, at: 'members' }),
+    before.length === 0
+      ? ''
+      : `\nPreceding changes:\n${formatRows(before.map(rowOf), 'table', HEADINGS)}`,
   ].join('')
 }
 

@@ -1,3 +1,7 @@
+import { CairnError } from '../../../kernel/errors.ts'
+import { asObject, asString } from '../../../kernel/json.ts'
+import type { ClientCommandContext } from '../command-types.ts'
+import { explainName } from './why.ts'
 import { requestData, type Form } from '../../remote/api-client.ts'
 import type { ServiceArgs } from './usage.ts'
 
@@ -31,4 +35,35 @@ export function changeInstance(
     return requestData(target, { method, body: new URLSearchParams(form), signal })
   target.search = new URLSearchParams(form).toString()
   return requestData(target, { method, signal })
+}
+
+/**
+ * Calls `request` with the parameters that identify an instance. If the instance is not found and
+ * the name is the DNS name of a service, calls `request` again for that service.
+ */
+export async function withInstance<T>(
+  args: ServiceArgs,
+  context: ClientCommandContext,
+  request: (form: Form) => Promise<T>,
+): Promise<T> {
+  const { ephemeral: _, ...form } = instanceParams(args)
+  try {
+    return await request(form)
+  } catch (error) {
+    const isScoped = args.flags.has('namespace') || args.flags.has('group')
+    const isMissing = error instanceof CairnError && error.code === 'not_found'
+    if (!isMissing || isScoped || !isInZone(args.name, context.zone)) throw error
+    const { name, namespace } = asObject((await explainName(args, context))['service'])
+    if (name === undefined) throw error
+    return request({ ...form, serviceName: asString(name), namespaceId: asString(namespace) })
+  }
+}
+
+/** Requires the zone suffix, so that a service name never selects a service in another group. */
+function isInZone(name: string, zone: string): boolean {
+  return toAbsolute(name).endsWith(toAbsolute(`.${zone}`))
+}
+
+function toAbsolute(name: string): string {
+  return name.toLowerCase().replace(/\.?$/, '.')
 }

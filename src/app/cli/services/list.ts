@@ -55,7 +55,7 @@ function noMatchError(args: ServiceArgs): CairnError {
 
 function describeScope({ flags }: ServiceArgs): string {
   const places = ['group', 'namespace'].filter((flag) => flags.has(flag))
-  return places.map((flag) => ` in the ${flag} ${flags.get(flag)}`).join('')
+  return places.map((flag) => ` in ${flag} ${flags.get(flag)}`).join('')
 }
 
 /** Fetches the matching services of the requested namespace, or of all namespaces. */

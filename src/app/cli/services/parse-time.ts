@@ -19,7 +19,7 @@ export function parseTimeFlag(
       : parseTimestamp(text)
   } catch {
     const examples = '14:03 (UTC), 2026-12-24T14:03+01:00 or 20m for 20 minutes ago'
-    throw invalid(`--at takes a time such as ${examples}; got ${text}`)
+    throw invalid(`--at must be a time such as ${examples}; got ${text}`)
   }
 }
 

@@ -38,7 +38,7 @@ export async function keepRegistered(
   try {
     await nacos.register(service, instance)
     isRegistered = true
-    write('registered until this command ends\n')
+    write('registered; press Ctrl+C to deregister\n')
     await context.waitForSignal()
     isRegistered = false
   } catch (error) {

@@ -26,43 +26,43 @@ export const SERVICE_HELP: Readonly<Record<ServiceVerb, CommandHelp>> = {
   services: {
     usage: 'services [PATTERN]',
     summary: 'list services, their health and their DNS names',
-    details: `  PATTERN is a part of the name; * matches any text.
-  HEALTHY does not count instances that are drained or switched off.
+    details: `  PATTERN matches any part of the service name; * matches any text.
+  HEALTHY does not count instances that are drained or disabled.
 
-  --namespace ID       only this namespace; public is the one without an id
+  --namespace ID       only this namespace; the default namespace is public
   --group NAME         only groups with this text in their name
   -o, --output table|json|yaml
 `,
   },
   why: {
     usage: 'why NAME',
-    summary: 'show what DNS answers for a name, and why',
-    details: `  NAME is a service or a name in DNS, such as orders.shop.prod.nacos.
-  A URL, HOST:PORT or an address does it, too.
+    summary: 'explain the DNS response for a name',
+    details: `  NAME is a service name or a DNS name, such as orders.shop.prod.nacos.
+  A URL, HOST:PORT or IP address is also accepted.
 
-  --namespace ID, --group NAME   then NAME is a service in that place
-  --type A|AAAA|SRV|TXT|...      default: SRV for a service, else A
-  --client ADDRESS               answer as this client would be answered
+  --namespace ID, --group NAME   look up NAME as a service in this namespace and group
+  --type A|AAAA|SRV|TXT|...      record type; default: SRV for a service, otherwise A
+  --client ADDRESS               explain the response that this client would receive
   -o, --output table|json|yaml
 `,
   },
   history: {
     usage: 'history [SERVICE]',
-    summary: 'show what happened, and what DNS answered at some time',
-    details: `  SERVICE may be a name in DNS. Without it all changes of the namespace are shown,
-  those of configs, too.
+    summary: 'show past changes and past DNS responses',
+    details: `  SERVICE is a service name or a DNS name. Without SERVICE, all changes in the
+  namespace are shown, including config changes.
 
-  --at TIME                      what DNS answered then: 14:03 (UTC), 20m for
-                                 20 minutes ago, or 2026-12-24T14:03+01:00
-  --limit NUMBER                 changes to show; default: 50
+  --at TIME                      show the instances that DNS returned at TIME: 14:03
+                                 (UTC), 20m (20 minutes ago) or 2026-12-24T14:03+01:00
+  --limit NUMBER                 maximum number of changes; default: 50
   --namespace ID, --group NAME   default: public and DEFAULT_GROUP
   -o, --output table|json|yaml
 `,
   },
   register: {
     usage: 'register SERVICE ADDRESS:PORT',
-    summary: 'keep an instance registered until you stop the command',
-    details: `  --persistent                   register it for good, with health checks
+    summary: 'register an instance for as long as the command runs',
+    details: `  --persistent                   register a persistent instance and exit
   --weight NUMBER, --cluster NAME, --metadata KEY=VALUE,...
   --namespace ID, --group NAME   default: public and DEFAULT_GROUP
 `,
@@ -70,20 +70,21 @@ export const SERVICE_HELP: Readonly<Record<ServiceVerb, CommandHelp>> = {
   deregister: {
     usage: 'deregister SERVICE ADDRESS:PORT',
     summary: 'remove an instance',
-    details: `  It removes ephemeral and persistent instances, and prints what it removed.
+    details: `  Removes ephemeral and persistent instances, and prints the removed instances.
   Exits 1 if the instance is still registered, and 0 if it was not registered.
 
   --persistent                   remove only a persistent instance
-  --cluster NAME                 needed if several clusters have the address
+  --cluster NAME                 required if the address exists in several clusters
   --namespace ID, --group NAME   default: public and DEFAULT_GROUP
 `,
   },
   drain: {
     usage: 'drain SERVICE ADDRESS:PORT',
-    summary: 'take an instance out of DNS before you stop it',
-    details: `  It prints the time after which no cache has the address.
+    summary: 'remove an instance from DNS before shutting it down',
+    details: `  SERVICE is a service name or a DNS name. The instance stays registered. The command
+  prints the time by which the address will have expired from all DNS caches.
 
-  --undo                         answer it again
+  --undo                         return the instance to DNS
   --cluster NAME
   --namespace ID, --group NAME   default: public and DEFAULT_GROUP
   -o, --output table|json|yaml
@@ -91,13 +92,15 @@ export const SERVICE_HELP: Readonly<Record<ServiceVerb, CommandHelp>> = {
   },
   override: {
     usage: 'override SERVICE ADDRESS:PORT',
-    summary: 'set what the client of an instance says otherwise, until you end it',
-    details: `  It stays when the client registers again, and ends with the instance.
+    summary: "override an instance's weight, enabled state or metadata",
+    details: `  SERVICE is a service name or a DNS name. An override takes precedence over the
+  client's values, even after re-registration. It is removed together with the instance.
 
   --weight NUMBER, --enabled true|false, --metadata KEY=VALUE,...
-  --for 90m|8h|7d                end by itself
-  --address                      also for what comes to this address next; 7 days by default
-  --undo                         go back to what the client says
+  --for 90m|8h|7d                remove the override after this time
+  --address                      also apply to later instances at this address; the
+                                 override then expires after 7 days by default
+  --undo                         remove the override and restore the client's values
   --cluster NAME
   --namespace ID, --group NAME   default: public and DEFAULT_GROUP
   -o, --output table|json|yaml
@@ -158,7 +161,7 @@ export function parseServiceCommand(
   const [name = '', address] = positionals
   // The other verbs accept it, so that an instance registered this way can be removed.
   if (verb === 'register' && address?.includes('://') === true) {
-    return `${address} is a URL, which DNS cannot answer with: use ADDRESS:PORT`
+    return `${address} is a URL, which DNS cannot return; use ADDRESS:PORT`
   }
   const parsed = address === undefined ? undefined : parseAddress(address)
   if (typeof parsed === 'string') return parsed
@@ -168,7 +171,7 @@ export function parseServiceCommand(
 function checkOverrideFlags(flags: ReadonlyMap<string, string>): string | undefined {
   const isAny = flags.get('undo') === 'true' || OVERRIDE_FLAGS.some((flag) => flags.has(flag))
   if (isAny) return undefined
-  return 'say what to set: --weight, --enabled or --metadata; --undo ends what is set'
+  return 'override needs --weight, --enabled or --metadata, or --undo to remove an override'
 }
 
 /**

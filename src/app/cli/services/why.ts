@@ -6,9 +6,11 @@ import { hashLabel, displayName } from '../../../core/dns/labels.ts'
 import { parseGroupName, parseNamespaceId, parseServiceName } from '../../../core/registry/ids.ts'
 import { groupedName } from '../../../core/registry/state.ts'
 import { getCairnApi, type Form } from '../../remote/api-client.ts'
-import { formatJson, formatRows, type OutputRow } from '../format-output.ts'
+import { formatJson, formatRows, type Headings, type OutputRow } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import type { ServiceArgs } from './usage.ts'
+
+export const INSTANCE_HEADINGS: Headings = { answered: 'returned', why: 'reason' }
 
 type RawExplanation = Unvalidated<DnsExplainResponse>
 
@@ -22,7 +24,10 @@ export async function runWhy(
 ): Promise<number> {
   const explanation = await explainName(args, { url, zone })
   if (args.output === 'json') write(formatJson(explanation))
-  else write(`${headline(explanation)}\n${formatRows(rowsOf(explanation), args.output)}`)
+  else {
+    const rows = formatRows(rowsOf(explanation), args.output, INSTANCE_HEADINGS)
+    write(`${headline(explanation)}\n${rows}`)
+  }
   const isKnown = explanation.service !== undefined || isHidden(explanation)
   return isKnown || asObjects(explanation.answer).length > 0 ? 0 : 4
 }
@@ -79,11 +84,11 @@ function overrideText(override: unknown): string {
     const until = end === undefined ? '' : ` until ${end}`
     return (
       `${name} ${JSON.stringify(value)}${until}, ` +
-      `its client says ${JSON.stringify(reported[name])}`
+      `client value ${JSON.stringify(reported[name])}`
     )
   })
   // Only the last author is recorded. The history lists all of them.
-  const who = fields.length > 1 ? 'set, last by' : 'set by'
+  const who = fields.length > 1 ? 'overridden, last by' : 'overridden by'
   return ` (${who} ${asString(by) || 'an operator'}: ${fields.join('; ')})`
 }
 
@@ -111,7 +116,9 @@ function headline(explanation: RawExplanation): string {
     `${asString(name)} ${asString(type)}: ${asString(rcode)}`,
     service === undefined ? '' : `, service ${asString(grouped)} in ${asString(namespace)}`,
     by === undefined ? '' : `, from ${asString(by)}`,
-    isEmpty ? `: it has no instances. See cairn history ${asString(name).replace(/\.$/, '')}` : '',
+    isEmpty
+      ? `: the service has no instances. See cairn history ${asString(name).replace(/\.$/, '')}`
+      : '',
     asString(hint) === '' ? '' : `: ${asString(hint)}`,
   ].join('')
 }

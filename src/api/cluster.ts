@@ -16,6 +16,8 @@ export interface MemberJson {
   /** The state of the member's Cairn server, or null if the member runs only etcd. */
   readonly server: 'STARTING' | 'UP' | 'SUSPICIOUS' | 'DOWN' | 'ISOLATION' | null
   readonly version: string | null
+  /** The abbreviated Git commit, or null if not reported, as by releases before 0.3.0. */
+  readonly commit: string | null
   /** The member's Raft role, or null if etcd is external. */
   readonly role: 'leader' | 'follower' | 'candidate' | 'learner' | 'unreachable' | null
   /** The member's replication lag, as the number of changes that it is behind the other members. */

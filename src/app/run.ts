@@ -1,6 +1,7 @@
 import { fstatSync, readFileSync } from 'node:fs'
 import { flushCompileCache } from 'node:module'
 import { availableParallelism, hostname } from 'node:os'
+import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { createLog, type Log } from '../adapters/telemetry/log.ts'
 import { parseRecordJson } from '../kernel/json.ts'
@@ -9,6 +10,7 @@ import { formatBanner } from './server/banner.ts'
 import { readCommand, type Build, type Command } from './cli/parse-command.ts'
 import { describeCommandFailure, describeStartFailure, EXIT } from './cli/exit-codes.ts'
 import { ignoreBrokenPipe } from './cli/broken-pipe.ts'
+import { readGitCommit } from './git-commit.ts'
 import { openStorage } from './server/storage.ts'
 import { Reloader } from './server/reload.ts'
 import type { RunningServer } from './server/server.ts'
@@ -216,9 +218,12 @@ function isJournal(): boolean {
 }
 
 function readBuild(): Build {
-  const { version } = parseRecordJson(readFileSync(PACKAGE_JSON, 'utf8'))
+  const { version, commit } = parseRecordJson(readFileSync(PACKAGE_JSON, 'utf8'))
   return {
     version: String(version),
+    // The build records the commit in its package.json.
+    commit:
+      typeof commit === 'string' ? commit : readGitCommit(dirname(fileURLToPath(PACKAGE_JSON))),
     node: process.versions.node,
     platform: `${process.platform}-${process.arch}`,
   }

@@ -8,6 +8,7 @@ import about from '../../package.json' with { type: 'json' }
 import { completionScript } from '../app/cli/completion.ts'
 import { COMMAND_SPECS } from '../app/cli/command-table.ts'
 import { listDocumentation } from './documentation.ts'
+import { readGitCommit } from '../app/git-commit.ts'
 import { licencesOf } from './licences.ts'
 import { renderManPage } from './manual.ts'
 
@@ -140,5 +141,10 @@ chmodSync(join(OUT_DIR, 'cairn'), 0o755)
 emit('LICENCES.txt', licencesOf(ROOT, [...Object.keys(metafile.inputs), ...pages.inputs]))
 emit('cairn.1', renderManPage(version))
 emit('completion.bash', completionScript('bash', COMMAND_SPECS))
-const packaged = { ...PACKAGE, build: buildHash.copy().digest('hex').slice(0, 8) }
+// The commit is not hashed, so `cairn deploy` skips a host that already has identical files.
+const packaged = {
+  ...PACKAGE,
+  commit: readGitCommit(ROOT),
+  build: buildHash.copy().digest('hex').slice(0, 8),
+}
 emit('package.json', `${JSON.stringify(packaged, undefined, 2)}\n`)

@@ -30,6 +30,13 @@ test.each(['', 'server', 'server --dns.port 53', '--dns.port=53'])('%j starts a 
   expect(run(line)).toMatchObject({ kind: 'serve', file: undefined })
 })
 
+test('the version includes the commit if it is known', () => {
+  expect(run('version', { build: { ...BUILD, commit: '1a2b3c4d' } })).toEqual({
+    kind: 'print',
+    text: `cairn ${BUILD.version} (commit 1a2b3c4d, node 26.10.0, linux-x64)\n`,
+  })
+})
+
 test('the version includes the runtime', () => {
   const text = 'cairn 0.1.0 (node 26.10.0, linux-x64)\n'
   expect(run('--version')).toEqual({ kind: 'print', text })

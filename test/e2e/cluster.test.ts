@@ -1,7 +1,10 @@
 import { once } from 'node:events'
 import { createServer } from 'node:net'
+import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { CLUSTER } from '../../grafana/cluster.ts'
+import type { ClusterResponse } from '../../src/api/cluster.ts'
+import { readGitCommit } from '../../src/app/git-commit.ts'
 import { hasEtcd, NO_ETCD } from '../etcd/etcd-process.ts'
 import { absentIn, exprsOf } from './board-metrics.ts'
 import { hasOpenssl } from './certificate.ts'
@@ -21,6 +24,10 @@ describe.skipIf(!hasOpenssl || !hasEtcd)(`three members ${NO_ETCD}:`, () => {
       })
     }
     expect(a?.banner).toMatch(/^ {2}members +127\.0\.0\.1:\d+ tls +one of a b c$/m)
+    const commit = readGitCommit(join(import.meta.dirname, '../..')) ?? null
+    const status = JSON.parse(await text(`${a?.url}/cairn/v1/cluster`)) as ClusterResponse
+    const servers = status.members.filter(({ server }) => server !== null)
+    expect(servers.map((member) => member.commit)).toEqual([commit, commit, commit])
     const where = 'serviceName=orders&ip=10.0.0.7&port=8080'
     const instance = `/nacos/v1/ns/instance?${where}${EPHEMERAL}`
     await fetch(`${a?.url}${instance}`, { method: 'POST' })

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { readGitCommit } from '../../src/app/git-commit.ts'
 import { checkLinks } from '../architecture/documents.ts'
 
 const PACKAGES = fileURLToPath(new URL('../../src/packaging/packages.sh', import.meta.url))
@@ -36,6 +37,8 @@ function built(ending: string): string {
 /** Checks that the command execs the server, so that signals to the command reach the server. */
 async function serves(command: string): Promise<void> {
   expect(spawnSync(command, ['nonsense']).status).toBe(2)
+  const commit = readGitCommit(join(import.meta.dirname, '../..'))
+  expect(/\(commit (\w+), /.exec(run(command, ['version']))?.[1]).toBe(commit)
   const data = join(folder, 'data')
   const flags = ['--http.port=0', '--dns.port=0', `--server.data-dir=${data}`]
   const server = spawn(command, ['server', ...flags], {

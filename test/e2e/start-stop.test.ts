@@ -7,6 +7,7 @@ import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { readGitCommit } from '../../src/app/git-commit.ts'
 import { queryOverTcp, DnsClient, rcodeOf } from './dns-client.ts'
 import { NacosApi } from './nacos-api.ts'
 import { eventually, makeFolder, runCairn, TestServer } from './server.ts'
@@ -219,7 +220,11 @@ test('an unknown flag is a usage error with exit code 2', async () => {
 test('--version, --help and --print-config print and exit with 0', async () => {
   const version = await runCairn(['--version'])
   expect(version).toMatchObject({ code: 0, stderr: '' })
-  expect(version.stdout).toMatch(/^cairn \d+\.\d+\.\d+ \(node 26\.\d+\.\d+, linux-\w+\)\n$/)
+  const commit = readGitCommit(join(import.meta.dirname, '../..'))
+  expect(/\(commit (\w+), /.exec(version.stdout)?.[1]).toBe(commit)
+  expect(version.stdout).toMatch(
+    /^cairn \d+\.\d+\.\d+ \((commit \w+, )?node 26\.\d+\.\d+, linux-\w+\)\n$/,
+  )
   const help = await runCairn(['--help'])
   expect(help).toMatchObject({ code: 0, stderr: '' })
   expect(help.stdout).toContain('cairn help settings')

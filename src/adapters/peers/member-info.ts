@@ -3,14 +3,17 @@ import { asObject, parseJson } from '../../kernel/json.ts'
 /** The information that a member sends to its peers on connecting and whenever it changes. */
 export interface PeerInfo {
   readonly version: string
+  /** The abbreviated Git commit. Releases before 0.3.0 do not send it. */
+  readonly commit?: string | undefined
   /** The member's HTTP API port, or 0 if it is not listening yet. */
   readonly http: number
 }
 
 const VERSION_MAX = 50
+const COMMIT = /^[\da-f]{7,64}$/
 
-export function encodePeerInfo({ version, http }: PeerInfo): Buffer {
-  return Buffer.from(JSON.stringify({ version, http }))
+export function encodePeerInfo({ version, http, commit }: PeerInfo): Buffer {
+  return Buffer.from(JSON.stringify({ version, http, commit }))
 }
 
 /**
@@ -18,8 +21,10 @@ export function encodePeerInfo({ version, http }: PeerInfo): Buffer {
  * are ignored.
  */
 export function decodePeerInfo(bytes: Buffer): PeerInfo | undefined {
-  const { version, http } = asObject(parseJson(bytes.toString('utf8')))
+  const { version, http, commit } = asObject(parseJson(bytes.toString('utf8')))
   const isPort = typeof http === 'number' && Number.isInteger(http) && http >= 0 && http <= 65_535
   if (typeof version !== 'string' || version.length > VERSION_MAX || !isPort) return undefined
-  return { version, http }
+  return typeof commit === 'string' && COMMIT.test(commit)
+    ? { version, http, commit }
+    : { version, http }
 }

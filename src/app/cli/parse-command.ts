@@ -40,6 +40,8 @@ export interface CliContext {
 
 export interface Build {
   readonly version: string
+  /** The abbreviated Git commit. Absent if the source is not a clone, such as a tar archive. */
+  readonly commit?: string | undefined
   /** The Node.js version without the leading "v". */
   readonly node: string
   /** The operating system and architecture, such as `linux-x64`. */
@@ -151,8 +153,9 @@ function helpCommand(topics: readonly string[], table: readonly SettingInfo[]): 
     : usageError([mistake])
 }
 
-function versionLine({ version, node, platform }: Build): string {
-  return `cairn ${version} (node ${node}, ${platform})\n`
+function versionLine({ version, commit, node, platform }: Build): string {
+  const source = commit === undefined ? '' : `commit ${commit}, `
+  return `cairn ${version} (${source}node ${node}, ${platform})\n`
 }
 
 /** Builds the failure result for usage errors. `command` selects the help topic to suggest. */

@@ -18,6 +18,7 @@ export interface ClusterViewDeps {
   readonly selfAddress: () => string
   readonly peerPort: number
   readonly version: string
+  readonly commit: string | undefined
   /** The peer network, or undefined in standalone mode. */
   readonly peers: PeerNetwork | undefined
   readonly membership: Membership | undefined
@@ -62,9 +63,17 @@ export function publishMembersToDns(
 }
 
 function selfOf(deps: ClusterViewDeps): ListedMember {
-  const { selfAddress, peerPort, version, clock, peers } = deps
+  const { selfAddress, peerPort, version, commit, clock, peers } = deps
   const name = peers?.self ?? ''
-  return { name, address: selfAddress(), peerPort, state: 'UP', lastSeenAt: clock.wall(), version }
+  return {
+    name,
+    address: selfAddress(),
+    peerPort,
+    state: 'UP',
+    lastSeenAt: clock.wall(),
+    version,
+    commit,
+  }
 }
 
 function peersOf(deps: ClusterViewDeps): readonly ListedMember[] {
@@ -79,6 +88,7 @@ function peersOf(deps: ClusterViewDeps): readonly ListedMember[] {
       state: STATES[state],
       lastSeenAt: millis(clock.wall() - silentMs),
       version: peers?.infoOf(member.name)?.version ?? '',
+      commit: peers?.infoOf(member.name)?.commit,
     }
   })
 }

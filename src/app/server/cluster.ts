@@ -35,7 +35,7 @@ export class ClusterSubsystem implements Disposable {
     const { members } = settings.cluster
     const self = parseMemberName(settings.server.name)
     const identity = peerIdentity(options)
-    const card = { version: build.version, http: 0 }
+    const card = { version: build.version, commit: build.commit, http: 0 }
     this.#options = options
     this.peers = new PeerNetwork({ self, members, identity, info: card, clock, rng, telemetry })
   }
@@ -73,7 +73,8 @@ export class ClusterSubsystem implements Disposable {
    * for clients.
    */
   announce({ port }: BoundAddresses): void {
-    this.peers.announce({ version: this.#options.build.version, http: port })
+    const { version, commit } = this.#options.build
+    this.peers.announce({ version, commit, http: port })
   }
 
   /**

@@ -128,6 +128,7 @@ export class HttpListeners {
       selfAddress: () => this.#selfAddress(),
       peerPort: settings.peer.port,
       version: build.version,
+      commit: build.commit,
       peers,
       membership: engine.cluster?.membership,
       clock,

@@ -18,6 +18,8 @@ export interface ListedMember {
   readonly lastSeenAt: Millis
   /** The member's Cairn version, or '' if it has not reported one. */
   readonly version: string
+  /** The member's abbreviated Git commit, if it has reported one. */
+  readonly commit?: string | undefined
 }
 
 const ABILITIES = {

@@ -82,6 +82,7 @@ function memberToJson(
     // A witness runs no server.
     server: server?.state ?? null,
     version: server?.version ?? null,
+    commit: server?.commit ?? null,
     role: role ?? null,
     term: status?.term ?? null,
     index: status?.index ?? null,

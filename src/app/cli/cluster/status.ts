@@ -52,6 +52,7 @@ function statusRow(member: Unvalidated<MemberJson>): OutputRow {
     name: formatCell(name),
     address: formatCell(address),
     server: [asString(server) || '-', asString(version)].join(' ').trim(),
+    commit: formatCell(member.commit),
     raft: formatCell(role),
     term: formatCell(term),
     index: formatCell(index),

@@ -111,21 +111,21 @@ test('a deprecated setting is accepted with a warning', () => {
   const warnings = [
     {
       where: '--dns.stranger_ratio',
-      what: 'dns.stranger_ratio: has no effect any more; dns.rrl_per_second limits answers',
+      what: 'dns.stranger_ratio: is deprecated and has no effect; use dns.rrl_per_second to limit responses',
     },
     {
       where: '/etc/cairn/cairn.toml:2:1',
-      what: 'server.mode: has no effect any more; cluster.members decides whether there is a cluster',
+      what: 'server.mode: is deprecated and has no effect; set cluster.members to run a cluster',
     },
     {
       where: 'CAIRN_DNS_STRANGER_RATIO',
-      what: 'dns.stranger_ratio: has no effect any more; dns.rrl_per_second limits answers',
+      what: 'dns.stranger_ratio: is deprecated and has no effect; use dns.rrl_per_second to limit responses',
     },
   ]
   expect(run('--dns.stranger_ratio 2', context)).toMatchObject({ kind: 'serve', warnings })
   const printed = run('settings --dns.stranger-ratio=2', context)
   expect('text' in printed && printed.text).toContain(
-    '\n# /etc/cairn/cairn.toml:2:1 server.mode: has',
+    '\n# /etc/cairn/cairn.toml:2:1 server.mode: is deprecated',
   )
   // Deprecated settings are never suggested.
   expect(run('--server.modd=1')).toMatchObject({

@@ -43,7 +43,7 @@ describe('cluster credentials', () => {
     ['an empty CA file', { ca: '' }, /cluster\.ca .* is empty/],
     ['a truncated CA bundle', { ca: CA.cert + OTHER_CA.cert.slice(0, 99) }, /2 is truncated/],
     ['an unrelated CA', { ca: OTHER_CA.cert }, /not signed by a CA in cluster\.ca/],
-    ['the certificate of another member', OF_B, /certificate of b, but server\.name is a/],
+    ['the certificate of another member', OF_B, /issued to b, but server\.name is a/],
   ])('a reload refuses %s', (_title, bad, cause) => {
     const { folder, settings, log } = setUp(CLUSTER)
     const credentials = new ClusterCredentials(settings, log)
@@ -135,7 +135,7 @@ describe('--check-config', () => {
     [HTTPS, { key: '' }, /^cairn\.toml:3:\d+ http\.tls_key \S+ is empty$/],
     [HTTPS, { key: OF_B.key }, /http\.tls_cert .* the key does not match/],
     [CLUSTER, { ca: 'text' }, /^cairn\.toml:4:\d+ cluster\.ca \S+ has no PEM certificate$/],
-    [CLUSTER, OF_B, /is the certificate of b/],
+    [CLUSTER, OF_B, /was issued to b/],
     [CLUSTER, { secret: 'caf\uFFFD' }, /cluster\.etcd_password_file: .* not UTF-8/],
     [ADMIN, { admin: 'ops\n' }, /access\.first_admin_file: expected one line/],
     [ADMIN, { admin: 'ops x\n' }, /access\.first_admin_file: a password must be/],

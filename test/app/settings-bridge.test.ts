@@ -42,13 +42,13 @@ test.each([
   ['[bridge.old]\nurl = "a"\nplace = "here"', '3:9 bridge.old.place: expected near'],
   ['[bridge.old]\nurl = "a"\nconfig = "no"', '3:1 bridge.old.config: unknown key'],
   ['[bridge.old]\nurl = "a b"', '2:7 bridge.old.url: expected URLs such as http://10.0.0.5:8848'],
-  ['[bridge.old]\nurl = "a"\nusername = "b"', 'username and password_file belong together'],
+  ['[bridge.old]\nurl = "a"\nusername = "b"', 'username and password_file must be set together'],
   [
     '[bridge.a]\nurl = "a"\nconfigs = "follow"\n[bridge.b]\nurl = "b"\nconfigs = "follow"',
-    '6:11 bridge.b.configs: bridge.a has the same namespaces, and one can be in charge',
+    '6:11 bridge.b.configs: bridge.a already mirrors configs in the same namespace',
   ],
-  ['[bridge.Old]\nurl = "a"', 'bridge.Old: a name has small letters, digits and "-"'],
-  ['[bridge]\nurl = "a"', '2:1 bridge.url: the name is missing: write [bridge.NAME] above'],
+  ['[bridge.Old]\nurl = "a"', 'bridge.Old: the name must be 1 to 32 lowercase letters'],
+  ['[bridge]\nurl = "a"', '2:1 bridge.url: the section needs a name: use [bridge.NAME]'],
 ])('%j: %s', (text, error) => {
   expect(errorsIn(text).join('\n')).toContain(error)
 })

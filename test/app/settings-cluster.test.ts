@@ -35,7 +35,7 @@ test.each([
   [{ members: 'a=10.0.0.1,a=10.0.0.2', ...REST }, 'cluster.members: "a" appears twice'],
   [
     { members: 'a=10.0.0.1,b=10.0.0.2', etcd: 'http://10.0.0.1:2379' },
-    'cluster.members: several members need cluster.ca, cluster.cert, cluster.key',
+    'cluster.members: a cluster of several members requires cluster.ca, cluster.cert, cluster.key',
   ],
   [{ members: '10.0.0.1' }, 'expected a member such as a=10.0.0.1'],
   [{ members: 'A=10.0.0.1' }, 'expected a member such as a=10.0.0.1'],

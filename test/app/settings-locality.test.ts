@@ -41,7 +41,7 @@ test.each([
   ['dns.localities = [{ cidr = "10.0.0.0/8", cluster = "bj", x = 1 }]', 'expected { cidr'],
   [
     'dns.localities = ["10.1.0.0/16=bj", "10.1.2.3/16=sh"]',
-    '10.1.2.3/16 is in two clusters, bj and sh',
+    '10.1.2.3/16 is mapped to two clusters, bj and sh',
   ],
   ['dns.locality_mode = "near"', 'expected off or prefer or spill or only, got "near"'],
   ['dns.ecs_trusted = ["everybody"]', 'an address or a network'],
@@ -53,7 +53,7 @@ test.each([
   ['[dns.namespace_networks]\nprod = "::1"\nProd = "::1"', '"prod" appears twice (DNS ignores'],
   [
     `[dns.namespace_networks]\n${Array.from({ length: 256 }, (_, i) => `n${i} = "10.0.0.${i}"`).join('\n')}`,
-    'there may be at most 255 different lists',
+    'supports at most 255 distinct lists',
   ],
   ['log.dns_sample = -1', 'log.dns_sample'],
 ])('rejects %s', (toml, what) => {

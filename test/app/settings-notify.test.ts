@@ -51,15 +51,15 @@ networks = ["192.0.2.0/24"]`)
 
 test.each([
   [`[notify.team]\ntemplate = "json"`, 'cairn.toml:2:12 notify.team.url: is missing'],
-  ['[notify]\nurl = "x"', 'cairn.toml:2:1 notify.url: the name is missing: write [notify.NAME]'],
-  [`[notify."My Team"]\n${URL_LINE}`, 'cairn.toml:1:2 notify.My Team: a name has small letters'],
+  ['[notify]\nurl = "x"', 'cairn.toml:2:1 notify.url: the section needs a name: use [notify.NAME]'],
+  [`[notify."My Team"]\n${URL_LINE}`, 'cairn.toml:1:2 notify.My Team: the name must be 1 to 32'],
   [
     '[notify.a]\nurl = "ftp://secret"',
     'cairn.toml:2:7 notify.a.url: not a valid value; expected a URL such as https://',
   ],
   [
     `[notify.a]\n${URL_LINE}\nremind = "5m"`,
-    'cairn.toml:3:10 notify.a.remind: expected "off", or a duration from 10m to 30d',
+    'cairn.toml:3:10 notify.a.remind: expected "off" or a duration from 10m to 30d',
   ],
   [`[notify.a]\n${URL_LINE}\nevent = []`, 'notify.a.event: unknown key, did you mean notify.a.'],
   [
@@ -68,7 +68,7 @@ test.each([
   ],
   [
     `[notify.a]\n${URL_LINE}\ntemplate = "wecom"\nsecret_file = "/x"`,
-    'cairn.toml:4:15 notify.a.secret_file: wecom knows no signatures',
+    'cairn.toml:4:15 notify.a.secret_file: wecom does not support signing',
   ],
 ])('rejects %j', (toml, error) => {
   const report = formatSettingsErrors(read(toml).mistakes)

@@ -169,7 +169,7 @@ ttl = "4s"`
   expect(errorsFor({ toml, env })).toEqual([
     'CAIRN_DNS_TTTL unknown variable, did you mean CAIRN_DNS_TTL?',
     'CAIRN_HTTP_PORT http.port: must be 0…65535, got 99999999',
-    'cairn.toml:1:1 port: a key outside of any section, did you mean http.port or grpc.port or peer.port?',
+    'cairn.toml:1:1 port: the key must be inside a [section], did you mean http.port or grpc.port or peer.port?',
     'cairn.toml:3:1 dns.lisen: unknown key, did you mean server.listen?',
     'cairn.toml:4:7 dns.ttl: expected a duration such as 30s, got 5.5',
     'cairn.toml:5:8 dns.zone: expected a DNS name such as nacos., got "b.."; expected a DNS name such as nacos., got 3',
@@ -182,18 +182,18 @@ ttl = "4s"`
 
 test.each<[Input, string]>([
   [{ flags: [['dns.ttl', '90m']] }, '--dns.ttl dns.ttl: must be 0s…3600s, got 90m'],
-  [{ flags: [['dns.ttl', '1500ms']] }, '--dns.ttl dns.ttl: DNS counts whole seconds, got "1500ms"'],
-  [{ flags: [['dns.workers', '0']] }, '--dns.workers dns.workers: must be 1…64, got 0'],
-  [{ flags: [['dns.workers', '1e1']] }, 'expected a whole number 1…64, got "1e1"'],
   [
-    { toml: 'dns.workers = 1.5' },
-    'cairn.toml:1:15 dns.workers: expected a whole number 1…64, got 1.5',
+    { flags: [['dns.ttl', '1500ms']] },
+    '--dns.ttl dns.ttl: must be a whole number of seconds, got "1500ms"',
   ],
-  [{ toml: 'dns.workers = inf' }, 'expected a whole number 1…64, got Infinity'],
+  [{ flags: [['dns.workers', '0']] }, '--dns.workers dns.workers: must be 1…64, got 0'],
+  [{ flags: [['dns.workers', '1e1']] }, 'expected an integer 1…64, got "1e1"'],
+  [{ toml: 'dns.workers = 1.5' }, 'cairn.toml:1:15 dns.workers: expected an integer 1…64, got 1.5'],
+  [{ toml: 'dns.workers = inf' }, 'expected an integer 1…64, got Infinity'],
   [{ toml: 'dns.fail_open = "true"' }, 'dns.fail_open: expected true or false, got "true"'],
-  [{ toml: 'dns = 5' }, 'cairn.toml:1:1 dns: a key outside of any section'],
+  [{ toml: 'dns = 5' }, 'cairn.toml:1:1 dns: the key must be inside a [section]'],
   [{ toml: '[[dns]]\nport = 5' }, 'cairn.toml:1:3 dns: expected one table, got an array'],
-  [{ toml: 'server.listen = []' }, 'at least 1'],
+  [{ toml: 'server.listen = []' }, '1 or more entries'],
   [{ toml: 'server.listen = "localhost"' }, 'an IPv4 or IPv6 address, got "localhost"'],
   [{ env: { CAIRN_DNS_ANSWERS: '65' } }, 'expected auto, all or 1…64, got "65"'],
   [{ toml: 'dns.answers = true' }, 'expected auto, all or 1…64, got true'],
@@ -204,18 +204,15 @@ test.each<[Input, string]>([
   [{ toml: '[dns.group_aliases]\na = "x y"' }, '"a": expected a group name, got "x y"'],
   [
     { toml: 'http.port = 5300' },
-    'cairn.toml:1:13 http.port: port 5300 is already that of dns.port',
+    'cairn.toml:1:13 http.port: port 5300 is already used by dns.port',
   ],
-  [{ flags: [['dns.tcp_connections_per_client_max', '1001']] }, 'must not be above'],
+  [{ flags: [['dns.tcp_connections_per_client_max', '1001']] }, 'must not exceed'],
   [
     { toml: latin1('server.data_dir = "/srv/büro"') },
-    'cairn.toml:1:19 server.data_dir: this is not UTF-8 text; save the file as UTF-8',
+    'cairn.toml:1:19 server.data_dir: not valid UTF-8; save the file as UTF-8',
   ],
-  [
-    { toml: latin1('[dns.group_aliases]\n"büro" = "x"') },
-    'dns.group_aliases: this is not UTF-8 text',
-  ],
-  [{ env: { CAIRN_SERVER_NAME: latin1('büro') } }, 'server.name: this is not UTF-8 text'],
+  [{ toml: latin1('[dns.group_aliases]\n"büro" = "x"') }, 'dns.group_aliases: not valid UTF-8'],
+  [{ env: { CAIRN_SERVER_NAME: latin1('büro') } }, 'server.name: not valid UTF-8'],
   [{ toml: 'dns.port = 12345678901234567890' }, 'got 12345678901234567890'],
   [{ env: { CAIRN_SERVER_NAME: 'a\nb' } }, 'server.name: expected a name, got "a\\nb"'],
 ])('rejects %j', (input, what) => {
@@ -227,7 +224,7 @@ test.each<[Input, string]>([
 test('a comment in another encoding is accepted, but UTF-16 is reported', () => {
   expect(errorsFor({ toml: latin1('dns.port = 1 # für alle') })).toEqual([])
   const utf16 = new TextDecoder().decode(Buffer.from('\uFEFFdns.port = 1', 'utf16le'))
-  const what = 'this is not UTF-8 text; save the file as UTF-8'
+  const what = 'not valid UTF-8; save the file as UTF-8'
   expect(parseToml('a.toml', utf16)).toEqual({ where: 'a.toml:1:1', what })
 })
 
@@ -302,4 +299,22 @@ test('each key is described once', () => {
     return byDefault
   }, HOST)
   expect(new Set(keys).size).toBe(keys.length)
+})
+
+test.each([
+  ['listen = 0.0.0.0', 'listen = "0.0.0.0"'],
+  ['listen = [0.0.0.0, ::] # all', 'listen = ["0.0.0.0", "::"]'],
+  ['listen = 10.0.0.1, fd00::1\r', 'listen = ["10.0.0.1", "fd00::1"]'],
+  ['drain = 1m30s', 'drain = "1m30s"'],
+  ['body_max = 10MiB', 'body_max = "10MiB"'],
+])('the error for the unquoted value in %j shows the corrected line', (line, corrected) => {
+  expect(parseToml('cairn.toml', `[server]\n${line}\n`)).toMatchObject({
+    what: `quote the value: ${corrected}`,
+  })
+})
+
+test('a syntax error does not repeat an unquoted secret', () => {
+  const secret = '00112233445566778899aabbccddeeff'
+  const error = parseToml('cairn.toml', `[dns]\ncookie_secret = ${secret}\n`)
+  expect(error).toHaveProperty('what', expect.not.stringContaining(secret))
 })

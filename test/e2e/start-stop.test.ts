@@ -258,8 +258,8 @@ test('--check-config reads the zone files and the aliases, too', async () => {
   const aliases = await runCairn(flags)
   expect(aliases.code).toBe(78)
   expect(aliases.stderr).toBe(
-    '--dns.group-aliases dns.group_aliases: "default" always means DEFAULT_GROUP\n' +
-      '--dns.group-aliases dns.group_aliases: "_x" begins with "_", like a selector in DNS\n',
+    '--dns.group-aliases dns.group_aliases: "default" is reserved for DEFAULT_GROUP\n' +
+      '--dns.group-aliases dns.group_aliases: "_x" must not begin with "_", which is reserved for selectors\n',
   )
 })
 

@@ -194,7 +194,7 @@ test('invalid keys are reported with their location, and secrets are never print
   const { code, stderr } = await runCairn(flags, { folder })
   expect(code).toBe(78)
   expect(stderr.trim().split('\n')).toEqual([
-    'keys:2:1 expected the name of a key and its secret in base64',
+    'keys:2:1 expected a key name and a base64 secret',
     'keys:3:1 the key "good." appears twice',
     'dns.secondaries "127.0.0.1 other": the key "other." does not exist',
   ])

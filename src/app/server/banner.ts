@@ -58,7 +58,7 @@ function listenerRows(info: BannerInfo): readonly Row[] {
   ]
 }
 
-const FIRST_LOGIN: Row = ['login', 'needed, and nobody has one yet', 'cairn user add ops --admin']
+const FIRST_LOGIN: Row = ['login', 'required; no administrator yet', 'cairn user add ops --admin']
 
 function encryptedDnsRows(
   { addresses, dot, doh }: BannerInfo['dns'],

@@ -122,7 +122,7 @@ export function readClusterTls(paths: TlsPaths, peerName: string | undefined): C
   if (hasPeers && pair !== undefined) {
     const name: unknown = pair.certificates[0].toLegacyObject().subject.CN
     if (name !== peerName) {
-      const owner = `cluster.cert ${paths.cert} is the certificate of ${String(name)}`
+      const owner = `cluster.cert ${paths.cert} was issued to ${String(name)}`
       throw invalid(`${owner}, but server.name is ${peerName}`)
     }
     authorities = authorities.filter(({ publicKey }) => {

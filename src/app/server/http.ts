@@ -366,21 +366,21 @@ export class HttpListeners {
       ...(this.#state === 'ready' ? [] : ['the server is starting or stopping']),
       ...(this.#options.dns.isAlive(nowMs, WORKER_STALL_MS)
         ? []
-        : ['a DNS thread does not respond']),
+        : ['a DNS thread is not responding']),
       ...(this.#options.engine.cluster?.distro.isReady === false ? [CATCHING_UP] : []),
       ...(this.#options.table.isFull ? [tableFullError().message] : []),
     ]
     // A full disk is only a warning, because DNS, lookups, heartbeats and ephemeral registrations
     // still work.
     const full = this.#options.storage.read().filter(([, { counts }]) => counts.isFull)
-    const warnings = full.map(([file]) => `the disk is full: nothing is written to ${file}.db`)
+    const warnings = full.map(([file]) => `the disk is full: cannot write to ${file}.db`)
     const switched = switchWarnings(this.#options.engine.switches.current)
     const open = this.isOpenToNetwork ? [OPEN_TO_NETWORK] : []
     return { ready: reasons.length === 0, reasons: [...reasons, ...warnings, ...switched, ...open] }
   }
 }
 
-const CATCHING_UP = 'this member is loading data from the others'
+const CATCHING_UP = 'this member is loading data from the cluster'
 
 /** Always returns `UP`, because the HTTP port opens only after the stored data has been loaded. */
 function status(): ServerStatus {

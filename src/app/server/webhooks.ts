@@ -19,7 +19,7 @@ export function createWebhookClient(
     const guard = new ProbeEgressPolicy({ networks, exceptNetworks, perHostMax: Infinity }, clock)
     return (
       guard.denialReason(address) &&
-      'forbidden by its networks (default: health.check_networks) or health.check_never'
+      'blocked by notify.NAME.networks (default: health.check_networks) or health.check_never'
     )
   })
 }

@@ -27,7 +27,7 @@ export function listType<T>(itemType: SettingType<T>, min: number): SettingType<
     parse(raw) {
       const items = splitItems(raw)
       if (items.length > ENTRIES_MAX) return problem(`more than ${ENTRIES_MAX} entries`)
-      if (items.length < min) return problem(`expected ${expects}, at least ${min}`)
+      if (items.length < min) return problem(`expected ${expects}, with ${min} or more entries`)
       const values: T[] = []
       const problems: string[] = []
       for (const parsed of items.map((item) => itemType.parse(item))) {
@@ -73,7 +73,7 @@ export const NAMESPACE_ID: TableKeyType<NamespaceId> = {
   read: (text) => tryParse(() => parseNamespaceId(text)),
 }
 
-export const NAMESPACE: SettingType<NamespaceId> = stringType('the id of a namespace', (id) =>
+export const NAMESPACE: SettingType<NamespaceId> = stringType('a namespace id', (id) =>
   NAMESPACE_ID.read(id),
 )
 

@@ -48,7 +48,7 @@ function* checkPorts(
     const [explicitKey, otherKey] = originOf(key) === 'default' ? [other, key] : [key, other]
     yield {
       where: originOf(explicitKey),
-      what: `${explicitKey}: port ${port} is already that of ${otherKey}`,
+      what: `${explicitKey}: port ${port} is already used by ${otherKey}`,
     }
   }
 }
@@ -80,11 +80,12 @@ function aliasError(
   role: 'group' | 'namespace',
   reserved: { readonly label: string; readonly name: string },
 ): string | undefined {
-  if (label.startsWith('_')) return `"${label}" begins with "_", like a selector in DNS`
+  if (label.startsWith('_'))
+    return `"${label}" must not begin with "_", which is reserved for selectors`
   if (label === reserved.label && name !== reserved.name)
-    return `"${label}" always means ${reserved.name}`
+    return `"${label}" is reserved for ${reserved.name}`
   if (encodeLabel(name, role).length <= LABEL_MAX) return undefined
-  return `the ${role} "${name}" is too long for a DNS label, and so is its alias "${label}"`
+  return `the ${role} "${name}" is too long for a DNS label, so it cannot have the alias "${label}"`
 }
 
 function* checkConnectionLimits(
@@ -95,7 +96,7 @@ function* checkConnectionLimits(
   if (dns.tcpConnectionsPerClientMax <= dns.tcpConnectionsMax) return
   // Report this only if the per-client limit is explicit. A small total limit alone is valid.
   if (originOf(key) === 'default') return
-  yield { where: originOf(key), what: `${key}: must not be above dns.tcp_connections_max` }
+  yield { where: originOf(key), what: `${key}: must not exceed dns.tcp_connections_max` }
 }
 
 function* checkDnsTls({ dns }: Settings, originOf: OriginLookup): Iterable<SettingsError> {
@@ -103,7 +104,7 @@ function* checkDnsTls({ dns }: Settings, originOf: OriginLookup): Iterable<Setti
   const ports = { 'dns.dot_port': dns.dotPort, 'dns.doh_port': dns.dohPort }
   for (const [key, port] of Object.entries(ports)) {
     if (port === 'off' || (tlsCert !== '' && tlsKey !== '')) continue
-    yield { where: originOf(key), what: `${key}: needs dns.tls_cert and dns.tls_key` }
+    yield { where: originOf(key), what: `${key}: requires dns.tls_cert and dns.tls_key` }
   }
 }
 
@@ -129,7 +130,7 @@ function* checkLocalities({ dns }: Settings, originOf: OriginLookup): Iterable<S
     const other = clusters.get(id)
     clusters.set(id, cluster)
     if (other === undefined || other === cluster) continue
-    const what = `${key}: ${network.text} is in two clusters, ${other} and ${cluster}`
+    const what = `${key}: ${network.text} is mapped to two clusters, ${other} and ${cluster}`
     yield { where: originOf(key), what }
   }
 }
@@ -147,8 +148,8 @@ function* checkViewLimits(settings: Settings, originOf: OriginLookup): Iterable<
   const lists = dnsViewsOf(settings)
   const networks = lists.reduce((sum, view) => sum + view.networks.length, 0)
   if (lists.length <= NETWORK_LISTS_MAX && networks <= NETWORKS_MAX) return
-  const limits = `${NETWORK_LISTS_MAX} different lists, and ${NETWORKS_MAX} networks in them`
-  yield { where: originOf(key), what: `${key}: there may be at most ${limits}` }
+  const limits = `${NETWORK_LISTS_MAX} distinct lists and ${NETWORKS_MAX} networks in total`
+  yield { where: originOf(key), what: `${key}: supports at most ${limits}` }
 }
 
 /**
@@ -176,7 +177,7 @@ function* checkCluster(
   const needed = (['etcd', 'ca', 'cert', 'key'] as const).filter((key) => cluster[key].length === 0)
   if (names.length === 1 || needed.length === 0) return
   const missing = needed.map((name) => `cluster.${name}`).join(', ')
-  yield { where: originOf(key), what: `${key}: several members need ${missing}` }
+  yield { where: originOf(key), what: `${key}: a cluster of several members requires ${missing}` }
 }
 
 function* checkBridges({ bridge }: Settings, rows: Rows): Iterable<SettingsError> {
@@ -187,7 +188,7 @@ function* checkBridges({ bridge }: Settings, rows: Rows): Iterable<SettingsError
     const where = rows.find(isExplicit)?.origin ?? key
     if (url === '') yield { where, what: `${key}.url: is missing` }
     if ((username === '') !== (passwordFile === '')) {
-      yield { where, what: `${key}: username and password_file belong together` }
+      yield { where, what: `${key}: username and password_file must be set together` }
     }
   }
   const mirroring = bridge.filter(({ configs }) => configs === 'follow')
@@ -195,7 +196,7 @@ function* checkBridges({ bridge }: Settings, rows: Rows): Iterable<SettingsError
     const other = mirroring.slice(0, i).find((before) => sharesNamespace(before, current))
     if (other === undefined) continue
     const key = `bridge.${current.name}.configs`
-    const what = `${key}: bridge.${other.name} has the same namespaces, and one can be in charge`
+    const what = `${key}: bridge.${other.name} already mirrors configs in the same namespace`
     yield { where: rows.find((row) => row.key === key)?.origin ?? key, what }
   }
 }
@@ -217,6 +218,6 @@ function* checkWebhooks({ notify }: Settings, rows: Rows): Iterable<SettingsErro
     if (url === '') yield { where: whereOf(''), what: `${section}.url: is missing` }
     if (secretFile === '' || supportsSigning(template)) continue
     const key = `${section}.secret_file`
-    yield { where: whereOf(key), what: `${key}: ${template} knows no signatures` }
+    yield { where: whereOf(key), what: `${key}: ${template} does not support signing` }
   }
 }

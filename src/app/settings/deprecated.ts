@@ -14,13 +14,13 @@ interface DeprecatedSetting {
  * configuration. Never remove an entry.
  */
 export const DEPRECATED_SETTINGS: ReadonlyMap<string, DeprecatedSetting> = new Map([
-  ['dns.stranger_ratio', { arity: 'one', replacement: 'dns.rrl_per_second limits answers' }],
   [
-    'server.mode',
-    { arity: 'one', replacement: 'cluster.members decides whether there is a cluster' },
+    'dns.stranger_ratio',
+    { arity: 'one', replacement: 'use dns.rrl_per_second to limit responses' },
   ],
+  ['server.mode', { arity: 'one', replacement: 'set cluster.members to run a cluster' }],
 ])
 
 export function deprecationMessage(key: string): string {
-  return `${key}: has no effect any more; ${DEPRECATED_SETTINGS.get(key)?.replacement}`
+  return `${key}: is deprecated and has no effect; ${DEPRECATED_SETTINGS.get(key)?.replacement}`
 }

@@ -106,7 +106,7 @@ class SettingsResolver {
     const { formerKey } = options
     for (const { key: written, where, raw } of this.#candidates(key, formerKey, kind)) {
       if (hasInvalidUtf8(raw.form === 'text' ? raw.text : raw.value)) {
-        this.errors.push({ where, what: `${written}: this is not UTF-8 text${adviceOn(raw)}` })
+        this.errors.push({ where, what: `${written}: not valid UTF-8${adviceOn(raw)}` })
         continue
       }
       const parsed = kind.parse(raw)
@@ -264,9 +264,9 @@ function* unknownInTables(file: TomlFile, kind: string, keys: ValidKeys): Iterab
     const where = locationOf(file, section, 'key')
     const table = tableAt(tables, name)
     if (table === undefined) {
-      yield { where, what: `${section}: the name is missing: write [${kind}.NAME] above` }
+      yield { where, what: `${section}: the section needs a name: use [${kind}.NAME]` }
     } else if (!isShortName(name)) {
-      yield { where, what: `${section}: a name has small letters, digits and "-", 32 at most` }
+      yield { where, what: `${section}: the name must be 1 to 32 lowercase letters, digits or "-"` }
     } else yield* unknownIn(file, section, keys, table)
   }
 }
@@ -276,7 +276,7 @@ function notATable(section: string, value: unknown, keys: readonly string[]): st
   const candidates = keys.filter((key) => key.endsWith(`.${section}`))
   const hint =
     candidates.length === 0 ? '' : `, did you mean ${candidates.slice(0, 3).join(' or ')}?`
-  return `${section}: a key outside of any section${hint}`
+  return `${section}: the key must be inside a [section]${hint}`
 }
 
 function tableAt(

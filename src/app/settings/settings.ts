@@ -51,7 +51,7 @@ export function describeSettings(
   const grpc = describeGrpc(define, derivePort(http.port, 1_000, 9848))
   const peer = {
     port: define('peer.port', PORT, derivePort(http.port, -1_000, 7848), {
-      doc: 'Port for other members of the cluster; http.port - 1000. Not used by a single server.',
+      doc: 'Port for traffic between cluster members; http.port - 1000. Unused when standalone.',
     }),
   }
   const cluster = describeCluster(define)

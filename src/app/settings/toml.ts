@@ -23,7 +23,7 @@ export interface SettingsError {
  */
 export function parseToml(path: string, text: string): TomlFile | SettingsError {
   if (isOtherEncoding(text))
-    return { where: `${path}:1:1`, what: 'this is not UTF-8 text; save the file as UTF-8' }
+    return { where: `${path}:1:1`, what: 'not valid UTF-8; save the file as UTF-8' }
   try {
     const tables = parse(text, {
       maxDepth: 16,
@@ -34,7 +34,29 @@ export function parseToml(path: string, text: string): TomlFile | SettingsError 
   } catch (error) {
     if (!(error instanceof TomlError)) throw error
     const [first = ''] = error.message.split('\n')
-    const what = first.replace('Invalid TOML document: ', '')
+    const line = text.split('\n')[error.line - 1] ?? ''
+    const what = quotingAdvice(line) ?? first.replace('Invalid TOML document: ', '')
     return { where: `${path}:${error.line}:${error.column}`, what }
   }
+}
+
+/**
+ * Matches values that TOML accepts only in quotes: IP addresses, networks, durations and sizes.
+ * Other unquoted values may be secrets, which an error must not repeat.
+ */
+const NEEDS_QUOTES =
+  /^(?:\d+(?:\.\d+){3}[\d/:]*|[\da-f:]*::[\da-f:/]*|(?:\d+(?:ms|[smhd]))+|\d+(?:[KMG]i)?B)$/
+
+const ADVICE_LINE_MAX = 200
+
+/** Returns the corrected line if its value lacks quotes, or undefined for any other error. */
+function quotingAdvice(line: string): string | undefined {
+  if (line.length > ADVICE_LINE_MAX) return undefined
+  const [, key, value = ''] = /^\s*([\w.]+)\s*=([^#]*)/.exec(line) ?? []
+  const list = /^\[(.*)\]$/.exec(value.trim())?.[1]
+  const items = (list ?? value).split(',').map((item) => item.trim())
+  if (!items.every((item) => NEEDS_QUOTES.test(item))) return undefined
+  const quoted = items.map((item) => `"${item}"`).join(', ')
+  const isList = list !== undefined || items.length > 1
+  return `quote the value: ${key} = ${isList ? `[${quoted}]` : quoted}`
 }

@@ -46,7 +46,7 @@ function readKeys(
     const key = hasInvalidUtf8(name) ? undefined : readKeyName(name)
     const where = `${path}:${i + 1}:1`
     if (key === undefined || readSecret(secret) === undefined || rest.length > 0) {
-      errors.push({ where, what: 'expected the name of a key and its secret in base64' })
+      errors.push({ where, what: 'expected a key name and a base64 secret' })
     } else if (keys.has(key)) {
       errors.push({ where, what: `the key "${key}" appears twice` })
     } else {

@@ -102,7 +102,7 @@ export const BOOLEAN: SettingType<boolean> = {
 }
 
 export function integer(min: number, max: number): SettingType<number> {
-  const expects = `a whole number ${min}…${max}`
+  const expects = `an integer ${min}…${max}`
   return {
     expects,
     arity: 'one',
@@ -162,7 +162,7 @@ export function wholeSeconds(min: string, max: string): SettingType<number> {
       if (!parsed.ok) return parsed
       return parsed.value % 1_000 === 0
         ? ok(parsed.value / 1_000)
-        : problem(`DNS counts whole seconds, got ${formatRaw(raw)}`)
+        : problem(`must be a whole number of seconds, got ${formatRaw(raw)}`)
     },
   }
 }
@@ -264,10 +264,10 @@ export const PORT_OR_OFF: SettingType<number | 'off'> = {
   },
 }
 
-export const OPTIONAL_PATH: SettingType<string> = stringType('a path, or nothing', (path) =>
+export const OPTIONAL_PATH: SettingType<string> = stringType('a path, or empty', (path) =>
   path.length <= 4_096 ? path : undefined,
 )
 
-export const OPTIONAL_NAME: SettingType<string> = stringType('a name, or nothing', (name) =>
+export const OPTIONAL_NAME: SettingType<string> = stringType('a name, or empty', (name) =>
   name.length <= 255 && !hasControls(name) ? name : undefined,
 )

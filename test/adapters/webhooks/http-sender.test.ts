@@ -88,7 +88,7 @@ test('nothing is sent outside the allowed networks or to health.check_never', as
   const flags = [{ key: 'health.check_never', written: '', text: '127.0.0.0/8' }]
   const refused = {
     status: 0,
-    text: '127.0.0.1: forbidden by its networks (default: health.check_networks) or health.check_never',
+    text: '127.0.0.1: blocked by notify.NAME.networks (default: health.check_networks) or health.check_never',
   }
   const open = resolveSettings({ file: undefined, env: {}, flags: [] }, host).settings
   const poster = createWebhookClient(open, new SimClock())

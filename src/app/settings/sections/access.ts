@@ -21,11 +21,11 @@ export function describeAccess(define: DefineSetting): AccessSettings {
   const { idleTimeoutMs, lifetimeMs } = CONSOLE_SESSION_DEFAULTS
   return {
     open: define('access.allow_unauthenticated', BOOLEAN, false, {
-      doc: 'Allow a network listener without authentication, until you run cairn auth enable.',
+      doc: 'Allow network access without authentication, until you run cairn auth enable.',
       formerKey: 'access.open',
     }),
     firstAdminFile: define('access.first_admin_file', OPTIONAL_PATH, '', {
-      doc: 'File with a name and a password, for the first administrator.',
+      doc: 'File with one line, NAME PASSWORD, from which the first administrator is created.',
     }),
     loginMs: define('access.token_ttl', duration('10s', '4h'), millis(3_600_000), {
       doc: 'Token lifetime reported to clients. Many log in again only when it expires.',
@@ -33,10 +33,10 @@ export function describeAccess(define: DefineSetting): AccessSettings {
     }),
     consoleSession: {
       idleTimeoutMs: define('access.console_idle_timeout', duration('5s', '24h'), idleTimeoutMs, {
-        doc: 'A console session ends after this time without keyboard or mouse input.',
+        doc: 'A console session expires after this time without keyboard or mouse input.',
       }),
       lifetimeMs: define('access.console_lifetime', duration('1m', '24h'), lifetimeMs, {
-        doc: 'A console session ends this long after the login, even while in use.',
+        doc: 'A console session expires this long after sign-in, even while in use.',
       }),
     },
   }

@@ -22,13 +22,13 @@ const TIME: SettingType<TimeOfDay | 'off'> = stringType(
 export function describeBackup(define: DefineSetting): BackupSettings {
   return {
     time: define('backup.time', TIME, 'off', {
-      doc: 'Make a backup every day at this local time, such as 03:17.',
+      doc: 'Local time of the daily backup, such as 03:17. off: no scheduled backups.',
     }),
     dir: define('backup.dir', textType('a path', 4_096), 'backups', {
-      doc: 'Folder for these backups. A relative path starts in server.data_dir.',
+      doc: 'Directory for scheduled backups. A relative path is resolved from server.data_dir.',
     }),
     keep: define('backup.keep', integer(1, 10_000), 7, {
-      doc: 'Number of backups to keep. Older ones are deleted.',
+      doc: 'Number of scheduled backups to keep. Older ones are deleted.',
     }),
   }
 }

@@ -49,7 +49,7 @@ export interface BridgeSettings {
 
 const HOUR = millis(3_600_000)
 
-const SERVERS = stringType('URLs such as http://10.0.0.5:8848, with commas', readServers)
+const SERVERS = stringType('URLs such as http://10.0.0.5:8848, comma-separated', readServers)
 
 function readServers(input: string): string | undefined {
   try {
@@ -79,19 +79,19 @@ function describeBridge(define: DefineSetting, name: BridgeName): BridgeSettings
   return {
     name,
     url: define(`${section}.url`, SERVERS, '', {
-      doc: 'Its servers.',
+      doc: "URLs of the remote registry's servers, separated by commas.",
     }),
     username: define(`${section}.username`, OPTIONAL_NAME, '', {
-      doc: 'User name there, if it asks for a login.',
+      doc: 'User name for the remote registry, if it requires authentication.',
     }),
     passwordFile: define(`${section}.password_file`, OPTIONAL_PATH, '', {
-      doc: 'File with the password of that user.',
+      doc: 'File that contains the password for the remote registry.',
     }),
     ca: define(`${section}.ca`, OPTIONAL_PATH, '', {
-      doc: 'Certificates of the authority that signed its own, in PEM. Empty: public ones.',
+      doc: 'CA certificate file (PEM) that verifies the remote registry. Empty: public CAs.',
     }),
     namespaces: define(`${section}.namespaces`, listType(NAMESPACE, 0), [], {
-      doc: 'Only these namespaces, by their ids. Empty: all.',
+      doc: 'IDs of the namespaces to bridge. Empty: all.',
     }),
     take: define(`${section}.import`, listType(textType('a name or pattern', 700), 1), ['*'], {
       doc: 'Remote services to import: "orders", "order-*", "GROUP@@*".',
@@ -102,22 +102,22 @@ function describeBridge(define: DefineSetting, name: BridgeName): BridgeSettings
       formerKey: `${section}.give`,
     }),
     place: define(`${section}.place`, choice(['near', 'far']), 'near', {
-      doc: 'near: its instances are answered beside ours. far: only while none of ours is healthy.',
+      doc: 'near: return imported and local instances. far: imported ones only as a failover.',
     }),
     configs: define(`${section}.configs`, choice(['no', 'follow']), 'no', {
-      doc: 'follow: its configs are copied here with each change, and can be changed there alone.',
+      doc: 'follow: mirror the remote configs. Mirrored configs are read-only in Cairn.',
     }),
     keepMs: define(`${section}.keep`, duration('1m', '720h'), HOUR, {
-      doc: 'If it is silent for so long, its instances that are silent, too, are removed.',
+      doc: 'After an outage of this length, imported instances that are unreachable are removed.',
     }),
     servicesMax: define(`${section}.services_max`, integer(1, 100_000), 10_000, {
-      doc: 'Largest number of its services that are found here.',
+      doc: 'Maximum number of imported services.',
     }),
     instancesMax: define(`${section}.instances_max`, integer(1, 1_000_000), 100_000, {
-      doc: 'Largest number of its instances that are found here.',
+      doc: 'Maximum number of imported instances.',
     }),
     requestsMax: define(`${section}.requests_max`, integer(1, 100), 8, {
-      doc: 'Requests to it at the same time.',
+      doc: 'Maximum concurrent requests to the remote registry.',
     }),
   }
 }

@@ -70,25 +70,25 @@ function readEtcd(text: string): string | undefined {
 export function describeCluster(define: DefineSetting): ClusterSection {
   return {
     members: define('cluster.members', listType(MEMBER, 0), [], {
-      doc: 'All members, the same list on each: NAME=HOST or NAME=HOST:PORT. Empty: no cluster.',
+      doc: 'All members as NAME=HOST or NAME=HOST:PORT, identical on each. Empty: standalone.',
     }),
     etcd: define('cluster.etcd', listType(ETCD, 0), [], {
-      doc: 'URLs of etcd, which stores the shared data of a cluster. Empty: no cluster.',
+      doc: 'URLs of the etcd servers that store the shared data of a cluster. Empty: standalone.',
     }),
     ca: define('cluster.ca', OPTIONAL_PATH, '', {
-      doc: 'File with the CA certificate (PEM) for connections to members and etcd.',
+      doc: 'CA certificate file (PEM) that verifies other members and etcd.',
     }),
     cert: define('cluster.cert', OPTIONAL_PATH, '', {
-      doc: 'File with the certificate (PEM) of this member, for other members and etcd.',
+      doc: 'Certificate file (PEM) that this member presents to other members and etcd.',
     }),
     key: define('cluster.key', OPTIONAL_PATH, '', {
-      doc: 'File with the private key (PEM) of that certificate.',
+      doc: 'Private key file (PEM) for cluster.cert.',
     }),
     etcdUser: define('cluster.etcd_user', OPTIONAL_NAME, '', {
-      doc: 'User name for etcd, if your etcd needs a password.',
+      doc: 'User name for etcd, if etcd requires password authentication.',
     }),
     etcdPasswordFile: define('cluster.etcd_password_file', OPTIONAL_PATH, '', {
-      doc: 'File with the password of that user.',
+      doc: 'File that contains the password of cluster.etcd_user.',
     }),
   }
 }

@@ -17,17 +17,17 @@ export interface ConfigSettings extends ConfigLimits, ConfigHistoryLimits {
 export function describeConfigSection(define: DefineSetting): ConfigSettings {
   return {
     configsMax: define('config.configs_max', integer(1, 10_000_000), 200_000, {
-      doc: 'Largest number of configs in all namespaces.',
+      doc: 'Maximum number of configs in all namespaces.',
     }),
     configsPerNamespaceMax: define(
       'config.configs_per_namespace_max',
       integer(1, 10_000_000),
       100_000,
-      { doc: 'Largest number of configs in one namespace, unless it has its own quota.' },
+      { doc: 'Maximum number of configs per namespace, unless the namespace has its own quota.' },
     ),
     // A single write to the store is limited to 1.25 MiB.
     contentBytesMax: define('config.content_max', size('1KiB', '1MiB'), MIB, {
-      doc: 'Largest content of a config, in UTF-8.',
+      doc: 'Maximum content size of one config, in UTF-8 bytes.',
     }),
     contentsBytesMax: define('config.contents_max', size('1MiB', '1024GiB'), 4096 * MIB, {
       doc: 'Disk space for the current contents of all configs.',
@@ -36,29 +36,29 @@ export function describeConfigSection(define: DefineSetting): ConfigSettings {
       doc: 'Memory for schemas, descriptions, tags and beta addresses of all configs.',
     }),
     checkedLengthMax: define('config.checked_max', size('0B', '1MiB'), 100 * 1024, {
-      doc: 'Longest content to check for syntax errors (JSON, YAML, TOML, XML, properties).',
+      doc: 'Maximum content size for syntax checks (JSON, YAML, TOML, XML, properties).',
     }),
     cacheBytes: define('config.cache_bytes', size('0B', '64GiB'), 64 * MIB, {
-      doc: 'Memory for the cache of contents.',
+      doc: 'Memory for the cache of config contents.',
     }),
     watchedBytes: define('config.watched_bytes', size('1MiB', '64GiB'), 256 * MIB, {
-      doc: 'Memory for long polls. Above it, the largest one is answered early.',
+      doc: 'Memory for config long polls. When full, the largest poll returns early.',
     }),
     historyMs: millis(
       DAY_MS *
         define('config.history_days', integer(1, 36_500), 30, {
-          doc: 'Days to store old versions of configs. Current contents stay.',
+          doc: 'Days to keep old versions of configs. The current version never expires.',
         }),
     ),
     versionsMax: define('config.history_max', integer(1, 100_000), 200, {
-      doc: 'Largest number of old versions per config.',
+      doc: 'Maximum number of old versions per config.',
     }),
     // A fifth of this is headroom for new versions while old ones are being deleted.
     historyBytes: define('config.history_bytes', size('64MiB', '64GiB'), 1024 * MIB, {
-      doc: 'Disk space for old versions of all configs. The longest histories are cut first.',
+      doc: 'Disk space for old versions of all configs. The longest histories are pruned first.',
     }),
     searchedBytes: define('config.searched_bytes', size('1MiB', '64GiB'), 64 * MIB, {
-      doc: 'Largest amount of contents that one search may read, plus 1 KiB for each.',
+      doc: 'Maximum content size that one search may read. Each config counts 1 KiB extra.',
     }),
   }
 }

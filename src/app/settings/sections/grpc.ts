@@ -19,42 +19,42 @@ export interface GrpcSettings extends GrpcResourceLimits {
 export function describeGrpc(define: DefineSetting, port: number): GrpcSettings {
   return {
     port: define('grpc.port', PORT_OR_OFF, port, {
-      doc: 'Port for Nacos 2.x and 3.x clients, which expect http.port + 1000. Or off.',
+      doc: 'Port for Nacos 2.x and 3.x clients, which expect http.port + 1000. off: no gRPC.',
     }),
     engine: define('grpc.engine', choice(['auto', 'lean', 'node']), 'auto', {
-      doc: 'How HTTP/2 is spoken: lean (fast), node (HTTP/2 of Node.js), or auto.',
+      doc: 'HTTP/2 implementation: lean (fast), node (built into Node.js) or auto.',
     }),
     tlsCert: define('grpc.tls_cert', OPTIONAL_PATH, '', {
-      doc: 'File with the certificate chain (PEM). With it, clients can also use TLS.',
+      doc: 'Certificate chain file (PEM). If set, the gRPC port also accepts TLS.',
     }),
     tlsKey: define('grpc.tls_key', OPTIONAL_PATH, '', {
-      doc: 'File with the private key (PEM) of that certificate.',
+      doc: 'Private key file (PEM) for grpc.tls_cert.',
     }),
     messageBytesMax: define('grpc.message_max', size('64KiB', '64MiB'), 10 * MIB, {
-      doc: 'Largest message that a client may send.',
+      doc: 'Maximum size of a gRPC message from a client.',
     }),
     arrivingBytesMax: define('grpc.arriving_max', size('1MiB', '16GiB'), 128 * MIB, {
-      doc: 'Memory for all incoming messages. Above it, large ones are refused.',
+      doc: 'Memory for incoming gRPC messages. When full, large messages are rejected.',
     }),
     unreadBytesMax: define('grpc.unread_max', size('1MiB', '16GiB'), 256 * MIB, {
-      doc: 'Memory for unread answers. Above it, the client with the most is disconnected.',
+      doc: 'Memory for unread responses. When full, the client with the most is disconnected.',
     }),
     watchesMax: define('grpc.watches_max', integer(1, 100_000_000), 500_000, {
-      doc: 'Subscriptions of all clients. Above it, the client with the most is disconnected.',
+      doc: 'Maximum subscriptions in total. Beyond it, the client with the most is disconnected.',
     }),
     connectionsMax: define('grpc.connections_max', integer(1, 1_000_000), 20_000, {
-      doc: 'Open connections. Above it, new ones are closed.',
+      doc: 'Maximum gRPC connections. At the limit, new connections are closed.',
     }),
     connectionsPerClientMax: define(
       'grpc.connections_per_client_max',
       integer(1, 1_000_000),
       5_000,
       {
-        doc: 'Open connections from one IPv4 address or one IPv6 /64.',
+        doc: 'Maximum gRPC connections from one IPv4 address or IPv6 /64.',
       },
     ),
     requestsMax: define('grpc.requests_max', integer(1, 10_000), 100, {
-      doc: 'Requests at the same time on one connection. Clients wait before they send more.',
+      doc: 'Maximum concurrent requests per connection. Clients queue further requests.',
     }),
   }
 }

@@ -24,26 +24,26 @@ const METADATA_NETWORKS = parseNetworks('169.254.0.0/16 100.100.100.200 fe80::/1
 export function describeHealth(define: DefineSetting): HealthSettings {
   return {
     checks: define('health.checks', BOOLEAN, true, {
-      doc: 'Run health checks. false: health stays as it is.',
+      doc: 'Run active health checks. false: checked instances keep their current health.',
     }),
     checksAtOnceMax: define('health.checks_at_once', integer(1, 20_000), 2_000, {
-      doc: 'Health checks at the same time. More must wait.',
+      doc: 'Maximum concurrent health checks. Further checks are queued.',
     }),
     checksPerSecondMax: define('health.checks_per_second', integer(1, 100_000), 4_000, {
-      doc: 'Health checks per second. Above 18,000 instances, each is checked less often.',
+      doc: 'Maximum health checks per second. By default, intervals grow above 18,000 instances.',
     }),
     checksPerHostMax: define('health.checks_per_host', integer(1, 100_000), 500, {
-      doc: 'Health checks per second for one address. More are skipped.',
+      doc: 'Maximum health checks per second to one address. Further checks are skipped.',
     }),
     keepWhenCutOff: define('health.keep_during_partition', BOOLEAN, true, {
       doc: 'Keep instances for up to 10 minutes if all clients become unreachable at once.',
       formerKey: 'health.keep_when_cut_off',
     }),
     checkNetworks: define('health.check_networks', listType(NETWORK, 0), ALL_NETWORKS, {
-      doc: 'Health checks connect to these networks only.',
+      doc: 'Networks that health checks may connect to.',
     }),
     checkNever: define('health.check_never', listType(NETWORK, 0), METADATA_NETWORKS, {
-      doc: 'Health checks never connect to these networks, whatever health.check_networks says.',
+      doc: 'Networks that health checks never connect to. Overrides health.check_networks.',
     }),
   }
 }

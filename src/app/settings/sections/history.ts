@@ -14,12 +14,12 @@ export interface HistorySettings {
 export function describeHistory(define: DefineSetting): HistorySettings {
   return {
     bytesMax: define('history.size', size('0B', '1024GiB'), 2 ** 30, {
-      doc: 'Disk space for the history of services; the oldest goes first. 0B: keep none.',
+      doc: 'Disk space for service history. The oldest is deleted first. 0B: disable history.',
     }),
     ageMs: millis(
       DAY_MS *
         define('history.days', integer(1, 3_650), 30, {
-          doc: 'Days to keep the history of services.',
+          doc: 'Days to keep service history.',
         }),
     ),
   }

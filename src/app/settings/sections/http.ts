@@ -20,55 +20,55 @@ export interface HttpSettings extends HttpAdmissionLimits {
 export function describeHttp(define: DefineSetting): HttpSettings {
   return {
     port: define('http.port', PORT, 8848, {
-      doc: 'Port for the Nacos API, /metrics, /livez and /readyz. 0: any free port.',
+      doc: 'Port for the HTTP API, console, /metrics, /livez and /readyz. 0: any free port.',
     }),
     tlsCert: define('http.tls_cert', OPTIONAL_PATH, '', {
-      doc: 'File with the certificate chain (PEM). With it, clients can also use HTTPS.',
+      doc: 'Certificate chain file (PEM). If set, the HTTP port also accepts HTTPS.',
     }),
     tlsKey: define('http.tls_key', OPTIONAL_PATH, '', {
-      doc: 'File with the private key (PEM) of http.tls_cert.',
+      doc: 'Private key file (PEM) for http.tls_cert.',
     }),
     hosts: define('http.hosts', listType(textType('a name', 255), 0), [], {
-      doc: 'Host names that HTTP requests may use. Empty: all; on loopback only localhost.',
+      doc: 'Allowed Host header names. Empty: any name, or only localhost when on loopback.',
     }),
     proxies: define('http.proxies', listType(NETWORK, 0), [], {
-      doc: 'Reverse proxies in front of this server. Their X-Forwarded-For names the client.',
+      doc: 'Trusted reverse proxies. Their X-Forwarded-For header identifies the client.',
     }),
     bodyMaxBytes: define('http.body_max', size('1KiB', '64MiB'), 10 * MIB, {
-      doc: 'Largest request body. Forms for services are smaller: naming.metadata_bytes_max.',
+      doc: 'Maximum request body size. naming.metadata_bytes_max sets a lower one for services.',
     }),
     bodiesBytesMax: define('http.bodies_max', size('1MiB', '16GiB'), 128 * MIB, {
-      doc: 'Memory for all incoming request bodies. Above it, large ones are answered 503.',
+      doc: 'Memory for incoming request bodies. When full, large requests receive a 503.',
     }),
     answersBytesMax: define('http.responses_max', size('1MiB', '16GiB'), 256 * MIB, {
       doc: 'Memory for responses that clients have not read. When full, the oldest is aborted.',
       formerKey: 'http.answers_max',
     }),
     pipelinedMax: define('http.pipelined_max', integer(1, 1_000), 8, {
-      doc: 'Pipelined requests that may wait on one connection. With more, it is closed.',
+      doc: 'Maximum pipelined requests per connection. A connection with more is closed.',
     }),
     connectionsMax: define('http.connections_max', integer(1, 1_000_000), 10_000, {
-      doc: 'Open HTTP connections. Above it, a new connection replaces an idle one.',
+      doc: 'Maximum HTTP connections. At the limit, a new connection replaces an idle one.',
     }),
     connectionsPerClientMax: define(
       'http.connections_per_client_max',
       integer(1, 1_000_000),
       2_000,
       {
-        doc: 'Open HTTP connections from one IPv4 address or one IPv6 /64.',
+        doc: 'Maximum HTTP connections from one IPv4 address or IPv6 /64.',
       },
     ),
     eventStreamsMax: define('http.event_streams_max', integer(0, 100_000), 500, {
-      doc: 'Windows of the web console that hear of changes at once, some KB each.',
+      doc: 'Maximum live-update connections from the console. Each uses a few KB.',
     }),
     subscriptionsMax: define('http.subscriptions_max', integer(0, 10_000_000), 100_000, {
-      doc: 'Subscriptions of Nacos 1.x clients over UDP, 1.4 KB each. Above it, clients poll.',
+      doc: 'Maximum UDP push subscriptions (Nacos 1.x), 1.4 KB each. Further clients poll.',
     }),
     subscriptionsPerClientMax: define(
       'http.subscriptions_per_client_max',
       integer(0, 10_000_000),
       10_000,
-      { doc: 'Subscriptions over UDP from one IPv4 address or one IPv6 /64.' },
+      { doc: 'Maximum UDP push subscriptions from one IPv4 address or IPv6 /64.' },
     ),
   }
 }

@@ -15,13 +15,13 @@ export interface LogSettings {
 export function describeLog(define: DefineSetting): LogSettings {
   return {
     level: define('log.level', choice(['debug', 'info', 'warn', 'error']), 'info', {
-      doc: 'Lowest level of events to log.',
+      doc: 'Minimum level of events to log.',
     }),
     format: define('log.format', choice(['auto', 'json', 'text']), 'auto', {
-      doc: 'Format of the log: json or text. auto: text on a terminal, else json.',
+      doc: 'Log format: json, text or auto (text on a terminal, otherwise json).',
     }),
     dnsSample: define('log.dns_sample', integer(0, 1_000_000_000), 0, {
-      doc: 'Log one in N DNS answers, chosen at random, at level info. 0 logs none.',
+      doc: 'Log a random sample of one in N DNS responses at level info. 0: none.',
     }),
   }
 }

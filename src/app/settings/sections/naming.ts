@@ -18,29 +18,29 @@ export function describeNaming(define: DefineSetting): NamingSettings {
       // The DNS responder indexes a service's instances with 16 bits.
       integer(1, 65_535),
       10_000,
-      { doc: 'Largest number of instances per service.' },
+      { doc: 'Maximum number of instances per service.' },
     ),
     servicesPerNamespaceMax: define(
       'naming.services_per_namespace_max',
       integer(1, 10_000_000),
       50_000,
-      { doc: 'Largest number of services per namespace.' },
+      { doc: 'Maximum number of services per namespace.' },
     ),
     clustersPerServiceMax: define('naming.clusters_per_service_max', integer(1, 65_535), 100, {
-      doc: 'Largest number of clusters per service.',
+      doc: 'Maximum number of clusters per service.',
     }),
     namespacesMax: define('naming.namespaces_max', integer(1, 1_000_000), 1_000, {
-      doc: 'Largest number of namespaces with services.',
+      doc: 'Maximum number of namespaces with services.',
     }),
     metadataKeysMax: define('naming.metadata_keys_max', integer(0, METADATA_KEYS_MAX), 64, {
-      doc: 'Largest number of metadata keys per instance.',
+      doc: 'Maximum number of metadata keys per instance.',
     }),
     metadataBytesMax: define(
       'naming.metadata_bytes_max',
       size('0B', `${METADATA_BYTES_MAX / MIB}MiB`),
       8 * 1_024,
       {
-        doc: 'Largest metadata of one instance, keys and values together.',
+        doc: 'Maximum metadata size per instance, counting keys and values.',
       },
     ),
     metadataPerServiceMax: define(
@@ -48,17 +48,17 @@ export function describeNaming(define: DefineSetting): NamingSettings {
       size('1KiB', '256MiB'),
       16 * MIB,
       {
-        doc: 'Largest metadata of one service and all its instances together.',
+        doc: 'Maximum total metadata size of one service and its instances.',
       },
     ),
     metadataTotalMax: define('naming.metadata_total_max', size('1KiB', '64GiB'), 256 * MIB, {
-      doc: 'Largest metadata of all services and instances together.',
+      doc: 'Maximum total metadata size of all services and instances.',
     }),
     memoryMax: define('naming.memory_max', size('1MiB', '64GiB'), 65_536 * MIB, {
-      doc: 'Memory for services and instances; never more than half of what Node.js may use.',
+      doc: 'Memory for services and instances, capped at half of the Node.js heap limit.',
     }),
     expireInstances: define('naming.expire_instances', BOOLEAN, true, {
-      doc: 'Remove ephemeral instances without heartbeats. false: only mark them unhealthy.',
+      doc: 'Remove ephemeral instances whose heartbeats stop. false: only mark them unhealthy.',
     }),
     emptyServiceMs: define('naming.empty_service', duration('1s', '24h'), millis(60_000), {
       doc: 'Services without instances are removed after this time, unless created explicitly.',

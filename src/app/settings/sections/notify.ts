@@ -37,7 +37,7 @@ const WEBHOOK_URL = stringType('a URL such as https://hooks.example.com/cairn', 
   isWebhookUrl(value) ? value : undefined,
 )
 
-const REMIND = stringType('"off", or a duration from 10m to 30d', (value) =>
+const REMIND = stringType('"off" or a duration from 10m to 30d', (value) =>
   parseReminderInterval(value) === undefined ? undefined : value,
 )
 
@@ -55,34 +55,34 @@ export function describeNotify(
     return {
       name,
       url: define(`${section}.url`, WEBHOOK_URL, '', {
-        doc: 'Where messages are sent, by POST.',
+        doc: 'URL that receives notifications as POST requests.',
         secret: true,
       }),
       template: define(`${section}.template`, choice(WEBHOOK_TEMPLATES), 'json', {
-        doc: 'How messages are written: for a program, or for a chat.',
+        doc: 'Payload format: json, or the format of a chat service.',
       }),
       secretFile: define(`${section}.secret_file`, OPTIONAL_PATH, '', {
-        doc: 'File with the secret that signs messages.',
+        doc: 'File that contains the secret for signing notifications.',
       }),
       events: define(`${section}.events`, listType(choice(NOTIFICATION_EVENTS), 1), ALERT_EVENTS, {
-        doc: 'What messages are about.',
+        doc: 'Events that trigger a notification.',
       }),
       namespaces: define(`${section}.namespaces`, listType(NAMESPACE, 0), [], {
-        doc: 'Only these namespaces, by their ids. Empty: all.',
+        doc: 'IDs of the namespaces to notify about. Empty: all.',
       }),
       names: define(
         `${section}.names`,
         listType(textType('a name or pattern', WEBHOOK_PATTERN_MAX), 0),
         [],
         {
-          doc: 'Only these services and configs: "orders", "order-*", "GROUP@@*". Empty: all.',
+          doc: 'Services and configs to notify about: "orders", "order-*", "GROUP@@*". Empty: all.',
         },
       ),
       remind: define(`${section}.remind`, REMIND, 'off', {
-        doc: 'How often to say again that a service is still down, such as "4h".',
+        doc: 'Interval between reminders that a service is still down, such as "4h".',
       }),
       networks: define(`${section}.networks`, listType(NETWORK, 1), checkNetworks, {
-        doc: 'Networks in which the webhook may be.',
+        doc: 'Networks that the webhook URL may resolve to.',
       }),
     }
   })

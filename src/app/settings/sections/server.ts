@@ -18,17 +18,17 @@ export function describeServer(define: DefineSetting, host: HostFacts): ServerSe
       doc: 'Name of this server; in a cluster, one of cluster.members. Default: the host name.',
     }),
     dataDir: define('server.data_dir', textType('a path', 4_096), './data', {
-      doc: 'Folder for all stored data.',
+      doc: 'Directory for all stored data.',
     }),
     listen: define('server.listen', listType(ADDRESS, 1), ['127.0.0.1', '::1'], {
-      doc: 'Addresses to listen on. 0.0.0.0 and :: allow access from the network.',
+      doc: 'IP addresses to listen on. Use 0.0.0.0 and :: to accept clients from the network.',
       short: 'listen',
     }),
     drainMs: define('server.drain', duration('0s', '15s'), millis(200), {
-      doc: 'Time between a stop signal and the end. Requests are still served, /readyz fails.',
+      doc: 'Shutdown delay after a stop signal. Requests are still served, but /readyz fails.',
     }),
     startEmpty: define('server.start_empty', BOOLEAN, false, {
-      doc: 'Start without data if durable.db is missing or empty in a used data_dir. Set it once.',
+      doc: 'Allow an empty start if durable.db was lost from data_dir. Use for one start only.',
       short: 'start-empty',
     }),
   }

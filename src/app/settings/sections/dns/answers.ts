@@ -87,37 +87,37 @@ export function describeDnsAnswers(define: DefineSetting, name: string): DnsAnsw
       doc: 'DNS zones for registered services.',
     }),
     zonesDir: define('dns.zones_dir', textType('a path', 4_096), './zones', {
-      doc: 'Folder of zone files. The file example.test.zone is the zone example.test.',
+      doc: 'Directory of zone files. The file example.test.zone defines the zone example.test.',
     }),
     ttlSeconds: define('dns.ttl', wholeSeconds('0s', '3600s'), 0, {
-      doc: 'TTL of answers for services. With 0s, caches ask each time, so weights work.',
+      doc: 'TTL of service records. 0s prevents caching, so that weights apply to every query.',
     }),
     negativeTtlSeconds: define('dns.negative_ttl', wholeSeconds('0s', '3600s'), 5, {
-      doc: 'How long caches may remember that a name or type does not exist (RFC 2308).',
+      doc: 'How long resolvers may cache NXDOMAIN and NODATA responses (RFC 2308).',
     }),
     warmUpMs: define('dns.warm_up', duration('0s', '10m'), millis(15_000), {
-      doc: 'After a start, unknown services are answered SERVFAIL for this long, not NXDOMAIN.',
+      doc: 'Time after startup during which unknown services return SERVFAIL, not NXDOMAIN.',
     }),
     failOpen: define('dns.fail_open', BOOLEAN, true, {
-      doc: 'If no instance of a service is healthy, answer with the unhealthy ones.',
+      doc: 'Return unhealthy instances if a service has no healthy instance.',
     }),
     answers: define('dns.answers', ANSWER_COUNT, 'auto', {
-      doc: 'Instances per answer: auto, all, or the largest number.',
+      doc: 'Instances per answer: auto, all or a maximum number.',
     }),
     reverseZones: define('dns.reverse_zones', listType(REVERSE_ZONE, 0), [], {
-      doc: 'Reverse zones for PTR answers, such as 10.in-addr.arpa.',
+      doc: 'Reverse zones in which instances have PTR records, such as 10.in-addr.arpa.',
     }),
     namespaceAliases: define('dns.namespace_aliases', tableType(LABEL, NAMESPACE), new Map(), {
-      doc: 'DNS names for namespaces: prod = "6f2b0c1e-1a2b-4c3d-8e9f-001122334455".',
+      doc: 'DNS labels for namespaces: prod = "6f2b0c1e-1a2b-4c3d-8e9f-001122334455".',
     }),
     groupAliases: define('dns.group_aliases', tableType(LABEL, GROUP), new Map(), {
-      doc: 'DNS names for groups: shop = "SHOP_GROUP".',
+      doc: 'DNS labels for groups: shop = "SHOP_GROUP".',
     }),
     strictSrv: define('dns.strict_srv', BOOLEAN, false, {
-      doc: 'If no instance has protocol=name, answer _name._tcp with none. false: with all.',
+      doc: 'If no instance has protocol=NAME, _NAME._tcp returns no instances. false: all.',
     }),
     nsid: define('dns.nsid', textType('a name', 255), name, {
-      doc: 'Server identifier sent on request (NSID, RFC 5001); server.name by default.',
+      doc: 'Server identifier returned for NSID queries (RFC 5001). Default: server.name.',
     }),
   }
 }

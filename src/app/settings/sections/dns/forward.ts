@@ -122,46 +122,46 @@ const DEFAULT_RECURSION_ALLOW: readonly string[] = [
 export function describeDnsForward(define: DefineSetting): DnsForwardSettings {
   return {
     forward: define('dns.forward', listType(UPSTREAM, 0), [], {
-      doc: 'Name servers for all names outside the zones here. Empty: such queries are refused.',
+      doc: 'Upstream servers for names outside the local zones. Empty: refuse such queries.',
     }),
     forwardZones: define('dns.forward_zones', tableType(ZONE, SERVERS), new Map(), {
-      doc: 'Name servers for names below a suffix: "corp.example." = ["10.0.0.2"].',
+      doc: 'Upstream servers for specific domains: "corp.example." = ["10.0.0.2"].',
     }),
     resolvConf: define('dns.resolv_conf', PATH_OR_OFF, undefined, {
-      doc: 'Also use the name servers in this resolv.conf. Changes to the file are noticed.',
+      doc: 'Also forward to the name servers in this resolv.conf. Reloaded when it changes.',
     }),
     forwardTrusted: define('dns.forward_trusted', listType(UPSTREAM, 0), [], {
-      doc: 'Name servers whose AD bit (DNSSEC: validated) is passed on to clients.',
+      doc: 'Upstream servers whose AD bit (DNSSEC validated) is passed on to clients.',
     }),
     recursionAllow: define('dns.recursion_allow', listType(CLIENTS, 0), DEFAULT_RECURSION_ALLOW, {
-      doc: 'Networks whose clients may ask for names outside the zones here.',
+      doc: 'Client networks whose queries may be forwarded to upstream servers.',
     }),
     forwardMixedCase: define('dns.forward_mixed_case', BOOLEAN, true, {
-      doc: 'Protect against forged answers by asking in random upper and lower case (0x20).',
+      doc: 'Randomize the case of forwarded names (0x20) to protect against spoofed responses.',
     }),
     forwardSingleLabels: define('dns.forward_single_labels', BOOLEAN, true, {
-      doc: 'Forward queries for names without a dot. false: answer NXDOMAIN.',
+      doc: 'Forward queries for names without a dot. false: return NXDOMAIN.',
     }),
     forwardPrivateReverse: define('dns.forward_private_reverse', BOOLEAN, true, {
-      doc: 'Forward PTR queries for private addresses. false: answer NXDOMAIN.',
+      doc: 'Forward PTR queries for private addresses. false: return NXDOMAIN.',
     }),
     forwardInFlightMax: define('dns.forward_in_flight_max', integer(1, 65_535), 1_000, {
-      doc: 'Forwarded queries at the same time. The same number may wait.',
+      doc: 'Maximum concurrent forwarded queries. As many again can be queued.',
     }),
     forwardPerClientMax: define('dns.forward_per_client_max', integer(1, 65_535), 20, {
-      doc: 'Forwarded queries at the same time, per client and DNS thread. More must wait.',
+      doc: 'Maximum concurrent forwarded queries per client and DNS thread. The rest are queued.',
     }),
     cacheBytes: define('dns.cache_bytes', size('64KiB', '16GiB'), 64 * 2 ** 20, {
       doc: 'Memory for the cache of forwarded answers.',
     }),
     cacheTtlMax: define('dns.cache_ttl_max', wholeSeconds('0s', '168h'), 86_400, {
-      doc: 'Longest time to cache a forwarded answer.',
+      doc: 'Maximum time to cache a forwarded answer.',
     }),
     cacheNegativeTtlMax: define('dns.cache_negative_ttl_max', wholeSeconds('0s', '24h'), 3_600, {
-      doc: 'Longest time to cache a forwarded answer that says "no such name".',
+      doc: 'Maximum time to cache a negative answer, such as NXDOMAIN, from an upstream server.',
     }),
     serveStaleMs: define('dns.serve_stale', duration('0s', '168h'), millis(86_400_000), {
-      doc: 'How long expired answers are used while no name server answers (RFC 8767).',
+      doc: 'How long to serve expired answers while upstream servers are unavailable (RFC 8767).',
     }),
   }
 }

@@ -46,25 +46,25 @@ export interface DnsLocalitySettings {
 export function describeDnsLocality(define: DefineSetting): DnsLocalitySettings {
   return {
     localities: define('dns.localities', listType(LOCALITY, 0), [], {
-      doc: 'Which cluster is near which clients, by network. The longest prefix wins.',
+      doc: 'Maps client networks to their nearest Nacos cluster. The longest prefix wins.',
     }),
     localityMode: define(
       'dns.locality_mode',
       choice(['off', 'prefer', 'spill', 'only']),
       'prefer',
       {
-        doc: 'How to use instances near the client. The metadata dns.locality overrides it.',
+        doc: "How answers favour the client's own cluster. dns.locality metadata overrides it.",
       },
     ),
     ecsTrusted: define('dns.ecs_trusted', listType(NETWORK, 0), [], {
-      doc: 'Forwarders whose EDNS Client Subnet is used (RFC 7871).',
+      doc: 'Resolvers whose EDNS Client Subnet option is trusted (RFC 7871).',
     }),
     namespaceTtl: define(
       'dns.namespace_ttl',
       tableType(NAMESPACE_ID, wholeSeconds('0s', '3600s')),
       new Map(),
       {
-        doc: 'TTL of answers by namespace: staging = "0s". The metadata dns.ttl overrides it.',
+        doc: 'Record TTL per namespace: staging = "0s". dns.ttl metadata overrides it.',
       },
     ),
     namespaceAnswers: define(
@@ -72,7 +72,7 @@ export function describeDnsLocality(define: DefineSetting): DnsLocalitySettings 
       tableType(NAMESPACE_ID, ANSWER_COUNT),
       new Map(),
       {
-        doc: 'Instances per answer by namespace. The metadata dns.answers overrides it.',
+        doc: 'Instances per answer for each namespace. dns.answers metadata overrides it.',
       },
     ),
     namespaceNetworks: define(
@@ -80,7 +80,7 @@ export function describeDnsLocality(define: DefineSetting): DnsLocalitySettings 
       tableType(NAMESPACE_IN_DNS, NETWORKS),
       new Map(),
       {
-        doc: 'Networks that alone find the names of a namespace: prod = ["10.1.0.0/16"].',
+        doc: 'Restricts the DNS names of a namespace to client networks: prod = ["10.1.0.0/16"].',
       },
     ),
   }

@@ -40,20 +40,20 @@ const PRIVATE_NETWORKS = parseNetworks(
 export function describeDnsAbuse(define: DefineSetting): DnsAbuseSettings {
   return {
     rrlPerSecond: define('dns.rrl_per_second', integer(0, 100_000), 100, {
-      doc: 'Limit of equal UDP answers per second to one network (/24 or /56). 0: no limit.',
+      doc: 'Maximum identical UDP responses per second per network (/24 or /56). 0: no limit.',
     }),
     rrlSlip: define('dns.rrl_slip', integer(0, 10), 2, {
-      doc: 'Over the limit, one in N answers is sent truncated (TC=1). 0 drops all of them.',
+      doc: 'Truncate (TC=1) one in N rate-limited responses and drop the rest. 0: drop all.',
     }),
     rrlExempt: define('dns.rrl_exempt', listType(NETWORK, 0), PRIVATE_NETWORKS, {
-      doc: 'Networks without a rate limit. They also get addresses with SRV and MX answers.',
+      doc: 'Networks exempt from rate limiting. Their SRV and MX responses include addresses.',
     }),
     cookieSecrets: define('dns.cookie_secret', listType(COOKIE_SECRET, 0), [], {
       doc: 'Secrets for DNS cookies; new cookies use the first. Default: random at each start.',
       secret: true,
     }),
     badCookie: define('dns.bad_cookie', choice(['auto', 'always', 'never']), 'auto', {
-      doc: 'Answer unknown cookies over UDP with BADCOOKIE. auto: only during rate limiting.',
+      doc: 'When to return BADCOOKIE for an invalid cookie over UDP. auto: when rate limiting.',
     }),
   }
 }

@@ -14,16 +14,16 @@ export interface DnsTlsSettings {
 export function describeDnsTls(define: DefineSetting): DnsTlsSettings {
   return {
     tlsCert: define('dns.tls_cert', OPTIONAL_PATH, '', {
-      doc: 'File with the certificate chain (PEM) for DoT and DoH. Changes are noticed.',
+      doc: 'Certificate chain file (PEM) for DNS over TLS and HTTPS. Reloaded when it changes.',
     }),
     tlsKey: define('dns.tls_key', OPTIONAL_PATH, '', {
-      doc: 'File with its private key (PEM).',
+      doc: 'Private key file (PEM) for dns.tls_cert.',
     }),
     dotPort: define('dns.dot_port', PORT_OR_OFF, 'off', {
-      doc: 'DNS over TLS (RFC 7858), usually 853. 0: any free port.',
+      doc: 'Port for DNS over TLS (RFC 7858), usually 853. 0: any free port.',
     }),
     dohPort: define('dns.doh_port', PORT_OR_OFF, 'off', {
-      doc: 'DNS over HTTPS (RFC 8484) at /dns-query, usually 443. 0: any free port.',
+      doc: 'Port for DNS over HTTPS (RFC 8484) at /dns-query, usually 443. 0: any free port.',
     }),
   }
 }

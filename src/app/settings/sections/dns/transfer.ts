@@ -41,7 +41,7 @@ interface SecondarySetting {
 const DNS_PORT = 53
 
 const SECONDARY: SettingType<SecondarySetting> = stringType(
-  'an address such as 192.0.2.1, 192.0.2.1:5353 or [2001:db8::1]:53, and the name of its key',
+  'an address such as 192.0.2.1, 192.0.2.1:5353 or [2001:db8::1]:53, optionally followed by a key name',
   readSecondary,
   ({ text }) => formatTomlString(text),
 )
@@ -90,26 +90,26 @@ export function readSecret(text: string): string | undefined {
 export function describeDnsTransfer(define: DefineSetting): DnsTransferSettings {
   return {
     transferAllow: define('dns.transfer_allow', listType(NETWORK, 0), [], {
-      doc: 'Networks that may transfer zone files by AXFR and IXFR; none by default.',
+      doc: 'Networks that may transfer file-based zones (AXFR and IXFR). Empty: none.',
     }),
     tsigKeys: define('dns.tsig_keys', tableType(LABEL, SECRET), new Map(), {
-      doc: 'TSIG keys (hmac-sha256), name = secret. If there are any, transfers must use one.',
+      doc: 'TSIG keys (hmac-sha256) as name = secret. If any exist, transfers must be signed.',
       secret: true,
     }),
     tsigKeysFile: define('dns.tsig_keys_file', OPTIONAL_PATH, '', {
-      doc: 'File with more TSIG keys: a name and a secret per line.',
+      doc: 'File with additional TSIG keys, one name and secret per line.',
     }),
     secondaries: define('dns.secondaries', listType(SECONDARY, 0), [], {
-      doc: 'Servers that get NOTIFY and may transfer zone files: "192.0.2.1:53 key".',
+      doc: 'Secondaries that receive NOTIFY and may transfer zones: "192.0.2.1:53 KEY_NAME".',
     }),
     journalMax: define('dns.journal_max', integer(0, 1_000_000), 10_000, {
-      doc: 'Changes stored per zone file for IXFR. Older secondaries get the whole zone.',
+      doc: 'Changes kept per zone for IXFR. A secondary further behind gets a full transfer.',
     }),
     transfersMax: define('dns.transfers_max', integer(1, 1_000), 8, {
-      doc: 'Zone transfers at the same time. One client may use half of them.',
+      doc: 'Maximum concurrent zone transfers. One client may use half of the limit.',
     }),
     transfersPerSecond: define('dns.transfers_per_second', integer(1, 100_000), 100, {
-      doc: 'Zone transfers per second. One client may use half of them. Above it: SERVFAIL.',
+      doc: 'Maximum zone transfers per second, half of it per client. The rest get SERVFAIL.',
     }),
   }
 }

@@ -28,39 +28,39 @@ export function describeDnsTransport(
   return {
     port,
     workers: define('dns.workers', integer(1, 64), defaultWorkers(host), {
-      doc: 'Number of threads that answer DNS. Default: the number of processors minus one.',
+      doc: 'Number of DNS worker threads. Default: the number of CPU cores minus one.',
     }),
     ednsUdpSize: define('dns.edns_udp_size', integer(512, 4_096), 1_232, {
-      doc: 'Largest UDP answer in bytes. Longer ones are truncated; clients then use TCP.',
+      doc: 'Maximum UDP response size in bytes. Larger ones are truncated; clients then use TCP.',
     }),
     tableBytes: define('dns.table_bytes', size('1MiB', '2047MiB'), 512 * MIB, {
-      doc: 'Largest size of the DNS table. It takes memory only as the registry grows.',
+      doc: 'Maximum size of the in-memory DNS table. Memory is used only as the table grows.',
     }),
     engine: define('dns.engine', choice(['auto', 'batch', 'dgram']), 'auto', {
-      doc: 'How UDP is sent: batch (fast), dgram (sockets of Node.js), or auto.',
+      doc: 'UDP implementation: batch (fast), dgram (Node.js sockets) or auto.',
     }),
     realtime: define('dns.realtime', BOOLEAN, false, {
-      doc: 'Run DNS threads at real-time priority (SCHED_RR); this needs CAP_SYS_NICE.',
+      doc: 'Run DNS threads at real-time priority (SCHED_RR). Requires CAP_SYS_NICE.',
     }),
     receiveBufferBytes: define('dns.receive_buffer', size('64KiB', '1GiB'), 4 * MIB, {
       doc: 'UDP receive buffer per socket; the kernel caps it at net.core.rmem_max.',
     }),
     tcpConnectionsMax: define('dns.tcp_connections_max', integer(1, 100_000), 1_000, {
-      doc: 'Open DNS connections over TCP. Above it, idle ones are closed.',
+      doc: 'Maximum DNS connections over TCP. At the limit, idle connections are closed.',
     }),
     tcpConnectionsPerClientMax: define(
       'dns.tcp_connections_per_client_max',
       integer(1, 100_000),
       50,
       {
-        doc: 'Open DNS connections over TCP from one IPv4 address or one IPv6 /64.',
+        doc: 'Maximum DNS connections over TCP from one IPv4 address or IPv6 /64.',
       },
     ),
     tcpIdleMs: define('dns.tcp_idle', duration('100ms', '1h'), millis(10_000), {
-      doc: 'A DNS connection over TCP without queries is closed after this (RFC 7766).',
+      doc: 'Idle timeout of DNS connections over TCP (RFC 7766).',
     }),
     tcpMessageTimeoutMs: define('dns.tcp_message_timeout', duration('100ms', '1m'), millis(5_000), {
-      doc: 'Longest time for one query to arrive over TCP.',
+      doc: 'Timeout for receiving one complete query over TCP.',
     }),
   }
 }

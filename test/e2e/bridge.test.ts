@@ -33,7 +33,9 @@ test('services of a remote registry stay resolvable while their clients migrate'
   await isAnswered('10.0.0.1', '10.0.0.2')
   expect(await run('services')).toMatch(/^orders .* old$/m)
   expect(await run('why', 'orders')).toMatch(/^yes +10\.0\.0\.2:80 .* old$/m)
-  expect(await run('history', 'orders')).toMatch(/10\.0\.0\.2:80 +joined +old has it +bridge old$/m)
+  expect(await run('history', 'orders')).toMatch(
+    /10\.0\.0\.2:80 +joined +imported from old +bridge old$/m,
+  )
   expect(await run('history', 'orders', '--at', '0s')).toMatch(/^yes +10\.0\.0\.2:80 .* old$/m)
   expect(await run('bridge', 'status')).toMatch(/^old +connected +1 +2 +0 +0$/m)
 

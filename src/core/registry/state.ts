@@ -1,7 +1,13 @@
 import { emptyMap, type PersistentMap } from '../../kernel/persistent-map.ts'
 import { lengthOfClusters, NO_CLUSTERS, type Clusters } from './clusters.ts'
 import { Instances, metadataCharCount } from './instances.ts'
-import { splitGroupedName, type GroupName, type NamespaceId, type ServiceName } from './ids.ts'
+import {
+  splitGroupedName,
+  type GroupName,
+  type InstanceKey,
+  type NamespaceId,
+  type ServiceName,
+} from './ids.ts'
 import { NO_METADATA, type Metadata } from './instance.ts'
 import { addressOverridesLength, type AddressOverride } from './override.ts'
 import { SortedNames } from './sorted-names.ts'
@@ -40,6 +46,11 @@ export const DEFAULT_SETTINGS: ServiceSettings = {
   clusters: NO_CLUSTERS,
 }
 
+export type ServiceRoles = ReadonlyMap<
+  InstanceKey,
+  'primary' | 'replica' | 'superseded' | 'contested'
+>
+
 export interface RegistryService {
   readonly ref: ServiceRef
   readonly settings: ServiceSettings
@@ -55,6 +66,8 @@ export interface RegistryService {
    * removed.
    */
   readonly yields?: true | undefined
+  /** This member's view of the database roles, which is never stored. Read it with `rolesOf`. */
+  readonly roles?: ServiceRoles | undefined
 }
 
 /**

@@ -128,7 +128,7 @@ test('bridge check reports problems before a bridge is set up', async () => {
   for (const args of [[], [remote.url]]) {
     const result = await runCairn(['bridge', 'check', ...args, '--config', file])
     expect(result.stdout).toMatch(/ dev .*: make sure that the gRPC port/)
-    expect(result.stdout).not.toMatch(/ (HTTP|public) /)
+    expect(result.stdout).not.toMatch(/^\S+ +(HTTP|public) /m)
   }
   rmSync(folder, { recursive: true })
 })

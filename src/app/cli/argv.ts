@@ -140,13 +140,13 @@ class CommandLineParser {
     }
     if (this.#server !== undefined && command !== 'backup' && !COMMAND_SPECS.has(command)) {
       this.#errors.push(
-        `--server applies only to the commands ${['backup', ...COMMAND_SPECS.keys()].join(', ')}`,
+        `--server applies only to these commands: ${['backup', ...COMMAND_SPECS.keys()].join(', ')}`,
       )
     }
     for (const option of this.#options.keys()) {
       const commands = commandsWith(option)
       if (commands.includes(command)) continue
-      this.#errors.push(`--${option} applies only to cairn ${commands.join(', ')}`)
+      this.#errors.push(`--${option} applies only to these commands: ${commands.join(', ')}`)
     }
     return {
       command,

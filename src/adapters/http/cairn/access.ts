@@ -21,7 +21,7 @@ type AccessEndpointDeps = Pick<
 >
 
 /**
- * Returns the endpoints behind `cairn access`, which control whether authentication is required and
+ * Returns the endpoints behind `cairn auth`, which control whether authentication is required and
  * list anonymous and denied requests.
  */
 export function accessEndpoints({

@@ -91,7 +91,7 @@ export const ACCESS_HELP: Readonly<Record<AccessCommand, CommandHelp>> = {
   },
   role: {
     usage: 'role SUBCOMMAND ...',
-    summary: 'manage roles and permissions: list, grant, revoke, allow, disallow',
+    summary: 'manage roles: list, grant, revoke, allow, disallow',
     details: `  list                            list roles with their permissions and accounts
   grant USER ROLE                 grant a role to an account
   revoke USER ROLE                revoke a role from an account
@@ -115,7 +115,7 @@ export const ACCESS_HELP: Readonly<Record<AccessCommand, CommandHelp>> = {
   },
   auth: {
     usage: 'auth [SUBCOMMAND ...]',
-    summary: 'manage authentication: status, enable, disable, log, revoke-tokens',
+    summary: 'manage authentication: status, enable, disable, log, ...',
     details: `  status                show whether authentication is enabled, which clients rely on
                         anonymous access, and which were denied (default subcommand)
   enable [NAMESPACE]    require authentication in one namespace or in all

@@ -15,7 +15,7 @@ export interface AccessSettings {
 
 /**
  * Declares the `[access]` settings: the initial authentication setup and the lifetimes of logins.
- * Accounts and permissions are later changed with `cairn user` and `cairn access`.
+ * Accounts and permissions are later changed with `cairn user` and `cairn auth`.
  */
 export function describeAccess(define: DefineSetting): AccessSettings {
   const { idleTimeoutMs, lifetimeMs } = CONSOLE_SESSION_DEFAULTS

@@ -151,6 +151,53 @@ export interface ChecksResponse {
     readonly result: string
     /** An error code such as `refused`, or '' if the check passed. */
     readonly error: string
+    /** The role that the database reported to this check. */
+    readonly role?: 'primary' | 'replica' | undefined
+    readonly certificateExpiresAt?: string | undefined
+  }[]
+}
+
+interface CheckSettingJson {
+  /** The check's type and options, without the password. Null if no check is set. */
+  readonly check: { readonly type: string; readonly [option: string]: unknown } | null
+  readonly hasPassword: boolean
+}
+
+/** Response of `PUT` and `DELETE service/check`. A dry run reports what would change. */
+export interface CheckUpdateResponse extends CheckSettingJson {
+  readonly namespace: string
+  readonly service: string
+  /** Null for the check of the whole service. */
+  readonly cluster: string | null
+  readonly changed: boolean
+  readonly passwordChanged: boolean
+}
+
+/** Response of `GET service/checks`. `check` is the check of the whole service. */
+export interface ServiceChecksResponse extends CheckSettingJson {
+  readonly namespace: string
+  readonly service: string
+  /** The clusters that have their own check. */
+  readonly clusters: readonly (CheckSettingJson & { readonly cluster: string })[]
+  /** The member that runs the checks. Null on a standalone server. */
+  readonly owner: string | null
+  /** False if the owner did not respond, so that results are missing or old. */
+  readonly isCurrent: boolean
+  /** False if this member cannot know the roles at present. */
+  readonly rolesKnown: boolean
+  /** The number of instances, including those beyond the limit. */
+  readonly total: number
+  readonly instances: readonly {
+    readonly ip: string
+    readonly port: number
+    readonly cluster: string
+    readonly healthy: boolean
+    readonly downBy?: 'operator' | 'checks' | undefined
+    /** The error code of the last failed check, if checks made the instance unhealthy. */
+    readonly error?: string | undefined
+    readonly since: string
+    readonly role: 'primary' | 'replica' | 'superseded' | 'contested' | null
+    readonly checks: ChecksResponse
   }[]
 }
 

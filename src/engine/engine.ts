@@ -30,6 +30,7 @@ import { restoreInstances } from './distro/restore-ephemeral.ts'
 import { watchConfigNames, watchServiceNames } from './push/fuzzy-watch-sources.ts'
 import type { FuzzyWatches } from './push/fuzzy-watches.ts'
 import { ClusterQueries } from './distro/cluster-queries.ts'
+import { FeatureGate } from './distro/feature-gate.ts'
 import { OwnedCounts } from './distro/owned-counts.ts'
 import { FailedLogins } from './auth/failed-logins.ts'
 import { Authenticator } from './auth/authenticator.ts'
@@ -113,6 +114,8 @@ export interface Engine extends Disposable, Views {
   readonly counts: RegistryCounts
   /** The cluster components, or undefined for a standalone server. */
   readonly cluster: Cluster | undefined
+  /** Rejects writes that older members would ignore. Undefined for a standalone server. */
+  readonly featureGate: FeatureGate | undefined
   /** Resolves once persisted state is loaded and the engine can serve clients. */
   start(): Promise<void>
 }
@@ -196,6 +199,10 @@ export function createEngine(
   )
   const distro = cluster?.distro
   connections.cluster = distro
+  const { features } = ports
+  const featureGate = features && new FeatureGate({ clock, durable, features })
+  if (featureGate !== undefined) durable.addConsumer(featureGate)
+  builder.featureGate = featureGate
   registry.onCommit(logChanges(telemetry))
   syncRegistryFromStore(durable, registry)
   const naming = new Naming({
@@ -262,6 +269,7 @@ export function createEngine(
       bridges,
       failedLogins,
       distro,
+      featureGate,
       drains,
       overrides,
       probes,
@@ -301,6 +309,7 @@ export function createEngine(
     drains,
     counts,
     cluster,
+    featureGate,
     start,
     [Symbol.dispose]: stop,
   }

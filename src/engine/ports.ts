@@ -248,6 +248,13 @@ export interface Peers {
   ): Disposable
 }
 
+/** The feature levels that the other members announce when they connect. */
+export interface PeerFeatures extends Pick<Peers, 'others'> {
+  isConnected(name: MemberName): boolean
+  /** Returns the level that a member last announced, or undefined if it was never connected. */
+  featureLevelOf(name: MemberName): number | undefined
+}
+
 /** A remote registry that a bridge synchronizes with. Failures carry human-readable messages. */
 export interface RemoteRegistry extends Disposable {
   namespaces(): Promise<readonly NamespaceId[]>
@@ -366,4 +373,6 @@ export interface EnginePorts {
   readonly webhooks?: Webhooks
   /** Transport to other members. Absent for a standalone server. */
   readonly peers?: Peers
+  /** The versions of the other members. If absent, no write is rejected because of them. */
+  readonly features?: PeerFeatures
 }

@@ -103,7 +103,7 @@ function instanceChange(
  */
 export function withCurrentHealth(stored: Instance, current: Instance | undefined): Instance {
   if (current === undefined || current.healthSaid !== stored.healthSaid) return stored
-  const { healthy, down } = current
-  const after = { ...stored, healthy, down }
+  const { healthy, down, failure } = current
+  const after = { ...stored, healthy, down, failure }
   return hasSameStatus(current, after) ? { ...after, since: current.since } : after
 }

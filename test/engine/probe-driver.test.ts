@@ -6,7 +6,7 @@ import { SeededRng } from '../../src/kernel/rng.ts'
 import { instance, ref } from '../core/registry/build.ts'
 import { LOST, REFUSED, HEALTHY_TARGET, type ProbeBehavior } from '../sim/prober.ts'
 import { build, find, HEALTH, type EngineFixture } from './build.ts'
-import { toRead, toWrite } from './grants.ts'
+import { toWrite } from './grants.ts'
 import { MemoryCopy } from './memory-ephemeral-store.ts'
 
 const ORDERS = ref('orders')
@@ -248,9 +248,9 @@ describe('when this server may be partitioned', () => {
     const { clock, prober, member } = built
     clock.pass(60_000)
     prober.world.set(AT, LOST)
-    while (member.probes.find(toRead(ORDERS), ONE.key)?.results[0]?.outcome !== 'silent')
+    while (member.probes.find(ORDERS, ONE.key)?.results[0]?.outcome !== 'silent')
       clock.pass(10)
-    const { check, results, nextInMs } = member.probes.find(toRead(ORDERS), ONE.key) ?? {}
+    const { check, results, nextInMs } = member.probes.find(ORDERS, ONE.key) ?? {}
     expect(check).toMatchObject({ checker: { type: 'TCP' }, port: 8080 })
     expect(results).toHaveLength(5)
     expect(results?.[0]).toMatchObject({ outcome: 'silent', error: 'timeout' })

@@ -38,6 +38,8 @@ const EXAMPLES: Partial<Readonly<Record<ParamName, string>>> = {
   'Listening-Configs': 'a\u0002G\u0002\u0001',
   policy: 'ABORT',
   healthChecker: '{"type":"NONE"}',
+  check: '{"type":"tcp"}',
+  dryRun: 'true',
   logLevel: 'INFO',
 }
 

@@ -7,13 +7,15 @@ export interface PeerInfo {
   readonly commit?: string | undefined
   /** The member's HTTP API port, or 0 if it is not listening yet. */
   readonly http: number
+  /** The member's `FEATURE_LEVEL`. Older members do not send it. */
+  readonly features?: number | undefined
 }
 
 const VERSION_MAX = 50
 const COMMIT = /^[\da-f]{7,64}$/
 
-export function encodePeerInfo({ version, http, commit }: PeerInfo): Buffer {
-  return Buffer.from(JSON.stringify({ version, http, commit }))
+export function encodePeerInfo({ version, http, commit, features }: PeerInfo): Buffer {
+  return Buffer.from(JSON.stringify({ version, http, commit, features }))
 }
 
 /**
@@ -21,10 +23,13 @@ export function encodePeerInfo({ version, http, commit }: PeerInfo): Buffer {
  * are ignored.
  */
 export function decodePeerInfo(bytes: Buffer): PeerInfo | undefined {
-  const { version, http, commit } = asObject(parseJson(bytes.toString('utf8')))
+  const { version, http, commit, features } = asObject(parseJson(bytes.toString('utf8')))
   const isPort = typeof http === 'number' && Number.isInteger(http) && http >= 0 && http <= 65_535
   if (typeof version !== 'string' || version.length > VERSION_MAX || !isPort) return undefined
-  return typeof commit === 'string' && COMMIT.test(commit)
-    ? { version, http, commit }
-    : { version, http }
+  return {
+    version,
+    http,
+    commit: typeof commit === 'string' && COMMIT.test(commit) ? commit : undefined,
+    features: typeof features === 'number' ? features : undefined,
+  }
 }

@@ -1,7 +1,7 @@
 import { MESSAGE_BYTES_MAX } from '../../core/distro/messages.ts'
 import type { MemberName } from '../../core/cluster/ids.ts'
 import type { PeerStats, PeerRejectionReason } from '../../core/cluster/peer-stats.ts'
-import type { EngineClock, MemberAddress, Peers, Telemetry } from '../../engine/ports.ts'
+import type { EngineClock, MemberAddress, PeerFeatures, Peers, Telemetry } from '../../engine/ports.ts'
 import { assert } from '../../kernel/assert.ts'
 import { millis } from '../../kernel/brand.ts'
 import type { Rng } from '../../kernel/rng.ts'
@@ -24,7 +24,7 @@ export interface PeerNetworkOptions {
 const TICK_MS = millis(1_000)
 
 /** Maintains mutual TLS connections to all other members and exchanges messages with them. */
-export class PeerNetwork implements Peers, Disposable {
+export class PeerNetwork implements Peers, PeerFeatures, Disposable {
   readonly self: MemberName
   readonly #options: PeerNetworkOptions
   readonly #peers = new Map<MemberName, ClusterPeer>()
@@ -106,6 +106,11 @@ export class PeerNetwork implements Peers, Disposable {
   /** Returns the info that a member last sent, or undefined if it was never connected. */
   infoOf(name: MemberName): PeerInfo | undefined {
     return this.#peers.get(name)?.info
+  }
+
+  featureLevelOf(name: MemberName): number | undefined {
+    const info = this.infoOf(name)
+    return info && (info.features ?? 0)
   }
 
   /**

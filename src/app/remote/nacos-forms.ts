@@ -1,3 +1,4 @@
+import { parsePath } from '../../core/registry/checkers/check-json.ts'
 import { asObjects, asObject, parseJson, asString, type JsonObject } from '../../kernel/json.ts'
 import { parseConfigType } from '../../core/nacos/parse-config.ts'
 import type { Form } from './api-client.ts'
@@ -89,9 +90,15 @@ export function clusterForm(name: RemoteServiceName, json: JsonObject): Form {
     clusterName: asString(json['clusterName']) || asString(json['name']),
     checkPort: String(Number(healthyCheckPort ?? 80)),
     useInstancePort4Check: String(useInstancePortForCheck !== false),
-    healthChecker: sortedJson(json['healthChecker'] ?? { type: 'TCP' }),
+    healthChecker: sortedJson(normalizeChecker(json['healthChecker'] ?? { type: 'TCP' })),
     metadata: metadataOf(json),
   }
+}
+
+/** Adds the leading slash to a check's path, as Cairn does when it stores the check. */
+function normalizeChecker(checker: unknown): unknown {
+  const path = parsePath(asObject(checker)['path'])
+  return path === undefined ? checker : { ...asObject(checker), path }
 }
 
 /** Blanks the health check password in a cluster form, as Cairn does in its responses. */

@@ -1,5 +1,6 @@
 import type { PeerIdentity } from '../../adapters/peers/identity.ts'
 import { PeerNetwork } from '../../adapters/peers/peer-network.ts'
+import { FEATURE_LEVEL } from '../../core/cluster/features.ts'
 import { parseMemberName } from '../../core/cluster/ids.ts'
 import type { PeerStats } from '../../core/cluster/peer-stats.ts'
 import type { EngineClock, Telemetry } from '../../engine/ports.ts'
@@ -35,7 +36,7 @@ export class ClusterSubsystem implements Disposable {
     const { members } = settings.cluster
     const self = parseMemberName(settings.server.name)
     const identity = peerIdentity(options)
-    const card = { version: build.version, commit: build.commit, http: 0 }
+    const card = { version: build.version, commit: build.commit, http: 0, features: FEATURE_LEVEL }
     this.#options = options
     this.peers = new PeerNetwork({ self, members, identity, info: card, clock, rng, telemetry })
   }
@@ -74,7 +75,7 @@ export class ClusterSubsystem implements Disposable {
    */
   announce({ port }: BoundAddresses): void {
     const { version, commit } = this.#options.build
-    this.peers.announce({ version, commit, http: port })
+    this.peers.announce({ version, commit, http: port, features: FEATURE_LEVEL })
   }
 
   /**

@@ -110,6 +110,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     // Configure the webhooks before any client can cause an event.
     engine.notifier?.setStatic(loadWebhooks(settings, options.log, secrets))
     await initAuth(engine, settings, storage)
+    engine.featureGate?.start()
     await http.start()
     await dns.start()
     await grpc.start(http.listening)
@@ -230,7 +231,7 @@ function createSubsystems(
     checks,
     webhooks: createWebhookClient(settings, clock),
   }
-  const ports = cluster === undefined ? localPorts : { ...localPorts, peers: cluster.peers }
+  const ports = cluster === undefined ? localPorts : { ...localPorts, peers: cluster.peers, features: cluster.peers }
   const engine = (subsystems.engine = createEngine(ports, engineSettings(settings), stallDetector))
   saveOperatorKey(settings.server.dataDir, engine.logins.operatorKey, log)
   const pushes = (subsystems.pushes = new UdpPushes({

@@ -69,6 +69,10 @@ export class ByteReader {
     this.#buffer = bytes
   }
 
+  get isAtEnd(): boolean {
+    return this.#at >= this.#buffer.length
+  }
+
   byte(): number {
     const value = this.#buffer[this.#at++]
     if (value === undefined) throw malformed()

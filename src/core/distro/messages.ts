@@ -1,6 +1,7 @@
 import { CairnError } from '../../kernel/errors.ts'
 import { parseMemberName, type MemberName } from '../cluster/ids.ts'
 import type { Sighting } from '../cluster/members.ts'
+import { readFailure } from '../registry/check-failures.ts'
 import { INSTANCE_RECORD_BYTES_MAX } from '../registry/records.ts'
 import { asRecordId, type RecordId } from './ids.ts'
 import { ByteReader, ByteWriter } from './byte-codec.ts'
@@ -83,6 +84,8 @@ export interface ReportedCheck {
   /** Identifies the version of the instance that was checked. */
   readonly stamp: number
   readonly state: typeof UP | typeof DOWN | typeof UNKNOWN
+  /** Why the last check failed, if the state is `DOWN`. Older members do not send it. */
+  readonly failure?: string | undefined
 }
 
 export type DistroMessage =
@@ -182,6 +185,10 @@ export function encodeDistroMessage(message: DistroMessage): Uint8Array {
         to.uint(stamp)
         to.byte(state)
       })
+      // A trailing list, which older members ignore.
+      if (message.found.some(({ failure }) => failure !== undefined)) {
+        writeList(writer, message.found, (to, { failure = '' }) => to.text(failure))
+      }
       break
     case 'want':
       writeList(writer, message.names, (to, name) => to.uint56(name))
@@ -231,7 +238,7 @@ function readMessage(reader: ByteReader, code: number): DistroMessage | undefine
       const found = reader.list(() => {
         return { path: reader.text(), stamp: reader.uint(), state: readState(reader) }
       })
-      return { kind: 'found', origin, at, part, parts, found }
+      return { kind: 'found', origin, at, part, parts, found: withFailures(reader, found) }
     }
     case CODES.want:
       return { kind: 'want', names: reader.list(() => readName(reader)) }
@@ -251,6 +258,12 @@ function readMessage(reader: ByteReader, code: number): DistroMessage | undefine
     default:
       return undefined
   }
+}
+
+function withFailures(reader: ByteReader, found: readonly ReportedCheck[]): readonly ReportedCheck[] {
+  if (reader.isAtEnd) return found
+  const failures = reader.list(() => readFailure(reader.text()))
+  return found.map((check, i) => ({ ...check, failure: failures[i] }))
 }
 
 function readState(reader: ByteReader): ReportedCheck['state'] {

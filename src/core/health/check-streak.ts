@@ -1,11 +1,5 @@
 import type { Instance } from '../registry/instance.ts'
-import type { ProbeResult } from './check.ts'
-
-/**
- * Number of consecutive equal check results that change an instance's health (`checkTimes` in
- * Nacos).
- */
-const STREAK_THRESHOLD = 3
+import type { CheckThresholds, ProbeResult } from './check.ts'
 
 /** Counts of consecutive passed and failed health checks. At least one of them is 0. */
 export interface CheckStreak {
@@ -28,9 +22,10 @@ export function updateStreak(streak: CheckStreak, { outcome }: ProbeResult): voi
 export function healthChangeOf(
   { passed, failed }: CheckStreak,
   { kind, healthy, down }: Pick<Instance, 'kind' | 'healthy' | 'down'>,
+  { rise, fall }: CheckThresholds,
 ): 'up' | 'down' | undefined {
   if (down === 'operator') return undefined
-  if (failed >= STREAK_THRESHOLD) return down === undefined ? 'down' : undefined
+  if (failed >= fall) return down === undefined ? 'down' : undefined
   const mayRestore = down === 'checks' || (kind === 'persistent' && !healthy)
-  return passed >= STREAK_THRESHOLD && mayRestore ? 'up' : undefined
+  return passed >= rise && mayRestore ? 'up' : undefined
 }

@@ -1,8 +1,9 @@
-import { checkerTraits } from '../registry/checkers/checker-types.ts'
-import type { Checker, CheckerType } from '../registry/checkers/checker.ts'
-import { needsActiveChecks, DEFAULT_CLUSTER_SETTINGS, type Clusters } from '../registry/clusters.ts'
+import { isSameChecker, type Checker, type CheckerType } from '../registry/checkers/checker.ts'
+import { checkerOf, checkPortOf, needsActiveChecks, DEFAULT_CLUSTER_SETTINGS } from '../registry/clusters.ts'
 import type { Host, Port } from '../registry/ids.ts'
 import type { Instance } from '../registry/instance.ts'
+import { usesRoles } from '../registry/routing.ts'
+import type { ServiceSettings } from '../registry/state.ts'
 
 /** The checker types that perform a health check. */
 export type CheckedType = Exclude<CheckerType, 'NONE'>
@@ -12,6 +13,26 @@ export interface HealthCheck {
   readonly checker: Checker<CheckedType>
   readonly ip: Host
   readonly port: Port
+  /** Time between two checks. If undefined, it is random, from 2 to 7 s. */
+  readonly intervalMs?: number | undefined
+  /** True if the service routes by role, so that DNS depends on the roles in the results. */
+  readonly reportsRole?: boolean
+}
+
+/** The default interval under a role route. */
+const ROLE_INTERVAL_MS = 1_000
+/** The default number of consecutive results that change health (`checkTimes` in Nacos). */
+const STREAK = 3
+
+/** Default timeouts. They are longer for types that need a handshake or a login. */
+const TIMEOUTS_MS: Readonly<Record<CheckedType, number>> = {
+  TCP: 500,
+  HTTP: 500,
+  HTTPS: 1_500,
+  GRPC: 1_500,
+  MYSQL: 1_500,
+  POSTGRES: 1_500,
+  REDIS: 1_500,
 }
 
 /** The result of one health check. */
@@ -39,28 +60,41 @@ export const PASSED: ProbeResult = { outcome: 'passed', error: '' }
  */
 export function healthCheckOf(
   instance: Instance,
-  clusters: Clusters,
+  settings: ServiceSettings,
   isUnverified = false,
 ): HealthCheck | undefined {
-  const cluster = clusters.get(instance.cluster) ?? DEFAULT_CLUSTER_SETTINGS
-  const { checker, checkPort } = cluster
+  const cluster = settings.clusters.get(instance.cluster) ?? DEFAULT_CLUSTER_SETTINGS
   const isImported = instance.copiedFrom !== undefined
   const needsCheck = isImported ? isUnverified : needsActiveChecks(instance, cluster)
-  if (checker.type === 'NONE' || !needsCheck) return undefined
-  const usesClusterPort = checkerTraits(checker).port === 'cluster'
-  const port = (usesClusterPort ? checkPort : undefined) ?? instance.port
-  return port > 0 ? { checker, ip: instance.ip, port } : undefined
+  if (!needsCheck) return undefined
+  const effective = checkerOf(settings, instance.cluster)
+  const { checker } = effective
+  const port = checkPortOf(effective) ?? instance.port
+  if (checker.type === 'NONE' || port === 0) return undefined
+  const reportsRole = usesRoles(settings)
+  const intervalMs = checker.intervalMs ?? (reportsRole ? ROLE_INTERVAL_MS : undefined)
+  return { checker, ip: instance.ip, port, intervalMs, reportsRole }
+}
+
+/** The numbers of consecutive results that make an instance healthy and unhealthy. */
+export interface CheckThresholds {
+  readonly rise: number
+  readonly fall: number
+}
+
+export function thresholdsOf({ checker, reportsRole }: HealthCheck): CheckThresholds {
+  return { rise: checker.rise ?? (reportsRole === true ? 1 : STREAK), fall: checker.fall ?? STREAK }
 }
 
 /** Returns a health check's timeout in ms. */
 export function checkTimeoutMs({ checker }: HealthCheck): number {
-  return checkerTraits(checker).timeoutMs
+  return checker.timeoutMs ?? TIMEOUTS_MS[checker.type]
 }
 
 /**
  * Compares two checks by value, because checker objects are recreated whenever any setting changes.
  */
 export function isSameCheck(a: HealthCheck, b: HealthCheck): boolean {
-  if (a.ip !== b.ip || a.port !== b.port) return false
-  return a.checker === b.checker || JSON.stringify(a.checker) === JSON.stringify(b.checker)
+  if (a.ip !== b.ip || a.port !== b.port || a.reportsRole !== b.reportsRole) return false
+  return isSameChecker(a.checker, b.checker)
 }

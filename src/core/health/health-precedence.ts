@@ -1,6 +1,6 @@
 import type { Instance } from '../registry/instance.ts'
 
-type Health = Partial<Pick<Instance, 'healthy' | 'down' | 'healthSaid'>>
+type Health = Partial<Pick<Instance, 'healthy' | 'down' | 'failure' | 'healthSaid'>>
 
 /**
  * Returns the health fields that an instance keeps when it registers again. Registering does not
@@ -8,11 +8,11 @@ type Health = Partial<Pick<Instance, 'healthy' | 'down' | 'healthSaid'>>
  */
 export function preservedHealth(before: Instance | undefined): Health {
   if (before === undefined) return {}
-  const { kind, healthy, down, healthSaid } = before
-  if (kind === 'ephemeral') return down === undefined ? { healthy: true } : { healthy: false, down }
+  const { kind, healthy, down, failure, healthSaid } = before
+  if (kind === 'ephemeral') return down === undefined ? { healthy: true } : { healthy: false, down, failure }
   return down === undefined && healthSaid === undefined
     ? { healthy }
-    : { healthy, down, healthSaid }
+    : { healthy, down, failure, healthSaid }
 }
 
 /**
@@ -20,8 +20,8 @@ export function preservedHealth(before: Instance | undefined): Health {
  * the next heartbeat overrides them.
  */
 export function operatorHealth({ kind, healthSaid = 0 }: Instance, healthy: boolean): Health {
-  if (kind === 'ephemeral') return { healthy, down: undefined }
-  return { healthy, down: healthy ? undefined : 'operator', healthSaid: healthSaid + 1 }
+  if (kind === 'ephemeral') return { healthy, down: undefined, failure: undefined }
+  return { healthy, down: healthy ? undefined : 'operator', failure: undefined, healthSaid: healthSaid + 1 }
 }
 
 /**
@@ -31,8 +31,11 @@ export function operatorHealth({ kind, healthSaid = 0 }: Instance, healthy: bool
  */
 export function withCheckResult(after: Instance, before: Instance | undefined): Instance {
   if (after.copiedFrom !== undefined) return after
-  if (before === undefined || (before.down === 'checks') === (after.down === 'checks')) return after
+  if (before === undefined) return after
+  const { failure } = before
+  const isSame = (before.down === 'checks') === (after.down === 'checks')
+  if (isSame && failure === after.failure) return after
   return before.down === 'checks'
-    ? { ...after, healthy: false, down: 'checks' }
-    : { ...after, healthy: true, down: undefined }
+    ? { ...after, healthy: false, down: 'checks', failure }
+    : { ...after, healthy: true, down: undefined, failure }
 }

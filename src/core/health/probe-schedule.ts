@@ -1,13 +1,18 @@
 import type { Millis } from '../../kernel/brand.ts'
 import type { Rng } from '../../kernel/rng.ts'
+import { thresholdsOf, type HealthCheck } from './check.ts'
 
 /** Lower bound of the random delay before each health check. */
-export const PERIOD_MIN_MS = 2_000
+const PERIOD_MIN_MS = 2_000
 const PERIOD_MAX_MS = 7_000
+/** Changed checks are spread over this time, so that a large service causes no burst. */
+const CHANGED_SPREAD_MS = 1_000
+/** Minimum number of initial checks that run at the default period if the interval is longer. */
+const INITIAL_CHECKS = 3
 
 /** Width of a timer wheel slot. Checks run at most this late, in small batches. */
 const SLOT_MS = 20
-/** Number of timer wheel slots. 512 × 20 ms = 10 s, more than the longest period. */
+/** Number of timer wheel slots. 512 × 20 ms = 10 s. Later checks are requeued each rotation. */
 const SLOTS = 512
 
 /** A target of periodic health checks. */
@@ -24,6 +29,32 @@ export function randomCheckPeriod(rng: Rng): number {
   return PERIOD_MIN_MS + Math.floor(rng.f64() * (PERIOD_MAX_MS - PERIOD_MIN_MS + 1))
 }
 
+/** Returns the delay before an instance's first check, or the first one with changed settings. */
+export function firstCheckDelay(check: HealthCheck, isChanged: boolean, rng: Rng): number {
+  if (check.reportsRole === true) return 0
+  if (isChanged) return rng.f64() * CHANGED_SPREAD_MS
+  if (check.intervalMs === undefined) return randomCheckPeriod(rng)
+  return rng.f64() * Math.min(check.intervalMs, PERIOD_MAX_MS)
+}
+
+/**
+ * Returns the delay after the `count`th check that this member ran. The initial checks use the
+ * default period if it is shorter than the interval. A new owner thus has reliable results as soon
+ * as its peers expect them, and checks that started together drift apart.
+ */
+export function nextCheckDelay(check: HealthCheck, count: number, rng: Rng): number {
+  const { intervalMs, reportsRole } = check
+  if (intervalMs === undefined) return randomCheckPeriod(rng)
+  const { rise, fall } = thresholdsOf(check)
+  const isInitial = reportsRole !== true && count < Math.max(INITIAL_CHECKS, rise, fall)
+  return isInitial ? Math.min(intervalMs, randomCheckPeriod(rng)) : intervalMs
+}
+
+/** Returns how often a member tests whether it must take over a check from a peer. */
+export function takeoverPollMs({ intervalMs = Infinity }: HealthCheck): number {
+  return Math.min(PERIOD_MIN_MS, intervalMs / 2)
+}
+
 /** A timer wheel for health checks, which needs one timer in total instead of one per check. */
 export class ProbeSchedule<Target extends ScheduledProbe> {
   readonly #slots: Target[][] = Array.from({ length: SLOTS }, () => [])
@@ -36,11 +67,6 @@ export class ProbeSchedule<Target extends ScheduledProbe> {
 
   constructor(now: Millis) {
     this.#cursor = slotOf(now)
-  }
-
-  /** Schedules a target's next check after a random period. */
-  add(target: Target, now: number, rng: Rng): void {
-    this.addAt(target, now + randomCheckPeriod(rng))
   }
 
   addAt(target: Target, dueAt: number): void {
@@ -61,8 +87,15 @@ export class ProbeSchedule<Target extends ScheduledProbe> {
       const slot = this.#slots[this.#cursor % SLOTS] ?? []
       const batch = slot.splice(0, max - due.length)
       this.#size -= batch.length
-      for (const target of batch) if (!target.isCancelled) due.push(target)
-      if (slot.length > 0) return due
+      for (const target of batch) {
+        if (target.isCancelled) continue
+        if (target.dueAt > now) this.addAt(target, target.dueAt)
+        else due.push(target)
+      }
+      if (slot.length > 0) {
+        if (due.length >= max) return due
+        continue
+      }
       if (this.#cursor === last) return due
       this.#cursor++
     }

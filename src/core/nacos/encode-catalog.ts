@@ -1,4 +1,4 @@
-import { DEFAULT_CLUSTER_SETTINGS } from '../registry/clusters.ts'
+import { checkerOf } from '../registry/clusters.ts'
 import { isProtected } from '../registry/select.ts'
 import type { Instance } from '../registry/instance.ts'
 import { groupedName, type RegistryService } from '../registry/state.ts'
@@ -63,7 +63,7 @@ export function serviceDetailJson(service: RegistryService): string {
   const clusters = clustersOf(service).map(
     (name) =>
       `{"serviceName":${jsonString(groupedName(ref))},"name":${jsonString(name)},` +
-      `${clusterJson(name, settings.clusters)},${portsJson(settings.clusters.get(name))}}`,
+      `${clusterJson(name, settings)},${portsJson(checkerOf(settings, name))}}`,
   )
   return (
     `{"service":{"name":${jsonString(ref.name)},"groupName":${jsonString(ref.group)},` +
@@ -72,7 +72,8 @@ export function serviceDetailJson(service: RegistryService): string {
   )
 }
 
-function portsJson({ checkPort } = DEFAULT_CLUSTER_SETTINGS): string {
+function portsJson(check: ReturnType<typeof checkerOf>): string {
+  const checkPort = check.checker.port ?? check.checkPort
   const port = checkPort ?? 80
   return `"defaultPort":80,"defaultCheckPort":${port},"useIPPort4Check":${checkPort === undefined}`
 }

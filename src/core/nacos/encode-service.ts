@@ -10,7 +10,7 @@ import type { ServicePageQuery } from './parse-service.ts'
 export function encodeServiceV1(service: RegistryService): string {
   const { ref, settings } = service
   const clusters = clustersOf(service).map((name) => {
-    return `{"name":${jsonString(name)},${clusterJson(name, settings.clusters)}}`
+    return `{"name":${jsonString(name)},${clusterJson(name, settings)}}`
   })
   return (
     `{"name":${jsonString(ref.name)},"groupName":${jsonString(ref.group)},` +
@@ -29,7 +29,7 @@ export function encodeServiceV2(service: RegistryService): string {
   const clusters = clustersOf(service).map(
     (name) =>
       `${jsonString(name)}:{"clusterName":${jsonString(name)},` +
-      `${clusterJson(name, settings.clusters)},"hosts":null}`,
+      `${clusterJson(name, settings)},"hosts":null}`,
   )
   const isPersistent =
     instances.size > 0 && instances.list.every((instance) => instance.kind === 'persistent')

@@ -30,6 +30,7 @@ export type ParamName =
   | MemberParam
   | UserParam
   | OverrideParam
+  | CheckParam
 
 type ClusterParam = 'checkPort' | 'useInstancePort4Check' | 'healthChecker' | 'valid'
 
@@ -145,6 +146,8 @@ type UserParam = 'admin' | 'days' | SessionParam
 type SessionParam = 'session' | 'sessionSecret'
 
 /** Cairn-specific parameters for an override's scope and duration. */
+type CheckParam = 'check' | 'dryRun'
+
 type OverrideParam = 'scope' | 'for'
 
 /** Maximum length of a flag or number. Valid values are shorter. */
@@ -196,6 +199,9 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   checkPort: SHORT,
   useInstancePort4Check: SHORT,
   healthChecker: 4_096,
+  // Enough for a bundle of CA certificates.
+  check: 24_576,
+  dryRun: SHORT,
   valid: SHORT,
   // 64 names with their commas.
   clusters: 64 * 65,

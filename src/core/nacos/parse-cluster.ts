@@ -1,9 +1,11 @@
 import { CairnError } from '../../kernel/errors.ts'
-import { parseChecker, CHECKER_TEMPLATES } from '../registry/checkers/checker-types.ts'
-import type { Checker } from '../registry/checkers/checker.ts'
-import type { ServiceClusterSettings } from '../registry/clusters.ts'
+import type { JsonObject } from '../../kernel/json.ts'
+import { parseCheckOptions, parsePath } from '../registry/checkers/check-json.ts'
+import type { NacosClusterUpdate } from '../registry/checkers/check-updates.ts'
+import type { Checker, HttpChecker } from '../registry/checkers/checker.ts'
 import { parseClusterName, parsePort, type ClusterName } from '../registry/ids.ts'
 import type { ServiceRef } from '../registry/state.ts'
+import { CHECKER_TEMPLATES } from './encode-cluster.ts'
 import { parseJsonObject, scalarText } from './json.ts'
 import {
   optionalParam,
@@ -19,7 +21,7 @@ import * as messages from './error-messages.ts'
 export interface ClusterUpdate {
   readonly ref: ServiceRef
   readonly cluster: ClusterName
-  readonly settings: ServiceClusterSettings
+  readonly settings: NacosClusterUpdate
 }
 
 /** Parses PUT /cluster. */
@@ -29,20 +31,74 @@ export function parseClusterUpdate(params: RequestParams, limits: MetadataLimits
   const port = parsePort(requiredParam(params, 'checkPort'))
   const usesOwnPort = parseFlag(requiredParam(params, 'useInstancePort4Check'), false)
   const settings = {
-    checker: readChecker(requiredParam(params, 'healthChecker')),
+    ...readChecker(requiredParam(params, 'healthChecker')),
     checkPort: usesOwnPort ? undefined : port,
     metadata: parseMetadata(optionalParam(params, 'metadata'), limits),
   }
   return { ref, cluster, settings }
 }
 
-function readChecker(text: string): Checker {
-  const fields = parseJsonObject(text)
-  const read = (name: string): string => scalarText(fields?.get(name)) ?? ''
-  const integer = (name: string, fallback: number): number => {
-    return parseInteger(read(name) || `${fallback}`)
+/** The options of Cairn's checks that may be added to Nacos' `healthChecker`. */
+const CAIRN_OPTIONS = ['interval', 'timeout', 'rise', 'fall', 'server_name', 'ca', 'verify']
+
+type Fields = ReadonlyMap<string, unknown>
+
+/** Parses `healthChecker`. As in Nacos, unknown fields are ignored. */
+function readChecker(text: string): Pick<NacosClusterUpdate, 'checker' | 'disablesTls'> {
+  const fields: Fields = parseJsonObject(text) ?? new Map()
+  const base = readNacosFields(fields)
+  if (base === undefined) {
+    const types = Object.keys(CHECKER_TEMPLATES)
+    throw new CairnError('invalid_argument', messages.checkerIncorrect(types))
   }
-  const checker = parseChecker({ text: read, integer })
-  if (checker !== undefined) return checker
-  throw new CairnError('invalid_argument', messages.checkerIncorrect([...CHECKER_TEMPLATES.keys()]))
+  if (base.type === 'NONE') return { checker: base }
+  const tls = fields.get('tls') ?? undefined
+  const isHttp = base.type === 'HTTP' || base.type === 'HTTPS'
+  if (tls !== undefined && tls !== (base.type === 'HTTPS') && !(isHttp && tls === true)) {
+    const message = 'the check option tls must be true or false, and true requires the type HTTP'
+    throw new CairnError('invalid_argument', message)
+  }
+  const checker: Checker = isHttp && tls === true ? { ...base, type: 'HTTPS' } : base
+  const options = parseCheckOptions(checker.type, cairnOptions(fields))
+  return { checker: { ...checker, ...options }, disablesTls: tls === false }
+}
+
+/** Returns the options that Nacos lacks. A duration without a unit is in ms, as elsewhere in Nacos. */
+function cairnOptions(fields: Fields): JsonObject {
+  const entries = CAIRN_OPTIONS.flatMap((name): [string, unknown][] => {
+    const value = fields.get(name) ?? undefined
+    const isMs = (name === 'interval' || name === 'timeout') && /^\d+$/.test(scalarText(value) ?? '')
+    return value === undefined ? [] : [[name, isMs ? `${Number(value)}ms` : value]]
+  })
+  return Object.fromEntries(entries)
+}
+
+/** Returns undefined if the type is unknown or a field is invalid. */
+function readNacosFields(fields: Fields): Checker | undefined {
+  const read = (name: string): string => scalarText(fields.get(name)) ?? ''
+  const type = read('type')
+  if (type === 'TCP' || type === 'NONE') return { type }
+  if (type === 'MYSQL') {
+    return { type, user: read('user'), password: read('pwd'), command: read('cmd') }
+  }
+  if (type !== 'HTTP' && type !== 'HTTPS') return undefined
+  const expected = parseInteger(read('expectedResponseCode') || '200')
+  const [path, headers] = [parsePath(read('path')), parseHeaders(read('headers'))]
+  const isValid = expected >= 100 && expected <= 599 && path !== undefined && headers !== undefined
+  return isValid ? { type, path, headers, expected } : undefined
+}
+
+/**
+ * Parses `name:value|name:value`. Returns undefined for characters that RFC 9110 §5.5 does not
+ * allow.
+ */
+function parseHeaders(text: string): HttpChecker['headers'] | undefined {
+  const headers: (readonly [string, string])[] = []
+  for (const piece of text.split('|')) {
+    if (piece === '') continue
+    const match = /^([\w!#$%&'*+.^`~-]+):([\t -~]*)$/.exec(piece.trim())
+    if (match === null) return undefined
+    headers.push([match[1] ?? '', (match[2] ?? '').trim()])
+  }
+  return headers
 }

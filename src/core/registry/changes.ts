@@ -9,7 +9,7 @@ export type PutReason =
   | 'beat'
   | 'recovered'
   | 'silent'
-  /** Three consecutive health checks failed. */
+  /** Consecutive health checks failed, or they now fail for another reason. */
   | 'checks_failed'
   | 'checks_passed'
   /** The instance's client connection was closed. */

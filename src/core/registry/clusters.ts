@@ -1,5 +1,4 @@
-import { lengthOfChecker, mergeChecker } from './checkers/checker-types.ts'
-import type { Checker } from './checkers/checker.ts'
+import { lengthOfChecker, type Checker } from './checkers/checker.ts'
 import type { ClusterName, Port } from './ids.ts'
 import { metadataCharCount } from './instances.ts'
 import type { Instance, Metadata } from './instance.ts'
@@ -10,6 +9,8 @@ export interface ServiceClusterSettings {
   /** The port for health checks. If undefined, each instance's own port is used. */
   readonly checkPort: Port | undefined
   readonly metadata: Metadata
+  /** True if the default TCP check was chosen explicitly and overrides the service's check. */
+  readonly ownCheck?: true | undefined
 }
 
 export const DEFAULT_CLUSTER_SETTINGS: ServiceClusterSettings = {
@@ -40,20 +41,53 @@ function isSet(metadata: Metadata): boolean {
   return metadata.size > 0 && metadata.get(CHECK_KEY)?.toLowerCase() === 'true'
 }
 
-/**
- * Merges an update into a cluster's settings, keeping omitted fields and those written by a newer
- * version.
- */
-export function mergeClusterSettings(
-  update: ServiceClusterSettings,
-  existing: ServiceClusterSettings | undefined,
-): ServiceClusterSettings {
-  return { ...existing, ...update, checker: mergeChecker(update.checker, existing?.checker) }
+/** The health checks that are set on a service and on its clusters. */
+export interface CheckSettings {
+  /** The check of all clusters that have none of their own. */
+  readonly check?: Checker | undefined
+  readonly clusters: Clusters
 }
 
-/** Returns the size of cluster settings in characters, for the metadata quota. */
-export function lengthOfClusters(clusters: Clusters): number {
-  let length = 0
+/**
+ * Returns true if a cluster does not inherit the service's check. Nacos' API stores a check with
+ * every cluster, so its default, TCP on the instance's port, does not count as the cluster's own.
+ */
+export function hasOwnCheck({ checker, checkPort, ownCheck }: ServiceClusterSettings): boolean {
+  if (ownCheck === true || checkPort !== undefined || checker.type !== 'TCP') return true
+  return Object.keys(checker).length > 1
+}
+
+/** Returns the check that applies to a cluster: its own, the service's or the default. */
+export function checkerOf(
+  { check, clusters }: CheckSettings,
+  name: ClusterName,
+): Pick<ServiceClusterSettings, 'checker' | 'checkPort'> {
+  const cluster = clusters.get(name) ?? DEFAULT_CLUSTER_SETTINGS
+  if (check === undefined || hasOwnCheck(cluster)) return cluster
+  return { checker: check, checkPort: undefined }
+}
+
+/** Returns a cluster's own check, including its port, or undefined if it has none. */
+export function ownCheckerOf(cluster: ServiceClusterSettings | undefined): Checker | undefined {
+  if (cluster === undefined || !hasOwnCheck(cluster)) return undefined
+  const port = checkPortOf(cluster)
+  return port === undefined ? cluster.checker : { ...cluster.checker, port }
+}
+
+/**
+ * Returns the port to check, or undefined for the instance's own. As in Nacos, MySQL checks ignore
+ * the cluster's check port.
+ */
+export function checkPortOf({
+  checker,
+  checkPort,
+}: Pick<ServiceClusterSettings, 'checker' | 'checkPort'>): Port | undefined {
+  return checker.port ?? (checker.type === 'MYSQL' ? undefined : checkPort)
+}
+
+/** Returns the size of the checks and cluster settings in characters, for the metadata quota. */
+export function lengthOfCheckSettings({ check, clusters }: CheckSettings): number {
+  let length = check === undefined ? 0 : lengthOfChecker(check)
   for (const { checker, metadata } of clusters.values()) {
     length += metadataCharCount(metadata) + lengthOfChecker(checker)
   }

@@ -108,6 +108,8 @@ export interface Instance {
    * it healthy again. If it was failed `checks`, heartbeats do not.
    */
   readonly down?: 'operator' | 'checks' | undefined
+  /** The error code of the last failed check (`check-failures.ts`), while `down` is `checks`. */
+  readonly failure?: string | undefined
   /** Number of times an operator set the health of this persistent instance. Absent if never. */
   readonly healthSaid?: number | undefined
   readonly metadata: Metadata
@@ -207,6 +209,7 @@ export function hasSameRouting(a: Instance, b: Instance): boolean {
     a.enabled === b.enabled &&
     a.healthy === b.healthy &&
     a.down === b.down &&
+    a.failure === b.failure &&
     a.healthSaid === b.healthSaid &&
     a.drain === b.drain &&
     a.yields === b.yields &&

@@ -1,6 +1,6 @@
 import { CairnError } from '../../kernel/errors.ts'
 import { millis } from '../../kernel/brand.ts'
-import { loadChecker } from './checkers/checker-types.ts'
+import { loadChecker, storedChecker } from './checkers/stored-checker.ts'
 import { NO_CLUSTERS, type Clusters, type ServiceClusterSettings } from './clusters.ts'
 import {
   connectionId,
@@ -24,6 +24,7 @@ import {
   readPairs,
   type JsonObject,
 } from '../../kernel/json.ts'
+import { readFailure } from './check-failures.ts'
 import { parseLeaseTimes } from './lease-times.ts'
 import {
   NO_METADATA,
@@ -69,14 +70,15 @@ export function instanceRecordKey(ref: ServiceRef, key: InstanceKey): string {
 }
 
 export function encodeServiceSettings(settings: ServiceSettings): string {
-  const { metadata, clusters } = settings
+  const { metadata, clusters, check } = settings
   const entries = Array.from(clusters, ([name, cluster]) => {
-    return { ...cluster, name, metadata: [...cluster.metadata] }
+    return { ...cluster, checker: storedChecker(cluster.checker), name, metadata: [...cluster.metadata] }
   })
   return JSON.stringify({
     ...settings,
     metadata: [...metadata],
     clusters: entries.length === 0 ? undefined : entries,
+    check: check && storedChecker(check),
   })
 }
 
@@ -103,13 +105,14 @@ export function readServiceKey(key: string): ServiceRef {
 
 export function readServiceSettings(value: string): ServiceSettings {
   const json = parseRecordJson(value)
-  const { protectThreshold, metadata, selector, clusters } = json
+  const { protectThreshold, metadata, selector, clusters, check } = json
   return {
     ...json,
     protectThreshold: requireNumber(protectThreshold),
     metadata: readMetadata(metadata),
     selector: String(selector),
     clusters: readClusters(clusters),
+    check: isObject(check) ? loadChecker(check) : undefined,
     overrides: readRules(json['overrides']),
     yields: json['yields'] === true || undefined,
   }
@@ -188,6 +191,7 @@ export function readInstanceRecord(key: InstanceKey, value: string): Instance {
     since: millis(requireNumber(since)),
     drain: drain === undefined ? undefined : readDrain(drain),
     down: down === 'operator' || down === 'checks' ? down : undefined,
+    failure: down === 'checks' ? readFailure(json['failure']) : undefined,
     healthSaid: typeof healthSaid === 'number' ? healthSaid : undefined,
     connection: typeof connection === 'string' ? connectionId(connection) : undefined,
     override: readOverride(json['override']),

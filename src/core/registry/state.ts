@@ -1,5 +1,5 @@
 import { emptyMap, type PersistentMap } from '../../kernel/persistent-map.ts'
-import { lengthOfClusters, NO_CLUSTERS, type Clusters } from './clusters.ts'
+import { lengthOfCheckSettings, NO_CLUSTERS, type CheckSettings } from './clusters.ts'
 import { Instances, metadataCharCount } from './instances.ts'
 import {
   splitGroupedName,
@@ -19,7 +19,7 @@ export interface ServiceRef {
 }
 
 /** Operator settings for a service. */
-export interface ServiceSettings {
+export interface ServiceSettings extends CheckSettings {
   /** Share of healthy instances (0 to 1) at or below which all instances are returned. */
   readonly protectThreshold: number
   readonly metadata: Metadata
@@ -28,7 +28,6 @@ export interface ServiceSettings {
    * need a CMDB.
    */
   readonly selector: string
-  readonly clusters: Clusters
   /** Operator overrides that apply to any instance at an address. Absent if there are none. */
   readonly overrides?: readonly AddressOverride[] | undefined
   /**
@@ -76,9 +75,9 @@ export interface RegistryService {
  */
 export function metadataLengthOf(service: RegistryService | undefined): number {
   if (service === undefined) return 0
-  const { metadata, clusters, overrides } = service.settings
+  const { metadata, overrides } = service.settings
   const ofRules = overrides === undefined ? 0 : addressOverridesLength(overrides)
-  const own = metadataCharCount(metadata) + lengthOfClusters(clusters) + ofRules
+  const own = metadataCharCount(metadata) + lengthOfCheckSettings(service.settings) + ofRules
   return service.instances.metadataLength + own
 }
 

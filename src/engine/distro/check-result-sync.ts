@@ -123,12 +123,12 @@ export class CheckResultSync {
     const { origin, found, part, parts } = message
     const changes: RegistryChange[] = []
     const reported = new Set<string>()
-    for (const { path, stamp, state } of found) {
+    for (const { path, stamp, state, failure } of found) {
       const { ref, key } = readInstanceKey(path)
       reported.add(path)
       if (this.#deps.membership.ownerOf(ref) !== origin || this.#versionOf({ ref, key }) > stamp)
         continue
-      if (state !== UNKNOWN) changes.push(...this.#changeTo(state, { ref, key }))
+      if (state !== UNKNOWN) changes.push(...this.#changeTo(state, { ref, key }, failure))
     }
     for (const [path, target] of parts > 0 ? this.#down : []) {
       const isOmitted = target.name % parts === part && !reported.has(path)
@@ -152,7 +152,7 @@ export class CheckResultSync {
   #resultsFor(path: string, target: InstanceRef): readonly ReportedCheck[] {
     const instance = this.#records.instanceOf(target)
     if (instance === undefined) return []
-    return [{ path, stamp: this.#versionOf(target), state: stateOf(instance) }]
+    return [{ path, stamp: this.#versionOf(target), state: stateOf(instance), failure: instance.failure }]
   }
 
   /** Returns the instance's current version. Results for an older version are ignored. */
@@ -162,10 +162,12 @@ export class CheckResultSync {
     return this.#records.find(target.ref, target.key)?.at ?? 0
   }
 
-  #changeTo(state: ReportedCheck['state'], { ref, key }: InstanceRef): readonly RegistryChange[] {
+  #changeTo(state: ReportedCheck['state'], { ref, key }: InstanceRef, failure?: string): readonly RegistryChange[] {
     const before = this.#records.instanceOf({ ref, key })
-    if (before === undefined || before.down === 'operator' || stateOf(before) === state) return []
-    return [{ ...this.#deps.health.changeForCheck(ref, before, state === UP), origin: 'member' }]
+    if (before === undefined || before.down === 'operator') return []
+    if (stateOf(before) === state && (state === UP || failure === undefined || failure === before.failure)) return []
+    const change = this.#deps.health.changeForCheck(ref, before, state === UP, failure)
+    return [{ ...change, origin: 'member' }]
   }
 }
 
@@ -179,8 +181,8 @@ function countMessages(paths: Iterable<string>): number {
   return Math.floor(length / MESSAGE_LENGTH) + 1
 }
 
-/** Encoded size in bytes of one check result, excluding the key that identifies the instance. */
-const RESULT_OVERHEAD = 10
+/** Encoded size in bytes of one check result with its reason, excluding the instance's key. */
+const RESULT_OVERHEAD = 40
 
 function stateOf({ kind, healthy, down, copiedFrom }: Instance): ReportedCheck['state'] {
   if (copiedFrom !== undefined) return UP

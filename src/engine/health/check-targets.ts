@@ -6,11 +6,13 @@ import type { CheckStreak } from '../../core/health/check-streak.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import type { Instance } from '../../core/registry/instance.ts'
+import { usesRoles } from '../../core/registry/routing.ts'
 import {
   serviceId,
   DEFAULT_SETTINGS,
   findService,
   type ServiceRef,
+  type ServiceSettings,
 } from '../../core/registry/state.ts'
 import type { Registry } from '../registry.ts'
 
@@ -22,6 +24,8 @@ export interface ProbeTarget extends ScheduledProbe {
   readonly isImported: boolean
   readonly streak: CheckStreak
   readonly log: CheckLog
+  /** Number of checks that this member has started since it became responsible for the target. */
+  started: number
   /** When the instance stopped responding to checks. Undefined if it responded to the last one. */
   unresponsiveSince: number | undefined
   /** The instance's current health in the registry. */
@@ -36,6 +40,9 @@ export interface ProbeTarget extends ScheduledProbe {
 }
 
 type TargetStatus = Pick<ProbeTarget, 'isHealthy' | 'isOwned' | 'wasReached'>
+
+/** Why a target is updated: a restart, changed service settings, or anything else. */
+type SyncCause = 'restored' | 'settings' | 'other'
 
 type InstanceRef = Pick<ProbeTarget, 'ref' | 'key'>
 
@@ -53,13 +60,14 @@ export class CheckTargets {
   readonly #reach: HostReachability
   readonly #isEnabled: boolean
   readonly #isUnverified: UnverifiedPredicate
-  readonly #onAdded: (target: ProbeTarget) => void
+  readonly #onAdded: (target: ProbeTarget, isChanged: boolean) => void
   readonly #targets = new Map<string, ProbeTarget>()
   readonly #released: InstanceRef[] = []
+  #roleChecks = 0
 
   /**
    * `onAdded` is called for each new target, including an instance whose check settings have
-   * changed.
+   * changed (`isChanged`).
    */
   constructor(
     registry: Registry,
@@ -68,7 +76,7 @@ export class CheckTargets {
       isEnabled,
       isUnverified,
     }: { readonly isEnabled: boolean; readonly isUnverified: UnverifiedPredicate },
-    onAdded: (target: ProbeTarget) => void,
+    onAdded: (target: ProbeTarget, isChanged: boolean) => void,
   ) {
     this.#registry = registry
     this.#reach = reach
@@ -82,6 +90,11 @@ export class CheckTargets {
 
   get size(): number {
     return this.#targets.size
+  }
+
+  /** Number of targets whose service routes by role. */
+  get roleChecks(): number {
+    return this.#roleChecks
   }
 
   find(ref: ServiceRef, key: InstanceKey): ProbeTarget | undefined {
@@ -106,7 +119,7 @@ export class CheckTargets {
    * checked only while their remote registry does not confirm them.
    */
   refresh(ref: ServiceRef): void {
-    this.#syncService(ref, false)
+    this.#syncService(ref, 'other')
   }
 
   /**
@@ -127,31 +140,31 @@ export class CheckTargets {
   #onChange(change: AppliedChange): void {
     const { ref } = change
     if (change.kind === 'service_put') {
-      if (change.before?.clusters === change.settings.clusters) return
-      this.#syncService(ref, change.isRestored === true)
+      if (hasSameChecks(change.before, change.settings)) return
+      this.#syncService(ref, change.isRestored === true ? 'restored' : 'settings')
     } else if (change.kind === 'instance_removed') this.#remove(ref, change.key)
     else if (change.kind === 'instance_put') {
-      this.#syncInstance(ref, change.after, change.reason === 'restored')
+      this.#syncInstance(ref, change.after, change.reason === 'restored' ? 'restored' : 'other')
     }
   }
 
-  #syncService(ref: ServiceRef, isRestored: boolean): void {
+  #syncService(ref: ServiceRef, cause: SyncCause): void {
     const service = findService(this.#registry.snapshot, ref)
     for (const instance of service?.instances.list ?? []) {
-      this.#syncInstance(ref, instance, isRestored)
+      this.#syncInstance(ref, instance, cause)
     }
   }
 
   /**
-   * Adds, updates or removes an instance's check target. An instance restored from disk
-   * (`isRestored`) is treated as having responded before, so its timeouts count as evidence that
+   * Adds, updates or removes an instance's check target. An instance restored from disk is treated
+   * as having responded before, so its timeouts count as evidence that
    * this server has lost its network.
    */
-  #syncInstance(ref: ServiceRef, instance: Instance, isRestored: boolean): void {
+  #syncInstance(ref: ServiceRef, instance: Instance, cause: SyncCause): void {
     const { key, kind, down, healthy: isHealthy } = instance
-    const { clusters } = findService(this.#registry.snapshot, ref)?.settings ?? DEFAULT_SETTINGS
+    const settings = findService(this.#registry.snapshot, ref)?.settings ?? DEFAULT_SETTINGS
     const isUnverified = instance.copiedFrom !== undefined && this.#isUnverified(ref, instance)
-    const check = this.#isEnabled ? healthCheckOf(instance, clusters, isUnverified) : undefined
+    const check = this.#isEnabled ? healthCheckOf(instance, settings, isUnverified) : undefined
     if (check === undefined) {
       this.#remove(ref, key)
       // A verified import gets its health from its remote registry.
@@ -163,22 +176,25 @@ export class CheckTargets {
     if (existing !== undefined && isSameCheck(existing.check, check)) {
       this.#set(existing, { isHealthy })
     } else {
-      const wasReached = existing?.wasReached ?? isRestored
+      const wasReached = existing?.wasReached ?? cause === 'restored'
       this.#remove(ref, key)
       const isImported = instance.copiedFrom !== undefined
-      this.#add({ ref, key, check, isImported }, { isHealthy, isOwned: true, wasReached })
+      const status = { isHealthy, isOwned: true, wasReached }
+      const target = this.#add({ ref, key, check, isImported }, status)
+      this.#onAdded(target, existing !== undefined || cause === 'settings')
     }
   }
 
   #add(
     fields: Pick<ProbeTarget, 'ref' | 'key' | 'check' | 'isImported'>,
     status: TargetStatus,
-  ): void {
+  ): ProbeTarget {
     const target: ProbeTarget = {
       ...fields,
       unresponsiveSince: undefined,
       streak: { passed: 0, failed: 0 },
       log: new CheckLog(),
+      started: 0,
       isHealthy: false,
       isOwned: false,
       wasReached: false,
@@ -187,7 +203,8 @@ export class CheckTargets {
     }
     this.#targets.set(idOf(fields.ref, fields.key), target)
     this.#set(target, status)
-    this.#onAdded(target)
+    if (target.check.reportsRole === true) this.#roleChecks++
+    return target
   }
 
   #remove(ref: ServiceRef, key: InstanceKey): void {
@@ -198,6 +215,7 @@ export class CheckTargets {
     this.#set(target, { isHealthy: false })
     target.isCancelled = true
     this.#targets.delete(id)
+    if (target.check.reportsRole === true) this.#roleChecks--
   }
 
   #set(target: ProbeTarget, status: Partial<TargetStatus>): void {
@@ -207,6 +225,11 @@ export class CheckTargets {
     if (wasCounted) this.#reach.removeInstance(target.check.ip)
     else this.#reach.addInstance(target.check.ip)
   }
+}
+
+function hasSameChecks(before: ServiceSettings | undefined, after: ServiceSettings): boolean {
+  if (before?.clusters !== after.clusters || before.check !== after.check) return false
+  return usesRoles(before) === usesRoles(after)
 }
 
 function isCounted({ isHealthy, isOwned, wasReached }: TargetStatus): boolean {

@@ -264,9 +264,9 @@ export class LeaseExpiry {
   }
 
   /** Returns the registry change that applies a health check result to an instance. */
-  changeForCheck(ref: ServiceRef, before: Instance, hasPassed: boolean): InstancePut {
+  changeForCheck(ref: ServiceRef, before: Instance, hasPassed: boolean, failure?: string): InstancePut {
     const healthy = hasPassed && (before.kind === 'persistent' || this.#isAlive(ref, before))
-    const fields = { healthy, down: hasPassed ? undefined : ('checks' as const) }
+    const fields = { healthy, down: hasPassed ? undefined : ('checks' as const), failure }
     const after = withInstanceFields(before, fields, this.#ports.clock.wall())
     // Only this member can tell that an import is unverified, so replicate a normal update.
     if (before.copiedFrom !== undefined)

@@ -1,15 +1,14 @@
 import { millis, type Millis } from '../../kernel/brand.ts'
 import type { CheckResult } from '../../core/health/check-log.ts'
-import { checkTimeoutMs, type HealthCheck, type ProbeResult } from '../../core/health/check.ts'
-import { PERIOD_MIN_MS, ProbeSchedule } from '../../core/health/probe-schedule.ts'
+import { checkTimeoutMs, thresholdsOf, type HealthCheck, type ProbeResult } from '../../core/health/check.ts'
+import { firstCheckDelay, nextCheckDelay, takeoverPollMs, ProbeSchedule } from '../../core/health/probe-schedule.ts'
 import { ISOLATION_MAX_MS, HostReachability } from '../../core/health/host-reachability.ts'
 import { updateStreak, healthChangeOf } from '../../core/health/check-streak.ts'
 import type { InstancePut } from '../../core/registry/changes.ts'
+import { readFailure } from '../../core/registry/check-failures.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import type { Instance } from '../../core/registry/instance.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
-import type { Grant } from '../auth/authorizer.ts'
-import type { ReadService, WriteService } from '../auth/actions.ts'
 import { CheckCounts, type CheckDelayHistogram } from './check-metrics.ts'
 import { CheckTargets, type UnverifiedPredicate, type ProbeTarget } from './check-targets.ts'
 import type { Registry } from '../registry.ts'
@@ -20,6 +19,8 @@ import type { SwitchStore } from './switches.ts'
 const SWEEP_MS = 50
 /** Minimum interval between two runs of the check scheduler. */
 const MIN_INTERVAL_MS = 10
+/** The share of the rate and concurrency limits that role checks may claim before other checks. */
+const ROLE_SHARE = 0.75
 
 export interface ProbeOptions {
   /** Whether active health checks run. If false, health is left unchanged. */
@@ -43,7 +44,7 @@ interface ProbeDriverDeps extends Pick<
 > {
   readonly registry: Registry
   readonly health: {
-    changeForCheck(ref: ServiceRef, before: Instance, hasPassed: boolean): InstancePut
+    changeForCheck(ref: ServiceRef, before: Instance, hasPassed: boolean, failure?: string): InstancePut
   }
   readonly switches: SwitchStore
   /** Returns true if another member checks the service's instances. */
@@ -56,6 +57,15 @@ export interface InstanceCheckStatus {
   /** Recent check results, newest first. */
   readonly results: readonly CheckResult[]
   readonly nextInMs: number
+}
+
+/** The result of a check that this member ran. */
+export interface CheckEvent extends Pick<ProbeTarget, 'ref' | 'key' | 'check'> {
+  readonly result: ProbeResult
+  /** Monotonic time at which the check started. */
+  readonly startedAt: Millis
+  /** Wall-clock time at which the check started. */
+  readonly at: Millis
 }
 
 /** Health check statistics for metrics. */
@@ -73,6 +83,9 @@ export class ProbeDriver implements Disposable {
   readonly #options: ProbeOptions
   readonly #keepWhenIsolated: boolean
   readonly #schedule: ProbeSchedule<ProbeTarget>
+  /** The checks of services that route by role. They start first, because roles expire quickly. */
+  readonly #roleSchedule: ProbeSchedule<ProbeTarget>
+  readonly #listeners: ((event: CheckEvent) => void)[] = []
   readonly #reach = new HostReachability()
   readonly #counts = new CheckCounts()
   readonly #targets: CheckTargets
@@ -103,13 +116,22 @@ export class ProbeDriver implements Disposable {
     this.#keepWhenIsolated = keepWhenIsolated && deps.peers !== undefined
     const { registry, clock, rng } = deps
     this.#schedule = new ProbeSchedule(clock.now())
+    this.#roleSchedule = new ProbeSchedule(clock.now())
     const isUnverified: UnverifiedPredicate = (ref, imported) =>
       this.imports?.isUnverified(ref, imported) === true
     const targetOptions = { isEnabled: options.isEnabled, isUnverified }
-    this.#targets = new CheckTargets(registry, this.#reach, targetOptions, (target) => {
-      this.#schedule.add(target, clock.now(), rng)
+    this.#targets = new CheckTargets(registry, this.#reach, targetOptions, (target, isChanged) => {
+      this.#scheduleAt(target, clock.now() + firstCheckDelay(target.check, isChanged, rng))
     })
     registry.onCommit(() => this.#arm())
+  }
+
+  /**
+   * Registers a listener for every result of this member's checks. It is called before the result
+   * changes the instance's health, and not for a check whose settings changed while it ran.
+   */
+  onResult(listener: (event: CheckEvent) => void): void {
+    this.#listeners.push(listener)
   }
 
   read(): ProbeStats {
@@ -123,11 +145,8 @@ export class ProbeDriver implements Disposable {
   }
 
   /** Returns an instance's check settings and recent results, or undefined if it is not checked. */
-  find(
-    grant: Grant<ReadService | WriteService>,
-    key: InstanceKey,
-  ): InstanceCheckStatus | undefined {
-    const target = this.#targets.find(grant.action.service, key)
+  find(ref: ServiceRef, key: InstanceKey): InstanceCheckStatus | undefined {
+    const target = this.#targets.find(ref, key)
     if (target === undefined) return undefined
     const nextInMs = Math.max(0, target.dueAt - this.#deps.clock.now())
     return { check: target.check, results: target.log.results, nextInMs }
@@ -148,11 +167,16 @@ export class ProbeDriver implements Disposable {
     this.#running.clear()
   }
 
+  #scheduleAt(target: ProbeTarget, dueAt: number): void {
+    const schedule = target.check.reportsRole === true ? this.#roleSchedule : this.#schedule
+    schedule.addAt(target, dueAt)
+  }
+
   /** Sets the single timer for the next due check or timeout sweep. */
   #arm(): void {
     const now = this.#deps.clock.now()
     const soonest = this.#targets.hasReleased ? now : Number.POSITIVE_INFINITY
-    const next = Math.min(soonest, this.#schedule.nextDueAt(now) ?? Number.POSITIVE_INFINITY)
+    const next = Math.min(soonest, this.#schedule.nextDueAt(now) ?? Number.POSITIVE_INFINITY, this.#roleSchedule.nextDueAt(now) ?? Number.POSITIVE_INFINITY)
     const sweep = this.#running.size > 0 ? now + SWEEP_MS : Number.POSITIVE_INFINITY
     const wakeAt = Math.max(Math.min(next, sweep), now + MIN_INTERVAL_MS)
     if (wakeAt >= this.#wakeAt) return
@@ -176,10 +200,21 @@ export class ProbeDriver implements Disposable {
    * checks are skipped and do not count against the limits.
    */
   #startDue(now: Millis): void {
-    let budget = this.#capacity(now)
+    const { concurrentMax } = this.#options
+    this.#refill(now)
+    const capacity = (slots: number): number =>
+      Math.max(0, Math.min(Math.floor(this.#allowance), slots - this.#running.size))
+    this.#startFrom(this.#roleSchedule, Math.ceil(capacity(concurrentMax) * ROLE_SHARE), now)
+    // Checks with long timeouts must not occupy the slots that role checks will need.
+    const reserved = Math.min(this.#targets.roleChecks, Math.floor(concurrentMax / 2))
+    this.#startFrom(this.#schedule, capacity(concurrentMax - reserved), now)
+  }
+
+  #startFrom(schedule: ProbeSchedule<ProbeTarget>, max: number, now: Millis): void {
+    let budget = max
     let due: readonly ProbeTarget[]
     do {
-      due = this.#schedule.takeDue(now, budget)
+      due = schedule.takeDue(now, budget)
       const owned = due.filter((target) => this.#claim(target, now))
       for (const target of owned) this.#start(target, now)
       budget -= owned.length
@@ -196,8 +231,8 @@ export class ProbeDriver implements Disposable {
     const isOwned = target.isImported || !this.#deps.isOwnedByPeer(target.ref)
     this.#targets.setOwned(target, isOwned)
     if (isOwned) return true
-    target.streak.passed = target.streak.failed = 0
-    this.#schedule.addAt(target, now + PERIOD_MIN_MS)
+    target.streak.passed = target.streak.failed = target.started = 0
+    this.#scheduleAt(target, now + takeoverPollMs(target.check))
     return false
   }
 
@@ -209,21 +244,22 @@ export class ProbeDriver implements Disposable {
   }
 
   /**
-   * Returns how many checks may start now. Unused rate allowance accumulates for at most a quarter
-   * of a second.
+   * Refills the token bucket. Unused allowance accumulates for at most a quarter of a second.
    */
-  #capacity(now: Millis): number {
-    const { concurrentMax, perSecondMax } = this.#options
+  #refill(now: Millis): void {
+    const { perSecondMax } = this.#options
     const refill = ((now - this.#allowedAt) * perSecondMax) / 1_000
     this.#allowance = Math.min(this.#allowance + refill, Math.max(1, perSecondMax / 4))
     this.#allowedAt = now
-    return Math.min(Math.floor(this.#allowance), concurrentMax - this.#running.size)
   }
 
   #start(target: ProbeTarget, startedAt: Millis): void {
     const { clock, rng, prober, switches } = this.#deps
     const lateMs = startedAt - target.dueAt
-    this.#schedule.add(target, startedAt, rng)
+    const delayMs = nextCheckDelay(target.check, ++target.started, rng)
+    // A fixed interval counts from the due time, so that small delays do not add up.
+    const isOnTime = target.check.intervalMs !== undefined && lateMs < delayMs / 2
+    this.#scheduleAt(target, (isOnTime ? target.dueAt : startedAt) + delayMs)
     this.#counts.recordDelay(lateMs)
     // Skip if an operator disabled checks, or if the previous check is still running after a stall.
     if (!switches.current.healthCheckEnabled || this.#running.has(target)) return
@@ -251,13 +287,18 @@ export class ProbeDriver implements Disposable {
     this.#counts.add(target.check.checker.type, result)
     if (target.isCancelled) return
     target.log.add({ ...result, at, tookMs: Math.round(now - startedAt) })
+    const { ref, key, check } = target
+    for (const listener of this.#listeners) listener({ ref, key, check, result, startedAt, at })
     this.#recordReachability(target, result, now)
     if (this.#mayBeIsolated(target, result, now)) return
     updateStreak(target.streak, result)
-    const instance = this.#deps.registry.find(target.ref, target.key)
-    const decision = instance && healthChangeOf(target.streak, instance)
-    if (instance === undefined || decision === undefined) return
-    this.#commitResult(target.ref, instance, decision === 'up')
+    const instance = this.#deps.registry.find(ref, key)
+    if (instance === undefined || result.outcome === 'untried') return
+    const decision = healthChangeOf(target.streak, instance, thresholdsOf(check))
+    if (decision === 'up') this.#commitResult(ref, instance, true)
+    else if (decision === 'down' || hasNewFailure(instance, result)) {
+      this.#commitResult(ref, instance, false, readFailure(result.error))
+    }
   }
 
   /**
@@ -292,7 +333,16 @@ export class ProbeDriver implements Disposable {
     else telemetry.event('info', 'checks_cut_off_ended', fields)
   }
 
-  #commitResult(ref: ServiceRef, before: Instance, hasPassed: boolean): void {
-    this.#deps.registry.commit([this.#deps.health.changeForCheck(ref, before, hasPassed)])
+  #commitResult(ref: ServiceRef, before: Instance, hasPassed: boolean, failure?: string): void {
+    this.#deps.registry.commit([this.#deps.health.changeForCheck(ref, before, hasPassed, failure)])
   }
+}
+
+/**
+ * Returns true if an instance that checks marked unhealthy now fails for another reason. A host
+ * that is down alternates between `timeout` and `unreachable`, which does not count as a change.
+ */
+function hasNewFailure({ down, failure }: Instance, { outcome, error }: ProbeResult): boolean {
+  if (down !== 'checks' || outcome === 'passed' || readFailure(error) === failure) return false
+  return outcome !== 'silent' || (failure !== 'timeout' && failure !== 'unreachable')
 }

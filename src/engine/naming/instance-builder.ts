@@ -8,6 +8,7 @@ import type { ApplyResult } from '../../core/registry/apply-changes.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { WriteService } from '../auth/actions.ts'
 import type { Registry } from '../registry.ts'
+import type { FeatureGate } from '../distro/feature-gate.ts'
 import type { Drains } from './drains.ts'
 import type { NameCollisions } from './name-collisions.ts'
 import type { EngineClock, ExpiryClock } from '../ports.ts'
@@ -33,6 +34,7 @@ type InstanceDraft = Omit<Instance, 'since' | 'drain'>
 
 const CLEARED_FIELDS = {
   down: undefined,
+  failure: undefined,
   healthSaid: undefined,
   override: undefined,
   copiedFrom: undefined,
@@ -59,6 +61,7 @@ const INSTANCE_SHAPE = {
   connection: undefined,
   yields: undefined,
   down: undefined,
+  failure: undefined,
   healthSaid: undefined,
   override: undefined,
   copiedFrom: undefined,
@@ -73,6 +76,8 @@ export class InstanceBuilder {
   readonly #expiryClock: ExpiryClock
   readonly #limits: NamingLimits
   readonly #collisions: NameCollisions
+  /** Rejects changes that an older cluster member would ignore. Undefined if there are no peers. */
+  featureGate: Pick<FeatureGate, 'check'> | undefined
 
   constructor(
     registry: Registry,
@@ -159,8 +164,12 @@ export class InstanceBuilder {
     return withInstanceFields(before, { ...draft, drain }, wall)
   }
 
-  /** Throws `too_large` if a service's changes would exceed a limit. */
+  /**
+   * Throws `too_large` if a service's changes would exceed a limit, and `conflict` if an older
+   * cluster member would ignore them.
+   */
   check(ref: ServiceRef, step: ApplyResult): void {
+    this.featureGate?.check(step.applied)
     const isGrowing = step.applied.some(
       (change) => 'before' in change && change.before === undefined,
     )

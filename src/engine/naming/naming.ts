@@ -3,7 +3,8 @@ import { CHANGES_PER_WRITE_MAX } from '../../core/store/write.ts'
 import { targetsEphemeral } from '../../core/nacos/find-instance.ts'
 import type { InstanceAddress } from '../../core/nacos/parse-instance.ts'
 import type { RegistryChange, PutReason } from '../../core/registry/changes.ts'
-import { mergeClusterSettings, type ServiceClusterSettings } from '../../core/registry/clusters.ts'
+import type { CheckInput } from '../../core/registry/checkers/check-json.ts'
+import { setCheck, updateNacosCluster, type CheckChange, type NacosClusterUpdate } from '../../core/registry/checkers/check-updates.ts'
 import {
   splitInstanceKey,
   type ClusterName,
@@ -327,11 +328,29 @@ export class Naming {
   updateCluster(
     grant: Grant<WriteService>,
     cluster: ClusterName,
-    fields: ServiceClusterSettings,
+    fields: NacosClusterUpdate,
   ): MaybePromise<'updated' | 'not_found'> {
-    return this.updateSettings(grant, (before) => {
-      const after = mergeClusterSettings(fields, before.clusters.get(cluster))
-      return { ...before, clusters: new Map(before.clusters).set(cluster, after) }
+    return this.updateSettings(grant, (before) => updateNacosCluster(before, cluster, fields))
+  }
+
+  /**
+   * Sets or removes the health check of a service or of one of its clusters. Setting a check
+   * creates the service if necessary. A dry run fails like the real write, but stores nothing.
+   */
+  setCheck(
+    grant: Grant<WriteService>,
+    { cluster, input, isDryRun }: CheckRequest,
+  ): MaybePromise<CheckChange & { readonly isChanged: boolean }> {
+    const ref = grant.action.service
+    return this.#decide(grant, 'persistent', () => {
+      const before = this.#service(ref)?.settings ?? DEFAULT_SETTINGS
+      const change = setCheck(before, cluster, input)
+      const outcome = { ...change, isChanged: change.settings !== before }
+      if (!outcome.isChanged) return { outcome }
+      const changes = [this.#declare(grant, change.settings)]
+      if (!isDryRun) return { changes, outcome }
+      this.#deps.builder.check(ref, applyChanges(this.#deps.registry.snapshot, changes))
+      return { outcome }
     })
   }
 
@@ -450,8 +469,16 @@ export class Naming {
   }
 }
 
-/** A service's own settings, excluding clusters and overrides. */
-type ServiceFields = Omit<ServiceSettings, 'clusters' | 'overrides'>
+/** A service's own settings, excluding checks, clusters and overrides. */
+type ServiceFields = Omit<ServiceSettings, 'check' | 'clusters' | 'overrides'>
+
+export interface CheckRequest {
+  /** Undefined for the check of the whole service. */
+  readonly cluster: ClusterName | undefined
+  /** Undefined to remove the check. */
+  readonly input: CheckInput | undefined
+  readonly isDryRun: boolean
+}
 
 interface NamingDecision<Outcome> {
   readonly changes?: readonly RegistryChange[]

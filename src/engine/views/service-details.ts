@@ -7,7 +7,6 @@ import type { Grant } from '../auth/authorizer.ts'
 import type { DeniedHeartbeats } from '../auth/denied-heartbeats.ts'
 import type { ReadService, WriteService } from '../auth/actions.ts'
 import type { LeaseExpiry } from '../health/lease-expiry.ts'
-import type { ProbeDriver } from '../health/probe-driver.ts'
 import type { Naming } from '../naming/naming.ts'
 import type { EngineClock } from '../ports.ts'
 import { yieldToEventLoop } from '../time-slicer.ts'
@@ -22,7 +21,7 @@ export interface InstanceView {
   readonly instance: Instance
   readonly state: InstanceStateCode
   readonly reason: StateReason | undefined
-  /** Error message of the instance's last health check, if that check failed. */
+  /** Error code of the last failed health check, if checks made the instance unhealthy. */
   readonly error: string | undefined
   /**
    * Why the server denies this instance's heartbeats. Set only if the instance has missed
@@ -49,7 +48,6 @@ interface Deps {
   readonly naming: Pick<Naming, 'find'>
   readonly serviceViews: ServiceViews
   readonly health: LeaseExpiry
-  readonly probes: ProbeDriver
   readonly deniedHeartbeats: Pick<DeniedHeartbeats, 'queryCluster'>
   readonly clock: Pick<EngineClock, 'wall' | 'after'>
   /** Whether DNS returns unhealthy instances when there are no healthy ones. */
@@ -109,11 +107,10 @@ export class ServiceDetails {
     grant: Grant<ReadService | WriteService>,
     instance: Instance,
   ): Omit<InstanceView, 'share'> {
-    const { health, probes, clock } = this.#deps
+    const { health, clock } = this.#deps
     const reason = stateReasonOf(instance, clock.wall())
-    const probe = reason === 'failed_check' ? probes.find(grant, instance.key) : undefined
     const { lastSeenAt, removedAt } = health.leaseStatusOf(grant.action.service, instance) ?? {}
-    const error = probe?.results.find((result) => result.error !== '')?.error
+    const error = reason === 'failed_check' ? instance.failure : undefined
     return { instance, state: instanceStateOf(instance), reason, error, lastSeenAt, removedAt }
   }
 }

@@ -20,6 +20,7 @@ import { ConfigClientsView } from './config-clients.ts'
 import { Overviews } from './overviews.ts'
 import { RecentChangeLog } from './recent-changes.ts'
 import { NamespaceListView } from './namespace-list.ts'
+import { ServiceChecksView } from './service-checks.ts'
 import { ServiceClientsView } from './service-clients.ts'
 import { ServiceDetails } from './service-details.ts'
 import { ServiceViews } from './service-views.ts'
@@ -36,6 +37,7 @@ export interface Views {
   readonly targets: PrometheusTargets
   readonly configClients: ConfigClientsView
   readonly serviceClients: ServiceClientsView
+  readonly serviceChecks: ServiceChecksView
   readonly recentChanges: RecentChangeLog
   readonly changeStreams: ChangeStreams
   readonly clusterHistory: ClusterHistory
@@ -106,6 +108,7 @@ export function createViews(
     targets: new PrometheusTargets(deps),
     overviews: new Overviews({ ...deps, recentChanges }),
     configClients: new ConfigClientsView(deps),
+    serviceChecks: new ServiceChecksView(deps),
     serviceClients: new ServiceClientsView(deps),
   }
 }

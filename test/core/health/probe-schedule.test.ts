@@ -29,7 +29,7 @@ test('each probe is due once per period: never early, and at most 40 ms late', (
       expect(now - probe.dueAt).toBeGreaterThanOrEqual(0)
       expect(now - probe.dueAt).toBeLessThanOrEqual(47)
       seen.set(probe, (seen.get(probe) ?? 0) + 1)
-      schedule.add(probe, now, rng)
+      schedule.addAt(probe, now + randomCheckPeriod(rng))
     }
   }
   expect(seen.size).toBe(all.length)
@@ -60,6 +60,6 @@ function filled(size: number) {
   const rng = new SeededRng(2)
   const schedule = new ProbeSchedule<ScheduledProbe>(START)
   const all = Array.from({ length: size }, () => ({ dueAt: 0, isCancelled: false }))
-  for (const probe of all) schedule.add(probe, START, rng)
+  for (const probe of all) schedule.addAt(probe, START + randomCheckPeriod(rng))
   return { schedule, all, rng }
 }

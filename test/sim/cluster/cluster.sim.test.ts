@@ -215,7 +215,7 @@ test('only the owner checks an instance, and every member gets the result', asyn
   }
   const checking = (): readonly (boolean | undefined)[] => {
     return [...sim.hosts.values()].map(({ member }) => {
-      return member?.probes.find(toRead(ref), key)?.results.length !== 0
+      return member?.probes.find(ref, key)?.results.length !== 0
     })
   }
   await sim.runSettled(10_000)

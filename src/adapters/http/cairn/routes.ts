@@ -5,7 +5,7 @@ import { accessEndpoints } from './access.ts'
 import { backupEndpoints } from './backup.ts'
 import { bridgesEndpoint, bridgeSubscribersEndpoint } from './bridges.ts'
 import { changesEndpoint, eventsEndpoint } from './changes.ts'
-import { checksEndpoint } from './instance-health-checks.ts'
+import { healthCheckEndpoints } from './health-checks.ts'
 import { clusterEndpoint } from './cluster.ts'
 import { dnsStateEndpoints } from './dns-state.ts'
 import { explainEndpoint } from './dns-explain.ts'
@@ -56,7 +56,7 @@ export function cairnRoutes(routes: HttpRouter, deps: HttpDeps): void {
     clusterEndpoint(deps),
     bridgesEndpoint(deps),
     bridgeSubscribersEndpoint(deps),
-    checksEndpoint(deps),
+    ...healthCheckEndpoints(deps),
     ...backupEndpoints(deps),
     ...consoleConfigEndpoints(deps),
     ...drainEndpoints(deps),

@@ -9,6 +9,7 @@ import {
 import { parseClusterUpdate } from '../../../core/nacos/parse-cluster.ts'
 import { parseInstanceAddress } from '../../../core/nacos/parse-instance.ts'
 import * as texts from '../../../core/nacos/error-messages.ts'
+import { checkerOf } from '../../../core/registry/clusters.ts'
 import { groupedName } from '../../../core/registry/state.ts'
 import { simpleGet, endpoint, mapMaybePromise, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
@@ -64,7 +65,7 @@ function setHealthEndpoint(
     handle: (input, grant) =>
       naming.withTargets(grant, [input], (service) => {
         const cluster = resolveCluster(service, input)
-        if (service?.settings.clusters.get(cluster)?.checker.type !== 'NONE') {
+        if (service === undefined || checkerOf(service.settings, cluster).checker.type !== 'NONE') {
           return failure(30000, texts.checkIsWorking(groupedName(input.ref), cluster))
         }
         const instance = findInstance(service, input, cluster)

@@ -108,3 +108,34 @@ export function isExpectedStatus({ expected, statuses }: HttpOptions, status: nu
 export function verifiesCertificate({ verify, ca }: TlsOptions): boolean {
   return verify ?? ca !== undefined
 }
+
+/**
+ * Returns the type under which Nacos' API returns a check. Nacos' Java classes read an unknown type
+ * as NONE, so a tool that reads a cluster and writes it back would disable the check.
+ */
+export function nacosTypeOf({ type }: Checker): 'TCP' | 'HTTP' | 'MYSQL' | 'NONE' {
+  if (type === 'HTTP' || type === 'HTTPS') return 'HTTP'
+  return type === 'MYSQL' || type === 'NONE' ? type : 'TCP'
+}
+
+/** Returns a check's password, or '' if it has none. */
+export function passwordOf(checker: Checker | undefined): string {
+  return checker !== undefined && 'password' in checker ? checker.password : ''
+}
+
+/** Compares two checks by value, regardless of the order of their properties. */
+export function isSameChecker(a: Checker | undefined, b: Checker | undefined): boolean {
+  return a === b || (a !== undefined && b !== undefined && canonicalText(a) === canonicalText(b))
+}
+
+function canonicalText(checker: Checker): string {
+  return JSON.stringify(checker, Object.keys(checker).toSorted())
+}
+
+/** Returns a check's size in characters, for the metadata quota. */
+export function lengthOfChecker(checker: Checker): number {
+  const values: readonly unknown[] = Object.values({ ...checker, type: '' })
+  return values.flat(2).reduce<number>((sum, value) => {
+    return typeof value === 'string' ? sum + value.length : sum
+  }, 0)
+}

@@ -1,0 +1,177 @@
+import type {
+  ChecksResponse,
+  CheckUpdateResponse,
+  ServiceChecksResponse,
+} from '../../../api/services.ts'
+import { optionalParam, requiredParam, type RequestParams } from '../../../core/nacos/params.ts'
+import { parseInstanceAddress } from '../../../core/nacos/parse-instance.ts'
+import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
+import { checkToJson, parseCheck } from '../../../core/registry/checkers/check-json.ts'
+import { passwordOf, type Checker } from '../../../core/registry/checkers/checker.ts'
+import { ownCheckerOf } from '../../../core/registry/clusters.ts'
+import { parseClusterName } from '../../../core/registry/ids.ts'
+import type { Instance } from '../../../core/registry/instance.ts'
+import { rolesOf } from '../../../core/registry/roles.ts'
+import { groupedName, type ServiceRef, type ServiceSettings } from '../../../core/registry/state.ts'
+import type { InstanceCheckStatus } from '../../../engine/health/probe-driver.ts'
+import type { CheckRequest } from '../../../engine/naming/naming.ts'
+import { CairnError, invalid } from '../../../kernel/errors.ts'
+import { parseJson } from '../../../kernel/json.ts'
+import { endpoint, type AnyEndpoint } from '../endpoint.ts'
+import type { HttpDeps } from '../dependencies.ts'
+import { requireInstance } from './instance-params.ts'
+import { readsService, writesService } from '../auth-actions.ts'
+import { isoDate, jsonReply } from './json-replies.ts'
+import { parseListLimit } from './limit-param.ts'
+
+/** The default and maximum number of instances in a response of GET /service/checks. */
+const INSTANCES_MAX = 1_000
+
+/** Returns the endpoints that configure health checks and report their results. */
+export function healthCheckEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
+  return [
+    instanceChecksEndpoint(deps),
+    serviceChecksEndpoint(deps),
+    updateEndpoint(deps, 'PUT', (params) => parseCheck(parseJson(requiredParam(params, 'check')))),
+    updateEndpoint(deps, 'DELETE', () => undefined),
+  ]
+}
+
+function instanceChecksEndpoint({ naming, serviceChecks }: HttpDeps): AnyEndpoint {
+  return endpoint({
+    route: 'GET /instance/checks',
+    parse: ({ params }) => parseInstanceAddress(params),
+    access: readsService,
+    async handle(address, grant) {
+      const instance = requireInstance(naming.find(grant), address)
+      const { statuses } = await serviceChecks.get(grant, [instance.key])
+      return jsonReply({ ...healthToJson(instance), ...checksToJson(statuses.get(instance.key)) })
+    },
+  })
+}
+
+function serviceChecksEndpoint({ naming, serviceChecks }: HttpDeps): AnyEndpoint {
+  return endpoint({
+    route: 'GET /service/checks',
+    parse: ({ params }) => ({
+      ref: parseServiceRef(params),
+      limit: parseListLimit(params, INSTANCES_MAX, INSTANCES_MAX),
+    }),
+    access: readsService,
+    async handle({ limit }, grant) {
+      const service = naming.find(grant)
+      if (service === undefined) throw new CairnError('not_found', 'no such service')
+      const { list } = service.instances
+      const unhealthyFirst = list.toSorted((a, b) => Number(a.healthy) - Number(b.healthy))
+      const listed = unhealthyFirst.slice(0, limit)
+      const keys = listed.map(({ key }) => key)
+      const { owner = null, isCurrent, statuses } = await serviceChecks.get(grant, keys)
+      const roles = rolesOf(service)
+      return jsonReply({
+        ...serviceToJson(service.ref),
+        ...settingsToJson(service.settings),
+        owner,
+        isCurrent,
+        rolesKnown: roles !== undefined,
+        total: list.length,
+        instances: listed.map((instance) => ({
+          ip: instance.ip,
+          port: instance.port,
+          cluster: instance.cluster,
+          ...healthToJson(instance),
+          role: roles?.get(instance.key) ?? null,
+          checks: checksToJson(statuses.get(instance.key)),
+        })),
+      } satisfies ServiceChecksResponse)
+    },
+  })
+}
+
+function updateEndpoint(
+  { naming, audit }: HttpDeps,
+  method: 'PUT' | 'DELETE',
+  parseInput: (params: RequestParams) => CheckRequest['input'],
+): AnyEndpoint {
+  return endpoint({
+    route: `${method} /service/check`,
+    parse: ({ params }) => ({
+      ref: parseServiceRef(params),
+      ...parseScope(params),
+      input: parseInput(params),
+    }),
+    access: writesService,
+    async handle({ ref, ...request }, grant) {
+      const { isChanged, isPasswordChanged, checker } = await naming.setCheck(grant, request)
+      if (isChanged && !request.isDryRun) {
+        const operation = checker === undefined ? 'check_removed' : 'check_set'
+        void audit.log(grant, operation, `${ref.namespace}/${ref.group}/${ref.name}`, 'done')
+      }
+      return jsonReply({
+        ...serviceToJson(ref),
+        cluster: request.cluster ?? null,
+        changed: isChanged,
+        passwordChanged: isPasswordChanged,
+        ...checkSettingToJson(checker),
+      } satisfies CheckUpdateResponse)
+    },
+  })
+}
+
+function parseScope(params: RequestParams): Omit<CheckRequest, 'input'> {
+  const cluster = optionalParam(params, 'clusterName')
+  const dryRun = optionalParam(params, 'dryRun')
+  // A mistyped value must not cause a write.
+  if (!['', 'true', 'false'].includes(dryRun)) throw invalid('dryRun must be true or false')
+  return {
+    cluster: cluster === '' ? undefined : parseClusterName(cluster),
+    isDryRun: dryRun === 'true',
+  }
+}
+
+function serviceToJson(ref: ServiceRef): Pick<CheckUpdateResponse, 'namespace' | 'service'> {
+  return { namespace: ref.namespace, service: groupedName(ref) }
+}
+
+function checkSettingToJson(
+  checker: Checker | undefined,
+): Pick<CheckUpdateResponse, 'check' | 'hasPassword'> {
+  const check = checker === undefined ? null : checkToJson(checker)
+  return { check, hasPassword: passwordOf(checker) !== '' }
+}
+
+function settingsToJson(
+  settings: ServiceSettings,
+): Pick<ServiceChecksResponse, 'check' | 'hasPassword' | 'clusters'> {
+  const clusters = [...settings.clusters].flatMap(([cluster, own]) => {
+    const checker = ownCheckerOf(own)
+    return checker === undefined ? [] : [{ cluster, ...checkSettingToJson(checker) }]
+  })
+  return { ...checkSettingToJson(settings.check), clusters }
+}
+
+function healthToJson({
+  healthy,
+  down,
+  failure,
+  since,
+}: Instance): Pick<ServiceChecksResponse['instances'][number], 'healthy' | 'downBy' | 'error' | 'since'> {
+  return { healthy, downBy: down, error: failure, since: isoDate(since) }
+}
+
+function checksToJson(checked: InstanceCheckStatus | undefined): ChecksResponse {
+  if (checked === undefined) return { checker: 'NONE', results: [] }
+  const { check, results, nextInMs } = checked
+  return {
+    checker: check.checker.type,
+    port: check.port,
+    nextInMs: Math.round(nextInMs),
+    results: results.map(({ at, tookMs, outcome, error, role, certificateExpiresAt: expiry }) => ({
+      at: isoDate(at),
+      ms: tookMs,
+      result: outcome,
+      error,
+      role,
+      certificateExpiresAt: expiry === undefined ? undefined : isoDate(expiry),
+    })),
+  }
+}

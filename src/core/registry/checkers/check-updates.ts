@@ -1,0 +1,124 @@
+import { invalid } from '../../../kernel/errors.ts'
+import type { JsonObject } from '../../../kernel/json.ts'
+import {
+  checkerOf,
+  DEFAULT_CLUSTER_SETTINGS,
+  hasOwnCheck,
+  ownCheckerOf,
+  type ServiceClusterSettings,
+} from '../clusters.ts'
+import type { ClusterName } from '../ids.ts'
+import type { ServiceSettings } from '../state.ts'
+import { CHECKER_FIELDS, type CheckInput } from './check-json.ts'
+import { isSameChecker, nacosTypeOf, passwordOf, type Checker } from './checker.ts'
+import { loadChecker } from './stored-checker.ts'
+
+// How a write through Cairn's or Nacos' API changes the health checks of a service.
+
+export interface CheckChange {
+  /** The new settings. They are the same object as before if nothing changed. */
+  readonly settings: ServiceSettings
+  /** The check that is now set. Undefined if it was removed. */
+  readonly checker: Checker | undefined
+  readonly isPasswordChanged: boolean
+}
+
+/**
+ * Replaces the check of a cluster, or of the service if `cluster` is undefined. Removes the check
+ * if `input` is undefined.
+ */
+export function setCheck(
+  before: ServiceSettings,
+  cluster: ClusterName | undefined,
+  input: CheckInput | undefined,
+): CheckChange {
+  const existing = cluster === undefined ? before.check : ownCheckerOf(before.clusters.get(cluster))
+  const checker = input && replaceChecker(input, existing)
+  const result = { checker, isPasswordChanged: passwordOf(checker) !== passwordOf(existing) }
+  if (isSameChecker(checker, existing)) return { ...result, settings: before }
+  if (cluster === undefined) return { ...result, settings: { ...before, check: checker } }
+  const clusters = new Map(before.clusters)
+  const after = withOwnChecker(clusters.get(cluster) ?? DEFAULT_CLUSTER_SETTINGS, checker)
+  if (checker === undefined && after.metadata.size === 0) clusters.delete(cluster)
+  else clusters.set(cluster, after)
+  return { ...result, settings: { ...before, clusters } }
+}
+
+function replaceChecker({ checker, hasPassword }: CheckInput, existing?: Checker): Checker {
+  if (checker.type !== existing?.type) return checker
+  const ofNewerVersion = Object.entries(existing).filter(([name]) => !CHECKER_FIELDS.has(name))
+  const password = hasPassword ? {} : keptPassword(checker, existing)
+  return loadChecker({ ...Object.fromEntries(ofNewerVersion), ...checker, ...password })
+}
+
+/**
+ * Returns the stored password for an update of the same type that omits it. The password is kept
+ * only for the same user. Throws if the update changes the TLS options, because a caller who does
+ * not know the password could otherwise have it sent unencrypted or to an unverified server.
+ */
+function keptPassword(input: Checker, existing: Checker): JsonObject {
+  const [after, before]: [JsonObject, JsonObject] = [{ ...input }, { ...existing }]
+  const password = passwordOf(existing)
+  if (password === '' || after['user'] !== before['user']) return {}
+  if (['tls', 'verify', 'ca', 'serverName'].every((name) => after[name] === before[name])) {
+    return { password }
+  }
+  throw invalid('to change the TLS options, send the password again')
+}
+
+/** Stores the port as Nacos' check port, which MySQL checks ignore, so they keep their own. */
+function withOwnChecker(
+  cluster: ServiceClusterSettings,
+  own: Checker | undefined,
+): ServiceClusterSettings {
+  const { port, ...rest } = own ?? DEFAULT_CLUSTER_SETTINGS.checker
+  const check =
+    own?.type === 'MYSQL'
+      ? { checker: own, checkPort: undefined }
+      : { checker: rest, checkPort: port }
+  const after = { ...cluster, ...check, ownCheck: undefined }
+  return own === undefined || hasOwnCheck(after) ? after : { ...after, ownCheck: true }
+}
+
+/** A cluster's settings as a Nacos client sent them. */
+export interface NacosClusterUpdate extends ServiceClusterSettings {
+  /** True if the client sent `"tls":false`, which turns an HTTPS check into an HTTP check. */
+  readonly disablesTls?: boolean
+}
+
+/**
+ * Applies Nacos' PUT /cluster. Nacos clients drop the fields that they do not know, so omitted
+ * options are kept, and an update that repeats what Nacos' API returned changes only the metadata.
+ * In particular, the cluster then still inherits the service's check.
+ */
+export function updateNacosCluster(
+  before: ServiceSettings,
+  name: ClusterName,
+  update: NacosClusterUpdate,
+): ServiceSettings {
+  const { checkPort, metadata } = update
+  const current = checkerOf(before, name)
+  const merged = mergeNacosChecker(update, current.checker)
+  const isSamePort = checkPort === (current.checker.port ?? current.checkPort)
+  let after = { ...(before.clusters.get(name) ?? DEFAULT_CLUSTER_SETTINGS), metadata }
+  if (!isSamePort || !isSameChecker(merged, current.checker)) {
+    const { port: _, ...withoutPort } = merged
+    const checker = merged.type === 'MYSQL' && isSamePort ? merged : withoutPort
+    after = { ...after, checker, checkPort, ownCheck: undefined }
+    if (before.check !== undefined && !hasOwnCheck(after)) after = { ...after, ownCheck: true }
+  }
+  return { ...before, clusters: new Map(before.clusters).set(name, after) }
+}
+
+function mergeNacosChecker(update: NacosClusterUpdate, existing: Checker): Checker {
+  const { checker: input, disablesTls = false } = update
+  if (nacosTypeOf(input) !== nacosTypeOf(existing)) return input
+  const merged: Record<string, unknown> = { ...existing, ...input }
+  if (input.type === 'TCP' || (input.type === 'HTTP' && !disablesTls)) merged['type'] = existing.type
+  if (merged['type'] === 'HTTP') merged['serverName'] = merged['ca'] = merged['verify'] = undefined
+  if ('expected' in input && 'expected' in existing && input.expected !== existing.expected) {
+    merged['statuses'] = undefined
+  }
+  const isPasswordOmitted = input.type === 'MYSQL' && input.password === ''
+  return loadChecker({ ...merged, ...(isPasswordOmitted ? keptPassword(input, existing) : {}) })
+}

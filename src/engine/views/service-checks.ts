@@ -1,0 +1,108 @@
+import type { CheckResult } from '../../core/health/check-log.ts'
+import type { ProbeResult } from '../../core/health/check.ts'
+import { parseInstanceKey, type InstanceKey } from '../../core/registry/ids.ts'
+import { readServiceKey, serviceRecordKey } from '../../core/registry/records.ts'
+import type { ServiceRef } from '../../core/registry/state.ts'
+import { millis } from '../../kernel/brand.ts'
+import { asObject, asObjects, asString, asStrings, parseJson } from '../../kernel/json.ts'
+import type { ReadService } from '../auth/actions.ts'
+import type { Grant } from '../auth/authorizer.ts'
+import type { ClusterQueries } from '../distro/cluster-queries.ts'
+import type { Membership } from '../distro/membership.ts'
+import type { InstanceCheckStatus, ProbeDriver } from '../health/probe-driver.ts'
+
+const TOPIC = 'check-results'
+const OUTCOMES: readonly ProbeResult['outcome'][] = ['passed', 'failed', 'silent', 'untried']
+
+type Results = Omit<InstanceCheckStatus, 'check'>
+
+export interface ServiceCheckResults {
+  /** The member that runs the service's checks. Undefined in standalone mode. */
+  readonly owner: string | undefined
+  /** False if the owner did not respond, so that the results are missing or old. */
+  readonly isCurrent: boolean
+  /** The instances that are checked. */
+  readonly statuses: ReadonlyMap<InstanceKey, InstanceCheckStatus>
+}
+
+interface Deps {
+  readonly probes: Pick<ProbeDriver, 'find'>
+  readonly cluster:
+    | { readonly membership: Membership; readonly queries: ClusterQueries }
+    | undefined
+}
+
+/** Reads the latest health check results of a service from the member that runs its checks. */
+export class ServiceChecksView {
+  readonly #deps: Deps
+
+  constructor(deps: Deps) {
+    this.#deps = deps
+    deps.cluster?.queries.handle(TOPIC, (query) => this.#reply(query))
+  }
+
+  async get(
+    { action: { service: ref } }: Grant<ReadService>,
+    keys: readonly InstanceKey[],
+  ): Promise<ServiceCheckResults> {
+    const { cluster } = this.#deps
+    const statuses = this.#local(ref, keys)
+    const owner = cluster?.membership.ownerOf(ref)
+    if (cluster === undefined || owner === cluster.queries.self || statuses.size === 0) {
+      return { owner, isCurrent: true, statuses }
+    }
+    const query = { owner, service: serviceRecordKey(ref), keys: [...statuses.keys()] }
+    const { answers } = await cluster.queries.query(TOPIC, JSON.stringify(query))
+    const reply = answers.find((answer) => answer !== '')
+    const remote = parseReply(reply ?? '')
+    for (const [key, local] of statuses) {
+      const results = remote.get(key)
+      // An instance that a bridge imported is checked by the bridge's member instead.
+      if (results !== undefined && results.results.length > 0) {
+        statuses.set(key, { check: local.check, ...results })
+      }
+    }
+    return { owner, isCurrent: reply !== undefined, statuses }
+  }
+
+  #local(ref: ServiceRef, keys: readonly InstanceKey[]): Map<InstanceKey, InstanceCheckStatus> {
+    const statuses = new Map<InstanceKey, InstanceCheckStatus>()
+    for (const key of keys) {
+      const status = this.#deps.probes.find(ref, key)
+      if (status !== undefined) statuses.set(key, status)
+    }
+    return statuses
+  }
+
+  /** Returns '' if the query is meant for another member. The reply omits the check's settings. */
+  #reply(query: string): string {
+    const { owner, service, keys } = asObject(parseJson(query))
+    if (owner !== this.#deps.cluster?.queries.self) return ''
+    const ref = readServiceKey(asString(service))
+    const statuses = this.#local(ref, asStrings(keys).map(parseInstanceKey))
+    return JSON.stringify(
+      Array.from(statuses, ([key, { results, nextInMs }]) => ({ key, results, nextInMs })),
+    )
+  }
+}
+
+function parseReply(text: string): ReadonlyMap<string, Results> {
+  return new Map(
+    asObjects(parseJson(text)).map(({ key, results, nextInMs }) => [
+      asString(key),
+      { nextInMs: Number(nextInMs) || 0, results: asObjects(results).map(readResult) },
+    ]),
+  )
+}
+
+function readResult(json: Readonly<Record<string, unknown>>): CheckResult {
+  const { at, tookMs, outcome, error, role, certificateExpiresAt } = json
+  return {
+    at: millis(Number(at) || 0),
+    tookMs: Number(tookMs) || 0,
+    outcome: OUTCOMES.find((name) => name === outcome) ?? 'untried',
+    error: asString(error),
+    ...(role === 'primary' || role === 'replica' ? { role } : {}),
+    ...(typeof certificateExpiresAt === 'number' ? { certificateExpiresAt } : {}),
+  }
+}

@@ -103,6 +103,8 @@ export interface ExplainedInstance {
    */
   readonly refused?: DenialReason | undefined
   readonly reason: InstanceReason
+  /** The error code of the last failed check, if checks made the instance unhealthy. */
+  readonly error?: string | undefined
   /** The reason as a sentence. */
   readonly text: string
   readonly weight: number

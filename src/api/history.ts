@@ -50,6 +50,8 @@ export interface ChangeJson {
   readonly instance: string | null
   readonly count: number
   readonly by: string | null
+  /** The error code of the last failed check of an unhealthy instance. Only in the history. */
+  readonly error?: string | undefined
 }
 
 /** Response of `GET changes?namespaceId=&serviceName=&groupName=&before=&limit=`, newest first. */

@@ -136,7 +136,9 @@ describe('instances', () => {
     expect(await target.hosts(DB)).toBe('127.0.0.1:1/east+ 127.0.0.1:2/east-')
     const service = serviceRefOf('dev', 'G', 'db')
     const found = target.member.naming.find(internalGrant({ action: 'read', service }))
-    const verdicts = found?.instances.list.map((i) => healthChangeOf({ passed: 3, failed: 0 }, i, { rise: 3, fall: 3 }))
+    const verdicts = found?.instances.list.map((i) =>
+      healthChangeOf({ passed: 3, failed: 0 }, i, { rise: 3, fall: 3 }),
+    )
     expect(verdicts).toEqual([undefined, 'up'])
   })
 

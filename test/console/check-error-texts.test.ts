@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from 'vitest'
 import { setLanguage } from '../../src/console/i18n.ts'
-import { describeCheckError } from '../../src/console/pages/service-detail/check-error-texts.ts'
+import { describeCheckError } from '../../src/console/components/check-error-texts.ts'
 
 afterEach(() => setLanguage('en'))
 

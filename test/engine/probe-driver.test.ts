@@ -248,8 +248,7 @@ describe('when this server may be partitioned', () => {
     const { clock, prober, member } = built
     clock.pass(60_000)
     prober.world.set(AT, LOST)
-    while (member.probes.find(ORDERS, ONE.key)?.results[0]?.outcome !== 'silent')
-      clock.pass(10)
+    while (member.probes.find(ORDERS, ONE.key)?.results[0]?.outcome !== 'silent') clock.pass(10)
     const { check, results, nextInMs } = member.probes.find(ORDERS, ONE.key) ?? {}
     expect(check).toMatchObject({ checker: { type: 'TCP' }, port: 8080 })
     expect(results).toHaveLength(5)

@@ -29,7 +29,7 @@ export function decodePeerInfo(bytes: Buffer): PeerInfo | undefined {
   return {
     version,
     http,
-    commit: typeof commit === 'string' && COMMIT.test(commit) ? commit : undefined,
-    features: typeof features === 'number' ? features : undefined,
+    ...(typeof commit === 'string' && COMMIT.test(commit) ? { commit } : {}),
+    ...(typeof features === 'number' ? { features } : {}),
   }
 }

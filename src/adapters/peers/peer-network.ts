@@ -1,7 +1,13 @@
 import { MESSAGE_BYTES_MAX } from '../../core/distro/messages.ts'
 import type { MemberName } from '../../core/cluster/ids.ts'
 import type { PeerStats, PeerRejectionReason } from '../../core/cluster/peer-stats.ts'
-import type { EngineClock, MemberAddress, PeerFeatures, Peers, Telemetry } from '../../engine/ports.ts'
+import type {
+  EngineClock,
+  MemberAddress,
+  PeerFeatures,
+  Peers,
+  Telemetry,
+} from '../../engine/ports.ts'
 import { assert } from '../../kernel/assert.ts'
 import { millis } from '../../kernel/brand.ts'
 import type { Rng } from '../../kernel/rng.ts'

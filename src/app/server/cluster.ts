@@ -1,6 +1,6 @@
 import type { PeerIdentity } from '../../adapters/peers/identity.ts'
 import { PeerNetwork } from '../../adapters/peers/peer-network.ts'
-import { FEATURE_LEVEL } from '../../core/cluster/features.ts'
+import { FEATURE_LEVEL } from '../../core/registry/features.ts'
 import { parseMemberName } from '../../core/cluster/ids.ts'
 import type { PeerStats } from '../../core/cluster/peer-stats.ts'
 import type { EngineClock, Telemetry } from '../../engine/ports.ts'

@@ -231,7 +231,10 @@ function createSubsystems(
     checks,
     webhooks: createWebhookClient(settings, clock),
   }
-  const ports = cluster === undefined ? localPorts : { ...localPorts, peers: cluster.peers, features: cluster.peers }
+  const ports =
+    cluster === undefined
+      ? localPorts
+      : { ...localPorts, peers: cluster.peers, features: cluster.peers }
   const engine = (subsystems.engine = createEngine(ports, engineSettings(settings), stallDetector))
   saveOperatorKey(settings.server.dataDir, engine.logins.operatorKey, log)
   const pushes = (subsystems.pushes = new UdpPushes({

@@ -1,5 +1,6 @@
 import type { ChangeJson } from '../../api/history.ts'
 import { linkTo } from '../shell/router.ts'
+import { describeCheckError } from './check-error-texts.ts'
 import { feedTexts, instanceTexts, subjectTexts } from './feed-texts.ts'
 import { Time } from './time.tsx'
 
@@ -29,6 +30,9 @@ export function ChangeFeed({
             <Time at={change.at} seconds />
             <div>
               <ChangeSentence change={change} isNamed={isNamed} />
+              {change.count === 1 && change.error !== undefined && (
+                <small>{describeCheckError(change.error)}</small>
+              )}
               {change.by !== null && <small>{change.by}</small>}
             </div>
           </li>

@@ -260,7 +260,10 @@ function readMessage(reader: ByteReader, code: number): DistroMessage | undefine
   }
 }
 
-function withFailures(reader: ByteReader, found: readonly ReportedCheck[]): readonly ReportedCheck[] {
+function withFailures(
+  reader: ByteReader,
+  found: readonly ReportedCheck[],
+): readonly ReportedCheck[] {
   if (reader.isAtEnd) return found
   const failures = reader.list(() => readFailure(reader.text()))
   return found.map((check, i) => ({ ...check, failure: failures[i] }))

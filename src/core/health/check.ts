@@ -1,5 +1,10 @@
 import { isSameChecker, type Checker, type CheckerType } from '../registry/checkers/checker.ts'
-import { checkerOf, checkPortOf, needsActiveChecks, DEFAULT_CLUSTER_SETTINGS } from '../registry/clusters.ts'
+import {
+  checkerOf,
+  checkPortOf,
+  needsActiveChecks,
+  DEFAULT_CLUSTER_SETTINGS,
+} from '../registry/clusters.ts'
 import type { Host, Port } from '../registry/ids.ts'
 import type { Instance } from '../registry/instance.ts'
 import { usesRoles } from '../registry/routing.ts'

@@ -9,7 +9,8 @@ type Health = Partial<Pick<Instance, 'healthy' | 'down' | 'failure' | 'healthSai
 export function preservedHealth(before: Instance | undefined): Health {
   if (before === undefined) return {}
   const { kind, healthy, down, failure, healthSaid } = before
-  if (kind === 'ephemeral') return down === undefined ? { healthy: true } : { healthy: false, down, failure }
+  if (kind === 'ephemeral')
+    return down === undefined ? { healthy: true } : { healthy: false, down, failure }
   return down === undefined && healthSaid === undefined
     ? { healthy }
     : { healthy, down, failure, healthSaid }
@@ -21,7 +22,12 @@ export function preservedHealth(before: Instance | undefined): Health {
  */
 export function operatorHealth({ kind, healthSaid = 0 }: Instance, healthy: boolean): Health {
   if (kind === 'ephemeral') return { healthy, down: undefined, failure: undefined }
-  return { healthy, down: healthy ? undefined : 'operator', failure: undefined, healthSaid: healthSaid + 1 }
+  return {
+    healthy,
+    down: healthy ? undefined : 'operator',
+    failure: undefined,
+    healthSaid: healthSaid + 1,
+  }
 }
 
 /**

@@ -1,3 +1,4 @@
+import { readFailure } from '../registry/check-failures.ts'
 import { DEFAULT_CLUSTER } from '../registry/ids.ts'
 import type { NameFilter } from './name-filter.ts'
 import {
@@ -152,7 +153,10 @@ export class RecordReader {
     const weightBefore = instance?.weightBefore
     const protectThreshold = subject === 'service' ? this.#u32() / THRESHOLD_UNIT : 0
     const by = this.#text() || undefined
-    const rest = { instance: instance?.after, weightBefore, protectThreshold, by }
+    const failure = this.#at < this.#next ? readFailure(this.#text()) : undefined
+    const after =
+      instance && failure !== undefined ? { ...instance.after, failure } : instance?.after
+    const rest = { instance: after, weightBefore, protectThreshold, by }
     return { at, kind, subject, what, ...names, ...rest }
   }
 

@@ -88,7 +88,7 @@ export class RecordWriter {
     if (isOlder) this.#time(after.since)
     if (hasNewWeight) this.#u32(Math.round(before.weight * WEIGHT_UNIT))
     if (hasMore) this.#extraFields(after)
-    this.#end(start, by)
+    this.#end(start, by, after.failure)
   }
 
   #extraFields({ copiedFrom, far, override }: Instance): void {
@@ -130,8 +130,9 @@ export class RecordWriter {
     return start
   }
 
-  #end(start: number, by = ''): void {
+  #end(start: number, by = '', failure?: string): void {
     this.#text(truncate(by))
+    if (failure !== undefined) this.#text(failure)
     this.#lengthAt(start, this.#size - start)
   }
 
@@ -201,12 +202,13 @@ function isSet(override: Override | undefined): boolean {
 }
 
 /**
- * Returns true if two instances would have the same status, weight, origin and override in a
- * history record.
+ * Returns true if two instances would have the same status, failure, weight, origin and override in
+ * a history record.
  */
 export function hasSameHistoryFields(a: Instance, b: Instance): boolean {
   const isSame = a.weight === b.weight && a.copiedFrom === b.copiedFrom && a.far === b.far
-  if (!isSame || instanceStatusOf(a) !== instanceStatusOf(b)) return false
+  if (!isSame || instanceStatusOf(a) !== instanceStatusOf(b) || a.failure !== b.failure)
+    return false
   const [{ override: first }, { override: second }] = [a, b]
   if (first === second || (!isSet(first) && !isSet(second))) return true
   const isSameReported =

@@ -19,6 +19,8 @@ export interface PastInstance {
   /** The instance was in another data centre. */
   readonly far?: true | undefined
   readonly override?: PastOverride | undefined
+  /** The error code of the last failed check, if checks had made the instance unhealthy. */
+  readonly failure?: string | undefined
 }
 
 /** An operator's override of an instance's weight or `enabled` flag. */
@@ -72,7 +74,8 @@ export interface HistoryRecord {
 // Instance: string address, u16 port, string cluster (empty for the default), u32 weight, u8
 // status. With SINCE, u48 time of the last status change. With WEIGHT, u32 previous weight. With
 // MORE, string bridge, string operator, u32 client-reported weight, u8 index into `ENABLED_VALUES`
-// combined with `FAR_BIT`.
+// combined with `FAR_BIT`. If the record continues after the author, a string with the cause of the
+// last failed check follows. Older releases ignore it.
 //
 // Service: u32 protect threshold. Weights are in thousandths, thresholds in millionths.
 

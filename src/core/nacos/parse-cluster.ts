@@ -63,11 +63,12 @@ function readChecker(text: string): Pick<NacosClusterUpdate, 'checker' | 'disabl
   return { checker: { ...checker, ...options }, disablesTls: tls === false }
 }
 
-/** Returns the options that Nacos lacks. A duration without a unit is in ms, as elsewhere in Nacos. */
+/** Returns the options that Nacos lacks. As in Nacos, a duration without a unit is in ms. */
 function cairnOptions(fields: Fields): JsonObject {
   const entries = CAIRN_OPTIONS.flatMap((name): [string, unknown][] => {
     const value = fields.get(name) ?? undefined
-    const isMs = (name === 'interval' || name === 'timeout') && /^\d+$/.test(scalarText(value) ?? '')
+    const isMs =
+      (name === 'interval' || name === 'timeout') && /^\d+$/.test(scalarText(value) ?? '')
     return value === undefined ? [] : [[name, isMs ? `${Number(value)}ms` : value]]
   })
   return Object.fromEntries(entries)

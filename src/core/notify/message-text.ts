@@ -1,3 +1,4 @@
+import { withFailureText } from '../registry/check-failures.ts'
 import type { EventNotification, NotificationEvent } from './notification.ts'
 
 /** Maximum length of a name in a chat message. */
@@ -47,7 +48,7 @@ const PLURALS: Readonly<Record<NotificationEvent, string>> = {
 
 /** Returns a human-readable sentence for a notification, without a full stop. */
 export function notificationText(notification: EventNotification): string {
-  return TEXTS[notification.event](notification)
+  return withFailureText(TEXTS[notification.event](notification), notification.error)
 }
 
 /**

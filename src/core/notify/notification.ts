@@ -27,6 +27,8 @@ export interface EventNotification {
   readonly instance?: { readonly ip: string; readonly port: number } | undefined
   /** The registry's reason code for the loss of the last healthy instance. */
   readonly reason?: string | undefined
+  /** The error code of the instance's last check, if failed checks caused the event. */
+  readonly error?: string | undefined
   /** Wall-clock start of the outage. Set only in reminders. */
   readonly since?: number | undefined
   /** The author of the change. Undefined if it was automatic or the author is unknown. */

@@ -92,7 +92,7 @@ export function readNotification(json: JsonObject): readonly EventNotification[]
 function readAbout(json: JsonObject): Omit<EventNotification, 'event'> {
   const { namespace, group, name, at, since, instance, isOld } = json
   const { ip, port } = asObject(instance)
-  const optionalFields = ['reason', 'by', 'version'].map((key) => [
+  const optionalFields = ['reason', 'error', 'by', 'version'].map((key) => [
     key,
     asString(json[key]) || undefined,
   ])

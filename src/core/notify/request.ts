@@ -145,14 +145,26 @@ function hmacOf(key: Uint8Array | string, text: string): string {
 }
 
 function eventOf(notification: EventNotification): Body {
-  const { event, at, since, namespace, group, name, instance, reason, by } = notification
+  const { event, at, since, namespace, group, name, instance, reason, error, by } = notification
   const time = formatIsoTime(at)
   const sinceWhen = since === undefined ? {} : { since: formatIsoTime(since) }
   const text = notificationText(notification)
   if (namespace === '') return { event, time, member: name, text }
   const isConfig = event === 'config_published' || event === 'config_deleted'
   const named = isConfig ? { dataId: name } : { service: name }
-  return { event, time, ...sinceWhen, namespace, group, ...named, ...instance, reason, by, text }
+  return {
+    event,
+    time,
+    ...sinceWhen,
+    namespace,
+    group,
+    ...named,
+    ...instance,
+    reason,
+    error,
+    by,
+    text,
+  }
 }
 
 function chatText(

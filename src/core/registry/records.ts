@@ -72,7 +72,12 @@ export function instanceRecordKey(ref: ServiceRef, key: InstanceKey): string {
 export function encodeServiceSettings(settings: ServiceSettings): string {
   const { metadata, clusters, check } = settings
   const entries = Array.from(clusters, ([name, cluster]) => {
-    return { ...cluster, checker: storedChecker(cluster.checker), name, metadata: [...cluster.metadata] }
+    return {
+      ...cluster,
+      checker: storedChecker(cluster.checker),
+      name,
+      metadata: [...cluster.metadata],
+    }
   })
   return JSON.stringify({
     ...settings,

@@ -152,7 +152,9 @@ export class CheckResultSync {
   #resultsFor(path: string, target: InstanceRef): readonly ReportedCheck[] {
     const instance = this.#records.instanceOf(target)
     if (instance === undefined) return []
-    return [{ path, stamp: this.#versionOf(target), state: stateOf(instance), failure: instance.failure }]
+    return [
+      { path, stamp: this.#versionOf(target), state: stateOf(instance), failure: instance.failure },
+    ]
   }
 
   /** Returns the instance's current version. Results for an older version are ignored. */
@@ -162,10 +164,18 @@ export class CheckResultSync {
     return this.#records.find(target.ref, target.key)?.at ?? 0
   }
 
-  #changeTo(state: ReportedCheck['state'], { ref, key }: InstanceRef, failure?: string): readonly RegistryChange[] {
+  #changeTo(
+    state: ReportedCheck['state'],
+    { ref, key }: InstanceRef,
+    failure?: string,
+  ): readonly RegistryChange[] {
     const before = this.#records.instanceOf({ ref, key })
     if (before === undefined || before.down === 'operator') return []
-    if (stateOf(before) === state && (state === UP || failure === undefined || failure === before.failure)) return []
+    if (
+      stateOf(before) === state &&
+      (state === UP || failure === undefined || failure === before.failure)
+    )
+      return []
     const change = this.#deps.health.changeForCheck(ref, before, state === UP, failure)
     return [{ ...change, origin: 'member' }]
   }

@@ -1,4 +1,4 @@
-import { FEATURE_LEVEL, newFeatureOf } from '../../core/cluster/features.ts'
+import { FEATURE_LEVEL, newFeatureOf } from '../../core/registry/features.ts'
 import type { MemberName } from '../../core/cluster/ids.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
 import type { EntryChange } from '../../core/store/write.ts'
@@ -83,7 +83,9 @@ export class FeatureGate implements EntryConsumer<EntryChange>, Disposable {
     return features.others.flatMap((name) => {
       const key = this.prefix + name
       const level = features.isConnected(name) ? features.featureLevelOf(name) : undefined
-      return level === undefined || level === this.#stored.get(key) ? [] : { key, value: `${level}` }
+      return level === undefined || level === this.#stored.get(key)
+        ? []
+        : { key, value: `${level}` }
     })
   }
 

@@ -264,7 +264,12 @@ export class LeaseExpiry {
   }
 
   /** Returns the registry change that applies a health check result to an instance. */
-  changeForCheck(ref: ServiceRef, before: Instance, hasPassed: boolean, failure?: string): InstancePut {
+  changeForCheck(
+    ref: ServiceRef,
+    before: Instance,
+    hasPassed: boolean,
+    failure?: string,
+  ): InstancePut {
     const healthy = hasPassed && (before.kind === 'persistent' || this.#isAlive(ref, before))
     const fields = { healthy, down: hasPassed ? undefined : ('checks' as const), failure }
     const after = withInstanceFields(before, fields, this.#ports.clock.wall())

@@ -1,7 +1,17 @@
 import { millis, type Millis } from '../../kernel/brand.ts'
 import type { CheckResult } from '../../core/health/check-log.ts'
-import { checkTimeoutMs, thresholdsOf, type HealthCheck, type ProbeResult } from '../../core/health/check.ts'
-import { firstCheckDelay, nextCheckDelay, takeoverPollMs, ProbeSchedule } from '../../core/health/probe-schedule.ts'
+import {
+  checkTimeoutMs,
+  thresholdsOf,
+  type HealthCheck,
+  type ProbeResult,
+} from '../../core/health/check.ts'
+import {
+  firstCheckDelay,
+  nextCheckDelay,
+  takeoverPollMs,
+  ProbeSchedule,
+} from '../../core/health/probe-schedule.ts'
 import { ISOLATION_MAX_MS, HostReachability } from '../../core/health/host-reachability.ts'
 import { updateStreak, healthChangeOf } from '../../core/health/check-streak.ts'
 import type { InstancePut } from '../../core/registry/changes.ts'
@@ -44,7 +54,12 @@ interface ProbeDriverDeps extends Pick<
 > {
   readonly registry: Registry
   readonly health: {
-    changeForCheck(ref: ServiceRef, before: Instance, hasPassed: boolean, failure?: string): InstancePut
+    changeForCheck(
+      ref: ServiceRef,
+      before: Instance,
+      hasPassed: boolean,
+      failure?: string,
+    ): InstancePut
   }
   readonly switches: SwitchStore
   /** Returns true if another member checks the service's instances. */
@@ -176,7 +191,11 @@ export class ProbeDriver implements Disposable {
   #arm(): void {
     const now = this.#deps.clock.now()
     const soonest = this.#targets.hasReleased ? now : Number.POSITIVE_INFINITY
-    const next = Math.min(soonest, this.#schedule.nextDueAt(now) ?? Number.POSITIVE_INFINITY, this.#roleSchedule.nextDueAt(now) ?? Number.POSITIVE_INFINITY)
+    const next = Math.min(
+      soonest,
+      this.#schedule.nextDueAt(now) ?? Number.POSITIVE_INFINITY,
+      this.#roleSchedule.nextDueAt(now) ?? Number.POSITIVE_INFINITY,
+    )
     const sweep = this.#running.size > 0 ? now + SWEEP_MS : Number.POSITIVE_INFINITY
     const wakeAt = Math.max(Math.min(next, sweep), now + MIN_INTERVAL_MS)
     if (wakeAt >= this.#wakeAt) return

@@ -8,7 +8,6 @@ import type { ApplyResult } from '../../core/registry/apply-changes.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { WriteService } from '../auth/actions.ts'
 import type { Registry } from '../registry.ts'
-import type { FeatureGate } from '../distro/feature-gate.ts'
 import type { Drains } from './drains.ts'
 import type { NameCollisions } from './name-collisions.ts'
 import type { EngineClock, ExpiryClock } from '../ports.ts'
@@ -77,7 +76,7 @@ export class InstanceBuilder {
   readonly #limits: NamingLimits
   readonly #collisions: NameCollisions
   /** Rejects changes that an older cluster member would ignore. Undefined if there are no peers. */
-  featureGate: Pick<FeatureGate, 'check'> | undefined
+  featureGate: { check(changes: ApplyResult['applied']): void } | undefined
 
   constructor(
     registry: Registry,

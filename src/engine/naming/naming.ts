@@ -4,7 +4,12 @@ import { targetsEphemeral } from '../../core/nacos/find-instance.ts'
 import type { InstanceAddress } from '../../core/nacos/parse-instance.ts'
 import type { RegistryChange, PutReason } from '../../core/registry/changes.ts'
 import type { CheckInput } from '../../core/registry/checkers/check-json.ts'
-import { setCheck, updateNacosCluster, type CheckChange, type NacosClusterUpdate } from '../../core/registry/checkers/check-updates.ts'
+import {
+  setCheck,
+  updateNacosCluster,
+  type CheckChange,
+  type NacosClusterUpdate,
+} from '../../core/registry/checkers/check-updates.ts'
 import {
   splitInstanceKey,
   type ClusterName,

@@ -79,7 +79,8 @@ export class OutageWatcher {
       return
     const id = serviceId(ref)
     if (!wasHealthy && !this.#outages.has(id)) return
-    const details = { ...ref, at: this.#deps.clock.wall(), reason, by }
+    const error = change.kind === 'instance_put' ? change.after.failure : undefined
+    const details = { ...ref, at: this.#deps.clock.wall(), reason, error, by }
     this.#queueCheck(id, details)
     if (wasHealthy && before !== undefined)
       this.#recordFailure(`${id}\n${before.key}`, before, details)

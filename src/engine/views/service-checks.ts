@@ -1,15 +1,17 @@
 import type { CheckResult } from '../../core/health/check-log.ts'
 import type { ProbeResult } from '../../core/health/check.ts'
 import { parseInstanceKey, type InstanceKey } from '../../core/registry/ids.ts'
+import type { Instance } from '../../core/registry/instance.ts'
 import { readServiceKey, serviceRecordKey } from '../../core/registry/records.ts'
-import type { ServiceRef } from '../../core/registry/state.ts'
+import { findService, type ServiceRef } from '../../core/registry/state.ts'
 import { millis } from '../../kernel/brand.ts'
 import { asObject, asObjects, asString, asStrings, parseJson } from '../../kernel/json.ts'
-import type { ReadService } from '../auth/actions.ts'
+import type { Action, ReadService } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { ClusterQueries } from '../distro/cluster-queries.ts'
 import type { Membership } from '../distro/membership.ts'
 import type { InstanceCheckStatus, ProbeDriver } from '../health/probe-driver.ts'
+import type { Registry } from '../registry.ts'
 
 const TOPIC = 'check-results'
 const OUTCOMES: readonly ProbeResult['outcome'][] = ['passed', 'failed', 'silent', 'untried']
@@ -26,6 +28,7 @@ export interface ServiceCheckResults {
 }
 
 interface Deps {
+  readonly registry: Pick<Registry, 'snapshot'>
   readonly probes: Pick<ProbeDriver, 'find'>
   readonly cluster:
     | { readonly membership: Membership; readonly queries: ClusterQueries }
@@ -63,6 +66,13 @@ export class ServiceChecksView {
       }
     }
     return { owner, isCurrent: reply !== undefined, statuses }
+  }
+
+  /** Returns the instances with a known check failure, or none if the caller may not read them. */
+  failing(grant: Pick<Grant<Action>, 'may'>, ref: ServiceRef): readonly Instance[] {
+    if (!grant.may({ verb: 'read', subject: 'naming', ...ref })) return []
+    const all = findService(this.#deps.registry.snapshot, ref)?.instances.list ?? []
+    return all.filter(({ failure }) => failure !== undefined)
   }
 
   #local(ref: ServiceRef, keys: readonly InstanceKey[]): Map<InstanceKey, InstanceCheckStatus> {

@@ -218,6 +218,7 @@ export class HttpFixture implements AsyncDisposable {
       metadataEdits: this.member.metadataEdits,
       overrides: this.member.overrides,
       configClients: this.member.configClients,
+      serviceChecks: this.member.serviceChecks,
       serviceClients: this.member.serviceClients,
       contents: this.member.contents,
       recentChanges: this.member.recentChanges,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { instanceKey } from '../../../src/core/registry/ids.ts'
 import { findService, type ServiceRef } from '../../../src/core/registry/state.ts'
-import { toRead, toWrite } from '../../engine/grants.ts'
+import { toWrite } from '../../engine/grants.ts'
 import { sampleOf } from '../../long.ts'
 import { SimRandom } from '../random.ts'
 import { REFUSED, HEALTHY_TARGET } from '../prober.ts'

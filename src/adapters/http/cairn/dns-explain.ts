@@ -9,6 +9,7 @@ import { REASON_TEXT } from '../../../core/dns/why/reason-text.ts'
 import { parseQueryType } from '../../../core/dns/explain/query-type.ts'
 import { typeName } from '../../../core/dns/records/type-names.ts'
 import { optionalParam, parseFlag, requiredParam } from '../../../core/nacos/params.ts'
+import { withFailureText } from '../../../core/registry/check-failures.ts'
 import { parseNamespaceId, splitGroupedName } from '../../../core/registry/ids.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { millis } from '../../../kernel/brand.ts'
@@ -182,18 +183,25 @@ function explanationToJson(
 
 /**
  * Returns a function that looks up extra details of an instance by host and port. The details are
- * the operator's override and, for an instance imported from a remote registry, the name of the
- * importing bridge.
+ * the cause of a failed check, the operator's override and, for an instance imported from a remote
+ * registry, the name of the importing bridge.
  */
 function createDetailsLookup(
-  { overrides, bridges }: Pick<HttpDeps, 'overrides' | 'bridges'>,
+  { overrides, bridges, serviceChecks }: Pick<HttpDeps, 'overrides' | 'bridges' | 'serviceChecks'>,
   grant: Grant<ReadOwnAccount>,
   { service }: VisibleExplanation,
-): (row: Pick<InstanceRowReader, 'host' | 'port'>) => InstanceDetails {
+): (row: Pick<InstanceRowReader, 'host' | 'port' | 'cluster'>) => InstanceDetails {
   if (service === undefined) return () => NO_DETAILS
   const ref = { namespace: parseNamespaceId(service.namespace), ...splitGroupedName(service.name) }
   const [overridden, imported] = [overrides.list(grant, ref), bridges.list(grant, ref)]
-  if (overridden.length + imported.length === 0) return () => NO_DETAILS
+  const failing = serviceChecks.failing(grant, ref)
+  if (overridden.length + imported.length + failing.length === 0) return () => NO_DETAILS
+  const failureByKey = new Map(
+    failing.map(({ ip, port, cluster, failure }) => [
+      `${addressKey(ip, port)} ${cluster}`,
+      failure,
+    ]),
+  )
   const overrideByKey = new Map(
     overridden.map((instance) => [
       addressKey(instance.ip, instance.port),
@@ -203,13 +211,17 @@ function createDetailsLookup(
   const bridgeByKey = new Map(
     imported.map((instance) => [addressKey(instance.ip, instance.port), instance.copiedFrom]),
   )
-  return ({ host, port }) => {
+  return ({ host, port, cluster }) => {
     const key = addressKey(host, port)
-    return { override: overrideByKey.get(key) ?? undefined, copiedFrom: bridgeByKey.get(key) }
+    return {
+      override: overrideByKey.get(key) ?? undefined,
+      copiedFrom: bridgeByKey.get(key),
+      error: failureByKey.get(`${key} ${cluster}`),
+    }
   }
 }
 
-type InstanceDetails = Pick<ExplainedInstance, 'override' | 'copiedFrom'>
+type InstanceDetails = Pick<ExplainedInstance, 'override' | 'copiedFrom' | 'error'>
 
 const NO_DETAILS: InstanceDetails = {}
 
@@ -231,7 +243,7 @@ function encodeInstance(
     weight,
     in: isIncluded,
     reason,
-    text: REASON_TEXT[reason],
+    text: withFailureText(REASON_TEXT[reason], details.error),
     since: new Date(since).toISOString(),
     ...details,
   }

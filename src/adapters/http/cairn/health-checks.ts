@@ -11,7 +11,7 @@ import { passwordOf, type Checker } from '../../../core/registry/checkers/checke
 import { ownCheckerOf } from '../../../core/registry/clusters.ts'
 import { parseClusterName } from '../../../core/registry/ids.ts'
 import type { Instance } from '../../../core/registry/instance.ts'
-import { rolesOf } from '../../../core/registry/roles.ts'
+import { rolesOf, type InstanceRole } from '../../../core/registry/roles.ts'
 import { groupedName, type ServiceRef, type ServiceSettings } from '../../../core/registry/state.ts'
 import type { InstanceCheckStatus } from '../../../engine/health/probe-driver.ts'
 import type { CheckRequest } from '../../../engine/naming/naming.ts'
@@ -74,14 +74,9 @@ function serviceChecksEndpoint({ naming, serviceChecks }: HttpDeps): AnyEndpoint
         isCurrent,
         rolesKnown: roles !== undefined,
         total: list.length,
-        instances: listed.map((instance) => ({
-          ip: instance.ip,
-          port: instance.port,
-          cluster: instance.cluster,
-          ...healthToJson(instance),
-          role: roles?.get(instance.key) ?? null,
-          checks: checksToJson(statuses.get(instance.key)),
-        })),
+        instances: listed.map((instance) =>
+          instanceToJson(instance, roles?.get(instance.key), statuses.get(instance.key)),
+        ),
       } satisfies ServiceChecksResponse)
     },
   })
@@ -149,12 +144,30 @@ function settingsToJson(
   return { ...checkSettingToJson(settings.check), clusters }
 }
 
+type InstanceChecksJson = ServiceChecksResponse['instances'][number]
+
+function instanceToJson(
+  instance: Instance,
+  role: InstanceRole | undefined,
+  status: InstanceCheckStatus | undefined,
+): InstanceChecksJson {
+  const { ip, port, cluster } = instance
+  return {
+    ip,
+    port,
+    cluster,
+    ...healthToJson(instance),
+    role: role ?? null,
+    checks: checksToJson(status),
+  }
+}
+
 function healthToJson({
   healthy,
   down,
   failure,
   since,
-}: Instance): Pick<ServiceChecksResponse['instances'][number], 'healthy' | 'downBy' | 'error' | 'since'> {
+}: Instance): Pick<InstanceChecksJson, 'healthy' | 'downBy' | 'error' | 'since'> {
   return { healthy, downBy: down, error: failure, since: isoDate(since) }
 }
 

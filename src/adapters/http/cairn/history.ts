@@ -5,6 +5,7 @@ import type { MergedPastAnswer } from '../../../core/history/merge.ts'
 import type { HistoryRecord, PastInstance } from '../../../core/history/record.ts'
 import { optionalParam, type RequestParams } from '../../../core/nacos/params.ts'
 import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
+import { withFailureText } from '../../../core/registry/check-failures.ts'
 import { parseNamespaceId } from '../../../core/registry/ids.ts'
 import type { HistoryPageQuery, HistoryPage, HistoryCursor } from '../../../engine/views/history.ts'
 import { invalid } from '../../../kernel/errors.ts'
@@ -108,12 +109,13 @@ function recordToJson(record: HistoryRecord): PastChangeJson {
     weight: instance?.weight ?? null,
     weightBefore: weightBefore ?? null,
     reason,
+    error: instance?.failure,
     text:
       record.what === 'reverted'
         ? REVERTED_TEXT
         : reason === null
           ? importText
-          : REASON_TEXT[reason],
+          : withFailureText(REASON_TEXT[reason], instance?.failure),
   }
 }
 
@@ -133,11 +135,11 @@ function pastInstanceToJson({
   reason,
   members = [],
 }: MergedPastAnswer): PastInstanceJson {
-  const { ip: host, port, cluster, weight, since: at, copiedFrom } = instance
-  const [text, since] = [REASON_TEXT[reason], isoDate(at)]
+  const { ip: host, port, cluster, weight, since: at, copiedFrom, failure: error } = instance
+  const [text, since] = [withFailureText(REASON_TEXT[reason], error), isoDate(at)]
   const override = pastOverrideToJson(instance)
   const answered = { host, port, cluster, weight, in: isReturned, reason, text, since }
-  return { ...answered, override, copiedFrom, members }
+  return { ...answered, error, override, copiedFrom, members }
 }
 
 /**

@@ -3,6 +3,7 @@ import { Panel } from '../../components/panel.tsx'
 import { denialTexts } from '../../components/denial-texts.ts'
 import { StatusBadge } from '../../components/state.tsx'
 import { DataTable } from '../../components/table.tsx'
+import { withCheckError } from '../../components/check-error-texts.ts'
 import { answerReasonTexts } from './reason-texts.ts'
 import { dnsTexts } from './texts.tsx'
 
@@ -46,8 +47,8 @@ function rankOf({ in: isIn, reason }: ExplainedInstance): 0 | 1 | 2 {
   return reason === 'not_chosen' || reason === 'no_room' ? 1 : 2
 }
 
-function describeReason({ reason, refused }: ExplainedInstance): string {
-  const text = answerReasonTexts()[reason]
+function describeReason({ reason, refused, error }: ExplainedInstance): string {
+  const text = withCheckError(answerReasonTexts()[reason], error)
   if (refused === undefined) return text
   const denial = denialTexts().heartbeats(refused)
   return reason === 'silent' ? denial : `${text}; ${denial}`

@@ -6,7 +6,7 @@ import { StateLabel } from '../../components/state.tsx'
 import { DataTable } from '../../components/table.tsx'
 import { Time } from '../../components/time.tsx'
 import type { ServiceTabProps } from './instance-params.ts'
-import { describeCheckError } from './check-error-texts.ts'
+import { describeCheckError } from '../../components/check-error-texts.ts'
 import { serviceTexts, tabTexts } from './texts.tsx'
 import {
   formatInstanceEndpoint,

@@ -2,6 +2,7 @@ import type { PastInstanceJson, ServiceHistoryResponse } from '../../../api/hist
 import { VirtualTable } from '../../components/virtual-table.tsx'
 import { StatusBadge } from '../../components/state.tsx'
 import { answerReasonTexts } from '../dns/reason-texts.ts'
+import { withCheckError } from '../../components/check-error-texts.ts'
 import { pastTexts } from './past-texts.tsx'
 import { formatInstanceEndpoint } from './instance-params.ts'
 
@@ -46,7 +47,7 @@ function Row(instance: PastInstanceJson) {
         />
       </td>
       <td class="quiet">
-        {answerReasonTexts()[instance.reason]}
+        {withCheckError(answerReasonTexts()[instance.reason], instance.error)}
         {instance.members.length > 0 && ` (${texts.only(instance.members.join(', '))})`}
       </td>
     </tr>

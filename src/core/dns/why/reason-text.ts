@@ -7,7 +7,7 @@ export const REASON_TEXT: Readonly<Record<InstanceReason, string>> = {
   protect_threshold: 'unhealthy, but returned: the service is below its protect threshold',
   fail_open: 'unhealthy, but returned: no instance is healthy (dns.fail_open)',
   silent: 'heartbeats have stopped',
-  check_failed: 'health checks are failing; see GET /cairn/v1/instance/checks',
+  check_failed: 'health checks are failing',
   unhealthy: 'marked unhealthy through the API',
   disabled: 'disabled by an operator',
   weight_zero: 'weight is 0',

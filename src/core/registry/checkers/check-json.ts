@@ -197,7 +197,11 @@ function formatMs(ms: number): string {
 
 function integer(field: string, max: number): CheckOption {
   const isValid = (n: unknown): boolean => Number.isInteger(n) && Number(n) >= 1 && Number(n) <= max
-  return { field, expects: `an integer from 1 to ${max}`, parse: (n) => (isValid(n) ? n : undefined) }
+  return {
+    field,
+    expects: `an integer from 1 to ${max}`,
+    parse: (n) => (isValid(n) ? n : undefined),
+  }
 }
 
 function flag(field: string): CheckOption {

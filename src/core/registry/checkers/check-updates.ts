@@ -114,7 +114,8 @@ function mergeNacosChecker(update: NacosClusterUpdate, existing: Checker): Check
   const { checker: input, disablesTls = false } = update
   if (nacosTypeOf(input) !== nacosTypeOf(existing)) return input
   const merged: Record<string, unknown> = { ...existing, ...input }
-  if (input.type === 'TCP' || (input.type === 'HTTP' && !disablesTls)) merged['type'] = existing.type
+  if (input.type === 'TCP' || (input.type === 'HTTP' && !disablesTls))
+    merged['type'] = existing.type
   if (merged['type'] === 'HTTP') merged['serverName'] = merged['ca'] = merged['verify'] = undefined
   if ('expected' in input && 'expected' in existing && input.expected !== existing.expected) {
     merged['statuses'] = undefined

@@ -81,14 +81,14 @@ export interface RedisChecker extends CommonOptions, Credentials, OptionalTls {
 }
 
 interface Checkers {
-  readonly TCP: CommonOptions
+  readonly TCP: CommonOptions & { readonly type: 'TCP' }
   readonly HTTP: HttpChecker
   readonly HTTPS: HttpsChecker
   readonly GRPC: GrpcChecker
   readonly MYSQL: MysqlChecker
   readonly POSTGRES: PostgresChecker
   readonly REDIS: RedisChecker
-  readonly NONE: CommonOptions
+  readonly NONE: CommonOptions & { readonly type: 'NONE' }
 }
 
 export type CheckerType = keyof Checkers

@@ -1,8 +1,8 @@
-import type { AppliedChange } from '../registry/changes.ts'
-import { isSameChecker, type Checker } from '../registry/checkers/checker.ts'
-import { isExtended } from '../registry/checkers/stored-checker.ts'
-import { NO_METADATA, type Metadata } from '../registry/instance.ts'
-import { DEFAULT_SETTINGS } from '../registry/state.ts'
+import type { AppliedChange } from './changes.ts'
+import { isSameChecker, type Checker } from './checkers/checker.ts'
+import { isExtended } from './checkers/stored-checker.ts'
+import { NO_METADATA, type Metadata } from './instance.ts'
+import { DEFAULT_SETTINGS } from './state.ts'
 
 /**
  * Identifies the settings that this version applies. Members that announce no level are at 0.
@@ -38,7 +38,11 @@ export function newFeatureOf(change: AppliedChange): string | undefined {
   return changedKey(keys, before.metadata, after.metadata)
 }
 
-function changedKey(keys: readonly string[], before: Metadata, after: Metadata): string | undefined {
+function changedKey(
+  keys: readonly string[],
+  before: Metadata,
+  after: Metadata,
+): string | undefined {
   const key = keys.find((name) => after.has(name) && after.get(name) !== before.get(name))
   return key && `the metadata key ${key}`
 }

@@ -1,4 +1,4 @@
-import { defineTexts } from '../../i18n.ts'
+import { defineTexts } from '../i18n.ts'
 
 const checkErrorTexts = defineTexts<Readonly<Record<string, string>>>(
   {
@@ -25,10 +25,26 @@ const checkErrorTexts = defineTexts<Readonly<Record<string, string>>>(
   },
 )
 
+/** Labels for the error codes that end in a status, such as `status_503`. */
+const LABELS: Readonly<Record<string, string>> = {
+  status: 'HTTP ',
+  mysql: 'MySQL ',
+  grpc: 'gRPC ',
+  postgres: 'PostgreSQL ',
+}
+
 /**
  * Describes the error code of a health check, such as `HTTP 503` for `status_503`. Returns an
  * unknown code unchanged.
  */
 export function describeCheckError(code: string): string {
-  return checkErrorTexts()[code] ?? code.replace(/^status_/, 'HTTP ').replace(/^mysql_/, 'MySQL ')
+  return (
+    checkErrorTexts()[code] ??
+    code.replace(/^([a-z]+)_(?=[\dA-Z])/, (prefix, name: string) => LABELS[name] ?? prefix)
+  )
+}
+
+/** Appends the cause of the last failed check, if there is one, to the text of a reason. */
+export function withCheckError(text: string, code: string | undefined): string {
+  return code === undefined ? text : `${text} (${describeCheckError(code)})`
 }

@@ -1,7 +1,7 @@
 import { millis } from '../../src/kernel/brand.ts'
 import type { Instance } from '../../src/core/registry/instance.ts'
 import { findService, type ServiceRef } from '../../src/core/registry/state.ts'
-import type { ExpiryClock } from '../../src/engine/ports.ts'
+import type { ExpiryClock, PeerFeatures } from '../../src/engine/ports.ts'
 import { createEngine, type Engine, type EngineSettings } from '../../src/engine/engine.ts'
 import type { HealthOptions } from '../../src/engine/health/lease-expiry.ts'
 import type { NamingLimits } from '../../src/engine/naming/quota.ts'
@@ -62,10 +62,12 @@ export function build(
   {
     clock = new SimClock(),
     expiryClock = { now: () => clock.wall() },
+    features,
     ...settings
   }: Partial<EngineSettings & EngineSettings['health']> & {
     readonly clock?: SimClock
     readonly expiryClock?: ExpiryClock
+    readonly features?: PeerFeatures
   } = {},
   copy: MemoryCopy = new MemoryCopy(),
   store: MemoryStore = new MemoryStore(),
@@ -83,7 +85,18 @@ export function build(
     checks: settings.checks ?? HEALTH.checks,
   }
   const member = createEngine(
-    { clock, expiryClock, zones, telemetry, store, copy, rng: new SeededRng(1), prober, passwords },
+    {
+      clock,
+      expiryClock,
+      zones,
+      telemetry,
+      store,
+      copy,
+      rng: new SeededRng(1),
+      prober,
+      passwords,
+      ...(features && { features }),
+    },
     { limits, configs: DEFAULT_CONFIG_LIMITS, health, ...settings },
   )
   void member.start()

@@ -42,6 +42,14 @@ test('simultaneous events are batched into one message', async () => {
   expect(fixture.sent.map(({ events }) => events.length)).toEqual([300])
 })
 
+test('an outage names the cause of the last failed check', async () => {
+  const fixture = new NotifierFixture()
+  fixture.put(ONE, 'registered')
+  fixture.put({ ...unhealthy(ONE), down: 'checks', failure: 'status_503' }, 'checks_failed')
+  await fixture.pass(60)
+  expect(textsOf(fixture).join()).toContain('failed its health checks (last check: HTTP 503)')
+})
+
 test('reports a flapping instance', async () => {
   const fixture = new NotifierFixture()
   fixture.put(TWO, 'registered')

@@ -93,6 +93,7 @@ const PARAMS = new URLSearchParams({
   checkPort: '80',
   useInstancePort4Check: 'true',
   healthChecker: '{"type":"TCP"}',
+  check: '{"type":"tcp"}',
   selector: '{"type":"none"}',
   entry: 'pushEnabled',
   value: 'true',

@@ -224,6 +224,16 @@ test('only the owner checks an instance, and every member gets the result', asyn
   await sim.runSettled(35_000)
   expect(seen()).toEqual([false, false, false])
   expect(checking().filter(Boolean).length).toBe(1)
+  const failures = (): readonly unknown[] => {
+    return [...sim.hosts.values()].map(({ member }) => member?.registry.find(ref, key)?.failure)
+  }
+  expect(failures()).toEqual(['refused', 'refused', 'refused'])
+  sim.targets.set(`${spec.ip}:${spec.port}`, {
+    afterMs: 1,
+    finding: { outcome: 'failed', error: 'read_only' },
+  })
+  await sim.runSettled(45_000)
+  expect(failures()).toEqual(['read_only', 'read_only', 'read_only'])
   sim.targets.set(`${spec.ip}:${spec.port}`, HEALTHY_TARGET)
   await sim.runSettled(60_000)
   expect(seen()).toEqual([true, true, true])

@@ -5,6 +5,7 @@ import type {
   ExplainQuery,
 } from '../../../core/dns/explain/explainer.ts'
 import type { InstanceRowReader } from '../../../core/dns/explain/instance-rows.ts'
+import { encodeLabel } from '../../../core/dns/labels.ts'
 import { REASON_TEXT } from '../../../core/dns/why/reason-text.ts'
 import { parseQueryType } from '../../../core/dns/explain/query-type.ts'
 import { typeName } from '../../../core/dns/records/type-names.ts'
@@ -198,7 +199,7 @@ function createDetailsLookup(
   if (overridden.length + imported.length + failing.length === 0) return () => NO_DETAILS
   const failureByKey = new Map(
     failing.map(({ ip, port, cluster, failure }) => [
-      `${addressKey(ip, port)} ${cluster}`,
+      `${addressKey(ip, port)} ${encodeLabel(cluster, 'cluster')}`,
       failure,
     ]),
   )

@@ -200,7 +200,7 @@ describe('one server, with zones of its own', () => {
     upstream.behaviour = respondWith({ flags: 0x8182 })
     expect(await getDnsApi(server(), 'explain?name=broken.example&type=MX')).toMatchObject({
       rcode: 'SERVFAIL',
-      hint: 'the servers that it is forwarded to do not answer it',
+      hint: 'the upstream servers returned no usable response',
     })
     expect(await getDnsApi(server(), 'forwarding')).toMatchObject({
       routes: [{ suffix: '.', servers: [upstream.address] }],

@@ -3,6 +3,7 @@ import { parseMemberName } from '../../src/core/cluster/ids.ts'
 import { parseCheck } from '../../src/core/registry/checkers/check-json.ts'
 import { FEATURE_LEVEL } from '../../src/core/registry/features.ts'
 import { DEFAULT_CLUSTER } from '../../src/core/registry/ids.ts'
+import { millis } from '../../src/kernel/brand.ts'
 import { instance, ref } from '../core/registry/build.ts'
 import { build, type EngineFixture } from './build.ts'
 import { toWrite } from './grants.ts'
@@ -49,6 +50,11 @@ test('settings that an older member ignores are rejected', async () => {
   await expect(setCheck(built, { type: 'tcp' }, false)).rejects.toThrow(OLDER)
   const standby = instance(2, { metadata: new Map([['dns.standby', 'true']]) })
   expect(() => built.member.naming.register(DB, standby)).toThrow(OLDER)
+  const times = { at: millis(0), until: millis(1), ends: [] }
+  const rule = { key: standby.key, by: '', ...times, set: { metadata: [...standby.metadata] } }
+  expect(() =>
+    built.member.naming.updateSettings(DB, (before) => ({ ...before, overrides: [rule] })),
+  ).toThrow(OLDER)
   expect(await setCheck(built, { type: 'http', port: 81 })).toMatchObject({ isChanged: true })
 })
 

@@ -120,7 +120,11 @@ export class NotifierFixture {
     this.#members.delete(name)
   }
 
-  put(after: Instance, reason: 'registered' | 'silent' | 'recovered', name = 'orders'): void {
+  put(
+    after: Instance,
+    reason: 'registered' | 'silent' | 'recovered' | 'checks_failed',
+    name = 'orders',
+  ): void {
     this.registry.commit([{ kind: 'instance_put', ref: ref(name), after, reason }])
   }
 

@@ -2,7 +2,8 @@ import type { AppliedChange } from './changes.ts'
 import { isSameChecker, type Checker } from './checkers/checker.ts'
 import { isExtended } from './checkers/stored-checker.ts'
 import { NO_METADATA, type Metadata } from './instance.ts'
-import { DEFAULT_SETTINGS } from './state.ts'
+import { isRoutingKey, STANDBY_KEY } from './routing.ts'
+import { DEFAULT_SETTINGS, type ServiceSettings } from './state.ts'
 
 /**
  * Identifies the settings that this version applies. Members that announce no level are at 0.
@@ -10,8 +11,7 @@ import { DEFAULT_SETTINGS } from './state.ts'
  */
 export const FEATURE_LEVEL = 1
 
-const SERVICE_KEYS = /^dns\.(?:route|split|fail_open|cname|ipv6|name\..*)$/s
-const STANDBY_KEY = 'dns.standby'
+const ADDRESS_KEYS: ReadonlySet<string> = new Set(['dns.cname', 'dns.ipv6'])
 
 /**
  * Describes a setting that the change adds or modifies and that a member at level 0 would ignore.
@@ -34,8 +34,24 @@ export function newFeatureOf(change: AppliedChange): string | undefined {
       return `this ${checker.type.toLowerCase()} check`
     }
   }
-  const keys = [...after.metadata.keys()].filter((key) => SERVICE_KEYS.test(key))
+  if (after.overrides !== before.overrides) {
+    const existing = standbyOverrides(before)
+    if (!standbyOverrides(after).isSubsetOf(existing)) return `the metadata key ${STANDBY_KEY}`
+  }
+  const keys = [...after.metadata.keys()].filter(
+    (key) => isRoutingKey(key) || ADDRESS_KEYS.has(key),
+  )
   return changedKey(keys, before.metadata, after.metadata)
+}
+
+/** Identifies the address-scoped overrides that set the standby key, with their values. */
+function standbyOverrides({ overrides = [] }: ServiceSettings): ReadonlySet<string> {
+  return new Set(
+    overrides.flatMap(({ key, set }) => {
+      const value = set.metadata?.find(([name]) => name === STANDBY_KEY)?.[1]
+      return typeof value === 'string' ? [`${key} ${value}`] : []
+    }),
+  )
 }
 
 function changedKey(

@@ -18,7 +18,7 @@ export function measureChanges(): void {
   const builder = new BlockBuilder()
   const note = 'h'
   const apex = parseName('nacos.')
-  const options = { ttl: 1, answers: 0, failOpen: true, zone: 1, apex } as const
+  const options = { ttl: 1, answers: 0, failOpen: true, zone: 1, zones: [], apex } as const
   print('compile', () => buildServiceBlock(builder, service, options, note))
   print('publish: store the block, swap a pointer, free the old one', publishing(builder))
   for (const size of [1, 4, 50]) {

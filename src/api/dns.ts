@@ -1,6 +1,6 @@
 import type { OverrideJson } from './services.ts'
 import type { DenialReason } from '../core/auth/denial-reason.ts'
-import type { InstanceReason } from '../core/dns/why/reasons.ts'
+import type { InstanceReason, NoCnameCause } from '../core/dns/why/reasons.ts'
 
 /**
  * Response of `GET dns/explain?name=&type=&client=&typed=&limit=`: the DNS answer that a client
@@ -70,6 +70,7 @@ export interface DnsExplainResponse {
           | 'weights_differ'
           | 'same_network'
           | 'up_to_8'
+          | 'cname'
           | undefined
         /**
          * Where the returned instances are, relative to the Nacos cluster that is nearest to the
@@ -105,6 +106,8 @@ export interface ExplainedInstance {
   readonly reason: InstanceReason
   /** The error code of the last failed check, if checks made the instance unhealthy. */
   readonly error?: string | undefined
+  /** Why a host name is not returned as a CNAME. Present only with the reason `no_address`. */
+  readonly noCname?: NoCnameCause | undefined
   /** The reason as a sentence. */
   readonly text: string
   readonly weight: number

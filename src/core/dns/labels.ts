@@ -16,6 +16,9 @@ import { LABEL_MAX, lowerOctet } from './name.ts'
 
 export type LabelRole = 'service' | 'group' | 'namespace' | 'cluster'
 
+/** A service, or an extra name in a service's group and namespace. */
+type NamedRef = Omit<ServiceRef, 'name'> & { readonly name: string }
+
 /** The canonical DNS names of one service, each as a list of labels below the apex. */
 export interface ServiceNames {
   /**
@@ -73,7 +76,8 @@ export function serviceNames(
   return { ...readableNames(ref, apexOctets), hash: [hashLabel(ref)] }
 }
 
-function readableNames(ref: ServiceRef, apexOctets: number): Omit<ServiceNames, 'hash'> {
+/** Returns a service's names except the hash name, which is expensive to compute. */
+export function readableNames(ref: NamedRef, apexOctets: number): Omit<ServiceNames, 'hash'> {
   const group = encodeLabel(ref.group === '' ? DEFAULT_GROUP : ref.group, 'group')
   const namespace = encodeLabel(
     ref.namespace === '' ? PUBLIC_NAMESPACE : ref.namespace,
@@ -162,7 +166,7 @@ export function looksLikeIpLabel(label: string): boolean {
  * SHA-256 hash in base32hex (RFC 4648 §7). The hash covers the case-sensitive namespace, group and
  * name.
  */
-export function hashLabel(ref: ServiceRef): string {
+export function hashLabel(ref: NamedRef): string {
   const digest = sha256(
     `${ref.namespace || PUBLIC_NAMESPACE}\0${ref.group || DEFAULT_GROUP}\0${ref.name}`,
   )

@@ -6,7 +6,7 @@ import type {
 } from '../../../core/dns/explain/explainer.ts'
 import type { InstanceRowReader } from '../../../core/dns/explain/instance-rows.ts'
 import { encodeLabel } from '../../../core/dns/labels.ts'
-import { REASON_TEXT } from '../../../core/dns/why/reason-text.ts'
+import { NO_CNAME_TEXT, REASON_TEXT } from '../../../core/dns/why/reason-text.ts'
 import { parseQueryType } from '../../../core/dns/explain/query-type.ts'
 import { typeName } from '../../../core/dns/records/type-names.ts'
 import { optionalParam, parseFlag, requiredParam } from '../../../core/nacos/params.ts'
@@ -233,7 +233,7 @@ function addressKey(host: string, port: number): string {
 }
 
 function encodeInstance(
-  { instance, isIncluded, reason }: InstanceExplanation,
+  { instance, isIncluded, reason, noCname }: InstanceExplanation,
   details: InstanceDetails,
 ): ExplainedInstance {
   const { host, port, cluster, weight, since } = instance
@@ -244,7 +244,11 @@ function encodeInstance(
     weight,
     in: isIncluded,
     reason,
-    text: withFailureText(REASON_TEXT[reason], details.error),
+    noCname,
+    text:
+      noCname === undefined
+        ? withFailureText(REASON_TEXT[reason], details.error)
+        : NO_CNAME_TEXT[noCname],
     since: new Date(since).toISOString(),
     ...details,
   }

@@ -107,6 +107,13 @@ function earliestExpiry(name: string, ends: unknown): string | undefined {
  * the service that owns the name. The service is shown because several services can map to one DNS
  * name.
  */
+/** Lists the records of an answer with a service's CNAME, which the instance table lacks. */
+function cnameText({ decided, answer }: RawExplanation): string {
+  if (asObject<DnsExplainResponse['decided']>(decided).because !== 'cname') return ''
+  const records = asObjects<AnswerRecordJson>(answer)
+  return records.map(({ type, data }) => `, ${asString(type)} ${asString(data)}`).join('')
+}
+
 function headline(explanation: RawExplanation): string {
   const { name, type, rcode, service, hint, decided, instances } = explanation
   const { name: grouped, namespace } = asObject<DnsExplainResponse['service']>(service)
@@ -115,6 +122,7 @@ function headline(explanation: RawExplanation): string {
   return [
     `${asString(name)} ${asString(type)}: ${asString(rcode)}`,
     service === undefined ? '' : `, service ${asString(grouped)} in ${asString(namespace)}`,
+    cnameText(explanation),
     by === undefined ? '' : `, from ${asString(by)}`,
     isEmpty
       ? `: the service has no instances. See cairn history ${asString(name).replace(/\.$/, '')}`

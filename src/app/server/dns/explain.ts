@@ -3,11 +3,13 @@ import { mayReadExplainedService } from '../../../adapters/http/cairn/dns-explai
 import type { Explainer, Explanation, ExplainQuery } from '../../../core/dns/explain/explainer.ts'
 import { explainUserInput } from '../../../core/dns/explain/explain-input.ts'
 import { withForwardedAnswer } from '../../../core/dns/explain/forwarded-answer.ts'
+import { followCnames } from '../../../core/dns/explain/follow-cnames.ts'
 import { suggestName } from '../../../core/dns/explain/name-suggestion.ts'
 import { EDE } from '../../../core/dns/protocol.ts'
 import { SERVFAIL_HINTS } from '../../../core/dns/explain/servfail-hints.ts'
 import { buildQueryPacket } from '../../../core/dns/explain/build-query.ts'
 import { parseName } from '../../../core/dns/name.ts'
+import { typeName } from '../../../core/dns/records/type-names.ts'
 import { makeAliases } from '../../../core/dns/labels.ts'
 import type { Snapshot } from '../../../core/registry/state.ts'
 import type { Grant } from '../../../engine/auth/authorizer.ts'
@@ -37,26 +39,15 @@ type Explain<Outcome = Explanation> = (
 export function createExplainHandler(
   deps: ExplainDeps,
 ): Explain<Explanation | Promise<Explanation>> {
-  const { explainer, snapshot, settings, workers } = deps
+  const { explainer, snapshot, settings } = deps
   const { dns } = settings
   const aliases = makeAliases(dns.groupAliases, dns.namespaceAliases, false)
   const viewByNamespace = new Map(
     dnsViewsOf(settings).flatMap(({ namespaces }, i) => namespaces.map((id) => [id, i + 1])),
   )
   const explainOne: Explain = (question, grant) => {
-    const isForOther = question.client !== grant.address && !grant.isAdmin
-    const explanation = explainer.explain({ ...question, isForOther })
-    const { service, answers, hint: existingHint } = explanation
-    if (service !== undefined || answers.length > 0 || existingHint !== undefined)
-      return explanation
-    if (isForOther && viewByNamespace.size > 0) {
-      const unrestricted = explainer.explain(question)
-      if (
-        unrestricted.service !== undefined &&
-        mayReadExplainedService(grant, unrestricted.service)
-      )
-        return unrestricted
-    }
+    const explanation = explainVisible(deps, question, grant)
+    if (!isUnexplained(explanation)) return explanation
     const miss = suggestName(question.name, dns.zone, snapshot(), {
       aliases,
       mayRead: (namespace) => grant.may({ verb: 'read', subject: 'naming', namespace }),
@@ -70,30 +61,71 @@ export function createExplainHandler(
   }
   return (question, grant) => {
     const zone = dns.zone[0] ?? ''
-    const forwards = isForwarding(settings)
     const explain = (query: ExplainQuery): Explanation => explainOne(query, grant)
-    const explanation = explainUserInput(question, zone, explain, forwards)
-    const isElsewhere = explanation.location.kind === 'elsewhere'
-    if (!isElsewhere || question.isOwnOnly === true || !forwards) return explanation
-    // Behind a proxy that is not configured, an unauthenticated client appears to be local.
-    if (grant.isUnprivileged) return { ...explanation, hint: LOGIN_HINT }
-    // A query on behalf of another client could reveal data from that client's upstream servers.
-    if (question.client !== grant.address && !grant.isAdmin) {
-      return { ...explanation, hint: ADMIN_ONLY_HINT }
-    }
-    const { buffer } = buildQueryPacket(parseName(explanation.name), explanation.type)
-    return workers.resolveForwarded(new Uint8Array(buffer), question.client).then((forwarded) => {
-      const merged =
-        forwarded === undefined ? explanation : withForwardedAnswer(explanation, forwarded)
-      // An upstream CNAME may point to a local service that the caller is not permitted to read.
-      const isLocal = merged.answers.some(({ name }) =>
-        dns.zone.some((apex) => isBelow(name, apex)),
-      )
-      return isLocal && !grant.isAdmin
-        ? { ...merged, answers: [], hint: LOCAL_TARGET_HINT }
-        : merged
+    const explanation = explainUserInput(question, zone, explain, isForwarding(settings))
+    if (explanation.cnameTarget === undefined)
+      return addForwarded(deps, explanation, question, grant)
+    if (!isReadable(explanation, grant)) return explanation
+    const type = typeName(explanation.type)
+    return followCnames(explanation, (name) => {
+      const target = explainVisible(deps, { ...question, name, type }, grant)
+      if (!isReadable(target, grant)) return undefined
+      const isSkipped = question.isOwnOnly === true && target.location.kind === 'elsewhere'
+      if (isSkipped && isForwarding(settings)) return { ...target, hint: OWN_ONLY_HINT }
+      return addForwarded(deps, target, question, grant)
     })
   }
+}
+
+function isUnexplained({ service, answers, hint }: Explanation): boolean {
+  return service === undefined && answers.length === 0 && hint === undefined
+}
+
+function isReadable({ service }: Explanation, grant: Grant<ReadOwnAccount>): boolean {
+  return service === undefined || mayReadExplainedService(grant, service)
+}
+
+/** Explains a query from the local zones, within the views that the caller may see. */
+function explainVisible(
+  { explainer, settings }: ExplainDeps,
+  question: ExplainQuery,
+  grant: Grant<ReadOwnAccount>,
+): Explanation {
+  const isForOther = question.client !== grant.address && !grant.isAdmin
+  const explanation = explainer.explain({ ...question, isForOther })
+  if (!isUnexplained(explanation) || !isForOther || dnsViewsOf(settings).length === 0)
+    return explanation
+  const unrestricted = explainer.explain(question)
+  const isVisible = unrestricted.service !== undefined && isReadable(unrestricted, grant)
+  return isVisible ? unrestricted : explanation
+}
+
+/** Adds the upstream answer if the name is forwarded and the caller may see that answer. */
+function addForwarded(
+  { settings, workers }: ExplainDeps,
+  explanation: Explanation,
+  question: ExplainQuery,
+  grant: Grant<ReadOwnAccount>,
+): Explanation | Promise<Explanation> {
+  const isElsewhere = explanation.location.kind === 'elsewhere'
+  if (!isElsewhere || !isForwarding(settings)) return explanation
+  if (question.isOwnOnly === true) return explanation
+  // Behind a proxy that is not configured, an unauthenticated client appears to be local.
+  if (grant.isUnprivileged) return { ...explanation, hint: LOGIN_HINT }
+  // A query on behalf of another client could reveal data from that client's upstream servers.
+  if (question.client !== grant.address && !grant.isAdmin) {
+    return { ...explanation, hint: ADMIN_ONLY_HINT }
+  }
+  const { buffer } = buildQueryPacket(parseName(explanation.name), explanation.type)
+  return workers.resolveForwarded(new Uint8Array(buffer), question.client).then((forwarded) => {
+    const merged =
+      forwarded === undefined ? explanation : withForwardedAnswer(explanation, forwarded)
+    // An upstream CNAME may point to a local service that the caller is not permitted to read.
+    const isLocal = merged.answers.some(({ name }) =>
+      settings.dns.zone.some((apex) => isBelow(name, apex)),
+    )
+    return isLocal && !grant.isAdmin ? { ...merged, answers: [], hint: LOCAL_TARGET_HINT } : merged
+  })
 }
 
 function isBelow(name: string, zone: string): boolean {
@@ -101,6 +133,7 @@ function isBelow(name: string, zone: string): boolean {
 }
 
 const LOCAL_TARGET_HINT = 'the upstream answer points to a local service: query that name directly'
+const OWN_ONLY_HINT = 'this name is forwarded, and the request has forward=false'
 const LOGIN_HINT = 'this name is forwarded: authenticate to see the upstream answer'
 const ADMIN_ONLY_HINT =
   'this name is forwarded: only an administrator can query on behalf of another client'

@@ -11,7 +11,7 @@ export interface ExplanationStep {
 
 /** Returns the human-readable steps that led to a DNS answer. */
 export function explanationSteps(explanation: DnsExplainResponse): readonly ExplanationStep[] {
-  const { service, decided, answer, truncated } = explanation
+  const { service, decided, answer, truncated, hint } = explanation
   const texts = dnsTexts()
   const [ttl] = answer.map((record) => record.ttl)
   return [
@@ -19,6 +19,9 @@ export function explanationSteps(explanation: DnsExplainResponse): readonly Expl
     ...aliasSteps(answer),
     ...(service === undefined ? placeSteps(explanation) : [serviceStep(service)]),
     ...(decided === undefined ? typeSteps(explanation) : choiceSteps(explanation, decided)),
+    ...(decided?.because === 'cname' && hint !== undefined
+      ? [{ title: texts.noTargetAddress, detail: hint }]
+      : []),
     ...(truncated ? [{ title: texts.truncated, detail: texts.truncatedDetail }] : []),
     ...(ttl === undefined ? [] : [{ title: texts.cached(ttl), detail: texts.cachedDetail(ttl) }]),
   ]
@@ -53,7 +56,10 @@ function choiceSteps(
   const isAll = answered >= candidates
   const reason =
     type === 'SRV' ? texts.srv : because === undefined ? undefined : texts.selectionReasons[because]
-  const more = isAll || name.startsWith('_') ? undefined : <code>_all.{name.slice(0, -1)}</code>
+  const more =
+    isAll || because === 'cname' || name.startsWith('_') ? undefined : (
+      <code>_all.{name.slice(0, -1)}</code>
+    )
   steps.push({
     title: isAll ? texts.allSelected(candidates) : texts.selected(answered, candidates),
     detail: (

@@ -4,7 +4,7 @@ import { denialTexts } from '../../components/denial-texts.ts'
 import { StatusBadge } from '../../components/state.tsx'
 import { DataTable } from '../../components/table.tsx'
 import { withCheckError } from '../../components/check-error-texts.ts'
-import { answerReasonTexts } from './reason-texts.ts'
+import { answerReasonTexts, noCnameTexts } from './reason-texts.ts'
 import { dnsTexts } from './texts.tsx'
 
 /** Lists each instance of the service, whether it is in the DNS answer, and why. */
@@ -47,7 +47,8 @@ function rankOf({ in: isIn, reason }: ExplainedInstance): 0 | 1 | 2 {
   return reason === 'not_chosen' || reason === 'no_room' ? 1 : 2
 }
 
-function describeReason({ reason, refused, error }: ExplainedInstance): string {
+function describeReason({ reason, refused, error, noCname }: ExplainedInstance): string {
+  if (noCname !== undefined) return noCnameTexts()[noCname]
   const text = withCheckError(answerReasonTexts()[reason], error)
   if (refused === undefined) return text
   const denial = denialTexts().heartbeats(refused)

@@ -14,7 +14,7 @@ export const answerReasonTexts = defineTexts<Readonly<Record<ExplainedInstance['
     disabled: 'offline',
     weight_zero: 'weight is 0',
     drained: 'drained',
-    no_address: 'registered with a host name, but this record type needs an IP address',
+    no_address: 'host is not an IP address and cannot be returned as a CNAME',
     no_target: 'host is not a valid IP address or host name',
     wrong_family: 'IP version does not match the record type',
     other_cluster: 'not in the queried cluster',
@@ -35,7 +35,7 @@ export const answerReasonTexts = defineTexts<Readonly<Record<ExplainedInstance['
     disabled: '已下线',
     weight_zero: '权重为 0',
     drained: '已摘流',
-    no_address: '注册的是主机名，而此记录类型需要 IP',
+    no_address: '主机不是 IP，也无法以 CNAME 返回',
     no_target: '主机不是有效的 IP 或主机名',
     wrong_family: 'IP 版本与记录类型不符',
     other_cluster: '不属于所查询的集群',
@@ -44,5 +44,23 @@ export const answerReasonTexts = defineTexts<Readonly<Record<ExplainedInstance['
     far: '位于另一数据中心，本地有健康实例',
     not_chosen: '健康，本次选中了其他实例',
     no_room: '健康，但超出应答大小限制',
+  },
+)
+
+/** UI strings that explain why an instance's host name is not returned as a CNAME. */
+export const noCnameTexts = defineTexts<
+  Readonly<Record<NonNullable<ExplainedInstance['noCname']>, string>>
+>(
+  {
+    mixed: 'host name, but other instances have IP addresses and dns.cname=true is not set',
+    addresses_only: 'host name, but this query returns only the IP addresses of a mixed service',
+    single_label: 'a single-label host name cannot be a CNAME target',
+    own_name: 'host is a name of this service, so a CNAME would point to itself',
+  },
+  {
+    mixed: '注册的是主机名，但其他实例有 IP，且未设置 dns.cname=true',
+    addresses_only: '注册的是主机名，而此查询只返回混合服务的 IP',
+    single_label: '单标签主机名不能作为 CNAME 目标',
+    own_name: '主机名是本服务自己的域名，CNAME 会指向自身',
   },
 )

@@ -53,7 +53,7 @@ export function DnsLookupPanel({ service }: { service: ServiceResponse }) {
             {decided?.because !== undefined && (
               <p class="inset quiet">
                 {texts.selectionReasons[decided.because]}{' '}
-                {decided.candidates > answer.length && (
+                {decided.because !== 'cname' && decided.candidates > answer.length && (
                   <>
                     {texts.all} <Copyable text={`_all.${dns}`} isShown />
                   </>

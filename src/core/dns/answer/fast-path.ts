@@ -43,6 +43,12 @@ const NO_VIEWS: readonly number[] = []
  */
 const NOT_AUTHORITATIVE: number = BLOCK_FLAG.CUT | BLOCK_FLAG.OCCLUDED | BLOCK_FLAG.UNREADY
 
+/** Flags of a name that only the general `Responder` answers. */
+const FULL_PATH_NAME: number = NOT_AUTHORITATIVE | BLOCK_FLAG.CNAME
+/** Flags of a closest encloser below which only the general `Responder` answers. */
+const FULL_PATH_ENCLOSER: number =
+  NOT_AUTHORITATIVE | BLOCK_FLAG.DNAME | BLOCK_FLAG.WILDCARD | BLOCK_FLAG.MONGODB
+
 export interface FastPathDeps {
   readonly memory: TableMemory
   readonly settings: Pick<
@@ -133,7 +139,7 @@ export class FastPath {
   #write(packet: DataView, base: number, query: FastQuery, block: number): number {
     const table = this.#table
     const flags = table.getInt32(block + BLOCK.FLAGS, true)
-    if ((flags & NOT_AUTHORITATIVE) !== 0 || !this.#isComplete(flags)) return 0
+    if ((flags & FULL_PATH_NAME) !== 0 || !this.#isComplete(flags)) return 0
     const isNode = table.getInt32(block + BLOCK.KIND, true) === BLOCK_KIND.NODE
     if (!isNode) return this.#services.write(packet, base, query, block)
     // An empty non-terminal may have records in one of the client's views.
@@ -177,11 +183,7 @@ export class FastPath {
     }
     if (query.key[1] === UNDERSCORE) return 0
     const flags = this.#table.getInt32(encloser + BLOCK.FLAGS, true)
-    if (
-      (flags & (NOT_AUTHORITATIVE | BLOCK_FLAG.DNAME | BLOCK_FLAG.WILDCARD)) !== 0 ||
-      !this.#isComplete(flags)
-    )
-      return 0
+    if ((flags & FULL_PATH_ENCLOSER) !== 0 || !this.#isComplete(flags)) return 0
     if ((flags & BLOCK_FLAG.DYNAMIC) !== 0 && !this.#isCanonical(query, encloser)) return 0
     this.summary.rcode = RCODE.NXDOMAIN
     return this.#node.writeNegative(packet, base, query, encloser)

@@ -1,6 +1,14 @@
 import type { Rng } from '../../../kernel/rng.ts'
 import { CLASS, TYPE } from '../protocol.ts'
-import { LOCALITY, SECTION, SECTION_FLAG, SERVICE, SRV } from '../table/layout.ts'
+import {
+  BLOCK,
+  BLOCK_FLAG,
+  LOCALITY,
+  SECTION,
+  SECTION_FLAG,
+  SERVICE,
+  SRV,
+} from '../table/layout.ts'
 import { AnswerCount } from '../selection/answer-count.ts'
 import type { DnsClient } from '../message/client.ts'
 import type { FastNode } from './fast-node.ts'
@@ -74,6 +82,7 @@ export class FastService {
 
   #writeTxt(packet: DataView, base: number, query: FastQuery, block: number): number {
     const table = this.#table
+    if (table.getInt32(block + BLOCK.FLAGS, true) & BLOCK_FLAG.MONGODB) return 0
     const from = block + table.getInt32(block + SERVICE.TXT_OFFSET, true)
     const bytes = table.getInt32(block + SERVICE.TXT_BYTES, true)
     this.#summary.answers = 1

@@ -11,6 +11,7 @@ import type { TableMemory } from '../table/memory.ts'
 import { NameFinder } from '../table/name-index.ts'
 import { isCanonicalName, canonicalCandidates, type NameAliases } from './name-variants.ts'
 import { Selectors } from '../selection/selectors.ts'
+import { isAddressLabel, WireName } from './wire-name.ts'
 import type { ViewMatcher } from '../locality/views.ts'
 
 /** Possible results of looking up a name in the zone table. */
@@ -90,6 +91,7 @@ export class NameLookup {
   readonly #wildcardView = new DataView(this.#wildcard.buffer)
   readonly #markedKey = new Uint8Array(264)
   readonly #markedKeyView = new DataView(this.#markedKey.buffer)
+  readonly #shortened = new WireName()
 
   /**
    * `views` finds the split-horizon views of the current client. Omit it if all names are visible
@@ -118,6 +120,9 @@ export class NameLookup {
     this.#find(key, view, length, labelAt, labelCount)
     if (this.#views !== undefined && this.#mayBeInView) {
       this.#findInViews(key, view, length, labelAt, labelCount)
+    }
+    if (this.result === LOOKUP_RESULT.NO_SUCH_NAME && isAddressLabel(key)) {
+      this.#findSeed(key, length)
     }
     if (
       this.result === LOOKUP_RESULT.NAME &&
@@ -196,6 +201,36 @@ export class NameLookup {
     const block = this.#finder.find(view, 0, length)
     if (block !== 0) this.#setResult(LOOKUP_RESULT.NAME, block)
     else this.#findInexact(key, view, length, labelAt, labelCount)
+  }
+
+  /**
+   * Looks up `10-0-0-6.NAME`, an SRV target for `mongodb+srv://NAME`, as `10-0-0-6.nacos`. Keeps
+   * the result NO_SUCH_NAME unless NAME is a MongoDB service and the client may see both names.
+   */
+  #findSeed(key: Uint8Array, length: number): void {
+    const { block, apex } = this
+    if (!this.hasFlag(block, BLOCK_FLAG.DYNAMIC)) return
+    const labelEnd = 1 + (key[0] ?? 0)
+    const apexAt = length - this.#table.getInt32(apex + NODE.NAME_LENGTH, true)
+    const isSeed =
+      this.#findShortened(key, 0, labelEnd, length) &&
+      this.hasFlag(this.block, BLOCK_FLAG.MONGODB) &&
+      this.#findShortened(key, labelEnd, apexAt, length) &&
+      this.isNode(this.block)
+    if (isSeed) return
+    this.selectors.reset()
+    this.#setResult(LOOKUP_RESULT.NO_SUCH_NAME, block)
+  }
+
+  /** Looks up a name without its labels in `key[from, to)`. Returns true if that name has data. */
+  #findShortened(key: Uint8Array, from: number, to: number, length: number): boolean {
+    const name = this.#shortened
+    name.copyWithout(key, from, to, length)
+    this.#find(name.key, name.view, name.length, name.labelAt, name.labelCount)
+    if (this.#views !== undefined && this.#mayBeInView) {
+      this.#findInViews(name.key, name.view, name.length, name.labelAt, name.labelCount)
+    }
+    return this.#hasData
   }
 
   get #mayBeInView(): boolean {

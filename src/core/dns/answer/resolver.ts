@@ -11,7 +11,7 @@ import type { ServiceAnswer } from './service-answer.ts'
 import { isSameNameAt, readLowerName } from './wire-name.ts'
 
 /** Maximum number of CNAMEs followed in one response. A longer chain is cut off. */
-const HOPS_MAX = 16
+export const HOPS_MAX = 16
 /** Offset of RDATA within a record whose owner name is a 2-byte compression pointer. */
 const RDATA_OFFSET = 12
 const QNAME = 12
@@ -32,6 +32,8 @@ export interface ResolverDeps {
   readonly services: ServiceAnswer
   /** Source of answers for names outside the local zones. If undefined, such names are refused. */
   readonly forwarded: ForwardedNames | undefined
+  /** True to end a chain at the CNAME of a service instead of resolving its target. */
+  readonly stopsAtServices: boolean
 }
 
 /**
@@ -57,6 +59,7 @@ export class Resolver {
   readonly #denial: DenialWriter
   readonly #additional: AdditionalWriter
   readonly #forwarded: ForwardedNames | undefined
+  readonly #stopsAtServices: boolean
   /** Message offsets of the names in the CNAME chain. */
   readonly #owners = new Int32Array(HOPS_MAX + 2)
   readonly #labelAt = new Uint8Array(129)
@@ -85,6 +88,7 @@ export class Resolver {
     this.#denial = new DenialWriter(deps.table, deps.message, deps.lookup, deps.nodes)
     this.#additional = new AdditionalWriter(deps.message, deps.lookup, deps.nodes)
     this.#forwarded = deps.forwarded
+    this.#stopsAtServices = deps.stopsAtServices
   }
 
   /** Writes the answer records to the message, and sets `rcode`, `isAuthoritative` and `ede`. */
@@ -207,7 +211,7 @@ export class Resolver {
       return this.#endChain(hop, forwarded.rcode, forwarded.ede)
     }
     this.rcode = forwarded.rcode
-    this.ede = forwarded.ede
+    if (forwarded.ede !== EDE.NONE) this.ede = forwarded.ede
     if (hop === 0) this.isForwarded = true
     if (!forwarded.isAuthentic) this.isAuthentic = false
     return forwarded.write(this.#message, owner)
@@ -367,8 +371,9 @@ export class Resolver {
         return this.#failNotReady()
       this.#nodes.writeNegative(this.#lookup.apex, owner, length)
     }
-    this.ede = this.#services.ede
-    return 0
+    const { ede, cnameTarget } = this.#services
+    if (ede !== EDE.NONE) this.ede = ede
+    return type === TYPE.CNAME || this.#stopsAtServices ? 0 : cnameTarget
   }
 
   /**

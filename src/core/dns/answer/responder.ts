@@ -46,6 +46,11 @@ export interface ResponderSettings extends SelectionSettings {
   }
   /** DNS cookie and response rate limiting policy. If absent, all clients are trusted. */
   readonly rrl?: RrlPolicy
+  /**
+   * True to end a chain at the CNAME of a service, so that `selection` and `lookup` still describe
+   * that service afterwards.
+   */
+  readonly stopsAtServices?: boolean
 }
 
 /**
@@ -151,7 +156,16 @@ export class Responder {
     const nodes = new NodeAnswer(memory.view, message, lookup)
     const { services } = this.selection
     const { view: table } = memory
-    this.#resolver = new Resolver({ table, message, lookup, nodes, services, forwarded })
+    const { stopsAtServices = false } = settings
+    this.#resolver = new Resolver({
+      table,
+      message,
+      lookup,
+      nodes,
+      services,
+      forwarded,
+      stopsAtServices,
+    })
   }
 
   /**

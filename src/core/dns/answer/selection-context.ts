@@ -76,7 +76,7 @@ export class SelectionContext {
     const chooser = new SectionSelector(table, selectors, key, this.#locality, choice)
     const shared = { table, message, selectors, chooser, count: this.count, key, strictSrv }
     const why = new WhyAnswer({ ...shared, client, subnet, reasons: this.reasons })
-    this.services = new ServiceAnswer({ ...shared, sampler: new WeightedSampler(rng), why })
+    this.services = new ServiceAnswer({ ...shared, sampler: new WeightedSampler(rng), why, rng })
   }
 
   /** Clears the selection state for a new query. */

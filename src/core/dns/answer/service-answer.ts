@@ -1,3 +1,4 @@
+import type { Rng } from '../../../kernel/rng.ts'
 import type { WhyAnswer } from '../why/why-answer.ts'
 import { EDE, TYPE } from '../protocol.ts'
 import { SECTION, SECTION_FLAG, SERVICE, SRV, SRV_SET } from '../table/layout.ts'
@@ -8,6 +9,9 @@ import { POINTER_FLAG, POINTER_MAX, type MessageWriter } from '../message/messag
 import { SAMPLE_ENTRIES_MAX, type WeightedSampler } from '../selection/weighted-sampler.ts'
 import { findSrvGroup, isFilteredByToken } from '../selection/sections.ts'
 import type { Selectors } from '../selection/selectors.ts'
+import { hasCnames } from '../selection/cnames.ts'
+import { CnameAnswer } from './cname-answer.ts'
+import { MongoAnswer } from './mongodb-answer.ts'
 
 /** Size of a record excluding RDATA: owner pointer, type, class, TTL and RDLENGTH. */
 const RECORD_OVERHEAD = 12
@@ -26,6 +30,7 @@ export interface ServiceAnswerDeps {
   readonly count: AnswerCount
   readonly chooser: SectionSelector
   readonly why: WhyAnswer
+  readonly rng: Rng
   /**
    * Buffer that holds the looked-up name in lower-case wire format. `selectors` locates prefix
    * labels such as `_http._tcp` by their offsets in this buffer.
@@ -39,13 +44,17 @@ export interface ServiceAnswerDeps {
 }
 
 /**
- * Writes a service's A, AAAA, SRV and TXT records from its precompiled data in the shared zone
- * table. One instance per thread, allocation-free.
+ * Writes a service's A, AAAA, CNAME, SRV and TXT records from its precompiled data in the shared
+ * zone table. One instance per thread, allocation-free.
  */
 export class ServiceAnswer {
   /** The EDE code that explains the last answer, or `EDE.NONE`. */
   ede: number = EDE.NONE
+  /** Message offset of the target of the CNAME in the last answer, or 0 if it has none. */
+  cnameTarget = 0
   readonly #deps: ServiceAnswerDeps
+  readonly #cnames: CnameAnswer
+  readonly #mongo: MongoAnswer
   readonly #hostGenerations = new Int32Array(SAMPLE_ENTRIES_MAX)
   /** Indexes of the picked SRV records, with those of the client's cluster first. */
   readonly #ranked = new Int32Array(SAMPLE_ENTRIES_MAX)
@@ -54,6 +63,8 @@ export class ServiceAnswer {
 
   constructor(deps: ServiceAnswerDeps) {
     this.#deps = deps
+    this.#cnames = new CnameAnswer(deps)
+    this.#mongo = new MongoAnswer(deps)
     this.#choice = deps.chooser.choice
   }
 
@@ -63,7 +74,8 @@ export class ServiceAnswer {
    */
   write(block: number, type: number, owner: number): boolean {
     this.ede = EDE.NONE
-    const { selectors, chooser, why } = this.#deps
+    this.cnameTarget = 0
+    const { table, selectors, chooser, why } = this.#deps
     if (selectors.isWhy) return type === TYPE.TXT && why.write(block, owner)
     chooser.choose(block, type)
     const { section } = this.#choice
@@ -74,6 +86,7 @@ export class ServiceAnswer {
     if (type === TYPE.SRV) return this.#writeSrvs(block, section, owner)
     // `_http._tcp.service` owns SRV records and nothing else.
     if (selectors.tokenLength > 0) return false
+    if (hasCnames(table, section) && this.#writeCname(section, type, owner)) return true
     if (type === TYPE.A) return this.#writeAddresses(block, section, owner, 4)
     if (type === TYPE.AAAA) return this.#writeAddresses(block, section, owner, 16)
     return type === TYPE.TXT && this.#writeTxt(block, owner)
@@ -89,6 +102,15 @@ export class ServiceAnswer {
     const isEmpty =
       section === 0 || this.#deps.table.getInt32(section + SECTION.SRV_COUNT, true) === 0
     return isEmpty && (type === TYPE.A || type === TYPE.AAAA)
+  }
+
+  /** Writes a CNAME and returns true if the weighted draw picks an instance with a host name. */
+  #writeCname(section: number, type: number, owner: number): boolean {
+    const target = this.#cnames.write(this.#choice, type, owner)
+    if (target < 0) return false
+    this.cnameTarget = target
+    this.#setEde(this.#deps.table.getInt32(section + SECTION.FLAGS, true))
+    return true
   }
 
   #writeAddresses(block: number, section: number, owner: number, octets: 4 | 16): boolean {
@@ -117,6 +139,7 @@ export class ServiceAnswer {
   }
 
   #writeTxt(block: number, owner: number): boolean {
+    if (this.#mongo.appliesTo(block)) return this.#mongo.writeOptions(block, owner)
     const { table, message } = this.#deps
     const bytes = table.getInt32(block + SERVICE.TXT_BYTES, true)
     if (bytes > message.freeBytes) {
@@ -144,14 +167,20 @@ export class ServiceAnswer {
     const picked = isRanked ? this.#ranked : sampler.picked
     if (!isRanked) sampler.pick(table, weightSums, size, desired)
     const start = message.at
+    const isSeedList = this.#mongo.isSeedQuery(block)
     let written = 0
     for (; written < desired; written++) {
       const record = block + table.getInt32(offsets + (picked[written] ?? 0) * 4, true)
-      if (!this.#writeSrv(record, owner)) break
-      if (written >= localCount) this.#setRemotePriority(record)
+      const at = message.at
+      if (!isSeedList || !this.#mongo.writeSeed(block, record, owner)) this.#writeSrv(record, owner)
+      if (message.at === at) break
+      if (written >= localCount) {
+        message.view.setUint16(message.start + at + PRIORITY_OFFSET, REMOTE_PRIORITY)
+      }
     }
     this.#setEde(table.getInt32(section + SECTION.FLAGS, true))
-    this.#writeTargets(block, offsets, start, picked, written)
+    // Drivers resolve each seed themselves and ignore the additional section.
+    if (!isSeedList) this.#writeTargets(block, offsets, start, picked, written)
     return true
   }
 
@@ -206,24 +235,17 @@ export class ServiceAnswer {
     return low
   }
 
-  /** Sets the priority of the last written SRV record to `REMOTE_PRIORITY`. */
-  #setRemotePriority(record: number): void {
-    const { table, message } = this.#deps
-    const start = message.at - 2 - table.getInt32(record + SRV.RECORD_BYTES, true)
-    message.view.setUint16(message.start + start + PRIORITY_OFFSET, REMOTE_PRIORITY)
-  }
-
-  #writeSrv(record: number, owner: number): boolean {
+  /** Writes a compiled SRV record, or sets TC if it does not fit. */
+  #writeSrv(record: number, owner: number): void {
     const { table, message } = this.#deps
     const bytes = table.getInt32(record + SRV.RECORD_BYTES, true)
     if (bytes + 2 > message.freeBytes) {
       message.isTruncated = true
-      return false
+      return
     }
     message.u16(POINTER_FLAG | owner)
     message.copy(table, record + SRV.RECORD, bytes)
     message.answers++
-    return true
   }
 
   /**

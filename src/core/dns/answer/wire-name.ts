@@ -1,3 +1,4 @@
+import { IPV6_LABEL_LENGTH } from '../labels.ts'
 import { lowerOctet } from '../name.ts'
 import type { MessageWriter } from '../message/message-writer.ts'
 
@@ -24,12 +25,30 @@ export class WireName {
     this.length = (this.labelAt[this.labelCount] ?? 0) + 1
   }
 
+  /** Loads the lower-case name `source[0, length)` without its labels in `source[from, to)`. */
+  copyWithout(source: Uint8Array, from: number, to: number, length: number): void {
+    const { key, labelAt } = this
+    this.length = length - (to - from)
+    for (let i = 0; i < this.length; i++) key[i] = source[i < from ? i : i + to - from] ?? 0
+    this.labelCount = -1
+    for (let at = 0; at < this.length; at += 1 + (key[at] ?? 0)) labelAt[++this.labelCount] = at
+  }
+
   /** Returns the index of the label at which the last `length` octets of the name begin. */
   suffixLabel(length: number): number {
     let label = 0
     while (this.length - (this.labelAt[label] ?? 0) > length) label++
     return label
   }
+}
+
+/** Returns true if the first label of a wire name may stand for an address, as `10-0-0-6` does. */
+export function isAddressLabel(key: Uint8Array): boolean {
+  const first = key[1] ?? 0
+  return (
+    key[0] === IPV6_LABEL_LENGTH ||
+    ((key[0] ?? 0) >= '0-0-0-0'.length && first >= 0x30 && first <= 0x39)
+  )
 }
 
 /**

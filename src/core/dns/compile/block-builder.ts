@@ -43,6 +43,11 @@ export class BlockBuilder {
     this.#view.setInt32(at, value, true)
   }
 
+  /** Sets the bits of `flag` in the 32-bit integer at offset `at`. */
+  addFlag(at: number, flag: number): void {
+    this.setInt32(at, this.#view.getInt32(at, true) | flag)
+  }
+
   setFloat64(at: number, value: number): void {
     this.#view.setFloat64(at, value, true)
   }

@@ -3,6 +3,7 @@ import { isCandidate, isHealthy, statusRank, instanceStatusOf } from '../table/i
 import type { Instance, Metadata } from '../../registry/instance.ts'
 import { LABEL_MAX } from '../name.ts'
 import { ipv4ToNumber, parseNonIPv4Host } from './address.ts'
+import { metadataIPv6Of } from './metadata-ipv6.ts'
 
 /**
  * The instances that DNS returns for a service or one of its clusters, with their health counts.
@@ -87,32 +88,44 @@ export interface WeightedAddresses {
   readonly weights: number[]
 }
 
+export interface MergedHosts {
+  readonly v4: WeightedAddresses
+  readonly v6: WeightedAddresses
+  /** The instances whose host is not an IP address. */
+  readonly named: readonly Instance[]
+}
+
 /**
  * Groups instances by IP address and sums their weights. `chosen` must be sorted by host, so that
  * equal IPv4 addresses are adjacent. IPv6 addresses are matched through a map, because one address
- * can be written in several ways.
+ * can be written in several ways. If `isDualStack`, addresses from `IPv6` metadata count too.
  */
-export function mergeByAddress(
-  chosen: readonly Instance[],
-): Readonly<Record<'v4' | 'v6', WeightedAddresses>> {
+export function mergeByAddress(chosen: readonly Instance[], isDualStack: boolean): MergedHosts {
+  const named: Instance[] = []
   const v4: WeightedAddresses = { hosts: [], weights: [] }
   const v6: WeightedAddresses = { hosts: [], weights: [] }
   /** Index of each IPv6 address in `v6`. */
   let v6Indexes: Map<string, number> | undefined
-  for (const { ip, weight } of chosen) {
+  for (const instance of chosen) {
+    const { weight } = instance
+    let ip: string | undefined = instance.ip
     if (ipv4ToNumber(ip) >= 0) {
       const last = v4.hosts.length - 1
       addWeight(v4, v4.hosts[last] === ip ? last : -1, ip, weight)
-      continue
+      ip = isDualStack ? metadataIPv6Of(instance) : undefined
+      if (ip === undefined) continue
     }
     const parsed = parseNonIPv4Host(ip)
-    if (parsed.family !== 6) continue
+    if (parsed.family !== 6) {
+      named.push(instance)
+      continue
+    }
     v6Indexes ??= new Map()
     const existing = v6Indexes.get(parsed.label)
     if (existing === undefined) v6Indexes.set(parsed.label, v6.hosts.length)
     addWeight(v6, existing ?? -1, ip, weight)
   }
-  return { v4, v6 }
+  return { v4, v6, named }
 }
 
 function addWeight(

@@ -1,10 +1,22 @@
 import type { Instance } from '../../registry/instance.ts'
 import { instanceStatusOf } from '../table/instance-status.ts'
 import { ROW, ROW_FAMILY, ROW_FAILOVER, SERVICE } from '../table/layout.ts'
-import { ipv4ToNumber, parseNonIPv4Host } from './address.ts'
+import { ipv4ToNumber, parseNonIPv4Host, pushAddress } from './address.ts'
 import type { BlockBuilder } from './block-builder.ts'
 import { protocolToken } from './candidates.ts'
+import { classifyHostName, type ServiceScope } from './cname-targets.ts'
+import { metadataIPv6Of } from './metadata-ipv6.ts'
 import { sectionOf, type SrvOptions } from './srv-table.ts'
+
+export interface RowOptions extends SrvOptions {
+  readonly hosts: HostOptions
+}
+
+/** Determines how the hosts of a service's instances appear in A and AAAA answers. */
+interface HostOptions extends ServiceScope {
+  /** True if addresses from the instances' `IPv6` metadata are used. */
+  readonly isDualStack: boolean
+}
 
 /**
  * Appends a fixed-size description (a row) of each instance to a service's compiled data, including
@@ -14,7 +26,7 @@ import { sectionOf, type SrvOptions } from './srv-table.ts'
 export function buildInstanceRows(
   builder: BlockBuilder,
   instances: readonly Instance[],
-  options: SrvOptions,
+  options: RowOptions,
 ): void {
   builder.align()
   const rows = builder.skip(instances.length * ROW.SIZE)
@@ -30,13 +42,27 @@ export function buildInstanceRows(
     const failoverFlag = instance.far === true ? ROW_FAILOVER : 0
     builder.setInt32(at + ROW.STATUS, instanceStatusOf(instance) | failoverFlag)
     builder.setInt32(at + ROW.SECTION, sectionOf(instance, options))
-    buildHost(builder, at, instance.ip)
+    buildHost(builder, at, instance, options.hosts)
     const token = options.hasTokens ? protocolToken(instance.metadata) : undefined
     if (token !== undefined) builder.setInt32(at + ROW.TOKEN, builder.pushText(token))
   }
 }
 
-function buildHost(builder: BlockBuilder, at: number, host: string): void {
+function buildHost(
+  builder: BlockBuilder,
+  at: number,
+  instance: Instance,
+  options: HostOptions,
+): void {
+  const host = instance.ip
+  const v6 = options.isDualStack ? metadataIPv6Of(instance) : undefined
+  if (v6 !== undefined) {
+    builder.setInt32(at + ROW.FAMILY, ROW_FAMILY.DUAL)
+    builder.setInt32(at + ROW.HOST, builder.length)
+    pushAddress(builder, v6)
+    pushAddress(builder, host)
+    return
+  }
   const v4 = ipv4ToNumber(host)
   if (v4 >= 0) {
     builder.setInt32(at + ROW.FAMILY, ROW_FAMILY.V4)
@@ -49,7 +75,8 @@ function buildHost(builder: BlockBuilder, at: number, host: string): void {
     builder.setInt32(at + ROW.HOST, builder.pushBytes(parsed.octets))
     return
   }
-  const family = parsed.target === undefined ? ROW_FAMILY.INVALID : ROW_FAMILY.NAME
+  const { target } = parsed
+  const family = target === undefined ? ROW_FAMILY.INVALID : classifyHostName(target, options)
   builder.setInt32(at + ROW.FAMILY, family)
   builder.setInt32(at + ROW.HOST, builder.pushText(host))
 }

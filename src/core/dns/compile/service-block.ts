@@ -29,14 +29,17 @@ import {
   type Candidates,
   type WeightedAddresses,
 } from './candidates.ts'
-import { buildInstanceRows } from './instance-rows.ts'
+import { buildCnames, type NamingOptions } from './cname-targets.ts'
+import { buildInstanceRows, type RowOptions } from './instance-rows.ts'
+import { usesMetadataIPv6 } from './metadata-ipv6.ts'
+import { buildMongoOptions } from './mongodb-options.ts'
 import { buildServiceTxt } from './service-txt.ts'
-import { buildSrvs, type SrvOptions } from './srv-table.ts'
+import { buildSrvs } from './srv-table.ts'
 
 /** Length of `_c-`, the prefix of the label that restricts a query to one cluster. */
 const CLUSTER_PREFIX_LENGTH = 3
 
-export interface ServiceOptions extends AnswerPolicy {
+export interface ServiceOptions extends AnswerPolicy, NamingOptions {
   readonly failOpen: boolean
   /** Number of the zone that holds the service's names and its instances' host names. */
   readonly zone: number
@@ -77,7 +80,8 @@ export function buildServiceBlock(
   builder.setInt32(SERVICE.SECTION_COUNT, selections.length)
   builder.setInt32(SERVICE.ALL, hasFailoverSplit ? selections.length : 0)
   const hasTokens = instances.some((instance) => protocolToken(instance.metadata) !== undefined)
-  const sectionOptions = { apex: options.apex, ttl, hasTokens, sections }
+  const hosts = { service, naming: options, isDualStack: usesMetadataIPv6(service.settings) }
+  const sectionOptions = { apex: options.apex, ttl, hasTokens, sections, hosts }
   const { protectThreshold } = service.settings
   let unpublished = 0
   let overall: Candidates = NO_CANDIDATES
@@ -92,6 +96,7 @@ export function buildServiceBlock(
     overall = chosen
     unpublished = skipped
   }
+  if (hasTokens) buildMongoOptions(builder, service)
   buildServiceTxt(builder, service, overall, hashLabel, ttl)
   buildInstanceRows(builder, instances, sectionOptions)
   return { unpublished, isLive: overall.chosen.length > 0 }
@@ -190,7 +195,7 @@ function buildCluster(builder: BlockBuilder, at: number, label: string | undefin
   builder.setInt32(at + SECTION.CLUSTER, builder.pushText(label))
 }
 
-interface SectionOptions extends SrvOptions {
+interface SectionOptions extends RowOptions {
   readonly side: FailoverSide
 }
 
@@ -200,7 +205,7 @@ function buildSection(
   candidates: Candidates,
   options: SectionOptions,
 ): number {
-  const { v4, v6 } = mergeByAddress(candidates.chosen)
+  const { v4, v6, named } = mergeByAddress(candidates.chosen, options.hosts.isDualStack)
   const flags =
     (candidates.isProtected ? SECTION_FLAG.PROTECTED : 0) |
     (options.hasTokens ? SECTION_FLAG.TOKENS : 0) |
@@ -215,6 +220,10 @@ function buildSection(
   builder.setInt32(at + SECTION.A_TABLE, buildAddresses(builder, v4))
   builder.setInt32(at + SECTION.AAAA_COUNT, v6.hosts.length)
   builder.setInt32(at + SECTION.AAAA_TABLE, buildAddresses(builder, v6))
+  if (buildCnames(builder, named, v4.hosts.length + v6.hosts.length > 0, options.hosts)) {
+    builder.addFlag(at + SECTION.FLAGS, SECTION_FLAG.CNAME)
+    if (at === SERVICE.SECTIONS) builder.addFlag(BLOCK.FLAGS, BLOCK_FLAG.CNAME)
+  }
   return buildSrvs(builder, at, candidates.chosen, options)
 }
 

@@ -11,6 +11,8 @@ import { formatName, isSubdomain, latin1, lowerName } from '../name.ts'
 import type { TableMemory } from '../table/memory.ts'
 import type { AnswerPolicy } from './answer-policy.ts'
 import { putDynamicApex, putNameServer, type ApexContent, type NameServers } from './apex.ts'
+import type { NamingOptions } from './cname-targets.ts'
+import { IPV6_KEY, usesMetadataIPv6 } from './metadata-ipv6.ts'
 import type { PublishedService } from './dynamic-zone.ts'
 import { memberNames, putMemberList, putMemberServers, type DnsMember } from './members.ts'
 import { hasSameRouting, type Instance } from '../../registry/instance.ts'
@@ -21,7 +23,7 @@ import { StaticZone, type ZoneChange } from './static-zone.ts'
 import { TableWriter } from './table-writer.ts'
 import type { ZoneImage } from './zone-image.ts'
 
-export interface ZoneTableSettings extends AnswerPolicy {
+export interface ZoneTableSettings extends AnswerPolicy, NamingOptions {
   /**
    * Apexes of the zones generated from the service registry, in wire format. PTR records point to
    * host names in the first zone.
@@ -355,9 +357,15 @@ function hasSameAnswers(a: RegistryService, b: RegistryService): boolean {
   if (a.settings !== b.settings || a.yields !== b.yields) return false
   const others = b.instances.list
   const { list } = a.instances
-  return (
-    list.length === others.length && list.every((instance, i) => isSameInDns(instance, others[i]))
-  )
+  if (list.length !== others.length) return false
+  if (usesMetadataIPv6(a.settings) && !list.every((old, i) => hasSameIPv6(old, others[i]))) {
+    return false
+  }
+  return list.every((instance, i) => isSameInDns(instance, others[i]))
+}
+
+function hasSameIPv6(a: Instance, b: Instance | undefined): boolean {
+  return a.metadata.get(IPV6_KEY) === b?.metadata.get(IPV6_KEY)
 }
 
 function isSameInDns(a: Instance, b: Instance | undefined): boolean {

@@ -1,8 +1,9 @@
-import { INSTANCE_REASONS, type InstanceReason } from '../why/reasons.ts'
+import { INSTANCE_REASONS, type InstanceReason, type NoCnameCause } from '../why/reasons.ts'
 import { invalid } from '../../../kernel/errors.ts'
 import { parseIPv4, parseIPv6 } from '../../../kernel/ip.ts'
 import type { Rng } from '../../../kernel/rng.ts'
 import { COUNT_CAUSES } from '../selection/answer-count.ts'
+import { countCnames } from '../selection/cnames.ts'
 import { LOCALITY_SCOPE } from '../selection/selection.ts'
 import { Responder, type ResponderSettings } from '../answer/responder.ts'
 import { isFilteredByToken } from '../selection/sections.ts'
@@ -23,6 +24,7 @@ import {
   readClusterLabel,
   readInstanceRows,
   readTxtValue,
+  type InstanceRow,
   type InstanceRowReader,
 } from './instance-rows.ts'
 
@@ -62,7 +64,9 @@ export interface ExplainQuery {
 export interface InstanceExplanation {
   readonly isIncluded: boolean
   readonly reason: InstanceReason
-  readonly instance: InstanceRowReader
+  /** Present if the reason is `no_address` and the host is a valid name. */
+  readonly noCname?: NoCnameCause | undefined
+  readonly instance: InstanceRow
 }
 
 /** Summarizes how a service's instances were chosen for a simulated DNS response. */
@@ -74,7 +78,7 @@ export interface SelectionSummary {
    * The reason why the response has this many A or AAAA records. Undefined for SRV queries, or if
    * no record was eligible.
    */
-  readonly because: (typeof COUNT_CAUSES)[number] | undefined
+  readonly because: (typeof COUNT_CAUSES)[number] | 'cname' | undefined
   readonly area: 'any' | 'local' | 'beyond' | 'none'
   /**
    * The client's local cluster. Undefined if the client has none or the service has no such
@@ -105,7 +109,12 @@ export interface Explanation {
    */
   readonly location: NameLocation
   /** Present if the final name was forwarded to upstream servers. */
-  readonly forwarded?: ForwardingDetails
+  readonly forwarded?: ForwardingDetails | undefined
+  /**
+   * Present if the answer ends with a service's CNAME that a DNS worker would follow. The other
+   * fields describe that service; `followCnames` adds the records of the target.
+   */
+  readonly cnameTarget?: string | undefined
   /** The service that the name belongs to, or undefined. */
   readonly service: { readonly name: string; readonly namespace: string } | undefined
   /** Selection details. Defined only for A, AAAA and SRV queries of a service. */
@@ -130,7 +139,12 @@ export class Explainer {
 
   constructor(memory: TableMemory, settings: ResponderSettings, rng: Rng) {
     this.#memory = memory
-    this.#responder = new Responder(memory, settings, rng, this.#output)
+    this.#responder = new Responder(
+      memory,
+      { ...settings, stopsAtServices: true },
+      rng,
+      this.#output,
+    )
     this.#strictSrv = settings.strictSrv
   }
 
@@ -155,6 +169,7 @@ export class Explainer {
     const location = locateName(this.#memory, responder.lookup, responder.query.key)
     const { block } = responder.lookup
     const hasSelection = choice.block !== 0 && INSTANCE_TYPES.has(type)
+    const isCname = hasSelection && responder.selection.services.cnameTarget !== 0
     return {
       name: formatName(name),
       type,
@@ -170,6 +185,7 @@ export class Explainer {
       serial: this.#memory.view.getUint32(TABLE_HEADER.SERIAL, true),
       answers,
       location,
+      cnameTarget: isCname ? answers.at(-1)?.data : undefined,
       service: location.kind === 'service' ? this.#serviceOf(block) : undefined,
       selection: hasSelection ? this.#summarizeSelection(type) : undefined,
       instances: hasSelection ? this.#instances(type, answers) : [],
@@ -183,15 +199,16 @@ export class Explainer {
 
   #summarizeSelection(type: number): SelectionSummary {
     const { view } = this.#memory
-    const { choice, count } = this.#responder.selection
+    const { choice, count, selectors, services } = this.#responder.selection
     const { block, section, scope, local } = choice
     const counts = section === 0 ? block + SERVICE.SECTIONS : section
-    const candidates = section === 0 ? 0 : view.getInt32(section + countField(type), true)
+    const records = section === 0 ? 0 : view.getInt32(section + countField(type), true)
+    const because = type === TYPE.SRV || records === 0 ? undefined : COUNT_CAUSES[count.cause]
     const hasLocal = scope !== LOCALITY_SCOPE.ANY && local >= 0
     return {
       ttl: view.getInt32(block + SERVICE.TTL, true),
-      candidates,
-      because: type === TYPE.SRV || candidates === 0 ? undefined : COUNT_CAUSES[count.cause],
+      candidates: records + countCnames(view, choice, type, selectors),
+      because: services.cnameTarget === 0 ? because : 'cname',
       area: AREAS[scope] ?? 'any',
       local: hasLocal ? readClusterLabel(this.#memory, block, local) : undefined,
       healthy: view.getInt32(counts + SECTION.HEALTHY, true),
@@ -207,7 +224,11 @@ export class Explainer {
     const section = choice.section === 0 ? choice.block + SERVICE.SECTIONS : choice.section
     const flags = view.getInt32(section + SECTION.FLAGS, true)
     const isFiltered = isFilteredByToken(selectors, flags, this.#strictSrv)
-    const answerKeys = new Set(answers.flatMap(recordKeys))
+    // Earlier CNAMEs lead to the service and are not its own.
+    const owner = answers.at(-1)?.name
+    const isOwn = ({ name, type }: FormattedRecord): boolean =>
+      name === owner && (type !== TYPE.CNAME || selection.services.cnameTarget !== 0)
+    const answerKeys = new Set(answers.filter(isOwn).flatMap(recordKeys))
     const omittedReason = message.isTruncated ? 'no_room' : 'not_chosen'
     // `_http._tcp.service` owns SRV records and nothing else.
     const isOfOtherType = selectors.tokenLength > 0 && type !== TYPE.SRV
@@ -220,7 +241,7 @@ export class Explainer {
           ? 'other_protocol'
           : (INSTANCE_REASONS[code] ?? 'silent')
       const reason = isEligible && !isIncluded ? omittedReason : rule
-      yield { isIncluded, reason, instance: row }
+      yield { isIncluded, reason, noCname: reasons.noCnameCause(row.at, code), instance: row }
     }
   }
 }
@@ -247,11 +268,12 @@ function setClient({ client }: Responder, query: ExplainQuery): void {
  */
 function instanceKey(row: InstanceRowReader, type: number): string | number {
   const { v4, family, port } = row
-  if (type !== TYPE.SRV) return v4 < 0 ? row.host : v4
-  if (v4 >= 0) return withPort(v4, port)
+  if (v4 >= 0 && type === TYPE.SRV) return withPort(v4, port)
+  if (v4 >= 0) return (type === TYPE.AAAA ? row.ipv6 : undefined) ?? v4
   const { host } = row
-  const isName = family === ROW_FAMILY.NAME
-  return isName ? `${port} ${host.toLowerCase().replace(/\.?$/, '.')}` : `${port} ${ipLabel(host)}`
+  if (family === ROW_FAMILY.V6) return type === TYPE.SRV ? `${port} ${ipLabel(host)}` : host
+  const name = host.toLowerCase().replace(/\.?$/, '.')
+  return type === TYPE.SRV ? `${port} ${name}` : name
 }
 
 /**

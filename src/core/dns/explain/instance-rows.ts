@@ -25,11 +25,20 @@ export class InstanceRowReader {
 
   /** The IPv4 address as an unsigned number, or −1 for other hosts. */
   get v4(): number {
-    if (this.family !== ROW_FAMILY.V4) return -1
-    return this.#views.view.getUint32(this.at + ROW.HOST, true)
+    const { view } = this.#views
+    const host = view.getUint32(this.at + ROW.HOST, true)
+    if (this.family === ROW_FAMILY.DUAL) return view.getUint32(this.#block + host + 16)
+    return this.family === ROW_FAMILY.V4 ? host : -1
+  }
+
+  /** The address from the instance's `IPv6` metadata, if its service uses that. */
+  get ipv6(): string | undefined {
+    if (this.family !== ROW_FAMILY.DUAL) return undefined
+    return hostOf(this.#views, this.#block, this.at, ROW_FAMILY.V6)
   }
 
   get host(): string {
+    if (this.family === ROW_FAMILY.DUAL) return formatIPv4(this.v4)
     return hostOf(this.#views, this.#block, this.at, this.family)
   }
 
@@ -51,6 +60,14 @@ export class InstanceRowReader {
   get since(): number {
     return this.#views.view.getFloat64(this.at + ROW.SINCE, true)
   }
+}
+
+/** The fields of an instance that an explanation reports. */
+export type InstanceRow = Pick<InstanceRowReader, 'host' | 'port' | 'cluster' | 'weight' | 'since'>
+
+/** Returns a copy of a row that stays valid when the table changes. */
+export function copyRow({ host, port, cluster, weight, since }: InstanceRow): InstanceRow {
+  return { host, port, cluster, weight, since }
 }
 
 /** Yields all instances of the service at `block`, including those that DNS does not return. */

@@ -2,7 +2,8 @@ import { LOOKUP_RESULT, type NameLookup } from '../answer/lookup.ts'
 import { formatName } from '../name.ts'
 import { TYPE } from '../protocol.ts'
 import { typeName } from '../records/type-names.ts'
-import { BLOCK, BLOCK_KIND, NODE, RRSET, SECTION, SERVICE } from '../table/layout.ts'
+import { hasCnames } from '../selection/cnames.ts'
+import { BLOCK, BLOCK_FLAG, BLOCK_KIND, NODE, RRSET, SECTION, SERVICE } from '../table/layout.ts'
 import type { TableMemory } from '../table/memory.ts'
 
 /**
@@ -37,7 +38,7 @@ const KINDS = [
 const TYPE_MAX = 0xffff
 /**
  * Record types that a service may have, each with the offset of the zone table field that counts
- * its records of that type. TXT is omitted because every service has a TXT record.
+ * its records of that type. TXT and CNAME have no such field.
  */
 const SERVICE_TYPES = [
   ['A', SECTION.A_COUNT],
@@ -78,9 +79,17 @@ function typesOfService(view: DataView, { block, selectors }: NameLookup): reado
   if (selectors.isWhy) return ['TXT']
   const counts = block + SERVICE.SECTIONS
   const types = SERVICE_TYPES.filter(([, field]) => view.getInt32(counts + field, true) > 0)
-  const names = types.map(([name]) => name)
+  const names: string[] = types.map(([name]) => name)
+  if (names.length === 1 && hasCnames(view, counts)) names.unshift('CNAME')
+  if (hasTxt(view, block)) names.push('TXT')
   // `_http._tcp.service` owns SRV records and nothing else.
-  return selectors.tokenLength > 0 ? names.filter((name) => name === 'SRV') : [...names, 'TXT']
+  return selectors.tokenLength > 0 ? names.filter((name) => name === 'SRV') : names
+}
+
+/** Returns true if a service has a TXT record. A MongoDB service has one only with options. */
+function hasTxt(view: DataView, block: number): boolean {
+  if ((view.getInt32(block + BLOCK.FLAGS, true) & BLOCK_FLAG.MONGODB) === 0) return true
+  return view.getUint16(block + view.getInt32(block + SERVICE.TXT_OFFSET, true) - 2) > 1
 }
 
 /** Formats the last `octets` octets of a wire name. */

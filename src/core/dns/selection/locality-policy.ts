@@ -1,5 +1,6 @@
 import type { Rng } from '../../../kernel/rng.ts'
 import { LOCALITY_SCOPE, type SectionSelection } from './selection.ts'
+import { hasCnames } from './cnames.ts'
 import { findSection } from './sections.ts'
 import { LOCALITY, SECTION, SECTION_FLAG, SERVICE } from '../table/layout.ts'
 import type { ClientLocator } from '../locality/client-locality.ts'
@@ -52,26 +53,36 @@ export class LocalityPolicy {
     choice.local = findSection(this.#table, block, label, 0, label.length)
     const section = block + SERVICE.SECTIONS + choice.local * SECTION.SIZE
     if (mode === LOCALITY.ONLY) {
-      const hasRecords = choice.local >= 0 && this.#table.getInt32(section + countField, true) > 0
+      const hasRecords = choice.local >= 0 && this.#hasRecords(section, countField, true)
       choice.scope = hasRecords ? LOCALITY_SCOPE.LOCAL : LOCALITY_SCOPE.NONE
       choice.section = hasRecords ? section : 0
       return
     }
+    // A mixed service without `dns.cname` prefers remote addresses to a local host name.
+    const mayUseCname = hasCnames(this.#table, block + SERVICE.SECTIONS)
     const useLocal =
-      choice.local >= 0 && this.#canServe(section, countField, mode === LOCALITY.SPILL)
+      choice.local >= 0 &&
+      this.#hasRecords(section, countField, mayUseCname) &&
+      this.#canServe(section, mode === LOCALITY.SPILL)
     choice.scope = useLocal ? LOCALITY_SCOPE.LOCAL : LOCALITY_SCOPE.BEYOND
     // SRV answers keep all clusters and prefer the local one by priority.
     if (useLocal && countField !== SECTION.SRV_COUNT) choice.section = section
   }
 
-  /**
-   * Returns true if the cluster has records of the queried type and is above its protect threshold.
-   * If `maySpill`, a partly healthy cluster is accepted only with a probability proportional to its
-   * healthy weight.
-   */
-  #canServe(section: number, countField: number, maySpill: boolean): boolean {
+  /** Returns true if the cluster has records of the queried type, or a CNAME in their place. */
+  #hasRecords(section: number, countField: number, mayUseCname: boolean): boolean {
     const table = this.#table
-    if (table.getInt32(section + countField, true) === 0) return false
+    if (table.getInt32(section + countField, true) > 0) return true
+    if (!mayUseCname || !hasCnames(table, section)) return false
+    return table.getInt32(section + SECTION.A_COUNT, true) === 0
+  }
+
+  /**
+   * Returns true if the cluster is above its protect threshold. If `maySpill`, a partly healthy
+   * cluster is accepted only with a probability proportional to its healthy weight.
+   */
+  #canServe(section: number, maySpill: boolean): boolean {
+    const table = this.#table
     if (table.getInt32(section + SECTION.FLAGS, true) & SECTION_FLAG.PROTECTED) return false
     const share = table.getFloat64(section + SECTION.CAPACITY, true) * OVERPROVISIONING
     if (!maySpill || share >= 1) return true

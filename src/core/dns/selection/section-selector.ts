@@ -4,6 +4,7 @@ import { latin1 } from '../name.ts'
 import { TYPE } from '../protocol.ts'
 import { SECTION, SERVICE } from '../table/layout.ts'
 import { LOCALITY_SCOPE, type SectionSelection } from './selection.ts'
+import { hasCnames } from './cnames.ts'
 import { findSection } from './sections.ts'
 import type { Selectors } from './selectors.ts'
 
@@ -62,6 +63,9 @@ export class SectionSelector {
     if (type === TYPE.A) this.#locality.decide(block, SECTION.A_COUNT)
     else if (type === TYPE.AAAA) this.#locality.decide(block, SECTION.AAAA_COUNT)
     else if (type === TYPE.SRV) this.#locality.decide(block, SECTION.SRV_COUNT)
+    else if (type === TYPE.CNAME && hasCnames(this.#table, block + SERVICE.SECTIONS)) {
+      this.#locality.decide(block, SECTION.A_COUNT)
+    }
   }
 
   /**

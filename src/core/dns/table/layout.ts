@@ -118,6 +118,14 @@ export const BLOCK_FLAG = {
   SIGNED: 64,
   /** The node is the apex of a local zone that failed to load, so its contents are unknown. */
   UNREADY: 128,
+  /** The service's first section has a `CNAME_SET`, which only the full path can answer from. */
+  CNAME: 0x1000,
+  /**
+   * An instance of the service has the protocol `mongodb`. The service's TXT record is then used
+   * only for diagnostics, and is preceded by the character-string that TXT queries return and its
+   * size (2 octets).
+   */
+  MONGODB: 0x2000,
 } as const
 
 /**
@@ -241,6 +249,13 @@ export const SECTION = {
  */
 export const SRV_SET = { COUNT: 0, TABLE: 4, KEY: 8, SIZE: 12 } as const
 
+/**
+ * Layout of the host names from which a section draws its CNAME. The set directly follows the
+ * section's AAAA table, so sections without one need no field for it. `TABLE` holds cumulative
+ * weights (float64), followed by the offsets of the targets, each an RDLENGTH and a wire name.
+ */
+export const CNAME_SET = { COUNT: 0, TABLE: 8 } as const
+
 export const SECTION_FLAG = {
   /** Too few instances are healthy (protect threshold), so unhealthy instances are returned too. */
   PROTECTED: 1,
@@ -252,6 +267,8 @@ export const SECTION_FLAG = {
   /** The IPv4 addresses have unequal weights. `AAAA_UNEQUAL` is the IPv6 equivalent. */
   A_UNEQUAL: 2,
   AAAA_UNEQUAL: 4,
+  /** The section has a `CNAME_SET`. */
+  CNAME: 0x1000,
   /**
    * Set if instances in other data centres are omitted because local ones are available.
    * `FAILOVER_ONLY` is set in the opposite case, when the local instances are omitted.
@@ -288,8 +305,9 @@ export const ROW = {
   SINCE: 0,
   WEIGHT: 8,
   /**
-   * Depending on `FAMILY`: the IPv4 address as a number, the offset of an IPv6 address, or the
-   * offset of a length-prefixed hostname.
+   * Depending on `FAMILY`: the IPv4 address as a number, the offset of an IPv6 address, the
+   * offset of an IPv6 address followed by an IPv4 address, or the offset of a length-prefixed
+   * hostname.
    */
   HOST: 16,
   PORT: 20,
@@ -306,8 +324,18 @@ export const ROW = {
 
 export const ROW_FAILOVER = 0x100
 
-/**
- * Kind of host in an instance row. `NAME` is a hostname usable as an SRV target; `INVALID` is
- * neither an address nor a valid hostname.
- */
-export const ROW_FAMILY = { V4: 4, V6: 6, NAME: 1, INVALID: 0 } as const
+/** Kind of host in an instance row. The values below `V4` are stored as text. */
+export const ROW_FAMILY = {
+  /** Neither an address nor a valid hostname. */
+  INVALID: 0,
+  /** A hostname usable as an SRV or CNAME target. */
+  NAME: 1,
+  /** A hostname of one label, usable only as an SRV target. */
+  SINGLE_LABEL: 2,
+  /** A name of the instance's own service, usable only as an SRV target. */
+  OWN_NAME: 3,
+  V4: 4,
+  V6: 6,
+  /** An IPv4 address with a second address from the `IPv6` metadata. */
+  DUAL: 10,
+} as const

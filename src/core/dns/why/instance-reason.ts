@@ -1,5 +1,6 @@
-import { type InstanceReason, INSTANCE_REASONS } from './reasons.ts'
+import { type InstanceReason, INSTANCE_REASONS, type NoCnameCause } from './reasons.ts'
 import { LOCALITY_SCOPE, type SectionSelection } from '../selection/selection.ts'
+import { countCnames, hasCnames } from '../selection/cnames.ts'
 import { equalsTableText } from '../selection/sections.ts'
 import type { Selectors } from '../selection/selectors.ts'
 import { TYPE } from '../protocol.ts'
@@ -128,6 +129,19 @@ export class ReasonEvaluator {
   }
 
   /**
+   * Returns why an instance's host name is not returned as a CNAME. `reason` is the result of
+   * `evaluate`. Returns undefined for other reasons than `no_address`, and for an invalid host.
+   */
+  noCnameCause(row: number, reason: number): NoCnameCause | undefined {
+    if (reason !== NO_ADDRESS) return undefined
+    const family = this.#table.getInt32(row + ROW.FAMILY, true)
+    if (family === ROW_FAMILY.SINGLE_LABEL) return 'single_label'
+    if (family === ROW_FAMILY.OWN_NAME) return 'own_name'
+    if (family !== ROW_FAMILY.NAME) return undefined
+    return hasCnames(this.#table, this.#choice.section) ? 'addresses_only' : 'mixed'
+  }
+
+  /**
    * Returns true if the answer is restricted to the client's cluster. SRV answers may also include
    * other clusters at lower priority.
    */
@@ -144,7 +158,11 @@ export class ReasonEvaluator {
       if (family === ROW_FAMILY.INVALID) return NO_TARGET
       return isFiltered && !this.#matchesToken(row) ? OTHER_PROTOCOL : -1
     }
-    if (family !== ROW_FAMILY.V4 && family !== ROW_FAMILY.V6) return NO_ADDRESS
+    if (family === ROW_FAMILY.NAME) {
+      return countCnames(this.#table, this.#choice, type, this.#selectors) > 0 ? -1 : NO_ADDRESS
+    }
+    if (family < ROW_FAMILY.V4) return NO_ADDRESS
+    if (family === ROW_FAMILY.DUAL) return -1
     return family === (type === TYPE.A ? ROW_FAMILY.V4 : ROW_FAMILY.V6) ? -1 : WRONG_FAMILY
   }
 

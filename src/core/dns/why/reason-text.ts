@@ -1,4 +1,12 @@
-import type { InstanceReason } from './reasons.ts'
+import type { InstanceReason, NoCnameCause } from './reasons.ts'
+
+/** Human-readable explanation of each cause of the reason `no_address`. */
+export const NO_CNAME_TEXT: Readonly<Record<NoCnameCause, string>> = {
+  mixed: 'host name, but other instances have IP addresses: set dns.cname=true to return it too',
+  addresses_only: 'host name, but this query returns only the IP addresses of a mixed service',
+  single_label: 'a single-label host name cannot be a CNAME target: register the full name',
+  own_name: 'the host is a name of this service, so a CNAME would point to itself',
+}
 
 /** Human-readable explanation of each reason why DNS includes or omits an instance. */
 export const REASON_TEXT: Readonly<Record<InstanceReason, string>> = {
@@ -12,7 +20,7 @@ export const REASON_TEXT: Readonly<Record<InstanceReason, string>> = {
   disabled: 'disabled by an operator',
   weight_zero: 'weight is 0',
   drained: 'drained: not returned until you run cairn drain --undo',
-  no_address: 'registered with a host name, but this record type requires an IP address',
+  no_address: 'the host is not an IP address and cannot be returned as a CNAME',
   no_target: 'the host is neither an IP address nor a valid DNS name',
   wrong_family: 'the address family (IPv4 or IPv6) does not match the query type',
   other_cluster: 'not in the cluster that the query name selects',

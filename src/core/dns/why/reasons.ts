@@ -24,3 +24,6 @@ export const INSTANCE_REASONS = [
   'no_room',
 ] as const
 export type InstanceReason = (typeof INSTANCE_REASONS)[number]
+
+/** Details of the reason `no_address`: why a host name is not returned as a CNAME. */
+export type NoCnameCause = 'mixed' | 'addresses_only' | 'single_label' | 'own_name'

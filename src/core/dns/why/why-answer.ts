@@ -1,5 +1,6 @@
 import { INSTANCE_REASONS } from './reasons.ts'
 import { COUNT_CAUSES, type AnswerCount } from '../selection/answer-count.ts'
+import { countCnames } from '../selection/cnames.ts'
 import { LOCALITY_SCOPE } from '../selection/selection.ts'
 import type { SectionSelector } from '../selection/section-selector.ts'
 import type { DnsClient } from '../message/client.ts'
@@ -25,10 +26,12 @@ const STRINGS_OFFSET = 12
  */
 const COPIED_STRINGS = 4
 /** Maximum size of the strings that `_why` adds to its summary record. */
-const SUMMARY_BYTES_MAX = 220
+const SUMMARY_BYTES_MAX = 236
 /** Maximum size of an instance's strings in a `_why` answer, excluding its host and cluster. */
 const ROW_BYTES_MAX = 100
 const V6_TEXT_MAX = 41
+/** Maximum size of the string `ipv6=ADDRESS`. */
+const IPV6_BYTES_MAX = 45
 /**
  * Rate limit for `_why` diagnostic answers: the number of per-instance TXT records that one worker
  * may write per ms. Without it, a 45-byte query could request 600 records at 1 µs each. This rate
@@ -57,6 +60,8 @@ const WEIGHT_KEY = encodeLiteral('weight=')
 const WHY_KEY = encodeLiteral('why=')
 const REASON_NAMES: readonly Uint8Array[] = INSTANCE_REASONS.map(encodeLiteral)
 const SINCE_KEY = encodeLiteral('since=')
+const CNAME_COUNT = encodeLiteral('CNAME=1/')
+const IPV6_KEY = encodeLiteral('ipv6=')
 
 export interface WhyAnswerDeps {
   readonly table: DataView
@@ -116,10 +121,13 @@ export class WhyAnswer {
     text.open(CLIENT)
     this.#putClient()
     text.close()
+    let cnames = 0
     for (const type of selectors.tokenLength > 0 ? SRV_TYPES : ADDRESS_TYPES) {
       chooser.choose(block, type)
       this.#putCount(block, type)
+      cnames ||= countCnames(table, choice, type, selectors)
     }
+    if (cnames > 0) text.open(CNAME_COUNT).decimal(cnames).close()
     if (choice.scope !== LOCALITY_SCOPE.ANY && choice.local >= 0) this.#putLocal(block)
     text
       .open(TTL_KEY)
@@ -248,10 +256,11 @@ export class WhyAnswer {
   #sizeOf(block: number, row: number): number {
     const { table } = this.#deps
     const family = table.getInt32(row + ROW.FAMILY, true)
-    const isName = family === ROW_FAMILY.NAME || family === ROW_FAMILY.INVALID
+    const isName = family < ROW_FAMILY.V4
+    const ipv6 = family === ROW_FAMILY.DUAL ? IPV6_BYTES_MAX : 0
     const host = isName ? table.getUint8(block + table.getInt32(row + ROW.HOST, true)) : V6_TEXT_MAX
     const label = this.#labelOf(block, row)
-    return RECORD_OVERHEAD + ROW_BYTES_MAX + host + (label === 0 ? 0 : table.getUint8(label))
+    return RECORD_OVERHEAD + ROW_BYTES_MAX + host + ipv6 + (label === 0 ? 0 : table.getUint8(label))
   }
 
   /** Returns the table offset of the label of an instance's cluster, or 0. */
@@ -288,7 +297,16 @@ export class WhyAnswer {
       .open(SINCE_KEY)
       .time(table.getFloat64(row + ROW.SINCE, true))
       .close()
+    this.#putMetadataIPv6(block, row)
     this.#end(start, message.at)
+  }
+
+  #putMetadataIPv6(block: number, row: number): void {
+    const { table } = this.#deps
+    if (table.getInt32(row + ROW.FAMILY, true) !== ROW_FAMILY.DUAL) return
+    const address = block + table.getInt32(row + ROW.HOST, true)
+    for (let i = 0; i < 4; i++) this.#words[i] = table.getUint32(address + i * 4)
+    this.#text.open(IPV6_KEY).v6(this.#words).close()
   }
 
   #putHost(block: number, row: number): void {
@@ -297,6 +315,8 @@ export class WhyAnswer {
     const family = table.getInt32(row + ROW.FAMILY, true)
     if (family === ROW_FAMILY.V4) {
       this.#text.v4(host)
+    } else if (family === ROW_FAMILY.DUAL) {
+      this.#text.v4(table.getInt32(block + host + 16))
     } else if (family === ROW_FAMILY.V6) {
       for (let i = 0; i < 4; i++) this.#words[i] = table.getUint32(block + host + i * 4)
       this.#text.char(OPEN_BRACKET).v6(this.#words).char(CLOSE_BRACKET)

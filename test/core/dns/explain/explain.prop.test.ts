@@ -152,7 +152,11 @@ function ruleOf(entry: Instance, drawn: Drawn, selector: string, type: string): 
   const isV4 = parseIPv4(entry.ip) !== undefined
   const isV6 = entry.ip.includes(':')
   if (type === 'SRV') return entry.ip === 'no..name' ? 'no_target' : ''
-  if (!isV4 && !isV6) return 'no_address'
+  if (!isV4 && !isV6) {
+    const chosen = pool.filter(({ healthy }) => healthy || isProtected)
+    const isMixed = chosen.some(({ ip }) => HOSTS.includes(ip))
+    return isMixed || entry.ip === 'no..name' ? 'no_address' : ''
+  }
   return isV4 === (type === 'A') ? '' : 'wrong_family'
 }
 
@@ -181,7 +185,7 @@ function checkAll(explained: readonly InstanceExplanation[], selector: string): 
 }
 
 function hostOf({ instance: { host, port } }: InstanceExplanation, type: string): string {
-  if (type !== 'SRV') return host
+  if (type !== 'SRV') return ODD_HOSTS.includes(host) ? `${host.toLowerCase()}.` : host
   const name = host.includes(':') || parseIPv4(host) !== undefined ? '' : `${host.toLowerCase()}.`
   if (name !== '') return `${port} ${name}`
   if (!host.includes(':')) return `${port} ${host.replaceAll('.', '-')}.nacos.`

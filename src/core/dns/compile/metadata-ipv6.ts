@@ -1,0 +1,32 @@
+import type { Instance } from '../../registry/instance.ts'
+import type { ServiceSettings } from '../../registry/state.ts'
+import { ipv4ToNumber, parseNonIPv4Host } from './address.ts'
+
+/** The instance metadata key in which Spring Cloud Alibaba reports `[2001:db8::7]`. */
+export const IPV6_KEY = 'IPv6'
+
+/**
+ * Returns true if a service's AAAA answers include the addresses from `IPv6` metadata. This is
+ * opt-in, because the key is set automatically, even if the application does not listen on the
+ * address, and clients prefer IPv6.
+ */
+export function usesMetadataIPv6({ metadata }: Pick<ServiceSettings, 'metadata'>): boolean {
+  return metadata.get('dns.ipv6') === 'true'
+}
+
+/** The longest notation of an IPv6 address, with brackets. */
+const TEXT_MAX = 47
+
+/**
+ * Returns the second address of an instance that is registered with an IPv4 address. Returns
+ * undefined if the metadata has no IPv6 address to which a client could connect.
+ */
+export function metadataIPv6Of({ ip, metadata }: Instance): string | undefined {
+  const text = metadata.get(IPV6_KEY)
+  if (text === undefined || text.length > TEXT_MAX || ipv4ToNumber(ip) < 0) return undefined
+  const parsed = parseNonIPv4Host(text)
+  return parsed.family === 6 && !UNUSABLE.test(parsed.label) ? text : undefined
+}
+
+/** Matches the labels of link-local, multicast, IPv4-mapped and unspecified addresses. */
+const UNUSABLE = /^(?:fe[89ab]|ff|(?:0000-){5}ffff|(?:0000-){7}0000)/

@@ -32,7 +32,7 @@ test('backs up a running server or a data directory, and restores with no server
   const restored = await runCairn(['restore', 'all.backup'], { folder })
   expect(restored).toEqual({
     code: 0,
-    stdout: './data has the 2 entries of all.backup\n',
+    stdout: 'restored 2 entries from all.backup to ./data\n',
     stderr: '',
   })
   await expectReplaced(folder)

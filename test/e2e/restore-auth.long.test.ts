@@ -51,7 +51,7 @@ test('a closed server stays closed and keeps its accounts after an old backup is
   await saveOldBackup(before)
   await requireLogin(before)
   await before.stop()
-  expect(await restore(before)).toContain('authentication stays enabled')
+  expect(await restore(before)).toContain('it stays enabled on this server')
   await using after = await TestServer.start({}, before.folder)
   await expectRestoredAndClosed(after)
 })

@@ -46,7 +46,10 @@ export function checkLeases(snapshot: Snapshot, model: Model, rules: Rules, now:
         model.gone(expectedInstance.ref, expectedInstance.key, now)
       } else checkPresent(found, expectedInstance, rules, now)
     }
-    demand(sizeOf(service) === expected.instances.size, () => `${id} holds what nobody registered`)
+    demand(
+      sizeOf(service) === expected.instances.size,
+      () => `${id} has an instance that was never registered`,
+    )
     checkEmpty(service, expected, rules, now)
     if (service === undefined) model.services.delete(id)
   }
@@ -67,11 +70,11 @@ function checkPersistent(
   now: SimTime,
 ): void {
   const { key, written } = expectedInstance
-  demand(found !== undefined, () => `${key} is persistent and gone`)
+  demand(found !== undefined, () => `${key} is persistent but missing`)
   const isSame = found.enabled === written?.enabled && found.weight === written.weight
-  demand(isSame, () => `${key} is persistent, and not as it was written`)
+  demand(isSame, () => `${key} is persistent but differs from the written value`)
   if (written?.down === 'operator') {
-    demand(!found.healthy, () => `${key} was taken down by an operator, and is healthy`)
+    demand(!found.healthy, () => `${key} is healthy although an operator marked it unhealthy`)
   } else if (targets !== undefined) checkFound(found, expectedInstance, targets, now)
 }
 
@@ -89,20 +92,23 @@ function checkFound(
   const changed = targets.changedAt(what)
   const isOld = (then: SimTime): boolean => elapsedBounds(then, now).leastMs > CHECKED_MS
   if (isOld(expectedInstance.spoken) && (changed === undefined || isOld(changed))) {
-    demand(found.healthy === isWell, () => `${what} is well: ${isWell}, which checks do not find`)
+    demand(
+      found.healthy === isWell,
+      () => `${what}: checks did not detect that the target has up=${isWell}`,
+    )
   } else if (changed === undefined && expectedInstance.written?.healthy === true) {
-    demand(found.healthy, () => `${what} has always been well, and is unhealthy`)
+    demand(found.healthy, () => `${what} is unhealthy although its target was always up`)
   }
 }
 
 function checkExpired(expectedInstance: ExpectedInstance, rules: Rules, now: SimTime): void {
   const silence = elapsedBounds(expectedInstance.heard, now)
   const subject = `${expectedInstance.key} of ${idOf(expectedInstance.ref)}`
-  demand(rules.expireInstances, () => `${subject} expired where nothing may expire`)
-  demand(!expectedInstance.isBeating, () => `${subject} beats and was removed`)
+  demand(rules.expireInstances, () => `${subject} expired while expiry is disabled`)
+  demand(!expectedInstance.isBeating, () => `${subject} was removed although it sends heartbeats`)
   demand(
     silence.mostMs > expectedInstance.times.removeMs,
-    () => `${subject} was removed after ${silence.mostMs} ms at most`,
+    () => `${subject} was removed at most ${silence.mostMs} ms after its last heartbeat`,
   )
 }
 
@@ -117,10 +123,10 @@ function checkPresent(
   const subject = `${expectedInstance.key} of ${idOf(expectedInstance.ref)}`
   demand(
     mayStay(rules, leastMs - removeMs, now),
-    () => `${subject} is here after ${leastMs} ms of silence`,
+    () => `${subject} still exists ${leastMs} ms after its last heartbeat`,
   )
   if (expectedInstance.isSaidDown) {
-    demand(!found.healthy, () => `${subject} was said to be down and is healthy`)
+    demand(!found.healthy, () => `${subject} is healthy although it was reported unhealthy`)
     return
   }
   const isKept = rules.isCalm || !rules.expireInstances
@@ -128,11 +134,17 @@ function checkPresent(
   if (found.healthy) {
     demand(
       leastMs <= downMs + LATE_MAX_MS,
-      () => `${subject} is healthy after ${leastMs} ms of silence`,
+      () => `${subject} is still healthy ${leastMs} ms after its last heartbeat`,
     )
   } else {
-    demand(!expectedInstance.isBeating, () => `${subject} beats and is unhealthy`)
-    demand(mostMs > downMs, () => `${subject} is unhealthy after ${mostMs} ms of silence at most`)
+    demand(
+      !expectedInstance.isBeating,
+      () => `${subject} is unhealthy although it sends heartbeats`,
+    )
+    demand(
+      mostMs > downMs,
+      () => `${subject} is unhealthy at most ${mostMs} ms after its last heartbeat`,
+    )
   }
 }
 
@@ -160,25 +172,31 @@ function checkEmpty(
 ): void {
   const id = idOf(expected.ref)
   if (expected.instances.size > 0 || expected.isDeclared) {
-    demand(service !== undefined, () => `${id} is gone though it is declared or in use`)
-    demand(service.declared === expected.isDeclared, () => `${id} forgot whether it is declared`)
+    demand(service !== undefined, () => `${id} was removed although it is declared or in use`)
+    demand(service.declared === expected.isDeclared, () => `${id} has the wrong declared flag`)
     return
   }
   const { leastMs, mostMs } = elapsedBounds(expected.emptySince, now)
   if (service === undefined) {
-    demand(mostMs >= rules.emptyServiceMs, () => `${id} went after ${mostMs} ms of emptiness`)
+    demand(
+      mostMs >= rules.emptyServiceMs,
+      () => `${id} was removed after being empty for at most ${mostMs} ms`,
+    )
   } else {
     const isInTime = leastMs <= rules.emptyServiceMs + LATE_MAX_MS
-    demand(isInTime, () => `${id} is kept after ${leastMs} ms of emptiness`)
+    demand(isInTime, () => `${id} still exists after being empty for ${leastMs} ms`)
   }
 }
 
 /** The described namespaces are those that were written, and the public one. */
 export function checkNamespaces(infos: readonly NamespaceInfo[], { namespaces }: Model): void {
-  demand(infos.length === namespaces.size + 1, () => `${infos.length} namespaces are described`)
+  demand(
+    infos.length === namespaces.size + 1,
+    () => `unexpected number of namespaces: ${infos.length}`,
+  )
   for (const { id, name } of infos) {
     const right = namespaces.get(id) ?? 'public'
-    demand(name === right, () => `namespace ${id} is described as ${name}, not ${right}`)
+    demand(name === right, () => `namespace ${id} has the name ${name}, expected ${right}`)
   }
 }
 
@@ -196,7 +214,7 @@ export function checkAgreement(
       for (const service of group.services.values()) {
         services++
         const isSame = zones.published.get(idOf(service.ref)) === service
-        demand(isSame, () => `${idOf(service.ref)} is published as it was, not as it is`)
+        demand(isSame, () => `the published version of ${idOf(service.ref)} is stale`)
         for (const instance of service.instances.list) count(recount, namespace, instance)
       }
     }
@@ -210,10 +228,13 @@ function checkCounts(recount: Map<string, number>, counted: Parameters<typeof ch
   for (const [namespace, kind, state, number] of counted) {
     const key = `${namespace} ${kind} ${state}`
     const right = recount.get(key) ?? 0
-    demand(number >= 0 && number === right, () => `${key} is counted ${number}, is ${right}`)
+    demand(
+      number >= 0 && number === right,
+      () => `the count of ${key} is ${number}, expected ${right}`,
+    )
     recount.delete(key)
   }
-  demand(recount.size === 0, () => `not counted: ${[...recount.keys()].join(', ')}`)
+  demand(recount.size === 0, () => `missing counts: ${[...recount.keys()].join(', ')}`)
 }
 
 function count(counts: Map<string, number>, namespace: string, instance: Instance): void {

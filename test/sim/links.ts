@@ -111,7 +111,7 @@ export class ConnectedClients {
     const instances = serviceOf(this.#sim.member)?.instances
     for (const [key, { changed }] of this.#instances) {
       const isKnown = elapsedBounds(changed, killedAt).leastMs > LATE_MS
-      demand(!isKnown || instances?.get(key) !== undefined, `${key} is lost by a restart`)
+      demand(!isKnown || instances?.get(key) !== undefined, `${key} was lost in a restart`)
     }
     this.#instances.clear()
     const changed = this.#sim.moment()
@@ -127,18 +127,21 @@ export class ConnectedClients {
     for (const [key, entry] of this.#instances) {
       const found = instances?.get(key)
       if (entry.connection !== undefined) {
-        demand(found?.healthy === true, `${key} has its connection, and is not healthy`)
+        demand(found?.healthy === true, `${key} is unhealthy although it is connected`)
       } else if (found === undefined) this.#checkGone(key, entry, now)
       else this.#checkLost(key, entry, found.healthy, now)
     }
     const size = instances?.size ?? 0
-    demand(size === this.#instances.size, `${size} instances of ${this.#instances.size} are linked`)
+    demand(
+      size === this.#instances.size,
+      `${size} of ${this.#instances.size} instances are bound to a connection`,
+    )
   }
 
   #checkGone(key: InstanceKey, { changed, waitMs }: Linked, now: SimTime): void {
     const { mostMs } = elapsedBounds(changed, now)
     const isRight = this.#rules.expireInstances && mostMs >= waitMs
-    demand(isRight, `${key} lost its connection, and went after ${mostMs} ms`)
+    demand(isRight, `${key} was removed at most ${mostMs} ms after its connection closed`)
     this.#instances.delete(key)
   }
 
@@ -146,9 +149,9 @@ export class ConnectedClients {
     const { changed, isDown, waitMs } = entry
     const { targets } = this.#sim
     const { leastMs } = elapsedBounds(changed, now)
-    demand(!isDown || !isUp, `${key} lost its connection, and is healthy`)
+    demand(!isDown || !isUp, `${key} is healthy although its connection closed`)
     const isInTime = mayStay({ ...this.#rules, targets }, leastMs - waitMs, now)
-    demand(isInTime, `${key} is here ${leastMs} ms after its connection`)
+    demand(isInTime, `${key} still exists ${leastMs} ms after its connection closed`)
   }
 }
 

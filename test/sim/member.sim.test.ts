@@ -87,7 +87,7 @@ describe('the invariants', () => {
     const sim = await started()
     sim.register(refOf(1), ephemeralSpec())
     sim.zones.published.clear()
-    expect(() => sim.check()).toThrow('published as it was')
+    expect(() => sim.check()).toThrow('is stale')
   })
 
   test('detect an instance that outlives its lease', async () => {
@@ -96,9 +96,9 @@ describe('the invariants', () => {
     // Stops the lease expiry timer.
     sim.member[Symbol.dispose]()
     await sim.runUntil(15_251)
-    expect(() => sim.check()).toThrow('is healthy after 15251 ms of silence')
+    expect(() => sim.check()).toThrow('is still healthy 15251 ms after its last heartbeat')
     await sim.runUntil(30_251)
-    expect(() => sim.check()).toThrow('is here after 30251 ms of silence')
+    expect(() => sim.check()).toThrow('still exists 30251 ms after its last heartbeat')
   })
 })
 

@@ -70,7 +70,7 @@ export class RequestChecker {
   /** A member sends a write to the store. */
   sent({ id }: StoreWrite): void {
     const request = this.#present.getStore()
-    if (request === undefined) this.#recordViolation('a write that nobody asked for')
+    if (request === undefined) this.#recordViolation('a write without a request')
     else this.#writes.set(id, request)
   }
 
@@ -80,7 +80,7 @@ export class RequestChecker {
     if (request === undefined) return
     if (request.revision !== undefined) this.#recordViolation(`${request.what} was written twice`)
     if (request.state === 'refused')
-      this.#recordViolation(`${request.what} was refused, and is written`)
+      this.#recordViolation(`${request.what} was rejected but written`)
     request.revision = revision
     for (const { key, value } of changes) {
       // Skip tombstones and change-author records.
@@ -101,10 +101,10 @@ export class RequestChecker {
     this.counts[state]++
     const { what, revision } = request
     if (state === 'refused') {
-      if (revision !== undefined) this.#recordViolation(`${what} is written, and was refused`)
+      if (revision !== undefined) this.#recordViolation(`${what} was written but rejected`)
     } else if (revision === undefined) this.#checkNoOp(request, place)
     else if (place.shown() < revision)
-      this.#recordViolation(`${what} was acknowledged before it can be read`)
+      this.#recordViolation(`${what} was acknowledged before it was readable`)
     else if (revision > this.acknowledged) this.acknowledged = revision
   }
 
@@ -113,7 +113,7 @@ export class RequestChecker {
     const found = written()
     const isSo =
       found !== undefined && Object.entries(fields).every(([name, value]) => found[name] === value)
-    if (!isSo) this.#recordViolation(`${what} was acknowledged, and never written`)
+    if (!isSo) this.#recordViolation(`${what} was acknowledged but never written`)
   }
 
   #failed(request: TrackedRequest, error: unknown, place: MemberView): void {

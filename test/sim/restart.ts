@@ -49,7 +49,7 @@ export function checkReturn(
       const id = `${idOf(ref)} ${found.key}`
       const left = before.left.get(id)
       if (known === undefined && (left === undefined || isOld(left, killedAt))) {
-        throw new Violation(`${id} was gone, and is back after a restart`)
+        throw new Violation(`${id} was removed but reappeared after a restart`)
       }
       const expected = model.recordContact(ref, found, now)
       model.reportDown(expected, !found.healthy, now)
@@ -64,8 +64,9 @@ export function checkReturn(
 function checkKept({ one, isUp }: SurvivingInstance, model: Model): void {
   const found = model.find(one.ref, one.key)
   const id = `${idOf(one.ref)} ${one.key}`
-  if (found === undefined) throw new Violation(`${id} is lost by a restart`)
-  if (!areSame(found.times, one.times)) throw new Violation(`${id} came back with other times`)
+  if (found === undefined) throw new Violation(`${id} was lost in a restart`)
+  if (!areSame(found.times, one.times))
+    throw new Violation(`${id} was restored with different timeouts`)
   if (isUp && found.isSaidDown) throw new Violation(`${id} was up before the restart`)
 }
 

@@ -149,7 +149,7 @@ export class Simulation {
 
   /** Throws if the member is not ready although the store is available. */
   mustBeUp(): void {
-    if (!this.isUp) throw new Violation('the member does not come back')
+    if (!this.isUp) throw new Violation('the member did not restart')
   }
 
   /** Registers an instance. Returns false if a limit rejected it or the member is down. */
@@ -172,7 +172,7 @@ export class Simulation {
     const isKnown = this.member.naming.lightBeat(grant, key).kind === 'known'
     const known = this.model.find(ref, key)
     if (!isKnown) return false
-    if (known === undefined) throw new Violation(`${key} is known and was never registered`)
+    if (known === undefined) throw new Violation(`${key} exists but was never registered`)
     this.#recordContact(ref, known, { ...known, healthy: true })
     return true
   }
@@ -189,7 +189,7 @@ export class Simulation {
     })
     if ((wasThere !== false) !== (known !== undefined)) {
       throw new Violation(
-        `${key} was deregistered: ${String(wasThere)}, and the world knows better`,
+        `deregistering ${key} returned ${String(wasThere)}, which contradicts the model`,
       )
     }
     if (known?.kind === 'ephemeral') this.model.gone(ref, key, this.moment())
@@ -294,7 +294,9 @@ export class Simulation {
     const life = this.#life
     await life.start()
     if (life.model.shown < this.asked.acknowledged) {
-      this.asked.fault ??= new Violation('ready before all that was acknowledged is here')
+      this.asked.fault ??= new Violation(
+        'the member was ready before it loaded all acknowledged writes',
+      )
     }
     try {
       this.links.restart(this.#killedAt)
@@ -329,7 +331,7 @@ export class Simulation {
     const { isReady, model, member } = this.#rival
     if (!isReady) return
     try {
-      this.asked.track(placeOf(model, target), `the rival's ${what}`, fields, () => run(member))
+      this.asked.track(placeOf(model, target), `concurrent ${what}`, fields, () => run(member))
     } catch (error) {
       if (!(error instanceof CairnError && error.code === 'too_large')) throw error
     }
@@ -368,7 +370,7 @@ export class Simulation {
       if (isFull && error instanceof CairnError && error.code === 'too_large') return false
       throw error
     }
-    if (isFull) throw new Violation('a limit was passed over')
+    if (isFull) throw new Violation('a limit was exceeded')
     return true
   }
 

@@ -151,7 +151,10 @@ export class SimStore {
       })
     }
     await this.#pass(this.drawDelay() + 1)
-    throw new CairnError('timeout', 'the durable store did not answer: the write may have happened')
+    throw new CairnError(
+      'timeout',
+      'the durable store did not respond: the write may have been applied',
+    )
   }
 
   #apply(write: StoreWrite): Outcome {

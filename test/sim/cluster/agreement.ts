@@ -74,6 +74,6 @@ export class Agreement {
     if (!this.#isWallRight || !client.wants || ackedAt === undefined || isLost(ackedAt)) return []
     if (seen?.weight === client.ackedWeight) return []
     const text = `${describe(client)} has set weight ${client.ackedWeight}`
-    return [['lost change', `${text}, and ${seen?.weight} is shown`]]
+    return [['lost change', `${text}, but the listed weight is ${seen?.weight}`]]
   }
 }

@@ -40,8 +40,8 @@ export class CheckedHealth {
     if (!isKnown && !isKept) return NOT_CHECKED
     const isWrong = isKnown && isHealthy !== isWell
     if (!isWrong && (!isKept || isHealthy === true)) return { isReal: true }
-    const text = `${instance.ip} is ${isWell ? 'well' : 'down'} since ${since.toFixed(1)} s`
-    const wrong = `${text}, and ${name} ${isWrong ? `says ${isHealthy}` : 'took it down'}`
+    const text = `${instance.ip} has been ${isWell ? 'up' : 'down'} since ${since.toFixed(1)} s`
+    const wrong = `${text}, but ${name} ${isWrong ? `reports healthy=${isHealthy}` : 'marked it unhealthy'}`
     return { isReal: true, wrong }
   }
 }

@@ -385,7 +385,7 @@ export class ClusterClient {
   #pick(): MemberName {
     const names = this.#deps.names()
     const name = names[this.#deps.chance.between(0, names.length - 1)]
-    if (name === undefined) throw new Error('a cluster has members')
+    if (name === undefined) throw new Error('the cluster has no members')
     return name
   }
 

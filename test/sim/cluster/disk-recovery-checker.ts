@@ -61,7 +61,7 @@ export class DiskRecoveryChecker {
     if (view.mayMiss || now - readyAt > KEPT || readyAt - outage > STARTED) return NOT_CHECKED
     const due = living.filter((client) => this.#due.get(name)?.has(lifeOf(client)))
     const lost = due.find((client) => !listed.has(lifeOf(client)))
-    const wrong = lost && `${name} had ${describe(lost)} on disk, and does not list it`
+    const wrong = lost && `${name} had ${describe(lost)} on disk but does not list it`
     return { isReal: due.length > 0, wrong }
   }
 }

@@ -27,7 +27,7 @@ const BOUND = {
   /** From a request to its effect on another member, nothing lost. */
   lag: 10,
   /** How long a live client may be marked unhealthy. */
-  sick: { http: 12, 'http-full': 12, 'http-random': 12, grpc: 45, 'grpc-slow': 60 },
+  unhealthy: { http: 12, 'http-full': 12, 'http-random': 12, grpc: 45, 'grpc-slow': 60 },
   /** How long a dead client may stay listed. */
   ghost: 120,
 } as const
@@ -81,7 +81,11 @@ export class ClusterInvariants {
     watchExpiries(
       this.#sim,
       (host, client) => this.#checkPresent(host, this.#viewOf(host), client, undefined),
-      ({ name }, client) => this.#fail('deaf', `${name} hears ${describe(client)}, not silence`),
+      ({ name }, client) =>
+        this.#fail(
+          'false expiry',
+          `${name} reports ${describe(client)} as timed out although it receives its heartbeats`,
+        ),
     )
     this.#sim.onReady = (host) => this.#onReady(host)
   }
@@ -258,14 +262,17 @@ export class ClusterInvariants {
         view.shown.add(lifeOf(client))
       }
     } else if (isDue && !isExcused) {
-      this.#fail('absent', `${describe(client)} is not on ${name}`)
+      this.#fail('absent', `${describe(client)} is missing on ${name}`)
     }
-    const isSick = seen?.healthy === false && view.bad < 8 && bad < 5 && !client.isUnlucky
-    const before = view.sick.get(client.id) ?? 0
-    const sick = isSick ? before + Number(this.#canTell(client)) : 0
-    view.sick.set(client.id, sick)
-    if (sick > BOUND.sick[client.kind]) {
-      this.#fail('sick', `${describe(client)} is unhealthy for ${sick} s on ${name}`)
+    const isUnhealthy = seen?.healthy === false && view.bad < 8 && bad < 5 && !client.isUnlucky
+    const before = view.unhealthy.get(client.id) ?? 0
+    const unhealthy = isUnhealthy ? before + Number(this.#canTell(client)) : 0
+    view.unhealthy.set(client.id, unhealthy)
+    if (unhealthy > BOUND.unhealthy[client.kind]) {
+      this.#fail(
+        'unhealthy',
+        `${describe(client)} has been unhealthy for ${unhealthy} s on ${name}`,
+      )
     }
   }
 
@@ -300,7 +307,7 @@ export class ClusterInvariants {
     if (isExcused || !isDue) return
     const text = `${describe(client)} was deregistered at ${goneAt.toFixed(1)} s`
     if (view.gone.get(client.id)?.life === client.life) {
-      this.#fail('resurrected', `${text}, and is shown again by ${name}`)
+      this.#fail('resurrected', `${text}, but reappeared on ${name}`)
       return
     }
     const by = client.goneBy === undefined ? undefined : this.#sim.hosts.get(client.goneBy)
@@ -313,7 +320,7 @@ export class ClusterInvariants {
       gone?.life === client.life &&
       now - gone.since > this.#lag
     if (isKept || (now - goneAt > BOUND.ghost && !view.mayMiss)) {
-      this.#fail('lingers', `${text} through ${client.goneBy}, and is still on ${name}`)
+      this.#fail('lingers', `${text} through ${client.goneBy}, but is still listed on ${name}`)
     }
   }
 
@@ -348,10 +355,10 @@ export class ClusterInvariants {
     ghost.seconds++
     const text = `${describe(client)} died at ${diedAt.toFixed(1)} s`
     if (ghost.isGone && ++ghost.back > this.#lag && dead > (client.isGrpc ? 95 : 35)) {
-      this.#fail('returns', `${text}, and is shown again by ${host.name}`)
+      this.#fail('returns', `${text}, but reappeared on ${host.name}`)
     }
     if (Math.min(dead, ghost.seconds) > BOUND.ghost)
-      this.#fail('ghost', `${text}, and is still on ${host.name}`)
+      this.#fail('ghost', `${text}, but is still listed on ${host.name}`)
   }
 
   /** Returns whether a write acknowledged at that time may have been lost in a full outage. */

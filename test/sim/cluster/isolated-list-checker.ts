@@ -52,7 +52,7 @@ export class IsolatedListChecker {
     if (!alone.wasLinked || alone.boot !== boot) return NOT_CHECKED
     if (++alone.seconds === CUT) alone.listed = this.#listedBy(host)
     const lost = alone.listed.find((ref) => countAt(host, ref) === 0)
-    const text = `${name} hears nobody for ${alone.seconds} s, and lists nothing of`
+    const text = `${name} has been isolated for ${alone.seconds} s and lists no instance of`
     return { isReal: alone.listed.length > 0, wrong: lost && `${text} ${lost.name}` }
   }
 

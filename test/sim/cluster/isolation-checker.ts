@@ -43,6 +43,9 @@ export class IsolationChecker {
     const heard = now - (this.#heardSince ?? now)
     const reaches = now - (this.#cutAt.get(name) ?? Number.NEGATIVE_INFINITY)
     if (Math.min(linked, heard, reaches) <= SETTLED) return NOT_CHECKED
-    return { isReal: true, wrong: isCutOff ? `${name} takes itself for cut off` : undefined }
+    return {
+      isReal: true,
+      wrong: isCutOff ? `${name} wrongly considers itself isolated` : undefined,
+    }
   }
 }

@@ -10,8 +10,8 @@ const MINUTE = 60_000
 /** Ways to make a member unavailable: kill, pause or partition. */
 const WAYS = {
   down: (_: ClusterSimulation, host: SimHost): void => host.kill(false),
-  'standing still': (_: ClusterSimulation, host: SimHost, ms: number): void => host.pause(ms),
-  'cut off': (
+  paused: (_: ClusterSimulation, host: SimHost, ms: number): void => host.pause(ms),
+  isolated: (
     { network, names, clients }: ClusterSimulation,
     { name }: SimHost,
     ms: number,
@@ -43,11 +43,11 @@ test.each([
   ['down', 61, 5],
   ['down', 61, 6],
   ['down', 180, 8],
-  ['standing still', 61, 9],
-  ['standing still', 61, 10],
-  ['cut off', 61, 1],
-  ['cut off', 61, 3],
-  ['cut off', 61, 6],
+  ['paused', 61, 9],
+  ['paused', 61, 10],
+  ['isolated', 61, 1],
+  ['isolated', 61, 3],
+  ['isolated', 61, 6],
 ] as const)(
   'a member that was %s for %d minutes resurrects nothing (seed %i)',
   async (way, minutes, seed) => {
@@ -69,7 +69,7 @@ test.each([
 
     sim.start(host)
     // Instances that it listed while isolated are removed within 4 s.
-    const shown = way === 'cut off' ? others : sim.names
+    const shown = way === 'isolated' ? others : sim.names
     const seen = new Set<string>()
     let least = Infinity
     await sim.runUntil(sim.clock.now() + 2 * MINUTE, () => {

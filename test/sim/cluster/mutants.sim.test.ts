@@ -16,7 +16,9 @@ test.each(planted)('the cluster simulation detects: $name', ({ name, seed }) => 
   expect(verdict).toMatchObject({ kind: 'found' })
   if (verdict?.kind !== 'found' || verdict.seed === seed) return
   // Searching for another seed is slow.
-  console.warn(`"${name}" is found by seed ${verdict.seed}, no more by ${seed}: see mutants.ts`)
+  console.warn(
+    `"${name}" is now detected by seed ${verdict.seed} instead of ${seed}: update mutants.ts`,
+  )
 })
 
 test.runIf(IS_LONG)('the cluster simulation passes without a mutation', () => {

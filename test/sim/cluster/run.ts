@@ -55,8 +55,8 @@ function trace(sim: ClusterSimulation, ip: string): void {
         const isUp = change.kind === 'instance_put' ? change.after.healthy : 'gone'
         const replica = member.cluster?.distro.records.find(change.ref, key)
         const { at, by, stage, holder } = replica ?? {}
-        const version = `${at} ${by} ${stage} held by ${holder?.member}`
-        say(`   ${host.name} ${change.reason} ${change.origin ?? 'here'} up ${isUp}: ${version}`)
+        const version = `${at} ${by} ${stage} owned by ${holder?.member}`
+        say(`   ${host.name} ${change.reason} ${change.origin ?? 'local'} up ${isUp}: ${version}`)
       }
     })
   })
@@ -99,10 +99,12 @@ async function main(args: readonly string[]): Promise<number> {
   }
   const { user, system } = process.cpuUsage(began)
   const hours = Math.round(seconds / 3_600)
-  console.log(`${last - first + 1} seeds, ${hours} simulated hours, ${broken} broken`)
-  console.log(`${Math.round((user + system) / 1_000_000)} s of processor time`, kinds)
+  console.log(`${last - first + 1} seeds, ${hours} simulated hours, ${broken} failed`)
+  console.log(`${Math.round((user + system) / 1_000_000)} s of CPU time`, kinds)
   for (const [what, { all, real }] of checked) {
-    console.log(`${what}: ${all} checks, ${Math.round((100 * real) / all)} % not excused`)
+    console.log(
+      `${what}: ${all} checks, ${Math.round((100 * real) / all)} % not exempted by a fault`,
+    )
   }
   return broken > 0 ? 1 : 0
 }

@@ -28,7 +28,7 @@ export interface MemberCheckState {
   readonly heard: Map<string, number>
   /** Deregistered clients that the member no longer lists, with generation and time, by ID. */
   readonly gone: Map<string, { readonly life: number; readonly since: number }>
-  readonly sick: Map<string, number>
+  readonly unhealthy: Map<string, number>
   readonly ghosts: Map<string, Ghost>
 }
 
@@ -63,7 +63,7 @@ export function newView(now: number): MemberCheckState {
     shown: new Set(),
     heard: new Map(),
     gone: new Map(),
-    sick: new Map(),
+    unhealthy: new Map(),
     ghosts: new Map(),
   }
 }

@@ -6,14 +6,14 @@ const BARRIER = 'src/engine/read-barrier.ts'
 /** Bugs that the linearizability checker must find in the histories of `writes.ts`. */
 export const WRITE_MUTANTS: readonly Mutant[] = [
   {
-    name: 'a no-op is decided on a stale local copy',
+    name: 'a no-op is decided on a stale local replica',
     seed: 2,
     file: DURABLE,
     find: 'if (this.#barrier === undefined) return run(write)',
     put: 'return run(write)',
   },
   {
-    name: 'the read barrier does not wait for the local copy',
+    name: 'the read barrier does not wait for the local replica',
     seed: 10,
     file: BARRIER,
     find: 'if (await this.#deps.waitUntilApplied(await read)) return',

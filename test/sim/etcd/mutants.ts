@@ -7,7 +7,7 @@ const WRITES = 'src/adapters/etcd/writes.ts'
 /** Injected bugs in the etcd client that the simulation must detect. */
 export const ETCD_MUTANTS: readonly Mutant[] = [
   {
-    name: 'a copy that lacks changes stays as it is',
+    name: 'a replica that missed changes is not repaired',
     seed: 2,
     file: COMPARISON,
     find: 'return onMismatch()',
@@ -21,21 +21,21 @@ export const ETCD_MUTANTS: readonly Mutant[] = [
     put: '++this.#checks < 0',
   },
   {
-    name: 'a copy is not loaded anew when changes are forgotten',
+    name: 'a replica is not reloaded after compaction',
     seed: 2,
     file: WATCH,
     find: 'this.needsReload = true',
     put: 'this.needsReload = false',
   },
   {
-    name: 'a write that a full etcd has made is called refused',
+    name: 'a write that a full etcd applied is reported as rejected',
     seed: 1,
     file: WRITES,
     find: 'if (marker !== undefined) return this.#outcomeOf(write, marker)\n    // An earlier',
     put: '// An earlier',
   },
   {
-    name: 'an earlier try comes after a conflict was answered',
+    name: 'an earlier attempt is applied after a conflict was returned',
     seed: 61,
     file: WRITES,
     find: "if (!this.#uncertain.has(write.id)) return 'conflict'",

@@ -84,7 +84,7 @@ function findWrongOutcome(
   for (const [id, outcome] of outcomes) {
     if (outcome === 'timeout') continue
     if (made.has(id) !== (outcome === 'made'))
-      return `write ${id}: heard ${outcome}, and it is not so`
+      return `write ${id}: the result ${outcome} does not match the state of etcd`
   }
   return undefined
 }

@@ -35,7 +35,7 @@ export class SimEtcd {
     if (method.path === RANGE.path) return this.#range(request as RangeRequest)
     if (method.path === TXN.path) return this.#transact(request as TxnRequest)
     if (method.path === COMPACT.path) return this.compact(request as number)
-    throw new Error(`the simulated etcd does not know ${method.path}`)
+    throw new Error(`the simulated etcd does not implement ${method.path}`)
   }
 
   /** Returns the events from a revision on, in order, except compacted ones. */

@@ -16,7 +16,9 @@ test.each(planted)('the simulator detects: $name', ({ name, seed }) => {
   const verdict = verdicts.get(name)
   expect(verdict).toMatchObject({ kind: 'found' })
   if (verdict?.kind !== 'found' || verdict.seed === seed) return
-  console.warn(`"${name}" is found by seed ${verdict.seed}, no more by ${seed}: see list.ts`)
+  console.warn(
+    `"${name}" is now detected by seed ${verdict.seed} instead of ${seed}: update list.ts`,
+  )
 })
 
 test.runIf(IS_LONG)('the simulator passes without a mutation', () => {

@@ -101,7 +101,7 @@ async function main(args: readonly string[]): Promise<number> {
   const known = new Set(mutants.map(({ seed }) => seed))
   const alone = await runMutant(undefined, isQuick ? [...known] : seeds, simulator)
   show(undefined, alone)
-  if (!isQuick) console.log(`${found} of ${mutants.length} planted bugs were found`)
+  if (!isQuick) console.log(`${found} of ${mutants.length} mutants were killed`)
   return found === mutants.length && alone.kind === 'missed' ? 0 : 1
 }
 
@@ -116,7 +116,7 @@ function printJson(mutant: Mutant | undefined, verdict: MutantResult): void {
 }
 
 function printText(mutant: Mutant | undefined, verdict: MutantResult): void {
-  const name = mutant === undefined ? 'nothing is planted' : `${mutant.name} (${mutant.file})`
+  const name = mutant === undefined ? 'no mutant' : `${mutant.name} (${mutant.file})`
   console.log(`${verdict.kind}: ${name}`)
   if (verdict.kind === 'found') console.log(`    seed ${verdict.seed}: ${verdict.by}`)
 }

@@ -91,7 +91,7 @@ function measure(mix: Mix, packet: DataView, answer: Answer): number {
     const started = performance.now()
     const answers = answer(packet, asked)
     if (batch >= 0) times[batch] = ((performance.now() - started) * 1e6) / BATCH
-    if (answers !== BATCH) throw new Error(`no answer: ${mix.title}`)
+    if (answers !== BATCH) throw new Error(`no response: ${mix.title}`)
   }
   times.sort()
   return times[BATCHES >> 1] ?? 0

@@ -107,7 +107,7 @@ function measured({ subject: { pid }, httpPort }: Cairn): Measured {
 
 function nacosAt(port: number): Measured {
   const pid = /\(pid (\d+)\)$/.exec(findPortOwner(port, 'tcp') ?? '')?.[1]
-  if (pid === undefined) throw new Error(`no process of this user listens at port ${port}`)
+  if (pid === undefined) throw new Error(`no process of this user listens on port ${port}`)
   const url = `http://127.0.0.1:${port}`
   const requests = (): Promise<number> => {
     return sumAt(`${url}/nacos/actuator/prometheus`, ANSWERED_BY_NACOS)
@@ -137,10 +137,10 @@ async function measure(
   return servers.map(({ pid }, i) => {
     const middle = (of: keyof Spent): number => median(restarts.map((all) => all[i]?.[of] ?? 0))
     return {
-      '% of a core at rest': round(((rest[i]?.cpuMs ?? 0) / seconds / 1_000) * 100, 2),
+      'idle CPU, % of a core': round(((rest[i]?.cpuMs ?? 0) / seconds / 1_000) * 100, 2),
       'requests, pushes': String(rest[i]?.requests),
       'ms for a restart': round(middle('cpuMs'), 0),
-      'its requests, pushes': String(middle('requests')),
+      'restart: requests, pushes': String(middle('requests')),
       MB: round(readRss(pid), 0),
     }
   })

@@ -28,7 +28,7 @@ async function measure(
   try {
     const { pid = 0 } = load
     const failed = once(load, 'exit').then(() => {
-      throw new Error(`${kind} has ended`)
+      throw new Error(`${kind} exited`)
     })
     await Promise.race([once(load, 'message'), failed])
     const ready = (performance.now() - started) / 1_000
@@ -40,7 +40,7 @@ async function measure(
       client: kind,
       'started after, s': round(ready, 1),
       'application, % of a core': round((own.run / seconds / 1e9) * 100, 1),
-      'the server, % of a core': round((its.run / seconds / 1e9) * 100, 1),
+      'server, % of a core': round((its.run / seconds / 1e9) * 100, 1),
       'application, MB': readRss(pid).toFixed(0),
     }
   } finally {

@@ -83,7 +83,7 @@ async function costOf(browser: Browser, windows: number): Promise<Row> {
   for (const page of pages) await page.close()
   return {
     open: windows === 0 ? 'no window' : `${windows} windows`,
-    'processor time of the server': `${Math.round(run / 1e6 / SECONDS)} ms a second`,
+    'server CPU time': `${Math.round(run / 1e6 / SECONDS)} ms per second`,
     ...waited,
   }
 }

@@ -39,9 +39,9 @@ async function main(): Promise<void> {
 }
 
 async function checkApart(native: NativeTools | undefined): Promise<void> {
-  if (native === undefined) throw new Error('--place apart needs the generator in C')
+  if (native === undefined) throw new Error('--place apart requires the C load generator')
   if (!(await canUseRealtime()))
-    throw new Error('--place apart needs real-time rights (CAP_SYS_NICE)')
+    throw new Error('--place apart requires real-time scheduling (CAP_SYS_NICE)')
 }
 
 async function withoutAbsent(
@@ -52,7 +52,7 @@ async function withoutAbsent(
   for (const name of plan.subjects) {
     const why = await whyAbsent(name, native)
     if (why === undefined) subjects.push(name)
-    else console.error(`without ${name}: ${why}`)
+    else console.error(`skipping ${name}: ${why}`)
   }
   if (subjects.length === 0) throw new Error('nothing to measure')
   return { ...plan, subjects }
@@ -68,7 +68,7 @@ async function check(plan: DnsBenchPlan, testbed: Testbed): Promise<boolean> {
     for (const contender of testbed.contendersOf(cell.mix)) {
       const { name, at } = contender
       if (!canVerify(at)) {
-        console.error(`${cell.mix} ${name}: it has no counters to compare with`)
+        console.error(`${cell.mix} ${name}: no counters to compare`)
         continue
       }
       at.subject.resume()
@@ -143,7 +143,7 @@ async function findRates(
     })
     const rate = Math.round((plan.rateShare * answered) / seconds)
     rates.set(keyOf(cell), rate)
-    console.error(`${keyOf(cell)}: ${thousands(rate)} queries/s for all`)
+    console.error(`${keyOf(cell)}: ${thousands(rate)} queries/s for every server`)
   }
   return rates
 }
@@ -181,7 +181,7 @@ function reportFaults(results: readonly Result[]): boolean {
     const faults = { ...measured.faults, http: churn?.httpErrors ?? 0, unseen: churn?.unseen ?? 0 }
     for (const [kind, count] of Object.entries(faults)) {
       if (count === 0) continue
-      console.error(`FAULT ${nameOf(cell)} ${subject}: ${kind} ${count}`)
+      console.error(`ERROR ${nameOf(cell)} ${subject}: ${kind} ${count}`)
       isRight = false
     }
   }

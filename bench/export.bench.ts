@@ -60,7 +60,9 @@ async function main(): Promise<void> {
   const isMet = exports.every(
     ({ addedMb, wallMs }) => addedMb < EXPORT_MB_MAX && wallMs <= EXPORT_TURN_MS_MAX,
   )
-  console.log(`export in ${EXPORT_MB_MAX} MB and ${EXPORT_TURN_MS_MAX} ms per turn: ${isMet}`)
+  console.log(
+    `export within ${EXPORT_MB_MAX} MB and ${EXPORT_TURN_MS_MAX} ms per event-loop tick: ${isMet}`,
+  )
   process.exitCode = isMet ? 0 : 1
 }
 
@@ -113,8 +115,8 @@ function formatCost({ step, seconds, idleMb, addedMb, wallMs, cpuMs }: Cost): Ro
     seconds: round(seconds, 1),
     'idle MB': round(idleMb, 0),
     'peak MB above idle': round(addedMb, 0),
-    'longest turn, ms': round(wallMs, 1),
-    'longest turn, ms CPU': round(cpuMs, 1),
+    'longest tick, ms': round(wallMs, 1),
+    'longest tick, ms CPU': round(cpuMs, 1),
   }
 }
 

@@ -54,12 +54,12 @@ async function main(): Promise<void> {
 /** Rejects with the server's rejection counters when the client process exits. */
 async function failed(load: ChildProcess, httpPort: number): Promise<never> {
   await once(load, 'exit')
-  throw new Error(`the clients ended: ${await refusedBy(httpPort)}`)
+  throw new Error(`the clients exited: ${await refusedBy(httpPort)}`)
 }
 
 async function refusedBy(httpPort: number): Promise<string> {
   const metrics = await (await fetch(`http://127.0.0.1:${httpPort}/metrics`)).text()
-  return metrics.match(/^cairn_grpc_refused_total.* [1-9].*$/gm)?.join('\n') ?? 'nothing refused'
+  return metrics.match(/^cairn_grpc_refused_total.* [1-9].*$/gm)?.join('\n') ?? 'no rejections'
 }
 
 await main()

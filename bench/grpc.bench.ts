@@ -80,8 +80,16 @@ async function measure(
   }
   before = readCpu(pid)
   const times = (await watchChanges(clients)).toSorted((a, b) => a - b)
-  record('ms until one of 1,000 subscribers has a change, p50', times[times.length >> 1] ?? 0, 0)
-  record('the same, p99', times[Math.floor(times.length * 0.99)] ?? 0, 0)
+  record(
+    'ms until one of 1,000 subscribers receives a change, p50',
+    times[times.length >> 1] ?? 0,
+    0,
+  )
+  record(
+    'ms until one of 1,000 subscribers receives a change, p99',
+    times[Math.floor(times.length * 0.99)] ?? 0,
+    0,
+  )
   record('µs CPU per push, with its acknowledgement', micros(before) / times.length)
   before = readCpu(pid)
   process.kill(pid, 'SIGUSR2')

@@ -10,12 +10,12 @@ import { cpuSince, describeMachine, pinSelf, readCpu, readRss, sleep } from './p
 /** `node bench/http.bench.ts --help`. The server on one core, the clients on the other. */
 
 const HELP = `node bench/http.bench.ts [options]
-  --rounds 5          every kind once per round
-  --seconds 3         measured per kind and round, after a warm-up of 1 s
+  --rounds 5          each round measures every kind once
+  --seconds 3         duration of each measurement, after a 1 s warm-up
   --services 10000    with one instance each
   --connections 64    keep-alive, one request at a time each
   --kind register,beat-full,beat-light,list
-  --memory            instead: 100,000 instances in 10,000 services, and what they cost
+  --memory            measure the cost of 100,000 instances in 10,000 services instead
 `
 
 interface Plan {

@@ -65,7 +65,7 @@ async function measure(kind: Junk | undefined): Promise<Row> {
   return {
     junk: kind ?? 'none',
     'junk/s': Math.round(junk / ((ms + 2 * SETTLE_MS) / 1_000)),
-    'good answered %': ((100 * times.length) / sent).toFixed(2),
+    'valid queries answered %': ((100 * times.length) / sent).toFixed(2),
     'p50 ms': quantile(times, 0.5),
     'p99 ms': quantile(times, 0.99),
     'server cpu %': Math.round(run / 1e6 / (ms / 100)),

@@ -161,7 +161,7 @@ export class BenchProcess implements AsyncDisposable {
   resume(): void {
     const { exitCode, signalCode } = this.#child
     if (exitCode !== null || signalCode !== null) {
-      throw new Error(`${this.name} ended (${exitCode ?? signalCode}):\n${this.#output.said}`)
+      throw new Error(`${this.name} exited (${exitCode ?? signalCode}):\n${this.#output.said}`)
     }
     signalTree(this.pid, 'SIGCONT')
   }
@@ -256,6 +256,6 @@ export async function run(command: readonly string[], withinMs = 60_000): Promis
     child.once('close', resolve)
   })
   clearTimeout(timer)
-  if (code !== 0) throw new Error(`${command.join(' ')} ended with ${code}: ${errors || out}`)
+  if (code !== 0) throw new Error(`${command.join(' ')} exited with ${code}: ${errors || out}`)
   return out
 }

@@ -22,13 +22,13 @@ import { summarize } from './profile/summary.ts'
 const SUPPORTED_MIXES = MIXES.filter((mix) => mix !== 'static' && mix !== 'dot')
 
 const HELP = `node bench/profile.bench.ts [options]
-  --out .cache/profile   folder of flame.svg and summary.txt
+  --out .cache/profile   directory for flame.svg and summary.txt
   --engine batch    or dgram
   --mix a           one of ${SUPPORTED_MIXES.join(', ')}
   --flight spread   one query in flight per client; or inflight: several
   --names 10000     services, each with 4 instances
-  --seconds 5       of samples
-  --v8              V8's own profile, though perf is there: no kernel, no native code
+  --seconds 5       sampling duration
+  --v8              use the V8 profiler even if perf is available (no kernel or native frames)
 `
 
 const SETTLE_MS = 1_500
@@ -52,7 +52,8 @@ async function main(): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'cairn-bench-'))
   try {
     const byPerf = !plan.isV8 && (await canPerf())
-    if (!byPerf) console.error("perf is not used: V8's own profile, without kernel")
+    if (!byPerf)
+      console.error('perf is not used: falling back to the V8 profiler, without kernel frames')
     const stacks = byPerf
       ? await profileByPerf(plan, folder, native)
       : await profileByV8(plan, folder, native)

@@ -56,7 +56,7 @@ class ManualClock implements EngineClock {
   }
 
   after(): Disposable {
-    throw new Error('the registry sets no single timers')
+    throw new Error('the registry does not use one-shot timers')
   }
 
   every(_periodMs: Millis, run: () => void): Disposable {

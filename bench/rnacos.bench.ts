@@ -86,7 +86,8 @@ async function cost(server: Server, send: SendRequest, count: number): Promise<n
   const before = readCpu(server.subject.pid)
   for (let from = 0; from < count; from += CONCURRENCY) {
     const some = Array.from({ length: CONCURRENCY }, (_, i) => send(server, from + i))
-    if ((await Promise.all(some)).includes(false)) throw new Error(`${server.name} refuses`)
+    if ((await Promise.all(some)).includes(false))
+      throw new Error(`${server.name} rejected a request`)
   }
   return cpuSince(server.subject.pid, before).run / 1_000 / count
 }
@@ -124,7 +125,7 @@ async function startRnacos(binary: string): Promise<Server> {
 
 async function main(): Promise<void> {
   const [binary, rounds = '5'] = process.argv.slice(2)
-  if (binary === undefined) throw new Error('say where the program rnacos is')
+  if (binary === undefined) throw new Error('pass the path of the rnacos binary')
   await pinSelf()
   console.error(describeMachine())
   const { subject, httpPort, grpcPort } = await startCairn()

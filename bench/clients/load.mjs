@@ -2,8 +2,8 @@ import { createRequire } from 'node:module'
 import { Nacos } from '../../src/client/index.ts'
 
 /**
- * `load.mjs KIND SERVER COUNT [PACKAGES]`: so many clients in one process. Each has an instance of
- * one of 100 services, and subscribes to that one. Says `ready` when all have done so.
+ * `load.mjs KIND SERVER COUNT [PACKAGES]` runs COUNT clients in one process. Each registers an
+ * instance of one of 100 services and subscribes to that service. Prints `ready` when all are done.
  */
 const [kind, server, count, packages] = process.argv.slice(2)
 const require = createRequire(packages === undefined ? import.meta.url : `${packages}/`)
@@ -46,5 +46,5 @@ for (let i = 0; i < Number(count); i += AT_ONCE) {
   clients.push(...(await Promise.all(started)))
 }
 process.send('ready')
-// They live as long as the process, which is ended from outside.
+// The clients run until the parent kills this process.
 process.on('message', () => clients.length)

@@ -1,9 +1,9 @@
 /*
- * Changes of the registry while queries are measured, from inside the generator's loop: a client
- * process of its own would share the generator's core, and its turns would count as latency.
+ * Sends registry changes from the load generator's loop while queries are measured. A separate
+ * client process would share the generator's core, and its time slices would count as latency.
  *
- * Two kinds, both written beforehand by changes-file.ts: changes at a given rate, and probes that
- * tell how long a change takes to be seen in a UDP answer.
+ * changes-file.ts prepares two kinds of requests: changes sent at a fixed rate, and probes that
+ * measure how long a change takes to appear in a UDP response.
  */
 #define _GNU_SOURCE
 #include "blast.h"
@@ -15,10 +15,10 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* More than TypeScript's generator has: 10,000 changes a second wait for their answers. */
+/* More than the TypeScript generator uses, to sustain 10,000 changes per second. */
 enum { LINES = 64, BUFFER = 16384, UDP_BUFFER = 1536 };
 #define PROBE_EVERY (25LL * MILLI)
-/* Between two looks: finer than the latencies told, rarer than a load of its own. */
+/* Polling interval: shorter than the reported latencies, but too long to add noticeable load. */
 #define LOOK_EVERY (100LL * MICRO)
 #define UNSEEN_AFTER (5LL * SECOND)
 
@@ -36,7 +36,7 @@ struct line {
 
 enum phase { IDLE, REGISTERING, UPDATING };
 
-/* A service nobody knew: registered with weight 3, then updated to weight 7. */
+/* A new service: registered with weight 3, then updated to weight 7. */
 struct probe {
   struct line line;
   int fd, weight, is_told;
@@ -67,12 +67,12 @@ static void open_line(struct line *line, int port) {
 
 static void send_text(struct line *line, const struct text *text) {
   ssize_t sent = send(line->fd, text->at, text->length, MSG_DONTWAIT | MSG_NOSIGNAL);
-  if (sent != (ssize_t)text->length) fail("the HTTP connection does not take a request");
+  if (sent != (ssize_t)text->length) fail("the HTTP connection cannot accept a request");
   line->is_busy = 1;
   line->filled = 0;
 }
 
-/* Reads what has come; not busy any more once the answer is whole. */
+/* Reads the available bytes. The connection becomes idle when the response is complete. */
 static void receive_text(struct line *line) {
   ssize_t got = recv(line->fd, line->in + line->filled, BUFFER - line->filled, MSG_DONTWAIT);
   if (got == 0) fail("the server closed an HTTP connection");
@@ -126,7 +126,7 @@ static void ask(struct probe *p, const struct text *query, int64_t now) {
   send(p->fd, packet, query->length, MSG_DONTWAIT);
 }
 
-/* The weight that an answer about this name shows now, also one to an earlier look; -1: none. */
+/* Returns the weight in a response for this name, even to an earlier poll, or -1 if none. */
 static int look(struct probe *p, const struct text *query, int64_t now) {
   uint8_t in[UDP_BUFFER];
   if (now - p->asked_at >= LOOK_EVERY) ask(p, query, now);
@@ -169,7 +169,7 @@ static void turn_probe(struct churn *c, int64_t now) {
     p->unseen++;
     return rest(p, now);
   }
-  /* An update follows as soon as the registration has been answered and seen. */
+  /* The update is sent as soon as the registration is acknowledged and visible. */
   if (!is_seen) return;
   if (p->phase == REGISTERING) {
     if (!p->is_told) add_latency(&p->registered, now_ns() - p->started_at);
@@ -184,7 +184,7 @@ static void turn_probe(struct churn *c, int64_t now) {
 void turn_churn(struct churn *c, int64_t now) {
   for (int i = 0; i < LINES; i++) if (c->lines[i].is_busy) receive_text(&c->lines[i]);
   turn_probe(c, now);
-  /* Somebody else makes the changes; here are the probes. */
+  /* Another process makes the changes; only the probes are sent from here. */
   if (c->interval == 0) return;
   if (c->next_at == 0) c->next_at = now;
   if (now < c->next_at) return;

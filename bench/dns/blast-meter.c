@@ -1,4 +1,4 @@
-/* Clocks, histograms, files: what the load generator measures with. */
+/* Clocks, histograms and file input of the load generator. */
 #define _GNU_SOURCE
 #include "blast.h"
 
@@ -27,7 +27,7 @@ void sleep_until(int64_t then) {
 }
 
 void fail(const char *what) {
-  fprintf(stderr, "%s: %s\n", what, errno == 0 ? "not understood" : strerror(errno));
+  fprintf(stderr, "%s: %s\n", what, errno == 0 ? "invalid input" : strerror(errno));
   exit(1);
 }
 
@@ -52,10 +52,10 @@ void read_packets(struct packets *p, const char *path) {
   p->rcodes = (const uint8_t *)(p->lengths + p->count);
   p->answers = p->rcodes + p->count;
   p->bytes = p->answers + p->count;
-  if (size != 8 + (size_t)p->count * (8 + p->stride)) fail("not a file of packets");
+  if (size != 8 + (size_t)p->count * (8 + p->stride)) fail("not a packet file");
 }
 
-/* Connected to 127.0.0.1: the kernel drops what comes from elsewhere. */
+/* The socket is connected to 127.0.0.1, so the kernel drops datagrams from other sources. */
 int connect_to(int kind, int port) {
   struct sockaddr_in at = {.sin_family = AF_INET, .sin_port = htons(port)};
   at.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
@@ -123,7 +123,7 @@ void print_faults(const uint64_t *faults) {
   printf("}");
 }
 
-/* Nanoseconds on a CPU and waiting for one, all threads of a process; exact, unlike its stat. */
+/* Run time and run-queue wait of all threads of a process, in ns. More exact than /proc/PID/stat. */
 static void add_process(struct meter *m, long pid) {
   char path[64];
   snprintf(path, sizeof path, "/proc/%ld/task", pid);
@@ -144,7 +144,7 @@ static void add_process(struct meter *m, long pid) {
   closedir(threads);
 }
 
-/* Ticks of 10 ms in which a core was not idle, stolen ones included. */
+/* Returns the 10 ms ticks in which a core was not idle, including steal time. */
 static int64_t read_busy(long core) {
   char name[16], line[512];
   int64_t busy = 0;

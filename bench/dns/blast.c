@@ -1,14 +1,14 @@
 /*
- * UDP load in batches, as blast.ts, at a lower cost per query than any server's: it never sleeps,
- * and one process on one core keeps a server on another busy.
+ * Batched UDP load generator, like blast.ts but cheaper per query than any server. It busy-polls,
+ * so one process on one core can saturate a server on another core.
  *
- * Closed loop: each answer makes room for one more query. Open loop (rate=): queries leave by the
- * clock, and latency counts from when they should have left. With burst=N they leave N at a time,
- * it sleeps in between, and the kernel notes when answers come: for who shares its core.
+ * Closed loop: each response triggers the next query. Open loop (rate=): queries are sent on a
+ * schedule, and latency counts from the scheduled time. burst=N is for a shared core: it sends N
+ * queries at a time, sleeps in between, and uses the kernel's receive timestamps.
  *
- * `inflight`: some connected sockets, each with a window of queries; those of equal length leave as
- * one UDP_SEGMENT message. `spread=1`: every query of the window comes from a client address of its
- * own in 127/8, each with one query in flight, all through a few sockets.
+ * `inflight`: several connected sockets, each with a window of queries. Queries of equal length are
+ * sent as one UDP_SEGMENT message. `spread=1`: each slot of the window has its own client address
+ * in 127/8 with one query in flight, and all slots share a few sockets.
  */
 #define _GNU_SOURCE
 #include "blast.h"
@@ -22,18 +22,18 @@
 #include <sys/socket.h>
 
 enum { WINDOW_MAX = 256, SOCKETS_MAX = 256, SLOT = 1536, SEGMENTS_MAX = 64, OPT = 11 };
-/* Unanswered for so long, a query is lost, and its place is used again. */
+/* After this timeout, a query counts as lost and its slot is reused. */
 #define LOST_AFTER (100LL * MILLI)
 #define SCAN_EVERY (20LL * MILLI)
-/* No turn takes so long by its own work. */
+/* A loop iteration that takes longer than this was stalled from outside. */
 #define STALL (200LL * MICRO)
-/* Waiting for the last answers at the end of a run. */
+/* How long to wait for outstanding responses at the end of a run. */
 #define DRAIN (150LL * MILLI)
 
 struct slot {
   int64_t left_at; /* 0: free */
   uint32_t question;
-  uint32_t owed; /* queries given up, whose answers may still come */
+  uint32_t owed; /* timed-out queries whose responses may still arrive */
   uint16_t id;
 };
 
@@ -73,7 +73,7 @@ static int give_up_on(int error) {
 
 static void forget(struct slot *slot) {
   slot->left_at = 0;
-  /* An id whose low bits name another slot: no answer can bear it here. */
+  /* An ID whose low bits select another slot, so it matches no response in this slot. */
   slot->id = ~slot->id;
 }
 
@@ -81,7 +81,7 @@ static void give_back(int socket, int index) {
   free_slots[socket][free_counts[socket]++] = index;
 }
 
-/* The question comes back byte for byte (name, type, class), EDNS queries' OPT aside. */
+/* The question (name, type, class) must be echoed byte for byte. The OPT record is excluded. */
 static int is_same_question(const uint8_t *answer, size_t length, uint32_t question) {
   const uint8_t *asked = queries.bytes + (size_t)question * queries.stride;
   size_t size = queries.lengths[question] - (asked[11] == 1 ? OPT : 0);
@@ -96,7 +96,7 @@ static void check(const uint8_t *answer, uint32_t question) {
   }
 }
 
-/* An answer nobody waits for: late, if its slot gave up on one; else the server's fault. */
+/* An unexpected response is late if its slot had a timeout, and otherwise a server error. */
 static void take_stray(struct slot *slot, enum fault kind) {
   if (slot->owed == 0) {
     tally.faults[kind]++;
@@ -117,7 +117,7 @@ static void take(int socket, const uint8_t *answer, size_t length, int64_t now) 
   int index = id & (o.window - 1);
   struct slot *slot = &slots[socket * o.window + index];
   if (slot->id != id || slot->left_at == 0) return take_stray(slot, UNEXPECTED);
-  /* Ids come again: a late answer may bear the id of a newer query. */
+  /* IDs are reused, so a late response may carry the ID of a newer query. */
   if (!is_same_question(answer, length, slot->question)) return take_stray(slot, WRONG_QUESTION);
   check(answer, slot->question);
   tally.answered++;
@@ -139,7 +139,7 @@ static int receive(int socket) {
   return count;
 }
 
-/* The next question to `to`, with an id that names the slot and its turn. @returns its length. */
+/* Writes the next query to `to`, with an ID made of slot and generation. Returns its length. */
 static size_t write_query(uint8_t *to, struct slot *slot, int index) {
   uint32_t question = queries.order[next_query];
   next_query = next_query + 1 == queries.count ? 0 : next_query + 1;
@@ -163,7 +163,7 @@ static void set_source(struct mmsghdr *out, int i, int socket, int index) {
   out->msg_hdr.msg_controllen = CMSG_SPACE(sizeof info);
 }
 
-/* Queries of this length are cut out of the message again by the kernel. */
+/* The kernel splits the message into queries of this length. */
 static void set_segment(struct mmsghdr *out, int i, uint16_t size) {
   struct cmsghdr *head = &controls[i].aligned;
   *head = (struct cmsghdr){.cmsg_len = CMSG_LEN(sizeof size), .cmsg_level = SOL_UDP,
@@ -173,7 +173,7 @@ static void set_segment(struct mmsghdr *out, int i, uint16_t size) {
   out->msg_hdr.msg_controllen = CMSG_SPACE(sizeof size);
 }
 
-/* Writes `count` queries from the top of the free slots. @returns how many messages they are. */
+/* Writes `count` queries from the top of the free slots. Returns the number of messages. */
 static int write_batch(int socket, int count, int64_t at, int64_t interval) {
   int messages = 0;
   size_t last = 0;
@@ -202,7 +202,7 @@ static int write_batch(int socket, int count, int64_t at, int64_t interval) {
   return messages;
 }
 
-/* @returns how many left, at most the free slots of the socket. */
+/* Returns the number of queries sent, which is at most the socket's number of free slots. */
 static int send_some(int socket, int wanted, int64_t at, int64_t interval) {
   int count = wanted < free_counts[socket] ? wanted : free_counts[socket];
   if (count == 0) return 0;
@@ -210,7 +210,7 @@ static int send_some(int socket, int wanted, int64_t at, int64_t interval) {
   int done = sendmmsg(fds[socket].fd, outs, messages, MSG_DONTWAIT);
   if (done < 0) done = give_up_on(errno);
   int left = firsts[done];
-  /* The last to leave are on top: what did not leave lies below and moves nowhere. */
+  /* Sent queries are on top of the stack; unsent ones stay in place below them. */
   int base = free_counts[socket] - count;
   for (int i = left; i < count; i++) {
     forget(&slots[socket * o.window + free_slots[socket][free_counts[socket] - 1 - i]]);
@@ -220,7 +220,7 @@ static int send_some(int socket, int wanted, int64_t at, int64_t interval) {
   return left;
 }
 
-/* Gives up what has been in flight for too long. */
+/* Times out queries that have been in flight for too long. */
 static void scan(int64_t now) {
   if (now < scan_at) return;
   scan_at = now + SCAN_EVERY;
@@ -265,7 +265,7 @@ static void run_open(double seconds) {
     int64_t late = o.burst > 1 ? now - start - (int64_t)(left / o.burst * tick) : now - last;
     if (late > STALL) {
       tally.stalled += late;
-      if (o.burst > 1) start += late; /* who shares this core held it up, not the server */
+      if (o.burst > 1) start += late; /* the delay came from sharing this core, not from the server */
     }
     last = now;
     int64_t due = ((int64_t)((now - start) / tick) + 1) * o.burst - (int64_t)left;
@@ -292,7 +292,7 @@ static void drive(double seconds) {
   else run_closed(seconds);
 }
 
-/* Ends a run: what is still missing afterwards is lost. */
+/* Ends a run. Queries that are still unanswered afterwards count as lost. */
 static void drain(void) {
   for (int64_t end = now_ns() + DRAIN; now_ns() < end;) receive_ready();
   scan_at = 0;
@@ -383,7 +383,7 @@ int main(int count, char **arguments) {
   open_sockets();
   if (o.changes != NULL) churn = open_churn(o.changes, o.http, o.port, o.per_second);
   drive(o.warmup);
-  /* Faults of the warm-up are faults, too; its counts and times are not ours. */
+  /* Errors during the warm-up count, but its query counts and timings are discarded. */
   uint64_t faults[FAULTS];
   memcpy(faults, tally.faults, sizeof faults);
   memset(&tally, 0, sizeof tally);

@@ -1,4 +1,4 @@
-/* What the parts of the load generator share. Times are nanoseconds of CLOCK_MONOTONIC. */
+/* Shared declarations of the load generator. Times are nanoseconds of CLOCK_MONOTONIC. */
 #ifndef BLAST_H
 #define BLAST_H
 #include <stdint.h>
@@ -10,7 +10,7 @@
 #endif
 
 enum { MICRO = 1000, MILLI = 1000000, SECOND = 1000000000 };
-/* One bucket per microsecond up to 100 ms; the last one holds all that is slower. */
+/* One bucket per microsecond up to 100 ms; the last bucket also holds all slower samples. */
 enum { BUCKETS = 100000 };
 
 struct histogram {
@@ -32,7 +32,7 @@ enum fault {
 
 struct tally {
   uint64_t sent, answered, lost, late, skipped, octets;
-  /* Open loop: in turns longer than they can be. Closed loop: in turns that found nothing to do. */
+  /* Open loop: time in stalled iterations. Closed loop: time in idle iterations. */
   int64_t stalled, idle;
   uint64_t faults[FAULTS];
   struct histogram latency;
@@ -53,7 +53,7 @@ const uint8_t *map_file(const char *path, size_t *size);
 void read_packets(struct packets *p, const char *path);
 int connect_to(int kind, int port);
 
-/* When the kernel took messages in (SO_TIMESTAMPNS), whenever they are read; at most STAMPS. */
+/* Kernel receive timestamps (SO_TIMESTAMPNS), independent of read time; at most STAMPS. */
 enum { STAMPS = 256 };
 void note_times(struct mmsghdr *messages, int count);
 int64_t came_at(struct msghdr *message);
@@ -61,14 +61,14 @@ void add_latency(struct histogram *h, int64_t ns);
 void print_latency(const char *name, const struct histogram *h);
 void print_faults(const uint64_t *faults);
 
-/* meter.c: the server's CPU time, read by whom it is counted against. */
+/* blast-meter.c: the server's CPU time, sampled by the process that counts the queries. */
 struct meter {
   int64_t at, own, run, wait, busy[64];
 };
 void read_meter(struct meter *m, const char *pids, const char *cores);
 void print_meter(const struct meter *from, const struct meter *to, const char *cores);
 
-/* churn.c: changes over HTTP from inside the open loop. */
+/* blast-churn.c: registry changes over HTTP, sent from the open loop. */
 struct churn;
 struct churn *open_churn(const char *path, int http_port, int dns_port, double per_second);
 void turn_churn(struct churn *c, int64_t now);

@@ -1,8 +1,8 @@
 /*
- * The floor under every DNS server on sockets: recvmmsg and sendmmsg, 64 at a time, QR set, 64
- * octets appended as an answer's stand-in. It looks nothing up.
+ * The lower bound for any socket-based DNS server: recvmmsg and sendmmsg in batches of 64. It sets
+ * QR and appends 64 bytes in place of an answer, without any lookup.
  *
- *   echo PORT [pktinfo] [THREADS]   pktinfo: bound to all addresses, answers from the one asked
+ *   echo PORT [pktinfo] [THREADS]   pktinfo: bind to all addresses, reply from the queried one
  */
 #define _GNU_SOURCE
 #include <arpa/inet.h>
@@ -52,7 +52,7 @@ static int open_socket(void) {
   return fd;
 }
 
-/** The kernel shortens these while it receives. */
+/** The kernel overwrites these lengths on receive. */
 static void make_room(struct batch *b, int i) {
   struct msghdr *header = &b->messages[i].msg_hdr;
   b->vectors[i] = (struct iovec){b->slots[i], SLOT - APPENDED};
@@ -70,7 +70,7 @@ static void answer(struct batch *b, int i) {
   if (length >= HEADER) b->slots[i][2] |= 0x80;
   b->vectors[i].iov_len = length + APPENDED;
   if (!has_pktinfo) return;
-  // What came in says where from to answer: the address asked, whatever the interface.
+  // Reply from the destination address of the query, on any interface.
   struct cmsghdr *first = CMSG_FIRSTHDR(&b->messages[i].msg_hdr);
   struct in_pktinfo *info = (struct in_pktinfo *)CMSG_DATA(first);
   info->ipi_spec_dst = info->ipi_addr;
@@ -87,7 +87,7 @@ static void *serve(void *unused) {
     for (int i = 0; i < count; i++) answer(b, i);
     for (int sent = 0; sent < count;) {
       int now = sendmmsg(fd, b->messages + sent, count - sent, 0);
-      // One that cannot be sent is skipped, as servers do.
+      // Skip a response that cannot be sent, as real servers do.
       sent += now > 0 ? now : 1;
     }
   }

@@ -33,7 +33,9 @@ export class NativeTools implements Disposable {
       }
     }
     native[Symbol.dispose]()
-    console.error(`no C compiler (${COMPILERS.join(', ')}): no echo, and a slower generator`)
+    console.error(
+      `no C compiler (${COMPILERS.join(', ')}): skipping echo and using the slower load generator`,
+    )
     return undefined
   }
 

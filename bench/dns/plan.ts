@@ -7,27 +7,28 @@ import { type SubjectName, SUBJECTS } from './subjects.ts'
 /** Usage text of the DNS benchmark. */
 
 const HELP = `node bench/dns.bench.ts [options]
-  --rounds 5        every subject once per round and cell (mix, flight, churn, place)
-  --seconds 3       measured per subject, cell and round, after a warm-up of 1 s
-  --minutes 30      no repetition and no further round that would end later than this
-  --names 10000     services, or a list: 100,10000,1000000; each size has servers of its own
-  --instances 4     of each service (1 from 400,000 services on)
-  --workers 1       threads that answer, or a list; short of cores they share with the generator
-  --mix a,srv,nx,mixed,edns,tcp   any of ${MIXES.join(', ')}; all: every one of them
-  --flight spread,inflight   UDP, one query in flight per client; several per client
-  --subjects cairn,cairn-dgram,knot,nsd,unbound,dnsmasq,echo   of ${SUBJECTS.join(', ')}
-                    the first is compared with the others; what is not there is named and left out
-  --window 16       in flight per socket (closed loop; a power of two up to 256), --sockets 16
-  --rate 0          open loop at so many queries per second, with latencies (UDP); 30%: of what the
-                    first subject answers in a closed loop, the same for all
-  --churn 0         so many registry changes per second meanwhile, or a list: 0,1000,10000
-                    (needs --rate; Cairn's registry only, the others stand beside it as they are);
-                    blocked: Cairn's main thread does nothing else meanwhile (needs --inside)
-  --inside          changes are made in the process, directly in the registry, not over HTTP
-  --place shared    of Cairn's threads: all on the server's core. apart: those that answer have it to
-                    themselves, the others share the generator's (needs --rate and real-time rights)
-  --slow            the generator in TypeScript, though a C compiler is there
-  --verify          compare the generator's counts with the server's own
+  --rounds 5        each round measures every subject in every cell (mix, flight, churn, place)
+  --seconds 3       duration of each measurement, after a 1 s warm-up
+  --minutes 30      time limit; repetitions and rounds that would exceed it are skipped
+  --names 10000     number of services, or a list (100,10000,1000000); each size gets new servers
+  --instances 4     instances per service (1 for 400,000 services or more)
+  --workers 1       worker threads, or a list; without enough cores they share the generator's
+  --mix a,srv,nx,mixed,edns,tcp   any of ${MIXES.join(', ')}; or all
+  --flight spread,inflight   UDP queries in flight per client: one (spread) or several (inflight)
+  --subjects cairn,cairn-dgram,knot,nsd,unbound,dnsmasq,echo   any of ${SUBJECTS.join(', ')}
+                    the first is compared with the others; missing servers are reported and skipped
+  --window 16       queries in flight per socket (closed loop; a power of two up to 256)
+  --sockets 16      number of sockets
+  --rate 0          open loop at this many queries per second, reporting latencies (UDP); a
+                    percentage (30%) refers to the first subject's closed-loop rate, for all subjects
+  --churn 0         concurrent registry changes per second, or a list: 0,1000,10000
+                    (requires --rate; applies to Cairn only, other servers are measured unchanged);
+                    blocked: block Cairn's main thread during the measurement (requires --inside)
+  --inside          apply changes directly to the registry, in process, instead of over HTTP
+  --place shared    shared: all of Cairn's threads run on the server's core; apart: only DNS workers
+                    do, and the rest share the generator's (requires --rate and CAP_SYS_NICE)
+  --slow            use the TypeScript load generator even if a C compiler is available
+  --verify          compare the generator's counts with the server's counters
 `
 
 /** One query in flight per client, or several, which lets servers batch their answers. */
@@ -132,9 +133,10 @@ export function readPlan(): DnsBenchPlan | undefined {
   const instances = readNumber(values.instances)
   const isByClock = rate.rate !== undefined || rate.rateShare !== undefined
   const isPlain = churns.every((churn) => churn === 0) && !places.includes('apart')
-  if (!isByClock && !isPlain) throw new Error('--churn and --place need --rate')
-  if (churns.includes('blocked') && !values.inside) throw new Error('blocked needs --inside')
-  if (values.slow && places.includes('apart')) throw new Error('--place apart: not with --slow')
+  if (!isByClock && !isPlain) throw new Error('--churn and --place require --rate')
+  if (churns.includes('blocked') && !values.inside) throw new Error('blocked requires --inside')
+  if (values.slow && places.includes('apart'))
+    throw new Error('--place apart cannot be combined with --slow')
   return {
     ...rate,
     rounds: readNumber(values.rounds),
@@ -160,7 +162,7 @@ export function readPlan(): DnsBenchPlan | undefined {
 function readNames<T extends string>(text: string, all: readonly T[]): readonly T[] {
   const names = text.split(',')
   const unknown = names.filter((name) => !all.some((one) => one === name))
-  if (unknown.length > 0) throw new Error(`no such thing: ${unknown.join(', ')}\n${HELP}`)
+  if (unknown.length > 0) throw new Error(`unknown value: ${unknown.join(', ')}\n${HELP}`)
   return all.filter((one) => names.includes(one))
 }
 

@@ -29,7 +29,7 @@ export class RawHttpConnection {
     const length = this.#out.bytes.write(head, 'latin1')
     const flags = MSG_DONTWAIT | MSG_NOSIGNAL
     const sent = this.#libc.functions.send(this.#fd, this.#out.address, BigInt(length), flags)
-    if (Number(sent) !== length) throw new Error('the HTTP connection does not take a request')
+    if (Number(sent) !== length) throw new Error('the HTTP connection cannot accept a request')
     this.isBusy = true
     this.#filled = 0
   }

@@ -41,7 +41,7 @@ export async function waitForLast(port: number, stage: DnsServerSetup): Promise<
     // It may be collecting garbage of a million registrations.
     await sleep(TRY_AGAIN_MS)
   }
-  throw new Error('Cairn does not answer what it was given')
+  throw new Error('Cairn does not resolve the registered services')
 }
 
 const IDLE_SAMPLE_MS = 500
@@ -62,7 +62,7 @@ export async function waitForIdle(pid: number): Promise<void> {
     const ms = performance.now() - since
     if (cpuSince(pid, before).run / 1e6 / ms < REST_BELOW) return
   }
-  console.error(`process ${pid} does not come to rest: its first numbers have other work in them`)
+  console.error(`process ${pid} did not become idle: its first results include other work`)
 }
 
 export function kindsOf({ hasStatic }: DnsServerSetup): readonly Mix[] {
@@ -84,7 +84,7 @@ async function queryUntilAnswered(port: number, question: BenchQuestion): Promis
     if (await query(port, question)) return
     await sleep(20)
   }
-  throw new Error(`no answer about ${question.name} through the cache`)
+  throw new Error(`no response for ${question.name} through the cache`)
 }
 
 async function query(port: number, question: BenchQuestion): Promise<boolean> {

@@ -182,7 +182,7 @@ export function describe(measured: DnsMeasurement): string {
     `disturbed ${percent(measured.disturbed)}`,
     ...(latency === undefined ? [] : [`latency ${JSON.stringify(latency)}`]),
     ...(churn === undefined ? [] : [`churn ${JSON.stringify(churn)}`]),
-    ...Object.entries(faults).map(([kind, count]) => `FAULT ${kind} ${count}`),
+    ...Object.entries(faults).map(([kind, count]) => `ERROR ${kind} ${count}`),
   ]
   return parts.join(', ')
 }

@@ -320,6 +320,7 @@ export async function whyAbsent(
   const program = PROGRAMS[name]
   if (isEcho(name) && native === undefined) return 'not compiled'
   if (program !== undefined && findProgram(program) === undefined) return 'not installed'
-  if (name === 'cairn-dgram' && !(await hasEngines())) return 'no setting dns.engine: cairn is it'
+  if (name === 'cairn-dgram' && !(await hasEngines()))
+    return 'this version has no dns.engine setting; use the subject cairn'
   return undefined
 }

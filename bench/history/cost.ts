@@ -69,5 +69,5 @@ export async function measureCost(): Promise<void> {
     const costs = rounds.map((round) => round[side] ?? 0).toSorted((a, b) => a - b)
     return costs[Math.floor(costs.length / 2)] ?? 0
   })
-  console.log(`a change: ${without.toFixed(2)} µs; with history ${together.toFixed(2)} µs`)
+  console.log(`per change: ${without.toFixed(2)} µs; with history ${together.toFixed(2)} µs`)
 }

@@ -56,7 +56,7 @@ class InlineHistoryStore implements HistoryStore {
   }
 
   query(): never {
-    throw new Error('the day asks the files')
+    throw new Error('this benchmark queries the history files directly')
   }
 }
 
@@ -135,11 +135,11 @@ export async function measureDay(hours: number, bytesMax: number = BYTES_MAX): P
   writer.flush()
   const changes = steps * STEP_MS * (PER_SECOND / 1_000)
   console.log(`${hours} h, ${changes.toLocaleString('en')} changes`)
-  console.log(`disk: ${mib(bytesIn(path))}, never above ${mib(largestBytes)} of ${mib(bytesMax)}`)
+  console.log(`disk: ${mib(bytesIn(path))}, peak ${mib(largestBytes)} of ${mib(bytesMax)}`)
   console.log(
-    `each: ${(bytesIn(path) / changes).toFixed(1)} bytes, ${((user + system) / changes).toFixed(1)} µs in both threads`,
+    `per change: ${(bytesIn(path) / changes).toFixed(1)} bytes, ${((user + system) / changes).toFixed(1)} µs in both threads`,
   )
-  console.log(`heap: ${mib(heapBytes() - heapBefore)} more`)
+  console.log(`heap growth: ${mib(heapBytes() - heapBefore)}`)
   history.folder.close()
   // Query in a worker, because the server's history also has its own thread and heap.
   const questions = { path, bytesMax, samples, largest }

@@ -27,7 +27,7 @@ interface HistoryQueryJob {
 function runQueries(folder: HistoryDirectory, { samples, largest }: HistoryQueryJob): void {
   const from = Math.min(...folder.segments.map((part) => part.from))
   const kept = samples.filter(({ at }) => at >= from + MINUTE_MS)
-  console.log(`kept: the last ${((kept.at(-1)?.at ?? 0) - from) / 3_600_000} h`)
+  console.log(`retained: the last ${((kept.at(-1)?.at ?? 0) - from) / 3_600_000} h`)
   const took = {
     service: [] as number[],
     largest: [] as number[],
@@ -48,7 +48,8 @@ function runQueries(folder: HistoryDirectory, { samples, largest }: HistoryQuery
         .map(({ instance }) => instance.ip)
         .toSorted()
         .join() === answered
-    if (!isRight) throw new Error(`${service.name} at ${at}: another answer than it was`)
+    if (!isRight)
+      throw new Error(`${service.name} at ${at}: the result differs from the recorded state`)
     for (const [what, wanted] of [
       ['changes', names],
       ['all', nameFilterOf('public')],

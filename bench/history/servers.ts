@@ -32,5 +32,5 @@ export async function measureServers(): Promise<void> {
   }
   const [without = 0, together = 0] = costs.map((one) => median(one))
   const [a, b] = [without, together].map((one) => one.toFixed(1))
-  console.log(`a registration over HTTP: ${a} µs; with history ${b} µs`)
+  console.log(`per HTTP registration: ${a} µs; with history ${b} µs`)
 }

@@ -121,7 +121,7 @@ class WellBehavedClients {
       response.on('end', () => resolve(text))
       response.on('error', reject)
     })
-    sent.on('timeout', () => sent.destroy(new Error('no answer')))
+    sent.on('timeout', () => sent.destroy(new Error('no response')))
     sent.on('error', reject)
     sent.end()
     return await promise

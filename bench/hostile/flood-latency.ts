@@ -33,7 +33,7 @@ export async function measureUnderFlood(
     const began = performance.now()
     const query = `serviceName=honest&ip=10.9.0.${i % 250}&port=80`
     const answer = await fetch(`${server.url}/nacos/v1/ns/instance?${query}`, { method: 'POST' })
-    if ((await answer.text()) !== 'ok') throw new Error(`refused: ${answer.status}`)
+    if ((await answer.text()) !== 'ok') throw new Error(`rejected: ${answer.status}`)
     if (began > from) times.push(performance.now() - began)
   }
   await worker?.terminate()

@@ -68,7 +68,7 @@ export async function sendDatagrams(
       if (isOver) return
       // Resend, because the local buffer may have been full.
       socket.send(LAST)
-      throw new Error('no answer to the last question')
+      throw new Error('no response to the last query')
     })
     return received
   } finally {

@@ -125,7 +125,7 @@ function requestOf({ kind }: HttpLoad, index: number, weight: number): autocanno
         body: `beat=${encodeURIComponent(beatOf(`${group}@@${service}`, ip))}`,
       }
     default:
-      throw new Error('no such kind of request')
+      throw new Error('unknown request type')
   }
 }
 

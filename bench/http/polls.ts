@@ -35,9 +35,9 @@ export async function measurePolls({ subject, httpPort }: Cairn, count: number):
       change: String(change),
       'KB each': round((bytes * 1_000) / count, 1),
       'µs CPU per poll': round(microsPerPoll, 0),
-      's until all have an answer': round(seconds, 2),
+      's until all polls return': round(seconds, 2),
       's CPU': round(cpu.run / 1e9, 3),
-      's waited for the core': round(cpu.wait / 1e9, 2),
+      's waiting for CPU': round(cpu.wait / 1e9, 2),
       'longest delay, ms': round((await countDelay(httpPort)) * 1_000, 0),
     })
   }
@@ -53,7 +53,7 @@ class Poll {
     this.#socket = socket
     socket.on('data', (chunk) => {
       if (chunk.toString('latin1').startsWith('HTTP/1.1 200')) this.#answered.resolve()
-      else this.#answered.reject(new Error(`a poll got ${chunk.toString('latin1')}`))
+      else this.#answered.reject(new Error(`unexpected poll response: ${chunk.toString('latin1')}`))
     })
   }
 

@@ -58,7 +58,7 @@ async function post(socket: Socket, nextPath: () => string | undefined): Promise
       const end = text.indexOf('\r\n\r\n')
       const length = Number(/\r\ncontent-length: *(\d+)/i.exec(text)?.[1] ?? 0)
       if (end < 0 || text.length < end + 4 + length) return
-      if (!text.startsWith('HTTP/1.1 200')) reject(new Error(`register answered: ${text}`))
+      if (!text.startsWith('HTTP/1.1 200')) reject(new Error(`registration failed: ${text}`))
       text = ''
       send()
     })

@@ -47,7 +47,7 @@ function everyService(refOf: (n: number) => ServiceRef, at: (n: number) => Insta
 }
 
 const SHAPES: Readonly<Record<string, Shape>> = {
-  'services that differ in case alone': everyService((n) => ref(spelling(n)), instance),
+  'services that differ only in case': everyService((n) => ref(spelling(n)), instance),
   'services that share an address': everyService(
     (n) => ref(`s${n}`),
     () => instance(1),

@@ -8,9 +8,9 @@ const LINES = 15
 const CALL = /^_*(?:x64_|arm64_)?_*sys_(\w+)$/
 
 const KINDS: Readonly<Record<Kind, string>> = {
-  ours: 'our code (src/)',
+  ours: 'Cairn (src/)',
   node: 'other JavaScript',
-  native: "native code (V8, node, C's library)",
+  native: 'native code (V8, Node, libc)',
   kernel: 'kernel',
 }
 
@@ -33,10 +33,10 @@ export function summarize(stacks: Stacks): string {
   }
   return [
     `${total} samples`,
-    tableOf('by what ran', kinds, total),
+    tableOf('by category', kinds, total),
     tableOf('kernel, by call', calls, total),
-    tableOf('our functions, with all they call', inclusive, total),
-    tableOf('functions by themselves', own, total),
+    tableOf('Cairn functions, total time', inclusive, total),
+    tableOf('functions, self time', own, total),
   ].join('\n\n')
 }
 
@@ -45,7 +45,7 @@ function callOf(frames: readonly Frame[]): string {
     const call = kind === 'kernel' ? CALL.exec(name)?.[1] : undefined
     if (call !== undefined) return call
   }
-  return 'none of ours (interrupts, entries)'
+  return 'no Cairn caller (interrupts, kernel entry)'
 }
 
 function add(to: Map<string, number>, name: string, samples: number): void {
@@ -58,5 +58,5 @@ function tableOf(what: string, counts: ReadonlyMap<string, number>, total: numbe
     [what]: name,
     share: percent(samples / total),
   }))
-  return rows.length === 0 ? `${what}: nothing` : formatTable(rows)
+  return rows.length === 0 ? `${what}: no samples` : formatTable(rows)
 }

@@ -15,7 +15,7 @@ const PHASES = [4, 40, 10, 60, 20, 50, 2, 30, 12, 60]
 
 /** Measures memory use over a million publishes of services that grow and shrink. */
 export function measureChurn(): void {
-  console.log('\n| publishes | in use, bytes | most in use | touched | touched / most |')
+  console.log('\n| publishes | in use, bytes | peak in use | touched | touched / peak |')
   console.log('|---|---|---|---|---|')
   const { table } = makeSubject(1_024)
   const rng = new SeededRng(3)

@@ -17,7 +17,7 @@ export function measureGrowth(): void {
   for (let round = 0; round < ROUNDS; round++) bytes = grow(leastUs)
   const { median, worst } = summarize(leastUs)
   const mean = leastUs.reduce((sum, us) => sum + us, 0) / NAMES
-  console.log('\n| 1,000,000 new names, each | |\n|---|---|')
+  console.log('\n| per name, 1,000,000 new names | |\n|---|---|')
   console.log(`| median, µs | ${median.toFixed(2)} |`)
   console.log(`| mean, µs | ${mean.toFixed(2)} |`)
   console.log(`| longest, µs | ${worst.toFixed(0)} |`)

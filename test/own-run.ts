@@ -52,7 +52,8 @@ async function expectNothing(folder: string): Promise<void> {
     const left = startedIn(folder).filter(({ parent }) => parent !== process.pid)
     if (left.length === 0) return
     const commands = left.map(({ pid, command }) => `${pid} ${command}`)
-    if (step === STEPS) throw new Error(`tests left these processes:\n${commands.join('\n')}`)
+    if (step === STEPS)
+      throw new Error(`tests left these processes running:\n${commands.join('\n')}`)
     await sleep(100)
   }
 }

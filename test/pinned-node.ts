@@ -30,9 +30,9 @@ try {
   const faults = checkPinnedNode(pinned, times, releases, Date.now())
   for (const fault of faults) console.log(`WARNING: ${fault}`)
   if (faults.length > 0) console.log('How to move to the next Node: src/launcher/README.md')
-  else console.log(`Node ${pinned} is fresh, and no security release is newer.`)
+  else console.log(`Node ${pinned} is recent, and there is no newer security release.`)
 } catch (error) {
-  console.log(`WARNING: nobody says whether Node is still safe: ${String(error)}`)
+  console.log(`WARNING: cannot check for Node security releases: ${String(error)}`)
 } finally {
   rmSync(folder, { recursive: true, force: true })
 }

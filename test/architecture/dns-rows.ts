@@ -12,7 +12,7 @@ export interface RowLine {
   readonly test: string
 }
 
-const NOT_HERE = 'Not here: '
+const NOT_IMPLEMENTED = 'Not implemented: '
 
 export function readRowLines(text: string): readonly RowLine[] {
   return text.split('\n').flatMap((source, i) => {
@@ -46,16 +46,17 @@ function checkIds(
   const listed = lines.map(({ id }) => id).filter((id) => id !== '')
   return [
     ...expected.filter((id) => !listed.includes(id)).map((id) => `${id} is missing`),
-    ...listed.filter((id) => !expected.includes(id)).map((id) => `${id} is no row`),
-    ...listed.filter((id, i) => listed.indexOf(id) !== i).map((id) => `${id} stands twice`),
+    ...listed.filter((id) => !expected.includes(id)).map((id) => `${id} is not a known row`),
+    ...listed.filter((id, i) => listed.indexOf(id) !== i).map((id) => `${id} is duplicated`),
   ]
 }
 
 function checkLine(row: RowLine, read: (path: string) => string | undefined): readonly string[] {
   const where = `line ${row.line}`
-  if (row.id !== '' && row.rule === '') return [`${where}: ${row.id} says no rule`]
+  if (row.id !== '' && row.rule === '') return [`${where}: ${row.id} has no rule`]
   if (row.file === '') {
-    const isExplained = row.rule.length > NOT_HERE.length && row.rule.startsWith(NOT_HERE)
+    const isExplained =
+      row.rule.length > NOT_IMPLEMENTED.length && row.rule.startsWith(NOT_IMPLEMENTED)
     return isExplained ? [] : [`${where}: neither a test nor a reason`]
   }
   const text = read(row.file)
@@ -63,9 +64,10 @@ function checkLine(row: RowLine, read: (path: string) => string | undefined): re
   const faults: string[] = []
   if (!hasTest(row.file, text, row.test)) faults.push(`${where}: ${row.file} has no "${row.test}"`)
   const program = /^`(\w+)\b/.exec(row.command)?.[1]
-  if (row.command !== '' && program === undefined) faults.push(`${where}: what program is it?`)
+  if (row.command !== '' && program === undefined)
+    faults.push(`${where}: the command names no program`)
   if (program !== undefined && !new RegExp(String.raw`\b${program}\b`).test(text)) {
-    faults.push(`${where}: ${row.file} knows nothing of ${program}`)
+    faults.push(`${where}: ${row.file} does not run ${program}`)
   }
   return faults
 }

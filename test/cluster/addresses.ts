@@ -12,7 +12,7 @@ for (const name of NAMES) {
   machines.do(name, `ip addr flush dev eth0; ip addr add ${first}/24 dev eth0`)
   machines.do(name, `ip addr add ${known}/24 dev eth0; systemctl enable --now cairn`)
 }
-logStep('three machines with two addresses')
+logStep('three hosts with two addresses each')
 const members = NAMES.map((name) => `${name}=${HOSTS[name]}`).join(' ')
 console.log(machines.do('a', `cairn cluster init ${members}`))
 for (const name of ['b', 'c'] as const) {

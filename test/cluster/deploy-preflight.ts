@@ -41,7 +41,7 @@ machines.do(
 )
 machines.do('late', CLOCK)
 machines.do('old', OLD)
-logStep('each machine has a different problem')
+logStep('each host has a different problem')
 
 const { first } = new Versions(machines.directory)
 const marks = names.map((name) => machines.do(name, 'ls -d /usr/lib/* /etc/*'))
@@ -60,4 +60,4 @@ assert.equal(
 )
 const after = names.map((name) => machines.do(name, 'ls -d /usr/lib/* /etc/*'))
 assert.deepEqual(after, marks)
-logStep(`one command names all of them, and changes nothing:\n${stderr}`)
+logStep(`one command reports every problem and changes nothing:\n${stderr}`)

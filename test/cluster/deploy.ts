@@ -9,7 +9,7 @@ import { logStep } from './set-up.ts'
 
 /** Code that a faulty version runs instead of the server. Its other commands still work. */
 const FAULTS = {
-  broken: "console.error('a fault of this version'); process.exit(70)",
+  broken: "console.error('this version is broken'); process.exit(70)",
   deaf: 'setInterval(() => {}, 1_000); await new Promise(() => {})',
 }
 
@@ -20,7 +20,7 @@ for (const { name, address } of HOSTS) {
   await machines.add(name, address)
   machines.operate(`ssh-keyscan ${address} 2>/dev/null >>/root/.ssh/known_hosts`)
 }
-logStep('three minimal machines are running')
+logStep('three minimal hosts are running')
 const versions = new Versions(machines.directory)
 const cairn = versions.first
 
@@ -29,15 +29,15 @@ const others = '-path "/var/l*/systemd/*" -o -path "/var/log/*" -o -name ".sudo_
 machines.do('a', 'touch /tmp/mark')
 assert.match(machines.operate(`${cairn} deploy admin@10.0.0.1 --dry-run`), /install: 0\.3\.0/)
 assert.equal(machines.do('a', `find / -xdev -newer /tmp/mark -type f -not '(' ${others} ')'`), '')
-logStep('a dry run has changed no file')
+logStep('the dry run changed no file')
 
 machines.operate(`${cairn} deploy admin@10.0.0.1 --yes`)
 machines.do('a', 'cairn register db 10.0.0.7:80 --persistent')
-logStep('it is installed')
+logStep('Cairn is installed')
 
 machines.operate(`${versions.add('good')} deploy admin@10.0.0.1 --yes`)
 assert.match(machines.do('a', 'cairn services'), /^db /m)
-logStep('it is updated')
+logStep('Cairn is updated')
 
 for (const [name, fault] of Object.entries(FAULTS)) {
   const { status, stdout, stderr } = machines.attempt(
@@ -47,7 +47,7 @@ for (const [name, fault] of Object.entries(FAULTS)) {
   assert.match(stdout, /0\.3\.0 good +0\.3\.0 good +failed, rolled back/)
   if (name === 'broken') assert.match(stderr, /a fault of this version/)
   assert.match(machines.do('a', 'cairn services'), /^db /m)
-  logStep(`a version that is ${name} was rolled back`)
+  logStep(`the ${name} version was rolled back`)
 }
 
 machines.operate(`${cairn} deploy admin@10.0.0.1 --back --yes`)
@@ -60,7 +60,7 @@ const all = HOSTS.map(({ address }) => `admin@${address}`).join(' ')
 machines.operate(`PATH=${programs}:$PATH ${cairn} deploy ${all} --cluster --yes`)
 machines.do('a', 'cairn register orders 10.9.0.7:80 --persistent')
 await eventually(() => assert.match(machines.do('c', 'cairn services'), /^orders /m))
-logStep('they are a cluster')
+logStep('the hosts form a cluster')
 
 const { stderr } = machines.attempt(`${versions.add('next')} deploy ${all} --yes & sleep 5
   ${cairn} deploy admin@10.0.0.3 --yes; wait`)
@@ -68,7 +68,7 @@ assert.match(stderr, /admin@10\.0\.0\.3: another deployment is running: \S+ sinc
 for (const { name } of HOSTS) {
   assert.match(machines.do(name, 'cat /usr/lib/cairn/package.json'), /"build": "next"/)
 }
-logStep('one member after the other is updated, and a second deployment is refused')
+logStep('members are updated one at a time, and a concurrent deployment is rejected')
 
 // Whenever the deploy command is killed, each server keeps a complete version and no lock remains.
 for (const seconds of [1, 3, 5, 8, 12]) {

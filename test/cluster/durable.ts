@@ -2,10 +2,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { enterLab, Lab } from './lab.ts'
 import { publish, read, Register } from './registers.ts'
 
-const HELP = `node test/cluster/durable.ts SCENARIO:ROUNDS …   (as root: it makes networks)
-  kill:60      members and etcds are killed at random, while configs and instances are written
-  cut:1        a member is cut off from the others, in one way and in both
-  notice:200   from a publication at one member to a listener at another one
+const HELP = `node test/cluster/durable.ts SCENARIO:ROUNDS …   (as root: it creates network namespaces)
+  kill:60      kill members and etcd processes at random while writing configs and instances
+  cut:1        isolate a member, in one direction and in both
+  notice:200   measure the time from a publish on one member to a listener on another
 `
 const NAMES = ['a', 'b', 'c'] as const
 const REGISTERS = 5
@@ -153,21 +153,21 @@ async function instancesAt(host: string): Promise<ReadonlySet<string>> {
 type Partition = readonly [from: string, to: string]
 
 const CUTS: Readonly<Record<string, readonly Partition[]>> = {
-  'c hears nobody, nobody hears c': [
+  'c is isolated in both directions': [
     ['a', 'c'],
     ['b', 'c'],
     ['c', 'a'],
     ['c', 'b'],
   ],
-  'c hears nobody': [
+  'c receives nothing': [
     ['a', 'c'],
     ['b', 'c'],
   ],
-  'nobody hears c': [
+  'c cannot send': [
     ['c', 'a'],
     ['c', 'b'],
   ],
-  'nobody hears anybody': NAMES.flatMap((from) =>
+  'all members are isolated': NAMES.flatMap((from) =>
     NAMES.filter((to) => to !== from).map((to): Partition => [from, to]),
   ),
 }
@@ -215,7 +215,7 @@ async function notice(lab: Lab, rounds: number): Promise<void> {
     const beganAt = performance.now()
     await publish(a, dataId, 'new')
     const { text, at } = await notified
-    if (!text.includes(dataId)) throw new Error(`it heard nothing: ${text}`)
+    if (!text.includes(dataId)) throw new Error(`the listener was not notified: ${text}`)
     times.push(at - beganAt)
   }
   times.sort((x, y) => x - y)

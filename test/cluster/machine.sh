@@ -1,7 +1,7 @@
 #!/bin/sh
-# Makes the namespaces of this process a fresh Debian machine: files, processes and a network of its
-# own, with the packages of this one. $1: what is installed besides, as a tree of / ; $2: a folder for
-# what the machine writes; $3: its name.
+# Turns the namespaces of this process into a fresh Debian host with its own files, processes and
+# network, and the packages of the real host. $1: a tree of extra files to overlay on /;
+# $2: a directory for the host's writes; $3: the hostname.
 set -eu
 installed=$1 disk=$2
 here=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
@@ -19,5 +19,5 @@ mount -t tmpfs tmpfs /run
 mkdir -p /run/systemd/system /run/log
 cp "$here/systemctl" "$here/scp" /usr/bin/
 touch "$disk/ready"
-# The first process of a machine is the parent of all whose own has ended.
+# PID 1 adopts the orphaned processes of the host.
 while :; do sleep 0.2; done

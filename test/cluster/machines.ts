@@ -81,7 +81,7 @@ export class Machines implements Disposable {
     const { status, stdout, stderr } = this.run(name, script)
     if (status === 0) return stdout
     const { stdout: log } = this.run(name, 'tail -n 20 /run/log/cairn || true')
-    throw new Error(`${name}: ${script} ended with ${status}: ${stdout}${stderr}\n${log}`)
+    throw new Error(`${name}: ${script} exited with ${status}: ${stdout}${stderr}\n${log}`)
   }
 
   [Symbol.dispose](): void {

@@ -6,12 +6,12 @@ import { requestMember } from './http-client.ts'
 import { enterLab, Lab } from './lab.ts'
 import { measurePropagation, quantileOf } from './propagation.ts'
 
-const HELP = `node test/cluster/measure.ts WHAT [options]   (as root: it makes networks of its own)
-  spread      from a registration at member a until member c answers it over DNS
-  rest        what members cost while nothing changes
+const HELP = `node test/cluster/measure.ts MEASUREMENT [options]   (as root: it creates network namespaces)
+  spread      time from a registration on member a until member c returns it over DNS
+  rest        resource usage of idle members
   --seconds 30
-  --changes 500       per second
-  --instances 100000  held by connections, 1,000 each
+  --changes 500       changes per second
+  --instances 100000  registered over connections, 1,000 each
 `
 
 const MEMBERS = ['a', 'b', 'c'] as const
@@ -41,8 +41,8 @@ async function spread(lab: Lab, perSecond: number, ms: number): Promise<void> {
   const read = await reader(lab)
   const { changes, refused, lost, seen } = await measurePropagation(lab, perSecond, ms)
   const [p50, p99, most] = [0.5, 0.99, 1].map((q) => quantileOf(seen, q))
-  console.log(`${changes} changes, ${refused} refused, ${lost} not seen within 5 s`)
-  console.log(`seen by the other member after ${p50} ms, p99 ${p99} ms, at most ${most} ms`)
+  console.log(`${changes} changes, ${refused} rejected, ${lost} not seen within 5 s`)
+  console.log(`visible on the other member after ${p50} ms, p99 ${p99} ms, max ${most} ms`)
   console.log(await read())
 }
 
@@ -95,7 +95,7 @@ async function reader(lab: Lab): Promise<() => Promise<string>> {
       const share = (cpuSince(pid, cpu).run / 1e7 / seconds).toFixed(1)
       const rate = (((await peerBytesOf(address)) - bytes) / 1_000 / seconds).toFixed(1)
       const memory = Math.round(readRss(pid))
-      return `${name}: ${share} % of a core, ${rate} kB/s to the others, ${memory} MB`
+      return `${name}: ${share} % of a core, ${rate} kB/s to peers, ${memory} MB`
     })
     return (await Promise.all(rows)).join('\n')
   }

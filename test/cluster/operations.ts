@@ -26,7 +26,7 @@ for (const name of NAMES) {
   register(machines, name, `with-${name}`, '10.9.0.3')
   expectAnswer(machines, NAMES, `with-${name}`, '10.9.0.3')
 }
-logStep('updated, one after the other')
+logStep('rolling update completed')
 
 for (const name of NAMES) {
   const lose = 'systemctl stop cairn; systemctl stop cairn-etcd; rm -r /var/lib/cairn/etcd'
@@ -44,7 +44,7 @@ logStep('lost etcd data was restored from a replica')
 for (const name of ['b', 'c'] as const)
   machines.do(name, 'systemctl stop cairn; systemctl stop cairn-etcd')
 retry(() => {
-  if (machines.run('a', 'cairn cluster status').status !== 1) throw new Error('somebody leads')
+  if (machines.run('a', 'cairn cluster status').status !== 1) throw new Error('a leader is elected')
 }, 30_000)
 expectAnswer(machines, ['a'], 'before', '10.9.0.1')
 console.log(machines.do('a', 'cairn cluster rescue'))
@@ -68,7 +68,8 @@ for (const [name, host] of [
   )
   expectAnswer(machines, ['a', name], 'alone', '10.9.0.4')
   retry(() => {
-    if (machines.do('a', 'cairn cluster status').includes('learner')) throw new Error('no vote yet')
+    if (machines.do('a', 'cairn cluster status').includes('learner'))
+      throw new Error('not a voting member yet')
   }, 60_000)
 }
 console.log(machines.do('a', 'cairn cluster status'))

@@ -39,7 +39,7 @@ export async function loseOwner(
   )
   const longest = Math.max(...(await Promise.all(waits)))
   const resumed = `checks resumed after ${seconds(checked.resumeMs)} s at most`
-  return `${killed} died: instances expired after ${seconds(longest)} s at most, ${resumed}`
+  return `${killed} was killed: instances expired after at most ${seconds(longest)} s, ${resumed}`
 }
 
 async function untilGone({ address }: LabMember, service: string, since: number): Promise<number> {

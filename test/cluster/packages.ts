@@ -87,7 +87,7 @@ install('deb', newer)
 assert.notEqual(machines.do('deb', 'cat /usr/lib/cairn/package.json'), versionBefore)
 await has('deb', 'before')
 isSame('deb', ofDeb)
-logStep('a package over an older one: data and settings are there')
+logStep('package over an older package: data and settings are preserved')
 
 await add('checkout')
 unpackTree('checkout')
@@ -99,7 +99,9 @@ isSame('checkout', ofTree)
 const findUnowned =
   'find /usr/lib/cairn -type f | while read -r f; do dpkg -S $f >/dev/null || echo $f; done'
 assert.equal(machines.do('checkout', findUnowned), '')
-logStep('a package over an older install.sh: data and settings are there, and no file is left')
+logStep(
+  'package over an older install.sh: data and settings are preserved, and no stray file remains',
+)
 
 await add('deployed')
 unpackTree('deployed')
@@ -113,4 +115,6 @@ await fill('deployed', 'after')
 machines.operate(`${deploy} --back`)
 await has('deployed', 'before', 'after')
 isSame('deployed', ofDeployed)
-logStep('cairn deploy over an older install.sh, and back: what came after the update is there, too')
+logStep(
+  'cairn deploy over an older install.sh, then rollback: writes made after the update are preserved',
+)

@@ -12,9 +12,9 @@ import {
   type WriteTransport,
 } from './durable-writers.ts'
 
-const HELP = `node test/cluster/paused.ts --minutes 20   (as root: it makes networks of its own)
-  Members stand still for 10 to 60 s, again and again: alone, or with their etcd as a frozen
-  machine does. Clients change configs, namespaces and instances all the time.
+const HELP = `node test/cluster/paused.ts --minutes 20   (as root: it creates network namespaces)
+  Repeatedly pauses a member for 10 to 60 s, with or without its etcd (as on a frozen host),
+  while clients change configs, namespaces and instances.
   --clients 300     half of them over HTTP, half over gRPC
 `
 const MEMBERS = ['a', 'b', 'c'] as const
@@ -84,7 +84,7 @@ class Writer {
     if (isRight && performance.now() - began > VISIBLE_MS) this.late++
     if (isRight) return
     const { kind, id } = this.thing
-    const error = `${kind} ${id} was ${this.#value}, and is ${actual} at ${host}`
+    const error = `${kind} ${id} should be ${this.#value}, but is ${actual} on ${host}`
     this.#errors.push(error)
     log(error)
   }
@@ -164,7 +164,7 @@ function count(writers: readonly Writer[], errors: readonly string[]): string {
   const made = writers.reduce((sum, writer) => sum + writer.made, 0)
   const failed = writers.reduce((sum, writer) => sum + writer.failed, 0)
   const late = writers.reduce((sum, writer) => sum + writer.late, 0)
-  return `${made} changes made, ${failed} requests failed, ${late} visible late, ${errors.length} undone`
+  return `${made} changes applied, ${failed} requests failed, ${late} visible late, ${errors.length} reverted`
 }
 
 function log(text: string): void {

@@ -110,7 +110,7 @@ export class Register {
     for (const { content, outcome } of this.#attempts.values()) {
       if (outcome === 'made' && !positions.has(content)) violations.push(`lost: ${content}`)
       if (outcome === 'refused' && positions.has(content))
-        violations.push(`refused, but made: ${content}`)
+        violations.push(`rejected but applied: ${content}`)
     }
     let latest = 0
     for (const { content, beganAt, endedAt } of chain) {

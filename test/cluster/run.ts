@@ -7,17 +7,17 @@ import { enterLab, Lab } from './lab.ts'
 import { loseOwner } from './owner.ts'
 import { ConsistencyChecker, type ObservedViolation } from './watch.ts'
 
-const HELP = `node test/cluster/run.ts SCENARIO [options]   (as root: it makes networks of its own)
+const HELP = `node test/cluster/run.ts SCENARIO [options]   (as root: it creates network namespaces)
   kill        members are killed at random, one at a time
   cut         partitions of each kind
   restart     all members are killed at once
-  pause       members stand still for 5 to 30 s, one at a time
-  owner       a member dies that looks after silent and checked instances
+  pause       members are paused for 5 to 30 s, one at a time
+  owner       the owner of expiring and health-checked instances is killed
   --rounds 10
   --clients 2000    half of them over HTTP, half over gRPC
   --services 100
-  --changes 20      clients that leave or come, per second
-  --rate 2000       DNS questions per second
+  --changes 20      clients that join or leave per second
+  --rate 2000       DNS queries per second
 `
 
 const MEMBERS = ['a', 'b', 'c'] as const
@@ -37,7 +37,7 @@ const CUTS: Readonly<Record<string, readonly Partition[]>> = {
   'c is isolated from its peers': both(['c', 'a'], ['c', 'b']),
   'a and c are partitioned': both(['a', 'c']),
   'c receives nothing from a': [['a', 'c']],
-  'c is alone, without clients': both(['c', 'a'], ['c', 'b'], ['c', 'clients']),
+  'c is isolated from peers and clients': both(['c', 'a'], ['c', 'b'], ['c', 'clients']),
   'all members are isolated': both(['a', 'b'], ['a', 'c'], ['b', 'c']),
 }
 /** The duration of a partition, long enough to declare a member dead and expire an instance. */
@@ -145,7 +145,7 @@ async function restart(lab: Lab, watch: ConsistencyChecker): Promise<string> {
   }
   await Promise.all(MEMBERS.map(start))
   await sleep(12_000)
-  return 'all were killed'
+  return 'all members were killed'
 }
 
 async function pause(lab: Lab, watch: ConsistencyChecker): Promise<string> {
@@ -187,7 +187,7 @@ function summary(violations: readonly ObservedViolation[]): string {
     const longest = Math.max(...[...cases.values()].map((group) => spanOf(group)))
     return `${kind}: ${cases.size}, up to ${(longest / 1_000).toFixed(1)} s`
   })
-  return lines.join('; ') || 'nothing wrong'
+  return lines.join('; ') || 'no violations'
 }
 
 function spanOf(violations: readonly ObservedViolation[]): number {

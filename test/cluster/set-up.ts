@@ -17,7 +17,7 @@ export function setUp(machines: Machines, installed: string): void {
     machines.add(name, HOSTS[name], installed)
     machines.do(name, 'systemctl enable --now cairn')
   }
-  logStep('three fresh machines, each with a server of its own')
+  logStep('three fresh hosts, each with a standalone server')
   register(machines, 'a', 'before', '10.9.0.1', '127.0.0.1')
   runBlock(machines, commands())
 }
@@ -74,7 +74,8 @@ export function expectAnswer(
   for (const name of names) {
     retry(() => {
       const answer = machines.do(name, `dig +short @127.0.0.1 ${service}.nacos`).trim()
-      if (answer !== ip) throw new Error(`${name} answers "${answer}" for ${service}, not "${ip}"`)
+      if (answer !== ip)
+        throw new Error(`${name} returns "${answer}" for ${service}, expected "${ip}"`)
     }, 90_000)
   }
   logStep(`${service} is "${ip}" on ${names.join(', ')}`)

@@ -71,7 +71,7 @@ const prompted = await runInTerminal(machines, dryRun('admin@10.0.0.1 admin@10.0
   ['these keys?', 'y'],
 ])
 assert.match(prompted.screen, isFound)
-logStep('keys: unknown, plain, hashed, of each type, with a port, changed, revoked, confirmed')
+logStep('host keys: unknown, plain, hashed, of each type, with a port, changed, revoked, confirmed')
 
 // Two jump hosts. The first is configured in the settings of the second.
 machines.writeHome('config', 'Include jumps\nMatch host third exec "true"\n  User admin\n')
@@ -89,7 +89,7 @@ expectRejection('third', /10\.0\.0\.2 has changed/)
 setKnownHosts(all)
 machines.operate('ip route del unreachable 10.0.0.2; ip route del unreachable 10.0.0.3')
 machines.writeHome('config', '')
-logStep('two jump hosts, with Include and Match; their keys count, too')
+logStep('two jump hosts, with Include and Match; their host keys are verified too')
 
 // Logins.
 machines.operate('cd /root/.ssh; cp id_ed25519 spare; ssh-keygen -q -p -N open -f id_ed25519')
@@ -128,7 +128,7 @@ if (stick !== undefined) {
   ])
   assert.match(touched.screen, isFound)
   machines.operate('cd /root/.ssh; rm config id_ed25519_sk*')
-  logStep('a FIDO key, in an agent and in a file, goes through the program ssh')
+  logStep('a FIDO key, in an agent or in a file, uses the ssh program')
 }
 machines.operate('mv /root/.ssh/spare /root/.ssh/id_ed25519')
 
@@ -187,7 +187,7 @@ assert.equal(
   '',
 )
 assert.equal(machines.attempt(`${search} ${machines.directory}/home /root/.ssh`).stdout, '')
-logStep(`sudo: the password is in no file, no log and none of ${seen} texts of processes`)
+logStep(`sudo: the password is in no file, no log and none of ${seen} process snapshots`)
 
 // Without a terminal.
 const silent = machines.attempt(`${first} deploy admin@10.0.0.2 </dev/null`)

@@ -29,6 +29,6 @@ export async function runInTerminal(
     left.shift()
   })
   const [status] = await once(terminal, 'exit')
-  if (left.length > 0) throw new Error(`not asked: ${left.join('; ')}\n${screen}`)
+  if (left.length > 0) throw new Error(`prompts that did not appear: ${left.join('; ')}\n${screen}`)
   return { status: Number(status), screen: screen.replaceAll('\r', '') }
 }

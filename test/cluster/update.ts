@@ -34,7 +34,7 @@ const processor = (): number =>
 // The test clients do not authenticate.
 const settings = join(machines.directory, 'cairn.toml')
 writeFileSync(settings, readFileSync(SETTINGS, 'utf8').replace('#open = false', 'open = true'))
-logStep('three minimal machines are running')
+logStep('three minimal hosts are running')
 const [began, before] = [performance.now(), processor()]
 const own = machines.operate(`export PATH=${programs}:$PATH
   ${versions.first} deploy ${all} --cluster --settings ${settings} --yes >&2; times`)
@@ -43,8 +43,9 @@ const minutes = [...own.matchAll(/(\d+)m([\d.]+)s/g)]
 const here = minutes.reduce((sum, [, m, s]) => sum + 60 * Number(m) + Number(s), 0)
 machines.do('a', 'cairn register orders 10.9.0.7:80 --persistent')
 await eventually(() => assert.match(machines.do('c', 'cairn services'), /^orders /m))
-logStep(`they are a cluster after ${took.toFixed(1)} s; the processor worked for ${here.toFixed(1)} s
-          here, and for ${(processor() - before).toFixed(1)} s on the three`)
+logStep(
+  `the cluster formed after ${took.toFixed(1)} s; CPU time: ${here.toFixed(1)} s\nlocally and ${(processor() - before).toFixed(1)} s on the three hosts`,
+)
 const keys = `grep -rl 'PRIVATE KEY' ${machines.directory}/home /tmp/cairn-*/*.json || true`
 assert.equal(machines.operate(keys).trim(), `${machines.directory}/home/id_ed25519`)
 
@@ -76,7 +77,7 @@ const checked = machines.attempt(`${versions.add('later')} deploy ${all} --yes`)
 assert.equal(checked.status, 1)
 assert.match(checked.stderr, /admin@10\.0\.0\.2: .*access\.open[^]*Nothing was changed/)
 machines.do('b', "sed -i 's/^open = 7/open = true/' /etc/cairn/cairn.toml")
-logStep(`settings that are wrong already change nothing: ${checked.stderr.split('\n').at(-3)}`)
+logStep(`settings that are already invalid abort the update: ${checked.stderr.split('\n').at(-3)}`)
 
 // If the connection drops, the server finishes on its own and the operator is informed.
 const isAtWork = 'systemctl is-active cairn-deploy'
@@ -95,7 +96,7 @@ assert.match(
   await errors,
   /: the SSH connection was lost; the deployment continues on the host\. Run the /,
 )
-logStep(`cut off in the middle, the server has the version "${alone}"`)
+logStep(`after an interrupted deployment, the server runs version "${alone}"`)
 machines.operate(`${versions.add('cut2')} deploy ${all} --yes`)
 for (const { name } of HOSTS) assert.equal(buildOf(name), 'cut2')
 logStep('the next deployment needs no unlocking')
@@ -113,4 +114,4 @@ for (const { name } of HOSTS) {
     assert.equal(machines.do(name, 'cairn config get late.properties'), 'a=1\n')
   })
 }
-logStep('all have the version before, and what was published since')
+logStep('all members run the previous version and retain what was published since')

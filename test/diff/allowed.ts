@@ -29,25 +29,25 @@ const ANY = 255
 
 export const ALLOWED: readonly AllowedDifference[] = [
   {
-    why: 'ANY: HINFO or one RRset, whichever',
+    why: 'ANY: either HINFO or any one RRset',
     rfc: 'RFC 8482 §4',
     fits: ({ question: { type } }) => type === ANY,
   },
   {
-    why: 'RRSIG: all signatures, or those of one set',
+    why: 'RRSIG: all signatures, or those of one RRset',
     rfc: 'RFC 8482 §4.1, RFC 4034 §3',
     fits: ({ question: { type }, ours, theirs }) =>
       type === RRSIG && theirs.answer.length > 0 && isSubset(theirs.answer, ours.answer),
   },
   {
-    why: 'TC: what fits depends on how well names are compressed; over TCP the answers are the same',
+    why: 'TC: truncation depends on name compression; the responses over TCP are identical',
     rfc: 'RFC 1035 §4.1.4, RFC 2181 §9',
     fits: ({ isFitEqual, ours, theirs }) =>
       !isFitEqual && JSON.stringify(ours) === JSON.stringify(theirs),
   },
   {
-    why: 'NSD proves of a name that is a wildcard itself that nothing matches it better',
-    rfc: 'RFC 5155 §7.2.3 asks for less than §7.2.5',
+    why: 'for a literal wildcard name, NSD also proves that no closer match exists',
+    rfc: 'RFC 5155 §7.2.3 requires less than §7.2.5',
     fits: ({ question: { name }, server, ours, theirs }) =>
       server === 'nsd' &&
       name[0] === 1 &&
@@ -56,7 +56,7 @@ export const ALLOWED: readonly AllowedDifference[] = [
       isSubset(ours.authority, theirs.authority),
   },
   {
-    why: 'NSEC and RRSIG of an alias: NSD follows the alias, Knot and we say what is there',
+    why: 'NSEC and RRSIG of a CNAME: NSD follows the CNAME; Knot and Cairn return the records at the name',
     rfc: 'RFC 2181 §10.1, RFC 4035 §2.5',
     fits: ({ question: { type }, server, ours, theirs }) =>
       server === 'nsd' &&
@@ -65,20 +65,20 @@ export const ALLOWED: readonly AllowedDifference[] = [
       theirs.answer.some((line) => line.includes(` ${CNAME} `)),
   },
   {
-    why: 'a DNAME that leads below itself: how often it is followed',
-    rfc: 'RFC 1034 §3.6.2 sets no limit: they stop at the second turn, we after 16 names',
+    why: 'a DNAME whose target is below its owner: the number of substitutions differs',
+    rfc: 'RFC 1034 §3.6.2 sets no limit: Knot and NSD stop at the second iteration, Cairn after 16 names',
     fits: ({ question: { name }, ours, theirs }) =>
       formatName(name).includes('dnloop.') && isSubset(theirs.answer, ours.answer),
   },
   {
-    why: 'below a DNAME that a wildcard owns: Knot expands the DNAME, NSD and we take it as it is',
+    why: 'below a wildcard DNAME: Knot expands the DNAME; NSD and Cairn treat it literally',
     rfc: 'RFC 4592 §4.4, RFC 6672 §2.1',
     fits: ({ question: { name }, server }) =>
       server === 'knot' && readName(name).includes('.*.dnw.'),
   },
   {
-    why: 'NSD proves something else, or less, of the name that a DNAME leads to',
-    rfc: 'RFC 4035 §3.1.3: Knot proves what we prove',
+    why: 'NSD returns a different or smaller proof for the target of a DNAME',
+    rfc: 'RFC 4035 §3.1.3: Knot returns the same proof as Cairn',
     fits: ({ question: { wantsDnssec }, server, ours, theirs }) =>
       server === 'nsd' &&
       wantsDnssec &&
@@ -86,23 +86,23 @@ export const ALLOWED: readonly AllowedDifference[] = [
       isSameExceptAuthority(ours, theirs),
   },
   {
-    why: 'NSD takes the owner of an NSEC3 for a name that exists, and proves something else below it',
-    rfc: 'RFC 5155 §7.2.8: Knot and we do not',
+    why: 'NSD treats an NSEC3 owner as an existing name and returns a different proof below it',
+    rfc: 'RFC 5155 §7.2.8: Knot and Cairn do not',
     fits: ({ question: { name }, server, ours, theirs }) =>
       server === 'nsd' &&
       /(?:^|\.)[0-9a-v]{32}\./.test(readName(name)) &&
       isSameExceptAuthority(ours, theirs),
   },
   {
-    why: 'at and below an empty name that opt-out left without NSEC3, NSD proves something else',
-    rfc: 'RFC 5155 §7.2.1, §7.2.4: Knot proves what we prove',
+    why: 'NSD returns a different proof at and below an empty non-terminal that has no NSEC3 (opt-out)',
+    rfc: 'RFC 5155 §7.2.1, §7.2.4: Knot returns the same proof as Cairn',
     fits: ({ question: { name }, server, ours, theirs }) =>
       server === 'nsd' &&
       readName(name).endsWith('insecure.out.test.') &&
       isSameExceptAuthority(ours, theirs),
   },
   {
-    why: 'the NSEC of a wildcard is asked for and proves itself: Knot tells it once, NSD and we twice',
+    why: 'the NSEC of a wildcard is both answer and proof: Knot returns it once, NSD and Cairn twice',
     rfc: 'RFC 4035 §3.1.3.3',
     fits: ({ question: { type }, server, ours, theirs }) =>
       server === 'knot' &&

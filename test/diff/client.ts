@@ -99,7 +99,7 @@ export class LoopbackDnsClient implements Disposable {
   #send(id: number, pending: PendingQuery): void {
     if (++pending.tries > TRIES_MAX) {
       this.#waiting.delete(id)
-      pending.reject(new Error(`no answer from port ${this.#port}`))
+      pending.reject(new Error(`no response from port ${this.#port}`))
       return
     }
     this.#socket.send(pending.packet, this.#port, '127.0.0.1')

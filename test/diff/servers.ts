@@ -111,11 +111,11 @@ async function start(
   }
   // Each probe waits for a response, so this loop does not spin.
   for (let tries = 0; tries < 100; tries++) {
-    if (child.exitCode !== null) throw new Error(`${program} ended: ${last}`)
+    if (child.exitCode !== null) throw new Error(`${program} exited: ${last}`)
     if (await isDnsResponding(port)) return { name, port, [Symbol.asyncDispose]: stop }
   }
   await stop()
-  throw new Error(`${program} does not answer: ${last}`)
+  throw new Error(`${program} does not respond: ${last}`)
 }
 
 async function stopped(child: ChildProcess): Promise<void> {

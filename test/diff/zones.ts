@@ -31,5 +31,5 @@ for (const difference of findings.wrong) console.log(difference)
 for (const [{ why, rfc }, count] of findings.allowed) {
   console.log(`allowed: ${count} × ${why} (${rfc})`)
 }
-console.log(`${findings.queryCount} questions, ${findings.wrongCount} differences, ${seconds} s`)
+console.log(`${findings.queryCount} queries, ${findings.wrongCount} differences, ${seconds} s`)
 process.exitCode = findings.wrongCount === 0 ? 0 : 1

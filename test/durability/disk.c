@@ -1,12 +1,12 @@
 /*
  * A disk that can lose power, fail and be slow: an LD_PRELOAD library for tests.
- *   DISK_DATA    the folder that it watches; flat, no folders inside
- *   DISK_SYNCED  a folder that holds what is certainly on the disk: bytes as they were at the last
- *                fsync of their file, names as they were at the last fsync of their folder
- *   DISK_FAIL    the n-th call that writes to the watched folder fails with EIO, once
- *   DISK_SYNC_US each fsync takes so many microseconds longer
- * Kill the process, take DISK_SYNCED for the folder: that is a power cut.
- * Simpler than a disk: an unlink is final at once, and what was synced is never torn.
+ *   DISK_DATA    the watched directory, which must have no subdirectories
+ *   DISK_SYNCED  a directory that receives the durable state: contents as of the last fsync of
+ *                their file, names as of the last fsync of their directory
+ *   DISK_FAIL    the n-th call that writes to the watched directory fails with EIO, once
+ *   DISK_SYNC_US extra latency of each fsync, in microseconds
+ * To simulate a power cut, kill the process and replace the directory with DISK_SYNCED.
+ * Unlike on a real disk, an unlink is durable immediately and synced data is never torn.
  */
 #define _GNU_SOURCE
 #include <dirent.h>
@@ -25,11 +25,11 @@
 #define REAL(name) ((__typeof__(&name))dlsym(RTLD_NEXT, #name))
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-/* By descriptor: the range that was written since the last fsync; from >= to: nothing. */
+/* Per descriptor: the range written since the last fsync, empty if from >= to. */
 static off_t dirty_from[FDS], dirty_to[FDS];
 static long calls;
 
-/* The name of a watched file, "" for the folder itself, NULL for anything else. */
+/* Returns the name of a watched file, "" for the directory itself, or NULL for anything else. */
 static const char *watched(int fd, char *path) {
   const char *data = getenv("DISK_DATA");
   char link[64];
@@ -44,7 +44,7 @@ static const char *watched(int fd, char *path) {
   return path[prefix] == '/' ? path + prefix + 1 : NULL;
 }
 
-/* True for the n-th call; says on stderr which one it was. */
+/* Returns true for the n-th call, and logs that call to stderr. */
 static int fails(const char *call, const char *name) {
   const char *nth = getenv("DISK_FAIL");
   if (nth == NULL || __atomic_add_fetch(&calls, 1, __ATOMIC_SEQ_CST) != atol(nth)) return 0;
@@ -53,7 +53,7 @@ static int fails(const char *call, const char *name) {
   return 1;
 }
 
-/* "data-NAME": bytes that are on the disk. "name-NAME": so is the name. */
+/* "data-NAME" holds the durable contents. "name-NAME" marks the directory entry as durable. */
 static int synced(const char *kind, const char *name, char *path) {
   const char *folder = getenv("DISK_SYNCED");
   if (folder == NULL) return 0;

@@ -84,7 +84,7 @@ await using stack = new AsyncDisposableStack()
 const tools = makeFolder()
 stack.defer(() => rmSync(tools, { recursive: true }))
 const disk = buildDisk(tools)
-if (disk === undefined) throw new Error('there is no C compiler')
+if (disk === undefined) throw new Error('no C compiler is installed')
 const servers = []
 for (const slowerUs of SLOWER_US) {
   const server = stack.use(await start(disk, slowerUs))
@@ -103,5 +103,5 @@ for (const { slowerUs, all } of servers) {
     ).toFixed(2)
   const figures = ['p50', 'p99', 'wallP99', 'writes', 'writeP50'] as const
   const summary = figures.map((key) => `${key} ${median(key)}`).join(', ')
-  console.log(`fsync ${slowerUs / 1_000} ms longer: ${summary}`)
+  console.log(`fsync delayed by ${slowerUs / 1_000} ms: ${summary}`)
 }

@@ -1,4 +1,4 @@
-"""Two gRPC servers, and a client that is given a name: which of them answer 20 calls?"""
+"""Starts two gRPC servers and reports which of them serve 20 calls to a DNS name."""
 
 import json
 import sys

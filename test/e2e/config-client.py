@@ -24,7 +24,7 @@ def main() -> None:
     print("remove", client.remove_config("py", "G"))
     print("gone", client.get_config("py", "G", no_snapshot=True))
     sys.stdout.flush()
-    # It watches from processes and threads of its own, which know no end.
+    # The SDK's watcher processes and threads never exit.
     for child in multiprocessing.active_children():
         child.kill()
     os._exit(0)

@@ -1,15 +1,15 @@
 #!/bin/sh
-# The promise of the README on a machine of its own: a fresh clone in a bare Debian 12 with its own
-# Node 18.20 and npm 9.2, without libatomic, as an ordinary user: `npm start` serves, `npm test` is
-# green. Then once more with the pinned Node first in PATH. Needs root (chroot), a Debian 12 around
-# it, and the network for packages. Takes some ten minutes, fewer with arguments: they go to
-# `npm test`, to run some of the tests. The folder goes at the end.
+# Verifies the README on a fresh clone in a minimal Debian 12 (Node 18.20, npm 9.2, no libatomic),
+# as an unprivileged user: `npm start` serves and `npm test` passes. Then repeats this with the
+# pinned Node first in PATH. Requires root (chroot), a Debian 12 host and network access for
+# packages. Takes about ten minutes. Arguments are passed to `npm test` to select tests.
+# The directory is removed at the end.
 set -eu
 project=$(CDPATH='' cd -- "$(dirname -- "$0")/../.." && pwd)
 work=$(mktemp -d)
 root="$work/root"
 clean() {
-  # What a failed try left running would keep the mounts busy.
+  # Processes left by a failed run would keep the mounts busy.
   for one in /proc/[0-9]*; do
     [ "$(readlink "$one/root")" != "$root" ] || kill -KILL "${one#/proc/}" 2>/dev/null || true
   done
@@ -19,7 +19,7 @@ clean() {
 trap clean EXIT
 trap 'exit 1' INT TERM
 
-# With nothing installed as far as apt knows, it fetches everything down to libc.
+# With an empty package database, apt downloads every dependency including libc.
 mkdir -p "$work/archives/partial" "$root/usr/bin" "$root/usr/sbin" "$root/usr/lib" "$root/usr/lib64"
 : >"$work/status"
 version=$(apt-cache madison nodejs | awk '$3 ~ /^18\./ { print $3; exit }')
@@ -53,21 +53,21 @@ echo "== node $(node -v), npm $(npm -v), user $(id -un)"
 : >/tmp/start.log
 npm start -- --http.port=0 --dns.port=0 >/tmp/start.log 2>&1 &
 started=$(date +%s)
-# On a busy machine packages take their time; how long it took is told.
+# Installing packages is slow on a busy host, so the elapsed time is printed.
 until grep -q readyz /tmp/start.log; do
   [ $(($(date +%s) - started)) -lt 180 ] || { cat /tmp/start.log; exit 1; }
   sleep 0.1
 done
-echo "== serves after $(($(date +%s) - started)) s"
+echo "== serving after $(($(date +%s) - started)) s"
 http=$(sed -n 's|.*metrics *http://\([^/]*\)/.*|\1|p' /tmp/start.log)
 dns=$(sed -n 's|.*dns *127.0.0.1:\([0-9]*\) .*|\1|p' /tmp/start.log)
 curl -sf -X POST "http://$http/nacos/v1/ns/instance?serviceName=orders&ip=10.0.0.7&port=8080" && echo
 [ "$(dig +short @127.0.0.1 -p "$dns" orders.nacos)" = 10.0.0.7 ]
 kill -TERM $!
-wait $! && echo "== stopped with 0"
+wait $! && echo "== exited with 0"
 cat /tmp/start.log
 rm /tmp/start.log
-echo "== $(du -sm node_modules | cut -f1) MB of packages to run"
+echo "== $(du -sm node_modules | cut -f1) MB of runtime packages"
 npm test -- "$@"
 TRY
 in_chroot() {

@@ -1,9 +1,9 @@
 #!/bin/sh
-# A bare Debian with systemd, in a network of its own that reaches the network of this machine.
-#   fresh-machine.sh FOLDER PROJECT [RELEASE]    makes it in FOLDER/root, unless that is there, copies
+# Boots a minimal Debian with systemd, in its own network namespace with access to the host's network.
+#   fresh-machine.sh FOLDER PROJECT [RELEASE]    creates the system in FOLDER/root if needed, copies
 #                                                the project to /srv/cairn.git, and runs it until the
-#                                                script ends; without RELEASE it is Debian 12
-# Its first process is then in FOLDER/leader. Wants root, debootstrap, systemd-container, nftables.
+#                                                script exits; RELEASE defaults to Debian 12
+# Writes the PID of init to FOLDER/leader. Requires root, debootstrap, systemd-container and nftables.
 set -eu
 folder=$1
 project=$2
@@ -18,7 +18,7 @@ include=systemd,systemd-sysv,dbus,ca-certificates,iproute2,sudo
 cp /etc/resolv.conf "$root/etc/resolv.conf"
 echo $name >"$root/etc/hostname"
 printf '127.0.0.1 localhost\n127.0.1.1 %s\n' "$name" >"$root/etc/hosts"
-# What this network needs, and somebody who answers the questions of apt.
+# Settings that the host's network requires, and non-interactive apt.
 for one in /usr/local/share/ca-certificates/*.crt; do
   [ ! -e "$one" ] || cp "$one" "$root/usr/local/share/ca-certificates/"
 done
@@ -46,7 +46,7 @@ clean() {
 trap clean EXIT
 trap 'exit 0' INT TERM
 unified=$([ -e /sys/fs/cgroup/cgroup.controllers ] && echo 1 || echo 0)
-# Debian 13 wants to be asked for the old hierarchy.
+# Debian 13 uses the legacy cgroup hierarchy only on request.
 SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=$unified systemd-nspawn --quiet --boot --directory="$root" \
   --machine=$name --network-veth --register=no --keep-unit --resolv-conf=off --timezone=off \
   SYSTEMD_CGROUP_ENABLE_LEGACY_FORCE=1 </dev/null >"$folder/boot.log" 2>&1 &

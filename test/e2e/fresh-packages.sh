@@ -1,9 +1,9 @@
 #!/bin/sh
-# Each package on a bare Debian, in an empty folder: seconds from its first command to the first answer
-# of DNS, and what it takes on the disk.
+# Installs each package on a minimal Debian, in an empty directory. Reports the seconds from the first
+# command to the first DNS response, and the disk usage.
 #   fresh-packages.sh FOLDER PACKAGES [RELEASE]    PACKAGES: made by src/packaging/packages.sh;
 #                                                  FOLDER and RELEASE as in fresh-machine.sh
-# Wants what that wants, and dig.
+# Requires dig and everything that fresh-machine.sh requires.
 set -eu
 here=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 folder=$1
@@ -25,7 +25,7 @@ cp "$packages"/* "$folder/root/srv/packages/"
 used_mb() { in_machine df -m --output=used / | tail -n 1; }
 answers() { nsenter -t "$leader" -n dig +short +time=1 +tries=1 @127.0.0.1 -p "$1" nacos SOA | grep -q '^[^;]'; }
 
-# try NAME PORT COMMANDS: typed by a user, one after the other, until DNS answers on this port.
+# try NAME PORT COMMANDS: runs the commands in order as a user, then waits for DNS on PORT.
 tries=0
 try() {
   tries=$((tries + 1))

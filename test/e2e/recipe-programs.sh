@@ -1,16 +1,16 @@
 #!/bin/sh
-# Programs of the recipes in docs/dns/integrations.md that would take a machine over when
-# installed (systemd-resolved its /etc/resolv.conf, NetworkManager its addresses, Docker its packet
-# filter) or that Debian lacks: unpacked below .cache/recipe-programs, where tests lay them over
-# /usr and /etc of a namespace.
-#   recipe-programs.sh        systemd-resolved of Debian 12 and 13, NetworkManager, musl; 20 MB, some 20 s
-#   recipe-programs.sh all    Docker and Compose too, 70 MB; CoreDNS from source if there is Go
+# Fetches the programs for the recipes in docs/dns/integrations.md that Debian lacks or that would
+# reconfigure the host if installed (systemd-resolved: /etc/resolv.conf, NetworkManager: addresses,
+# Docker: the packet filter). They are unpacked in .cache/recipe-programs, and tests overlay them on
+# /usr and /etc in a mount namespace.
+#   recipe-programs.sh        systemd-resolved of Debian 12 and 13, NetworkManager, musl; 20 MB, about 20 s
+#   recipe-programs.sh all    Docker and Compose too, 70 MB; CoreDNS from source if Go is installed
 set -eu
 cd "$(dirname -- "$0")/../.."
 target=$PWD/.cache/recipe-programs
 coredns=v1.15.0
 
-# Packages and what they need that is not installed here. No script of theirs is run.
+# Unpacks packages and their missing dependencies without running maintainer scripts.
 unpack() {
   wanted=$(apt-get install --print-uris -qq -y --no-install-recommends "$@" |
     sed -n "s/^'[^']*' \([^ ]*\.deb\) .*/\1/p")
@@ -23,7 +23,7 @@ unpack() {
   cd "$OLDPWD"
 }
 
-# In Debian 12 these are links into /usr, which older packages do not know.
+# In Debian 12 these are symlinks into /usr, but older packages contain them as directories.
 merge_usr() {
   for folder in bin lib sbin; do
     [ -d "$target/$folder" ] || continue
@@ -42,8 +42,8 @@ build_coredns() {
   fi
 }
 
-# The systemd-resolved of Debian 13 behaves differently after errors. It needs a newer libc, so it stays in a folder of its
-# own with the libraries that it loads. Its packages come from where this machine gets those of Debian 12.
+# The systemd-resolved of Debian 13 behaves differently after errors. It needs a newer libc, so it is kept
+# in a separate directory with its libraries. Its packages come from the host's Debian 12 mirror.
 unpack_debian_13() {
   newer=$target/debian-13
   [ ! -e "$newer/usr/lib/systemd/systemd-resolved" ] || return 0
@@ -67,7 +67,7 @@ unpack systemd-resolved network-manager dbus dnsmasq-base
 if command -v gcc >/dev/null; then unpack musl-tools; fi
 if [ "${1:-}" = all ]; then
   unpack docker.io docker-compose iptables
-  # What the scripts of the package would do.
+  # Replaces the package's maintainer scripts.
   ln -sf iptables-nft "$target/usr/sbin/iptables"
   build_coredns
 fi

@@ -1,6 +1,6 @@
 #!/bin/sh
-# A package with the scripts of Cairn's own is removed, a checkout installs Cairn, and then the package is
-# purged. Prints what is left. Wants namespaces of its own; $1: an empty folder, $2: the checkout.
+# Removes a package that has Cairn's maintainer scripts, installs Cairn from a checkout, purges the package
+# and prints what remains. Must run in its own namespaces. $1: an empty directory, $2: the checkout.
 set -eu
 folder=$1 root=$2
 package="$folder/package"
@@ -21,7 +21,7 @@ for script in preinst postinst prerm postrm; do
 done
 dpkg-deb --root-owner-group --build "$package" "$folder/cairn.deb" >/dev/null
 
-# From here on, nothing reaches the files of this machine.
+# From here on, writes do not reach the host's files.
 mkdir "$folder/disk"
 mount -t tmpfs tmpfs "$folder/disk"
 for path in /usr /etc /var; do

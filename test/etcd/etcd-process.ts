@@ -69,7 +69,7 @@ export class EtcdProcess implements AsyncDisposable {
       env: { ...process.env, ETCDCTL_API: '3' },
     })
     const [code] = await once(asking, 'exit')
-    if (code !== 0) throw new Error(`etcd at ${this.url} does not answer`)
+    if (code !== 0) throw new Error(`etcd at ${this.url} does not respond`)
   }
 
   signal(signal: NodeJS.Signals): void {

@@ -85,7 +85,7 @@ for (const [key, steps] of made) {
   const values = counting.map(({ numbers }) => numbers.get(key) ?? 0)
   const most = steps + (failed.get('timeout') ?? 0)
   isRight &&= new Set(values).size === 1 && values.every((value) => value >= steps && value <= most)
-  console.log(`${key}: ${steps} acknowledged, at the members ${values.join(', ')}`)
+  console.log(`${key}: ${steps} acknowledged, values on the members: ${values.join(', ')}`)
 }
 console.log(`failed: ${JSON.stringify(Object.fromEntries(failed))}`)
 console.log(`${kills} kills, longest time without a write ${Math.round(run.longestMs)} ms`)

@@ -201,7 +201,7 @@ export class BatchFuzz implements Disposable {
     receive((answer) => {
       this.result.answers++
       const id = ((answer[0] ?? 0) << 8) | (answer[1] ?? 0)
-      const fault = seen.has(id) ? 'a second answer' : this.#judge(own[id], answer)
+      const fault = seen.has(id) ? 'a duplicate response' : this.#judge(own[id], answer)
       seen.add(id)
       if (fault !== undefined) this.#faultOf(own[id], answer, fault)
     })
@@ -211,16 +211,16 @@ export class BatchFuzz implements Disposable {
   }
 
   #judge(expected: Expected | undefined, answer: Uint8Array): string | undefined {
-    if (expected?.answer === undefined) return 'an answer that nobody expects'
+    if (expected?.answer === undefined) return 'an unexpected response'
     const { packet, isCertain } = expected
     if (isCertain) {
       this.result.compared++
-      return Buffer.compare(expected.answer, answer) === 0 ? undefined : 'another answer'
+      return Buffer.compare(expected.answer, answer) === 0 ? undefined : 'a different response'
     }
     // The choice of records, and so truncation, is random. The other header flags are
     // deterministic.
     const differs = flagsOf(expected.answer) ^ flagsOf(answer)
-    if ((differs & ~TC) !== 0) return 'other flags'
+    if ((differs & ~TC) !== 0) return 'different flags'
     try {
       return checkDnsResponse(packet, answer, { isTcp: false, isThorough: answer[1] === 1 })
     } catch (error) {
@@ -230,7 +230,7 @@ export class BatchFuzz implements Disposable {
 
   #faultOf(entry: Expected | undefined, answer: Uint8Array | undefined, what: string): void {
     const [packet, expected, actual] = [entry?.packet, entry?.answer, answer].map(hex)
-    this.#fault(`${packet}: ${what}: ${actual}, not ${expected}`)
+    this.#fault(`${packet}: ${what}: got ${actual}, expected ${expected}`)
   }
 
   #fault(what: string): void {

@@ -28,7 +28,7 @@ for (let step = 1; step <= STEPS && fuzz.result.faults.length === 0; step++) {
   const mb = process.memoryUsage.rss() / MB
   if (step === 2) settledMb = mb
   const seconds = ((performance.now() - started) / 1_000).toFixed(0)
-  const what = `${answers} answers, ${compared} compared, ${mb.toFixed(1)} MB, ${seconds} s`
+  const what = `${answers} responses, ${compared} compared, ${mb.toFixed(1)} MB, ${seconds} s`
   console.log(`${packets} packets, ${what}`)
 }
 const growth = process.memoryUsage.rss() / MB - settledMb

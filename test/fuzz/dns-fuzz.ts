@@ -121,15 +121,16 @@ function checkOutput(
   { start, length, limit }: OutputRange,
   isThorough: boolean,
 ): string | undefined {
-  for (let i = 0; i < start; i++) if (output[i] !== CANARY) return `octet ${i - start} was written`
+  for (let i = 0; i < start; i++) if (output[i] !== CANARY) return `byte ${i - start} was written`
   if (length === 0) return mayBeDropped(packet) ? undefined : 'no answer'
-  if (mayBeDropped(packet)) return 'an answer to what deserves none'
+  if (mayBeDropped(packet)) return 'a response to a packet that must be dropped'
   const isTcp = limit > 4_096
   const most = isTcp ? limit : limitOf(packet)
-  if (length > most) return `${length} octets where ${most} are allowed`
+  if (length > most) return `${length} bytes exceed the limit of ${most}`
   if (!isTcp && length <= 1_232) {
     for (let i = start + 1_232; i < start + 1_300; i++) {
-      if (output[i] !== CANARY) return `octet ${i - start} was written, of ${length}`
+      if (output[i] !== CANARY)
+        return `byte ${i - start} was written, but the response has ${length} bytes`
     }
   }
   const answer = output.subarray(start, start + length)
@@ -142,15 +143,16 @@ export function checkDnsResponse(
   answer: Uint8Array,
   { isTcp, isThorough }: { readonly isTcp: boolean; readonly isThorough: boolean },
 ): string | undefined {
-  if (!isTcp && answer.length > limitOf(packet)) return `${answer.length} octets are too many`
-  if (answer[0] !== packet[0] || answer[1] !== packet[1]) return 'another id'
+  if (!isTcp && answer.length > limitOf(packet))
+    return `a response of ${answer.length} bytes is too long`
+  if (answer[0] !== packet[0] || answer[1] !== packet[1]) return 'the ID is not echoed'
   const read = readMessage(answer)
   if (((read.flags ^ ((packet[2] ?? 0) << 8)) & 0x7900) !== 0) return 'opcode or RD is not echoed'
-  if ((read.flags & 0x8000) === 0 || (read.flags & 0x70) !== 0) return 'flags that are not ours'
+  if ((read.flags & 0x8000) === 0 || (read.flags & 0x70) !== 0) return 'unexpected flags'
   if (isTcp && read.isTruncated && answer.length < 60_000) return 'truncated over TCP'
   const question = answer.subarray(12, endOfQuestion(answer))
   if (Buffer.compare(question, packet.subarray(12, 12 + question.length)) !== 0) {
-    return 'another question'
+    return 'the question is not echoed'
   }
   // Cross-checking with a second decoder is slow.
   if (isThorough && read.rcode !== 16) decode(Buffer.from(answer))

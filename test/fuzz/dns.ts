@@ -28,7 +28,7 @@ let hasPassed = true
 for (let done = 0; done < Number(values.count) && hasPassed; done += CHUNK) {
   const count = Math.min(CHUNK, Number(values.count) - done)
   const { answers, slowestMs, faults } = fuzz(count, seed + done)
-  console.log(`${done + count} packets, ${answers} answers, slowest ${slowestMs.toFixed(2)} ms`)
+  console.log(`${done + count} packets, ${answers} responses, slowest ${slowestMs.toFixed(2)} ms`)
   for (const fault of faults) console.log(`seed ${seed + done}: ${fault}`)
   hasPassed = faults.length === 0
 }
@@ -53,7 +53,9 @@ async function overSockets(count: number): Promise<boolean> {
   udp.close()
   const isAlive = (await answersUdp(server.dns)) && (await answersTcp(server.dns))
   const deaths = server.log.filter(({ event }) => event === 'dns_worker_died')
-  console.log(`${count} packets over sockets, ${deaths.length} deaths, answers: ${isAlive}`)
+  console.log(
+    `${count} packets over sockets, ${deaths.length} worker crashes, still responding: ${isAlive}`,
+  )
   for (const line of deaths) console.log(JSON.stringify(line))
   return isAlive && deaths.length === 0
 }

@@ -59,8 +59,8 @@ async function main(frameCount: number, seed: number): Promise<boolean> {
   } while (changed < frameCount)
   const failed = server.log.filter(({ event }) => event === 'request_failed')
   for (const line of failed.slice(0, 10)) console.log(JSON.stringify(line))
-  console.log(`${connections} connections, ${changed} changed frames, ${failed.length} faults`)
-  console.log(`the good client waited ${slowestMs.toFixed(0)} ms at most`)
+  console.log(`${connections} connections, ${changed} mutated frames, ${failed.length} failures`)
+  console.log(`the valid client waited at most ${slowestMs.toFixed(0)} ms`)
   return failed.length === 0
 }
 

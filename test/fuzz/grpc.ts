@@ -27,7 +27,7 @@ let hasPassed = true
 for (let done = 0; done < Number(values.count) && hasPassed; done += CHUNK) {
   const count = Math.min(CHUNK, Number(values.count) - done)
   const { answers, faults } = await fuzz(count, seed + done)
-  console.log(`${done + count} messages, ${answers} answers`)
+  console.log(`${done + count} messages, ${answers} responses`)
   for (const fault of faults) console.log(`seed ${seed + done}: ${fault}`)
   hasPassed = faults.length === 0
 }
@@ -58,7 +58,7 @@ async function overSockets(count: number): Promise<boolean> {
   }
   const { json } = await good.request('HealthCheckRequest')
   const failed = server.log.filter(({ event }) => event === 'request_failed')
-  console.log(`${count} broken connections, ${failed.length} faults`)
+  console.log(`${count} malformed connections, ${failed.length} failures`)
   for (const line of failed) console.log(JSON.stringify(line))
   return json['resultCode'] === 200 && failed.length === 0
 }

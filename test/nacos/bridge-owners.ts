@@ -43,20 +43,21 @@ for (let n = 0; n < 2 * SERVICES; n++) {
   })
 }
 await eventually(async () => {
-  if ((await countsThere()).some((count) => count !== 2)) throw new Error('ours are not there')
+  if ((await countsThere()).some((count) => count !== 2))
+    throw new Error('the exported instances are missing')
 })
 logStep(`${SERVICES} services of three members are exported`)
 
 await watch('the owner is stopped', async () => stop(await holder(), 'SIGTERM'))
-await watch('it comes back', startAll)
-await watch('all restart, one after the other', async () => {
+await watch('the owner restarts', startAll)
+await watch('rolling restart', async () => {
   for (const i of NAMES.keys()) {
     await stop(i, 'SIGTERM')
     await startAll()
   }
 })
 await watch('the owner is killed', async () => stop(await holder(), 'SIGKILL'))
-await watch('it comes back', startAll)
+await watch('the owner restarts', startAll)
 await watch('the remote registry redirects its clients to another server', sendAway)
 await remote.close()
 for (const client of running.values()) client[Symbol.dispose]()
@@ -86,7 +87,7 @@ async function watch(what: string, work: () => Promise<void>): Promise<void> {
   over.abort()
   await looking
   const { lackedMs, twiceMs, answers, wrong } = seen
-  const ours = `exports were missing for ${secondsOf(lackedMs)}, twice for ${secondsOf(twiceMs)}`
+  const ours = `exports were missing for ${secondsOf(lackedMs)}, duplicated for ${secondsOf(twiceMs)}`
   logStep(`${what}: ${ours}; ${wrong} of ${answers} local answers were wrong`)
 }
 
@@ -135,7 +136,8 @@ async function sendAway(): Promise<void> {
   const before = await connections()
   for (const id of before) await fetch(`${loader}/reloadClient?connectionId=${id}`)
   await eventually(async () => {
-    if ((await connections()).some((id) => before.includes(id))) throw new Error('one has stayed')
+    if ((await connections()).some((id) => before.includes(id)))
+      throw new Error('a connection is still open')
   })
-  logStep(`  ${before.length} connections have ended`)
+  logStep(`  ${before.length} connections were closed`)
 }

@@ -34,7 +34,7 @@ using cut = await PartitionProxy.open(proxyPort, port)
 const remote = new Nacos(`127.0.0.1:${port}`, { ...REMOTE_LOGIN, timeout: 30 * SECOND })
 const programs = await Promise.all([program('127.0.0.1'), program('127.0.0.2')])
 const [stays, dies] = programs
-if (stays === undefined || dies === undefined) throw new Error('no programs')
+if (stays === undefined || dies === undefined) throw new Error('no applications')
 for (const [i, listener] of programs.entries()) {
   await remote.register('orders', { ip: `127.0.0.${i + 1}`, port: portOf(listener) })
 }
@@ -131,5 +131,5 @@ async function expectThere(name: string, expected: number): Promise<void> {
 async function expectHealthy(expected: number): Promise<void> {
   const url = `${server.url}/cairn/v1/service?serviceName=orders`
   const { well } = (await (await fetch(url)).json()) as { readonly well: number }
-  if (well !== expected) throw new Error(`${well} are healthy`)
+  if (well !== expected) throw new Error(`${well} instances are healthy`)
 }

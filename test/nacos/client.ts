@@ -63,7 +63,7 @@ export class ClientProcess implements Disposable {
   async waitForEvent(event: string, withinMs = 60_000): Promise<number> {
     return eventually(() => {
       const at = this.events.get(event)
-      if (at === undefined) throw new Error(`${event} was not heard`)
+      if (at === undefined) throw new Error(`${event} was not received`)
       return at
     }, withinMs)
   }
@@ -72,7 +72,7 @@ export class ClientProcess implements Disposable {
   async answer(): Promise<string> {
     return eventually(() => {
       const [answer] = this.#answers.splice(0, 1)
-      if (answer === undefined) throw new Error('no answer')
+      if (answer === undefined) throw new Error('no response')
       return answer
     }, 60_000)
   }
@@ -83,7 +83,7 @@ export class ClientProcess implements Disposable {
   }
 
   #onLine(line: string): void {
-    const [, what] = /^heard (.*)/.exec(line) ?? []
+    const [, what] = /^received (.*)/.exec(line) ?? []
     if (what === undefined) this.#answers.push(line)
     else this.events.set(what, performance.now())
   }

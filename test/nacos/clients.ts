@@ -26,9 +26,9 @@ const ODD: Readonly<Record<string, string>> = {
   '1 MiB': '0123456789abcdef'.repeat(2 ** 16),
   Chinese: '中文: ü',
   emoji: '👩‍👩‍👧 🦊',
-  'control signs': 'a\u0001\u0002b\tc',
+  'control characters': 'a\u0001\u0002b\tc',
   CRLF: 'a=1\r\nb=2\r\n',
-  'blanks and escapes': '  100% a+b&c=d "\\"\n',
+  'whitespace and escapes': '  100% a+b&c=d "\\"\n',
 }
 
 function md5(text: string): string {
@@ -67,7 +67,7 @@ async function untilWaiting(operator: Operator, content: string): Promise<void> 
   const config = { tenant: NAMESPACE, group: 'G', dataId: 'live' }
   await eventually(async () => {
     const clients = await operator.do('GET', '/nacos/v1/cs/configs/listener', config)
-    if (!(await clients.text()).includes(md5(content))) throw new Error('no client waits')
+    if (!(await clients.text()).includes(md5(content))) throw new Error('no client is listening')
   }, 60_000)
 }
 
@@ -146,7 +146,7 @@ async function tryClient(program: ClientProgram): Promise<readonly string[]> {
   const flags = [`--http.port=${port}`, ...TLS_FLAGS]
   await using again = await TestServer.start({ flags }, first.folder)
   const back = await change(client, new Operator(again), 'after the server was killed')
-  const contents = failed.length === 0 ? 'all exact' : `not ${failed.join('; ')}`
+  const contents = failed.length === 0 ? 'all exact' : `mismatches: ${failed.join('; ')}`
   return [program.name, contents, spread(times), `${(back / 1_000).toFixed(1)} s`, naming]
 }
 

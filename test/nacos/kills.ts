@@ -74,7 +74,7 @@ class Member implements Disposable {
     try {
       await this.#client.request('get', this.config, 'got')
     } catch (error) {
-      say('HANGS, and is started again', this.name, String(error))
+      printCells('HANGS; restarting it', this.name, String(error))
       this[Symbol.dispose]()
       this.#client = connect(this.#kind, server)
       await this.begin()
@@ -93,14 +93,14 @@ function connect({ program, speaksTls }: Kind, { http }: TestServer): ClientProc
 const started = performance.now()
 let failures = 0
 
-function say(...cells: readonly (string | number)[]): void {
+function printCells(...cells: readonly (string | number)[]): void {
   const minute = (performance.now() - started) / MINUTE
   printRow([minute.toFixed(1), ...cells.map(String)])
 }
 
 function fail(what: string, error: unknown): void {
   failures++
-  say('FAILED', what, String(error))
+  printCells('FAILED', what, String(error))
 }
 
 function md5(text: string): string {
@@ -127,7 +127,7 @@ async function check(member: Member, server: TestServer, life: number): Promise<
   const list = await member.client.waitForEvent(`shared ${life}`, GIVEN_UP_MS)
   const notifiedAt = await member.client.waitForEvent(`live ${md5(`life ${life}`)}`, GIVEN_UP_MS)
   const times = [back, list - began, notifiedAt - began].map(seconds)
-  say(`life ${life}`, member.name, ...times)
+  printCells(`life ${life}`, member.name, ...times)
 }
 
 function seconds(ms: number): string {
@@ -147,7 +147,7 @@ async function watch(server: TestServer, life: number, signal: AbortSignal): Pro
     const sizes = [readRss(server.pid), heap].map((size) => `${size.toFixed(0)} MB`)
     const cpu = cpuSince(server.pid, before).run / 1e9
     const connections = read('cairn_grpc_connections')
-    say(`life ${life}`, ...sizes, files, connections, `${cpu.toFixed(1)} s`)
+    printCells(`life ${life}`, ...sizes, files, connections, `${cpu.toFixed(1)} s`)
     await sleep(MINUTE, undefined, { signal }).catch(() => undefined)
   }
 }
@@ -213,9 +213,9 @@ async function live(
     useAll(members, server, end).catch((error: unknown) => fail('questions', error)),
     comeAndGo(guests, server, end).catch((error: unknown) => fail('guests', error)),
   ])
-  say(`life ${life}`, `${counts.join(' request rounds, ')} guests`)
-  say(`life ${life}`, 'logged', eventsOf(server))
-  say(`life ${life}`, 'refused', await refusedBy(server))
+  printCells(`life ${life}`, `${counts.join(' request rounds, ')} guests`)
+  printCells(`life ${life}`, 'logged', eventsOf(server))
+  printCells(`life ${life}`, 'refused', await refusedBy(server))
   ended.abort()
   await watching
 }
@@ -248,7 +248,7 @@ let server = await TestServer.start({ flags: [PORT, ...TLS_FLAGS] })
 await publish(new Operator(server), 'before all')
 const members = kinds.map((kind, i) => new Member(kind, i + 1, server))
 await Promise.all(members.map((member) => member.begin()))
-say('all clients are ready')
+printCells('all clients are ready')
 for (let life = 1; life <= LIVES; life++) {
   const isLast = life === LIVES
   const minutes = isLast ? LAST_MINUTES : (MINUTES - LAST_MINUTES) / (LIVES - 1)
@@ -261,5 +261,5 @@ for (let life = 1; life <= LIVES; life++) {
 }
 for (const member of members) member[Symbol.dispose]()
 await server[Symbol.asyncDispose]()
-say('end', `${failures} failures`)
+printCells('end', `${failures} failures`)
 process.exit(failures === 0 ? 0 : 1)

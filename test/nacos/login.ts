@@ -26,13 +26,13 @@ interface AuthScenario {
 
 const SCENARIOS: readonly AuthScenario[] = [
   {
-    name: 'wrong password, then set to that',
-    password: 'another secret',
+    name: 'wrong password, then accepted',
+    password: 'token secret changed',
     troubles: (operator) => operator.giveRole(),
-    mends: (operator) => operator.setPassword('another secret'),
+    mends: (operator) => operator.setPassword('token secret changed'),
   },
   {
-    name: 'no right, then given',
+    name: 'no permission, then granted',
     password: LOGIN.password,
     troubles: () => Promise.resolve(),
     mends: (operator) => operator.giveRole(),
@@ -41,7 +41,7 @@ const SCENARIOS: readonly AuthScenario[] = [
     name: 'password changed, then changed back',
     password: LOGIN.password,
     begins: (operator) => operator.giveRole(),
-    troubles: (operator) => operator.setPassword('another secret'),
+    troubles: (operator) => operator.setPassword('token secret changed'),
     mends: (operator) => operator.setPassword(LOGIN.password),
   },
 ]
@@ -85,7 +85,7 @@ async function untilBack(
   server: TestServer,
   from: number,
 ): Promise<string> {
-  const marker = await publish(new Operator(server), `mended ${from}`)
+  const marker = await publish(new Operator(server), `restored ${from}`)
   const configs = client.waitForEvent(marker, GIVEN_UP_MS).then((at) => at, never)
   if (hasNaming !== true) return passed(from, 'configs')(await configs)
   using dns = new DnsClient(server.dns)
@@ -123,7 +123,7 @@ async function runScenario(program: ClientProgram, scenario: AuthScenario): Prom
     () => true,
     () => false,
   )
-  if (!isReady) return 'ends at its start'
+  if (!isReady) return 'exits at startup'
   const before = await countRequests(operator)
   const began = performance.now()
   console.error(program.name, scenario.name, await use(client, program), performance.now() - began)

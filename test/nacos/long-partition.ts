@@ -52,10 +52,10 @@ cut.silence()
 dies.server.close()
 await Promise.all([dies.registered.remove(), leaves.registered.remove()])
 const fresh = await start('127.0.0.4')
-logStep('the line is cut. Meanwhile .2 ends, .3 leaves its registry and runs on, .4 starts')
+logStep('partitioned. Meanwhile .2 exits, .3 deregisters but keeps running, and .4 starts')
 await watch(MINUTES * MINUTE)
 cut.isCut = false
-logStep('the line is back')
+logStep('the partition is healed')
 await watch(1.5 * MINUTE)
 await Promise.all([local.close(), remote.close()])
 for (const started of [stays, leaves, fresh]) started.server.close()
@@ -75,7 +75,7 @@ async function look(): Promise<string> {
   const [bridge] = (await status.json()) as readonly { readonly cutSince: string | null }[]
   const state = bridge?.cutSince === null ? 'connected' : 'cut'
   const ours = await listedAt(placeAt(port), 'mine')
-  return `${state}; DNS answers ${answered} of ${all}; ${ours.length} of ours there`
+  return `${state}; DNS returns ${answered} of ${all}; ${ours.length} instances are exported`
 }
 
 function endsOf(addresses: readonly string[]): string {

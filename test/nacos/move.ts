@@ -112,29 +112,29 @@ async function moveSpring(): Promise<void> {
   using _moved = startSpring('consumer', here, folder, moved)
   await findAll(1)
   await Promise.all(callers.map((caller) => waitForConsumer(caller, 'ask', 'none')))
-  logStep('Spring: a provider there, and a caller on each side that finds it')
-  using atOther = new Caller('the caller there', `http://127.0.0.1:${left}/ask`)
-  using atCairn = new Caller('the caller here', `http://127.0.0.1:${moved}/ask`)
+  logStep('Spring: a remote provider, and a caller on each side that finds it')
+  using atOther = new Caller('the remote caller', `http://127.0.0.1:${left}/ask`)
+  using atCairn = new Caller('the local caller', `http://127.0.0.1:${moved}/ask`)
 
   using newProvider = startSpring('provider', here, folder, second)
   await newProvider.waitForLine('registered')
   await findAll(2)
-  logStep('another provider, here: both find both')
+  logStep('a second, local provider: both callers find both')
   await leave(oldProvider, first)
   await findAll(1)
-  logStep('the first one has left: both find the one here')
+  logStep('the first provider has left: both callers find the local one')
 
   using staying = startSpring('provider', there, folder, third)
   await staying.waitForLine('registered')
   await findAll(2)
-  logStep('a third one, there again: both find both')
+  logStep('a third, remote provider: both callers find both')
   await registry.restart()
   await sleep(SETTLE_MS)
   await findAll(2)
-  logStep('the other registry was killed, and has started again: both find both')
+  logStep('the remote registry was killed and restarted: both callers find both')
   await leave(newProvider, second)
   await findAll(1)
-  logStep('the one here has left: both find the one there')
+  logStep('the local provider has left: both callers find the remote one')
   for (const caller of [atOther, atCairn]) logStep(caller.shown)
   logStep((await runCairn(['bridge', 'status', '--server', sides.cairn.url])).stdout)
 }
@@ -143,7 +143,7 @@ async function moveSpring(): Promise<void> {
  * Dubbo settings for providers and consumers. The last two modes use application-level discovery.
  */
 const WAYS: Readonly<Record<string, readonly [readonly string[], readonly string[]]>> = {
-  'as it comes': [[], []],
+  'default settings': [[], []],
   'local metadata': [wholly('local'), BY_APPLICATION],
   'remote metadata': [wholly('remote'), BY_APPLICATION],
 }
@@ -176,7 +176,7 @@ async function moveDubbo(
   old.stop('SIGTERM')
   await sleep(SETTLE_MS)
   const lost = callers.filter((caller) => (caller.lastPrintedAt('no provider') ?? 0) > found)
-  logStep(`it has moved: ${lost.length} of 2 callers had a failed call`)
+  logStep(`the provider has moved: ${lost.length} of 2 callers had a failed call`)
   using fresh = startDubbo('consumer', sides[from], makeFolder(), calls)
   await fresh.waitForLine(HELLO)
   logStep(`a caller that starts ${from} finds it, too`)

@@ -33,7 +33,7 @@ async function untilBack({ url }: TestServer): Promise<number> {
   return eventually(async () => {
     const answer = await fetch(`${url}/nacos/v1/ns/service/subscribers?${service}`)
     const { count } = (await answer.json()) as { readonly count: number }
-    if (count === 0) throw new Error('nobody subscribes')
+    if (count === 0) throw new Error('no subscriber')
     return performance.now()
   }, GIVEN_UP_MS)
 }
@@ -101,7 +101,7 @@ printRow([
   'client',
   'subscribes again',
   'and has the new list after',
-  'shut down, it is out of DNS after',
+  'after shutdown, removed from DNS after',
 ])
 printRow(['---', '---', '---', '---'])
 for (const program of CLIENTS.filter(({ hasNaming }) => hasNaming).filter(matchesFilter)) {

@@ -49,7 +49,7 @@ export async function listedAt(
 async function logIn(root: string, login: Readonly<Record<string, string>>): Promise<string> {
   const body = new URLSearchParams(login)
   const answer = await fetch(`${root}/auth/login`, { method: 'POST', body })
-  if (!answer.ok) throw new Error(`no login: ${answer.status} ${await answer.text()}`)
+  if (!answer.ok) throw new Error(`login failed: ${answer.status} ${await answer.text()}`)
   const { accessToken } = (await answer.json()) as { readonly accessToken: string }
   return accessToken
 }

@@ -41,7 +41,7 @@ export class StartedRegistry implements AsyncDisposable {
     if (pid === undefined) return
     process.kill(pid, 'SIGKILL')
     await eventually(async () => {
-      if (this.#owner !== undefined) throw new Error(`${this.#owner} has not ended`)
+      if (this.#owner !== undefined) throw new Error(`${this.#owner} has not exited`)
     })
   }
 
@@ -51,20 +51,21 @@ export class StartedRegistry implements AsyncDisposable {
 
   async #start(): Promise<void> {
     const owner = this.#owner
-    if (owner !== undefined) throw new Error(`port ${this.#port} is taken by ${owner}`)
+    if (owner !== undefined) throw new Error(`port ${this.#port} is in use by ${owner}`)
     const [name = '', value] = MARK.split('=')
     const env = { ...process.env, [name]: value }
     const child = spawn('sh', ['-c', this.#command], { env, stdio: 'ignore' })
     child.unref()
     await eventually(async () => {
       if ((child.exitCode ?? 0) !== 0) return
-      if (ownPidAt(this.#port) === undefined) throw new Error('it does not listen yet')
+      if (ownPidAt(this.#port) === undefined) throw new Error('the registry is not listening yet')
       const { status } = await requestRegistry(placeAt(this.#port), 'GET', 'ns/instance/list', {
         serviceName: 'a',
       })
-      if (status !== 200) throw new Error(`it answers ${status}`)
+      if (status !== 200) throw new Error(`the registry returns ${status}`)
     }, APPLICATION_TIMEOUT_MS)
-    if (ownPidAt(this.#port) === undefined) throw new Error(`it did not start: ${this.#command}`)
+    if (ownPidAt(this.#port) === undefined)
+      throw new Error(`the registry did not start: ${this.#command}`)
   }
 }
 

@@ -1,6 +1,6 @@
 #!/bin/sh
-# store.sh COMMIT: starts that state on an empty folder, sends what COMMIT/store.txt says, and packs
-# the folder and a backup into COMMIT/stored.tar.gz. PORT: the first of three free ports.
+# store.sh COMMIT: starts that commit on an empty directory, sends the requests in COMMIT/store.txt, and
+# packs the directory and a backup into COMMIT/stored.tar.gz. PORT: the first of three free ports.
 set -eu
 here=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 commit=${1:?usage: store.sh COMMIT}

@@ -56,7 +56,8 @@ async function change(namespace: string, content: string): Promise<void> {
   await operator.do('POST', '/nacos/v1/cs/configs', config)
   await eventually(() => {
     const late = clients.get(namespace)?.filter(({ heard }) => heard !== md5(content)) ?? []
-    if (late.length > 0) throw new Error(`${late.length} of ${namespace} have not heard ${content}`)
+    if (late.length > 0)
+      throw new Error(`${late.length} clients of ${namespace} have not received ${content}`)
   }, 60_000)
 }
 
@@ -74,17 +75,19 @@ const watching = setInterval(() => {
   void instances().then((now) => (least = Math.min(least, now)))
 }, 1_000)
 for (const namespace of names) {
-  if (await isClosed(namespace)) throw new Error(`${namespace} is closed too early`)
+  if (await isClosed(namespace)) throw new Error(`${namespace} requires authentication too early`)
   await operator.do('POST', '/cairn/v1/access/close', { namespaceId: namespace })
-  if (!(await isClosed(namespace))) throw new Error(`${namespace} is still open`)
+  if (!(await isClosed(namespace))) throw new Error(`${namespace} still allows anonymous access`)
   await change(namespace, 'closed')
 }
 await operator.do('POST', '/cairn/v1/access/close')
-for (const namespace of names) await change(namespace, 'all closed')
+for (const namespace of names) await change(namespace, 'authentication is required everywhere')
 await sleep(AFTERWARDS_MS)
 clearInterval(watching)
 const refused = [...clients.values()].flat().reduce((sum, one) => sum + one.refused, 0)
-console.log(`closed; never less than ${least} instances; ${refused} requests of clients refused`)
+console.log(
+  `authentication required; minimum instance count ${least}; ${refused} client requests denied`,
+)
 process.exitCode = least === count && refused === 0 ? 0 : 1
 await server.stop()
 process.exit()

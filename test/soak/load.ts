@@ -24,11 +24,11 @@ import {
  */
 
 const HELP = `node test/soak/load.ts [options]
-  --seconds 30      of changes and queries
-  --changes 1000    per second
+  --seconds 30      duration of the load
+  --changes 1000    changes per second
   --rate 10000      queries per second, over UDP
-  --beat 5000       milliseconds between two beats of one instance
-  --idle            first measure an empty server and 100,000 silent instances, too
+  --beat 5000       heartbeat interval of each instance, in milliseconds
+  --idle            first measure an empty server, and 100,000 instances without heartbeats
 `
 
 const POPULATION = { services: 10_000, perService: 10 } as const
@@ -107,12 +107,12 @@ async function soak(plan: Plan): Promise<Row[]> {
   return [
     { what: `${thousands(COUNT)} registrations, s`, value: round(registerSeconds, 1) },
     { what: 'RSS right after, MB', value: round(rssAtEnd, 0) },
-    { what: 'RSS 5 s later, beats going on, MB', value: round(rssSettled, 0) },
+    { what: 'RSS 5 s later, with heartbeats, MB', value: round(rssSettled, 0) },
     ...toRows(measured),
     { what: 'RSS at the end of the changes, MB', value: round(rssBusy, 0) },
-    { what: 'CPU with beats alone, over 20 s', value: percent(busy) },
+    { what: 'CPU with heartbeats only, over 20 s', value: percent(busy) },
     { what: 'RSS 20 s later, MB', value: round(rssAfter, 0) },
-    { what: 'beats sent / answered', value: `${counted.sent} / ${counted.answered}` },
+    { what: 'heartbeats sent / acknowledged', value: `${counted.sent} / ${counted.answered}` },
     { what: 'ephemeral instances before / after', value: `${before} / ${after}` },
   ]
 }
@@ -126,10 +126,10 @@ function toRows(measured: DnsMeasurement): Row[] {
     { what: 'UDP answers per second', value: thousands(measured.answered / seconds) },
     { what: 'UDP latency p50 / p99, ms', value: pair(latency) },
     { what: 'UDP latency p99.9, ms', value: round((latency?.p999 ?? 0) / 1_000, 2) },
-    { what: 'generator held up', value: percent(measured.stalled ?? 0) },
-    { what: 'server CPU meanwhile', value: percent(cpu.run / 1e9 / seconds) },
-    { what: 'lost, faults', value: `${measured.lost}, ${JSON.stringify(measured.faults)}` },
-    { what: 'unseen, refused changes', value: `${churn?.unseen}, ${churn?.httpErrors}` },
+    { what: 'generator stalled', value: percent(measured.stalled ?? 0) },
+    { what: 'server CPU during the changes', value: percent(cpu.run / 1e9 / seconds) },
+    { what: 'lost, errors', value: `${measured.lost}, ${JSON.stringify(measured.faults)}` },
+    { what: 'changes not seen, rejected', value: `${churn?.unseen}, ${churn?.httpErrors}` },
   ]
 }
 

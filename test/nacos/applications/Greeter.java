@@ -7,7 +7,7 @@ import org.apache.dubbo.config.RegistryConfig;
 import org.apache.dubbo.config.ServiceConfig;
 import org.apache.dubbo.config.bootstrap.DubboBootstrap;
 
-/** A service of Dubbo. Its program is the provider or a consumer, as the first argument says. */
+/** A Dubbo service. The first argument selects the provider or a consumer. */
 public interface Greeter {
   String greet(String name);
 
@@ -32,7 +32,7 @@ public interface Greeter {
     dubbo.await();
   }
 
-  /** Asks on and on, and says when the answer is another one. */
+  /** Calls the provider repeatedly and prints the response whenever it changes. */
   static void consume(DubboBootstrap dubbo) throws Exception {
     ReferenceConfig<Greeter> reference = new ReferenceConfig<>();
     reference.setInterface(Greeter.class);

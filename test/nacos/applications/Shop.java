@@ -15,7 +15,7 @@ import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.client.RestTemplate;
 
-/** Provider and consumer in one: which one it is, its name says. */
+/** A provider or a consumer, depending on the application name. */
 @SpringBootApplication
 public class Shop {
   public static void main(String[] args) {
@@ -45,7 +45,7 @@ public class Shop {
     }
   }
 
-  /** Nobody finds it any more, and it still answers: so it can be stopped without a failed call. */
+  /** Deregisters but keeps serving, so that the process can be stopped without a failed call. */
   @RestController
   public static class Leaving {
     private final NacosAutoServiceRegistration registration;
@@ -70,7 +70,7 @@ public class Shop {
       this.discovery = discovery;
     }
 
-    /** What a provider says, found by its name. */
+    /** Returns the response of a provider that is discovered by name. */
     @GetMapping("/ask")
     public String ask() {
       return rest.getForObject("http://provider/greeting", String.class);

@@ -37,7 +37,7 @@ export class Application implements Disposable {
   async waitForLine(line: string): Promise<number> {
     return eventually(() => {
       const at = this.#printedAt.get(line)
-      if (at === undefined) throw new Error(`it has not said ${line}`)
+      if (at === undefined) throw new Error(`the application has not printed ${line}`)
       return at
     }, APPLICATION_TIMEOUT_MS)
   }

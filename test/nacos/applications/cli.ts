@@ -45,7 +45,7 @@ async function tryCli(): Promise<readonly string[]> {
   const got = await run('config-get', 'shop.yaml', 'G')
   const list = await run('config-list')
   return [
-    `writes a config ${data.content === CONTENT ? 'to the letter' : `as ${data.content}`}`,
+    `writes a config ${data.content === CONTENT ? 'unchanged' : `as ${data.content}`}`,
     `${got.includes(CONTENT) ? 'reads' : 'does not read'} it`,
     `${/shop\.yaml +G /.test(list) ? 'lists' : 'does not list'} it`,
   ]

@@ -62,7 +62,7 @@ async function tryDubbo(): Promise<readonly string[]> {
   const stopped = performance.now()
   provider.stop('SIGTERM')
   const gone = await inDns(again, 'greeter', 0)
-  shown.push(`stopped: out of DNS after ${ms(stopped, gone.at)}`)
+  shown.push(`stopped: removed from DNS after ${ms(stopped, gone.at)}`)
   using another = start('greeter', again, folder)
   const there = await another.waitForLine('registered')
   const called = await eventually(async () => {
@@ -70,6 +70,6 @@ async function tryDubbo(): Promise<readonly string[]> {
     if (at < stopped) throw new Error('the consumer has not called the new provider')
     return at
   }, 60_000)
-  shown.push(`the consumer calls a new one ${ms(there, called)} after it registered`)
+  shown.push(`the consumer calls a new provider ${ms(there, called)} after it registered`)
   return shown
 }

@@ -50,7 +50,7 @@ function start(name: string, { http }: TestServer, folder: string): Application 
 export async function waitForConsumer(port: number, path: string, wanted: string): Promise<number> {
   return eventually(async () => {
     const body = await (await fetch(`http://127.0.0.1:${port}/${path}`)).text()
-    if (body !== wanted) throw new Error(`${path} is ${body}, not ${wanted}`)
+    if (body !== wanted) throw new Error(`${path} is ${body}, expected ${wanted}`)
     return performance.now()
   }, APPLICATION_TIMEOUT_MS)
 }
@@ -90,7 +90,7 @@ async function trySpring(): Promise<readonly string[]> {
     waitForConsumer(port, 'providers', '1'),
   ])
   shown.push(
-    `killed: out of DNS after ${ms(killed, left.at)}, of the consumer after ${ms(killed, seen)}`,
+    `killed: removed from DNS after ${ms(killed, left.at)}, from the consumer after ${ms(killed, seen)}`,
   )
 
   // The new server starts empty and gets all its state from the clients.
@@ -113,7 +113,7 @@ async function trySpring(): Promise<readonly string[]> {
     waitForConsumer(port, 'providers', '0'),
   ])
   shown.push(
-    `stopped: out of DNS after ${ms(stopped, gone[0].at)}, of the consumer after ${ms(stopped, gone[1])}`,
+    `stopped: removed from DNS after ${ms(stopped, gone[0].at)}, from the consumer after ${ms(stopped, gone[1])}`,
   )
   return shown
 }

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { Nacos } from '../../../src/client/index.ts'
 
-/** See the README of the folder above. The client of this repository, from its source. */
+/** Driver for Cairn's own client, run from source. See ../README.md. */
 const [server, namespace, username, password] = process.argv.slice(2)
 const common = { namespace, group: 'G', timeout: 10_000 }
 const options = { ...common, ...(username === undefined ? {} : { username, password }) }
@@ -14,15 +14,16 @@ const registered = new Map()
 async function listen(dataId) {
   for await (const text of configs.watchConfig(dataId)) {
     const sum = createHash('md5').update(text ?? '')
-    console.log(`heard ${dataId} ${sum.digest('hex')}`)
+    console.log(`received ${dataId} ${sum.digest('hex')}`)
   }
 }
 
 async function subscribe(service) {
-  for await (const list of services.watch(service)) console.log(`heard ${service} ${list.length}`)
+  for await (const list of services.watch(service))
+    console.log(`received ${service} ${list.length}`)
 }
 
-/** What it rejects with is an answer that nobody waits for. */
+/** Prints the rejection of a promise that is not awaited. */
 function begin(promise) {
   promise.catch((error) => console.log(`error ${error}`))
   return true

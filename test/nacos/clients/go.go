@@ -1,4 +1,4 @@
-// See the README of the folder above. Unmodified nacos-sdk-go v2.
+// See ../README.md. Unmodified nacos-sdk-go v2.
 package main
 
 import (
@@ -83,7 +83,7 @@ func run(configs config_client.IConfigClient, words []string) (bool, error) {
 		return true, os.WriteFile(words[2], []byte(content), 0o600)
 	case "listen":
 		param.OnChange = func(_, _, dataId, content string) {
-			fmt.Printf("heard %s %x\n", dataId, md5.Sum([]byte(content)))
+			fmt.Printf("received %s %x\n", dataId, md5.Sum([]byte(content)))
 		}
 		return true, configs.ListenConfig(param)
 	}
@@ -96,7 +96,7 @@ func name(naming naming_client.INamingClient, words []string) (bool, error) {
 			ServiceName: words[1],
 			GroupName:   "G",
 			SubscribeCallback: func(instances []model.Instance, _ error) {
-				fmt.Println("heard", words[1], len(instances))
+				fmt.Println("received", words[1], len(instances))
 			},
 		})
 	}

@@ -12,7 +12,7 @@ import java.security.MessageDigest;
 import java.util.HexFormat;
 import java.util.Properties;
 
-/** See the README of the folder above. Unmodified nacos-client, from Maven Central. */
+/** See ../README.md. Unmodified nacos-client, from Maven Central. */
 class NacosClient {
   public static void main(String[] args) throws Exception {
     Properties properties = new Properties();
@@ -24,18 +24,18 @@ class NacosClient {
     }
     ConfigService configs = NacosFactory.createConfigService(properties);
     NamingService naming = NacosFactory.createNamingService(properties);
-    say("ready");
+    printLine("ready");
     BufferedReader input = new BufferedReader(new InputStreamReader(System.in));
     for (String line; (line = input.readLine()) != null; ) {
       String[] words = line.split(" ");
       try {
         if (words[0].equals("leave")) {
           naming.shutDown();
-          say("true");
-        } else if (words.length == 4 || words[0].equals("subscribe")) say(name(naming, words));
-        else say(run(configs, words[0], words[1], words.length > 2 ? Path.of(words[2]) : null));
+          printLine("true");
+        } else if (words.length == 4 || words[0].equals("subscribe")) printLine(name(naming, words));
+        else printLine(run(configs, words[0], words[1], words.length > 2 ? Path.of(words[2]) : null));
       } catch (Exception error) {
-        say("error " + error);
+        printLine("error " + error);
       }
     }
     System.exit(0);
@@ -49,7 +49,7 @@ class NacosClient {
       naming.deregisterInstance(service, "G", words[2], Integer.parseInt(words[3]));
     } else {
       naming.subscribe(service, "G", event ->
-          say("heard " + service + " " + ((NamingEvent) event).getInstances().size()));
+          printLine("received " + service + " " + ((NamingEvent) event).getInstances().size()));
     }
     return "true";
   }
@@ -67,7 +67,7 @@ class NacosClient {
         configs.addListener(dataId, "G", new AbstractListener() {
           @Override
           public void receiveConfigInfo(String changed) {
-            say("heard " + dataId + " " + md5(changed));
+            printLine("received " + dataId + " " + md5(changed));
           }
         });
         return "true";
@@ -85,7 +85,7 @@ class NacosClient {
     }
   }
 
-  static synchronized void say(String line) {
+  static synchronized void printLine(String line) {
     System.out.println(line);
     System.out.flush();
   }

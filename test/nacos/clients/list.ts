@@ -48,7 +48,7 @@ function java(version: string): ClientProgram {
 
 export const CLIENTS: readonly ClientProgram[] = [
   {
-    name: 'Node.js, the client of Cairn',
+    name: 'Node.js, Cairn client',
     prepare: [],
     needs: fileURLToPath(new URL('../../../src/client', import.meta.url)),
     run: (folder) => [process.execPath, `${folder}/cairn.mjs`],

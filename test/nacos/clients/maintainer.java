@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 
-/** Every call of the unmodified nacos-maintainer-client, once: a line for each says how it went. */
+/** Makes every call of the unmodified nacos-maintainer-client once and prints each result. */
 class Maintainer {
   static final String SPACE = "public";
   static final String GROUP = "G";
@@ -132,7 +132,7 @@ class Maintainer {
     void run() throws Exception;
   }
 
-  /** Some answer with nothing. */
+  /** For calls that return no value. */
   static String done(Job job) throws Exception {
     job.run();
     return "done";

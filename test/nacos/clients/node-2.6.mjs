@@ -1,4 +1,4 @@
-// See the README of the folder above. Unmodified nacos, from npm.
+// See ../README.md. Unmodified nacos, from npm.
 import { createHash } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -12,7 +12,7 @@ const client = new nacos.NacosConfigClient({ serverAddr, namespace, cacheDir, ..
 const quiet = () => {}
 const logger = { ...console, log: quiet, info: quiet, debug: quiet, warn: quiet }
 const naming = new nacos.NacosNamingClient({ serverList: serverAddr, namespace, logger, ...login })
-const say = (line) => process.stdout.write(`${line}\n`)
+const printLine = (line) => process.stdout.write(`${line}\n`)
 
 const VERBS = {
   publish: (dataId, file) => client.publishSingle(dataId, 'G', readFileSync(file, 'utf8')),
@@ -23,8 +23,8 @@ const VERBS = {
   },
   listen(dataId) {
     client.subscribe({ dataId, group: 'G' }, (content) => {
-      say(
-        `heard ${dataId} ${createHash('md5')
+      printLine(
+        `received ${dataId} ${createHash('md5')
           .update(content ?? '')
           .digest('hex')}`,
       )
@@ -41,7 +41,7 @@ const VERBS = {
   },
   subscribe(serviceName) {
     naming.subscribe({ serviceName, groupName: 'G' }, (hosts) => {
-      say(`heard ${serviceName} ${hosts.length}`)
+      printLine(`received ${serviceName} ${hosts.length}`)
     })
     return true
   },
@@ -50,13 +50,13 @@ const VERBS = {
 
 await client.ready()
 await naming.ready()
-say('ready')
+printLine('ready')
 for await (const line of createInterface({ input: process.stdin })) {
   const [verb, ...words] = line.split(' ')
   try {
-    say(String(await VERBS[verb](...words)))
+    printLine(String(await VERBS[verb](...words)))
   } catch (error) {
-    say(`error ${String(error)}`)
+    printLine(`error ${String(error)}`)
   }
 }
 process.exit(0)

@@ -1,4 +1,4 @@
-"""See the README of the folder above. Unmodified nacos-sdk-python, from PyPI."""
+"""See ../README.md. Unmodified nacos-sdk-python, from PyPI."""
 
 import hashlib
 import os
@@ -10,14 +10,14 @@ import nacos
 lock = threading.Lock()
 
 
-def say(line):
+def print_line(line):
     with lock:
         print(line, flush=True)
 
 
-def heard(change):
+def on_change(change):
     md5 = hashlib.md5((change["content"] or "").encode()).hexdigest()
-    say(f"heard {change['data_id']} {md5}")
+    print_line(f"received {change['data_id']} {md5}")
 
 
 def run(client, verb, data_id, file=None):
@@ -32,7 +32,7 @@ def run(client, verb, data_id, file=None):
             target.write(content)
         return True
     if verb == "listen":
-        client.add_config_watcher(data_id, "G", heard)
+        client.add_config_watcher(data_id, "G", on_change)
         return True
     return client.remove_config(data_id, "G")
 
@@ -40,13 +40,13 @@ def run(client, verb, data_id, file=None):
 def main():
     login = dict(zip(("username", "password"), sys.argv[3:5]))
     client = nacos.NacosClient(sys.argv[1], namespace=sys.argv[2], **login)
-    say("ready")
+    print_line("ready")
     for line in sys.stdin:
         try:
-            say(str(run(client, *line.split())).lower())
+            print_line(str(run(client, *line.split())).lower())
         except Exception as error:
-            say(f"error {error!r}")
-    # It watches from processes and threads of its own, which know no end.
+            print_line(f"error {error!r}")
+    # The SDK's watcher processes and threads never exit.
     os.killpg(os.getpgid(0), 9)
 
 

@@ -1,4 +1,4 @@
-"""See the README of the folder above. Unmodified nacos-sdk-python 3, from PyPI: gRPC."""
+"""See ../README.md. Unmodified nacos-sdk-python 3, from PyPI: gRPC."""
 
 import asyncio
 import hashlib
@@ -17,12 +17,12 @@ from v2.nacos import (
 from v2.nacos.common.client_config import TLSConfig
 
 
-def say(line):
+def print_line(line):
     print(line, flush=True)
 
 
-async def heard_config(_tenant, _group, data_id, content):
-    say(f"heard {data_id} {hashlib.md5((content or '').encode()).hexdigest()}")
+async def on_config(_tenant, _group, data_id, content):
+    print_line(f"received {data_id} {hashlib.md5((content or '').encode()).hexdigest()}")
 
 
 async def run_config(configs, verb, data_id, file=None):
@@ -39,7 +39,7 @@ async def run_config(configs, verb, data_id, file=None):
             target.write(content)
         return True
     if verb == "listen":
-        await configs.add_listener(data_id, "G", heard_config)
+        await configs.add_listener(data_id, "G", on_config)
         return True
     return await configs.remove_config(param)
 
@@ -47,11 +47,11 @@ async def run_config(configs, verb, data_id, file=None):
 async def run_naming(naming, verb, service, ip=None, port=None):
     if verb == "subscribe":
 
-        async def heard(instances):
-            say(f"heard {service} {len(instances)}")
+        async def on_change(instances):
+            print_line(f"received {service} {len(instances)}")
 
         await naming.subscribe(
-            SubscribeServiceParam(service_name=service, group_name="G", subscribe_callback=heard)
+            SubscribeServiceParam(service_name=service, group_name="G", subscribe_callback=on_change)
         )
         return True
     where = {"service_name": service, "group_name": "G", "ip": ip, "port": int(port)}
@@ -70,20 +70,20 @@ async def main():
     config = builder.build()
     configs = await NacosConfigService.create_config_service(config)
     naming = await NacosNamingService.create_naming_service(config)
-    say("ready")
+    print_line("ready")
     loop = asyncio.get_running_loop()
     while line := await loop.run_in_executor(None, sys.stdin.readline):
-        words = line.split()
+        args = line.split()
         try:
-            if words[0] == "leave":
+            if args[0] == "leave":
                 await naming.shutdown()
-                say("true")
+                print_line("true")
                 continue
-            is_naming = len(words) == 4 or words[0] == "subscribe"
+            is_naming = len(args) == 4 or args[0] == "subscribe"
             run = run_naming if is_naming else run_config
-            say(str(await run(naming if is_naming else configs, *words)).lower())
+            print_line(str(await run(naming if is_naming else configs, *args)).lower())
         except Exception as error:
-            say(f"error {error!r}")
+            print_line(f"error {error!r}")
     os.killpg(os.getpgid(0), 9)
 
 

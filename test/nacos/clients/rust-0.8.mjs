@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { createInterface } from 'node:readline'
 
-/** See the README of the folder above. Unmodified nacos-sdk-rust-binding-node, from npm. */
+/** See ../README.md. Unmodified nacos-sdk-rust-binding-node, from npm. */
 const [packages, serverAddr, namespace, username, password] = process.argv.slice(2)
 const sdk = createRequire(`${packages}/`)('nacos-sdk-rust-binding-node')
 const login = username === undefined ? {} : { username, password }
@@ -21,7 +21,7 @@ const VERBS = {
   remove: (dataId) => configs.removeConfig(dataId, 'G'),
   listen: (dataId) =>
     configs.addListener(dataId, 'G', (_, { content }) =>
-      console.log(`heard ${dataId} ${md5(content)}`),
+      console.log(`received ${dataId} ${md5(content)}`),
     ),
   register: (service, ip, port) =>
     naming.registerInstance(service, 'G', { ip, port: Number(port) }),
@@ -29,7 +29,7 @@ const VERBS = {
     naming.deregisterInstance(service, 'G', { ip, port: Number(port) }),
   subscribe: (service) =>
     naming.subscribe(service, 'G', null, (_, list) =>
-      console.log(`heard ${service} ${list.length}`),
+      console.log(`received ${service} ${list.length}`),
     ),
 }
 

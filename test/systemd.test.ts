@@ -151,7 +151,10 @@ test.skipIf(!hasSystemd).each(UNITS)(`systemd understands every line of %s ${NOT
   expect(verify(path)).toEqual([])
 })
 
-test.skipIf(!hasSystemd).each(UNITS)(`systemd rates the exposure of %s low ${NOTICE}`, (path) => {
-  const args = ['security', '--offline=true', '--threshold=20', path]
-  expect(spawnSync('systemd-analyze', args)).toMatchObject({ status: 0 })
-})
+test.skipIf(!hasSystemd).each(UNITS)(
+  `systemd rates the exposure of %s as low ${NOTICE}`,
+  (path) => {
+    const args = ['security', '--offline=true', '--threshold=20', path]
+    expect(spawnSync('systemd-analyze', args)).toMatchObject({ status: 0 })
+  },
+)

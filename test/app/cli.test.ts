@@ -210,7 +210,7 @@ test('the settings file comes from --config, then CAIRN_CONFIG, then the default
 })
 
 test.each([
-  ['is not there', () => undefined, 'a.toml no such file\n'],
+  ['does not exist', () => undefined, 'a.toml no such file\n'],
   [
     'cannot be read',
     () => {
@@ -218,7 +218,7 @@ test.each([
     },
     'a.toml cannot be read: EACCES: permission denied\n',
   ],
-  ['is no TOML', () => 'x = = 1', 'a.toml:1:5 invalid value\n'],
+  ['is not TOML', () => 'x = = 1', 'a.toml:1:5 invalid value\n'],
 ])('a named file that %s aborts startup', (_what, readFile, text) => {
   expect(run('--config a.toml', { readFile })).toEqual({ kind: 'fail', exitCode: 78, text })
 })

@@ -28,7 +28,7 @@ const OWN_ADDRESS = Object.values(networkInterfaces())
 
 function memberAt(text: string): MemberSetting {
   const member = parseMemberSetting(text)
-  if (member === undefined) throw new Error(`${text} is no member`)
+  if (member === undefined) throw new Error(`${text} is not a member`)
   return member
 }
 
@@ -182,7 +182,7 @@ describe('a host', () => {
     ['with the key of another', (_, { key }) => ({ key }), 'its key does not match its'],
     ['with a certificate of another', (_, { cert, key }) => ({ cert, key }), 'is for CN=c'],
     ['without a name', () => ({ name: 1 }), 'the field name is missing'],
-    ['of a stranger', () => ({ name: 'x' }), 'x is not in its member list'],
+    ['for a non-member', () => ({ name: 'x' }), 'x is not in its member list'],
     ['with a broken certificate', () => ({ cert: 'x' }), 'cannot be used'],
   ])('rejects a file %s', async (_, change, message) => {
     const files = await createFiles(membersOf(THREE))

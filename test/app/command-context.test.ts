@@ -46,8 +46,8 @@ test('a settings error aborts a command that needs the settings', () => {
 })
 
 test.each([
-  ['a port that is none', '[http]\nport = "x"'],
-  ['a section that is mistyped', '[htpp]\nport = 18848'],
+  ['an invalid port', '[http]\nport = "x"'],
+  ['a mistyped section', '[htpp]\nport = 18848'],
   ['no TOML', '[http\nport = 18848'],
 ])('%s: the server must be specified', (_, file) => {
   expect(() => createSetup('services', file).context.url).toThrow('use --server URL')

@@ -165,7 +165,7 @@ test.each([
   ['GBK', 'set lone GBK', {}, /not valid UTF-8.*iconv/],
   ['an empty file', 'set lone EMPTY', {}, /cannot be empty/],
   ['no file', 'diff lone NONE', {}, /NONE: no such file/],
-  ['a folder', 'import .', {}, /is a directory/],
+  ['a directory', 'import .', {}, /is a directory/],
   ['no match', 'export FILE none*', {}, /nothing to export/],
 ])('%s: `config %s` reports an error', async (_what, line, flags, message) => {
   await cairn(`set lone ${fileOf('FILE', 'x')}`)

@@ -32,7 +32,7 @@ describe('the architecture', () => {
     ['there are no import cycles, including type imports', checkCycles],
     ['kernel, core and engine use no clock, randomness or I/O globals', checkGlobals],
     ['no line is too long', checkLimits],
-    ['every file is named after what is inside', checkNames],
+    ['every file has a specific name', checkNames],
     ['every to-do marker has an issue number', checkMarkers],
     ['no test sleeps', checkSleeps],
     ['no test measures time', checkClocks],
@@ -47,7 +47,7 @@ describe('the architecture', () => {
   test('layers import in one direction', () => {
     expect(checkOrder()).toEqual([])
     const ring = { 'a/': { imports: ['b/'] }, 'b/': { imports: ['a/'] } }
-    expect(checkOrder(ring)).toEqual(['a/ imports b/, which stands below it'])
+    expect(checkOrder(ring)).toEqual(['a/ imports b/, which is listed below it'])
   })
 
   test('installed dependencies match the layer table', () => {
@@ -99,7 +99,7 @@ describe('an injected violation is reported:', () => {
     ['src/kernel/a.ts', "import '../core/health/lease.ts'", 'src/core/health/lease.ts'],
     ['src/engine/a.ts', "const a = await import('../app/start.ts')", 'src/app/start.ts'],
     ['src/engine/a.ts', "type A = import('../adapters/http/a.ts').A", 'src/adapters/http/a.ts'],
-    ['src/engine/a.ts', 'const a = await import(name)', 'what only the running program knows'],
+    ['src/engine/a.ts', 'const a = await import(name)', 'a computed import'],
     ['src/engine/a.ts', "import { a } from '../kernel/a'", 'without its extension'],
     ['src/adapters/http/a.ts', "import { a } from '../dns/a.ts'", 'src/adapters/dns/a.ts'],
     [
@@ -122,9 +122,9 @@ describe('an injected violation is reported:', () => {
     ['src/client/a.ts', "import { a } from '../core/registry/ids.ts'", 'core/registry/ids.ts'],
     ['src/main.ts', "import { a } from './engine/engine.ts'", 'src/engine/engine.ts'],
     ['src/app/a.ts', "import { parse } from 'smol-toml'", 'smol-toml'],
-    ['src/shed/a.ts', 'export const a = 1', 'no room'],
-    ['src/adapters/mail/a.ts', 'export const a = 1', 'no room'],
-    ['src/core/stray.ts', 'export const a = 1', 'no room'],
+    ['src/shed/a.ts', 'export const a = 1', 'no layer'],
+    ['src/adapters/mail/a.ts', 'export const a = 1', 'no layer'],
+    ['src/core/stray.ts', 'export const a = 1', 'no layer'],
   ])('%s: %s', (path, text, named) => {
     const faults = checkImports(plant({ [path]: `${text}\n` }))
     expect(faults).toHaveLength(1)
@@ -162,7 +162,7 @@ describe('an injected violation is reported:', () => {
   test('a dependency without a layer, and a listed dependency that is not installed', () => {
     const others = dependenciesOf(ROOT).filter((name) => name !== 'fastify')
     const faults = checkPackages(['lodash', ...others])
-    expect(faults).toEqual(['lodash has no room', 'fastify is not installed'])
+    expect(faults).toEqual(['lodash is not assigned to a layer', 'fastify is not installed'])
   })
 
   test.each([

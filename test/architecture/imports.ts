@@ -18,7 +18,7 @@ const WORKER = /\bnew\s+URL\(\s*(['"`])([^'"`]+\.(?:ts|js|mjs))\1\s*,\s*import\.
 export function checkImports(root: string): readonly string[] {
   return readSources(root, ['src']).flatMap((file) => {
     const layer = layerOf(file.path)
-    if (layer === undefined) return [`${file.path} stands in no room of the table`]
+    if (layer === undefined) return [`${file.path} belongs to no layer of the table`]
     return importsOf(file).flatMap((imported) => {
       const fault = findViolation(file.path, layer, imported)
       return fault === undefined ? [] : [`${file.path}:${imported.line} ${fault}`]
@@ -37,7 +37,7 @@ export function checkOrder(layers: Readonly<Record<string, Layer>> = LAYERS): re
       keys
         .slice(i + 1)
         .filter((key) => key.startsWith(prefix) || `${key}*` === prefix)
-        .map((key) => `${layer} imports ${key}, which stands below it`),
+        .map((key) => `${layer} imports ${key}, which is listed below it`),
     )
   })
 }
@@ -46,7 +46,9 @@ export function checkOrder(layers: Readonly<Record<string, Layer>> = LAYERS): re
 export function checkPackages(dependencies: readonly string[]): readonly string[] {
   const rows = Object.keys(PACKAGES)
   return [
-    ...dependencies.filter((name) => !rows.includes(name)).map((name) => `${name} has no room`),
+    ...dependencies
+      .filter((name) => !rows.includes(name))
+      .map((name) => `${name} is not assigned to a layer`),
     ...rows
       .filter((name) => !dependencies.includes(name))
       .map((name) => `${name} is not installed`),
@@ -93,7 +95,7 @@ function findViolation(
   layer: string,
   { from, isTypeOnly }: Import,
 ): string | undefined {
-  if (from === '(computed)') return 'imports what only the running program knows'
+  if (from === '(computed)') return 'has a computed import'
   if (from.startsWith('node:')) return mayUseNode(path, from) ? undefined : `may not import ${from}`
   if (!from.startsWith('.')) {
     return mayUsePackage(path, packageOf(from)) ? undefined : `may not import ${from}`

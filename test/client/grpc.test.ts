@@ -119,7 +119,7 @@ test('pushes are acknowledged while the reader is slow', async () => {
 
 test.each([
   ['closes at once', (): string => ''],
-  ['sends rubbish', (): string => 'HTTP/1.1 400 Bad Request\r\n\r\n'],
+  ['sends garbage', (): string => 'HTTP/1.1 400 Bad Request\r\n\r\n'],
 ])('a server that %s is reported as unreachable', async (_, reply) => {
   const server = createServer((socket) => {
     socket.on('error', () => undefined)

@@ -22,7 +22,7 @@ const nacos = {
       if (instance !== undefined) return instance
       break
     }
-    throw new NacosError('NO_INSTANCE', `nobody offers ${service}`)
+    throw new NacosError('NO_INSTANCE', `no provider of ${service}`)
   },
   async *watch(service: string, { group = '' } = {}) {
     const instances = services.get(`${group}/${service}`) ?? []

@@ -13,7 +13,7 @@ test.each([
     'a: 9\nb: 2\nc: 3\nd: 8\n',
   ],
   [
-    'lines beside each other',
+    'adjacent lines',
     'a: 1\nb: 9\nc: 3\nd: 4\n',
     'a: 1\nb: 2\nc: 8\nd: 4\n',
     'a: 1\nb: 9\nc: 8\nd: 4\n',

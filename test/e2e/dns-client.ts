@@ -55,7 +55,7 @@ export class DnsClient implements Disposable {
     })
     const answered = Promise.withResolvers<DecodedPacket>()
     const timer = setTimeout(
-      () => answered.reject(new Error(`no answer to ${name} ${type}`)),
+      () => answered.reject(new Error(`no response for ${name} ${type}`)),
       timeoutMs ?? TIMEOUT_MS,
     )
     this.#waiting.set(id, answered.resolve)

@@ -70,18 +70,21 @@ const REASONS = [
   'db.example out no_address',
 ]
 
-test.skipIf(!has('dig'))(`_why with dig: every instance, in or out ${NO_DIG}`, () => {
-  const [head = '', ...rows] = dig('_why.orders.nacos', 'TXT')
-  expect(head).toContain('"svc=DEFAULT_GROUP@@orders" "ns=public" "healthy=3/4" "threshold=0"')
-  expect(head).toContain('"client=127.0.0.1" "A=2/2 setting" "AAAA=0/0" "ttl=0"')
-  const reasons = rows.map((row) => {
-    const [way = '', host = ''] = row.split(' ')
-    const [, why = ''] = /"why=(\w+)"/.exec(row) ?? []
-    return `${host.replaceAll('"', '').replace(':80', '')} ${way.replaceAll('"', '')} ${why}`
-  })
-  expect(reasons).toEqual(REASONS)
-  for (const row of rows) expect(row).toMatch(/"since=20\d\d-\d\d-\d\dT\d\d:\d\d:\d\dZ"$/)
-})
+test.skipIf(!has('dig'))(
+  `_why with dig lists every included and excluded instance ${NO_DIG}`,
+  () => {
+    const [head = '', ...rows] = dig('_why.orders.nacos', 'TXT')
+    expect(head).toContain('"svc=DEFAULT_GROUP@@orders" "ns=public" "healthy=3/4" "threshold=0"')
+    expect(head).toContain('"client=127.0.0.1" "A=2/2 setting" "AAAA=0/0" "ttl=0"')
+    const reasons = rows.map((row) => {
+      const [way = '', host = ''] = row.split(' ')
+      const [, why = ''] = /"why=(\w+)"/.exec(row) ?? []
+      return `${host.replaceAll('"', '').replace(':80', '')} ${way.replaceAll('"', '')} ${why}`
+    })
+    expect(reasons).toEqual(REASONS)
+    for (const row of rows) expect(row).toMatch(/"since=20\d\d-\d\d-\d\dT\d\d:\d\d:\d\dZ"$/)
+  },
+)
 
 test.skipIf(!has('dig') || !has('curl'))(
   `curl and dig agree: each instance is answered or explained ${NO_DIG} ${NO_CURL}`,

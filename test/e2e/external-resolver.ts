@@ -146,11 +146,12 @@ export class MiddleBox implements AsyncDisposable {
       using dns = new DnsClient(port)
       await eventually(async () => {
         const { answers = [] } = await dns.query('nacos', 'SOA', 200)
-        if (answers.length === 0) throw new Error('it answers, but not with our SOA')
+        if (answers.length === 0)
+          throw new Error('the resolver responds, but not with the SOA of Cairn')
       })
     } catch (error) {
       await box[Symbol.asyncDispose]()
-      throw new Error(`${program} does not answer: ${output}`, { cause: error })
+      throw new Error(`${program} does not respond: ${output}`, { cause: error })
     }
     return box
   }

@@ -114,7 +114,7 @@ function blockWith(document: string, command: string): string {
 
 function run(program: string, args: readonly string[]): void {
   const { status } = spawnSync(program, args, { stdio: 'inherit' })
-  if (status !== 0) throw new Error(`it ended with ${status}`)
+  if (status !== 0) throw new Error(`exited with ${status}`)
 }
 
 /**

@@ -18,7 +18,7 @@ export class NacosApi {
     const kind = more.includes('ephemeral=') ? '' : '&ephemeral=false'
     const query = `serviceName=${service}&ip=${ip}&port=${port}${more}${kind}`
     const response = await this.call('POST', `/nacos/v1/ns/instance?${query}`)
-    if (response !== 'ok') throw new Error(`register answered ${response}`)
+    if (response !== 'ok') throw new Error(`registration failed: ${response}`)
   }
 
   /** Returns the addresses of all listed instances, healthy or not. */

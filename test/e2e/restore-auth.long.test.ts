@@ -89,7 +89,7 @@ test('an old backup restored into a new directory starts open', async () => {
 })
 
 test.skipIf(!hasEtcd)(
-  `a closed cluster stays closed when members start after a restore ${NO_ETCD}`,
+  `a cluster still requires authentication when members start after a restore ${NO_ETCD}`,
   async () => {
     await using etcd = await EtcdProcess.start()
     const etcdFlag = `--cluster.etcd=${etcd.url}`

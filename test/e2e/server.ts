@@ -63,7 +63,7 @@ export class TestServer implements AsyncDisposable {
       const isLate = performance.now() - started > HANG_MS
       if (isLate || server.#child.exitCode !== null) {
         await server[Symbol.asyncDispose]()
-        throw new Error(`no start: ${server.#stdout}${server.#stderr}`)
+        throw new Error(`the server did not start: ${server.#stdout}${server.#stderr}`)
       }
       await sleep(10)
     }

@@ -20,7 +20,7 @@ export function sharedServer(start: () => Promise<TestServer>): () => TestServer
   })
   afterAll(stop)
   return () => {
-    if (server === undefined) throw new Error('asked for outside of a test')
+    if (server === undefined) throw new Error('the shared server was requested outside a test')
     return server
   }
 }

@@ -13,10 +13,10 @@ const STANDALONE: StartupConditions = {
 const LOCAL = { ...STANDALONE, isLocal: true }
 
 test.each([
-  ['a new server for a network', STANDALONE, false],
-  ['a new server for its own machine', LOCAL, true],
-  ['a new server that is meant to be open', { ...STANDALONE, mayBeOpen: true }, true],
-  ['a server from before there were logins', { ...STANDALONE, isNew: false }, true],
+  ['a new server that listens on a network', STANDALONE, false],
+  ['a new server that listens on loopback', LOCAL, true],
+  ['a new server configured for anonymous access', { ...STANDALONE, mayBeOpen: true }, true],
+  ['a server that predates authentication', { ...STANDALONE, isNew: false }, true],
 ])('%s: %j', async (_, surroundings, isOpen) => {
   const { member } = build()
   await member.start()

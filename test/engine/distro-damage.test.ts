@@ -20,10 +20,10 @@ function recordOf(n: number): WireRecord {
 }
 
 test.each([
-  { damage: 'a value that is no JSON', change: { value: '{' } },
-  { damage: 'a value that is no instance', change: { value: '1' } },
-  { damage: 'a path that names nothing', change: { path: 'instance/?' } },
-  { damage: 'a version of the far future', change: { at: FAR } },
+  { damage: 'a value that is not JSON', change: { value: '{' } },
+  { damage: 'a value that is not an instance', change: { value: '1' } },
+  { damage: 'an invalid path', change: { path: 'instance/?' } },
+  { damage: 'a version in the far future', change: { at: FAR } },
 ])('a record with $damage does not affect other records', async ({ change }) => {
   const { member, deliver } = await startClustered()
   const [first, damaged, last] = [recordOf(1), { ...recordOf(2), ...change }, recordOf(3)]

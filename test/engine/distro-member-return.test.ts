@@ -26,7 +26,7 @@ test('an instance with 90 s heartbeats survives the return of a long-dead member
   const head = { kind: 'report', origin: OTHER, start: 1, latest: 1, members: [] } as const
   deliver({ ...head, sequence: 1, heartbeats: [], decisions: [] })
   const load = ofKind(sent, 'load').at(-1)
-  if (load === undefined) throw new Error('it asks the other one')
+  if (load === undefined) throw new Error('expected a request to the peer')
   // The peer has just started with an empty disk.
   const sender = { start: 1, isSynced: false, hasHeartbeats: false }
   deliver({ kind: 'page', id: load.id, from: 0, next: RECORD_POSITIONS, ...sender, records: [] })

@@ -170,7 +170,7 @@ describe('when all clients stop sending heartbeats', () => {
   const ALL = [1, 2, 3, 4, 5]
 
   test.each([
-    ['their processes have ended', ALL, REFUSED],
+    ['their processes have exited', ALL, REFUSED],
     ['they hang, and others listen', ALL, HEALTHY_TARGET],
     ['there was only one', [1], REFUSED],
   ])('because %s, they expire as usual', (_, numbers, found) => {
@@ -232,9 +232,9 @@ describe('when all clients stop sending heartbeats', () => {
   })
 
   test.each([
-    ['on this machine', '127.0.0.1', {}],
+    ['on the local host', '127.0.0.1', {}],
     [
-      'and this server may connect to nobody',
+      'and the server may not connect to any address',
       '10.7.7.7',
       { checks: { ...HEALTH.checks, isEnabled: false } },
     ],
@@ -290,7 +290,7 @@ describe('while most hosts send heartbeats', () => {
 })
 
 test.each([
-  ['fall silent', 'unheard', 4],
+  ['stop sending heartbeats', 'unheard', 4],
   ['are closed by their clients', 'disconnected', 0],
 ] as const)('instances whose connections %s: %s, %d are left', (_, reason, left) => {
   const built = build()

@@ -89,7 +89,7 @@ export class MemberRegistry implements RemoteRegistry {
   }
 
   mirrorConfigs(): ConfigMirrorSource {
-    throw new Error('its configs are not followed')
+    throw new Error('its configs are not mirrored')
   }
 
   async configNames(): Promise<readonly DataId[]> {

@@ -207,7 +207,7 @@ describe('an override ends', () => {
       'deregisters',
       ({ member }: EngineFixture) => void member.naming.deregister(toWrite(ORDERS), REPORTED.key),
     ],
-    ['is silent for too long', ({ clock }: EngineFixture) => clock.pass(62_000)],
+    ['misses heartbeats for too long', ({ clock }: EngineFixture) => clock.pass(62_000)],
   ])('with its instance: when the client %s, the next instance is unaffected', async (_, go) => {
     const built = build()
     void built.member.naming.register(toWrite(ORDERS), REPORTED)

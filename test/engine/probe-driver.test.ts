@@ -26,7 +26,7 @@ function isHealthy({ member }: EngineFixture): boolean | undefined {
 describe('checks of a persistent instance', () => {
   test.each([
     ['refuses', REFUSED],
-    ['does not answer', LOST],
+    ['does not respond', LOST],
   ])(
     'an instance that %s is unhealthy after 3 failures and healthy after 3 passes',
     async (_, found) => {

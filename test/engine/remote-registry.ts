@@ -64,7 +64,7 @@ export class TestRegistry implements RemoteRegistry {
     this.#isUp = false
     for (const { hears, services } of this.#connections) {
       services.clear()
-      hears.lost('it was cut')
+      hears.lost('the connection was dropped')
     }
   }
 
@@ -105,7 +105,7 @@ export class TestRegistry implements RemoteRegistry {
     const connected: Connected = { hears: listener, services: new Map(), given: new Set() }
     this.#connections.add(connected)
     if (this.#isUp) void listener.opened('10.0.0.5:8848')
-    else listener.lost('it is cut')
+    else listener.lost('the network is partitioned')
     return {
       subscribe: async (ref) => {
         this.asked += 1
@@ -174,6 +174,6 @@ export class TestRegistry implements RemoteRegistry {
   }
 
   #reach(): Promise<void> {
-    return this.#isUp ? Promise.resolve() : Promise.reject(new Error('it cannot be reached'))
+    return this.#isUp ? Promise.resolve() : Promise.reject(new Error('the registry is unreachable'))
   }
 }

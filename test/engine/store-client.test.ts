@@ -189,7 +189,7 @@ describe('a write without a response', () => {
       ...link,
       commit: async (write) => {
         const done = await link.commit(write)
-        if (++tries === 1) throw new CairnError('timeout', 'the answer is lost')
+        if (++tries === 1) throw new CairnError('timeout', 'the response is lost')
         if (tries < 4) throw new CairnError('unavailable', 'not now')
         return done
       },
@@ -241,7 +241,7 @@ describe('a write for a request from before a pause', () => {
       commit: async () => {
         tries++
         counter.wish.isStale = true
-        throw new CairnError('timeout', 'the answer is lost')
+        throw new CairnError('timeout', 'the response is lost')
       },
     }))
     await expect(live(counter.count())).rejects.toMatchObject({ code: 'timeout' })
@@ -263,7 +263,7 @@ describe('a write whose client may have timed out', () => {
         if (++tries > 1) return link.commit(write)
         await new Promise<void>((resolve) => clock.after(millis(3_500), resolve))
         await two.count()
-        if (first === 'timeout') throw new CairnError('timeout', 'the answer is lost')
+        if (first === 'timeout') throw new CairnError('timeout', 'the response is lost')
         return link.commit(write)
       },
     })

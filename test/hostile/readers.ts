@@ -87,7 +87,7 @@ export const READERS: readonly InputParser[] = [
   ['metadata', (text) => parseMetadata(text, WIDE)],
   ['metadata in JSON', (text) => parseMetadata(`{"a":${text}}`, WIDE)],
   ['a beat', beat],
-  ['the metadata of a beat', (text) => beat(`{"metadata":${text}}`)],
+  ['the metadata of a heartbeat', (text) => beat(`{"metadata":${text}}`)],
   ['the count of values', countJsonValues],
   ['a list to clone', parseCloneSpecs],
   ['ids', (text) => parseConfigIds(new Map([['ids', text]]), V3_CONFIG_PARAMS)],
@@ -109,5 +109,5 @@ export const READERS: readonly InputParser[] = [
   ['a TTL in metadata', (text) => configuredTtl(withMetadata('dns.ttl', text), POLICY)],
   ['answers in metadata', (text) => configuredAnswers(withMetadata('dns.answers', text), POLICY)],
   ['the address of an instance', parseNonIPv4Host],
-  ['a name of DNS', (text) => parseName(text)],
+  ['a DNS name', (text) => parseName(text)],
 ]

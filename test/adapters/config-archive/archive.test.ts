@@ -269,11 +269,15 @@ function forgeSize(zip: Buffer, size: number): Buffer {
 }
 
 test.each([
-  ['no zip', () => Buffer.from('hello'), /cannot be unpacked/],
-  ['half of one', async () => (await zipOf({ 'G/a': 'x' })).subarray(0, 60), /cannot be unpacked/],
+  ['not a ZIP file', () => Buffer.from('hello'), /cannot be unpacked/],
+  [
+    'a truncated archive',
+    async () => (await zipOf({ 'G/a': 'x' })).subarray(0, 60),
+    /cannot be unpacked/,
+  ],
   ['a large entry', () => zipOf({ 'G/a': Buffer.alloc(3e6) }), /G\/a exceeds 2097152 bytes/],
   [
-    'a large entry that says it is small',
+    'a large entry that declares a small size',
     async () => forgeSize(await zipOf({ 'G/a': Buffer.alloc(3e6) }), 100),
     /G\/a cannot be unpacked: too many bytes/,
   ],

@@ -28,7 +28,7 @@ const GET = RANGE.encode({ from: 'a' })
 
 test.each([
   { what: 'a web page', body: Buffer.from('<html>no etcd</html>') },
-  { what: 'a message that ends too early', body: Buffer.from([0, 0, 0, 0, 2, 0x5a, 0x7f]) },
+  { what: 'a truncated message', body: Buffer.from([0, 0, 0, 0, 2, 0x5a, 0x7f]) },
 ])('$what instead of a response counts as a timeout and does not crash', async ({ body }) => {
   using channel = await EtcdChannel.open(await answering(body), {}, 1_000)
   const call = channel.call(RANGE.path, GET, { token: '', deadlineMs: 1_000 })

@@ -56,7 +56,7 @@ export class GrpcClient implements Disposable {
       stream.on('error', fail)
       stream.on('close', () => {
         if (response !== undefined && status === '0') done(response)
-        else if (status === undefined) fail(new Error('closed without an answer'))
+        else if (status === undefined) fail(new Error('closed without a response'))
         else done({ type: `status ${status}`, json: {} })
       })
       stream.end(bytes)

@@ -128,8 +128,8 @@ test('the oldest parts are deleted at the size or age limit', () => {
 })
 
 test.each([
-  ['a record of a wrong time', 5_000, 400_000_000],
-  ['a clock that is wrong at a start', 400_000_000, 5_000],
+  ['a record with a wrong timestamp', 5_000, 400_000_000],
+  ['a wrong clock at startup', 400_000_000, 5_000],
 ])('%s removes nothing', (_, now, time) => {
   const files = new HistoryDirectory(folder, { ...ROOMY, ageMs: 60_000 })
   for (const from of [1, 1_001, 2_001]) {

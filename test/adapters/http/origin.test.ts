@@ -6,7 +6,7 @@ const DRAIN = 'POST /cairn/v1/instance/drain?serviceName=x&ip=1.1.1.1&port=80'
 const READ = 'GET /nacos/v1/ns/instance/list?serviceName=x'
 
 test.each([
-  ['a form of another page', { origin: 'http://evil.test', host: 'cairn.test:8848' }],
+  ['a cross-origin form', { origin: 'http://evil.test', host: 'cairn.test:8848' }],
   ['a page in a sandbox', { origin: 'null', host: 'cairn.test:8848' }],
   ['another port', { origin: 'http://cairn.test:3000', host: 'cairn.test:8848' }],
   ['a cross-site fetch', { 'sec-fetch-site': 'cross-site' }],
@@ -26,10 +26,10 @@ test.each([
 })
 
 test.each([
-  ['a client of Nacos', { host: 'any.name:8848' }],
-  ['a page of ours', { origin: 'http://cairn.test:8848', host: 'cairn.test:8848' }],
+  ['a Nacos client', { host: 'any.name:8848' }],
+  ['a same-origin page', { origin: 'http://cairn.test:8848', host: 'cairn.test:8848' }],
   [
-    'a page of ours behind a proxy',
+    'a same-origin page behind a proxy',
     { origin: 'https://cairn.test', host: '10.0.0.7:8848', 'sec-fetch-site': 'same-origin' },
   ],
   [

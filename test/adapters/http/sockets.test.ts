@@ -57,7 +57,7 @@ test('a 1 MiB query is rejected with 431 and a hint', async () => {
 
 test.each([
   ['no HTTP at all', 'HELLO\r\n\r\n'],
-  ['a TLS greeting', '\u0016\u0003\u0001\u0002\u0000\u0001\r\n'],
+  ['a TLS ClientHello', '\u0016\u0003\u0001\u0002\u0000\u0001\r\n'],
   ['HTTP of another version', 'GET / HTTP/9.9\r\n\r\n'],
   ['two lengths', 'POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\nContent-Length: 2\r\n\r\nab'],
   [

@@ -107,9 +107,9 @@ describe.skipIf(!hasOpenssl)('peer connections (skipped without openssl):', () =
 describe.skipIf(!hasOpenssl)('non-members are rejected without affecting members:', () => {
   test.each<[string, string, (all: RealPeers) => ConnectionOptions]>([
     ['no certificate', 'certificate', () => ({})],
-    ['a certificate of another authority', 'certificate', () => ({ ...untrustedIdentity('b') })],
-    ['our certificate for another name', 'name', (all) => ({ ...all.identityOf('stranger') })],
-    ['our own name', 'name', (all) => ({ ...all.identityOf('a') })],
+    ['a certificate from another CA', 'certificate', () => ({ ...untrustedIdentity('b') })],
+    ['a valid certificate for another name', 'name', (all) => ({ ...all.identityOf('stranger') })],
+    ["the local member's name", 'name', (all) => ({ ...all.identityOf('a') })],
     [
       'another protocol',
       'certificate',
@@ -125,11 +125,11 @@ describe.skipIf(!hasOpenssl)('non-members are rejected without affecting members
   })
 
   test.each<[string, Uint8Array]>([
-    ['bytes that are no frames', Buffer.from('GET / HTTP/1.1\r\nHost: a\r\n\r\n')],
+    ['bytes that are not frames', Buffer.from('GET / HTTP/1.1\r\nHost: a\r\n\r\n')],
     ['frame too large', Uint8Array.of(PEER_FRAME.part, 0, 255, 255)],
-    ['an unknown lane', encodePeerFrame(PEER_FRAME.end, 3, Uint8Array.of(1))],
-    ['parts that say little', encodePeerFrame(PEER_FRAME.part, 2, Uint8Array.of(1))],
-    ['a message without an end', endless()],
+    ['an unknown priority', encodePeerFrame(PEER_FRAME.end, 3, Uint8Array.of(1))],
+    ['undersized fragments', encodePeerFrame(PEER_FRAME.part, 2, Uint8Array.of(1))],
+    ['an unterminated message', endless()],
   ])('a member that sends %s loses this connection alone', async (_what, bytes) => {
     await using all = await RealPeers.start(['a', 'b'], ['c'])
     const raw = await connectAs(all, 'c')

@@ -14,7 +14,7 @@ const real = test.skipIf(!hasSshd())
 const noSecret = (): Promise<undefined> => Promise.resolve(undefined)
 
 const failOnPrompt = (): never => {
-  throw new Error('asked for a secret')
+  throw new Error('unexpected prompt for a secret')
 }
 
 async function runEcho(sshd: Sshd, more: readonly string[] = [], askSecret = noSecret) {

@@ -25,10 +25,14 @@ function restore(current: Records, backup: Records, assumeClosed = false): Recor
 
 test.each<[string, Records, Records]>([
   ['an old backup in a new directory', {}, {}],
-  ['an open backup in a new directory', {}, OPEN],
-  ['an old backup on an open server', OPEN, {}],
-  ['a closed backup on an open server', OPEN, CLOSED],
-  ['a closed backup on a closed server', { administrators: { names: ['new'] } }, CLOSED],
+  ['a backup with authentication disabled in a new directory', {}, OPEN],
+  ['an old backup on a server with authentication disabled', OPEN, {}],
+  ['a backup that requires authentication on a server that does not', OPEN, CLOSED],
+  [
+    'a backup and a server that both require authentication',
+    { administrators: { names: ['new'] } },
+    CLOSED,
+  ],
 ])('restores %s unchanged', (_, current, backup) => {
   expect(restore(current, backup)).toEqual(backup)
 })

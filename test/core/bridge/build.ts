@@ -9,7 +9,7 @@ export const OLD: BridgeName = bridge('old')
 
 export function bridge(text: string): BridgeName {
   const name = parseBridgeName(text)
-  if (name === undefined) throw new Error(`${text} is no name of a bridge`)
+  if (name === undefined) throw new Error(`${text} is not a valid bridge name`)
   return name
 }
 

@@ -25,11 +25,14 @@ test('all local instances are exported with an origin marker', () => {
 })
 
 test.each([
-  ['a copy', toImportedInstance(remoteInstance(1), OLD)],
-  ['what has a mark, though nobody here knows why', { metadata: new Map([[ORIGIN_KEY, 'third']]) }],
-  ['one that is switched off', { enabled: false }],
+  ['an imported instance', toImportedInstance(remoteInstance(1), OLD)],
   [
-    'one that is drained',
+    'an instance with an unrecognized bridge marker',
+    { metadata: new Map([[ORIGIN_KEY, 'third']]) },
+  ],
+  ['a disabled instance', { enabled: false }],
+  [
+    'a drained instance',
     { drain: { by: 'operator', phase: 'leaving', outAt: millis(0), clearAt: millis(0) } } as const,
   ],
 ])('%s is not exported', (_, other) => {

@@ -6,12 +6,12 @@ const OPENED = millis(1_000)
 const LATER = millis(61_000)
 
 test.each([
-  ['all are there', 5, 0, true],
-  ['one has left', 1, 1, true],
-  ['a tenth has left', 100, 10, true],
-  ['more have left', 100, 11, false],
-  ['of a few, two have left', 5, 2, false],
-  ['nothing is there', 0, 1, false],
+  ['all instances are present', 5, 0, true],
+  ['one instance is missing', 1, 1, true],
+  ['a tenth is missing', 100, 10, true],
+  ['more than a tenth is missing', 100, 11, false],
+  ['two of a few are missing', 5, 2, false],
+  ['all instances are missing', 0, 1, false],
 ])('%s', (_, present, missing, areComplete) => {
   const lists = new InitialImport()
   lists.begin(OPENED)

@@ -178,11 +178,11 @@ describe('an instance is missing from the list of a new connection:', () => {
   })
 
   test.each([
-    ['after a minute, if it does not answer', 60_000, DEAD, [1]],
+    ['after a minute, if it fails its checks', 60_000, DEAD, [1]],
     ['not before that', 59_999, DEAD, []],
-    ['not while it answers', 599_999, {}, []],
-    ['not for what was said of its health', 599_999, { healthy: false }, []],
-    ['after ten minutes, whether it answers or not', 600_000, {}, [1]],
+    ['not while it passes its checks', 599_999, {}, []],
+    ['not because of its reported health', 599_999, { healthy: false }, []],
+    ['after ten minutes, regardless of its checks', 600_000, {}, [1]],
   ])('it is removed %s', (_, missingMs, other, removals) => {
     const imported = copy(1, other)
     const state = { local: [imported], remote: [], missing: ago(missingMs, imported) }
@@ -205,9 +205,9 @@ test('a reachable instance missing from complete remote lists is removed after a
 
 describe('while the remote registry is unreachable', () => {
   test.each([
-    ['a copy stays', HOUR, {}, []],
-    ['one that does not answer stays, too', HOUR - 1, DEAD, []],
-    ['one that does not answer goes after `keep`', HOUR, DEAD, [1]],
+    ['an imported instance stays', HOUR, {}, []],
+    ['an instance that fails its checks also stays', HOUR - 1, DEAD, []],
+    ['an instance that fails its checks is removed after `keep`', HOUR, DEAD, [1]],
   ])('%s', (_, silentMs, other, removals) => {
     const state = { local: [copy(1, other)], unreachableSince: millis(NOW - silentMs) }
     expect(written(plan(state))).toEqual({ puts: [], removals })

@@ -96,7 +96,7 @@ test.each<readonly [string, Case, string]>([
     'keeps 1:1, disconnected by member',
   ],
   [
-    'a change of what its client holds here',
+    'a change to an instance whose client is connected to this member',
     {
       known: [1, OPEN, byUs(1)],
       before: LOCAL,
@@ -106,7 +106,7 @@ test.each<readonly [string, Case, string]>([
     'keeps 2:0, updated by member, wants it',
   ],
   [
-    'a connection to this member that was never there',
+    'a connection to this member that never existed',
     { sent: [2, OPEN, REMOTE, byUs(1)] },
     'keeps 2:2, deregistered by member, sends record',
   ],

@@ -26,7 +26,7 @@ const LAN = Array.from({ length: 100 }, (_, n) => parseHost(`2001:db8::${n.toStr
 
 test.each([
   ['do not outvote ten hosts elsewhere', [...HOSTS, ...LAN], false],
-  ['mean that we are isolated if there are no others', LAN, true],
+  ['mean that the checker is isolated if there are no others', LAN, true],
 ])('a hundred unreachable addresses of one IPv6 network %s', (_what, hosts, isCutOff) => {
   const reach = reachOf(hosts)
   for (const host of LAN) reach.recordResult(host, true, 0)

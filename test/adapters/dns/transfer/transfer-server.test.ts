@@ -143,7 +143,7 @@ test('an unknown zone gets NOTAUTH', async () => {
 test('an internal error aborts the transfer, is logged, and frees the slot', async () => {
   const harness = new Harness(8)
   vi.spyOn(harness.zones, 'find').mockImplementationOnce(() => {
-    throw new TypeError('no such thing')
+    throw new TypeError('not found')
   })
   await harness.request(1)
   expect(harness.got).toEqual([{ kind: 'transfer_cut', id: 1 }])

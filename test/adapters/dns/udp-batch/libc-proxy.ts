@@ -46,7 +46,7 @@ export class LibcProxy {
       if (offset < 0 || offset >= byteLength) continue
       return new DataView(buffer, byteOffset + offset, byteLength - offset)
     }
-    throw new Error('no block stands there')
+    throw new Error('no block at that address')
   }
 
   /** Returns whether the message at `from` uses UDP segmentation offload. */

@@ -61,7 +61,7 @@ describe.runIf(worksHere)('the self-test', () => {
       /^IPv4: 0 of 3 datagrams arrived/,
     ],
     [
-      'no right to it',
+      'no permission for it',
       (proxy) => ({ recvmmsg: () => proxy.fail(SYS.EPERM) }),
       /0 of 3 datagrams arrived/,
     ],
@@ -72,14 +72,14 @@ describe.runIf(worksHere)('the self-test', () => {
       /2 of 3 datagrams arrived/,
     ],
     [
-      'a message that is sent and does not go',
+      'a message that is reported as sent but is not',
       (proxy) => ({
         sendmmsg: (fd, from, n, flags) => 1 + proxy.real.sendmmsg(fd, from, n - 1, flags),
       }),
       /arrived$/,
     ],
     [
-      'a length elsewhere',
+      'a length at the wrong offset',
       spoilReceived((header) => {
         header.setUint32(MMSGHDR.LENGTH + 4, header.getUint32(MMSGHDR.LENGTH, true), true)
         header.setUint32(MMSGHDR.LENGTH, 0, true)
@@ -87,12 +87,12 @@ describe.runIf(worksHere)('the self-test', () => {
       /wrong datagram length/,
     ],
     [
-      'flags elsewhere',
+      'unexpected flags',
       spoilReceived((header) => header.setUint32(MMSGHDR.FLAGS, SYS.MSG_TRUNC, true)),
       /wrong datagram length/,
     ],
     [
-      'octets that came before where they are looked for',
+      'received bytes at the wrong offset',
       spoilReceived((header, proxy) => {
         const octets = deref(deref(header, MMSGHDR.VECTOR, proxy), 0, proxy)
         octets.setUint8(11, 0)
@@ -100,7 +100,7 @@ describe.runIf(worksHere)('the self-test', () => {
       /a datagram was corrupted/,
     ],
     [
-      'another port of the sender',
+      'a wrong source port',
       spoilReceived((header, proxy) => {
         const name = deref(header, MMSGHDR.NAME, proxy)
         name.setUint16(2, name.getUint16(2) ^ 1)
@@ -108,12 +108,12 @@ describe.runIf(worksHere)('the self-test', () => {
       /wrong source port/,
     ],
     [
-      'no word of the destination',
+      'no destination address',
       spoilReceived((header) => header.setUint32(MMSGHDR.CONTROL_LENGTH, 0, true)),
       /wrong destination address/,
     ],
     [
-      'another destination',
+      'a wrong destination address',
       spoilReceived((header, proxy) => {
         const control = deref(header, MMSGHDR.CONTROL, proxy)
         for (let k = 0; k < 12; k++) control.setUint8(CMSG.DATA + k, 9)
@@ -121,7 +121,7 @@ describe.runIf(worksHere)('the self-test', () => {
       /wrong destination address/,
     ],
     [
-      'a write behind the slot',
+      'a write past the slot',
       spoilReceived((header, proxy) => {
         deref(deref(header, MMSGHDR.VECTOR, proxy), 0, proxy).setUint8(4_096 + 64, 1)
       }),

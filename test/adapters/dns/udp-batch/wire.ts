@@ -37,7 +37,7 @@ export class Clients implements Disposable {
     this.#send.add(this.#table, 0, message.length, true)
     this.#send.seal(this.#table)
     const lost = this.#send.flush(this.#fdOf(client), this.#table, this.sockets)
-    if (lost > 0) throw new Error('a question did not go')
+    if (lost > 0) throw new Error('a query was not sent')
   }
 
   /** Drains a client's socket. Each datagram's bytes are valid only until the callback returns. */
@@ -47,8 +47,8 @@ export class Clients implements Disposable {
     for (let count = BATCH_DATAGRAMS; count === BATCH_DATAGRAMS;) {
       count = receiveBatch(this.#libc, fd, table)
       for (let i = 0; i < count; i++) {
-        if (table.isTruncated(i)) throw new Error('a datagram was longer than any answer')
-        if (table.portOf(i) !== port) throw new Error('somebody else answered')
+        if (table.isTruncated(i)) throw new Error('a datagram exceeded the maximum response size')
+        if (table.portOf(i) !== port) throw new Error('the response came from another address')
         onDatagram(table.slots.bytes.subarray(i * STRIDE, i * STRIDE + table.lengthOf(i)))
       }
     }

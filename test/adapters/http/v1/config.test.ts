@@ -18,11 +18,11 @@ async function publish(dataId: string, content: string, tenant = ''): Promise<vo
 
 test.each([
   ['control characters', 'a\u0001b\u0002c\0d\u001F'],
-  ['line ends, and blanks at both ends', ' \r\n a = 1\r\n\tb\n\n '],
-  ['signs of forms', 'a+b&c=d%41%zz;e'],
-  ['letters of all kinds, and a mark at the beginning', '\uFEFFä 中文 🦊 \u{10FFFF} \u2028'],
+  ['line endings, and leading and trailing spaces', ' \r\n a = 1\r\n\tb\n\n '],
+  ['form-encoding metacharacters', 'a+b&c=d%41%zz;e'],
+  ['mixed scripts and a leading BOM', '\uFEFFä 中文 🦊 \u{10FFFF} \u2028'],
   ['1 MiB', 'x'.repeat(1 << 20)],
-  ['1 MiB, each letter of which takes three bytes, and nine in the form', '中'.repeat(349_525)],
+  ['1 MiB of three-byte characters, nine bytes each when form-encoded', '中'.repeat(349_525)],
 ])('content comes back as it was published: %s', async (_what, content) => {
   await publish('odd', content)
   const { text, headers } = await fixture.request(`GET ${CONFIGS}?dataId=odd&group=G`)
@@ -118,9 +118,17 @@ describe('a long poll', () => {
   test.each<[string, string, string, Record<string, string>?]>([
     ['current', at('a', CURRENT), '29.5 s "200 "'],
     ['stale', at('a', 'old'), '0.0 s "200 a\\u0002G\\u0001\\n"'],
-    ['absent here, and held', at('none', 'old'), '0.0 s "200 none\\u0002G\\u0001\\n"'],
-    ['absent here and there', at('none', ''), '29.5 s "200 "'],
-    ['here, and not held', at('a', ''), '0.0 s "200 a\\u0002G\\u0001\\n"'],
+    [
+      'absent on the server, cached by the client',
+      at('none', 'old'),
+      '0.0 s "200 none\\u0002G\\u0001\\n"',
+    ],
+    ['absent on both sides', at('none', ''), '29.5 s "200 "'],
+    [
+      'present on the server, not cached by the client',
+      at('a', ''),
+      '0.0 s "200 a\\u0002G\\u0001\\n"',
+    ],
     [
       'one stale of three',
       at('a', CURRENT) + at('b', 'old', 'dev') + at('none', ''),

@@ -218,7 +218,7 @@ test('a full beat of an unknown instance registers it', async () => {
 
 test.each([
   ['light', `PUT ${BEAT}?${WHO}`],
-  ['light, with blank words', `PUT ${BEAT}?${WHO}&beat=&clusterName=&namespaceId=`],
+  ['light, with blank parameters', `PUT ${BEAT}?${WHO}&beat=&clusterName=&namespaceId=`],
   ['full', `PUT ${BEAT}?serviceName=x&beat=${encodeURIComponent('{"ip":"1.1.1.1","port":80}')}`],
   ['full, by POST', `POST ${BEAT}?serviceName=x&beat={"ip":"1.1.1.1","port":80}`],
   [

@@ -50,18 +50,22 @@ describe('the number of records in an answer', () => {
     ['one when two share the /16 of the client', 1, () => answerCount(together(2), NEAR)],
     ['two when one does', 2, () => answerCount(['10.1.0.1', '10.2.0.1'], NEAR)],
     ['three in one /16, far from the client', 3, () => answerCount(together(3), FAR)],
-    ['three for the loopback of a machine elsewhere', 3, () => answerCount(together(3), LOOPBACK)],
     [
-      'one for the loopback of a machine in their /16',
+      'three for a loopback client on a host in another network',
+      3,
+      () => answerCount(together(3), LOOPBACK),
+    ],
+    [
+      'one for a loopback client on a host in their /16',
       1,
       () => answerCount(together(3), LOOPBACK, { localNets: [0xc0a8, 0x0a01] }),
     ],
     [
-      'one for ::1 of a machine in their /16',
+      'one for ::1 on a host in their /16',
       1,
       () => answerCount(together(3), V6_LOOPBACK, { localNets: [0x0a01] }),
     ],
-    ['three for ::1 of a machine elsewhere', 3, () => answerCount(together(3), V6_LOOPBACK)],
+    ['three for ::1 on a host in another network', 3, () => answerCount(together(3), V6_LOOPBACK)],
     [
       'all for an IPv6 client whose IPv4 address is unknown',
       3,

@@ -157,7 +157,7 @@ export class DnsFixture {
     how: TestQueryOptions = {},
   ): ReadMessage {
     const answer = this.respond(query(name, type, how))
-    ok(answer !== undefined, `no answer to ${name}`)
+    ok(answer !== undefined, `no response for ${name}`)
     return readMessage(answer)
   }
 

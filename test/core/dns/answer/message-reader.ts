@@ -57,7 +57,7 @@ export function readMessage(bytes: Uint8Array): ReadMessage {
     }
     return records
   })
-  if (reader.at !== bytes.length) throw new Error(`${bytes.length - reader.at} octets too many`)
+  if (reader.at !== bytes.length) throw new Error(`${bytes.length - reader.at} trailing bytes`)
   return {
     id: reader.view.getUint16(0),
     flags,
@@ -101,7 +101,7 @@ class Reader {
       const size = this.view.getUint8(at)
       if (size >= 0xc0) {
         const target = this.view.getUint16(at) & 0x3fff
-        if (target >= at || ++jumps > 16) throw new Error('a pointer that does not go back')
+        if (target >= at || ++jumps > 16) throw new Error('a pointer that does not point backwards')
         if (end < 0) end = at + 2
         at = target
         continue
@@ -132,7 +132,8 @@ class Reader {
       return this.#opt(recordClass, ttl, end)
     }
     const data = this.#data(type, end)
-    if (this.at !== end) throw new Error(`data of type ${type} has another length than it says`)
+    if (this.at !== end)
+      throw new Error(`the data of type ${type} differs from its declared length`)
     return { owner, type, class: recordClass, ttl, data }
   }
 

@@ -213,12 +213,12 @@ describe('selectors', () => {
     ['_one', '_one._one'],
     ['_c-bj', '_c-bj._c-default'],
     ['_one', '_one._all'],
-    ['nothing known', '_two'],
+    ['an unknown label', '_two'],
     ['a cluster', '_c-'],
     ['a token', '_._tcp'],
     ['_tcp', '_http._tcp._tcp'],
     ['their order', '_one._http._tcp'],
-    ['a word between', '_one.x'],
+    ['an extra label in between', '_one.x'],
   ])('%s: %s is NXDOMAIN', (_, selector) => {
     expect(fixture.lookup(`${selector}.order-service.nacos`, 'SRV')).toBe('NXDOMAIN')
     expect(fixture.lookup(`${selector}.order-service.nacos`, 'A')).toBe('NXDOMAIN')

@@ -97,19 +97,13 @@ describe('a zone signed with NSEC', () => {
       ['c 5', 'c +5', 'q.w 1', 'q.w +1'],
       ['\\042.w 47', '\\042.w +47'],
     ],
-    [
-      'a wildcard that has not the type',
-      'q.w',
-      'TXT',
-      [],
-      ['@ 6', '@ +6', '\\042.w 47', '\\042.w +47'],
-    ],
+    ['a wildcard without the type', 'q.w', 'TXT', [], ['@ 6', '@ +6', '\\042.w 47', '\\042.w +47']],
     ['an insecure delegation', 'x.cut', 'A', [], ['cut 2', 'cut 47', 'cut +47']],
     ['a secure delegation', 'x.safe', 'A', [], ['safe 2', 'safe 43', 'safe +43']],
     ['DS at the cut', 'safe', 'DS', ['safe 43', 'safe +43'], []],
     ['no DS at the cut', 'cut', 'DS', [], ['@ 6', '@ +6', 'cut 47', 'cut +47']],
     ['all signatures of a name', 'ns1', RRSIG, ['ns1 +1', 'ns1 +47'], []],
-    ['ANY: one set that can be checked', 'ns1', 'ANY', ['ns1 1', 'ns1 +1'], []],
+    ['ANY: one verifiable RRset', 'ns1', 'ANY', ['ns1 1', 'ns1 +1'], []],
   ] as const)('%s', (_, name, type, answers, authorities) => {
     const message = fixture.query(`${name}.z.test`, type, DO)
     expect(ownersOf(message.answers)).toEqual(answers)

@@ -129,7 +129,7 @@ export class ForwardFixture {
       if (short !== undefined) return short
       const view = new DataView(packet.buffer)
       const length = this.#responder.respond(view, 0, packet.length, 0)
-      ok(length > 0, `no answer to ${nameIn(packet)}`)
+      ok(length > 0, `no response for ${nameIn(packet)}`)
       const { pending } = this.forwarded
       if (pending === undefined) return this.dns.output.slice(0, length)
       this.#resolve(pending, given)

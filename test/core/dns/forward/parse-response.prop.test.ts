@@ -74,10 +74,10 @@ function withOwner(octets: readonly number[], count = 1): Uint8Array {
 
 test.each<[string, Uint8Array]>([
   ['a pointer to itself', withOwner([0xc0, 12])],
-  ['a pointer forwards', withOwner([0xc0, 40])],
+  ['a forward pointer', withOwner([0xc0, 40])],
   ['a pointer into the header', withOwner([0xc0, 4])],
   ['a label of an unknown kind', withOwner([0x40, 0])],
-  ['more records than any answer has', withOwner([0], 4_097)],
+  ['an excessive record count', withOwner([0], 4_097)],
   ['an address of three octets', withOwner([0]).with(22, 3).subarray(0, -1)],
   ['a record beyond the end', withOwner([0]).subarray(0, -1)],
   ['a count beyond the end', withOwner([0]).with(7, 2)],

@@ -36,7 +36,7 @@ function upstream(address: string): Upstream {
 }
 
 function queryOf(move: ResolutionAction): OutgoingQuery {
-  if (move.kind !== 'ask') throw new Error(`not asked but ${move.kind}`)
+  if (move.kind !== 'ask') throw new Error(`expected a query, got ${move.kind}`)
   return move.query
 }
 
@@ -78,15 +78,15 @@ function otherCase(packet: Uint8Array): number[] {
 describe('a forged response is ignored, and the genuine one is still accepted:', () => {
   test.each<[string, (packet: Uint8Array) => Uint8Array]>([
     ['another ID', (p) => answerTo(p, { ...FORGED, id: idOf(p) ^ 1 })],
-    ['a query, not an answer', (p) => answerTo(p, { ...FORGED, flags: 0x0180 })],
+    ['a query instead of a response', (p) => answerTo(p, { ...FORGED, flags: 0x0180 })],
     ['another opcode', (p) => answerTo(p, { ...FORGED, flags: 0xa180 })],
     ['another name', (p) => answerTo(p, { ...FORGED, question: [1, 0x61, 0, 0, 1, 0, 1] })],
     ['another type', (p) => answerTo(p, { ...FORGED, question: flip(p, 2) })],
     ['another class', (p) => answerTo(p, { ...FORGED, question: flip(p, 0) })],
     ['another case', (p) => answerTo(p, { ...FORGED, question: otherCase(p) })],
     ['no question', (p) => answerTo(p, { ...FORGED, question: [] })],
-    ['octets behind the end', (p) => answerTo(p, { ...FORGED, tail: [0] })],
-    ['cut in the middle', (p) => answerTo(p, FORGED).subarray(0, -20)],
+    ['trailing bytes', (p) => answerTo(p, { ...FORGED, tail: [0] })],
+    ['truncated in the middle', (p) => answerTo(p, FORGED).subarray(0, -20)],
     ['too short for a header', () => Uint8Array.of(1, 2, 3)],
     ['empty', () => new Uint8Array()],
   ])('%s', (_, forge) => {
@@ -304,7 +304,7 @@ test('none of 100,000 off-path guesses is accepted', () => {
       if ((octet | 0x20) > 0x60) guess[at] = (octet | 0x20) ^ (rng.u32() & 0x20)
     }
     const move = flight.receive(0, guess, 10)
-    if (move.kind === 'done') throw new Error(`guess ${i} was taken`)
+    if (move.kind === 'done') throw new Error(`forged response ${i} was accepted`)
   }
   expect(flight.mismatches).toBeGreaterThan(90_000)
 })

@@ -83,7 +83,7 @@ describe('scrubbing an upstream response:', () => {
 
   test.each([
     [
-      'comes back to its start',
+      'loops back to its start',
       ['www.example. 9 CNAME b.example.', 'b.example. 9 CNAME www.example.'],
     ],
     ['has nine aliases', chainOf(9)],

@@ -128,7 +128,7 @@ describe('NOTIFY (RFC 1996)', () => {
     ['REFUSED', 0xa405, 'refused'],
     ['NOTIMP', 0xa404, 'refused'],
     ['a question', 0x2400, undefined],
-    ['an answer to a query', 0x8400, undefined],
+    ['a response to a query', 0x8400, undefined],
   ])('%s', (_, flags, verdict) => {
     const notify = makeNotify(APEX, 5, undefined, NOW)
     expect(readNotifyResponse(answerTo(notify.message, flags), notify, NOW)).toBe(verdict)

@@ -185,7 +185,7 @@ describe('transfer authorization', () => {
     ['its network', axfr, true, [ELEVEN, TEN], [], TRANSFER],
     ['its network, but keys and no signature', axfr, true, [TEN], [KEY], 5],
     ['signed', sign(axfr, KEY), true, [TEN], [KEY], TRANSFER],
-    ['signed by another key than the rule has', sign(axfr, KEY), true, [named('b.')], [KEY], 5],
+    ["signed with a key other than the rule's", sign(axfr, KEY), true, [named('b.')], [KEY], 5],
     ['signed by the key of the rule', sign(axfr, KEY), true, [named('xfr.')], [KEY], TRANSFER],
     ['AXFR over UDP (RFC 5936 §4.2)', axfr, false, [TEN], [], 4],
     ['IXFR', ixfr, true, [TEN], [], TRANSFER],

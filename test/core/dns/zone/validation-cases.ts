@@ -153,7 +153,7 @@ type Program = 'bind' | 'knot' | 'ldns'
 export const DIFFERING: readonly (readonly [Program, why: string, texts: readonly string[]])[] = [
   [
     'ldns',
-    'looks at lines, not at the zone',
+    'checks lines, not the whole zone',
     [
       'a CNAME b\na A 192.0.2.2',
       'a CNAME b\na CNAME c',
@@ -174,7 +174,7 @@ export const DIFFERING: readonly (readonly [Program, why: string, texts: readonl
   ],
   [
     'ldns',
-    'reads what the RFCs do not allow',
+    'accepts syntax that the RFCs do not allow',
     [
       'a TXT "x',
       'a TXT ( x',
@@ -201,32 +201,24 @@ export const DIFFERING: readonly (readonly [Program, why: string, texts: readonl
     'knows no TTL behind the class (RFC 1035 §5.1), and no $GENERATE',
     ['a IN 5 A 192.0.2.2', 'a IN 1h30m A 192.0.2.2', '$GENERATE 1-3 g$ A 192.0.2.$'],
   ],
-  ['knot', 'knows no relative $ORIGIN (RFC 1035 §5.1)', ['$ORIGIN sub\na A 192.0.2.2']],
+  ['knot', 'does not support a relative $ORIGIN (RFC 1035 §5.1)', ['$ORIGIN sub\na A 192.0.2.2']],
   ['knot', 'knows no $GENERATE, which is of BIND alone own', ['$GENERATE 1-3 g$ A 192.0.2.$']],
   [
     'knot',
-    'refuses a delegation without glue, we warn (RFC 1912 §2.3)',
+    'rejects a delegation without glue; Cairn warns (RFC 1912 §2.3)',
     ['sub NS a.sub', '@ NS gone'],
   ],
-  ['bind', 'refuses an apex whose server has no address, we warn', ['@ NS gone']],
-  [
-    'knot',
-    'cuts a text that is too long in pieces (RFC 1035 §3.3)',
-    [`a TXT "${'x'.repeat(256)}"`],
-  ],
+  ['bind', 'rejects an apex whose server has no address; Cairn warns', ['@ NS gone']],
+  ['knot', 'splits an overlong string (RFC 1035 §3.3)', [`a TXT "${'x'.repeat(256)}"`]],
   ['knot', 'takes any octets for a CAA tag (RFC 8659 §4.1)', ['a CAA 0 "is sue" x']],
+  ['knot', 'does not validate generic data (RFC 3597 §5)', ['a A \\# 3 0a0b0c', 'a TYPE255 \\# 0']],
   [
     'knot',
-    'does not look into generic data (RFC 3597 §5)',
-    ['a A \\# 3 0a0b0c', 'a TYPE255 \\# 0'],
-  ],
-  [
-    'knot',
-    'ignores what does not belong into the zone; a forgotten dot should be told of',
+    'ignores out-of-zone data, although a missing dot should be reported',
     ['@ SOA a. b. 9 9 9 9 9', 'a SOA a. b. 1 2 3 4 5', 'x.org. A 192.0.2.2'],
   ],
-  ['bind', 'ignores what is outside the zone, with a warning', ['x.org. A 192.0.2.2']],
-  ['knot', 'lets a wildcard be delegated (RFC 4592 §4.2)', ['*.w NS x.']],
+  ['bind', 'ignores out-of-zone data, with a warning', ['x.org. A 192.0.2.2']],
+  ['knot', 'allows a delegated wildcard (RFC 4592 §4.2)', ['*.w NS x.']],
   ['knot', 'lets a DS stand at the apex (RFC 4035 §2.4)', [`@ DS ${ds}`]],
   [
     'bind',
@@ -235,10 +227,10 @@ export const DIFFERING: readonly (readonly [Program, why: string, texts: readonl
   ],
   ['knot', 'takes no-default-alpn alone (RFC 9460 §7.1.1)', ['a SVCB 1 . no-default-alpn']],
   ['bind', 'warns of too many iterations (RFC 9276)', ['@ NSEC3PARAM 1 0 151 -']],
-  ['knot', 'hashes as often as the zone says (RFC 9276)', ['@ NSEC3PARAM 1 0 151 -']],
+  ['knot', 'accepts any iteration count (RFC 9276)', ['@ NSEC3PARAM 1 0 151 -']],
 ]
 
 /** Cases in which another program accepts a zone but parses different records. */
 export const READ_OTHERWISE: readonly (readonly [Program, string, why: string])[] = [
-  ['ldns', '$ORIGIN sub\na A 192.0.2.2', 'takes the origin for a whole name'],
+  ['ldns', '$ORIGIN sub\na A 192.0.2.2', 'treats the origin as an absolute name'],
 ]

@@ -2,7 +2,7 @@
  * Sends registry changes from the load generator's loop while queries are measured. A separate
  * client process would share the generator's core, and its time slices would count as latency.
  *
- * changes-file.ts prepares two kinds of requests: changes sent at a fixed rate, and probes that
+ * packets-file.ts prepares two kinds of requests: changes sent at a fixed rate, and probes that
  * measure how long a change takes to appear in a UDP response.
  */
 #define _GNU_SOURCE

@@ -123,7 +123,7 @@ void print_faults(const uint64_t *faults) {
   printf("}");
 }
 
-/* Run time and run-queue wait of all threads of a process, in ns. More exact than /proc/PID/stat. */
+/* Run time and run-queue wait of all threads of a process, in ns. More exact than stat. */
 static void add_process(struct meter *m, long pid) {
   char path[64];
   snprintf(path, sizeof path, "/proc/%ld/task", pid);

@@ -265,7 +265,7 @@ static void run_open(double seconds) {
     int64_t late = o.burst > 1 ? now - start - (int64_t)(left / o.burst * tick) : now - last;
     if (late > STALL) {
       tally.stalled += late;
-      if (o.burst > 1) start += late; /* the delay came from sharing this core, not from the server */
+      if (o.burst > 1) start += late; /* delayed by the shared core, not by the server */
     }
     last = now;
     int64_t due = ((int64_t)((now - start) / tick) + 1) * o.burst - (int64_t)left;

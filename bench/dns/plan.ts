@@ -20,7 +20,7 @@ const HELP = `node bench/dns.bench.ts [options]
   --window 16       queries in flight per socket (closed loop; a power of two up to 256)
   --sockets 16      number of sockets
   --rate 0          open loop at this many queries per second, reporting latencies (UDP); a
-                    percentage (30%) refers to the first subject's closed-loop rate, for all subjects
+                    percentage (30%) of the first subject's closed-loop rate applies to all
   --churn 0         concurrent registry changes per second, or a list: 0,1000,10000
                     (requires --rate; applies to Cairn only, other servers are measured unchanged);
                     blocked: block Cairn's main thread during the measurement (requires --inside)

@@ -26,7 +26,7 @@ const ROUTES: readonly Example[] = await (async () => {
     const [method = '', path = ''] = route.split(' ')
     return { route, method, path: `${path}?${DEFAULT_PARAMS}`, form: undefined }
   })
-  // Metrics scrapes are rate-limited instead; see `adapters/http/operations/metrics-pages.ts`.
+  // Metrics scrapes are rate-limited instead; see `adapters/http/operations/metrics-throttle.ts`.
   return [...EXAMPLES, ...all].filter(({ path }) => path !== '/metrics')
 })()
 

@@ -18,7 +18,7 @@ sub NS ns.sub
 ns.sub A 192.0.2.4
 mx MX 10 www
 `
-/** An untrusted address in TEST-NET-3, the default client of `DnsWorld`. */
+/** An untrusted address in TEST-NET-3, the default client of `DnsFixture`. */
 const UNTRUSTED = 0xcb00_7105
 const AT = 1_700_000_000
 

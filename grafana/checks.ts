@@ -48,5 +48,20 @@ export const CHECKS: Section = {
       width: 6,
       queries: [{ expr: quantile(0.99, 'cairn_check_late_seconds'), legend: 'p99' }],
     },
+    {
+      title: 'Database roles',
+      description:
+        'Superseded and contested primaries, and services whose roles a server cannot know. All are normally 0.',
+      kind: 'timeseries',
+      unit: 'short',
+      width: 24,
+      queries: [
+        {
+          expr: 'max by (namespace, group, service, kind) (cairn_role_conflicts{$S})',
+          legend: '{{service}} {{kind}}',
+        },
+        { expr: 'cairn_roles_unknown{$S}', legend: '{{instance}} unknown' },
+      ],
+    },
   ],
 }

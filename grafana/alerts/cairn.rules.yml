@@ -97,6 +97,25 @@ groups:
         annotations:
           summary: 'Health checks from {{ $labels.instance }} are timing out on many hosts. The server may have lost its network.'
           runbook_url: docs/operations/alerts.md#cairncheckscutoff
+      - alert: CairnSupersededPrimary
+        expr: max by (job, namespace, group, service) (cairn_role_conflicts{kind="superseded"}) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: 'A former primary of {{ $labels.service }} in namespace {{ $labels.namespace }} accepts writes again. DNS does not return it.'
+          runbook_url: docs/operations/alerts.md#cairnsupersededprimary
+      - alert: CairnContestedPrimary
+        expr: max by (job, namespace, group, service) (cairn_role_conflicts{kind="contested"}) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $value }} instances of {{ $labels.service }} in namespace {{ $labels.namespace }} claim to be primary. DNS returns none of them.'
+          runbook_url: docs/operations/alerts.md#cairncontestedprimary
+      - alert: CairnRolesUnknown
+        expr: cairn_roles_unknown > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} answers SERVFAIL for the role routes of {{ $value }} services.'
+          runbook_url: docs/operations/alerts.md#cairnrolesunknown
       - alert: CairnClientsCutOff
         expr: cairn_clients_cut_off == 1
         labels: { severity: critical }

@@ -77,6 +77,52 @@ tests:
             exp_annotations:
               summary: Health checks from a are timing out on many hosts. The server may have lost its network.
               runbook_url: docs/operations/alerts.md#cairncheckscutoff
+  - name: role conflicts raise one alert for the whole cluster
+    interval: 30s
+    input_series:
+      - series: 'cairn_role_conflicts{job="c",instance="a",namespace="prod",group="g",service="db",kind="superseded"}'
+        values: '_x5 1x4'
+      - series: 'cairn_role_conflicts{job="c",instance="b",namespace="prod",group="g",service="db",kind="superseded"}'
+        values: '_x5 1x4'
+      - series: 'cairn_role_conflicts{job="c",instance="a",namespace="prod",group="g",service="kv",kind="contested"}'
+        values: '2x2 stale'
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: CairnSupersededPrimary
+        exp_alerts: []
+      - eval_time: 1m
+        alertname: CairnContestedPrimary
+        exp_alerts:
+          - exp_labels: { severity: critical, job: c, namespace: prod, group: g, service: kv }
+            exp_annotations:
+              summary: 2 instances of kv in namespace prod claim to be primary. DNS returns none of them.
+              runbook_url: docs/operations/alerts.md#cairncontestedprimary
+      - eval_time: 3m
+        alertname: CairnSupersededPrimary
+        exp_alerts:
+          - exp_labels: { severity: critical, job: c, namespace: prod, group: g, service: db }
+            exp_annotations:
+              summary: A former primary of db in namespace prod accepts writes again. DNS does not return it.
+              runbook_url: docs/operations/alerts.md#cairnsupersededprimary
+      - eval_time: 3m
+        alertname: CairnContestedPrimary
+        exp_alerts: []
+  - name: roles stay unknown for longer than a takeover
+    interval: 30s
+    input_series:
+      - series: 'cairn_roles_unknown{instance="a"}'
+        values: '0 0 3 0 3x6'
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: CairnRolesUnknown
+        exp_alerts: []
+      - eval_time: 4m
+        alertname: CairnRolesUnknown
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: a }
+            exp_annotations:
+              summary: a answers SERVFAIL for the role routes of 3 services.
+              runbook_url: docs/operations/alerts.md#cairnrolesunknown
   - name: most clients stop sending heartbeats
     interval: 30s
     input_series:

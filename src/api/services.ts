@@ -173,6 +173,15 @@ export interface CheckUpdateResponse extends CheckSettingJson {
   readonly passwordChanged: boolean
 }
 
+/** Response of `DELETE service/superseded`. */
+export interface ReinstateResponse {
+  readonly namespace: string
+  readonly service: string
+  readonly address: string
+  /** False if the address had no superseded mark. */
+  readonly changed: boolean
+}
+
 /** Response of `GET service/checks`. `check` is the check of the whole service. */
 export interface ServiceChecksResponse extends CheckSettingJson {
   readonly namespace: string
@@ -185,6 +194,10 @@ export interface ServiceChecksResponse extends CheckSettingJson {
   readonly isCurrent: boolean
   /** False if this member cannot know the roles at present. */
   readonly rolesKnown: boolean
+  /** The stored primary as `host:port`, even while it is down. Null if there has been none. */
+  readonly recordedPrimary: string | null
+  /** The former primaries that DNS does not return as primary, as `host:port`. */
+  readonly superseded: readonly string[]
   /** The number of instances, including those beyond the limit. */
   readonly total: number
   readonly instances: readonly {

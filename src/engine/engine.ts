@@ -44,6 +44,8 @@ import { InstanceOverrides } from './naming/overrides.ts'
 import { ProbeDriver } from './health/probe-driver.ts'
 import { StallDetector } from './stall-detector.ts'
 import type { EnginePorts } from './ports.ts'
+import { logRoleConflicts } from './roles/conflict-logger.ts'
+import { RoleDriver } from './roles/role-driver.ts'
 import { AnonymousAccess } from './auth/anonymous-access.ts'
 import { Sessions, type ConsoleSessionLimits } from './auth/sessions.ts'
 import { ServiceSubscriptions } from './push/subscriptions.ts'
@@ -103,6 +105,7 @@ export interface Engine extends Disposable, Views {
   readonly switches: SwitchStore
   readonly health: LeaseExpiry
   readonly probes: ProbeDriver
+  readonly roles: RoleDriver
   readonly bridges: Bridges
   readonly connections: ClientConnections
   readonly deliveries: Deliveries
@@ -218,6 +221,8 @@ export function createEngine(
     cluster: distro,
   })
   const overrides = new InstanceOverrides({ registry, clock, expiryClock, builder, naming })
+  const roles = new RoleDriver({ ...ports, registry, durable, audit, probes, stalls, cluster })
+  logRoleConflicts(registry, telemetry)
 
   // Timers
   const failedLogins = new FailedLogins(ports)
@@ -259,6 +264,7 @@ export function createEngine(
     await durable.start()
     await restoreInstances(ports.copy, registry, distro, (page) => views.notifier?.restore(page))
     await distro?.start()
+    roles.start()
     views.recentChanges.start(cluster?.membership)
   }
 
@@ -273,6 +279,7 @@ export function createEngine(
       drains,
       overrides,
       probes,
+      roles,
       history,
       durable,
       views.notifier,
@@ -300,6 +307,7 @@ export function createEngine(
     history,
     health,
     probes,
+    roles,
     connections,
     deliveries,
     subscriptions,

@@ -49,6 +49,11 @@ export interface ZonePublisher {
    * This service is then reachable only under a fallback name derived from a hash.
    */
   hasNames(ref: ServiceRef): boolean
+  /**
+   * Allows DNS to answer from the published roles for `forMs` from now. After that, role routes
+   * answer SERVFAIL, even if the engine is stalled and cannot withdraw the roles.
+   */
+  confirmRoles?(forMs: number): void
 }
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error'

@@ -16,11 +16,22 @@ import {
 import { unreachable } from '../kernel/assert.ts'
 import { hasSameStatus, type Instance } from '../core/registry/instance.ts'
 import { DEFAULT_SETTINGS, findService } from '../core/registry/state.ts'
+import { primaryRecordKey } from '../core/roles/primary-record.ts'
 import type { Registry } from './registry.ts'
 import type { StoreClient } from './store-client.ts'
 
+/** Returns the store writes for durable changes. A service's primary record is deleted with it. */
+export function registryEntriesOf(
+  changes: readonly RegistryChange[],
+  durable: Pick<StoreClient, 'has'>,
+): readonly EntryChange[] {
+  const removed = changes.filter(({ kind }) => kind === 'service_removed')
+  const records = removed.map(({ ref }) => primaryRecordKey(ref)).filter((key) => durable.has(key))
+  return [...changes.map(registryEntryOf), ...records.map((key) => ({ key, value: undefined }))]
+}
+
 /** Returns the store write for a durable registry change. */
-export function registryEntryOf(change: RegistryChange): EntryChange {
+function registryEntryOf(change: RegistryChange): EntryChange {
   const key = entryKeyOf(change)
   switch (change.kind) {
     case 'service_put':

@@ -1,6 +1,7 @@
 import type { RegistryChange, AppliedChange } from '../core/registry/changes.ts'
 import type { InstanceKey } from '../core/registry/ids.ts'
 import type { Instance } from '../core/registry/instance.ts'
+import type { RolesChange } from '../core/registry/roles.ts'
 import {
   findService,
   serviceId,
@@ -8,17 +9,20 @@ import {
   type ServiceRef,
   type Snapshot,
 } from '../core/registry/state.ts'
-import { applyChanges, type ApplyResult } from '../core/registry/apply-changes.ts'
+import { applyChanges, applyRoles, type ApplyResult } from '../core/registry/apply-changes.ts'
 import type { WriteContext } from './store-client.ts'
 import type { ZonePublisher } from './ports.ts'
 
 /** Called for every registry commit, after the snapshot and DNS are updated. */
 export type CommitListener = (applied: readonly AppliedChange[]) => void
 
-/** Holds the current registry snapshot. All changes go through `commit`. */
+type RolesListener = (change: RolesChange) => void
+
+/** Holds the current registry snapshot. All changes go through `commit` or `commitRoles`. */
 export class Registry {
   readonly #zones: ZonePublisher
   readonly #listeners: CommitListener[] = []
+  readonly #roleListeners: RolesListener[] = []
   #snapshot: Snapshot = EMPTY_SNAPSHOT
   #context: WriteContext | undefined
 
@@ -71,6 +75,22 @@ export class Registry {
     this.#context = context
     for (const listener of this.#listeners) listener(applied)
     this.#context = undefined
+  }
+
+  /** Adds a listener for changes of roles, which commit listeners do not receive. */
+  onRoles(listener: RolesListener): void {
+    this.#roleListeners.push(listener)
+  }
+
+  /** Replaces this member's view of the roles of services, and publishes it to DNS. */
+  commitRoles(changes: readonly RolesChange[]): void {
+    if (changes.length === 0) return
+    this.#snapshot = applyRoles(this.#snapshot, changes)
+    this.#zones.publish(
+      changes.map(({ ref }) => ref),
+      this.#snapshot,
+    )
+    for (const change of changes) for (const listener of this.#roleListeners) listener(change)
   }
 }
 

@@ -162,6 +162,11 @@ export class StoreClient implements Disposable {
     return this.#revisions.size
   }
 
+  /** Returns true if the entry exists, even if it could not be decoded. */
+  has(key: string): boolean {
+    return this.#revisions.has(key)
+  }
+
   /**
    * Returns the request on whose behalf this member is currently writing `key`. Returns undefined
    * if no write to `key` is in progress.

@@ -65,6 +65,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/core/store/': { imports: [KERNEL] },
   'src/core/config/': { imports: [KERNEL, REGISTRY, 'src/core/store/'] },
   'src/core/health/': { imports: [KERNEL, REGISTRY] },
+  'src/core/roles/': { imports: [KERNEL, REGISTRY, 'src/core/health/'] },
   'src/core/bridge/': { imports: [KERNEL, REGISTRY, 'src/core/config/'] },
   'src/core/cluster/': { imports: [KERNEL] },
   'src/core/distro/': {
@@ -132,6 +133,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/engine/naming/': engine('auth', 'push', 'health'),
   'src/engine/bridge/': engine('auth', 'config', 'health', 'naming'),
   'src/engine/distro/': engine('auth', 'health', 'naming', 'bridge'),
+  'src/engine/roles/': engine('auth', 'health', 'distro'),
   'src/engine/notify/': engine('auth', 'distro'),
   'src/engine/views/': {
     ...engine('auth', 'push', 'health', 'naming', 'config', 'distro', 'notify'),

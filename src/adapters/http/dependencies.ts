@@ -167,6 +167,7 @@ type UseCase =
   | 'metadataEdits'
   | 'overrides'
   | 'probes'
+  | 'roles'
   | 'bridges'
   | 'catalog'
   | 'switches'

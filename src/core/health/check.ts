@@ -25,7 +25,7 @@ export interface HealthCheck {
 }
 
 /** The default interval under a role route. */
-const ROLE_INTERVAL_MS = 1_000
+export const ROLE_INTERVAL_MS = 1_000
 /** The default number of consecutive results that change health (`checkTimes` in Nacos). */
 const STREAK = 3
 

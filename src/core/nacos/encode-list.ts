@@ -1,5 +1,10 @@
 import type { Millis } from '../../kernel/brand.ts'
-import { inClusters, isProtected, preferredInstances } from '../registry/select.ts'
+import {
+  inClusters,
+  isProtected,
+  isReportedHealthy,
+  preferredInstances,
+} from '../registry/select.ts'
 import type { Instance } from '../registry/instance.ts'
 import { groupedName, type RegistryService } from '../registry/state.ts'
 import { hostJson } from './encode-instance.ts'
@@ -45,16 +50,13 @@ function encodeService(service: RegistryService, query: InstanceListQuery): Enco
   const all = preferredInstances(inClusters(service.instances.list, query.clusters))
   const healthy = all.reduce((count, instance) => count + (instance.healthy ? 1 : 0), 0)
   const isProtectedNow = isProtected(healthy, all.length, service.settings.protectThreshold)
-  const listed = all.filter((instance) => isListed(instance, query.healthyOnly && !isProtectedNow))
-  const grouped = groupedName(service.ref)
-  const hosts = listed.map((instance) =>
-    hostJson(instance, grouped, isProtectedNow || instance.healthy),
+  const isUp = (instance: Instance): boolean => isReportedHealthy(instance, isProtectedNow)
+  const listed = all.filter(
+    (instance) => instance.enabled && (!query.healthyOnly || isUp(instance)),
   )
+  const grouped = groupedName(service.ref)
+  const hosts = listed.map((instance) => hostJson(instance, grouped, isUp(instance)))
   return encode(hosts, metadataJson(service.settings.metadata), query, isProtectedNow)
-}
-
-function isListed(instance: Instance, healthyOnly: boolean): boolean {
-  return instance.enabled && (instance.healthy || !healthyOnly)
 }
 
 /**

@@ -81,6 +81,8 @@ export function decodeDeliveryStatuses(text: string): readonly DeliveryStatus[] 
 const OPPOSITE_EVENTS: Readonly<Partial<Record<NotificationEvent, NotificationEvent>>> = {
   service_down: 'service_up',
   service_up: 'service_down',
+  role_conflict: 'role_conflict_ended',
+  role_conflict_ended: 'role_conflict',
   member_lost: 'member_back',
   member_back: 'member_lost',
 }

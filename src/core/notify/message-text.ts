@@ -24,11 +24,15 @@ const TEXTS: Readonly<Record<NotificationEvent, (item: EventNotification) => str
     return `${displayName(item)} has no healthy instance: ${why}${authorOf(item)}`
   },
   service_up: (item) => `${displayName(item)} has a healthy instance again`,
-  instance_flapping: (item) => {
-    const { ip = '', port = 0 } = item.instance ?? {}
-    const address = `${ip.includes(':') ? `[${sanitize(ip)}]` : sanitize(ip)}:${port}`
-    return `${address} of ${displayName(item)} is flapping`
-  },
+  instance_flapping: (item) => `${instanceName(item)} is flapping`,
+  role_conflict: (item) =>
+    item.reason === 'superseded'
+      ? `${instanceName(item)} was superseded but claims to be primary`
+      : `${displayName(item)} has several primaries, so DNS returns none of them`,
+  role_conflict_ended: (item) =>
+    item.reason === 'superseded'
+      ? `no superseded instance of ${displayName(item)} claims to be primary any more`
+      : `${displayName(item)} no longer has several primaries`,
   member_lost: ({ name }) => `member ${sanitize(name)} is unreachable`,
   member_back: ({ name }) => `member ${sanitize(name)} is reachable again`,
   config_published: (item) => `config ${displayName(item)} was published${authorOf(item)}`,
@@ -40,6 +44,8 @@ const PLURALS: Readonly<Record<NotificationEvent, string>> = {
   service_down: 'services without a healthy instance',
   service_up: 'services recovered',
   instance_flapping: 'instances flapping',
+  role_conflict: 'role conflicts',
+  role_conflict_ended: 'role conflicts ended',
   member_lost: 'members unreachable',
   member_back: 'members reachable again',
   config_published: 'configs published',
@@ -93,6 +99,12 @@ function displayName({ namespace, group, name }: EventNotification): string {
     ...(namespace === 'public' ? [] : [`namespace ${sanitize(namespace)}`]),
   ]
   return qualifiers.length === 0 ? sanitize(name) : `${sanitize(name)} (${qualifiers.join(', ')})`
+}
+
+function instanceName(item: EventNotification): string {
+  const { ip = '', port = 0 } = item.instance ?? {}
+  const address = `${ip.includes(':') ? `[${sanitize(ip)}]` : sanitize(ip)}:${port}`
+  return `${address} of ${displayName(item)}`
 }
 
 function authorOf({ by }: EventNotification): string {

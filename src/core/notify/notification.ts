@@ -3,6 +3,8 @@ export const NOTIFICATION_EVENTS = [
   'service_down',
   'service_up',
   'instance_flapping',
+  'role_conflict',
+  'role_conflict_ended',
   'member_lost',
   'member_back',
   'config_published',
@@ -25,7 +27,7 @@ export interface EventNotification {
   readonly group: string
   readonly name: string
   readonly instance?: { readonly ip: string; readonly port: number } | undefined
-  /** The registry's reason code for the loss of the last healthy instance. */
+  /** The registry's reason code for the loss of the last healthy instance, or a conflict's kind. */
   readonly reason?: string | undefined
   /** The error code of the instance's last check, if failed checks caused the event. */
   readonly error?: string | undefined
@@ -33,7 +35,7 @@ export interface EventNotification {
   readonly since?: number | undefined
   /** The author of the change. Undefined if it was automatic or the author is unknown. */
   readonly by?: string | undefined
-  /** The config version, which distinguishes notifications about the same config. */
+  /** Distinguishes notifications about the same subject: a config's version or a conflict's kind. */
   readonly version?: string | undefined
   /**
    * True if this server detected the event right after it started. The event may then be old, and

@@ -199,7 +199,8 @@ export class WebhookOutbox {
 }
 
 /** Identifies the service, instance, member or config that a notification is about. */
-function subjectOf({ event, namespace, group, name, instance }: EventNotification): string {
+function subjectOf({ event, namespace, group, name, instance, reason }: EventNotification): string {
   const [kind] = event.split('_')
+  if (kind === 'role') return [kind, namespace, group, name, reason].join('\n')
   return [kind, namespace, group, name, instance?.ip, instance?.port].join('\n')
 }

@@ -1,6 +1,7 @@
 import { unreachable } from '../../kernel/assert.ts'
 import type { RegistryChange, AppliedChange } from './changes.ts'
 import { InstancesDraft, type Instances } from './instances.ts'
+import type { RolesChange } from './roles.ts'
 import {
   EMPTY_GROUP,
   EMPTY_NAMESPACE,
@@ -40,6 +41,16 @@ export function applyChanges(before: Snapshot, changes: readonly RegistryChange[
   }
   snapshot = replaceService(snapshot, draft)
   return { snapshot: { ...snapshot, revision: before.revision + 1 }, applied }
+}
+
+/** Returns the next snapshot, with new roles for those of the services that exist. */
+export function applyRoles(before: Snapshot, changes: readonly RolesChange[]): Snapshot {
+  let snapshot = before
+  for (const { ref, roles } of changes) {
+    const service = findService(snapshot, ref)
+    if (service !== undefined) snapshot = putService(snapshot, service, { ...service, roles })
+  }
+  return { ...snapshot, revision: before.revision + 1 }
 }
 
 /** A mutable draft of one service while changes are applied. */

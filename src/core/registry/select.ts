@@ -20,6 +20,14 @@ export function isProtected(healthy: number, total: number, protectThreshold: nu
 }
 
 /**
+ * Returns true if an instance is reported as healthy. The protect threshold covers every unhealthy
+ * instance except a read-only database, which would reject the writes that it receives.
+ */
+export function isReportedHealthy(instance: Instance, isProtectedNow: boolean): boolean {
+  return instance.healthy || (isProtectedNow && instance.failure !== 'read_only')
+}
+
+/**
  * Which instances to return: local ones (`here`), those in other data centres (`there`), or all.
  */
 export type FailoverSide = 'here' | 'there' | 'any'

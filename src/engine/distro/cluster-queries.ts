@@ -25,8 +25,8 @@ export interface ClusterReplies {
   readonly silent: readonly MemberName[]
 }
 
-/** Produces this member's reply to a cluster query. */
-type TopicHandler = (query: string) => string | Promise<string>
+/** Produces this member's reply to a cluster query, or undefined for a one-way message. */
+type TopicHandler = (query: string, from: MemberName) => string | Promise<string> | undefined
 
 interface PendingQuery {
   readonly topic: string
@@ -85,6 +85,11 @@ export class ClusterQueries implements Peers {
     this.#handlers.set(topic, handler)
   }
 
+  /** Sends a one-way message. A member that does not know the topic ignores it. */
+  notify(to: MemberName, topic: string, text: string): void {
+    this.send(to, encodeClusterQuery({ kind: 'ask', id: 0, text: `${topic} ${text}` }))
+  }
+
   /** Sends a query to all other members and returns the replies that arrive within one second. */
   async query(topic: string, query: string): Promise<ClusterReplies> {
     const sameTopic = this.#pending.values().filter((other) => other.topic === topic)
@@ -127,9 +132,9 @@ export class ClusterQueries implements Peers {
         const sendReply = (result: string): void => {
           for (const fragment of encodeQueryReply(id, result)) this.send(from, fragment)
         }
-        const result = handler(text.slice(topic.length + 1))
+        const result = handler(text.slice(topic.length + 1), from)
         if (typeof result === 'string') sendReply(result)
-        else void result.then(sendReply)
+        else void result?.then(sendReply)
         return
       }
       const pending = this.#pending.get(id)

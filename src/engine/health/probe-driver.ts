@@ -176,6 +176,25 @@ export class ProbeDriver implements Disposable {
     this.#arm()
   }
 
+  /**
+   * Checks an instance outside its schedule, unless a check that started at or after `since` is
+   * running or a limit is reached. An older running check is abandoned without a result.
+   */
+  checkNow(ref: ServiceRef, key: InstanceKey, since: number): void {
+    const target = this.#targets.find(ref, key)
+    const running = target && this.#running.get(target)
+    if (target === undefined || (running !== undefined && running.startedAt >= since)) return
+    const now = this.#deps.clock.now()
+    this.#refill(now)
+    const isFull = running === undefined && this.#running.size >= this.#options.concurrentMax
+    if (this.#allowance < 1 || isFull) return
+    this.#allowance--
+    running?.attempt.abort()
+    this.#running.delete(target)
+    this.#probe(target, now)
+    this.#arm()
+  }
+
   [Symbol.dispose](): void {
     this.#timer?.[Symbol.dispose]()
     for (const { attempt } of this.#running.values()) attempt.abort()
@@ -273,13 +292,18 @@ export class ProbeDriver implements Disposable {
   }
 
   #start(target: ProbeTarget, startedAt: Millis): void {
-    const { clock, rng, prober, switches } = this.#deps
+    const { rng } = this.#deps
     const lateMs = startedAt - target.dueAt
     const delayMs = nextCheckDelay(target.check, ++target.started, rng)
     // A fixed interval counts from the due time, so that small delays do not add up.
     const isOnTime = target.check.intervalMs !== undefined && lateMs < delayMs / 2
     this.#scheduleAt(target, (isOnTime ? target.dueAt : startedAt) + delayMs)
     this.#counts.recordDelay(lateMs)
+    this.#probe(target, startedAt)
+  }
+
+  #probe(target: ProbeTarget, startedAt: Millis): void {
+    const { clock, prober, switches } = this.#deps
     // Skip if an operator disabled checks, or if the previous check is still running after a stall.
     if (!switches.current.healthCheckEnabled || this.#running.has(target)) return
     const attempt = prober.probe(target.check, (result) => this.#onResult(run, result))

@@ -54,7 +54,7 @@ import {
   tooManyChangesError,
   type ImportStatus,
 } from './write-errors.ts'
-import { registryEntryOf } from '../registry-entries.ts'
+import { registryEntriesOf } from '../registry-entries.ts'
 
 /** The result of a heartbeat, as returned to the client. */
 type HeartbeatOutcome =
@@ -444,7 +444,7 @@ export class Naming {
       return this.#deps.durable.write(grant, () => {
         const { changes = [], outcome } = decide()
         if (changes.length > 0) check(applyChanges(this.#deps.registry.snapshot, changes))
-        return { changes: changes.map(registryEntryOf), outcome }
+        return { changes: registryEntriesOf(changes, this.#deps.durable), outcome }
       })
     }
     this.#deps.cluster?.checkReady()

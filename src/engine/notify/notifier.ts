@@ -6,6 +6,9 @@ import { parseOutboxKey, decodeNotification, outboxKey } from '../../core/notify
 import { decodeDeliveryMessage, encodeDeliveryStatuses } from '../../core/notify/delivery-log.ts'
 import { ownerOf } from '../../core/cluster/owner-of.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
+import { splitInstanceKey } from '../../core/registry/ids.ts'
+import { findConflicts, ROLE_CONFLICTS, type RolesChange } from '../../core/registry/roles.ts'
+import { serviceId } from '../../core/registry/state.ts'
 import { millis } from '../../kernel/brand.ts'
 import type { Registry } from '../registry.ts'
 import type { ClusterQueries } from '../distro/cluster-queries.ts'
@@ -53,6 +56,7 @@ export class WebhookNotifier implements Disposable {
   readonly #senders = new Map<string, WebhookSender>()
   readonly #services: OutageWatcher
   readonly #memberOutages = new Outages<Omit<EventNotification, 'event'>>()
+  readonly #roleConflicts = new Outages<Omit<EventNotification, 'event'>>()
   readonly #startedAt: number
   /**
    * Wall-clock time of the last check for outage reminders. Reminders due before this time have
@@ -75,6 +79,7 @@ export class WebhookNotifier implements Disposable {
       ...deps,
       emit: (notification) => this.#enqueue(notification),
     })
+    deps.registry.onRoles((change) => this.#onRoles(change))
     deps.cluster?.queries.handle(DELIVERY_TOPIC, (text) => {
       const { by, hook: webhook, notices, isNews } = decodeDeliveryMessage(text, deps.clock.wall())
       const sender = this.#senders.get(webhook)
@@ -156,6 +161,21 @@ export class WebhookNotifier implements Disposable {
     this.#ticker = undefined
   }
 
+  /** Tracks role conflicts, even without a webhook. One continues while the roles are unknown. */
+  #onRoles({ ref, roles }: RolesChange): void {
+    if (roles === undefined) return
+    const { clock } = this.#deps
+    const conflicts = findConflicts(roles)
+    for (const reason of ROLE_CONFLICTS) {
+      const [key] = conflicts.find(({ kind }) => kind === reason)?.keys ?? []
+      const address = key !== undefined && reason === 'superseded' && splitInstanceKey(key)
+      const instance = address === false ? undefined : { ip: address.ip, port: address.port }
+      const details = { ...ref, at: clock.wall(), reason, instance, version: reason }
+      const id = `${serviceId(ref)}\n${reason}`
+      this.#roleConflicts.observe(id, key !== undefined, details, clock.now())
+    }
+  }
+
   #syncSenders(): void {
     const { webhooks } = this
     if (webhooks.length === 0) {
@@ -205,6 +225,9 @@ export class WebhookNotifier implements Disposable {
     this.#services.tick()
     for (const { isDown, about } of this.#memberOutages.takeDue(this.#deps.clock.now())) {
       this.#enqueue({ ...about, event: isDown ? 'member_lost' : 'member_back' })
+    }
+    for (const { isDown, about } of this.#roleConflicts.takeDue(this.#deps.clock.now())) {
+      this.#enqueue({ ...about, event: isDown ? 'role_conflict' : 'role_conflict_ended' })
     }
     this.#remind()
     for (const [name, sender] of this.#senders) sender.tick(this.#rankFor(name))

@@ -208,6 +208,7 @@ export class HttpFixture implements AsyncDisposable {
     return {
       naming: this.member.naming,
       probes: this.member.probes,
+      roles: this.member.roles,
       bridges: this.member.bridges,
       catalog: this.member.catalog,
       namespaceList: this.member.namespaceList,

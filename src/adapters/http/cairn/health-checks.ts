@@ -1,6 +1,7 @@
 import type {
   ChecksResponse,
   CheckUpdateResponse,
+  ReinstateResponse,
   ServiceChecksResponse,
 } from '../../../api/services.ts'
 import { optionalParam, requiredParam, type RequestParams } from '../../../core/nacos/params.ts'
@@ -9,10 +10,11 @@ import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
 import { checkToJson, parseCheck } from '../../../core/registry/checkers/check-json.ts'
 import { passwordOf, type Checker } from '../../../core/registry/checkers/checker.ts'
 import { ownCheckerOf } from '../../../core/registry/clusters.ts'
-import { parseClusterName } from '../../../core/registry/ids.ts'
+import { parseClusterName, parseHost, parsePort } from '../../../core/registry/ids.ts'
 import type { Instance } from '../../../core/registry/instance.ts'
 import { rolesOf, type InstanceRole } from '../../../core/registry/roles.ts'
 import { groupedName, type ServiceRef, type ServiceSettings } from '../../../core/registry/state.ts'
+import { addressOf } from '../../../core/roles/primary-record.ts'
 import type { InstanceCheckStatus } from '../../../engine/health/probe-driver.ts'
 import type { CheckRequest } from '../../../engine/naming/naming.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
@@ -34,6 +36,7 @@ export function healthCheckEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
     serviceChecksEndpoint(deps),
     updateEndpoint(deps, 'PUT', (params) => parseCheck(parseJson(requiredParam(params, 'check')))),
     updateEndpoint(deps, 'DELETE', () => undefined),
+    reinstateEndpoint(deps),
   ]
 }
 
@@ -50,7 +53,8 @@ function instanceChecksEndpoint({ naming, serviceChecks }: HttpDeps): AnyEndpoin
   })
 }
 
-function serviceChecksEndpoint({ naming, serviceChecks }: HttpDeps): AnyEndpoint {
+function serviceChecksEndpoint(deps: HttpDeps): AnyEndpoint {
+  const { naming, serviceChecks } = deps
   return endpoint({
     route: 'GET /service/checks',
     parse: ({ params }) => ({
@@ -66,13 +70,16 @@ function serviceChecksEndpoint({ naming, serviceChecks }: HttpDeps): AnyEndpoint
       const listed = unhealthyFirst.slice(0, limit)
       const keys = listed.map(({ key }) => key)
       const { owner = null, isCurrent, statuses } = await serviceChecks.get(grant, keys)
-      const roles = rolesOf(service)
+      const roles = rolesOf(naming.find(grant) ?? service)
+      const record = deps.roles.records.find(service.ref)?.record
       return jsonReply({
         ...serviceToJson(service.ref),
         ...settingsToJson(service.settings),
         owner,
         isCurrent,
         rolesKnown: roles !== undefined,
+        recordedPrimary: record?.primary ?? null,
+        superseded: record?.superseded ?? [],
         total: list.length,
         instances: listed.map((instance) =>
           instanceToJson(instance, roles?.get(instance.key), statuses.get(instance.key)),
@@ -108,6 +115,27 @@ function updateEndpoint(
         passwordChanged: isPasswordChanged,
         ...checkSettingToJson(checker),
       } satisfies CheckUpdateResponse)
+    },
+  })
+}
+
+function reinstateEndpoint({ roles }: HttpDeps): AnyEndpoint {
+  return endpoint({
+    route: 'DELETE /service/superseded',
+    parse: ({ params }) => ({
+      ref: parseServiceRef(params),
+      ip: parseHost(requiredParam(params, 'ip')),
+      port: parsePort(requiredParam(params, 'port')),
+    }),
+    access: writesService,
+    async handle({ ref, ...address }, grant) {
+      const outcome = await roles.records.reinstate(grant, address)
+      if (outcome === 'not_found') throw new CairnError('not_found', 'no such service')
+      return jsonReply({
+        ...serviceToJson(ref),
+        address: addressOf(address),
+        changed: outcome === 'cleared',
+      } satisfies ReinstateResponse)
     },
   })
 }

@@ -1,4 +1,4 @@
-import type { DrainResponse } from '../../../api/services.ts'
+import type { DrainResponse, ReinstateResponse } from '../../../api/services.ts'
 import type { Unvalidated } from '../../../kernel/json.ts'
 import { asObject, asString } from '../../../kernel/json.ts'
 import { callCairnApi } from '../../remote/api-client.ts'
@@ -32,6 +32,7 @@ const HANDLERS: Readonly<Record<ServiceVerb, VerbHandler>> = {
   deregister,
   drain,
   override: runOverride,
+  reinstate,
 }
 
 /**
@@ -81,4 +82,20 @@ function drainText({ service, ip, port, clearOfCachesAt }: Unvalidated<DrainResp
   const instance = `${asString(service)} ${asString(ip)}:${Number(port)}`
   if (clearOfCachesAt === undefined) return `${instance} is no longer drained\n`
   return `${instance} is drained; it expires from DNS caches by ${asString(clearOfCachesAt)}\n`
+}
+
+/** Clears the superseded mark of a former primary. */
+async function reinstate(args: ServiceArgs, context: ClientCommandContext): Promise<number> {
+  const response = asObject<ReinstateResponse>(
+    await withInstance(args, context, (form) =>
+      callCairnApi(context.url, 'DELETE', 'service/superseded', form),
+    ),
+  )
+  const instance = `${asString(response.service)} ${asString(response.address)}`
+  const state = response.changed === true ? 'no longer superseded' : 'not superseded'
+  const isTable = args.output === 'table'
+  context.write(
+    isTable ? `${instance} is ${state}\n` : formatRows([stringifyFields(response)], args.output),
+  )
+  return 0
 }

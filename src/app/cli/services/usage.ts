@@ -19,6 +19,7 @@ export const SERVICE_VERBS = [
   'deregister',
   'drain',
   'override',
+  'reinstate',
 ] as const
 export type ServiceVerb = (typeof SERVICE_VERBS)[number]
 
@@ -106,6 +107,17 @@ export const SERVICE_HELP: Readonly<Record<ServiceVerb, CommandHelp>> = {
   -o, --output table|json|yaml
 `,
   },
+  reinstate: {
+    usage: 'reinstate SERVICE ADDRESS:PORT',
+    summary: 'allow a superseded database to be the primary again',
+    details: `  SERVICE is a service name or a DNS name. After a failover, DNS does not return the
+  old primary as primary until a check has seen it as a replica. This command clears
+  that mark. Use it only if the old primary has the latest data.
+
+  --namespace ID, --group NAME   default: public and DEFAULT_GROUP
+  -o, --output table|json|yaml
+`,
+  },
 }
 
 /** The commonly queried DNS record types that `--type` accepts. */
@@ -131,6 +143,7 @@ export const SERVICE_FLAGS: Readonly<Record<ServiceVerb, Flags>> = {
     undo: BOOLEAN_VALUES,
     ...OUTPUT,
   },
+  reinstate: { ...SCOPE, ...OUTPUT },
 }
 
 /** The instance fields that an operator can override. */

@@ -1,5 +1,11 @@
 import type { Millis } from '../../../kernel/brand.ts'
-import { inClusters, isProtected, preferredInstances, pageOfNames } from '../../registry/select.ts'
+import {
+  inClusters,
+  isProtected,
+  isReportedHealthy,
+  preferredInstances,
+  pageOfNames,
+} from '../../registry/select.ts'
 import type { Instance } from '../../registry/instance.ts'
 import { groupedName, type Namespace, type RegistryService } from '../../registry/state.ts'
 import { hostJson } from '../encode-instance.ts'
@@ -41,11 +47,10 @@ function encodeService(service: RegistryService, query: InstanceListQuery): Enco
   const { protectThreshold } = service.settings
   const isProtectedNow =
     service.declared && isProtected(healthy.length, all.length, protectThreshold)
-  const listed = query.healthyOnly && !isProtectedNow ? healthy : all
+  const isUp = (instance: Instance): boolean => isReportedHealthy(instance, isProtectedNow)
+  const listed = query.healthyOnly ? all.filter(isUp) : all
   const grouped = groupedName(service.ref)
-  const hosts = listed.map((instance) =>
-    hostJson(instance, grouped, isProtectedNow || instance.healthy),
-  )
+  const hosts = listed.map((instance) => hostJson(instance, grouped, isUp(instance)))
   return encode(hosts, query, isProtectedNow)
 }
 

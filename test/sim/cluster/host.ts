@@ -30,7 +30,9 @@ const RETRYABLE_CODES: ReadonlySet<string> = new Set(['unavailable', 'late'])
 export interface SimHostDeps {
   readonly clock: SimClock
   readonly network: SimNetwork
-  readonly store: SimStore
+  readonly store: Pick<SimStore, 'link' | 'latestRevision'>
+  /** Whether the host runs a standalone server, which has no peers. */
+  readonly isStandalone?: boolean
   readonly digest: Digest
   readonly targets: SimTargets
   readonly chance: SimRandom
@@ -140,7 +142,7 @@ export class SimHost {
         rng: new SeededRng(this.#deps.chance.between(0, 1e9)),
         prober: this.prober,
         passwords: new SimPasswords(),
-        peers: this.#peers(boot),
+        ...(this.#deps.isStandalone === true ? {} : { peers: this.#peers(boot) }),
         history: this.#deps.keepsHistory ? this.history : undefined,
       },
       {

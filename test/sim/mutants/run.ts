@@ -2,6 +2,7 @@ import { parseArgs } from 'node:util'
 import { CLUSTER_MUTANTS } from '../cluster/mutants.ts'
 import { WRITE_MUTANTS } from '../cluster/write-mutants.ts'
 import { ETCD_MUTANTS } from '../etcd/mutants.ts'
+import { ROLE_MUTANTS } from '../roles/mutants.ts'
 import { MUTANTS, type Mutant } from './list.ts'
 import { MutantLoader } from './loader.ts'
 
@@ -27,6 +28,11 @@ const WRITES: Suite = {
   mutants: WRITE_MUTANTS,
   simulator: 'test/sim/cluster/writes.ts',
   seeds: seedsTo(200),
+}
+const ROLES: Suite = {
+  mutants: ROLE_MUTANTS,
+  simulator: 'test/sim/roles/run.ts',
+  seeds: seedsTo(150),
 }
 
 export type MutantResult =
@@ -72,7 +78,7 @@ function seedsTo(last: number): readonly number[] {
 
 /**
  * `--cluster`: bugs of several members; `--etcd`: of their way to etcd; `--writes`: bugs that break
- * linearizability. `--name silence --name beat`:
+ * linearizability; `--roles`: bugs in database roles. `--name silence --name beat`:
  * those whose name has one of them in it. `--quick` writes one line of JSON for each verdict, for
  * the test; the name of none is ''.
  */
@@ -84,6 +90,7 @@ async function main(args: readonly string[]): Promise<number> {
       cluster: { type: 'boolean' },
       etcd: { type: 'boolean' },
       writes: { type: 'boolean' },
+      roles: { type: 'boolean' },
       name: { type: 'string', multiple: true, default: [''] },
     },
   })
@@ -105,7 +112,8 @@ async function main(args: readonly string[]): Promise<number> {
   return found === mutants.length && alone.kind === 'missed' ? 0 : 1
 }
 
-function suiteOf(flags: { cluster?: boolean; etcd?: boolean; writes?: boolean }): Suite {
+function suiteOf(flags: Partial<Record<'cluster' | 'etcd' | 'writes' | 'roles', boolean>>): Suite {
+  if (flags.roles === true) return ROLES
   if (flags.cluster === true) return CLUSTER
   if (flags.writes === true) return WRITES
   return flags.etcd === true ? ETCD : ONE

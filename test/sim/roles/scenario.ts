@@ -1,0 +1,165 @@
+import { ignore } from '../../../src/kernel/errors.ts'
+import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
+import type { SimHost } from '../cluster/host.ts'
+import type { SimRandom } from '../random.ts'
+import { SERVICE, STORE, type Database, type DatabaseState, type RoleWorld } from './world.ts'
+
+type Action = () => void
+
+/** Generates failovers and faults from a seed. */
+export class RoleScenario {
+  readonly #world: RoleWorld
+  readonly #random: SimRandom
+
+  constructor(world: RoleWorld, random: SimRandom) {
+    this.#world = world
+    this.#random = random
+  }
+
+  /** Schedules changes of the databases until `endMs`, and other faults if `hasFaults` is set. */
+  schedule(endMs: number, hasFaults: boolean): void {
+    const { clock, databases } = this.#world
+    const random = this.#random
+    for (const [i, database] of databases.entries()) {
+      this.#world.setState(database, i === 0 || random.coin(0.15) ? 'primary' : 'replica')
+    }
+    for (let at = 4_000; at < endMs; at += random.between(4_000, 9_000)) {
+      clock.at(at, () => this.#changeDatabases())
+      if (hasFaults && random.coin(0.7)) {
+        clock.at(at + random.between(-3_000, 1_500), () => this.#injectFault())
+      }
+    }
+  }
+
+  #changeDatabases(): void {
+    const random = this.#random
+    const primary = this.#find('primary')
+    const replica = this.#find('replica')
+    const down = this.#find(random.pick(['stopped', 'lost']))
+    const any = random.pick(this.#world.databases)
+    const gapMs = random.between(0, 1_500)
+    const failover = (): void => {
+      this.#set(primary, random.pick(['stopped', 'lost']), 0)
+      this.#set(replica, 'primary', gapMs)
+    }
+    const switchover = (): void => {
+      this.#set(primary, 'replica', 0)
+      this.#set(replica, 'primary', random.between(1, 300))
+    }
+    // The primary restarts just before a replica is promoted, so its last result is a failure.
+    const lateFailover = (): void => {
+      this.#set(primary, 'stopped', 0)
+      this.#set(primary, 'primary', 1_200 + gapMs)
+      this.#set(replica, 'primary', 1_201 + gapMs)
+    }
+    random.pick<Action>([
+      failover,
+      failover,
+      switchover,
+      switchover,
+      lateFailover,
+      () => this.#set(down, 'primary', 0),
+      () => this.#set(down, 'primary', 0),
+      () => this.#set(down, 'replica', 0),
+      () => this.#set(any, random.pick(['primary', 'replica', 'stopped', 'lost']), 0),
+      () => this.#reregister(primary),
+      () => this.#reinstate(primary),
+    ])()
+  }
+
+  #injectFault(): void {
+    const world = this.#world
+    const random = this.#random
+    const forMs = random.pick([random.between(300, 2_400), random.between(3_000, 20_000)])
+    const owner = world.hosts.find(({ member }) => member?.cluster?.membership.isOwner(SERVICE))
+    const host = (random.coin(0.6) ? owner : undefined) ?? this.#anyHost()
+    const others = world.hosts.filter((other) => other !== host)
+    const cutFromPeers = (): void => {
+      for (const other of others) world.cut(host.name, other.name, forMs)
+    }
+    const cutFromDatabase = (): void =>
+      world.cut(host.name, random.pick(world.databases).instance.ip, forMs)
+    const isolate = (): void => {
+      cutFromPeers()
+      world.cut(host.name, STORE, forMs)
+      cutFromDatabase()
+    }
+    const loseQuorum = (): void => {
+      for (const { name } of world.hosts) world.cut(name, STORE, forMs)
+    }
+    world.faultUntil = Math.max(world.faultUntil, world.clock.now() + forMs)
+    random.pick<Action>([
+      () => this.#restart(host, forMs),
+      () => this.#pause(host, Math.min(forMs, 12_000)),
+      () => world.cut(host.name, STORE, forMs),
+      () => this.#degrade(forMs),
+      cutFromPeers,
+      cutFromDatabase,
+      isolate,
+      isolate,
+      loseQuorum,
+    ])()
+  }
+
+  #restart(host: SimHost, afterMs: number): void {
+    if (host.member === undefined) return
+    this.#world.trace(`kill ${host.name} for ${afterMs}`)
+    host.kill(false)
+    this.#after(afterMs, () => void host.start())
+  }
+
+  #pause(host: SimHost, forMs: number): void {
+    if (!host.isAwake) return
+    this.#world.trace(`pause ${host.name} for ${forMs}`)
+    host.pause(forMs)
+  }
+
+  /** Delays, repeats and loses messages, and makes the outcome of writes uncertain. */
+  #degrade(forMs: number): void {
+    const { network, store, clock } = this.#world
+    this.#world.trace(`degrade for ${forMs}`)
+    this.#world.storeFaultUntil = Math.max(this.#world.storeFaultUntil, clock.now() + forMs)
+    Object.assign(network.faults, { loss: 0.1, doubles: 0.3, tail: 0.4 })
+    Object.assign(store.faults, { unknown: 0.3, delayMs: 300 })
+    this.#after(forMs, () => {
+      Object.assign(network.faults, { loss: 0, doubles: 0, tail: 0 })
+      Object.assign(store.faults, { unknown: 0, delayMs: 2 })
+    })
+  }
+
+  #reregister(database: Database): void {
+    if (!database.isRegistered.current) return
+    this.#world.setRegistered(database, false)
+    this.#after(this.#random.between(100, 12_000), () => this.#world.setRegistered(database, true))
+  }
+
+  #reinstate(database: Database): void {
+    const { member, isAwake, isStarted } = this.#anyHost()
+    if (member === undefined || !isAwake || !isStarted) return
+    const { clock } = this.#world
+    this.#world.trace(`reinstate ${database.address}`)
+    // The write may be retried, or applied after its response was lost.
+    database.reinstatedUntil = clock.now() + (this.#world.faultUntil > 0 ? 15_000 : 100)
+    const grant = internalGrant({ action: 'write', service: SERVICE })
+    void Promise.try(() => member.roles.records.reinstate(grant, database.instance)).catch(ignore)
+  }
+
+  #set(database: Database, state: DatabaseState, afterMs: number): void {
+    this.#after(afterMs, () => this.#world.setState(database, state))
+  }
+
+  #after(ms: number, run: Action): void {
+    this.#world.clock.at(this.#world.clock.now() + ms, run)
+  }
+
+  /** Returns a database in the given state, or any database if there is none. */
+  #find(state: DatabaseState): Database {
+    const { databases } = this.#world
+    const [first, ...more] = databases.filter((database) => database.state.current === state)
+    return this.#random.pick(first === undefined ? databases : [first, ...more])
+  }
+
+  #anyHost(): SimHost {
+    return this.#random.pick(this.#world.hosts as [SimHost, ...SimHost[]])
+  }
+}

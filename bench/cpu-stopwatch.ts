@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs'
  * A stopwatch that excludes time in which the relevant threads waited for a CPU (schedstat in
  * proc(5)), so that a busy host does not look like a slow server.
  */
-export class OwnTime {
+export class CpuStopwatch {
   readonly #threads: readonly string[]
   readonly #startedAt: number
   readonly #waitedBefore: number

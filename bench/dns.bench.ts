@@ -6,7 +6,7 @@ import { pinThreads } from './dns/placement.ts'
 import { type Cell, cellsOf, type DnsBenchPlan, readPlan, WARMUP_SECONDS } from './dns/plan.ts'
 import { formatTable, type Row, thousands } from './dns/report.ts'
 import { describe, type Result, toMemoryRow, toRows } from './dns/rows.ts'
-import { type Contender, openTestbed, type Size, type Testbed } from './dns/testbed.ts'
+import { type RunningSubject, openTestbed, type Size, type Testbed } from './dns/testbed.ts'
 import { type SubjectName, whyAbsent } from './dns/subjects.ts'
 import { canVerify, verify } from './dns/verify.ts'
 import { describeMachine, pinSelf, sleep } from './process.ts'
@@ -154,7 +154,7 @@ function stretchMs({ seconds }: DnsBenchPlan): number {
 }
 
 interface Stretch {
-  readonly contender: Contender
+  readonly contender: RunningSubject
   readonly cell: Cell
 }
 

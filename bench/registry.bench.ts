@@ -21,7 +21,7 @@ import type { InstanceSpec } from '../src/engine/naming/instance-builder.ts'
 import type { EngineClock } from '../src/engine/ports.ts'
 import { SimPasswords } from '../test/sim/passwords.ts'
 import { HEALTH, DEFAULT_NAMING_LIMITS, DEFAULT_CONFIG_LIMITS } from '../test/engine/build.ts'
-import { MemoryCopy } from '../test/engine/memory-ephemeral-store.ts'
+import { MemoryEphemeralStore } from '../test/engine/memory-ephemeral-store.ts'
 import { MemoryStore } from '../test/engine/memory-store.ts'
 import { SeededRng } from '../src/kernel/rng.ts'
 import { toWrite } from '../test/engine/grants.ts'
@@ -78,7 +78,7 @@ function build(services: number): Subject {
       zones: { isFull: false, publish: () => {}, hasNames: () => true },
       telemetry: { event: () => {}, count: () => {} },
       store: new MemoryStore(),
-      copy: new MemoryCopy(),
+      copy: new MemoryEphemeralStore(),
       rng: new SeededRng(1),
       prober: { probe: () => ({ abort: () => PASSED }) },
       passwords: new SimPasswords(),

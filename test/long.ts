@@ -2,7 +2,7 @@
 export const IS_LONG: boolean = process.env['TESTS'] === 'long'
 
 /** Returns the number of runs: `all` in a long run, otherwise `sample`. */
-export function triesOf(all: number, sample: number): number {
+export function runCount(all: number, sample: number): number {
   return IS_LONG ? all : sample
 }
 

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
-import { makeMemoryFolder, startedIn } from './own-run.ts'
+import { makeMemoryDirectory, startedIn } from './own-run.ts'
 
 const CLEANUP_SCRIPT = fileURLToPath(new URL('own-run.ts', import.meta.url))
 
@@ -21,7 +21,7 @@ test('a killed test run leaves no process or directory behind', async () => {
   expect(startedIn(folder)).toEqual([
     { pid: server.pid, parent: process.pid, command: 'sleep 1000' },
   ])
-  const inMemory = makeMemoryFolder(folder)
+  const inMemory = makeMemoryDirectory(folder)
   // Simulates a killed run, whose pipes the kernel closes.
   keeper.stdin.end()
   expect(await ended).toEqual([null, 'SIGKILL'])

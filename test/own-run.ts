@@ -21,7 +21,7 @@ const MEMORY = '/dev/shm'
  * Creates a directory, in memory if possible, for data that is synced often but need not be
  * durable. It is removed when the run ends.
  */
-export function makeMemoryFolder(run: string = tmpdir()): string {
+export function makeMemoryDirectory(run: string = tmpdir()): string {
   return mkdtempSync(join(existsSync(MEMORY) ? MEMORY : run, `${basename(run)}-`))
 }
 

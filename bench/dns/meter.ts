@@ -12,7 +12,7 @@ export interface Metered {
   readonly seconds: number
   /** The server's CPU time, in nanoseconds. */
   readonly cpu: CpuReading
-  /** Share of a core used by other processes. See `foreignShare`. */
+  /** Share of a core used by other processes. See `otherProcessShare`. */
   readonly disturbed: number
 }
 
@@ -64,7 +64,7 @@ export class Meter {
     }
     const own = cpuSince(process.pid, this.#own).run
     const busy = measuredCores(this.#cores).map((core, i) => readBusy(core) - (this.#busy[i] ?? 0))
-    return { seconds, cpu, disturbed: foreignShare({ busy, server: cpu.run, own, seconds }) }
+    return { seconds, cpu, disturbed: otherProcessShare({ busy, server: cpu.run, own, seconds }) }
   }
 }
 
@@ -84,7 +84,7 @@ interface Shares {
 }
 
 /** Returns the share of a core used by processes other than the server and the generator. */
-export function foreignShare({ busy, server, own, seconds, isApart }: Shares): number {
+export function otherProcessShare({ busy, server, own, seconds, isApart }: Shares): number {
   const [first = 0, second = 0] = busy
   // With more cores, thread placement is unknown, so sum over all of them.
   const foreign =

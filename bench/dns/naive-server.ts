@@ -6,7 +6,7 @@ import { CLASS_IN, INSTANCES } from './packets.ts'
  * Runs a naive node:dgram server: four A records for names starting with `svc-`, NXDOMAIN
  * otherwise. It shows how the generator behaves against a slow server.
  */
-export function serveToy(port: number): void {
+export function serveNaively(port: number): void {
   const socket = createSocket({
     type: 'udp4',
     recvBufferSize: 1 << 20,
@@ -27,4 +27,4 @@ export function serveToy(port: number): void {
   socket.bind(port, '127.0.0.1')
 }
 
-if (import.meta.main) serveToy(Number(process.argv[2]))
+if (import.meta.main) serveNaively(Number(process.argv[2]))

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { CLIENT_CORE, processTree, run } from '../process.ts'
 import type { ChurnResult } from './churn.ts'
 import type { DnsLoad, DnsMeasurement } from './generator.ts'
-import { foreignShare, measuredCores } from './meter.ts'
+import { otherProcessShare, measuredCores } from './meter.ts'
 
 /**
  * Compilers to try for the C programs: a generator cheaper than any server, and an echo server as
@@ -130,7 +130,7 @@ function toMeasured(blasted: BlastOutput, load: DnsLoad): DnsMeasurement {
   return {
     ...measured,
     tool: 'c',
-    disturbed: foreignShare({
+    disturbed: otherProcessShare({
       busy,
       server: cpu.run,
       own,

@@ -3,7 +3,7 @@ import { DISTURBED_MAX } from './meter.ts'
 import { isStream } from './packets.ts'
 import { type Cell, hasChurn, isOpen, OPEN_WINDOW, type DnsBenchPlan } from './plan.ts'
 import { median, percent, round, type Row, thousands } from './report.ts'
-import type { Contender, Size } from './testbed.ts'
+import type { RunningSubject, Size } from './testbed.ts'
 import { isEcho, type SubjectName } from './subjects.ts'
 
 /** One measurement of one server in one round. Rows show medians, and ratios within a round. */
@@ -153,7 +153,7 @@ function churnCells(middle: Middle): Row {
 
 /** Returns a table row with a server's memory use before any query. */
 export function toMemoryRow(
-  { name, at, rss }: Contender,
+  { name, at, rss }: RunningSubject,
   stage: Size & { readonly instances: number },
 ): Row {
   const { names, instances, workers } = stage

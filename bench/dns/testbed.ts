@@ -23,7 +23,7 @@ import {
  * the other mixes.
  */
 
-export interface Contender {
+export interface RunningSubject {
   readonly name: SubjectName
   readonly at: DnsSubject
   /** RSS in MB with all names loaded. */
@@ -53,9 +53,9 @@ export async function openTestbed(
     ...(certificate && { certificate }),
     ...(native && { native }),
   }
-  const servers: Contender[] = []
-  const caches: Contender[] = []
-  const add = (to: Contender[], name: SubjectName, at: DnsSubject): void => {
+  const servers: RunningSubject[] = []
+  const caches: RunningSubject[] = []
+  const add = (to: RunningSubject[], name: SubjectName, at: DnsSubject): void => {
     stack.use(at.subject)
     at.subject.pause()
     const family = processTree(at.subject.pid)
@@ -82,13 +82,13 @@ const MANY_NAMES = 400_000
 interface TestbedDeps {
   readonly plan: DnsBenchPlan
   readonly stage: DnsServerSetup
-  readonly servers: readonly Contender[]
-  readonly caches: readonly Contender[]
+  readonly servers: readonly RunningSubject[]
+  readonly caches: readonly RunningSubject[]
 }
 
 export class Testbed implements AsyncDisposable {
   readonly stage: DnsServerSetup
-  readonly servers: readonly Contender[]
+  readonly servers: readonly RunningSubject[]
   readonly #deps: TestbedDeps
   readonly #stack: AsyncDisposableStack
   readonly #files = new Set<string>()
@@ -101,13 +101,13 @@ export class Testbed implements AsyncDisposable {
     this.#stack = stack
   }
 
-  contendersOf(mix: Mix): readonly Contender[] {
+  contendersOf(mix: Mix): readonly RunningSubject[] {
     const { servers, caches } = this.#deps
     return mix === 'cache' ? caches : servers.filter(({ name }) => canServe(name, mix))
   }
 
   /** @param rate of an open loop; absent: a closed one. */
-  loadOf(contender: Contender, cell: Cell, rate?: number): DnsLoad {
+  loadOf(contender: RunningSubject, cell: Cell, rate?: number): DnsLoad {
     const { plan } = this.#deps
     const { names, instances, cores, native } = this.stage
     const { httpPort, subject } = contender.at
@@ -148,7 +148,7 @@ export class Testbed implements AsyncDisposable {
    */
   #filesFor(
     { directory, blast }: NativeTools,
-    { name }: Contender,
+    { name }: RunningSubject,
     { mix, isChanging }: { mix: Mix; isChanging: boolean },
   ): NativeLoad {
     const { names, instances } = this.stage

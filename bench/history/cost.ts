@@ -5,7 +5,7 @@ import { SeededRng } from '../../src/kernel/rng.ts'
 import { instance, ref } from '../../test/core/registry/build.ts'
 import { HEALTH, DEFAULT_NAMING_LIMITS, DEFAULT_CONFIG_LIMITS } from '../../test/engine/build.ts'
 import { toWrite } from '../../test/engine/grants.ts'
-import { MemoryCopy } from '../../test/engine/memory-ephemeral-store.ts'
+import { MemoryEphemeralStore } from '../../test/engine/memory-ephemeral-store.ts'
 import { MemoryHistory } from '../../test/engine/memory-history.ts'
 import { MemoryStore } from '../../test/engine/memory-store.ts'
 import { SimClock } from '../../test/sim/clock.ts'
@@ -27,7 +27,7 @@ async function build(isWritten: boolean): Promise<Engine> {
       zones: { isFull: false, publish: () => {}, hasNames: () => true },
       telemetry: { event: () => {}, count: () => {} },
       store: new MemoryStore(),
-      copy: new MemoryCopy(),
+      copy: new MemoryEphemeralStore(),
       rng: new SeededRng(1),
       prober: { probe: () => ({ abort: () => PASSED }) },
       passwords: new SimPasswords(),

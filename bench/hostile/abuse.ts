@@ -5,7 +5,7 @@ import { Worker } from 'node:worker_threads'
 import { DnsClient } from '../../test/e2e/dns-client.ts'
 import type { TestServer } from '../../test/e2e/server.ts'
 import { HANG_MS } from '../../test/eventually.ts'
-import { OwnTime, threadsOf } from '../cpu-stopwatch.ts'
+import { CpuStopwatch, threadsOf } from '../cpu-stopwatch.ts'
 import type { Attack } from './attackers.ts'
 
 export interface AbuseOptions {
@@ -139,7 +139,7 @@ async function measureDns(server: TestServer, until: number): Promise<Answers> {
   while (performance.now() < until) {
     questions++
     const started = performance.now()
-    const time = new OwnTime(workers)
+    const time = new CpuStopwatch(workers)
     try {
       await client.query('honest.nacos', 'A')
       own.push(time.ms)

@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
-import { makeFolder, TestServer } from '../../test/e2e/server.ts'
+import { makeDirectory, TestServer } from '../../test/e2e/server.ts'
 import type { Target } from './send.ts'
 
 /** Instances of each large service. */
@@ -76,7 +76,7 @@ export async function startLarge(
   size: number = SIZE,
   ...flags: readonly string[]
 ): Promise<TestServer> {
-  const folder = makeFolder()
+  const folder = makeDirectory()
   mkdirSync(join(folder, 'zones'))
   writeFileSync(join(folder, 'zones', 'signed.test.zone'), ZONE)
   const usual = ['--listen=127.0.0.1', '--dns.workers=1']

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 import { DnsClient } from '../../test/e2e/dns-client.ts'
 import { QUERY, startWithOrders } from '../../test/e2e/orders-server.ts'
 import type { TestServer } from '../../test/e2e/server.ts'
-import { OwnTime, threadsOf } from '../cpu-stopwatch.ts'
+import { CpuStopwatch, threadsOf } from '../cpu-stopwatch.ts'
 
 /** Limit for the p99 DNS latency, with or without a flood. */
 const P99_MAX_MS = 5
@@ -19,7 +19,7 @@ async function measureLatencies(server: TestServer, count: number): Promise<read
   expect(workers).toHaveLength(1)
   const times: number[] = []
   for (let i = 0; i < count; i++) {
-    const time = new OwnTime(workers)
+    const time = new CpuStopwatch(workers)
     await client.query('orders.nacos', 'A')
     times.push(time.ms)
     await sleep(1)

@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { queryOverTcp } from '../../test/e2e/dns-client.ts'
-import { makeFolder, TestServer } from '../../test/e2e/server.ts'
+import { makeDirectory, TestServer } from '../../test/e2e/server.ts'
 import { FloodSource } from '../../test/e2e/udp-flood.ts'
 
 const ZONE = `$TTL 60
@@ -16,7 +16,7 @@ let server: TestServer
 
 /** Only one loopback subnet is exempt, so that the others act as untrusted sources. */
 beforeAll(async () => {
-  const folder = makeFolder()
+  const folder = makeDirectory()
   mkdirSync(join(folder, 'zones'))
   writeFileSync(join(folder, 'zones', 'example.test.zone'), ZONE)
   const flags = ['--listen=127.0.0.1', '--dns.workers=2', '--dns.rrl-exempt=127.0.77.0/24']

@@ -3,12 +3,12 @@ import { expect, test } from 'vitest'
 import { DnsClient } from '../../test/e2e/dns-client.ts'
 import { NacosApi } from '../../test/e2e/nacos-api.ts'
 import { TestServer } from '../../test/e2e/server.ts'
-import { mainThreadOf, OwnTime, threadsOf } from '../cpu-stopwatch.ts'
+import { mainThreadOf, CpuStopwatch, threadsOf } from '../cpu-stopwatch.ts'
 
 /** Milliseconds from sending a registration to the first UDP answer that shows it. */
 async function registerVisible(server: TestServer, dns: DnsClient, name: string): Promise<number> {
   // The threads that carry a change from HTTP to a UDP answer.
-  const time = new OwnTime([mainThreadOf(server.pid), ...threadsOf(server.pid, 'dns-')])
+  const time = new CpuStopwatch([mainThreadOf(server.pid), ...threadsOf(server.pid, 'dns-')])
   const registered = new NacosApi(server.url).register(name, '10.4.0.1', 80, '&ephemeral=false')
   for (;;) {
     if ((await dns.addresses(`${name}.nacos`)).length > 0) break

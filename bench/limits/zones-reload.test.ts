@@ -5,13 +5,13 @@ import { expect, test } from 'vitest'
 import { TransferThread } from '../../src/adapters/dns/transfer/transfer-thread.ts'
 import { ZoneFiles } from '../../src/adapters/dns/zone-files.ts'
 import { DnsFixture } from '../../test/core/dns/answer/fixture.ts'
-import { eventually, makeFolder, TestServer } from '../../test/e2e/server.ts'
-import { mainThreadOf, OwnTime } from '../cpu-stopwatch.ts'
+import { eventually, makeDirectory, TestServer } from '../../test/e2e/server.ts'
+import { mainThreadOf, CpuStopwatch } from '../cpu-stopwatch.ts'
 
 const HEAD = '$TTL 60\n@ SOA ns1 host 1 1h 15m 1w 30\n@ NS ns1\nns1 A 192.0.2.1\n'
 
 function makeZonesDirectory(): string {
-  const made = makeFolder()
+  const made = makeDirectory()
   mkdirSync(join(made, 'zones'))
   return made
 }
@@ -27,7 +27,7 @@ test('HTTP responds within 250 ms while a zone of 100,000 records loads', async 
   renameSync(`${path}.new`, path)
   let slowest = 0
   while (!server.log.some(({ event }) => event === 'zone_loaded')) {
-    const time = new OwnTime([mainThreadOf(server.pid)])
+    const time = new CpuStopwatch([mainThreadOf(server.pid)])
     await (await fetch(`${server.url}/livez`)).text()
     slowest = Math.max(slowest, time.ms)
     await sleep(5)

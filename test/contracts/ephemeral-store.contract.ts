@@ -1,18 +1,21 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import type { EphemeralStore } from '../../src/engine/ports.ts'
 
-export interface CopyUnderTest extends AsyncDisposable {
+export interface EphemeralStoreUnderTest extends AsyncDisposable {
   readonly copy: EphemeralStore
   /** Resolves when all earlier puts are written. */
   readonly written: () => Promise<void>
   /** Reopens the store as after a process restart. Call it after `written`. */
-  readonly reopen: () => Promise<CopyUnderTest>
+  readonly reopen: () => Promise<EphemeralStoreUnderTest>
 }
 
 /** Defines the tests that every `EphemeralStore` must pass. */
-export function localCopyContract(name: string, make: () => Promise<CopyUnderTest>): void {
+export function ephemeralStoreContract(
+  name: string,
+  make: () => Promise<EphemeralStoreUnderTest>,
+): void {
   describe(`${name} satisfies the ephemeral store contract:`, () => {
-    let subject: CopyUnderTest
+    let subject: EphemeralStoreUnderTest
     beforeEach(async () => {
       subject = await make()
     })

@@ -1,12 +1,12 @@
 import { join } from 'node:path'
 import { SqliteEphemeralStore } from '../../src/adapters/sqlite/ephemeral-store.ts'
 import { SimClock } from '../sim/clock.ts'
-import { SimCopy } from '../sim/ephemeral-store.ts'
-import { localCopyContract, type CopyUnderTest } from './ephemeral-store.contract.ts'
+import { SimEphemeralStore } from '../sim/ephemeral-store.ts'
+import { ephemeralStoreContract, type EphemeralStoreUnderTest } from './ephemeral-store.contract.ts'
 import { newTempDir } from './temp-dir.ts'
 
-function simulated(clock: SimClock, saved?: Map<string, string>): CopyUnderTest {
-  const copy = new SimCopy(clock, saved)
+function simulated(clock: SimClock, saved?: Map<string, string>): EphemeralStoreUnderTest {
+  const copy = new SimEphemeralStore(clock, saved)
   return {
     copy,
     written: async () => clock.pass(1000),
@@ -15,7 +15,7 @@ function simulated(clock: SimClock, saved?: Map<string, string>): CopyUnderTest 
   }
 }
 
-async function real(dir: string): Promise<CopyUnderTest> {
+async function real(dir: string): Promise<EphemeralStoreUnderTest> {
   const copy = await SqliteEphemeralStore.open(join(dir, 'copy.db'))
   return {
     copy,
@@ -25,5 +25,5 @@ async function real(dir: string): Promise<CopyUnderTest> {
   }
 }
 
-localCopyContract('the simulated copy', async () => simulated(new SimClock()))
-localCopyContract('the copy in SQLite', async () => real(newTempDir()))
+ephemeralStoreContract('the simulated copy', async () => simulated(new SimClock()))
+ephemeralStoreContract('the copy in SQLite', async () => real(newTempDir()))

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe } from 'vitest'
 import { EtcdProcess, hasEtcd, NO_ETCD } from '../etcd/etcd-process.ts'
-import { accessTo, emptyEtcd, StoreOfMember } from '../etcd/etcd-fixture.ts'
+import { accessTo, emptyEtcd, MemberStore } from '../etcd/etcd-fixture.ts'
 import { durableStoreContract } from './durable-store.contract.ts'
 import { newTempDir } from './temp-dir.ts'
 
@@ -13,7 +13,7 @@ describe.skipIf(!hasEtcd)(`with a real etcd ${hasEtcd ? '' : NO_ETCD}`, () => {
 
   durableStoreContract('the store in etcd', async () => {
     await emptyEtcd(etcd.url)
-    const member = await StoreOfMember.open(newTempDir(), accessTo(etcd.url))
+    const member = await MemberStore.open(newTempDir(), accessTo(etcd.url))
     return {
       store: member.store,
       live: (promise) => promise,

@@ -14,7 +14,7 @@ import { AUTHOR, contentOf, publicationOf, refOf, startOn } from '../engine/conf
 import * as configs from '../engine/configs.ts'
 import { toWrite } from '../engine/grants.ts'
 import { EtcdProcess, hasEtcd, NO_ETCD } from '../etcd/etcd-process.ts'
-import { accessTo, StoreOfMember } from '../etcd/etcd-fixture.ts'
+import { accessTo, MemberStore } from '../etcd/etcd-fixture.ts'
 import { SimClock } from '../sim/clock.ts'
 import { newTempDir } from './temp-dir.ts'
 import { eventually } from '../eventually.ts'
@@ -118,5 +118,5 @@ describe.skipIf(!hasEtcd)(`with a real etcd ${hasEtcd ? '' : NO_ETCD}`, () => {
     etcd = await EtcdProcess.start()
   })
   afterAll(() => etcd[Symbol.asyncDispose]())
-  skipsUnreadable('a cluster', () => StoreOfMember.open(newTempDir(), accessTo(etcd.url)))
+  skipsUnreadable('a cluster', () => MemberStore.open(newTempDir(), accessTo(etcd.url)))
 })

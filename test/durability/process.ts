@@ -57,7 +57,7 @@ export function buildDisk(folder: string): string | undefined {
   return existsSync(library) ? library : undefined
 }
 
-export function makeFolder(...parts: readonly string[]): string {
+export function makeDirectory(...parts: readonly string[]): string {
   const folder = join(...parts)
   mkdirSync(folder, { recursive: true })
   return folder

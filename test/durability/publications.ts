@@ -1,6 +1,6 @@
 import { Agent, request } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { makeFolder, TestServer } from '../e2e/server.ts'
+import { makeDirectory, TestServer } from '../e2e/server.ts'
 
 /**
  * `publications.ts [ROUNDS] [PUBLISHERS]`: kills a server while configs are being published, then
@@ -46,7 +46,7 @@ async function publish(port: number, i: number): Promise<void> {
 
 const total = (): number => acknowledged.reduce((sum, count) => sum + count, 0)
 
-const folder = makeFolder()
+const folder = makeDirectory()
 let server = await TestServer.start({}, folder)
 let [lost, seconds] = [0, 0]
 for (let round = 1; round <= rounds; round++) {

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { MARKER_SUFFIX } from '../../src/adapters/sqlite/revision-marker.ts'
 import { SqliteStore } from '../../src/adapters/sqlite/sqlite-store.ts'
 import { StoreMirror } from '../contracts/store-mirror.ts'
-import { makeFolder, runWriter, type WriterEnd, type WriterRun } from './process.ts'
+import { makeDirectory, runWriter, type WriterEnd, type WriterRun } from './process.ts'
 
 const WRITES_PER_ROUND = 5000
 
@@ -53,7 +53,7 @@ export class Rounds {
     const env = { LD_PRELOAD: disk, DISK_DATA: this.data, DISK_SYNCED: synced }
     const end = await this.#write({ killAfterMs: afterMs, env })
     rmSync(this.data, { recursive: true })
-    makeFolder(this.data)
+    makeDirectory(this.data)
     for (const name of readdirSync(synced).filter((name) => name.startsWith('name-'))) {
       const data = join(synced, name.replace('name-', 'data-'))
       const file = join(this.data, name.replace('name-', ''))
@@ -94,8 +94,8 @@ export class Rounds {
   /** Marks all existing files as synced, because they predate this round. */
   #seed(synced: string): void {
     rmSync(synced, { recursive: true, force: true })
-    makeFolder(synced)
-    for (const name of readdirSync(makeFolder(this.data))) {
+    makeDirectory(synced)
+    for (const name of readdirSync(makeDirectory(this.data))) {
       copyFileSync(join(this.data, name), join(synced, `data-${name}`))
       writeFileSync(join(synced, `name-${name}`), '')
     }

@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { DnsClient } from '../e2e/dns-client.ts'
 import { NacosApi } from '../e2e/nacos-api.ts'
-import { makeFolder, TestServer } from '../e2e/server.ts'
-import { OwnTime, threadsOf } from '../../bench/cpu-stopwatch.ts'
+import { makeDirectory, TestServer } from '../e2e/server.ts'
+import { CpuStopwatch, threadsOf } from '../../bench/cpu-stopwatch.ts'
 import { buildDisk } from './process.ts'
 
 /**
@@ -57,7 +57,7 @@ async function measure(server: TestServer): Promise<Round> {
   const wall: number[] = []
   while (performance.now() < until) {
     const begun = performance.now()
-    const time = new OwnTime(workers)
+    const time = new CpuStopwatch(workers)
     await client.query('orders.nacos', 'A')
     own.push(time.ms)
     wall.push(performance.now() - begun)
@@ -74,14 +74,14 @@ async function measure(server: TestServer): Promise<Round> {
 }
 
 async function start(disk: string, slowerUs: number): Promise<TestServer> {
-  const folder = makeFolder()
+  const folder = makeDirectory()
   const data = join(folder, 'data')
   const env = { LD_PRELOAD: disk, DISK_DATA: data, DISK_SYNC_US: `${slowerUs}` }
   return await TestServer.start({ flags: ['--listen=127.0.0.1', '--dns.workers=1'], env }, folder)
 }
 
 await using stack = new AsyncDisposableStack()
-const tools = makeFolder()
+const tools = makeDirectory()
 stack.defer(() => rmSync(tools, { recursive: true }))
 const disk = buildDisk(tools)
 if (disk === undefined) throw new Error('no C compiler is installed')

@@ -11,7 +11,7 @@ import { PUBLIC_NAMESPACE } from '../../src/core/registry/ids.ts'
 import { md5 } from '../../src/kernel/hash.ts'
 import { millis } from '../../src/kernel/brand.ts'
 import { writeOf } from '../contracts/durable-store.contract.ts'
-import { makeFolder, TestServer } from '../e2e/server.ts'
+import { makeDirectory, TestServer } from '../e2e/server.ts'
 
 /**
  * `start.ts [instances|configs|empty] [COUNT] [ROUNDS]`: measures the time until a server with
@@ -28,7 +28,7 @@ const WRITING_MS = 500
 /** Length of a clock tick in /proc. */
 const TICK_MS = 10
 
-const folder = makeFolder()
+const folder = makeDirectory()
 
 async function fillInstances(store: SqliteStore, copy: SqliteEphemeralStore): Promise<void> {
   const since = Date.now()

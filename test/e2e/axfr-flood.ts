@@ -3,14 +3,14 @@ import { connect } from 'node:net'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { query } from '../core/dns/answer/fixture.ts'
-import { makeFolder, TestServer } from './server.ts'
+import { makeDirectory, TestServer } from './server.ts'
 
 const EXAMPLE = fileURLToPath(new URL('../../zones/example.test.zone', import.meta.url))
 const CONNECTIONS = 4
 
 /** Starts a server with the example zone and allows transfers from localhost. */
 export async function startWithTransfers(): Promise<TestServer> {
-  const folder = makeFolder()
+  const folder = makeDirectory()
   mkdirSync(join(folder, 'zones'))
   copyFileSync(EXAMPLE, join(folder, 'zones', 'example.test.zone'))
   return await TestServer.start({ flags: ['--dns.transfer-allow=127.0.0.1'] }, folder)

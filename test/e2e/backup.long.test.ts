@@ -3,12 +3,12 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { freeHttpPort } from '../free-port.ts'
 import { NacosApi } from './nacos-api.ts'
-import { eventually, makeFolder, runCairn, TestServer } from './server.ts'
+import { eventually, makeDirectory, runCairn, TestServer } from './server.ts'
 
 const PERSISTENT = '&ephemeral=false'
 
 function newTempDir(): string {
-  const folder = makeFolder()
+  const folder = makeDirectory()
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
   return folder
 }

@@ -5,7 +5,7 @@ import { Nacos } from '../../src/client/index.ts'
 import { freeHttpPort, freePort } from '../free-port.ts'
 import { hasOpenssl, makeCertificate } from './certificate.ts'
 import { DnsClient } from './dns-client.ts'
-import { eventually, HANG_MS, makeFolder, runCairn, TestServer } from './server.ts'
+import { eventually, HANG_MS, makeDirectory, runCairn, TestServer } from './server.ts'
 
 const LONG_TIMEOUT = { timeout: HANG_MS }
 
@@ -16,7 +16,7 @@ test('services of a remote registry stay resolvable while their clients migrate'
   const registration = await remoteClient.register('orders', { ip: '10.0.0.1', port: 80 })
   await remoteClient.register('orders', { ip: '10.0.0.2', port: 80, metadata: { zone: 'a' } })
 
-  const folder = makeFolder()
+  const folder = makeDirectory()
   const file = join(folder, 'bridge.toml')
   writeFileSync(file, `[bridge.old]\nurl = "${remote.url}"\ngive = ["*"]\n`)
   const flags = [`--http.port=${await freeHttpPort()}`, `--config=${file}`]
@@ -72,7 +72,7 @@ test('services of a remote registry stay resolvable while their clients migrate'
 test('Dubbo consumers on both sides find the providers of an interface', async () => {
   const flags = [`--http.port=${await freeHttpPort()}`]
   await using remote = await TestServer.start({ flags })
-  const folder = makeFolder()
+  const folder = makeDirectory()
   const file = join(folder, 'bridge.toml')
   writeFileSync(file, `[bridge.old]\nurl = "${remote.url}"\ngive = ["*"]\n`)
   const own = [`--http.port=${await freeHttpPort()}`, `--config=${file}`]
@@ -122,7 +122,7 @@ test('bridge check reports problems before a bridge is set up', async () => {
   expect(stdout).toMatch(/HTTP +ok\n/)
   expect(stdout).toMatch(/public .*ECONNREFUSED.*: make sure that the gRPC port/)
 
-  const folder = makeFolder()
+  const folder = makeDirectory()
   const file = join(folder, 'cairn.toml')
   writeFileSync(file, `[bridge.old]\nurl = "${remote.url}"\nnamespaces = ["dev"]\n`)
   for (const args of [[], [remote.url]]) {
@@ -134,7 +134,7 @@ test('bridge check reports problems before a bridge is set up', async () => {
 })
 
 test.skipIf(!hasOpenssl)('a server with a certificate from a private CA', async () => {
-  const folder = makeFolder()
+  const folder = makeDirectory()
   const { cert, key } = makeCertificate(folder)
   const port = await freeHttpPort()
   const tls = [cert, key, cert, key]
@@ -165,7 +165,7 @@ test('a registry without gRPC, such as Nacos 1, is accessed over HTTP', async ()
   const remoteClient = new Nacos(remote.url, LONG_TIMEOUT)
   const registration = await remoteClient.register('orders', { ip: '10.0.0.1', port: 80 })
   await remoteClient.publish('a.yaml', 'a: 1')
-  const folder = makeFolder()
+  const folder = makeDirectory()
   const file = join(folder, 'bridge.toml')
   writeFileSync(file, `[bridge.old]\nurl = "${remote.url}"\ngive = ["*"]\nconfigs = "follow"\n`)
   const flags = [`--http.port=${await freeHttpPort()}`, `--config=${file}`]

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 import { EtcdProcess, hasEtcd, NO_ETCD } from '../etcd/etcd-process.ts'
 import { freePort } from '../free-port.ts'
 import { CA, issue, writeFiles } from '../tls-fixture.ts'
-import { eventually, makeFolder, runCairn, TestServer } from './server.ts'
+import { eventually, makeDirectory, runCairn, TestServer } from './server.ts'
 
 async function metric(server: TestServer, series: string): Promise<number> {
   const lines = (await (await fetch(`${server.url}/metrics`)).text()).split('\n')
@@ -23,7 +23,7 @@ test.skipIf(!hasEtcd)(
     await using etcd = await EtcdProcess.start()
     const ports = { a: await freePort(), b: await freePort() }
     const start = async (name: 'a' | 'b'): Promise<TestServer> => {
-      const folder = makeFolder()
+      const folder = makeDirectory()
       writeFiles(folder, { ...(await issue(name, -1)), ca: CA.cert })
       const flags = [
         `--server.name=${name}`,

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { HAS_CHROMIUM, TestBrowser } from './browser.ts'
 import { OtherUser } from './config-page.ts'
-import { makeFolder, TestServer } from './server.ts'
+import { makeDirectory, TestServer } from './server.ts'
 import { GONE, alivePeers, MEMBERS, showMembers } from './three-members.ts'
 
 const browser = new TestBrowser()
@@ -90,7 +90,7 @@ test.skipIf(!HAS_CHROMIUM)(
 test.skipIf(!HAS_CHROMIUM)(
   'recent backups are listed and can be downloaded (skipped without Chromium)',
   async () => {
-    const folder = makeFolder()
+    const folder = makeDirectory()
     const backupDir = join(folder, 'data/backups')
     mkdirSync(backupDir, { recursive: true })
     writeFileSync(join(backupDir, 'cairn-2026-01-17T12-17-00Z.backup'), 'x'.repeat(3 * 1_024))

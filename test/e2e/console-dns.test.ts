@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { HAS_CHROMIUM, TestBrowser } from './browser.ts'
 import { NacosApi } from './nacos-api.ts'
-import { makeFolder, TestServer } from './server.ts'
+import { makeDirectory, TestServer } from './server.ts'
 
 const ZONE = '@ 60 IN SOA ns ops 1 60 60 60 60\n@ 60 IN NS ns\nns 60 IN A 10.0.0.999\n'
 const GOOD =
@@ -13,7 +13,7 @@ const browser = new TestBrowser()
 test.skipIf(!HAS_CHROMIUM)(
   'the DNS page explains an answer, using only the keyboard (skipped without Chromium)',
   async () => {
-    const folder = makeFolder()
+    const folder = makeDirectory()
     mkdirSync(join(folder, 'zones'))
     writeFileSync(join(folder, 'zones', 'corp.example.zone'), ZONE)
     writeFileSync(join(folder, 'zones', 'good.example.zone'), GOOD)

@@ -7,10 +7,10 @@ import type { Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { HAS_CHROMIUM, TestBrowser } from './browser.ts'
 import { hasOpenssl, makeCertificate, type CertificateFiles } from './certificate.ts'
-import { startClosed } from './secured-server.ts'
+import { startSecured } from './secured-server.ts'
 import { write } from './config-page.ts'
 import { NacosApi } from './nacos-api.ts'
-import { makeFolder, type TestServer } from './server.ts'
+import { makeDirectory, type TestServer } from './server.ts'
 
 const PREFIX = '/tools/cairn'
 const browser = new TestBrowser()
@@ -53,10 +53,10 @@ describe.skipIf(!HAS_CHROMIUM || !hasOpenssl)(
     let proxy: Server
     let password = ''
     beforeAll(async () => {
-      const folder = makeFolder()
+      const folder = makeDirectory()
       const files = makeCertificate(folder)
       const tls = [`--http.tls-cert=${files.cert}`, `--http.tls-key=${files.key}`]
-      ;({ server, password } = await startClosed([...tls, '--http.proxies=127.0.0.1'], folder))
+      ;({ server, password } = await startSecured([...tls, '--http.proxies=127.0.0.1'], folder))
       proxy = await startProxy(files, server.http)
     })
     afterAll(async () => {

@@ -1,7 +1,7 @@
 import type { Page } from 'playwright-core'
 import { expect, test } from 'vitest'
 import { HAS_CHROMIUM, TestBrowser } from './browser.ts'
-import { startClosed } from './secured-server.ts'
+import { startSecured } from './secured-server.ts'
 
 const browser = new TestBrowser()
 /** Maximum number of focus steps. It exceeds the focusable elements of any page in this test. */
@@ -92,7 +92,7 @@ async function publish(page: Page): Promise<void> {
 test.skipIf(!HAS_CHROMIUM)(
   'every task can be done by keyboard (skipped without Chromium)',
   async () => {
-    const { server, password } = await startClosed()
+    const { server, password } = await startSecured()
     await using _ = server
     await browser.visit(server.url, async (page) => {
       await expectFocus(page, '#name')

@@ -7,7 +7,7 @@ import { ZipFile } from 'yazl'
 import { HAS_CHROMIUM, TestBrowser } from './browser.ts'
 import { OtherUser } from './config-page.ts'
 import { NacosApi } from './nacos-api.ts'
-import { makeFolder, TestServer } from './server.ts'
+import { makeDirectory, TestServer } from './server.ts'
 
 const EVIL = '<img src=x onerror=document.title="broken">'
 const ENCODED = encodeURIComponent(EVIL)
@@ -31,7 +31,7 @@ async function archiveOf(entries: Readonly<Record<string, string>>): Promise<Buf
 test.skipIf(!HAS_CHROMIUM)(
   'markup is escaped in metadata, archives, diffs, zones, members (skipped without Chromium)',
   async () => {
-    const folder = makeFolder()
+    const folder = makeDirectory()
     mkdirSync(join(folder, 'zones'))
     writeFileSync(join(folder, 'zones', 'a.example.zone'), `@ 60 IN TXT "${EVIL}\n`)
     await using server = await TestServer.start({}, folder)

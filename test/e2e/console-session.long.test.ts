@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 import type { Page } from 'playwright-core'
 import { describe, expect, test } from 'vitest'
 import { HAS_CHROMIUM, TestBrowser } from './browser.ts'
-import { startClosed } from './secured-server.ts'
+import { startSecured } from './secured-server.ts'
 import { eventually } from './server.ts'
 
 const browser = new TestBrowser()
@@ -38,7 +38,7 @@ async function cookiesSentToOtherPort(page: Page): Promise<string> {
 
 describe.skipIf(!HAS_CHROMIUM)('console sessions (skipped without Chromium)', () => {
   test('a session works in other tabs and for downloads, but not from another port', async () => {
-    const closed = await startClosed()
+    const closed = await startSecured()
     await using server = closed.server
     await browser.visit(`${server.url}/#/cluster`, async (page) => {
       await signIn(page, closed.password)
@@ -58,7 +58,7 @@ describe.skipIf(!HAS_CHROMIUM)('console sessions (skipped without Chromium)', ()
   })
 
   test('the cookie of a plain login still opens the console', async () => {
-    const closed = await startClosed()
+    const closed = await startSecured()
     await using server = closed.server
     await browser.visit(server.url, async (page) => {
       const form = { username: 'ops', password: closed.password }
@@ -69,7 +69,7 @@ describe.skipIf(!HAS_CHROMIUM)('console sessions (skipped without Chromium)', ()
   })
 
   test('input extends a session, and an unattended page is signed out', async () => {
-    const closed = await startClosed(['--access.console-idle-timeout=8s'])
+    const closed = await startSecured(['--access.console-idle-timeout=8s'])
     await using server = closed.server
     await browser.visit(`${server.url}/#/services`, async (page) => {
       const renewals: number[] = []

@@ -8,7 +8,7 @@ import { HAS_CHROMIUM, TestBrowser } from './browser.ts'
 import { OtherUser } from './config-page.ts'
 import { dig, HAS_DIG } from './dig.ts'
 import { NacosApi } from './nacos-api.ts'
-import { eventually, makeFolder, runCairn, TestServer } from './server.ts'
+import { eventually, makeDirectory, runCairn, TestServer } from './server.ts'
 import { sharedServer } from './shared-server.ts'
 
 const browser = new TestBrowser()
@@ -167,7 +167,7 @@ describe.skipIf(!HAS_CHROMIUM)('the console (skipped without Chromium)', () => {
 test.skipIf(!HAS_CHROMIUM)(
   'login is required, and read-only users see disabled buttons (skipped without Chromium)',
   async () => {
-    const folder = makeFolder()
+    const folder = makeDirectory()
     await using server = await TestServer.start({ flags: ['--access.open=false'] }, folder)
     const api = new NacosApi(server.url)
     for (const ip of ['10.0.1.1', '10.0.1.2']) await api.register('orders', ip, 80)

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { makeFolder, runCairn, TestServer } from './server.ts'
+import { makeDirectory, runCairn, TestServer } from './server.ts'
 
 const run = promisify(execFile)
 const SECRET = '000102030405060708090a0b0c0d0e0f'
@@ -32,7 +32,7 @@ function writeSecret(folder: string, secret: string): void {
 
 /** Starts a server that requires a valid cookie and reads its secret from a file. */
 async function startWithFile(): Promise<TestServer> {
-  const folder = makeFolder()
+  const folder = makeDirectory()
   writeSecret(folder, SECRET)
   const flags = ['--listen=127.0.0.1', '--config=cairn.toml', '--dns.bad-cookie=always']
   return await TestServer.start({ flags }, folder)

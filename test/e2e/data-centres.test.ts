@@ -4,14 +4,14 @@ import { expect, test } from 'vitest'
 import { Nacos } from '../../src/client/index.ts'
 import { freeHttpPort } from '../free-port.ts'
 import { DnsClient } from './dns-client.ts'
-import { eventually, HANG_MS, makeFolder, runCairn, TestServer } from './server.ts'
+import { eventually, HANG_MS, makeDirectory, runCairn, TestServer } from './server.ts'
 
 test('fails over to another data centre while no local instance is left', async () => {
   const port = await freeHttpPort()
   await using remote = await TestServer.start({ flags: [`--http.port=${port}`] })
   const remoteClient = new Nacos(remote.url, { timeout: HANG_MS })
   await remoteClient.register('orders', { ip: '10.2.0.1', port: 80 })
-  const folder = makeFolder()
+  const folder = makeDirectory()
   const file = join(folder, 'bridge.toml')
   writeFileSync(file, `[bridge.west]\nurl = "${remote.url}"\nplace = "far"\n`)
   const flags = [`--http.port=${await freeHttpPort()}`, `--config=${file}`]

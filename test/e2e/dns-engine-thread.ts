@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
 import { expect } from 'vitest'
 import { query } from '../core/dns/answer/fixture.ts'
-import type { FrontWorkerData, ToFrontWorker } from './dns-engine-worker.ts'
+import type { EngineWorkerData, EngineWorkerCommand } from './dns-engine-worker.ts'
 import { eventually } from './server.ts'
 
 const FLOOD_TURN = 32
@@ -15,7 +15,7 @@ export class DnsEngineThread implements AsyncDisposable {
   port = 0
 
   private constructor() {
-    const workerData: FrontWorkerData = { waits: this.#waits.buffer }
+    const workerData: EngineWorkerData = { waits: this.#waits.buffer }
     this.worker = new Worker(new URL('./dns-engine-worker.ts', import.meta.url), { workerData })
   }
 
@@ -30,7 +30,7 @@ export class DnsEngineThread implements AsyncDisposable {
     return Atomics.load(this.#waits, 0)
   }
 
-  async request(message: ToFrontWorker): Promise<unknown> {
+  async request(message: EngineWorkerCommand): Promise<unknown> {
     this.worker.postMessage(message)
     const [answer] = await once(this.worker, 'message')
     return answer

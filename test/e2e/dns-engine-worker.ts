@@ -7,15 +7,15 @@ import { openBatchServer } from '../adapters/dns/udp-batch/fixture.ts'
 import { LibcProxy } from '../adapters/dns/udp-batch/libc-proxy.ts'
 
 /** Commands that the test sends to the worker thread. */
-export type ToFrontWorker = 'echo' | 'timers' | 'cpu'
-export interface FrontWorkerData {
+export type EngineWorkerCommand = 'echo' | 'timers' | 'cpu'
+export interface EngineWorkerData {
   /** Shared counter of how often the thread called `poll`. */
   readonly waits: SharedArrayBuffer
 }
 
 const TIMERS = 20
 const TIMER_MS = 10
-const waits = new Int32Array((workerData as FrontWorkerData).waits)
+const waits = new Int32Array((workerData as EngineWorkerData).waits)
 const { libc } = new LibcProxy(openLibc(), ({ real }) => ({
   poll: (fds, count, ms) => {
     Atomics.add(waits, 0, 1)
@@ -29,7 +29,7 @@ const { front } = openBatchServer(fixture, { libc })
 const echo = createServer((socket) => socket.pipe(socket))
 await new Promise<void>((done) => void echo.listen(0, '127.0.0.1', done))
 const port = await front.listen('127.0.0.1', (echo.address() as AddressInfo).port)
-parentPort?.on('message', (message: ToFrontWorker) => {
+parentPort?.on('message', (message: EngineWorkerCommand) => {
   if (message === 'echo') parentPort?.postMessage('echo')
   else if (message === 'cpu') parentPort?.postMessage(process.threadCpuUsage())
   else void runTimers()

@@ -3,10 +3,10 @@ import { once } from 'node:events'
 import { readdirSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, test } from 'vitest'
-import { worksHere } from '../adapters/dns/udp-batch/availability.ts'
+import { isBatchEngineAvailable } from '../adapters/dns/udp-batch/availability.ts'
 import { dig, HAS_DIG } from './dig.ts'
 import { queryOverTcp, DnsClient, rcodeOf } from './dns-client.ts'
-import { eventually, makeFolder, runCairn, TestServer } from './server.ts'
+import { eventually, makeDirectory, runCairn, TestServer } from './server.ts'
 import { sharedServer } from './shared-server.ts'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
@@ -68,7 +68,7 @@ test('`npm start` prints the banner and the log, and no Node warnings', async ()
   const { scripts } = JSON.parse(readFileSync(`${ROOT}/package.json`, 'utf8')) as {
     readonly scripts: Readonly<Record<string, string>>
   }
-  const data = makeFolder()
+  const data = makeDirectory()
   const flags = `--http.port=0 --dns.port=0 --dns.workers=2 --server.data-dir=${data}`
   const child = spawn('sh', ['-c', `${scripts['start']} ${flags}`], { cwd: ROOT })
   const exited = once(child, 'exit')
@@ -101,37 +101,40 @@ function realtimeThreads(pid: number): number {
   return policies.filter((policy) => policy === 2).length
 }
 
-describe.each(worksHere ? ['batch', 'dgram'] : ['dgram'])('the engine %s', (engine) => {
-  const running = sharedServer(async () => {
-    return await TestServer.start({ flags: [`--dns.engine=${engine}`, '--dns.workers=2'] })
-  })
+describe.each(isBatchEngineAvailable ? ['batch', 'dgram'] : ['dgram'])(
+  'the engine %s',
+  (engine) => {
+    const running = sharedServer(async () => {
+      return await TestServer.start({ flags: [`--dns.engine=${engine}`, '--dns.workers=2'] })
+    })
 
-  test('runs when selected, without a fallback warning', async () => {
-    await expectAnswers(running())
-    expect(await engineOf(running())).toBe(engine)
-    expect(running().log.map(({ event }) => event)).not.toContain('dns_engine_dgram')
-  })
+    test('runs when selected, without a fallback warning', async () => {
+      await expectAnswers(running())
+      expect(await engineOf(running())).toBe(engine)
+      expect(running().log.map(({ event }) => event)).not.toContain('dns_engine_dgram')
+    })
 
-  test('names its threads dns-N', async () => {
-    await expectAnswers(running())
-    const { pid } = running()
-    const names = readdirSync(`/proc/${pid}/task`).map((thread) =>
-      readFileSync(`/proc/${pid}/task/${thread}/comm`, 'utf8').trim(),
-    )
-    expect(names).toContain('dns-0')
-    expect(names).toContain('dns-1')
-  })
+    test('names its threads dns-N', async () => {
+      await expectAnswers(running())
+      const { pid } = running()
+      const names = readdirSync(`/proc/${pid}/task`).map((thread) =>
+        readFileSync(`/proc/${pid}/task/${thread}/comm`, 'utf8').trim(),
+      )
+      expect(names).toContain('dns-0')
+      expect(names).toContain('dns-1')
+    })
 
-  test('has no real-time threads by default', () => {
-    expect(realtimeThreads(running().pid)).toBe(0)
-  })
-})
+    test('has no real-time threads by default', () => {
+      expect(realtimeThreads(running().pid)).toBe(0)
+    })
+  },
+)
 
 const WITHOUT_NICE = ['setpriv', '--bounding-set', '-sys_nice', '--inh-caps', '-sys_nice', '--']
 const isRoot = process.getuid?.() === 0
 if (!isRoot) console.warn('not root: whether threads may go before others is not tried')
 
-describe.skipIf(!worksHere || !isRoot)('real-time scheduling', () => {
+describe.skipIf(!isBatchEngineAvailable || !isRoot)('real-time scheduling', () => {
   test('applies only to the DNS workers', async () => {
     const flags = ['--dns.workers=2', '--dns.engine=batch', '--dns.realtime=true']
     await using server = await TestServer.start({ flags })

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest'
-import { canIsolateNetwork, OwnNetwork } from './isolated-network.ts'
+import { canIsolateNetwork, IsolatedNetwork } from './isolated-network.ts'
 import { eventually } from './server.ts'
 
 const canRun = canIsolateNetwork('getent')
 if (!canRun) console.warn('no root, unshare, ip or getent: glibc is not asked')
 
 test.skipIf(!canRun)('getent, which is glibc, finds services by all their names', async () => {
-  await using network = await OwnNetwork.start()
+  await using network = await IsolatedNetwork.start()
   network.register('order-service', '10.0.0.7')
   network.register('order-service', '10.1.0.7')
   network.register('v6-service', '2001:db8::7')

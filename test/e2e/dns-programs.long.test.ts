@@ -5,7 +5,7 @@ import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { hasOpenssl, makeCertificate, tlsFlags } from './certificate.ts'
 import { hasCommand } from './dig.ts'
-import { makeFolder, TestServer } from './server.ts'
+import { makeDirectory, TestServer } from './server.ts'
 
 /** Runs the tools other than dig and kdig that check Cairn's TCP, TLS, HTTPS and signatures. */
 
@@ -28,7 +28,7 @@ function needs(...programs: readonly string[]): boolean {
 }
 
 describe.skipIf(!hasOpenssl)('TLS and HTTPS', () => {
-  const folder = makeFolder()
+  const folder = makeDirectory()
   let server: TestServer
   let dot = 0
   let doh = 0
@@ -112,7 +112,7 @@ describe.skipIf(!hasOpenssl)('TLS and HTTPS', () => {
 })
 
 describe.skipIf(!needs('delv', 'dnssec-keygen', 'dnssec-signzone'))('signatures', () => {
-  const folder = makeFolder()
+  const folder = makeDirectory()
   let server: TestServer
   let forwarder: TestServer
   let anchors = ''
@@ -193,7 +193,7 @@ describe.skipIf(!needs('dnsperf'))('dnsperf loses nothing', () => {
     ['UDP', 'udp'],
     ['TCP', 'tcp'],
   ])('over %s from the loopback, which is not limited', async (_, mode) => {
-    const folder = makeFolder()
+    const folder = makeDirectory()
     mkdirSync(join(folder, 'zones'))
     writeFileSync(join(folder, 'zones', 'example.test.zone'), ZONE)
     const questions = join(folder, 'questions')

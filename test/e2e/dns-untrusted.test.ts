@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { dataOf, parseDigOutput, type DigResult } from './dig.ts'
-import { makeFolder, TestServer } from './server.ts'
+import { makeDirectory, TestServer } from './server.ts'
 
 /**
  * Address of an untrusted client, inside a network namespace. It is local to the kernel but on no
@@ -27,7 +27,7 @@ const ZONE = '$TTL 60\n@ SOA a b 1 1h 1h 1h 60\n@ NS a\na A 192.0.2.1\n'
 describe.skipIf(!canUnshare)('clients from other networks', () => {
   let server: TestServer
   beforeAll(async () => {
-    const folder = makeFolder()
+    const folder = makeDirectory()
     mkdirSync(join(folder, 'zones'))
     writeFileSync(join(folder, 'zones', 'ours.example.zone'), ZONE)
     const wrapper = ['unshare', '-n', 'sh', '-ec', `${SET_UP} exec "$@"`, 'sh']

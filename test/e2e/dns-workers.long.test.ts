@@ -3,7 +3,7 @@ import { existsSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { worksHere } from '../adapters/dns/udp-batch/availability.ts'
+import { isBatchEngineAvailable } from '../adapters/dns/udp-batch/availability.ts'
 import { freePort } from '../free-port.ts'
 import { DnsClient, rcodeOf } from './dns-client.ts'
 import { NacosApi } from './nacos-api.ts'
@@ -149,17 +149,20 @@ test('workers that die are replaced, and the port is served again', async () => 
 })
 
 // Only the batched engine can do this, because Node's sockets close with their thread.
-test.runIf(worksHere)('a query sent while no worker runs waits for the next', async () => {
-  const { server, inspector } = await startInspected(1, '--dns.engine=batch')
-  await using _server = server
-  using _inspector = inspector
-  using client = new DnsClient(server.dns)
-  await inspector.inWorkers('setImmediate(() => { throw new Error("planted") })')
-  await server.logged('dns_worker_died')
-  // Query at once, without retries. The next worker starts 100 ms later.
-  const { answers } = await client.query('order-service.nacos', 'A', HANG_MS)
-  expect(answers).toHaveLength(1)
-})
+test.runIf(isBatchEngineAvailable)(
+  'a query sent while no worker runs waits for the next',
+  async () => {
+    const { server, inspector } = await startInspected(1, '--dns.engine=batch')
+    await using _server = server
+    using _inspector = inspector
+    using client = new DnsClient(server.dns)
+    await inspector.inWorkers('setImmediate(() => { throw new Error("planted") })')
+    await server.logged('dns_worker_died')
+    // Query at once, without retries. The next worker starts 100 ms later.
+    const { answers } = await client.query('order-service.nacos', 'A', HANG_MS)
+    expect(answers).toHaveLength(1)
+  },
+)
 
 test('a restarted worker whose port is in use retries until it can bind', async () => {
   const { server, inspector } = await startInspected(1)

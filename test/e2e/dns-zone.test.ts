@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { dataOf, dig as askOnce, HAS_DIG, type DigResult } from './dig.ts'
 import { NacosApi } from './nacos-api.ts'
-import { eventually, makeFolder, TestServer } from './server.ts'
+import { eventually, makeDirectory, TestServer } from './server.ts'
 
 /** Builds a 60-character label. The zone below covers cases that the example zone lacks. */
 
@@ -41,7 +41,7 @@ ns1 A 192.0.2.1
 www A 192.0.2.80
 `
 
-const folder = makeFolder()
+const folder = makeDirectory()
 let server: TestServer
 beforeAll(async () => {
   mkdirSync(join(folder, 'zones'))
@@ -255,7 +255,7 @@ test.skipIf(!HAS_DIG)('zone transfers are denied by default', () => {
 test.skipIf(!HAS_DIG)(
   'with an EDNS size of 4,096, datagrams are up to that size and no larger',
   async () => {
-    const large = makeFolder()
+    const large = makeDirectory()
     mkdirSync(join(large, 'zones'))
     const names = `${ZONE}$GENERATE 1-100 some A 198.51.100.$\n$GENERATE 1-250 many AAAA 2001:db8::$\n`
     writeFileSync(join(large, 'zones', 'rows.test.zone'), names)

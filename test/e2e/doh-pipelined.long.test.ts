@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { connect } from 'node:tls'
 import { expect, test } from 'vitest'
 import { hasOpenssl, makeCertificate, tlsFlags } from './certificate.ts'
-import { makeFolder, TestServer } from './server.ts'
+import { makeDirectory, TestServer } from './server.ts'
 
 const QUESTION = encode({ type: 'query', questions: [{ name: 'a.nacos', type: 'A' }] })
 const PATH = `/dns-query?dns=${QUESTION.toString('base64url')}`
@@ -27,7 +27,7 @@ async function countAnswers(port: number, count: number): Promise<number> {
 test.skipIf(!hasOpenssl)(
   'DoH on HTTP/1.1 allows 100 pipelined requests, not 101 (skipped without openssl)',
   async () => {
-    const folder = makeFolder()
+    const folder = makeDirectory()
     const flags = [...tlsFlags(makeCertificate(folder)), '--listen=127.0.0.1', '--dns.workers=1']
     await using server = await TestServer.start({ flags }, folder)
     const port = Number(/dns +\S+:(\d+) https\b/.exec(server.banner)?.[1])

@@ -21,7 +21,7 @@ export async function handshake(port: number, how: ConnectionOptions = {}): Prom
   return socket
 }
 
-export interface Http2Answer {
+export interface Http2Response {
   readonly status: number
   readonly body: Buffer
 }
@@ -30,9 +30,9 @@ export async function send(
   session: ClientHttp2Session,
   headers: Readonly<Record<string, string>>,
   body: Buffer,
-): Promise<Http2Answer> {
+): Promise<Http2Response> {
   const stream = session.request(headers, { endStream: body.length === 0 })
-  const done = Promise.withResolvers<Http2Answer>()
+  const done = Promise.withResolvers<Http2Response>()
   const chunks: Buffer[] = []
   let status = 0
   stream.on('response', (got) => (status = Number(got[':status'])))

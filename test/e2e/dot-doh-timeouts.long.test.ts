@@ -5,12 +5,12 @@ import { connect } from 'node:tls'
 import { describe, expect, test } from 'vitest'
 import { hasOpenssl, makeCertificate, tlsFlags } from './certificate.ts'
 import { framed, portIn, question, send } from './dot-doh-client.ts'
-import { eventually, makeFolder, TestServer } from './server.ts'
+import { eventually, makeDirectory, TestServer } from './server.ts'
 import { sharedServer } from './shared-server.ts'
 
 describe.skipIf(!hasOpenssl)(`a server with short timeouts (skipped without openssl)`, () => {
   const server = sharedServer(async () => {
-    const folder = makeFolder()
+    const folder = makeDirectory()
     const quick = ['--dns.tcp-idle=2s', '--dns.tcp-message-timeout=1s', '--dns.workers=1']
     const flags = [...tlsFlags(makeCertificate(folder)), ...quick, '--listen=127.0.0.1']
     return await TestServer.start({ flags }, folder)

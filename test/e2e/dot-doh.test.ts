@@ -9,8 +9,8 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { hasOpenssl, makeCertificate, tlsFlags } from './certificate.ts'
-import { framed, handshake, portIn, question, send, type Http2Answer } from './dot-doh-client.ts'
-import { eventually, makeFolder, runCairn, TestServer } from './server.ts'
+import { framed, handshake, portIn, question, send, type Http2Response } from './dot-doh-client.ts'
+import { eventually, makeDirectory, runCairn, TestServer } from './server.ts'
 
 const ZONE = `$TTL 60
 @ SOA ns hostmaster 1 3600 600 86400 30
@@ -28,7 +28,7 @@ function has(program: string): boolean {
 const SKIP_NOTE = '(skipped without openssl)'
 
 describe.skipIf(!hasOpenssl)(`DNS over TLS and HTTPS ${SKIP_NOTE}`, () => {
-  const folder = makeFolder()
+  const folder = makeDirectory()
   let server: TestServer
   let dot = 0
   let doh = 0
@@ -292,7 +292,7 @@ describe.skipIf(!hasOpenssl)(`DNS over TLS and HTTPS ${SKIP_NOTE}`, () => {
 })
 
 test.skipIf(!hasOpenssl)(`an invalid certificate prevents startup ${SKIP_NOTE}`, async () => {
-  const folder = makeFolder()
+  const folder = makeDirectory()
   try {
     const files = makeCertificate(folder)
     writeFileSync(files.cert, 'no certificate')
@@ -332,7 +332,7 @@ async function requestHttp2(
   port: number,
   headers: Readonly<Record<string, string>>,
   body: Buffer,
-): Promise<Http2Answer> {
+): Promise<Http2Response> {
   const session = connectHttp2(`https://localhost:${port}`, { rejectUnauthorized: false })
   session.on('error', () => undefined)
   try {

@@ -5,10 +5,10 @@ import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { DnsClient } from './dns-client.ts'
 import { recipe } from './recipe.ts'
-import { eventually, makeFolder } from './server.ts'
+import { eventually, makeDirectory } from './server.ts'
 
 /** A third-party resolver that runs in the foreground on loopback and queries only Cairn. */
-export class MiddleBox implements AsyncDisposable {
+export class ExternalResolver implements AsyncDisposable {
   readonly port: number
   readonly #child: ChildProcess
   readonly #folder: string
@@ -23,8 +23,8 @@ export class MiddleBox implements AsyncDisposable {
   static async unbound(
     name: 'unbound-stub' | 'unbound-forward',
     cairn: number,
-  ): Promise<MiddleBox> {
-    return await MiddleBox.#start((folder, port) => {
+  ): Promise<ExternalResolver> {
+    return await ExternalResolver.#start((folder, port) => {
       const rootHints = writeRootHints(folder)
       const own = [
         'server:',
@@ -46,8 +46,8 @@ export class MiddleBox implements AsyncDisposable {
     })
   }
 
-  static async dnsmasq(cairn: number): Promise<MiddleBox> {
-    return await MiddleBox.#start((folder, port) => {
+  static async dnsmasq(cairn: number): Promise<ExternalResolver> {
+    return await ExternalResolver.#start((folder, port) => {
       const own = [
         `port=${port}`,
         'listen-address=127.0.0.1\nbind-interfaces\nno-resolv\nno-hosts\nstop-dns-rebind',
@@ -59,8 +59,8 @@ export class MiddleBox implements AsyncDisposable {
     })
   }
 
-  static async bind(cairn: number): Promise<MiddleBox> {
-    return await MiddleBox.#start((folder, port) => {
+  static async bind(cairn: number): Promise<ExternalResolver> {
+    return await ExternalResolver.#start((folder, port) => {
       const [, tag, algorithm, digestType, digest] = DS.exec(TRUST_ANCHOR) ?? []
       const own = [
         `options {\n  directory "${folder}";`,
@@ -80,8 +80,8 @@ export class MiddleBox implements AsyncDisposable {
     })
   }
 
-  static async knotResolver(cairn: number): Promise<MiddleBox> {
-    return await MiddleBox.#start((folder, port) => {
+  static async knotResolver(cairn: number): Promise<ExternalResolver> {
+    return await ExternalResolver.#start((folder, port) => {
       const own = [
         `net.listen('127.0.0.1', ${port})`,
         `modules = { 'hints > iterate', 'predict' }`,
@@ -95,8 +95,8 @@ export class MiddleBox implements AsyncDisposable {
     })
   }
 
-  static async powerDns(cairn: number): Promise<MiddleBox> {
-    return await MiddleBox.#start((folder, port) => {
+  static async powerDns(cairn: number): Promise<ExternalResolver> {
+    return await ExternalResolver.#start((folder, port) => {
       const lua = join(folder, 'recursor.lua')
       writeFileSync(
         lua,
@@ -117,8 +117,8 @@ export class MiddleBox implements AsyncDisposable {
     name: 'coredns' | 'corefile',
     program: string,
     cairn: number,
-  ): Promise<MiddleBox> {
-    return await MiddleBox.#start((folder, port) => {
+  ): Promise<ExternalResolver> {
+    return await ExternalResolver.#start((folder, port) => {
       const file = join(folder, 'Corefile')
       const settings = recipe(name, '127.0.0.1', cairn)
       const own = `nacos:${port} {\n    bind 127.0.0.1`
@@ -129,12 +129,12 @@ export class MiddleBox implements AsyncDisposable {
 
   static async #start(
     prepare: (folder: string, port: number) => readonly string[],
-  ): Promise<MiddleBox> {
-    const folder = makeFolder()
+  ): Promise<ExternalResolver> {
+    const folder = makeDirectory()
     const port = await freePort()
     const [program = '', ...args] = prepare(folder, port)
     const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'] })
-    const box = new MiddleBox(port, child, folder)
+    const box = new ExternalResolver(port, child, folder)
     let output = ''
     const onData = (chunk: Buffer): void => void (output += chunk.toString())
     child.stdout.on('data', onData)

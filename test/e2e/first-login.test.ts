@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
 import { freeHttpPort } from '../free-port.ts'
-import { eventually, makeFolder, runCairn, TestServer } from './server.ts'
+import { eventually, makeDirectory, runCairn, TestServer } from './server.ts'
 
 /** Flags with which an operator would start a server for a network. */
 const NETWORK_FLAGS = ['--listen=0.0.0.0', '--access.open=false']
@@ -35,7 +35,7 @@ test('a new networked server requires login and shows how to create the first us
 })
 
 test('data that predates logins keeps authentication disabled, with a warning', async () => {
-  const folder = makeFolder()
+  const folder = makeDirectory()
   execFileSync('tar', ['xzf', STORED, '-C', folder])
   await using server = await TestServer.start({ flags: NETWORK_FLAGS }, folder)
   expect(await statusOf(server)).toBe(200)
@@ -46,7 +46,7 @@ test('data that predates logins keeps authentication disabled, with a warning', 
 })
 
 test('a localhost-only server is not exposed without authentication by accident', async () => {
-  const folder = makeFolder()
+  const folder = makeDirectory()
   const ports = ['--http.port=0', '--dns.port=0']
   const first = await TestServer.start({ flags: ['--access.open=false'] }, folder)
   await first.stop()
@@ -60,7 +60,7 @@ test('a localhost-only server is not exposed without authentication by accident'
 })
 
 test('the first administrator may come from a file', async () => {
-  const folder = makeFolder()
+  const folder = makeDirectory()
   writeFileSync(join(folder, 'admin'), 'ops a long secret\n')
   const flags = [...NETWORK_FLAGS, '--access.first-admin-file=admin']
   await using server = await TestServer.start({ flags }, folder)

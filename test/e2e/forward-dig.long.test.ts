@@ -3,14 +3,14 @@ import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import {
   FakeUpstream,
-  HONEST,
+  WELL_BEHAVED,
   respondWith,
   type Behaviour,
   type ReceivedQuery,
 } from '../adapters/dns/forward/fake-upstream.ts'
 import { answerTo } from '../core/dns/forward/upstream-message.ts'
 import { digAsync, dataOf, HAS_DIG, type DigResult } from './dig.ts'
-import { eventually, makeFolder, TestServer } from './server.ts'
+import { eventually, makeDirectory, TestServer } from './server.ts'
 
 /** The local zone. All other names are forwarded to a fake upstream that the test controls. */
 
@@ -44,7 +44,7 @@ afterEach(async ({ task }) => {
   // Do not leak the state of a failed test into the next test or into its retry.
   if (task.result?.state === 'fail') await stopAll()
   for (const item of [upstream, ...Object.values(others)]) {
-    item.behaviour = HONEST
+    item.behaviour = WELL_BEHAVED
     item.heard.length = 0
   }
 })
@@ -69,7 +69,7 @@ async function start(...flags: readonly string[]): Promise<void> {
 }
 
 async function startNew(flags: readonly string[]): Promise<TestServer> {
-  const folder = makeFolder()
+  const folder = makeDirectory()
   mkdirSync(join(folder, 'zones'))
   writeFileSync(join(folder, 'zones', 'ours.example.zone'), ZONE)
   writeFileSync(join(folder, 'zones', 'broken.example.zone'), 'this is no zone\n')
@@ -221,7 +221,7 @@ describe.skipIf(!HAS_DIG)('an upstream that forges, truncates or lacks EDNS', ()
       reply(answerTo(packet, { ...evil, id: id ^ 1 }))
       const other = [4, 0x65, 0x76, 0x69, 0x6c, 0, 0, 1, 0, 1]
       reply(answerTo(packet, { ...evil, question: other }))
-      HONEST(query, reply)
+      WELL_BEHAVED(query, reply)
     }
     await start()
     expect(dataOf((await dig('forged.example')).answers)).toEqual(['A 192.0.2.7'])

@@ -1,12 +1,12 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { ADDRESS, CAN_HAVE_MACHINE, Machine } from './machine.ts'
+import { ADDRESS, CAN_CREATE_MACHINE, Machine } from './machine.ts'
 import { hasServer } from './recipe.ts'
-import { eventually, makeFolder } from './server.ts'
+import { eventually, makeDirectory } from './server.ts'
 
 const LINK = 'cairn1'
-const isAvailable = CAN_HAVE_MACHINE && hasServer('dnsmasq', '--version')
+const isAvailable = CAN_CREATE_MACHINE && hasServer('dnsmasq', '--version')
 if (!isAvailable)
   console.warn('no machine of its own, or no dnsmasq: link-local servers are not tested')
 
@@ -19,7 +19,7 @@ const ZONES = [
 test.skipIf(!isAvailable).each(ZONES)(
   'a resolv.conf with only a link-local name server, and the %s of its interface',
   async (_, zoneOf) => {
-    const conf = join(makeFolder(), 'resolv.conf')
+    const conf = join(makeDirectory(), 'resolv.conf')
     writeFileSync(conf, '')
     await using machine = await Machine.start('--dns.port=53', `--dns.resolv-conf=${conf}`)
     machine.succeeds('ip', 'addr', 'add', 'fe80::53/64', 'dev', LINK, 'nodad')

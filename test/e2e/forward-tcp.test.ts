@@ -4,7 +4,7 @@ import { connect, type Socket } from 'node:net'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import {
   FakeUpstream,
-  HONEST,
+  WELL_BEHAVED,
   type ReceivedQuery,
   type Reply,
 } from '../adapters/dns/forward/fake-upstream.ts'
@@ -23,14 +23,14 @@ class HeldUpstream {
   constructor(upstream: FakeUpstream) {
     upstream.heard.length = 0
     upstream.behaviour = (query, reply) => {
-      if (this.#isFree) HONEST(query, reply)
+      if (this.#isFree) WELL_BEHAVED(query, reply)
       else this.#waiting.push([query, reply])
     }
   }
 
   release(): void {
     this.#isFree = true
-    for (const pending of this.#waiting.splice(0)) HONEST(...pending)
+    for (const pending of this.#waiting.splice(0)) WELL_BEHAVED(...pending)
   }
 }
 

@@ -2,10 +2,10 @@ import { spawnSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { FakeUpstream, HONEST, respondWith } from '../adapters/dns/forward/fake-upstream.ts'
+import { FakeUpstream, WELL_BEHAVED, respondWith } from '../adapters/dns/forward/fake-upstream.ts'
 import { answerTo } from '../core/dns/forward/upstream-message.ts'
 import { queryOverTcp, DnsClient, rcodeOf } from './dns-client.ts'
-import { eventually, makeFolder, TestServer } from './server.ts'
+import { eventually, makeDirectory, TestServer } from './server.ts'
 import { sharedServer } from './shared-server.ts'
 import { HAS_UNBOUND, Unbound } from './unbound.ts'
 
@@ -89,7 +89,7 @@ test.skipIf(!HAS_UNBOUND || !HAS_DIG)(
 test('a rule for a suffix, and the name servers of a resolv.conf that changes', async () => {
   await using first = await FakeUpstream.start()
   await using corp = await FakeUpstream.start()
-  const folder = makeFolder()
+  const folder = makeDirectory()
   const conf = join(folder, 'resolv.conf')
   writeFileSync(conf, '# none yet\n')
   const flags = [`--dns.forward-zones=corp.example=${corp.address}`, `--dns.resolv-conf=${conf}`]
@@ -143,7 +143,7 @@ describe('one server, with zones of its own', () => {
     upstream = await FakeUpstream.start()
   })
   const server = sharedServer(async () => {
-    const folder = makeFolder()
+    const folder = makeDirectory()
     mkdirSync(join(folder, 'zones'))
     writeFileSync(join(folder, 'zones', 'ours.test.zone'), ZONE)
     writeFileSync(join(folder, 'zones', 'ours.example.zone'), 'this is no zone\n')
@@ -151,14 +151,14 @@ describe('one server, with zones of its own', () => {
     return await TestServer.start({ flags }, folder)
   })
   beforeEach(() => {
-    upstream.behaviour = HONEST
+    upstream.behaviour = WELL_BEHAVED
     upstream.heard.length = 0
   })
   afterAll(async () => await upstream[Symbol.asyncDispose]())
 
   test('follows CNAMEs out of and into local zones, over UDP and TCP', async () => {
     upstream.behaviour = (query, reply) => {
-      if (!query.name.toLowerCase().startsWith('in.')) return HONEST(query, reply)
+      if (!query.name.toLowerCase().startsWith('in.')) return WELL_BEHAVED(query, reply)
       reply(answerTo(query.packet, { answers: [`${query.name} 60 CNAME www.ours.test.`] }))
     }
     using dns = new DnsClient(server().dns)
@@ -211,7 +211,7 @@ describe('one server, with zones of its own', () => {
   test('a hundred concurrent queries for one name cause one upstream query', async () => {
     const clients = Array.from({ length: 100 }, () => new DnsClient(server().dns))
     try {
-      upstream.behaviour = (query, reply) => void setTimeout(() => HONEST(query, reply), 100)
+      upstream.behaviour = (query, reply) => void setTimeout(() => WELL_BEHAVED(query, reply), 100)
       let round = 0
       // Repeat the round, because a slow upstream response causes a retry.
       await eventually(async () => {

@@ -1,7 +1,7 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { makeFolder, TestServer } from './server.ts'
+import { makeDirectory, TestServer } from './server.ts'
 
 /** Returns whether a server can run in its own network namespace with `programs` available. */
 export function canIsolateNetwork(...programs: readonly string[]): boolean {
@@ -15,15 +15,15 @@ export function canIsolateNetwork(...programs: readonly string[]): boolean {
  * it, because glibc supports no other port. A non-loopback address is required because getent uses
  * AI_ADDRCONFIG.
  */
-export class OwnNetwork implements AsyncDisposable {
+export class IsolatedNetwork implements AsyncDisposable {
   readonly server: TestServer
 
   constructor(server: TestServer) {
     this.server = server
   }
 
-  static async start(): Promise<OwnNetwork> {
-    const folder = makeFolder()
+  static async start(): Promise<IsolatedNetwork> {
+    const folder = makeDirectory()
     const resolv = join(folder, 'resolv.conf')
     const nsswitch = join(folder, 'nsswitch.conf')
     writeFileSync(resolv, 'nameserver 127.0.0.1\noptions timeout:1 attempts:2\n')
@@ -35,7 +35,7 @@ export class OwnNetwork implements AsyncDisposable {
       'mount --bind "$2" /etc/nsswitch.conf && shift 2 && exec "$@"'
     const wrapper = ['unshare', '-n', '-m', 'sh', '-c', script, 'sh', resolv, nsswitch]
     const flags = ['--dns.port=53', '--server.listen=127.0.0.1']
-    return new OwnNetwork(await TestServer.start({ wrapper, flags }, folder))
+    return new IsolatedNetwork(await TestServer.start({ wrapper, flags }, folder))
   }
 
   /** Runs a command in the server's namespaces, where Cairn is the only name server. */

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { eventually, makeFolder, TestServer } from './server.ts'
+import { eventually, makeDirectory, TestServer } from './server.ts'
 
 /**
  * The server and its clients run in two network namespaces joined by a veth pair. Tests can take
@@ -53,7 +53,7 @@ class Cable implements AsyncDisposable {
   static async start(): Promise<Cable> {
     const machine = spawn('unshare', ['-n', 'sh', '-c', 'echo up; exec sleep infinity'])
     await once(machine.stdout, 'data')
-    const folder = makeFolder()
+    const folder = makeDirectory()
     mkdirSync(join(folder, 'zones'))
     const script = `
       ip link set lo up && ip link add cable type veth peer name cable netns ${machine.pid}

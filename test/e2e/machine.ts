@@ -4,7 +4,7 @@ import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'vitest'
 import { UNPACKED } from './recipe.ts'
-import { eventually, makeFolder, TestServer } from './server.ts'
+import { eventually, makeDirectory, TestServer } from './server.ts'
 
 /** Cairn's address in a simulated machine. ADDRESS_2 is a second address of that machine. */
 export const ADDRESS = '10.0.0.53'
@@ -34,7 +34,7 @@ const SET_UP = `
 /** Runs a command in new namespaces. All processes in them end with the command. */
 const UNSHARE = ['unshare', '-n', '-m', '-p', '-f', '--kill-child', '--mount-proc'] as const
 
-export const CAN_HAVE_MACHINE: boolean =
+export const CAN_CREATE_MACHINE: boolean =
   process.getuid?.() === 0 &&
   spawnSync(UNSHARE[0], [...UNSHARE.slice(1), 'sh', '-ec', SET_UP]).status === 0
 
@@ -47,7 +47,7 @@ export class Machine implements AsyncDisposable {
   }
 
   static async start(...flags: readonly string[]): Promise<Machine> {
-    const folder = makeFolder()
+    const folder = makeDirectory()
     mkdirSync(join(folder, 'zones'))
     const wrapper = [...UNSHARE, 'sh', '-ec', `${SET_UP} exec "$@"`, 'sh']
     const given = [`--server.listen=127.0.0.1,${ADDRESS}`, '--dns.negative-ttl=1s', ...flags]

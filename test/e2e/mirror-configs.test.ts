@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { Nacos } from '../../src/client/index.ts'
 import { freeHttpPort } from '../free-port.ts'
-import { eventually, HANG_MS, makeFolder, runCairn, TestServer } from './server.ts'
+import { eventually, HANG_MS, makeDirectory, runCairn, TestServer } from './server.ts'
 
 test('mirrored configs follow the remote registry and are read-only locally', async () => {
   const port = await freeHttpPort()
@@ -11,7 +11,7 @@ test('mirrored configs follow the remote registry and are read-only locally', as
   const remoteClient = new Nacos(remote.url, { timeout: HANG_MS })
   const text = 'größe: 1 # 中文 & 100 %\r\n'
   await remoteClient.publish('a.yaml', text)
-  const folder = makeFolder()
+  const folder = makeDirectory()
   const file = join(folder, 'bridge.toml')
   writeFileSync(file, `[bridge.old]\nurl = "${remote.url}"\nconfigs = "follow"\n`)
   const flags = [`--http.port=${await freeHttpPort()}`, `--config=${file}`]

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { eventually, makeFolder, TestServer } from './server.ts'
+import { eventually, makeDirectory, TestServer } from './server.ts'
 import { sharedServer } from './shared-server.ts'
 
 /**
@@ -32,7 +32,7 @@ class Host {
 
   /** Starts a server after running the shell script `before` on the host. */
   static async start(before: string, ...flags: readonly string[]): Promise<TestServer> {
-    const folder = makeFolder()
+    const folder = makeDirectory()
     mkdirSync(join(folder, 'zones'))
     const wrapper = ['unshare', '-n', 'sh', '-ec', `${SET_UP} ${before} exec "$@"`, 'sh']
     const given = [`--dns.port=${PORT}`, '--dns.workers=2', ...flags]

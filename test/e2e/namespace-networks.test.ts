@@ -6,7 +6,7 @@ import { freeHttpPort } from '../free-port.ts'
 import { hasOpenssl, makeCertificate, tlsFlags } from './certificate.ts'
 import { portIn } from './dot-doh-client.ts'
 import { NacosApi } from './nacos-api.ts'
-import { eventually, makeFolder, runCairn, TestServer } from './server.ts'
+import { eventually, makeDirectory, runCairn, TestServer } from './server.ts'
 
 /** All of 127.0.0.0/8 is loopback, so tests can simulate clients in different networks. */
 const INSIDE = '127.1.2.3'
@@ -17,7 +17,7 @@ let server: TestServer
 let port = ''
 
 beforeAll(async () => {
-  const folder = makeFolder()
+  const folder = makeDirectory()
   port = `--http.port=${await freeHttpPort()}`
   const secure = hasOpenssl ? tlsFlags(makeCertificate(folder)) : []
   const networks = '--dns.namespace-networks=prod=127.1.0.0/16'

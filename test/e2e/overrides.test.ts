@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { hasEtcd, NO_ETCD } from '../etcd/etcd-process.ts'
 import { hasOpenssl } from './certificate.ts'
 import { EPHEMERAL, NacosApi } from './nacos-api.ts'
-import { eventually, makeFolder, TestServer } from './server.ts'
+import { eventually, makeDirectory, TestServer } from './server.ts'
 import { Cluster } from './test-cluster.ts'
 
 const OVERRIDE = '/cairn/v1/instance/override?serviceName=orders&port=80'
@@ -47,7 +47,7 @@ const SET = [`${ONE} 3 instance`, `${TWO} 5 address`]
 const REPLACED = [`${ONE} 1 client`, `${TWO} 5 address`]
 
 test('overrides survive a killed server and a re-registration', async () => {
-  const folder = makeFolder()
+  const folder = makeDirectory()
   const first = await TestServer.start({}, folder)
   await register(first)
   await override(first)

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
-import { canIsolateNetwork, OwnNetwork } from './isolated-network.ts'
+import { canIsolateNetwork, IsolatedNetwork } from './isolated-network.ts'
 import { eventually } from './server.ts'
 
 const HAS_GRPC =
@@ -16,8 +16,8 @@ const BOTH = '127.0.0.2 127.0.0.3'
 const ONE = /^127\.0\.0\.[23]$/
 
 /** Starts a network with a weighted service, so that each answer has one instance. */
-async function startWeighted(): Promise<OwnNetwork> {
-  const network = await OwnNetwork.start()
+async function startWeighted(): Promise<IsolatedNetwork> {
+  const network = await IsolatedNetwork.start()
   network.register('orders', '127.0.0.2', '&weight=1')
   network.register('orders', '127.0.0.3', '&weight=2')
   return network

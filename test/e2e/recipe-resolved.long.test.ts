@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { ADDRESS, ADDRESS_2, CAN_HAVE_MACHINE, Machine, type MachineProcess } from './machine.ts'
+import { ADDRESS, ADDRESS_2, CAN_CREATE_MACHINE, Machine, type MachineProcess } from './machine.ts'
 import { hasProgram, hasServer, UNPACKED } from './recipe.ts'
 import { eventually } from './server.ts'
 
@@ -28,7 +28,7 @@ const NAMES = {
 }
 
 describe.each(VERSIONS)('systemd-resolved of Debian $debian', ({ path, command }) => {
-  const isThere = CAN_HAVE_MACHINE && hasProgram(path) && hasServer('dnsmasq', '--version')
+  const isThere = CAN_CREATE_MACHINE && hasProgram(path) && hasServer('dnsmasq', '--version')
   if (!isThere) console.warn(`no ${path} or dnsmasq: what it does after SERVFAIL is not tested`)
 
   test.skipIf(!isThere)('queries its second server when Cairn returns SERVFAIL', async () => {

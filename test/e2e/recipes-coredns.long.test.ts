@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { ADDRESS, CAN_HAVE_MACHINE, Machine } from './machine.ts'
+import { ADDRESS, CAN_CREATE_MACHINE, Machine } from './machine.ts'
 import { COREDNS, HAS_COREDNS, recipe } from './recipe.ts'
 import { eventually } from './server.ts'
 
@@ -30,7 +30,7 @@ const COREFILE = `.:53 {
 `
 const FILE = '/run/coredns/Corefile'
 
-const isThere = CAN_HAVE_MACHINE && HAS_COREDNS
+const isThere = CAN_CREATE_MACHINE && HAS_COREDNS
 if (!isThere) console.warn('no CoreDNS: its recipe for Kubernetes is not tested')
 
 test.skipIf(!isThere)(

@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { expect, onTestFinished, test } from 'vitest'
-import { ADDRESS, CAN_HAVE_MACHINE, Machine, type MachineProcess } from './machine.ts'
+import { ADDRESS, CAN_CREATE_MACHINE, Machine, type MachineProcess } from './machine.ts'
 import { hasProgram, recipe } from './recipe.ts'
 import { eventually } from './server.ts'
 
@@ -13,7 +13,7 @@ const COMPOSE = ['docker-compose', '-p', 'shop', '-f', COMPOSE_FILE]
 const FIND = ['getent', 'ahostsv4', 'orders.nacos']
 
 const isThere =
-  CAN_HAVE_MACHINE && ['/usr/sbin/dockerd', '/usr/bin/docker-compose'].every(hasProgram)
+  CAN_CREATE_MACHINE && ['/usr/sbin/dockerd', '/usr/bin/docker-compose'].every(hasProgram)
 if (!isThere) console.warn('no Docker or Compose: its recipes are not tested')
 
 // Builds an image with getent and its libraries, without downloading anything.

@@ -1,13 +1,13 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { ADDRESS, ADDRESS_2, CAN_HAVE_MACHINE, Machine } from './machine.ts'
+import { ADDRESS, ADDRESS_2, CAN_CREATE_MACHINE, Machine } from './machine.ts'
 import { hasProgram, hasServer, recipe } from './recipe.ts'
 import { eventually } from './server.ts'
 
 const RESOLVED = '/usr/lib/systemd/systemd-resolved'
-const hasResolved = CAN_HAVE_MACHINE && hasProgram(RESOLVED)
-const hasMusl = CAN_HAVE_MACHINE && ['/usr/bin/musl-gcc', '/usr/bin/gcc'].every(hasProgram)
+const hasResolved = CAN_CREATE_MACHINE && hasProgram(RESOLVED)
+const hasMusl = CAN_CREATE_MACHINE && ['/usr/bin/musl-gcc', '/usr/bin/gcc'].every(hasProgram)
 /** Prints what getaddrinfo(3) finds for the last argument, as getent does. */
 const FIND = `
 #include <arpa/inet.h>
@@ -20,14 +20,14 @@ int main(int argc, char **argv) {
     puts(inet_ntoa(((struct sockaddr_in *)found->ai_addr)->sin_addr));
 }
 `
-if (!CAN_HAVE_MACHINE) {
+if (!CAN_CREATE_MACHINE) {
   console.warn('no root, unshare, overlay, ip, getent, curl or dig: no machine of its own')
 } else {
   if (!hasResolved) console.warn('no systemd-resolved: its recipe is not tested')
   if (!hasMusl) console.warn('no musl-gcc or gcc: musl is not tested')
 }
 
-test.skipIf(!CAN_HAVE_MACHINE)('resolv.conf: getent and curl find services', async () => {
+test.skipIf(!CAN_CREATE_MACHINE)('resolv.conf: getent and curl find services', async () => {
   await using machine = await Machine.start('--dns.port=53')
   machine.write('/etc/resolv.conf', recipe('resolv-conf', ADDRESS, 53))
   await machine.followsChanges()
@@ -42,7 +42,7 @@ test.skipIf(!hasMusl)('resolv.conf: a musl program finds services', async () => 
   await machine.followsChanges(['/run/find'])
 })
 
-test.skipIf(!CAN_HAVE_MACHINE || !hasServer('dnsmasq', '--version'))(
+test.skipIf(!CAN_CREATE_MACHINE || !hasServer('dnsmasq', '--version'))(
   'resolv.conf: falls back to the next server for names unknown during warm-up',
   async () => {
     await using machine = await Machine.start('--dns.port=53', '--dns.warm-up=10m')
@@ -58,7 +58,7 @@ test.skipIf(!CAN_HAVE_MACHINE || !hasServer('dnsmasq', '--version'))(
 const SEARCH = 'search corp.example nacos\n'
 
 describe('a search list with the service zone last:', () => {
-  test.skipIf(!CAN_HAVE_MACHINE)(
+  test.skipIf(!CAN_CREATE_MACHINE)(
     'glibc continues and uses other servers for the rest',
     async () => {
       await using machine = await startSearching()

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { ADDRESS, CAN_HAVE_MACHINE, Machine } from './machine.ts'
+import { ADDRESS, CAN_CREATE_MACHINE, Machine } from './machine.ts'
 import { hasProgram, hasServer, recipe } from './recipe.ts'
 import { eventually } from './server.ts'
 
@@ -13,7 +13,7 @@ const DNSMASQ_FILE = '/etc/NetworkManager/dnsmasq.d/nacos.conf'
 const RESOLVED = '/usr/lib/systemd/systemd-resolved'
 
 const isThere =
-  CAN_HAVE_MACHINE &&
+  CAN_CREATE_MACHINE &&
   hasServer('dnsmasq', '-v') &&
   ['/usr/sbin/NetworkManager', '/usr/bin/dbus-daemon'].every(hasProgram)
 const hasResolved = isThere && hasProgram(RESOLVED)

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { DecodedPacket } from 'dns-packet'
 import { DnsClient, rcodeOf } from './dns-client.ts'
-import { MiddleBox } from './external-resolver.ts'
+import { ExternalResolver } from './external-resolver.ts'
 import { NacosApi } from './nacos-api.ts'
 import { COREDNS, HAS_COREDNS, hasServer } from './recipe.ts'
 import { eventually, TestServer } from './server.ts'
@@ -15,14 +15,30 @@ const LOOKUPS = 1_000
 const SHARE_ERROR_MAX = 0.08
 
 const BOXES = [
-  ['unbound, stub', HAS_UNBOUND, (port: number) => MiddleBox.unbound('unbound-stub', port)],
-  ['unbound, forward', HAS_UNBOUND, (port: number) => MiddleBox.unbound('unbound-forward', port)],
-  ['dnsmasq', hasServer('dnsmasq', '-v'), (port: number) => MiddleBox.dnsmasq(port)],
-  ['BIND', hasServer('named', '-v'), (port: number) => MiddleBox.bind(port)],
-  ['Knot Resolver', hasServer('kresd', '-V'), (port: number) => MiddleBox.knotResolver(port)],
-  ['PowerDNS', hasServer('pdns_recursor', '--version'), (port: number) => MiddleBox.powerDns(port)],
-  ['CoreDNS', HAS_COREDNS, (port: number) => MiddleBox.coredns('coredns', COREDNS, port)],
-  ['CoreDNS, short', HAS_COREDNS, (port: number) => MiddleBox.coredns('corefile', COREDNS, port)],
+  ['unbound, stub', HAS_UNBOUND, (port: number) => ExternalResolver.unbound('unbound-stub', port)],
+  [
+    'unbound, forward',
+    HAS_UNBOUND,
+    (port: number) => ExternalResolver.unbound('unbound-forward', port),
+  ],
+  ['dnsmasq', hasServer('dnsmasq', '-v'), (port: number) => ExternalResolver.dnsmasq(port)],
+  ['BIND', hasServer('named', '-v'), (port: number) => ExternalResolver.bind(port)],
+  [
+    'Knot Resolver',
+    hasServer('kresd', '-V'),
+    (port: number) => ExternalResolver.knotResolver(port),
+  ],
+  [
+    'PowerDNS',
+    hasServer('pdns_recursor', '--version'),
+    (port: number) => ExternalResolver.powerDns(port),
+  ],
+  ['CoreDNS', HAS_COREDNS, (port: number) => ExternalResolver.coredns('coredns', COREDNS, port)],
+  [
+    'CoreDNS, short',
+    HAS_COREDNS,
+    (port: number) => ExternalResolver.coredns('corefile', COREDNS, port),
+  ],
 ] as const
 for (const [name, isThere] of BOXES) {
   if (!isThere) console.warn(`${name} is not installed: its recipe is not tested`)

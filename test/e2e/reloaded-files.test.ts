@@ -5,7 +5,7 @@ import { connect } from 'node:tls'
 import { expect, test } from 'vitest'
 import { CA, EXPIRED, GOOD, writeFiles } from '../tls-fixture.ts'
 import { portIn } from './dot-doh-client.ts'
-import { eventually, makeFolder, runCairn, TestServer } from './server.ts'
+import { eventually, makeDirectory, runCairn, TestServer } from './server.ts'
 
 const SECTIONS = ['http', 'grpc', 'dns']
 
@@ -18,7 +18,7 @@ async function servedSerial(port: number): Promise<string | undefined> {
 }
 
 test('every listener keeps its certificate through failed renewals', async () => {
-  const folder = makeFolder()
+  const folder = makeDirectory()
   writeFiles(folder, GOOD)
   const flags = SECTIONS.flatMap((name) => [`--${name}.tls-cert=cert`, `--${name}.tls-key=key`])
   await using server = await TestServer.start({ flags: [...flags, '--dns.dot-port=0'] }, folder)
@@ -47,7 +47,7 @@ test('every listener keeps its certificate through failed renewals', async () =>
 })
 
 test.each(SECTIONS)('an empty %s certificate stops startup with its cause', async (name) => {
-  const folder = makeFolder()
+  const folder = makeDirectory()
   writeFiles(folder, { ...GOOD, cert: '' })
   const ports = ['--http.port=0', '--dns.port=0', ...(name === 'dns' ? ['--dns.dot-port=0'] : [])]
   const tls = [`--${name}.tls-cert=cert`, `--${name}.tls-key=key`]

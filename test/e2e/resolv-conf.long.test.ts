@@ -3,11 +3,11 @@ import { expect, test } from 'vitest'
 import { writeFiles } from '../tls-fixture.ts'
 import { FakeUpstream } from '../adapters/dns/forward/fake-upstream.ts'
 import { DnsClient } from './dns-client.ts'
-import { makeFolder, TestServer } from './server.ts'
+import { makeDirectory, TestServer } from './server.ts'
 
 test('an emptied resolv.conf is logged, and its name servers stay in use', async () => {
   await using upstream = await FakeUpstream.start()
-  const folder = makeFolder()
+  const folder = makeDirectory()
   writeFiles(folder, { 'resolv.conf': `nameserver ${upstream.address}\n` })
   const flags = [`--dns.resolv-conf=${folder}/resolv.conf`]
   await using server = await TestServer.start({ flags }, folder)

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { BACKUP_HEADER } from '../../src/core/store/backup-lines.ts'
 import { EtcdProcess, hasEtcd, NO_ETCD } from '../etcd/etcd-process.ts'
-import { eventually, makeFolder, runCairn, TestServer } from './server.ts'
+import { eventually, makeDirectory, runCairn, TestServer } from './server.ts'
 
 const CONFIG = '/nacos/v1/cs/configs?dataId=app&group=g'
 const LOGIN = 'username=ops&password=ops-password'
@@ -39,7 +39,7 @@ async function anonymousStatus({ url }: TestServer): Promise<number> {
   return (await fetch(url + CONFIG)).status
 }
 
-async function expectRestoredAndClosed(server: TestServer): Promise<void> {
+async function expectRestoredAndSecured(server: TestServer): Promise<void> {
   await eventually(async () => {
     expect(await (await fetch(`${server.url}${CONFIG}&${LOGIN}`)).text()).toBe('old')
   })
@@ -53,7 +53,7 @@ test('a closed server stays closed and keeps its accounts after an old backup is
   await before.stop()
   expect(await restore(before)).toContain('it stays enabled on this server')
   await using after = await TestServer.start({}, before.folder)
-  await expectRestoredAndClosed(after)
+  await expectRestoredAndSecured(after)
 })
 
 test.each([
@@ -81,7 +81,7 @@ test.each([
 test('an old backup restored into a new directory starts open', async () => {
   await using source = await TestServer.start()
   await saveOldBackup(source)
-  const folder = makeFolder()
+  const folder = makeDirectory()
   copyFileSync(join(source.folder, 'old.backup'), join(folder, 'old.backup'))
   await runCairn(['restore', 'old.backup'], { folder })
   await using server = await TestServer.start({ flags: ['--access.open=false'] }, folder)
@@ -99,10 +99,10 @@ test.skipIf(!hasEtcd)(
     await saveOldBackup(a)
     await requireLogin(a)
     await restore(a, `--http.port=${a.http}`, etcdFlag)
-    await expectRestoredAndClosed(a)
+    await expectRestoredAndSecured(a)
     await a.stop()
     await using joined = await start('b')
     await using restarted = await start('a', a.folder)
-    for (const member of [joined, restarted]) await expectRestoredAndClosed(member)
+    for (const member of [joined, restarted]) await expectRestoredAndSecured(member)
   },
 )

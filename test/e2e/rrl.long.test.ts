@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { queryOverTcp, DnsClient } from './dns-client.ts'
-import { eventually, makeFolder, TestServer } from './server.ts'
+import { eventually, makeDirectory, TestServer } from './server.ts'
 import { FloodSource } from './udp-flood.ts'
 
 /** Throughput under rate limiting is measured in bench/limits. */
@@ -24,7 +24,7 @@ let server: TestServer
 
 /** Loopback is not exempt here, so its addresses can act as untrusted clients. */
 beforeAll(async () => {
-  const folder = makeFolder()
+  const folder = makeDirectory()
   mkdirSync(join(folder, 'zones'))
   writeFileSync(join(folder, 'zones', 'example.test.zone'), ZONE)
   const flags = ['--listen=127.0.0.1', '--dns.workers=2', '--dns.rrl-exempt=127.0.77.0/24']

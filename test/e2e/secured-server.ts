@@ -1,18 +1,18 @@
 import { NacosApi } from './nacos-api.ts'
 import { OtherUser } from './config-page.ts'
-import { makeFolder, runCairn, TestServer } from './server.ts'
+import { makeDirectory, runCairn, TestServer } from './server.ts'
 
-export interface ClosedServer {
+export interface SecuredServer {
   readonly server: TestServer
   /** The password of the administrator `ops`. */
   readonly password: string
 }
 
 /** Starts a server that has a service and a config and requires authentication. */
-export async function startClosed(
+export async function startSecured(
   flags: readonly string[] = [],
-  folder: string = makeFolder(),
-): Promise<ClosedServer> {
+  folder: string = makeDirectory(),
+): Promise<SecuredServer> {
   const server = await TestServer.start({ flags: [...flags, '--access.open=false'] }, folder)
   const api = new NacosApi(server.url)
   for (const ip of ['10.0.0.1', '10.0.0.2', '10.0.0.3']) await api.register('orders', ip, 80)

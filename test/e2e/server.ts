@@ -55,7 +55,7 @@ export class TestServer implements AsyncDisposable {
   /** Starts a server and waits for its banner. Throws with the output if the server exits first. */
   static async start(
     options: StartOptions = {},
-    folder: string = makeFolder(),
+    folder: string = makeDirectory(),
   ): Promise<TestServer> {
     const server = new TestServer(folder, options)
     const started = performance.now()
@@ -150,7 +150,7 @@ export async function runCairn(
   flags: readonly string[],
   options: Omit<StartOptions, 'flags'> & { readonly folder?: string } = {},
 ): Promise<CairnRunResult> {
-  const folder = options.folder ?? makeFolder()
+  const folder = options.folder ?? makeDirectory()
   try {
     const child = spawnCairn(flags, { ...options, folder })
     let stdout = ''
@@ -164,7 +164,7 @@ export async function runCairn(
   }
 }
 
-export function makeFolder(): string {
+export function makeDirectory(): string {
   return mkdtempSync(join(tmpdir(), 'cairn-e2e-'))
 }
 

@@ -10,7 +10,7 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { readGitCommit } from '../../src/app/git-commit.ts'
 import { queryOverTcp, DnsClient, rcodeOf } from './dns-client.ts'
 import { NacosApi } from './nacos-api.ts'
-import { eventually, makeFolder, runCairn, TestServer } from './server.ts'
+import { eventually, makeDirectory, runCairn, TestServer } from './server.ts'
 import { sharedServer } from './shared-server.ts'
 
 const ZONE = `$TTL 60
@@ -21,7 +21,7 @@ www A 192.0.2.80
 `
 
 function folder(files: Readonly<Record<string, string>> = {}): string {
-  const made = makeFolder()
+  const made = makeDirectory()
   onTestFinished(() => rmSync(made, { recursive: true, force: true }))
   fill(made, files)
   return made
@@ -282,7 +282,7 @@ test('--check-config names unreadable files and directories', async () => {
 
 describe('SIGHUP', () => {
   const running = sharedServer(async () => {
-    const made = makeFolder()
+    const made = makeDirectory()
     fill(made, { 'zones/a.test.zone': ZONE, 'zones/b.test.zone': ZONE, 'cairn.toml': '' })
     return await TestServer.start({ flags: ['--config=cairn.toml'] }, made)
   })

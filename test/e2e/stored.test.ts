@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, test } from 'vitest'
-import { eventually, makeFolder, runCairn, TestServer } from './server.ts'
+import { eventually, makeDirectory, runCairn, TestServer } from './server.ts'
 
 const RELEASED = fileURLToPath(new URL('../released/', import.meta.url))
 /** The releases that have stored data. */
@@ -37,14 +37,14 @@ describe.each(RELEASES)('data stored by %s is fully restored from', (release) =>
   }
 
   test('its data directory', async () => {
-    const folder = makeFolder()
+    const folder = makeDirectory()
     unpack(folder)
     await using server = await TestServer.start({ flags: FLAGS }, folder)
     await expectAll(server, release, 'folder')
   })
 
   test('its backup', async () => {
-    const folder = makeFolder()
+    const folder = makeDirectory()
     unpack(folder)
     const restored = ['--server.data-dir=restored']
     const done = await runCairn(['restore', 'cairn.backup', ...restored], { folder })

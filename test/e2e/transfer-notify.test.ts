@@ -2,7 +2,7 @@ import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
 import { once } from 'node:events'
 import { expect, test } from 'vitest'
 import { ChangingZone } from './changing-zone.ts'
-import { eventually, makeFolder, TestServer } from './server.ts'
+import { eventually, makeDirectory, TestServer } from './server.ts'
 
 interface ReceivedMessage {
   readonly message: Buffer
@@ -49,7 +49,7 @@ async function counted(server: TestServer): Promise<Readonly<Record<string, numb
 test('a NOTIFY is repeated until it is answered, then waits for changes', async () => {
   await using secondary = new FakeSecondary()
   const port = await secondary.listen()
-  const folder = makeFolder()
+  const folder = makeDirectory()
   const zone = new ChangingZone(folder, 'a.test', 1)
   zone.change(3)
   const flags = [`--dns.secondaries=127.0.0.1:${port}`, '--server.drain=0s']
@@ -68,7 +68,7 @@ test('a refused NOTIFY is logged, counted and not retried', async () => {
   await using secondary = new FakeSecondary()
   const port = await secondary.listen()
   secondary.answer(5)
-  const folder = makeFolder()
+  const folder = makeDirectory()
   new ChangingZone(folder, 'a.test', 1).change(3)
   const flags = [`--dns.secondaries=127.0.0.1:${port}`]
   await using server = await TestServer.start({ flags }, folder)

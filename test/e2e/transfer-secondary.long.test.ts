@@ -14,7 +14,7 @@ import {
   serialOf,
   type SecondaryOptions,
 } from './knot.ts'
-import { eventually, makeFolder, TestServer } from './server.ts'
+import { eventually, makeDirectory, TestServer } from './server.ts'
 
 const ZONE = 'follow.test.'
 
@@ -28,7 +28,7 @@ for (const { name, program, start } of KINDS) {
   const notice = `(skipped without ${program} and kdig)`
   test.skipIf(isAbsent)(`${name} replicates a zone file incrementally ${notice}`, async () => {
     const port = await freePort()
-    const folder = makeFolder()
+    const folder = makeDirectory()
     const zone = new ChangingZone(folder, 'follow.test', 5)
     zone.change(300)
     await using server = await startPrimary(folder, port)

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { TYPE_CASES } from '../core/dns/records/type-cases.ts'
 import { hasProgram, KEY, KEY_NAME, KEY_SECRET, recordsIn, serialOf, tool } from './knot.ts'
-import { eventually, makeFolder, runCairn, TestServer } from './server.ts'
+import { eventually, makeDirectory, runCairn, TestServer } from './server.ts'
 
 const EXAMPLE = fileURLToPath(new URL('../../zones/example.test.zone', import.meta.url))
 /** Records that BIND rejects in zone files: MD, MF and a few forms that only Cairn accepts. */
@@ -32,7 +32,7 @@ describe.skipIf(!hasTools)('transfers (skipped without kdig, dig and named-check
   let open: TestServer
 
   beforeAll(async () => {
-    const folder = makeFolder()
+    const folder = makeDirectory()
     mkdirSync(join(folder, 'zones'))
     copyFileSync(EXAMPLE, join(folder, 'zones', 'example.test.zone'))
     types = join(folder, 'zones', 'types.test.zone')
@@ -40,7 +40,7 @@ describe.skipIf(!hasTools)('transfers (skipped without kdig, dig and named-check
     const flags = ['--dns.transfer-allow=127.0.0.1', '--server.drain=0s']
     const env = { CAIRN_DNS_TSIG_KEYS: `${KEY_NAME}=${KEY_SECRET}` }
     server = await TestServer.start({ flags, env }, folder)
-    const second = makeFolder()
+    const second = makeDirectory()
     mkdirSync(join(second, 'zones'))
     copyFileSync(EXAMPLE, join(second, 'zones', 'example.test.zone'))
     const allow = ['--dns.transfer-allow=127.0.0.1,fd00::/8']
@@ -187,7 +187,7 @@ describe.skipIf(!hasTools)('transfers (skipped without kdig, dig and named-check
 
 test('invalid keys are reported with their location, and secrets are never printed', async () => {
   using folders = new DisposableStack()
-  const folder = makeFolder()
+  const folder = makeDirectory()
   folders.defer(() => rmSync(folder, { recursive: true }))
   writeFileSync(join(folder, 'keys'), `good ${KEY_SECRET}\nbad se/cret\ngood ${KEY_SECRET}\n`)
   const flags = ['--dns.tsig-keys-file=keys', '--dns.secondaries=127.0.0.1 other']

@@ -5,7 +5,7 @@ import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { decode, encode } from 'dns-packet'
 import { createSocket } from 'node:dgram'
-import { eventually, makeFolder } from './server.ts'
+import { eventually, makeDirectory } from './server.ts'
 
 const UNBOUND = '/usr/sbin/unbound'
 
@@ -25,7 +25,7 @@ export class Unbound implements AsyncDisposable {
 
   /** Starts Unbound. `data` holds records in `local-data` syntax. */
   static async start(data: readonly string[]): Promise<Unbound> {
-    const folder = makeFolder()
+    const folder = makeDirectory()
     const port = await freePort()
     const lines = [
       'server:',

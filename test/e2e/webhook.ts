@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { expect } from 'vitest'
 import { NacosApi } from './nacos-api.ts'
-import { eventually, makeFolder, type TestServer } from './server.ts'
+import { eventually, makeDirectory, type TestServer } from './server.ts'
 
 /** A request received by the test webhook. */
 export interface WebhookDelivery {
@@ -102,7 +102,7 @@ export function settingsWith(urls: Readonly<Record<string, string>>): string {
   const sections = Object.entries(urls).map(([name, url]) => {
     return `[notify.${name}]\nurl = "${url}"\n${events}\n`
   })
-  const file = join(makeFolder(), 'cairn.toml')
+  const file = join(makeDirectory(), 'cairn.toml')
   writeFileSync(file, sections.join('\n'))
   return file
 }

@@ -2,13 +2,13 @@ import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { DnsClient, rcodeOf } from './dns-client.ts'
-import { eventually, makeFolder, TestServer, type LogLine } from './server.ts'
+import { eventually, makeDirectory, TestServer, type LogLine } from './server.ts'
 import { sharedServer } from './shared-server.ts'
 
 const HEAD = '$TTL 60\n@ SOA ns1 host 1 1h 15m 1w 30\n@ NS ns1\nns1 A 192.0.2.1\n'
 
 function folder(): string {
-  const made = makeFolder()
+  const made = makeDirectory()
   mkdirSync(join(made, 'zones', 'parts'), { recursive: true })
   return made
 }

@@ -11,7 +11,7 @@ import { CairnError } from '../../src/kernel/errors.ts'
 import { bridged, MINUTE, OPTIONS, pass, bridgeStats, SECOND } from './bridged.ts'
 import { build, type EngineFixture } from './build.ts'
 import { AUTHOR, contentOf, publicationOf, refOf, toRead, toWrite } from './configs.ts'
-import { MemoryCopy } from './memory-ephemeral-store.ts'
+import { MemoryEphemeralStore } from './memory-ephemeral-store.ts'
 import { TestRegistry } from './remote-registry.ts'
 
 type Following = Awaited<ReturnType<typeof bridged>>
@@ -186,7 +186,7 @@ describe('mirrored configs', () => {
       ['b', '9'],
     ] as const)
       other.configs.set(refOf(name), text)
-    const second = { ...build({}, new MemoryCopy(), first.store), other }
+    const second = { ...build({}, new MemoryEphemeralStore(), first.store), other }
     await second.member.start()
     second.member.bridges.open(() => other, {
       ...OPTIONS,

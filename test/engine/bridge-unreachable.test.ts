@@ -15,7 +15,7 @@ import {
   instanceSummary,
 } from './bridged.ts'
 import { toWrite } from './grants.ts'
-import { MemoryCopy } from './memory-ephemeral-store.ts'
+import { MemoryEphemeralStore } from './memory-ephemeral-store.ts'
 import { TestRegistry } from './remote-registry.ts'
 
 describe('when the remote registry is unreachable', () => {
@@ -32,7 +32,7 @@ describe('when the remote registry is unreachable', () => {
   test('a failing instance is unhealthy after a minute and removed after `keep`', async () => {
     const built = await bridged()
     built.other.cut()
-    built.prober.world.set(AT, LOST)
+    built.prober.targets.set(AT, LOST)
     await pass(built, 30 * SECOND)
     expect(instanceSummary(built)).toBe('1+ 2+')
     await pass(built, 30 * SECOND)
@@ -46,7 +46,7 @@ describe('when the remote registry is unreachable', () => {
   test('after reconnecting, the remote state applies and health checks stop', async () => {
     const built = await bridged()
     built.other.cut()
-    built.prober.world.set(AT, LOST)
+    built.prober.targets.set(AT, LOST)
     await pass(built, 5 * MINUTE)
     built.other.mend()
     await pass(built, 10 * SECOND)
@@ -56,23 +56,23 @@ describe('when the remote registry is unreachable', () => {
   })
 
   test('a failed health check persists across a restart until a check succeeds', async () => {
-    const copy = new MemoryCopy()
+    const copy = new MemoryEphemeralStore()
     const first = { ...build({}, copy), other: new TestRegistry() }
     first.other.set(ORDERS, remoteInstance(1), remoteInstance(2))
     first.member.bridges.open(() => first.other, OPTIONS)
     await pass(first, 10 * SECOND)
     first.other.cut()
-    first.prober.world.set(AT, LOST)
+    first.prober.targets.set(AT, LOST)
     await pass(first, 2 * MINUTE)
-    const second = build({}, new MemoryCopy(copy.entries))
-    second.prober.world.set(AT, LOST)
+    const second = build({}, new MemoryEphemeralStore(copy.entries))
+    second.prober.targets.set(AT, LOST)
     await second.member.start()
     second.member.bridges.open(() => first.other, OPTIONS)
     for (let i = 0; i < 120; i++) {
       expect(instanceSummary(second)).toBe('1- 2+')
       await pass(second, SECOND)
     }
-    second.prober.world.set(AT, HEALTHY_TARGET)
+    second.prober.targets.set(AT, HEALTHY_TARGET)
     await pass(second, 30 * SECOND)
     expect(instanceSummary(second)).toBe('1+ 2+')
   })
@@ -80,7 +80,7 @@ describe('when the remote registry is unreachable', () => {
   test('a failed check persists across a reconnect without the instance and a new outage', async () => {
     const built = await bridged()
     built.other.cut()
-    built.prober.world.set(AT, LOST)
+    built.prober.targets.set(AT, LOST)
     await pass(built, 2 * MINUTE)
     built.other.set(ORDERS, remoteInstance(2))
     built.other.mend()
@@ -146,7 +146,7 @@ describe('when the remote registry is unreachable', () => {
   test('if the registry lost all data, answers do not shrink while clients re-register', async () => {
     const built = await bridged()
     built.other.cut()
-    built.prober.world.set(AT, LOST)
+    built.prober.targets.set(AT, LOST)
     await pass(built, 2 * SECOND)
     built.other.mend(true)
     await pass(built, 3 * SECOND)

@@ -16,7 +16,7 @@ import {
 } from './bridged.ts'
 import { build, find } from './build.ts'
 import { toWrite } from './grants.ts'
-import { MemoryCopy } from './memory-ephemeral-store.ts'
+import { MemoryEphemeralStore } from './memory-ephemeral-store.ts'
 import { TestRegistry } from './remote-registry.ts'
 
 describe('imported services', () => {
@@ -68,12 +68,15 @@ describe('imported services', () => {
   })
 
   test('survive a restart, even if the remote registry is unreachable', async () => {
-    const copy = new MemoryCopy()
+    const copy = new MemoryEphemeralStore()
     const first = { ...build({}, copy), other: new TestRegistry() }
     first.other.set(ORDERS, remoteInstance(1))
     first.member.bridges.open(() => first.other, OPTIONS)
     await pass(first, 10 * SECOND)
-    const second = { ...build({}, new MemoryCopy(copy.entries)), other: new TestRegistry() }
+    const second = {
+      ...build({}, new MemoryEphemeralStore(copy.entries)),
+      other: new TestRegistry(),
+    }
     await second.member.start()
     second.other.cut()
     second.member.bridges.open(() => second.other, OPTIONS)

@@ -6,7 +6,7 @@ import { createEngine, type Engine, type EngineSettings } from '../../src/engine
 import type { HealthOptions } from '../../src/engine/health/lease-expiry.ts'
 import type { NamingLimits } from '../../src/engine/naming/quota.ts'
 import { SeededRng } from '../../src/kernel/rng.ts'
-import { MemoryCopy } from './memory-ephemeral-store.ts'
+import { MemoryEphemeralStore } from './memory-ephemeral-store.ts'
 import { MemoryStore } from './memory-store.ts'
 import { SimClock } from '../sim/clock.ts'
 import { Digest } from '../sim/digest.ts'
@@ -69,7 +69,7 @@ export function build(
     readonly expiryClock?: ExpiryClock
     readonly features?: PeerFeatures
   } = {},
-  copy: MemoryCopy = new MemoryCopy(),
+  copy: MemoryEphemeralStore = new MemoryEphemeralStore(),
   store: MemoryStore = new MemoryStore(),
 ): EngineFixture {
   const trace = new Digest()

@@ -46,9 +46,9 @@ test('rise, fall and timeout decide when health changes', async () => {
     }
     return count
   }
-  built.prober.world.set(AT, { ...HEALTHY_TARGET, afterMs: 2_200 })
+  built.prober.targets.set(AT, { ...HEALTHY_TARGET, afterMs: 2_200 })
   expect(checksUntil(false)).toBe(2)
-  built.prober.world.set(AT, { ...HEALTHY_TARGET, afterMs: 1_800 })
+  built.prober.targets.set(AT, { ...HEALTHY_TARGET, afterMs: 1_800 })
   expect(checksUntil(true)).toBe(4)
 })
 
@@ -56,11 +56,11 @@ test('a role route makes checks run every second and recover after one result', 
   const built = await withCheck({ type: 'postgres' })
   const events: CheckEvent[] = []
   built.member.probes.onResult((event) => events.push(event))
-  built.prober.world.set(AT, REFUSED)
+  built.prober.targets.set(AT, REFUSED)
   await built.member.naming.updateService(toWrite(DB), BY_ROLE)
   expect(countDuring(built, 59_500)).toBe(60)
   expect(events.map(({ startedAt }) => startedAt)).toEqual(built.prober.checked.map(({ at }) => at))
-  built.prober.world.set(AT, HEALTHY_TARGET)
+  built.prober.targets.set(AT, HEALTHY_TARGET)
   expect(find(built.member, DB, ONE)?.healthy).toBe(false)
   built.clock.pass(1_000)
   expect(find(built.member, DB, ONE)?.healthy).toBe(true)
@@ -74,7 +74,7 @@ test.each([{ perSecondMax: 10 }, { concurrentMax: 4 }])(
     await setCheck(built, { type: 'tcp', interval: '1s', timeout: '30s' }, web)
     for (let i = 2; i < 100; i++) {
       const other = instance(i, { kind: 'persistent' })
-      built.prober.world.set(`${other.ip}:${other.port}`, LOST)
+      built.prober.targets.set(`${other.ip}:${other.port}`, LOST)
       await built.member.naming.register(toWrite(web), other)
     }
     await withCheck({ type: 'postgres' }, built)

@@ -20,7 +20,7 @@ import { SimTelemetry, SimZones } from '../sim/ports.ts'
 import { SimPasswords } from '../sim/passwords.ts'
 import { SimProber } from '../sim/prober.ts'
 import { HEALTH, DEFAULT_NAMING_LIMITS, DEFAULT_CONFIG_LIMITS } from './build.ts'
-import { MemoryCopy } from './memory-ephemeral-store.ts'
+import { MemoryEphemeralStore } from './memory-ephemeral-store.ts'
 import { MemoryStore } from './memory-store.ts'
 
 export const OTHER: MemberName = parseMemberName('b')
@@ -99,7 +99,7 @@ export function memberAmong(
     zones: new SimZones(trace, clock),
     telemetry: new SimTelemetry(trace, clock),
     store: new MemoryStore(),
-    copy: new MemoryCopy(),
+    copy: new MemoryEphemeralStore(),
     rng: new SeededRng(1),
     prober,
     passwords: new SimPasswords(),

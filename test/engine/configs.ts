@@ -17,7 +17,7 @@ import { SimProber } from '../sim/prober.ts'
 import { Digest } from '../sim/digest.ts'
 import { SimTelemetry, SimZones } from '../sim/ports.ts'
 import { HEALTH, DEFAULT_NAMING_LIMITS } from './build.ts'
-import { MemoryCopy } from './memory-ephemeral-store.ts'
+import { MemoryEphemeralStore } from './memory-ephemeral-store.ts'
 
 export const AUTHOR = 'ann'
 export const ANYONE: ConfigReader = { address: '10.0.0.9', tag: '', isTagRequired: false }
@@ -69,7 +69,7 @@ export function startOn(
       zones,
       telemetry,
       store,
-      copy: new MemoryCopy(),
+      copy: new MemoryEphemeralStore(),
       rng: new SeededRng(1),
       prober,
       passwords: new SimPasswords(),

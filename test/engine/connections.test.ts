@@ -10,7 +10,7 @@ import { findService } from '../../src/core/registry/state.ts'
 import { instance, ref } from '../core/registry/build.ts'
 import { build, find, DEFAULT_NAMING_LIMITS, type EngineFixture } from './build.ts'
 import { toWrite } from './grants.ts'
-import { MemoryCopy } from './memory-ephemeral-store.ts'
+import { MemoryEphemeralStore } from './memory-ephemeral-store.ts'
 
 const ORDERS = ref('orders')
 const [FIRST, SECOND] = [connectionId('c1'), connectionId('c2')]
@@ -123,7 +123,7 @@ describe('an operator override', () => {
   })
 
   test('survives a restart of the server', async () => {
-    const copy = new MemoryCopy()
+    const copy = new MemoryEphemeralStore()
     const before = build({}, copy)
     await turn()
     hold(before, FIRST)
@@ -177,7 +177,7 @@ test('a heartbeat revives a disconnected instance, which then depends on heartbe
 })
 
 test('after a restart an instance keeps its state for a minute', async () => {
-  const copy = new MemoryCopy()
+  const copy = new MemoryEphemeralStore()
   const before = build({}, copy)
   await turn()
   void before.member.naming.register(toWrite(ORDERS), ONE)

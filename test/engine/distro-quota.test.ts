@@ -17,7 +17,7 @@ import { SimProber } from '../sim/prober.ts'
 import { HEALTH, DEFAULT_NAMING_LIMITS, DEFAULT_CONFIG_LIMITS } from './build.ts'
 import { OTHER, startClustered } from './clustered.ts'
 import { toWrite } from './grants.ts'
-import { MemoryCopy } from './memory-ephemeral-store.ts'
+import { MemoryEphemeralStore } from './memory-ephemeral-store.ts'
 import { MemoryStore } from './memory-store.ts'
 
 const ORDERS = ref('orders')
@@ -72,7 +72,7 @@ function startOver(
   own: Pick<Parameters<typeof createEngine>[0], 'peers' | 'telemetry'>,
 ): Engine {
   const zones = { isFull: false, publish: (): void => {}, hasNames: () => true }
-  const disks = { store: new MemoryStore(), copy: new MemoryCopy() }
+  const disks = { store: new MemoryStore(), copy: new MemoryEphemeralStore() }
   const ports = {
     ...own,
     ...disks,

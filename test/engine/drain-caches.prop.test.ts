@@ -11,8 +11,8 @@ import { SimClock } from '../sim/clock.ts'
 import { SimPasswords } from '../sim/passwords.ts'
 import { SimProber } from '../sim/prober.ts'
 import { SeededRng } from '../../src/kernel/rng.ts'
-import { triesOf } from '../long.ts'
-import { MemoryCopy } from './memory-ephemeral-store.ts'
+import { runCount } from '../long.ts'
+import { MemoryEphemeralStore } from './memory-ephemeral-store.ts'
 import { MemoryStore } from './memory-store.ts'
 import { toWrite } from './grants.ts'
 
@@ -55,7 +55,7 @@ function build() {
   }
   const telemetry = { event: () => undefined, count: () => undefined }
   const prober = new SimProber(clock)
-  const disk = { store: new MemoryStore(), copy: new MemoryCopy() }
+  const disk = { store: new MemoryStore(), copy: new MemoryEphemeralStore() }
   const member = createEngine(
     {
       clock,
@@ -105,6 +105,6 @@ test('no cache holds a drained instance after the reported clearAt time', () => 
       expect(heldUntil).toBeLessThanOrEqual(drain?.clearAt ?? 0)
       member[Symbol.dispose]()
     }),
-    { numRuns: triesOf(200, 60) },
+    { numRuns: runCount(200, 60) },
   )
 })

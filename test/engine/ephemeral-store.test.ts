@@ -6,12 +6,12 @@ import { instance, ref } from '../core/registry/build.ts'
 import { SimClock } from '../sim/clock.ts'
 import { Digest } from '../sim/digest.ts'
 import { SimZones } from '../sim/ports.ts'
-import { MemoryCopy } from './memory-ephemeral-store.ts'
+import { MemoryEphemeralStore } from './memory-ephemeral-store.ts'
 
 test('an unreadable entry does not prevent restoring the others', async () => {
   const right = instanceRecordKey(ref('a'), instance(1).key)
   const record = encodeInstanceRecord(instance(1))
-  const copy = new MemoryCopy(
+  const copy = new MemoryEphemeralStore(
     new Map([
       ['instance/public/DEFAULT_GROUP/a', record],
       [instanceRecordKey(ref('a'), instance(2).key), '{"weight":-1}'],

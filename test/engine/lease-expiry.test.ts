@@ -6,7 +6,7 @@ import { instance, ref } from '../core/registry/build.ts'
 import { LOST, REFUSED, HEALTHY_TARGET, type ProbeBehavior } from '../sim/prober.ts'
 import { build, find, HEALTH, type EngineFixture } from './build.ts'
 import { toWrite } from './grants.ts'
-import { triesOf } from '../long.ts'
+import { runCount } from '../long.ts'
 
 const ORDERS = ref('orders')
 const ONE = instance(1)
@@ -43,7 +43,7 @@ describe('heartbeat expiry', () => {
     const persistent = instance(1, { kind: 'persistent' })
     void member.naming.register(toWrite(ORDERS), persistent)
     // A day.
-    clock.pass(triesOf(24, 1) * 3_600_000)
+    clock.pass(runCount(24, 1) * 3_600_000)
     expect(find(member, ORDERS, persistent)).toEqual(persistent)
   })
 
@@ -163,7 +163,7 @@ function count({ member }: EngineFixture): string {
 }
 
 function answer({ prober }: EngineFixture, numbers: readonly number[], found: ProbeBehavior): void {
-  for (const n of numbers) prober.world.set(`${instance(n).ip}:8080`, found)
+  for (const n of numbers) prober.targets.set(`${instance(n).ip}:8080`, found)
 }
 
 describe('when all clients stop sending heartbeats', () => {
@@ -283,7 +283,7 @@ describe('while most hosts send heartbeats', () => {
         void fixture.member.naming.fullBeat(toWrite(BOOKS, '10.7.7.7'), instance(n))
       fixture.beat([1, 2, 3])
     }
-    fixture.prober.world.set('10.7.7.7:8080', LOST)
+    fixture.prober.targets.set('10.7.7.7:8080', LOST)
     for (let i = 0; i < 6; i++) fixture.beat([1, 2])
     expect([count(fixture), fixture.prober.checked]).toEqual(['2 of 2', []])
   })

@@ -6,7 +6,7 @@ import { internalGrant } from '../../src/engine/auth/authorizer.ts'
 import type { Engine } from '../../src/engine/engine.ts'
 import { SeededRng } from '../../src/kernel/rng.ts'
 import { build } from './build.ts'
-import { MemoryCopy } from './memory-ephemeral-store.ts'
+import { MemoryEphemeralStore } from './memory-ephemeral-store.ts'
 import { MemoryStore } from './memory-store.ts'
 
 const ADMIN = internalGrant({ action: 'admin' })
@@ -20,7 +20,7 @@ async function buildWithAuth(
   value: string | undefined,
 ): Promise<{ store: MemoryStore; member: Engine }> {
   const store = new MemoryStore()
-  const { member } = build({}, new MemoryCopy(), store)
+  const { member } = build({}, new MemoryEphemeralStore(), store)
   const account = { name: ops, password: 'ops secret', roles: [], isAdmin: true }
   await member.accountAdmin.create(ADMIN, account)
   await member.accountAdmin.setAdmin(ADMIN, ANONYMOUS, false)
@@ -39,7 +39,7 @@ test.each([['{"names":["a b"]}'], ['{'], [undefined]])(
 
 test('a server with a corrupt administrator list starts locked and can be repaired', async () => {
   const { store } = await buildWithAuth('{"names":["a b"]}')
-  const { member } = build({}, new MemoryCopy(), store)
+  const { member } = build({}, new MemoryEphemeralStore(), store)
   await member.anonymousAccess.initialize({
     isLocal: false,
     mayBeOpen: false,
@@ -64,7 +64,7 @@ test('a closed member writes the list of administrators back if the store loses 
 })
 
 test('a server that was closed starts closed on data without a list of administrators', async () => {
-  const { member } = build({}, new MemoryCopy(), (await buildWithAuth(undefined)).store)
+  const { member } = build({}, new MemoryEphemeralStore(), (await buildWithAuth(undefined)).store)
   const surroundings = { isLocal: true, mayBeOpen: true, isNew: true, isMember: false }
   await member.anonymousAccess.initialize({ ...surroundings, wasClosed: true })
   expect(member.accounts.isOpen).toBe(false)

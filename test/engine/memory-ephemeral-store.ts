@@ -3,7 +3,7 @@ import type { EphemeralStore } from '../../src/engine/ports.ts'
 /**
  * An in-memory ephemeral store that writes synchronously. Reuse its entries to simulate a restart.
  */
-export class MemoryCopy implements EphemeralStore {
+export class MemoryEphemeralStore implements EphemeralStore {
   readonly entries: Map<string, string>
 
   constructor(entries: ReadonlyMap<string, string> = new Map()) {

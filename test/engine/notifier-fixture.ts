@@ -10,7 +10,7 @@ import type { EngineClock } from '../../src/engine/ports.ts'
 import { millis } from '../../src/kernel/brand.ts'
 import { instance, ref } from '../core/registry/build.ts'
 import { SimClock } from '../sim/clock.ts'
-import { MemoryCopy } from './memory-ephemeral-store.ts'
+import { MemoryEphemeralStore } from './memory-ephemeral-store.ts'
 
 export const HOOK: WebhookConfig = {
   name: 'team',
@@ -73,7 +73,7 @@ export class NotifierFixture {
   add(
     name: string,
     isMember: boolean,
-    copy: MemoryCopy = new MemoryCopy(),
+    copy: MemoryEphemeralStore = new MemoryEphemeralStore(),
     hooks: readonly WebhookConfig[] = [HOOK],
   ): WebhookNotifier {
     const member: { notifier: WebhookNotifier; say: QueryHandler | undefined } = {

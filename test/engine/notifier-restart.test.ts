@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
 import { ref } from '../core/registry/build.ts'
-import { MemoryCopy } from './memory-ephemeral-store.ts'
+import { MemoryEphemeralStore } from './memory-ephemeral-store.ts'
 import { GOOD, HOOK, ONE, unhealthy, textsOf, TWO, NotifierFixture } from './notifier-fixture.ts'
 
 test('notifications queued when a server is killed are sent after the restart', async () => {
   const fixture = new NotifierFixture([])
-  const copy = new MemoryCopy()
+  const copy = new MemoryEphemeralStore()
   fixture.add('a', false, copy)
   fixture.answer = () => ({ status: 0, text: 'no connection' })
   fixture.publish(1)
@@ -13,7 +13,7 @@ test('notifications queued when a server is killed are sent after the restart', 
   fixture.remove(ONE)
   await fixture.pass(60)
   fixture.kill('a')
-  fixture.add('a', false, new MemoryCopy(copy.entries))
+  fixture.add('a', false, new MemoryEphemeralStore(copy.entries))
   fixture.answer = () => GOOD
   await fixture.pass(60)
   const texts = [
@@ -25,14 +25,14 @@ test('notifications queued when a server is killed are sent after the restart', 
 
 test('does not store delivered notifications or those for a removed webhook', async () => {
   const fixture = new NotifierFixture([])
-  const copy = new MemoryCopy()
+  const copy = new MemoryEphemeralStore()
   const notifier = fixture.add('a', false, copy)
   fixture.publish(1)
   expect(copy.entries.size).toBe(1)
   await fixture.pass(60)
   expect(copy.entries.size).toBe(0)
   fixture.publish(2)
-  const later = new MemoryCopy(copy.entries)
+  const later = new MemoryEphemeralStore(copy.entries)
   notifier.setStatic([])
   expect(copy.entries.size).toBe(0)
   // The webhook was removed from the settings while the server was stopped.
@@ -43,7 +43,7 @@ test('does not store delivered notifications or those for a removed webhook', as
 
 test('a restarted member checks whether peers have delivered its queued notifications', async () => {
   const fixture = new NotifierFixture([])
-  const copy = new MemoryCopy()
+  const copy = new MemoryEphemeralStore()
   fixture.add('a', true, copy)
   fixture.add('b', true)
   fixture.answer = () => ({ status: 0, text: 'no connection' })
@@ -52,7 +52,7 @@ test('a restarted member checks whether peers have delivered its queued notifica
   fixture.kill('a')
   fixture.answer = () => GOOD
   await fixture.pass(600)
-  fixture.add('a', true, new MemoryCopy(copy.entries))
+  fixture.add('a', true, new MemoryEphemeralStore(copy.entries))
   await fixture.pass(600)
   expect(textsOf(fixture)).toHaveLength(1)
   expect(fixture.waiting).toEqual([0, 0])
@@ -60,7 +60,7 @@ test('a restarted member checks whether peers have delivered its queued notifica
 
 test('reports the recovery of a service that was down before a restart', async () => {
   const fixture = new NotifierFixture([])
-  const copy = new MemoryCopy()
+  const copy = new MemoryEphemeralStore()
   fixture.add('a', false, copy)
   fixture.put(ONE, 'registered')
   fixture.put(ONE, 'registered', 'billing')
@@ -72,7 +72,7 @@ test('reports the recovery of a service that was down before a restart', async (
   await fixture.pass(5)
   fixture.kill('a')
   fixture.put(ONE, 'registered')
-  fixture.add('a', false, new MemoryCopy(copy.entries))
+  fixture.add('a', false, new MemoryEphemeralStore(copy.entries))
   await fixture.pass(60)
   expect(textsOf(fixture)).toEqual([
     'orders has no healthy instance: the last one stopped sending heartbeats',
@@ -84,7 +84,7 @@ test('reports the recovery of a service that was down before a restart', async (
 test('a message about a mass outage includes the number of services', async () => {
   const fixture = new NotifierFixture([])
   const hooks = [HOOK, { ...HOOK, name: 'chat', template: 'slack' } as const]
-  fixture.add('a', false, new MemoryCopy(), hooks)
+  fixture.add('a', false, new MemoryEphemeralStore(), hooks)
   const refs = Array.from({ length: 25_000 }, (_, i) => ref(`service-${i}`))
   fixture.registry.commit(
     refs.map((service) => ({
@@ -138,7 +138,7 @@ test('a deliberately removed service does not count as down', async () => {
 test('in a cluster, a batch larger than one peer message is still sent once', async () => {
   const fixture = new NotifierFixture([])
   for (const name of ['a', 'b']) {
-    fixture.add(name, true, new MemoryCopy(), [{ ...HOOK, template: 'slack' }])
+    fixture.add(name, true, new MemoryEphemeralStore(), [{ ...HOOK, template: 'slack' }])
   }
   const names = Array.from({ length: 1_200 }, (_, i) => `service-${i}`)
   for (const name of names) fixture.put(ONE, 'registered', name)
@@ -152,7 +152,7 @@ test('in a cluster, a batch larger than one peer message is still sent once', as
 test('sends reminders while a service stays down, once per cluster', async () => {
   const fixture = new NotifierFixture([])
   for (const name of ['a', 'b']) {
-    fixture.add(name, true, new MemoryCopy(), [{ ...HOOK, remind: '1h' }])
+    fixture.add(name, true, new MemoryEphemeralStore(), [{ ...HOOK, remind: '1h' }])
   }
   fixture.put(ONE, 'registered')
   fixture.remove(ONE)

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { outageKey, outboxKey } from '../../src/core/notify/records.ts'
 import { ref } from '../core/registry/build.ts'
-import { MemoryCopy } from './memory-ephemeral-store.ts'
+import { MemoryEphemeralStore } from './memory-ephemeral-store.ts'
 import { GOOD, HOOK, ONE, unhealthy, textsOf, TWO, NotifierFixture } from './notifier-fixture.ts'
 
 test('notifies when the last healthy instance is gone and when one is back', async () => {
@@ -269,7 +269,7 @@ test('skips corrupt stored entries', async () => {
   const fixture = new NotifierFixture()
   const keys = [outageKey(ref('orders')), outboxKey({ webhook: 'team', number: 1 })]
   const damaged = '{"event":"service_down","isDown":true}'
-  const copy = new MemoryCopy(new Map(keys.map((key) => [key, damaged])))
+  const copy = new MemoryEphemeralStore(new Map(keys.map((key) => [key, damaged])))
   const { stats } = fixture.add('b', false, copy)
   expect(stats).toMatchObject([{ waiting: 0 }])
   await fixture.pass(60)

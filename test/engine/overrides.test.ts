@@ -7,7 +7,7 @@ import { instance, ref } from '../core/registry/build.ts'
 import { build, find, type EngineFixture } from './build.ts'
 import { ofKind, startClustered } from './clustered.ts'
 import { toWrite } from './grants.ts'
-import { MemoryCopy } from './memory-ephemeral-store.ts'
+import { MemoryEphemeralStore } from './memory-ephemeral-store.ts'
 import { MemoryStore } from './memory-store.ts'
 
 const ORDERS = ref('orders')
@@ -166,12 +166,12 @@ describe('each overridden field expires separately', () => {
 
 describe('an override ends', () => {
   test('at its expiry time, even after a restart', async () => {
-    const copy = new MemoryCopy()
+    const copy = new MemoryEphemeralStore()
     const first = build({}, copy)
     await turn()
     hold(first.member, FIRST)
     await set(first.member, HALF, { forMs: HOUR })
-    const second = build({}, new MemoryCopy(copy.entries))
+    const second = build({}, new MemoryEphemeralStore(copy.entries))
     await turn()
     for (const { member, clock } of [first, second]) {
       hold(member, SECOND)
@@ -268,11 +268,11 @@ describe('an override of an address', () => {
 
   test('is durable and lasts for a week', async () => {
     const store = new MemoryStore()
-    const before = build({}, new MemoryCopy(), store)
+    const before = build({}, new MemoryEphemeralStore(), store)
     await turn()
     void before.member.naming.register(toWrite(ORDERS), REPORTED)
     await set(before.member, HALF, { scope: 'address' })
-    const { member, clock } = build({}, new MemoryCopy(), store)
+    const { member, clock } = build({}, new MemoryEphemeralStore(), store)
     await turn()
     void member.naming.register(toWrite(ORDERS), REPORTED)
     expect(fieldsOf(member)).toEqual([0.5, ...PLAIN.slice(1)])

@@ -7,7 +7,7 @@ import { instance, ref } from '../core/registry/build.ts'
 import { LOST, REFUSED, HEALTHY_TARGET, type ProbeBehavior } from '../sim/prober.ts'
 import { build, find, HEALTH, type EngineFixture } from './build.ts'
 import { toWrite } from './grants.ts'
-import { MemoryCopy } from './memory-ephemeral-store.ts'
+import { MemoryEphemeralStore } from './memory-ephemeral-store.ts'
 
 const ORDERS = ref('orders')
 const ONE = instance(1, { kind: 'persistent' })
@@ -32,7 +32,7 @@ describe('checks of a persistent instance', () => {
     async (_, found) => {
       const built = await withOne()
       const { clock, prober, zones } = built
-      prober.world.set(AT, found)
+      prober.targets.set(AT, found)
       const until = (expected: boolean): number => {
         const before = prober.checked.length
         const limit = clock.now() + 22_000
@@ -45,7 +45,7 @@ describe('checks of a persistent instance', () => {
       expect(zones.published.get('public DEFAULT_GROUP@@orders')?.instances.list[0]?.healthy).toBe(
         false,
       )
-      prober.world.set(AT, HEALTHY_TARGET)
+      prober.targets.set(AT, HEALTHY_TARGET)
       expect(until(true)).toBe(3)
       const { counters } = built.telemetry
       expect(counters.get('registry_changes instance_checks_failed')).toBe(1)
@@ -67,7 +67,7 @@ describe('checks of a persistent instance', () => {
 
   test('never overlap, even after a pause', async () => {
     const { clock, prober, member } = await withOne()
-    prober.world.set(AT, LOST)
+    prober.targets.set(AT, LOST)
     while (member.probes.read().running === 0) clock.pass(10)
     clock.stall(8_000)
     clock.pass(60_000)
@@ -111,7 +111,7 @@ describe('checks of a persistent instance', () => {
   test('count no failure if a response is unread because of a process stall', async () => {
     const built = await withOne()
     const { clock, prober } = built
-    prober.world.set(AT, { ...HEALTHY_TARGET, afterMs: 100 })
+    prober.targets.set(AT, { ...HEALTHY_TARGET, afterMs: 100 })
     for (let checks = 1; checks <= 10; checks++) {
       while (prober.checked.length < checks) clock.pass(10)
       clock.stall(5_000)
@@ -121,10 +121,10 @@ describe('checks of a persistent instance', () => {
 })
 
 test('check results survive unrelated writes and a restart', async () => {
-  const copy = new MemoryCopy()
+  const copy = new MemoryEphemeralStore()
   const first = build({}, copy)
   await first.member.naming.register(toWrite(ORDERS), ONE)
-  first.prober.world.set(AT, REFUSED)
+  first.prober.targets.set(AT, REFUSED)
   first.clock.pass(22_000)
   expect(isHealthy(first)).toBe(false)
   // Simulates a write by another member that does not have these check results.
@@ -135,7 +135,7 @@ test('check results survive unrelated writes and a restart', async () => {
     changes: [{ key: instanceRecordKey(ORDERS, ONE.key), value: record }],
   })
   expect(find(first.member, ORDERS, ONE)).toMatchObject({ weight: 2, healthy: false })
-  const second = build({}, new MemoryCopy(copy.entries), first.store)
+  const second = build({}, new MemoryEphemeralStore(copy.entries), first.store)
   await second.member.start()
   expect(find(second.member, ORDERS, ONE)).toMatchObject({ weight: 2, healthy: false })
   second.clock.pass(22_000)
@@ -153,12 +153,12 @@ test('re-registering does not clear failed checks of a connection-bound instance
   const hold = (): void => member.connections.register(toWrite(ORDERS), connectionId('c1'), [spec])
   const isUp = (): boolean | undefined => find(member, ORDERS, spec)?.healthy
   hold()
-  prober.world.set(AT, LOST)
+  prober.targets.set(AT, LOST)
   clock.pass(22_000)
   expect(isUp()).toBe(false)
   hold()
   expect(isUp()).toBe(false)
-  prober.world.set(AT, HEALTHY_TARGET)
+  prober.targets.set(AT, HEALTHY_TARGET)
   clock.pass(22_000)
   expect(isUp()).toBe(true)
   // A closed connection outweighs good checks.
@@ -174,7 +174,7 @@ test('limits the number of concurrent checks and of checks per second', async ()
   for (let n = 0; n < 100; n++) {
     const target = instance(n, { kind: 'persistent' })
     await member.naming.register(toWrite(ORDERS), target)
-    prober.world.set(`${target.ip}:${target.port}`, LOST)
+    prober.targets.set(`${target.ip}:${target.port}`, LOST)
   }
   for (let i = 0; i < 1_000; i++) {
     clock.pass(50)
@@ -196,7 +196,7 @@ describe('when this server may be partitioned', () => {
   }
 
   function strike({ prober }: EngineFixture, count: number, found: ProbeBehavior): void {
-    for (const { ip, port } of HOSTS.slice(0, count)) prober.world.set(`${ip}:${port}`, found)
+    for (const { ip, port } of HOSTS.slice(0, count)) prober.targets.set(`${ip}:${port}`, found)
   }
 
   test.each([30, 40, 50])(
@@ -234,7 +234,7 @@ describe('when this server may be partitioned', () => {
       instance(100 + n, { kind: 'persistent' }),
     )
     for (const target of unreachable) {
-      prober.world.set(`${target.ip}:${target.port}`, LOST)
+      prober.targets.set(`${target.ip}:${target.port}`, LOST)
       await member.naming.register(toWrite(ref('strangers')), target)
     }
     strike(built, 10, LOST)
@@ -247,7 +247,7 @@ describe('when this server may be partitioned', () => {
     const built = await withOne()
     const { clock, prober, member } = built
     clock.pass(60_000)
-    prober.world.set(AT, LOST)
+    prober.targets.set(AT, LOST)
     while (member.probes.find(ORDERS, ONE.key)?.results[0]?.outcome !== 'silent') clock.pass(10)
     const { check, results, nextInMs } = member.probes.find(ORDERS, ONE.key) ?? {}
     expect(check).toMatchObject({ checker: { type: 'TCP' }, port: 8080 })

@@ -7,7 +7,7 @@ import { NO_CREDENTIALS } from '../../src/engine/auth/authenticator.ts'
 import type { Engine } from '../../src/engine/engine.ts'
 import { CairnError } from '../../src/kernel/errors.ts'
 import { build } from './build.ts'
-import { MemoryCopy } from './memory-ephemeral-store.ts'
+import { MemoryEphemeralStore } from './memory-ephemeral-store.ts'
 import { MemoryStore } from './memory-store.ts'
 
 const ADMIN = internalGrant({ action: 'admin' })
@@ -24,7 +24,7 @@ class SlowStore extends MemoryStore {
 
 /** Builds a server that requires authentication, where `shop` can only log in. */
 async function buildWithAuth(store: MemoryStore = new SlowStore()): Promise<Engine> {
-  const { member } = build({}, new MemoryCopy(), store)
+  const { member } = build({}, new MemoryEphemeralStore(), store)
   const account = { name: shop, password: RIGHT, roles: [], isAdmin: false }
   await member.accountAdmin.create(ADMIN, account)
   await member.anonymousAccess.close(ADMIN, undefined)
@@ -36,7 +36,7 @@ async function withoutSigningKey(store: MemoryStore): Promise<Engine> {
   await buildWithAuth(store)
   for (const key of store.entries.keys())
     if (key.startsWith(SIGNING_KEY_PREFIX)) store.entries.delete(key)
-  return build({}, new MemoryCopy(), store).member
+  return build({}, new MemoryEphemeralStore(), store).member
 }
 
 test('the first login needs no write', async () => {

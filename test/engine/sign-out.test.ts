@@ -5,7 +5,7 @@ import { NO_CREDENTIALS } from '../../src/engine/auth/authenticator.ts'
 import type { Engine } from '../../src/engine/engine.ts'
 import { CairnError } from '../../src/kernel/errors.ts'
 import { build } from './build.ts'
-import { MemoryCopy } from './memory-ephemeral-store.ts'
+import { MemoryEphemeralStore } from './memory-ephemeral-store.ts'
 import { MemoryStore } from './memory-store.ts'
 
 const ADMIN = internalGrant({ action: 'admin' })
@@ -19,7 +19,7 @@ async function buildWithAuth(): Promise<{
   start: () => Engine
 }> {
   const store = new MemoryStore()
-  const start = (): Engine => build({}, new MemoryCopy(), store).member
+  const start = (): Engine => build({}, new MemoryEphemeralStore(), store).member
   const [a, b] = [start(), start()]
   await a.accountAdmin.create(ADMIN, {
     name: ops,

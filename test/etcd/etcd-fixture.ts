@@ -17,7 +17,7 @@ export async function emptyEtcd(url: string): Promise<void> {
 }
 
 /** A member's etcd store together with its local replica. */
-export class StoreOfMember implements AsyncDisposable {
+export class MemberStore implements AsyncDisposable {
   readonly store: EtcdStore
   readonly #replica: SqliteReplica
   readonly events: readonly string[]
@@ -33,7 +33,7 @@ export class StoreOfMember implements AsyncDisposable {
     access: EtcdClientOptions,
     member = 'a',
     more: { readonly historyBytes?: number } = {},
-  ): Promise<StoreOfMember> {
+  ): Promise<MemberStore> {
     const replica = await SqliteReplica.open(join(folder, 'replica.db'))
     const events: string[] = []
     const telemetry = {
@@ -42,7 +42,7 @@ export class StoreOfMember implements AsyncDisposable {
     const client = new EtcdClient(access)
     const clock = new SystemClock()
     const store = await EtcdStore.open({ client, replica, clock, member, telemetry, ...more })
-    return new StoreOfMember(store, replica, events)
+    return new MemberStore(store, replica, events)
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -2,7 +2,7 @@ import { spawn, spawnSync, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { rmSync } from 'node:fs'
 import { freePort } from '../free-port.ts'
-import { makeMemoryFolder } from '../own-run.ts'
+import { makeMemoryDirectory } from '../own-run.ts'
 
 export const hasEtcd: boolean = spawnSync('etcd', ['--version']).error === undefined
 export const NO_ETCD = '(skipped without etcd: apt-get install etcd-server)'
@@ -25,7 +25,7 @@ export class EtcdProcess implements AsyncDisposable {
   constructor(place: EtcdAddress, flags: readonly string[] = []) {
     this.place = place
     this.#flags = flags
-    this.folder = makeMemoryFolder()
+    this.folder = makeMemoryDirectory()
   }
 
   /** Starts a single-member etcd and waits until it is ready. */

@@ -7,7 +7,7 @@ import { CryptoRng } from '../../src/adapters/dns/forward/crypto-rng.ts'
 import { StoreClient, INTERNAL_WRITE } from '../../src/engine/store-client.ts'
 import { CairnError } from '../../src/kernel/errors.ts'
 import { startEtcds } from './etcd-process.ts'
-import { accessTo, StoreOfMember } from './etcd-fixture.ts'
+import { accessTo, MemberStore } from './etcd-fixture.ts'
 
 // Three members increment three counters while etcd members are killed at random. Each acknowledged
 // increment must be applied exactly once.
@@ -17,7 +17,7 @@ const NAMES = ['a', 'b', 'c']
 const KEYS = ['n0', 'n1', 'n2']
 
 interface Counting {
-  readonly member: StoreOfMember
+  readonly member: MemberStore
   readonly durable: StoreClient
   readonly numbers: Map<string, number>
 }
@@ -32,7 +32,7 @@ const failed = new Map<string, number>()
 const run = { isOver: false, madeAt: performance.now(), longestMs: 0 }
 
 async function open(name: string, own: readonly string[]): Promise<Counting> {
-  const member = await StoreOfMember.open(join(folder, name), accessTo(...own, ...urls), name)
+  const member = await MemberStore.open(join(folder, name), accessTo(...own, ...urls), name)
   const telemetry = { event: () => undefined }
   const clock = new SystemClock()
   const deps = { store: member.store, clock, rng: new CryptoRng(), telemetry }

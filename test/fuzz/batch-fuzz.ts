@@ -124,7 +124,7 @@ export class BatchFuzz implements Disposable {
   }
 
   async open(): Promise<void> {
-    const { world: fixture } = this.#fixture
+    const { fixture } = this.#fixture
     for (const engine of ENGINES) {
       const gate = { ...GATE, ...engine }
       const opened = openBatchServer(fixture, { libc: this.#between.libc, gate })

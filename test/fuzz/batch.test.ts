@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import { worksHere } from '../adapters/dns/udp-batch/availability.ts'
+import { isBatchEngineAvailable } from '../adapters/dns/udp-batch/availability.ts'
 import { BatchFuzz } from './batch-fuzz.ts'
 
 // The seed is fixed so that unrelated changes do not fail. `test/fuzz/batch.ts` uses a random one.
-test.runIf(worksHere)(
+test.runIf(isBatchEngineAvailable)(
   'the batched engine responds to any packet as the full path does',
   async () => {
     using fuzz = new BatchFuzz(20_261_120)

@@ -15,10 +15,10 @@ const SLOW_MS = 250
 
 /** Builds a DNS fixture that covers every kind of answer, and returns it with its names. */
 export function createFuzzFixture(): {
-  readonly world: DnsFixture
+  readonly fixture: DnsFixture
   readonly names: readonly string[]
 } {
-  const world = new DnsFixture({
+  const fixture = new DnsFixture({
     bytes: 1 << 24,
     table: { reverseZones: [parseName('10.in-addr.arpa.')] },
     responder: { udpSize: 1_232, nsid: new Uint8Array(60).fill(0x6e) },
@@ -26,18 +26,18 @@ export function createFuzzFixture(): {
   const many = Array.from({ length: 300 }, (_, i) =>
     at(`10.7.${i >> 8}.${i & 255}`, { port: i, metadata: { protocol: i % 2 ? 'http' : 'grpc' } }),
   )
-  world.put(ref('big'), many)
-  world.put(ref('order'), [
+  fixture.put(ref('big'), many)
+  fixture.put(ref('order'), [
     at('10.0.0.1', { metadata: { protocol: 'http' } }),
     at('2001:db8::1', { cluster: 'bj', weight: 3 }),
     at('host.example', { cluster: '_x' }),
     at('10.0.0.2', { healthy: false }),
   ])
-  world.put(ref('a.b:c@d', 'my.group', 'ns'), [at('10.0.0.3')])
-  world.put(ref('x'.repeat(70)), [at('10.0.0.4')])
+  fixture.put(ref('a.b:c@d', 'my.group', 'ns'), [at('10.0.0.3')])
+  fixture.put(ref('x'.repeat(70)), [at('10.0.0.4')])
   const big = Array.from({ length: 90 }, (_, i) => `big A 198.51.100.${i}`).join('\n')
   const chain = Array.from({ length: 20 }, (_, i) => `c${i} CNAME c${i + 1}`).join('\n')
-  world.loadZone(
+  fixture.loadZone(
     'z.test.',
     `${HEAD}${big}\n${chain}\n*.w A 192.0.2.2\n*.wc CNAME order.nacos.\nsub NS a.sub\n` +
       'a.sub A 192.0.2.3\nl1 CNAME l2\nl2 CNAME l1\na.b.ent A 192.0.2.4\nmx MX 1 big\n' +
@@ -50,7 +50,7 @@ export function createFuzzFixture(): {
     'y.wc.z.test a.sub.z.test l1.z.test b.ent.z.test mx.z.test t.z.test in.z.test nope.nacos',
     'version.bind id.server other.invalid test sub.z.test nope.z.test _http._tcp.order.nacos',
   ]
-  return { world, names: names.join(' ').split(' ') }
+  return { fixture, names: names.join(' ').split(' ') }
 }
 
 export interface DnsFuzzResult {
@@ -63,9 +63,9 @@ export interface DnsFuzzResult {
 
 /** Sends `count` packets through one responder and validates each response. */
 export function fuzz(count: number, seed: number): DnsFuzzResult {
-  const { world, names } = createFuzzFixture()
+  const { fixture, names } = createFuzzFixture()
   const source = new PacketSource(new SeededRng(seed), names)
-  const { responder, output } = world
+  const { responder, output } = fixture
   const input = new Uint8Array(8_192)
   const view = new DataView(input.buffer)
   const faults: string[] = []
@@ -80,7 +80,7 @@ export function fuzz(count: number, seed: number): DnsFuzzResult {
     input.fill(0xff, base + packet.length, base + packet.length + 64)
     const start = 64 + (i % 128)
     responder.client.isTcp = i % 4 === 0
-    setClientAddress(world, i)
+    setClientAddress(fixture, i)
     const limit = responder.client.isTcp ? 65_535 : 4_096
     output.fill(CANARY, 0, start)
     output.fill(CANARY, start + 1_232, start + 1_300)

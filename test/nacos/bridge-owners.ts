@@ -3,11 +3,11 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Nacos } from '../../src/client/index.ts'
 import { DnsClient } from '../e2e/dns-client.ts'
-import { eventually, makeFolder, TestServer } from '../e2e/server.ts'
+import { eventually, makeDirectory, TestServer } from '../e2e/server.ts'
 import { Cluster } from '../e2e/test-cluster.ts'
 import { logStep } from './log-step.ts'
 import { StartedRegistry } from './started-registry.ts'
-import { bridgeTo, listedAt, REMOTE_LOGIN, placeAt } from './remote.ts'
+import { bridgeTo, listedAt, REMOTE_LOGIN, endpointAt } from './remote.ts'
 
 /**
  * `bridge-owners.ts PORT COMMAND [SERVICES]` runs three members with a bridge to the registry that
@@ -25,7 +25,7 @@ const WATCHED = ['s0', `s${SERVICES - 1}`]
 await using _ = await StartedRegistry.start(port, command)
 const remote = new Nacos(`127.0.0.1:${port}`, { ...REMOTE_LOGIN, timeout: 30 * SECOND })
 await remote.register('orders', { ip: '10.0.0.1', port: 80 })
-const folder = makeFolder()
+const folder = makeDirectory()
 const file = join(folder, 'bridge.toml')
 writeFileSync(file, bridgeTo(`http://127.0.0.1:${port}`, folder))
 const flags = [`--config=${file}`]
@@ -96,7 +96,7 @@ function secondsOf(ms: number): string {
 }
 
 function countsThere(): Promise<readonly number[]> {
-  return Promise.all(WATCHED.map(async (name) => (await listedAt(placeAt(port), name)).length))
+  return Promise.all(WATCHED.map(async (name) => (await listedAt(endpointAt(port), name)).length))
 }
 
 async function holder(): Promise<number> {

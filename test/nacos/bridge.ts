@@ -3,13 +3,13 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Nacos } from '../../src/client/index.ts'
 import { DnsClient } from '../e2e/dns-client.ts'
-import { eventually, makeFolder, runCairn, TestServer } from '../e2e/server.ts'
+import { eventually, makeDirectory, runCairn, TestServer } from '../e2e/server.ts'
 import { freeHttpPort } from '../free-port.ts'
 import { PartitionProxy } from './partition-proxy.ts'
 import { portOf, program } from './program.ts'
 import { logStep } from './log-step.ts'
 import { StartedRegistry } from './started-registry.ts'
-import { bridgeTo, listedAt, REMOTE_LOGIN, placeAt } from './remote.ts'
+import { bridgeTo, listedAt, REMOTE_LOGIN, endpointAt } from './remote.ts'
 
 /**
  * `bridge.ts PORT COMMAND` tests a bridge to the empty registry that COMMAND starts on
@@ -43,7 +43,7 @@ for (let n = 0; n < SERVICES; n++) {
 }
 logStep(`${SERVICES + 1} services are registered`)
 
-const folder = makeFolder()
+const folder = makeDirectory()
 const file = join(folder, 'bridge.toml')
 writeFileSync(file, bridgeTo(`http://127.0.0.1:${proxyPort}`, folder))
 const flags = [`--http.port=${await freeHttpPort()}`, `--config=${file}`, '--health.checks=true']
@@ -124,7 +124,7 @@ for (const listener of programs) listener.close()
 
 /** Checks the number of instances that the remote registry lists for a service. */
 async function expectThere(name: string, expected: number): Promise<void> {
-  const hosts = await listedAt(placeAt(port), name)
+  const hosts = await listedAt(endpointAt(port), name)
   if (hosts.length !== expected) throw new Error(`${name}: ${JSON.stringify(hosts)}`)
 }
 

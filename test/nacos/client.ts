@@ -3,7 +3,7 @@ import { existsSync, rmSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { makeCertificate, type CertificateFiles } from '../e2e/certificate.ts'
-import { eventually, makeFolder } from '../e2e/server.ts'
+import { eventually, makeDirectory } from '../e2e/server.ts'
 import type { ClientProgram, Packages } from './clients/list.ts'
 
 /** Command-line filters. Only clients whose name contains one are run, or all if there are none. */
@@ -19,7 +19,7 @@ const JAVA_TLS =
   '-Dnacos.remote.client.rpc.tls.enable=true -Dnacos.remote.client.rpc.tls.trustAll=true'
 
 function ownCertificate(): CertificateFiles {
-  const folder = makeFolder()
+  const folder = makeDirectory()
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
   return makeCertificate(folder)
 }
@@ -29,7 +29,7 @@ export class ClientProcess implements Disposable {
   readonly #child: ChildProcess
   readonly #answers: string[] = []
   /** The client's temporary directory, removed on disposal. */
-  readonly folder: string = makeFolder()
+  readonly folder: string = makeDirectory()
   /** The time at which the client reported each event. */
   readonly events: Map<string, number> = new Map()
 

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { DnsClient } from '../e2e/dns-client.ts'
 import { eventually, TestServer } from '../e2e/server.ts'
-import { LOGIN, Operator, ROLE, startClosed } from './operator.ts'
+import { LOGIN, Operator, ROLE, startSecured } from './operator.ts'
 import { APPLICATIONS } from './applications/list.ts'
 import {
   ClientProcess,
@@ -122,7 +122,7 @@ async function tryNaming(client: ClientProcess, server: TestServer): Promise<str
 }
 
 async function tryClient(program: ClientProgram): Promise<readonly string[]> {
-  const first = await startClosed({ flags: TLS_FLAGS }, ROLE)
+  const first = await startSecured({ flags: TLS_FLAGS }, ROLE)
   const operator = new Operator(first)
   const login = [LOGIN.username, LOGIN.password]
   using client = new ClientProcess(program, `127.0.0.1:${first.http}`, login)

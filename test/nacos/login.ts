@@ -4,7 +4,7 @@ import { DnsClient } from '../e2e/dns-client.ts'
 import { eventually, type TestServer } from '../e2e/server.ts'
 import { ClientProcess, fetchPackages, matchesFilter, NAMESPACE, printRow } from './client.ts'
 import { CLIENTS, type ClientProgram } from './clients/list.ts'
-import { LOGIN, Operator, startClosed } from './operator.ts'
+import { LOGIN, Operator, startSecured } from './operator.ts'
 
 /** How long a refused client is watched. */
 const WATCHED_MS = 30_000
@@ -112,7 +112,7 @@ async function use(client: ClientProcess, { hasNaming }: ClientProgram): Promise
 }
 
 async function runScenario(program: ClientProgram, scenario: AuthScenario): Promise<string> {
-  await using server = await startClosed({ flags: [LIFE] })
+  await using server = await startSecured({ flags: [LIFE] })
   const operator = new Operator(server)
   await publish(operator, 'first')
   await scenario.begins?.(operator)

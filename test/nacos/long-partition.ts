@@ -3,13 +3,13 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Nacos } from '../../src/client/index.ts'
 import { DnsClient } from '../e2e/dns-client.ts'
-import { makeFolder, TestServer } from '../e2e/server.ts'
+import { makeDirectory, TestServer } from '../e2e/server.ts'
 import { freeHttpPort } from '../free-port.ts'
 import { PartitionProxy } from './partition-proxy.ts'
 import { portOf, program } from './program.ts'
 import { logStep } from './log-step.ts'
 import { StartedRegistry } from './started-registry.ts'
-import { bridgeTo, listedAt, REMOTE_LOGIN, placeAt } from './remote.ts'
+import { bridgeTo, listedAt, REMOTE_LOGIN, endpointAt } from './remote.ts'
 
 /**
  * `long-partition.ts PORT COMMAND [MINUTES]` starts a registry with COMMAND on PORT of 127.0.0.1 and
@@ -37,7 +37,7 @@ const [stays, dies, leaves] = [
   await start('127.0.0.2'),
   await start('127.0.0.3'),
 ]
-const folder = makeFolder()
+const folder = makeDirectory()
 const file = join(folder, 'bridge.toml')
 writeFileSync(file, `${bridgeTo(`http://127.0.0.1:${line}`, folder)}keep = "${MINUTES * 30}s"\n`)
 const flags = [`--http.port=${await freeHttpPort()}`, `--config=${file}`, '--health.checks=true']
@@ -74,7 +74,7 @@ async function look(): Promise<string> {
   const status = await fetch(`${server.url}/cairn/v1/bridges`)
   const [bridge] = (await status.json()) as readonly { readonly cutSince: string | null }[]
   const state = bridge?.cutSince === null ? 'connected' : 'cut'
-  const ours = await listedAt(placeAt(port), 'mine')
+  const ours = await listedAt(endpointAt(port), 'mine')
   return `${state}; DNS returns ${answered} of ${all}; ${ours.length} instances are exported`
 }
 

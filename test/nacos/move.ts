@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { makeFolder, runCairn, TestServer } from '../e2e/server.ts'
+import { makeDirectory, runCairn, TestServer } from '../e2e/server.ts'
 import { freeHttpPort, freePort } from '../free-port.ts'
 import type { Application, RegistryEndpoint } from './applications/application.ts'
 import { DUBBO, HELLO, startDubbo } from './applications/dubbo.ts'
@@ -9,7 +9,7 @@ import { waitForConsumer, SPRING, startSpring } from './applications/spring.ts'
 import { fetchPackages } from './client.ts'
 import { logStep } from './log-step.ts'
 import { StartedRegistry } from './started-registry.ts'
-import { bridgeTo, placeAt } from './remote.ts'
+import { bridgeTo, endpointAt } from './remote.ts'
 
 /**
  * `move.ts PORT COMMAND [WORD]` migrates real applications one by one to Cairn and back, from the
@@ -32,7 +32,7 @@ interface Sides extends AsyncDisposable {
 /** Starts the remote registry and a Cairn server with a two-way bridge to it. */
 async function startBoth(): Promise<Sides> {
   const registry = await StartedRegistry.start(port, command)
-  const folder = makeFolder()
+  const folder = makeDirectory()
   const file = join(folder, 'bridge.toml')
   writeFileSync(file, bridgeTo(`http://127.0.0.1:${port}`, folder))
   const flags = [`--http.port=${await freeHttpPort()}`, `--config=${file}`, '--health.checks=true']
@@ -40,7 +40,7 @@ async function startBoth(): Promise<Sides> {
   return {
     registry,
     cairn,
-    there: placeAt(port),
+    there: endpointAt(port),
     here: { address: `127.0.0.1:${cairn.http}` },
     async [Symbol.asyncDispose]() {
       await cairn[Symbol.asyncDispose]()
@@ -99,7 +99,7 @@ async function leave(provider: Application, at: number): Promise<void> {
 async function moveSpring(): Promise<void> {
   await using sides = await startBoth()
   const { registry, here, there } = sides
-  const folder = makeFolder()
+  const folder = makeDirectory()
   const ports = await Promise.all([1, 2, 3, 4, 5].map(freePort))
   const [first = 0, second = 0, third = 0, left = 0, moved = 0] = ports
   const callers = [left, moved] as const
@@ -160,12 +160,12 @@ async function moveDubbo(
 ): Promise<void> {
   await using sides = await startBoth()
   const to = from === 'here' ? 'there' : 'here'
-  const folder = makeFolder()
+  const folder = makeDirectory()
   using old = startDubbo('greeter', sides[from], folder, provides)
   await old.waitForLine('registered')
   // Each consumer needs its own home directory, because Dubbo caches discovery results there.
-  using moved = startDubbo('consumer', sides[to], makeFolder(), calls)
-  using left = startDubbo('consumer', sides[from], makeFolder(), calls)
+  using moved = startDubbo('consumer', sides[to], makeDirectory(), calls)
+  using left = startDubbo('consumer', sides[from], makeDirectory(), calls)
   const callers = [moved, left]
   await Promise.all(callers.map((caller) => caller.waitForLine(HELLO)))
   logStep(`Dubbo, ${way}: a provider ${from}, and a caller on each side that calls it`)
@@ -177,7 +177,7 @@ async function moveDubbo(
   await sleep(SETTLE_MS)
   const lost = callers.filter((caller) => (caller.lastPrintedAt('no provider') ?? 0) > found)
   logStep(`the provider has moved: ${lost.length} of 2 callers had a failed call`)
-  using fresh = startDubbo('consumer', sides[from], makeFolder(), calls)
+  using fresh = startDubbo('consumer', sides[from], makeDirectory(), calls)
   await fresh.waitForLine(HELLO)
   logStep(`a caller that starts ${from} finds it, too`)
   logStep((await runCairn(['bridge', 'status', '--server', sides.cairn.url])).stdout)

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { makeFolder, TestServer, type StartOptions } from '../e2e/server.ts'
+import { makeDirectory, TestServer, type StartOptions } from '../e2e/server.ts'
 import { NAMESPACE } from './client.ts'
 
 /** The account used by all test clients. */
@@ -47,11 +47,11 @@ export class Operator {
  * Starts a server that requires authentication and has one account. Without a role, the account has
  * no permissions.
  */
-export async function startClosed(
+export async function startSecured(
   options: StartOptions = {},
   role: string = '',
 ): Promise<TestServer> {
-  const folder = makeFolder()
+  const folder = makeDirectory()
   const first = await TestServer.start({}, folder)
   const operator = new Operator(first)
   await operator.do('POST', '/cairn/v1/users', { ...LOGIN, role })

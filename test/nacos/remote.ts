@@ -8,7 +8,7 @@ const { NACOS_USERNAME: username = '', NACOS_PASSWORD: password = '' } = process
 export const REMOTE_LOGIN: RegistryEndpoint['login'] =
   username === '' ? undefined : { username, password }
 
-export function placeAt(port: number): RegistryEndpoint {
+export function endpointAt(port: number): RegistryEndpoint {
   return { address: `127.0.0.1:${port}`, login: REMOTE_LOGIN }
 }
 

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { findPortOwner } from '../../src/app/cli/port-owner.ts'
 import { eventually } from '../e2e/server.ts'
 import { APPLICATION_TIMEOUT_MS } from './applications/application.ts'
-import { requestRegistry, placeAt } from './remote.ts'
+import { requestRegistry, endpointAt } from './remote.ts'
 
 /** Environment variable that marks processes started by this one, even if they daemonize. */
 const MARK = `CAIRN_TEST_REGISTRY=${randomUUID()}`
@@ -59,7 +59,7 @@ export class StartedRegistry implements AsyncDisposable {
     await eventually(async () => {
       if ((child.exitCode ?? 0) !== 0) return
       if (ownPidAt(this.#port) === undefined) throw new Error('the registry is not listening yet')
-      const { status } = await requestRegistry(placeAt(this.#port), 'GET', 'ns/instance/list', {
+      const { status } = await requestRegistry(endpointAt(this.#port), 'GET', 'ns/instance/list', {
         serviceName: 'a',
       })
       if (status !== 200) throw new Error(`the registry returns ${status}`)

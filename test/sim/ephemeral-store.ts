@@ -8,7 +8,7 @@ export const LATE_MS = 1000
 /**
  * Simulated ephemeral store of one member. Pass `saved`, its disk, to the member's next process.
  */
-export class SimCopy implements EphemeralStore {
+export class SimEphemeralStore implements EphemeralStore {
   readonly saved: Map<string, string>
   readonly #clock: SimClock
   readonly #pending = new Map<string, (() => string) | undefined>()

@@ -122,7 +122,7 @@ function checkPresent(
   const { unhealthyMs, removeMs } = expectedInstance.times
   const subject = `${expectedInstance.key} of ${idOf(expectedInstance.ref)}`
   demand(
-    mayStay(rules, leastMs - removeMs, now),
+    mayStillExist(rules, leastMs - removeMs, now),
     () => `${subject} still exists ${leastMs} ms after its last heartbeat`,
   )
   if (expectedInstance.isSaidDown) {
@@ -154,7 +154,7 @@ const HOST_PROBE_MS = 300
 const KEPT_MS = 60_000
 
 /** Returns whether an instance may still exist `lateMs` after its expiry. */
-export function mayStay(
+export function mayStillExist(
   { expireInstances, isCalm, targets }: Omit<Rules, 'emptyServiceMs'>,
   lateMs: number,
   { now }: SimTime,

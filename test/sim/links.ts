@@ -15,7 +15,7 @@ import type { InstanceSpec } from '../../src/engine/naming/instance-builder.ts'
 import type { Engine } from '../../src/engine/engine.ts'
 import { toWrite } from '../engine/grants.ts'
 import { LATE_MS } from './ephemeral-store.ts'
-import { mayStay, Violation } from './invariants.ts'
+import { mayStillExist, Violation } from './invariants.ts'
 import { elapsedBounds, type SimTime } from './model.ts'
 import type { SimTargets } from './prober.ts'
 
@@ -150,7 +150,7 @@ export class ConnectedClients {
     const { targets } = this.#sim
     const { leastMs } = elapsedBounds(changed, now)
     demand(!isDown || !isUp, `${key} is healthy although its connection closed`)
-    const isInTime = mayStay({ ...this.#rules, targets }, leastMs - waitMs, now)
+    const isInTime = mayStillExist({ ...this.#rules, targets }, leastMs - waitMs, now)
     demand(isInTime, `${key} still exists ${leastMs} ms after its connection closed`)
   }
 }

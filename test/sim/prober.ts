@@ -57,19 +57,19 @@ export class SimTargets {
 /** A prober that returns the results configured in `SimTargets`. */
 export class SimProber implements Prober {
   readonly #clock: Pick<EngineClock, 'now' | 'after'>
-  readonly world: SimTargets
+  readonly targets: SimTargets
   /** Log of all probes. */
   readonly checked: { readonly at: number; readonly what: string }[] = []
 
-  constructor(clock: Pick<EngineClock, 'now' | 'after'>, world: SimTargets = new SimTargets()) {
+  constructor(clock: Pick<EngineClock, 'now' | 'after'>, targets: SimTargets = new SimTargets()) {
     this.#clock = clock
-    this.world = world
+    this.targets = targets
   }
 
   probe({ ip, port }: HealthCheck, hear: (finding: ProbeResult) => void): ProbeAttempt {
     const what = `${ip}:${port}`
     this.checked.push({ at: this.#clock.now(), what })
-    const { afterMs, finding } = this.world.get(what)
+    const { afterMs, finding } = this.targets.get(what)
     const waits =
       afterMs === 'never' ? undefined : this.#clock.after(millis(afterMs), () => hear(finding))
     return {

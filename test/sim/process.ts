@@ -5,7 +5,7 @@ import { createEngine, type Engine, type EngineSettings } from '../../src/engine
 import type { EngineClock, DurableStore, Telemetry } from '../../src/engine/ports.ts'
 import type { RequestChecker } from './request-checker.ts'
 import type { SimClock } from './clock.ts'
-import type { SimCopy } from './ephemeral-store.ts'
+import type { SimEphemeralStore } from './ephemeral-store.ts'
 import type { Digest } from './digest.ts'
 import {
   checkAgreement,
@@ -26,7 +26,7 @@ export interface SimProcessDeps {
   readonly digest: Digest
   readonly telemetry: Telemetry
   readonly link: DurableStore
-  readonly copy: SimCopy
+  readonly copy: SimEphemeralStore
   readonly rng: SeededRng
   readonly asked: RequestChecker
   readonly settings: EngineSettings

@@ -19,7 +19,7 @@ export interface SurvivingInstance {
 }
 
 /** Returns the instances that must be on disk if the member is killed now. */
-export function keptOf(model: Model, now: SimTime): readonly SurvivingInstance[] {
+export function survivingInstances(model: Model, now: SimTime): readonly SurvivingInstance[] {
   return [...model.services.values()]
     .flatMap(({ instances }) => Array.from(instances.values()))
     .filter((one) => one.kind === 'ephemeral' && isOld(one.changed, now))

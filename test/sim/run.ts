@@ -13,7 +13,7 @@ export interface Outcome {
 
 /** Runs one seed to its end or to the first violation. */
 export async function runSeed(seed: number): Promise<Outcome> {
-  const { world: sim, untilMs } = createScenario(seed)
+  const { sim, untilMs } = createScenario(seed)
   let violation: string | undefined
   try {
     await sim.runUntil(untilMs)

@@ -24,7 +24,7 @@ const QUIET_MS = 180_000
 const FOUND_SILENT_MS = 25_000
 
 export interface Scenario {
-  readonly world: Simulation
+  readonly sim: Simulation
   readonly untilMs: number
 }
 
@@ -55,7 +55,7 @@ export function createScenario(seed: number): Scenario {
   startFailures(sim, random.fork('failures'), everyone)
   if (random.fork('has kills').coin(0.5)) startKills(sim, random.fork('kills'))
   sim.clock.at(BUSY_MS + QUIET_MS, () => sim.mustBeUp())
-  return { world: sim, untilMs: BUSY_MS + QUIET_MS }
+  return { sim, untilMs: BUSY_MS + QUIET_MS }
 }
 
 function drawSettings(random: SimRandom): Omit<SimulationSettings, 'store' | 'isCalm'> {

@@ -12,7 +12,7 @@ import { toWrite } from '../engine/grants.ts'
 import { RequestChecker, type MemberView, type EntryFields } from './request-checker.ts'
 import { SimRandom } from './random.ts'
 import { SimClock } from './clock.ts'
-import { SimCopy } from './ephemeral-store.ts'
+import { SimEphemeralStore } from './ephemeral-store.ts'
 import { Digest } from './digest.ts'
 import { Violation, type Rules } from './invariants.ts'
 import { SimProcess } from './process.ts'
@@ -20,7 +20,7 @@ import { ConnectedClients } from './links.ts'
 import { Model, type ExpectedInstance, type SimTime } from './model.ts'
 import { SimTargets } from './prober.ts'
 import { SimTelemetry, type SimZones } from './ports.ts'
-import { checkReturn, keptOf, type SurvivingInstance } from './restart.ts'
+import { checkReturn, survivingInstances, type SurvivingInstance } from './restart.ts'
 import { SimStore, type StoreFaults } from './store.ts'
 
 export interface SimulationSettings extends Omit<Rules, 'targets'> {
@@ -120,7 +120,7 @@ export class Simulation {
     if (this.isUp) {
       this.#killedAt = this.moment()
       this.#before = this.#life.model
-      this.#kept = keptOf(this.#before, this.#killedAt)
+      this.#kept = survivingInstances(this.#before, this.#killedAt)
     }
     this.#life.kill()
     const killed = this.#life
@@ -274,7 +274,7 @@ export class Simulation {
       held: () => (isTicking ? this.links.held : 0),
       targets: this.targets,
       link: this.store.link(),
-      copy: new SimCopy(clock, isTicking ? this.#saved : new Map()),
+      copy: new SimEphemeralStore(clock, isTicking ? this.#saved : new Map()),
       rng: new SeededRng(++this.#lives),
       moment: () => this.moment(),
       settings: {

@@ -14,7 +14,7 @@ import type { DurableStore } from '../../src/engine/ports.ts'
 import type { SimRandom } from './random.ts'
 import { pageOf } from '../engine/memory-store.ts'
 import type { SimClock } from './clock.ts'
-import { StoreFollower } from './store-follower.ts'
+import { StoreWatcher } from './store-watcher.ts'
 
 type Outcome = { readonly revision: Revision } | 'conflict'
 
@@ -44,7 +44,7 @@ export class SimStore {
   /** Writes that returned a conflict. A delayed attempt of the same write must conflict too. */
   readonly #conflicts = new Set<WriteId>()
   readonly #chance: SimRandom
-  readonly #followers = new Set<StoreFollower>()
+  readonly #followers = new Set<StoreWatcher>()
   #id: StoreId = storeId('sim-1')
   #recent = new RecentStoreChanges(ABSENT)
   #isUp = true
@@ -71,7 +71,7 @@ export class SimStore {
       commit: async (write) => this.#answer(write),
       read: async (range) => this.#read(range),
       watch: (from, take, scope = 'all') => {
-        const follower = new StoreFollower(this, from, take, scope)
+        const follower = new StoreWatcher(this, from, take, scope)
         this.#followers.add(follower)
         follower.wake()
         return {

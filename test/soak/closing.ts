@@ -61,7 +61,7 @@ async function change(namespace: string, content: string): Promise<void> {
   }, 60_000)
 }
 
-async function isClosed(namespace: string): Promise<boolean> {
+async function requiresAuthentication(namespace: string): Promise<boolean> {
   const query = `serviceName=shop&namespaceId=${namespace}`
   return (await fetch(`${server.url}/nacos/v1/ns/instance/list?${query}`)).status === 403
 }
@@ -75,9 +75,11 @@ const watching = setInterval(() => {
   void instances().then((now) => (least = Math.min(least, now)))
 }, 1_000)
 for (const namespace of names) {
-  if (await isClosed(namespace)) throw new Error(`${namespace} requires authentication too early`)
+  if (await requiresAuthentication(namespace))
+    throw new Error(`${namespace} requires authentication too early`)
   await operator.do('POST', '/cairn/v1/access/close', { namespaceId: namespace })
-  if (!(await isClosed(namespace))) throw new Error(`${namespace} still allows anonymous access`)
+  if (!(await requiresAuthentication(namespace)))
+    throw new Error(`${namespace} still allows anonymous access`)
   await change(namespace, 'closed')
 }
 await operator.do('POST', '/cairn/v1/access/close')

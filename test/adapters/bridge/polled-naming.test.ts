@@ -9,7 +9,7 @@ import { TestServer, TestRuntime } from '../../client/fixture.ts'
 const SIGNAL = new AbortController().signal
 
 interface Polled {
-  readonly world: TestRuntime
+  readonly fixture: TestRuntime
   readonly server: TestServer
   readonly connection: NamingConnection
   /** Received updates, such as `s1 0`, and the error that ended the connection. */
@@ -17,7 +17,7 @@ interface Polled {
 }
 
 async function open(): Promise<Polled> {
-  const [world, server] = [new TestRuntime(), new TestServer()]
+  const [fixture, server] = [new TestRuntime(), new TestServer()]
   const settings = parseClientOptions('10.0.0.5')
   const [at] = parseServers('10.0.0.5').servers
   if (at === undefined) throw new Error('no server')
@@ -25,7 +25,7 @@ async function open(): Promise<Polled> {
     openNaming: async (_, listener) => server.openNaming(at, listener),
     openConfigs: async (_, listener) => server.openConfigs(at, listener),
   }
-  const means = { settings, access: new PasswordLogin(settings, world), clock: world }
+  const means = { settings, access: new PasswordLogin(settings, fixture), clock: fixture }
   const heard: string[] = []
   const listener = {
     onInstances: ({ name }: { name: string }, all: readonly object[]) => {
@@ -35,7 +35,7 @@ async function open(): Promise<Polled> {
     onRedirect: () => undefined,
   }
   const connection = await pollingTransport(means, inner).openNaming(at, listener, SIGNAL)
-  return { world, server, connection, heard }
+  return { fixture, server, connection, heard }
 }
 
 function reads({ server }: Polled): number {
@@ -44,14 +44,14 @@ function reads({ server }: Polled): number {
 
 test('lists are polled every 5 s, at most 200 a second', async () => {
   const polled = await open()
-  const { connection, world } = polled
+  const { connection, fixture } = polled
   for (const name of ['a', 'b']) await connection.subscribe({ group: 'G', name }, SIGNAL)
-  await world.pass(10_000)
+  await fixture.pass(10_000)
   expect(polled.heard).toEqual(['a 0', 'b 0', 'a 0', 'b 0', 'a 0'])
   for (let n = 0; n < 3_000; n++) await connection.subscribe({ group: 'G', name: `s${n}` }, SIGNAL)
-  await world.pass(3_000)
+  await fixture.pass(3_000)
   const before = reads(polled)
-  await world.pass(1_000)
+  await fixture.pass(1_000)
   expect(reads(polled) - before).toBeGreaterThan(190)
   expect(reads(polled) - before).toBeLessThanOrEqual(200)
 })
@@ -68,10 +68,10 @@ test('unhealthy instances are not registered, because heartbeats would mark them
 })
 
 test('a list that cannot be read ends the connection', async () => {
-  const { connection, world, server, heard } = await open()
+  const { connection, fixture, server, heard } = await open()
   await connection.subscribe({ group: 'G', name: 'a' }, SIGNAL)
   server.refuses.set('subscribe', new Error('it is gone'))
-  await world.pass(20_000)
+  await fixture.pass(20_000)
   expect(heard).toEqual(['a 0', 'it is gone'])
-  expect(world.timers).toBe(0)
+  expect(fixture.timers).toBe(0)
 })

@@ -10,7 +10,7 @@ import { unpackConfigs } from '../../../src/adapters/config-archive/unpack.ts'
 import { parseConfigGroup, parseDataId } from '../../../src/core/config/ids.ts'
 import type { ExportedConfig } from '../../../src/core/config/exported-config.ts'
 import { CairnError } from '../../../src/kernel/errors.ts'
-import { triesOf } from '../../long.ts'
+import { runCount } from '../../long.ts'
 
 /** Generates names, some of which would escape the extraction directory. */
 const name = fc.oneof(
@@ -39,7 +39,7 @@ test('configs round-trip through pack and unpack', async () => {
       expect(others).toEqual([])
     }),
     // Each run starts a thread.
-    { numRuns: triesOf(20, 5) },
+    { numRuns: runCount(20, 5) },
   )
 })
 

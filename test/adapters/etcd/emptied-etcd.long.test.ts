@@ -12,25 +12,25 @@ import { writeOf } from '../../contracts/durable-store.contract.ts'
 import { newTempDir } from '../../contracts/temp-dir.ts'
 import { StoreMirror } from '../../contracts/store-mirror.ts'
 import { EtcdProcess, hasEtcd, NO_ETCD } from '../../etcd/etcd-process.ts'
-import { accessTo, StoreOfMember } from '../../etcd/etcd-fixture.ts'
+import { accessTo, MemberStore } from '../../etcd/etcd-fixture.ts'
 import { eventually } from '../../eventually.ts'
 
-async function valuesOf({ store }: StoreOfMember): Promise<Readonly<Record<string, string>>> {
+async function valuesOf({ store }: MemberStore): Promise<Readonly<Record<string, string>>> {
   using mirror = new StoreMirror(store)
   await mirror.until(() => mirror.kinds().includes('caught_up'))
   return mirror.values()
 }
 
-const write = (member: StoreOfMember, entries: Parameters<typeof writeOf>[0]) =>
+const write = (member: MemberStore, entries: Parameters<typeof writeOf>[0]) =>
   eventually(() => member.store.commit(writeOf(entries)))
 
-const has = (member: StoreOfMember, entries: Readonly<Record<string, string>>) =>
+const has = (member: MemberStore, entries: Readonly<Record<string, string>>) =>
   eventually(async () => expect(await valuesOf(member)).toEqual(entries))
 
 describe.skipIf(!hasEtcd)(`after etcd has lost its disk ${hasEtcd ? '' : NO_ETCD}`, () => {
   let etcd: EtcdProcess
   let folder: string
-  const open: StoreOfMember[] = []
+  const open: MemberStore[] = []
   beforeEach(async () => {
     etcd = await EtcdProcess.start()
     folder = newTempDir()
@@ -40,8 +40,8 @@ describe.skipIf(!hasEtcd)(`after etcd has lost its disk ${hasEtcd ? '' : NO_ETCD
     await etcd[Symbol.asyncDispose]()
   })
 
-  const start = async (name: string): Promise<StoreOfMember> => {
-    const member = await StoreOfMember.open(join(folder, name), accessTo(etcd.url), name)
+  const start = async (name: string): Promise<MemberStore> => {
+    const member = await MemberStore.open(join(folder, name), accessTo(etcd.url), name)
     open.push(member)
     return member
   }

@@ -13,7 +13,7 @@ import { writeOf } from '../../contracts/durable-store.contract.ts'
 import { newTempDir } from '../../contracts/temp-dir.ts'
 import { StoreMirror } from '../../contracts/store-mirror.ts'
 import { EtcdProcess, hasEtcd, NO_ETCD } from '../../etcd/etcd-process.ts'
-import { accessTo, emptyEtcd, StoreOfMember } from '../../etcd/etcd-fixture.ts'
+import { accessTo, emptyEtcd, MemberStore } from '../../etcd/etcd-fixture.ts'
 import { eventually } from '../../eventually.ts'
 
 const WAIT_OPTIONS = { timeout: 60_000, interval: 100 }
@@ -28,7 +28,7 @@ async function* backup(): AsyncGenerator<BackupEntry, void> {
 describe.skipIf(!hasEtcd)(`a member, while its etcd ${hasEtcd ? '' : NO_ETCD}`, () => {
   let etcd: EtcdProcess
   let folder: string
-  let member: StoreOfMember
+  let member: MemberStore
   beforeAll(async () => {
     etcd = await EtcdProcess.start()
   })
@@ -36,7 +36,7 @@ describe.skipIf(!hasEtcd)(`a member, while its etcd ${hasEtcd ? '' : NO_ETCD}`, 
   beforeEach(async () => {
     await emptyEtcd(etcd.url)
     folder = newTempDir()
-    member = await StoreOfMember.open(folder, accessTo(etcd.url))
+    member = await MemberStore.open(folder, accessTo(etcd.url))
   })
   afterEach(() => member[Symbol.asyncDispose]())
 
@@ -57,7 +57,7 @@ describe.skipIf(!hasEtcd)(`a member, while its etcd ${hasEtcd ? '' : NO_ETCD}`, 
       expect(member.store.commit(writeOf({ b: '1' }))).rejects.toMatchObject(refused),
     )
     await member[Symbol.asyncDispose]()
-    member = await StoreOfMember.open(folder, accessTo(etcd.url))
+    member = await MemberStore.open(folder, accessTo(etcd.url))
     expect(await values()).toEqual({ a: '1', 'archive/a': 'old' })
     expect(member.events).toEqual(['etcd_lost'])
     etcd.start()
@@ -80,7 +80,7 @@ describe.skipIf(!hasEtcd)(`a member, while its etcd ${hasEtcd ? '' : NO_ETCD}`, 
   })
 
   test('has a write of another member: the latest revision covers it', async () => {
-    await using other = await StoreOfMember.open(newTempDir(), accessTo(etcd.url), 'b')
+    await using other = await MemberStore.open(newTempDir(), accessTo(etcd.url), 'b')
     const write = writeOf({ a: '1' })
     const written = await eventually(() => other.store.commit(write))
     expect({ revision: await eventually(() => member.store.latestRevision()) }).toEqual(written)
@@ -123,12 +123,12 @@ describe.skipIf(!hasEtcd)(`a member, while its etcd ${hasEtcd ? '' : NO_ETCD}`, 
     await settle(writeOf({ a: '1', b: '1' }))
     await eventually(async () => expect(await values()).toEqual({ a: '1', b: '1' }))
     await member[Symbol.asyncDispose]()
-    await using other = await StoreOfMember.open(newTempDir(), accessTo(etcd.url), 'b')
+    await using other = await MemberStore.open(newTempDir(), accessTo(etcd.url), 'b')
     await other.store.commit(writeOf({ a: undefined }))
     const last = await other.store.commit(writeOf({ c: '1' }))
     using client = new EtcdClient(accessTo(etcd.url))
     await client.call(COMPACT, last === 'conflict' ? 0 : last.revision)
-    member = await StoreOfMember.open(folder, accessTo(etcd.url))
+    member = await MemberStore.open(folder, accessTo(etcd.url))
     await eventually(async () => expect(await values()).toEqual({ b: '1', c: '1' }))
   })
 
@@ -136,11 +136,11 @@ describe.skipIf(!hasEtcd)(`a member, while its etcd ${hasEtcd ? '' : NO_ETCD}`, 
     await settle(writeOf({ a: '1' }))
     await vi.waitFor(async () => expect(await values()).toEqual({ a: '1' }))
     await member[Symbol.asyncDispose]()
-    await using other = await StoreOfMember.open(newTempDir(), accessTo(etcd.url), 'b')
+    await using other = await MemberStore.open(newTempDir(), accessTo(etcd.url), 'b')
     const deleted = await other.store.commit(writeOf({ a: undefined }))
     using client = new EtcdClient(accessTo(etcd.url))
     await client.call(COMPACT, deleted === 'conflict' ? 0 : deleted.revision)
-    member = await StoreOfMember.open(folder, accessTo(etcd.url))
+    member = await MemberStore.open(folder, accessTo(etcd.url))
     await vi.waitFor(async () => expect(await values()).toEqual({}), 10_000)
     expect(member.events).toEqual([])
   })
@@ -156,7 +156,7 @@ describe.skipIf(!hasEtcd)(`a member, while its etcd ${hasEtcd ? '' : NO_ETCD}`, 
       await replica.loadPage([{ key: 'old', value: '1', revision: revision(1) }], true)
       await replica.finishLoad(position)
     }
-    member = await StoreOfMember.open(folder, accessTo(etcd.url))
+    member = await MemberStore.open(folder, accessTo(etcd.url))
     expect(await values()).toEqual({ old: '1', 'archive/a': '1' })
     const right = { a: '1', 'archive/a': '1' }
     await vi.waitFor(async () => expect(await values()).toEqual(right), WAIT_OPTIONS)
@@ -164,7 +164,7 @@ describe.skipIf(!hasEtcd)(`a member, while its etcd ${hasEtcd ? '' : NO_ETCD}`, 
   })
 
   test('is written to quickly: old revisions are compacted before they fill it', async () => {
-    await using other = await StoreOfMember.open(newTempDir(), accessTo(etcd.url), 'b', {
+    await using other = await MemberStore.open(newTempDir(), accessTo(etcd.url), 'b', {
       historyBytes: 2 ** 20,
     })
     const first = await other.store.commit(writeOf({ a: '1' }))

@@ -7,7 +7,7 @@ import { writeOf } from '../../contracts/durable-store.contract.ts'
 import { newTempDir } from '../../contracts/temp-dir.ts'
 import { StoreMirror } from '../../contracts/store-mirror.ts'
 import { EtcdProcess, hasEtcd, NO_ETCD } from '../../etcd/etcd-process.ts'
-import { accessTo, StoreOfMember } from '../../etcd/etcd-fixture.ts'
+import { accessTo, MemberStore } from '../../etcd/etcd-fixture.ts'
 
 const WAIT_OPTIONS = { timeout: 30_000, interval: 100 }
 const QUOTA_BYTES = 8 * 2 ** 20
@@ -20,7 +20,7 @@ function etcdctl(url: string, ...args: readonly string[]): void {
 describe.skipIf(!hasEtcd)(`an etcd without space ${hasEtcd ? '' : NO_ETCD}`, () => {
   test('rejects writes, reports each outcome correctly, and recovers after cleanup', async () => {
     await using etcd = await EtcdProcess.start([`--quota-backend-bytes=${QUOTA_BYTES}`])
-    await using member = await StoreOfMember.open(newTempDir(), accessTo(etcd.url))
+    await using member = await MemberStore.open(newTempDir(), accessTo(etcd.url))
     using mirror = new StoreMirror(member.store)
     // Fill the quota with old revisions.
     const made: Record<string, string> = {}

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { build } from '../../engine/build.ts'
-import { MemoryCopy } from '../../engine/memory-ephemeral-store.ts'
+import { MemoryEphemeralStore } from '../../engine/memory-ephemeral-store.ts'
 import { GrpcFixture } from './fixture.ts'
 
 /** Values that are valid in JSON but problematic in names, files, headers or numbers. */
@@ -74,7 +74,7 @@ test('random requests cause no internal error, and the stored data loads on rest
   )
   expect(answered).toEqual(new Set([0, 300, 400]))
   const { member, store } = fixture.built
-  const next = build({}, new MemoryCopy(), store).member
+  const next = build({}, new MemoryEphemeralStore(), store).member
   await next.start()
   expect(next.configs.count().configs).toBe(member.configs.count().configs)
 })

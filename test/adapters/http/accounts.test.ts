@@ -10,26 +10,26 @@ import { HttpFixture } from './fixture.ts'
 const ADMIN = internalGrant({ action: 'admin' })
 
 /** Starts a server that requires authentication, with the administrator `nacos`. */
-async function securedServer(): Promise<{ world: HttpFixture; token: string }> {
-  const world = new HttpFixture()
-  await world.text('POST /nacos/v1/auth/users', 'username=nacos&password=secret12')
-  await world.text('POST /nacos/v1/auth/roles', 'role=ROLE_ADMIN&username=nacos')
-  await world.member.accountAdmin.setAdmin(ADMIN, ANONYMOUS, false)
-  const { accessToken } = await world.json(
+async function securedServer(): Promise<{ fixture: HttpFixture; token: string }> {
+  const fixture = new HttpFixture()
+  await fixture.text('POST /nacos/v1/auth/users', 'username=nacos&password=secret12')
+  await fixture.text('POST /nacos/v1/auth/roles', 'role=ROLE_ADMIN&username=nacos')
+  await fixture.member.accountAdmin.setAdmin(ADMIN, ANONYMOUS, false)
+  const { accessToken } = await fixture.json(
     'POST /nacos/v1/auth/users/login?username=nacos',
     'password=secret12',
   )
-  return { world, token: String(accessToken) }
+  return { fixture, token: String(accessToken) }
 }
 
 test('login responses match Nacos in each API version', async () => {
-  const { world } = await securedServer()
+  const { fixture } = await securedServer()
   for (const path of [
     '/nacos/v1/auth/login',
     '/nacos/v1/auth/users/login',
     '/nacos/v3/auth/user/login',
   ]) {
-    const { status, text, headers } = await world.request(
+    const { status, text, headers } = await fixture.request(
       `POST ${path}`,
       'username=nacos&password=secret12',
     )
@@ -42,19 +42,19 @@ test('login responses match Nacos in each API version', async () => {
       username: 'nacos',
     })
     expect(headers['authorization']).toBe(`Bearer ${String(answer['accessToken'])}`)
-    const wrong = await world.request(`POST ${path}`, 'username=nacos&password=wrong')
+    const wrong = await fixture.request(`POST ${path}`, 'username=nacos&password=wrong')
     expect(wrong.status).toBe(403)
     expect(JSON.parse(wrong.text)).toMatchObject({ status: 403, message: 'unknown user!', path })
   }
-  await world[Symbol.asyncDispose]()
+  await fixture[Symbol.asyncDispose]()
 })
 
 test('many wrong passwords result in 429 with Retry-After', async () => {
-  const { world } = await securedServer()
+  const { fixture } = await securedServer()
   const answers: Awaited<ReturnType<HttpFixture['request']>>[] = []
   for (const path of ['/nacos/v1/auth/users/login', '/nacos/v3/auth/user/login', '/login']) {
     for (let n = 0; n < 6; n++) {
-      answers.push(await world.request(`POST ${path}`, `username=nacos&password=${path}${n}`))
+      answers.push(await fixture.request(`POST ${path}`, `username=nacos&password=${path}${n}`))
     }
   }
   const text = 'too many failed logins: try again in 10 s'
@@ -63,16 +63,16 @@ test('many wrong passwords result in 429 with Retry-After', async () => {
     expect(body).toContain(text)
   }
   const config = 'GET /nacos/v1/cs/configs?dataId=a&group=b&username=nacos&password=other'
-  const refused = await world.request(config)
+  const refused = await fixture.request(config)
   expect([refused.status, refused.text, refused.headers['retry-after']]).toEqual([429, text, '10'])
   // A password that was verified earlier is still accepted.
-  const right = await world.request('POST /login', 'username=nacos&password=secret12')
+  const right = await fixture.request('POST /login', 'username=nacos&password=secret12')
   expect(right.status).toBe(200)
-  await world[Symbol.asyncDispose]()
+  await fixture[Symbol.asyncDispose]()
 })
 
 test('credentials are read from every place that Nacos clients use', async () => {
-  const { world, token } = await securedServer()
+  const { fixture, token } = await securedServer()
   const path = 'GET /nacos/v1/ns/instance/list?serviceName=a'
   const headers = [
     { authorization: `Bearer ${token}` },
@@ -81,12 +81,12 @@ test('credentials are read from every place that Nacos clients use', async () =>
     { username: 'nacos', password: 'secret12' },
   ]
   for (const credentials of headers)
-    expect((await world.request(path, undefined, credentials)).status).toBe(200)
-  expect((await world.request(`${path}&accessToken=${token}`)).status).toBe(200)
-  expect((await world.request(`${path}&username=nacos&password=secret12`)).status).toBe(200)
+    expect((await fixture.request(path, undefined, credentials)).status).toBe(200)
+  expect((await fixture.request(`${path}&accessToken=${token}`)).status).toBe(200)
+  expect((await fixture.request(`${path}&username=nacos&password=secret12`)).status).toBe(200)
   const config = 'dataId=a&group=b&content=c&username=nacos&password=secret12'
-  expect(await world.text('POST /nacos/v1/cs/configs', config)).toBe('true')
-  await world[Symbol.asyncDispose]()
+  expect(await fixture.text('POST /nacos/v1/cs/configs', config)).toBe('true')
+  await fixture[Symbol.asyncDispose]()
 })
 
 test.each([
@@ -94,29 +94,29 @@ test.each([
   ['accessToken=abc', 'token invalid!'],
   ['username=nacos&password=wrong', 'unknown user!'],
 ])('with authentication required, %s is denied with %s', async (query, message) => {
-  const { world } = await securedServer()
+  const { fixture } = await securedServer()
   for (const path of [
     '/nacos/v1/ns/instance/list',
     '/nacos/v1/cs/configs',
     '/nacos/v3/client/ns/instance/list',
   ]) {
-    const { status, text } = await world.request(
+    const { status, text } = await fixture.request(
       `GET ${path}?serviceName=a&dataId=a&group=b&${query}`,
     )
     expect(status).toBe(403)
     expect(JSON.parse(text)).toMatchObject({ status: 403, error: 'Forbidden', message, path })
   }
-  await world[Symbol.asyncDispose]()
+  await fixture[Symbol.asyncDispose]()
 })
 
 const done = (data: string) => JSON.stringify({ code: 200, message: null, data })
 
 test('users, roles and permissions are managed through the Nacos 2 API', async () => {
-  const { world, token } = await securedServer()
+  const { fixture, token } = await securedServer()
   const send = (request: string, form?: string) => {
     const [method = '', path = ''] = request.split(' ')
     const sign = path.includes('?') ? '&' : '?'
-    return world.text(`${method} /nacos/v1/auth/${path}${sign}accessToken=${token}`, form)
+    return fixture.text(`${method} /nacos/v1/auth/${path}${sign}accessToken=${token}`, form)
   }
   const ann = 'username=ann&password=secret34'
   expect(await send('POST users', ann)).toBe(done('create user ok!'))
@@ -140,13 +140,13 @@ test('users, roles and permissions are managed through the Nacos 2 API', async (
   )
   const own = { username: 'ann', password: 'secret34' }
   const list = 'GET /nacos/v1/ns/instance/list?serviceName=a'
-  expect((await world.request(list, undefined, own)).status).toBe(200)
-  expect((await world.request(`${list}&namespaceId=dev`, undefined, own)).status).toBe(403)
+  expect((await fixture.request(list, undefined, own)).status).toBe(200)
+  expect((await fixture.request(`${list}&namespaceId=dev`, undefined, own)).status).toBe(403)
   expect(await send(`DELETE permissions?${permission}`)).toBe(done('delete permission ok!'))
-  expect((await world.request(list, undefined, own)).status).toBe(403)
+  expect((await fixture.request(list, undefined, own)).status).toBe(403)
   expect(await send('DELETE users?username=ann')).toBe(done('delete user ok!'))
   expect(await send('DELETE users?username=nacos')).toBe('400 caused: cannot delete admin: nacos;')
-  await world[Symbol.asyncDispose]()
+  await fixture[Symbol.asyncDispose]()
 })
 
 const FIRST_ADMIN = [
@@ -165,49 +165,52 @@ const FIRST_ADMIN = [
 test.each(FIRST_ADMIN)(
   '%s creates the first administrator only once',
   async (path, wrap, hasOne) => {
-    await using world = new HttpFixture()
+    await using fixture = new HttpFixture()
     const url = `POST /nacos/${path}`
-    expect((await world.request(url, 'password=short')).text).toContain(
+    expect((await fixture.request(url, 'password=short')).text).toContain(
       'a password must be 8 to 256 bytes long',
     )
     const made = wrap('{"username":"nacos","password":"secret12"}')
-    expect(await world.text(url, 'password=secret12')).toBe(made)
-    expect(await world.text(url, 'password=secret12')).toBe(hasOne)
-    const login = await world.json('POST /nacos/v1/auth/login', 'username=nacos&password=secret12')
+    expect(await fixture.text(url, 'password=secret12')).toBe(made)
+    expect(await fixture.text(url, 'password=secret12')).toBe(hasOne)
+    const login = await fixture.json(
+      'POST /nacos/v1/auth/login',
+      'username=nacos&password=secret12',
+    )
     expect(login['globalAdmin']).toBe(true)
-    await world.member.anonymousAccess.close(ADMIN, undefined)
+    await fixture.member.anonymousAccess.close(ADMIN, undefined)
     // Provisioning scripts repeat the request and must be able to continue.
-    expect(await world.text(url, 'password=secret12')).toBe(hasOne)
+    expect(await fixture.text(url, 'password=secret12')).toBe(hasOne)
   },
 )
 
 test.each(FIRST_ADMIN)(
   '%s needs the operator key when authentication is required',
   async (path) => {
-    await using world = new HttpFixture()
-    await world.member.anonymousAccess.close(ADMIN, undefined)
+    await using fixture = new HttpFixture()
+    await fixture.member.anonymousAccess.close(ADMIN, undefined)
     const url = `POST /nacos/${path}`
-    const { status, text } = await world.request(url, 'password=secret12')
+    const { status, text } = await fixture.request(url, 'password=secret12')
     expect([status, (JSON.parse(text) as { message: string }).message]).toEqual([
       403,
       expect.stringContaining('`cairn user add NAME --admin`'),
     ])
-    expect(world.member.accounts.hasAdministrator).toBe(false)
-    const headers = { authorization: `Bearer ${world.member.logins.operatorKey}` }
+    expect(fixture.member.accounts.hasAdministrator).toBe(false)
+    const headers = { authorization: `Bearer ${fixture.member.logins.operatorKey}` }
     const made = /"username":"nacos","password":"([\w-]{20})"/.exec(
-      (await world.request(url, '', headers)).text,
+      (await fixture.request(url, '', headers)).text,
     )
     const form = `username=nacos&password=${made?.[1]}`
-    expect((await world.request('POST /nacos/v1/auth/login', form)).status).toBe(200)
+    expect((await fixture.request('POST /nacos/v1/auth/login', form)).status).toBe(200)
   },
 )
 
 test('unknown roles, repeated revocation and the admin role behave as in Nacos', async () => {
-  const { world, token } = await securedServer()
+  const { fixture, token } = await securedServer()
   const send = (request: string, form?: string) => {
     const [method = '', path = ''] = request.split(' ')
     const sign = path.includes('?') ? '&' : '?'
-    return world.text(`${method} /nacos/v1/auth/${path}${sign}accessToken=${token}`, form)
+    return fixture.text(`${method} /nacos/v1/auth/${path}${sign}accessToken=${token}`, form)
   }
   await send('POST users', 'username=ann&password=secret34')
   const permission = 'role=dev&resource=dev%3A*%3A*&action=r'
@@ -232,7 +235,7 @@ test('unknown roles, repeated revocation and the admin role behave as in Nacos',
   expect(await send('DELETE roles?role=ROLE_ADMIN&username=ann')).toBe(
     done('delete role of user ann ok!'),
   )
-  expect(world.member.accounts.isAdmin(parseAccountName('ann'))).toBe(false)
+  expect(fixture.member.accounts.isAdmin(parseAccountName('ann'))).toBe(false)
   // The CLI shows administrators with this role name.
   expect(await send('POST roles', 'role=admin&username=ann')).toContain(
     'the role name admin is reserved',
@@ -240,14 +243,14 @@ test('unknown roles, repeated revocation and the admin role behave as in Nacos',
   expect(await send('PUT users', 'username=bob&newPassword=secret34')).toBe(
     '400 caused: user bob not exist!;',
   )
-  await world[Symbol.asyncDispose]()
+  await fixture[Symbol.asyncDispose]()
 })
 
 test('the anonymous account is not listed as a Nacos user and cannot be removed', async () => {
-  const { world, token } = await securedServer()
-  await world.member.accountAdmin.assignRole(ADMIN, ANONYMOUS, parseRoleName('reader@dev'))
+  const { fixture, token } = await securedServer()
+  await fixture.member.accountAdmin.assignRole(ADMIN, ANONYMOUS, parseRoleName('reader@dev'))
   const get = (path: string): Promise<string> => {
-    return world.text(`GET /nacos/v3/auth/${path}&accessToken=${token}`)
+    return fixture.text(`GET /nacos/v3/auth/${path}&accessToken=${token}`)
   }
   expect(await get('user/list?pageNo=1&pageSize=9')).toContain('"totalCount":1,')
   expect(await get('user/search?username=a')).toContain('"data":["nacos"]')
@@ -255,32 +258,32 @@ test('the anonymous account is not listed as a Nacos user and cannot be removed'
     '"pageItems":[{"role":"ROLE_ADMIN","username":"nacos"}]',
   )
   const removed = `DELETE /nacos/v1/auth/users?username=anonymous&accessToken=${token}`
-  expect(await world.text(removed)).toContain('400 anonymous represents unauthenticated clients')
-  await world[Symbol.asyncDispose]()
+  expect(await fixture.text(removed)).toContain('400 anonymous represents unauthenticated clients')
+  await fixture[Symbol.asyncDispose]()
 })
 
 test('an account created with the role admin is an administrator', async () => {
-  await using world = new HttpFixture()
-  await world.json('POST /cairn/v1/users', 'username=ops&password=secret12&role=admin,reader@dev')
-  expect(world.member.accounts.isAdmin(parseAccountName('ops'))).toBe(true)
-  const [ops] = JSON.parse(await world.text('GET /cairn/v1/users')) as readonly object[]
+  await using fixture = new HttpFixture()
+  await fixture.json('POST /cairn/v1/users', 'username=ops&password=secret12&role=admin,reader@dev')
+  expect(fixture.member.accounts.isAdmin(parseAccountName('ops'))).toBe(true)
+  const [ops] = JSON.parse(await fixture.text('GET /cairn/v1/users')) as readonly object[]
   expect(ops).toMatchObject({ name: 'ops', roles: ['admin', 'reader@dev'] })
 })
 
 test('users can change their own password by supplying the old one', async () => {
-  const { world, token } = await securedServer()
+  const { fixture, token } = await securedServer()
   const path = '/nacos/v3/auth/user'
-  await world.text(`POST ${path}?accessToken=${token}`, 'username=ann&password=secret34')
-  const login = await world.json(`POST ${path}/login`, 'username=ann&password=secret34')
+  await fixture.text(`POST ${path}?accessToken=${token}`, 'username=ann&password=secret34')
+  const login = await fixture.json(`POST ${path}/login`, 'username=ann&password=secret34')
   const own = `PUT ${path}?accessToken=${String(login['accessToken'])}`
   const change = 'username=ann&newPassword=secret56'
-  expect((await world.request(own, change)).status).toBe(403)
-  expect((await world.request(own, `${change}&oldPassword=secret34`)).status).toBe(200)
-  expect((await world.request(own, 'username=nacos&newPassword=secret56')).status).toBe(403)
-  const again = await world.json(`POST ${path}/login`, 'username=ann&password=secret56')
+  expect((await fixture.request(own, change)).status).toBe(403)
+  expect((await fixture.request(own, `${change}&oldPassword=secret34`)).status).toBe(200)
+  expect((await fixture.request(own, 'username=nacos&newPassword=secret56')).status).toBe(403)
+  const again = await fixture.json(`POST ${path}/login`, 'username=ann&password=secret56')
 
   const set = async (who: unknown, form: string): Promise<number> =>
-    (await world.request(`PUT /cairn/v1/users/password?accessToken=${String(who)}`, form)).status
+    (await fixture.request(`PUT /cairn/v1/users/password?accessToken=${String(who)}`, form)).status
   const ann = again['accessToken']
   expect(await set(ann, 'username=ann&newPassword=secret78')).toBe(403)
   expect(await set(ann, 'username=ann&newPassword=secret78&oldPassword=wrong')).toBe(403)
@@ -289,7 +292,7 @@ test('users can change their own password by supplying the old one', async () =>
   // Administrators need no old password, but if they supply one it must be correct.
   expect(await set(token, 'username=nacos&newPassword=secret90&oldPassword=wrong')).toBe(403)
   expect(await set(token, 'username=ann&newPassword=secret90')).toBe(200)
-  await world[Symbol.asyncDispose]()
+  await fixture[Symbol.asyncDispose]()
 })
 
 test('X-Forwarded-For is trusted only from configured proxies', async () => {
@@ -299,18 +302,18 @@ test('X-Forwarded-For is trusted only from configured proxies', async () => {
     [['10.0.0.1'], '127.0.0.1'],
     [[], '127.0.0.1'],
   ] as const) {
-    await using world = new HttpFixture({ proxies })
-    await world.request('GET /nacos/v1/ns/service/list?pageNo=1&pageSize=1', undefined, headers)
-    const { onlyByAnonymous } = await world.json('GET /cairn/v1/access')
+    await using fixture = new HttpFixture({ proxies })
+    await fixture.request('GET /nacos/v1/ns/service/list?pageNo=1&pageSize=1', undefined, headers)
+    const { onlyByAnonymous } = await fixture.json('GET /cairn/v1/access')
     expect(onlyByAnonymous).toContainEqual(expect.objectContaining({ address, does: 'reads' }))
   }
 })
 
 test('config history records the authenticated account, not the claimed user', async () => {
-  const { world, token } = await securedServer()
+  const { fixture, token } = await securedServer()
   const login = { authorization: `Bearer ${token}` }
   const configs = '/nacos/v1/cs/configs'
-  const send = (request: string, body?: string) => world.request(request, body, login)
+  const send = (request: string, body?: string) => fixture.request(request, body, login)
   await send('POST /nacos/v1/console/namespaces?customNamespaceId=dev&namespaceName=dev')
   await send(`POST ${configs}`, 'dataId=a&group=g&content=1&src_user=boss')
   const known = JSON.parse((await send(`GET ${configs}?dataId=a&group=g&show=all`)).text) as object
@@ -325,16 +328,16 @@ test('config history records the authenticated account, not the claimed user', a
   }
   expect(await history('')).toEqual(['D nacos', 'I nacos'])
   expect(await history('dev')).toEqual(['I nacos'])
-  await world[Symbol.asyncDispose]()
+  await fixture[Symbol.asyncDispose]()
 })
 
 test('a slow login is not timed out', async () => {
   const limits = { ...DEFAULT_HTTP_LIMITS, unreadMs: millis(100) }
   const open = { token: undefined, account: undefined, isAdmin: true, ttlMs: millis(1_000) }
   const login = Promise.withResolvers<typeof open>()
-  await using world = new HttpFixture({ limits })
-  world.member.sessions.login = () => login.promise
-  const url = await world.server.listen({ host: '127.0.0.1', port: 0 })
+  await using fixture = new HttpFixture({ limits })
+  fixture.member.sessions.login = () => login.promise
+  const url = await fixture.server.listen({ host: '127.0.0.1', port: 0 })
   const socket = connect(Number(new URL(url).port), '127.0.0.1')
   const other = connect(Number(new URL(url).port), '127.0.0.1')
   const head = 'HTTP/1.1\r\nHost: x\r\n'

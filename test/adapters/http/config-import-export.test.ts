@@ -19,7 +19,7 @@ import { PUBLIC_NAMESPACE } from '../../../src/core/registry/ids.ts'
 import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
 import { md5 } from '../../../src/kernel/hash.ts'
 import { HttpFixture } from './fixture.ts'
-import { triesOf } from '../../long.ts'
+import { runCount } from '../../long.ts'
 
 const V1 = '/nacos/v1/cs/configs'
 const V3 = '/nacos/v3/admin/cs/config'
@@ -118,7 +118,7 @@ test('configs exported from one server import identically on another', async () 
       expect(result).toMatchObject({ code: 200, data: { succCount: configs.length, skipCount: 0 } })
       expect(await stateOf(target)).toEqual(await stateOf(source))
     }),
-    { numRuns: triesOf(15, 4) },
+    { numRuns: runCount(15, 4) },
   )
 })
 

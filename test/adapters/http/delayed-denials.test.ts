@@ -12,13 +12,13 @@ const READER = parseRoleName('reader@prod')
  * permission.
  */
 async function refusedPoll(): Promise<{
-  world: HttpFixture
+  fixture: HttpFixture
   poll: Promise<readonly [status: number, text: string]>
   isAnswered: () => boolean
 }> {
-  const world = new HttpFixture()
-  await world.text('POST /nacos/v1/cs/configs', 'tenant=prod&dataId=a&group=g&content=c')
-  const { accountAdmin, sessions, access } = world.member
+  const fixture = new HttpFixture()
+  await fixture.text('POST /nacos/v1/cs/configs', 'tenant=prod&dataId=a&group=g&content=c')
+  const { accountAdmin, sessions, access } = fixture.member
   const roles = [parseRoleName('reader@dev')]
   await accountAdmin.create(ADMIN, { name: ann, password: 'secret34', roles, isAdmin: false })
   const ops = { name: parseAccountName('ops'), password: 'secret12', roles: [], isAdmin: true }
@@ -28,33 +28,33 @@ async function refusedPoll(): Promise<{
   const list = encodeURIComponent('a\u0002g\u0002old\u0002prod\u0001')
   const headers = { 'long-pulling-timeout': '30000', accesstoken: token }
   let isAnswered = false
-  const poll = world
+  const poll = fixture
     .request('POST /nacos/v1/cs/configs/listener', `Listening-Configs=${list}`, headers)
     .then(({ status, text }) => {
       isAnswered = true
       return [status, text] as const
     })
   await expect.poll(() => access.denialCounts).toContainEqual(['http', 'no_right', 1])
-  return { world, poll, isAnswered: () => isAnswered }
+  return { fixture, poll, isAnswered: () => isAnswered }
 }
 
 test('a denied long poll reports a change as soon as permission is granted', async () => {
-  const { world, poll } = await refusedPoll()
-  await world.member.accountAdmin.assignRole(ADMIN, ann, READER)
-  world.clock.pass(0)
+  const { fixture, poll } = await refusedPoll()
+  await fixture.member.accountAdmin.assignRole(ADMIN, ann, READER)
+  fixture.clock.pass(0)
   expect(await poll).toEqual([200, 'a%02g%02prod%01\n'])
-  await world[Symbol.asyncDispose]()
+  await fixture[Symbol.asyncDispose]()
 })
 
 test('unrelated permission changes do not end a denied poll, which avoids a retry loop', async () => {
-  const { world, poll, isAnswered } = await refusedPoll()
-  const { accountAdmin } = world.member
+  const { fixture, poll, isAnswered } = await refusedPoll()
+  const { accountAdmin } = fixture.member
   await accountAdmin.assignRole(ADMIN, ann, parseRoleName('reader@test'))
   await accountAdmin.assignRole(ADMIN, parseAccountName('ops'), READER)
-  world.clock.pass(9_999)
-  expect((await world.request('GET /livez')).status).toBe(200)
+  fixture.clock.pass(9_999)
+  expect((await fixture.request('GET /livez')).status).toBe(200)
   expect(isAnswered()).toBe(false)
-  world.clock.pass(1)
+  fixture.clock.pass(1)
   expect((await poll)[0]).toBe(403)
-  await world[Symbol.asyncDispose]()
+  await fixture[Symbol.asyncDispose]()
 })

@@ -38,7 +38,7 @@ import type { ServiceRef, Snapshot } from '../../../src/core/registry/state.ts'
 import type { DurableStore, ZonePublisher } from '../../../src/engine/ports.ts'
 import { RESPONDER, tableSettings } from '../../core/dns/answer/fixture.ts'
 import { HEALTH, DEFAULT_NAMING_LIMITS, DEFAULT_CONFIG_LIMITS } from '../../engine/build.ts'
-import { MemoryCopy } from '../../engine/memory-ephemeral-store.ts'
+import { MemoryEphemeralStore } from '../../engine/memory-ephemeral-store.ts'
 import { MemoryHistory } from '../../engine/memory-history.ts'
 import { MemoryStore } from '../../engine/memory-store.ts'
 import { SimClock } from '../../sim/clock.ts'
@@ -129,7 +129,7 @@ export class HttpFixture implements AsyncDisposable {
         zones,
         telemetry,
         store,
-        copy: new MemoryCopy(),
+        copy: new MemoryEphemeralStore(),
         rng: new SeededRng(1),
         prober: this.prober,
         passwords: new SimPasswords(),

@@ -19,7 +19,7 @@ import {
 } from '../../../src/adapters/http2/lean/protocol-constants.ts'
 import type { Http2Stream } from '../../../src/adapters/http2/transport.ts'
 import { SeededRng } from '../../../src/kernel/rng.ts'
-import { triesOf } from '../../long.ts'
+import { runCount } from '../../long.ts'
 import { dialog } from './dialog.ts'
 import { begin, block, frame, framesOf, CLIENT_PREFACE, number } from './frames.ts'
 import { MemoryServer } from './memory-server.ts'
@@ -237,7 +237,7 @@ test.each([['synthetic dialog', dialog()] as const, ...recorded])(
     const expected = withoutCredit(server.connect().send(bytes).receive())
     expect(expected.toString('latin1').split('grpc-status\x010').length).toBeGreaterThan(4)
     const rng = new SeededRng(7)
-    for (let n = 0; n < triesOf(2_000, 20); n++) {
+    for (let n = 0; n < runCount(2_000, 20); n++) {
       const client = server.connect()
       const longest = bytes.length >> (n % 2 === 0 ? 6 : 2)
       for (let at = 0; at < bytes.length;) {

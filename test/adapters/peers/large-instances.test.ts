@@ -13,7 +13,7 @@ import { instance, ref } from '../../core/registry/build.ts'
 import { hasOpenssl } from '../../e2e/certificate.ts'
 import { HEALTH, DEFAULT_NAMING_LIMITS, DEFAULT_CONFIG_LIMITS } from '../../engine/build.ts'
 import { toWrite } from '../../engine/grants.ts'
-import { MemoryCopy } from '../../engine/memory-ephemeral-store.ts'
+import { MemoryEphemeralStore } from '../../engine/memory-ephemeral-store.ts'
 import { MemoryStore } from '../../engine/memory-store.ts'
 import { SimClock } from '../../sim/clock.ts'
 import { SimPasswords } from '../../sim/passwords.ts'
@@ -68,7 +68,7 @@ function memberOf(peers: Peers): Engine {
     zones: { isFull: false, publish: () => {}, hasNames: () => true },
     telemetry: { event: () => {}, count: () => {} },
     store: new MemoryStore(),
-    copy: new MemoryCopy(),
+    copy: new MemoryEphemeralStore(),
     rng: new SeededRng(1),
     prober: new SimProber(new SimClock()),
     passwords: new SimPasswords(),

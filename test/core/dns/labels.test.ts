@@ -23,7 +23,7 @@ import {
   parseServiceName,
 } from '../../../src/core/registry/ids.ts'
 import type { ServiceRef } from '../../../src/core/registry/state.ts'
-import { triesOf } from '../../long.ts'
+import { runCount } from '../../long.ts'
 
 const PROD = '6f2b0c1e-1a2b-4c3d-8e9f-001122334455'
 const ALIASES = makeAliases(new Map([['shop', 'my.group']]), new Map([['Prod', PROD]]), false)
@@ -285,7 +285,7 @@ describe('legal Nacos names', () => {
         )
         for (const label of [...labels, single, grp, ns]) expect(label).toMatch(HOST_NAME_SAFE)
       }),
-      { numRuns: triesOf(10_000, 2_000) },
+      { numRuns: runCount(10_000, 2_000) },
     )
   })
 
@@ -300,7 +300,7 @@ describe('legal Nacos names', () => {
           }
         }
       }),
-      { numRuns: triesOf(3_000, 600) },
+      { numRuns: runCount(3_000, 600) },
     )
   })
 

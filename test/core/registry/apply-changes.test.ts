@@ -15,7 +15,7 @@ import {
 import { parseGroupName, PUBLIC_NAMESPACE } from '../../../src/core/registry/ids.ts'
 import { pageOfNames } from '../../../src/core/registry/select.ts'
 import { instance, ref, next } from './build.ts'
-import { triesOf } from '../../long.ts'
+import { runCount } from '../../long.ts'
 
 const ORDERS = ref('orders')
 
@@ -180,7 +180,7 @@ describe('a change', () => {
   })
 
   test('among many services allocates a few nodes, not a copy', () => {
-    const count = triesOf(100_000, 20_000)
+    const count = runCount(100_000, 20_000)
     const changes = Array.from({ length: count }, (_, i) => declare(ref(`service-${i}`)))
     const before = after(...changes)
     const later = next(before, [put(ref('service-777'), instance(1))])

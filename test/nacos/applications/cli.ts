@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { makeFolder, TestServer } from '../../e2e/server.ts'
+import { makeDirectory, TestServer } from '../../e2e/server.ts'
 import { CACHE, shell } from '../clients/list.ts'
 import type { ApplicationCheck } from './list.ts'
 
@@ -22,7 +22,7 @@ export const CLI: ApplicationCheck = {
 
 async function tryCli(): Promise<readonly string[]> {
   await using server = await TestServer.start()
-  const folder = makeFolder()
+  const folder = makeDirectory()
   const run = async (...args: readonly string[]): Promise<string> => {
     const login = [
       '--host',

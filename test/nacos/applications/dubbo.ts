@@ -1,5 +1,5 @@
-import { eventually, makeFolder, type TestServer } from '../../e2e/server.ts'
-import { LOGIN, startClosed } from '../operator.ts'
+import { eventually, makeDirectory, type TestServer } from '../../e2e/server.ts'
+import { LOGIN, startSecured } from '../operator.ts'
 import { CACHE, shell } from '../clients/list.ts'
 import { Application, type RegistryEndpoint } from './application.ts'
 import type { ApplicationCheck } from './list.ts'
@@ -43,8 +43,8 @@ function start(name: string, { http }: TestServer, folder: string): Application 
 }
 
 async function tryDubbo(): Promise<readonly string[]> {
-  const first = await startClosed({}, ROLE)
-  const folder = makeFolder()
+  const first = await startSecured({}, ROLE)
+  const folder = makeDirectory()
   using provider = start('greeter', first, folder)
   const found = await inDns(first, 'greeter', 1)
   const registered = await provider.waitForLine('registered')
@@ -54,7 +54,7 @@ async function tryDubbo(): Promise<readonly string[]> {
 
   // The new server starts empty and gets all its state from the clients.
   await first.stop('SIGKILL')
-  await using again = await startClosed({ flags: [`--http.port=${first.http}`] }, ROLE)
+  await using again = await startSecured({ flags: [`--http.port=${first.http}`] }, ROLE)
   const started = performance.now()
   const back = await inDns(again, 'greeter', 1)
   shown.push(`registered ${ms(started, back.at)} after a new server was started`)

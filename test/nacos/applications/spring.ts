@@ -1,5 +1,5 @@
-import { eventually, makeFolder, type TestServer } from '../../e2e/server.ts'
-import { LOGIN, Operator, startClosed } from '../operator.ts'
+import { eventually, makeDirectory, type TestServer } from '../../e2e/server.ts'
+import { LOGIN, Operator, startSecured } from '../operator.ts'
 import type { ApplicationCheck } from './list.ts'
 import { inDns, ms } from './times.ts'
 import { Application, APPLICATION_TIMEOUT_MS, type RegistryEndpoint } from './application.ts'
@@ -64,8 +64,8 @@ async function publish(server: TestServer, greeting: string): Promise<number> {
 
 /** Two providers and a consumer, which finds them by their name. */
 async function trySpring(): Promise<readonly string[]> {
-  const first = await startClosed({}, ROLE)
-  const folder = makeFolder()
+  const first = await startSecured({}, ROLE)
+  const folder = makeDirectory()
   using provider = start('provider', first, folder)
   const found = await inDns(first, 'provider', 1)
   const registered = await provider.waitForLine('registered')
@@ -95,7 +95,7 @@ async function trySpring(): Promise<readonly string[]> {
 
   // The new server starts empty and gets all its state from the clients.
   await first.stop('SIGKILL')
-  await using again = await startClosed({ flags: [`--http.port=${first.http}`] }, ROLE)
+  await using again = await startSecured({ flags: [`--http.port=${first.http}`] }, ROLE)
   const started = performance.now()
   const back = await Promise.all([inDns(again, 'provider', 1), inDns(again, 'consumer', 1)])
   shown.push(

@@ -24,7 +24,7 @@ export interface AgreementContext {
 }
 
 /** Checks that after all faults the members converge on the last acknowledged values. */
-export class Agreement {
+export class ConvergenceChecker {
   readonly #sim: ClusterSimulation
   readonly #quietAt: number
   readonly #isWallRight: boolean

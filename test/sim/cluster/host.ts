@@ -12,7 +12,7 @@ import { MemoryHistory } from '../../engine/memory-history.ts'
 import type { SimRandom } from '../random.ts'
 import type { SimClock } from '../clock.ts'
 import type { SimEvent } from '../event-queue.ts'
-import { SimCopy } from '../ephemeral-store.ts'
+import { SimEphemeralStore } from '../ephemeral-store.ts'
 import type { Digest } from '../digest.ts'
 import { SimTelemetry, SimZones } from '../ports.ts'
 import { SimPasswords } from '../passwords.ts'
@@ -81,7 +81,7 @@ export class SimHost {
   readonly #wallErrorMs: number
   readonly #connections = new Map<ConnectionId, Connected>()
   #disk = new Map<string, string>()
-  #copy: SimCopy | undefined
+  #copy: SimEphemeralStore | undefined
   #waiting: (() => void)[] = []
   #pausedUntil = 0
   /** Total time for which the host's clocks were frozen. */
@@ -125,7 +125,7 @@ export class SimHost {
     const { clock, digest, targets, network } = this.#deps
     this.isBlank = clock.now() - this.#savedAt > 5_000
     const own = this.#clock(boot)
-    this.#copy = new SimCopy(clock, this.#disk)
+    this.#copy = new SimEphemeralStore(clock, this.#disk)
     this.zones = new SimZones(digest, own)
     const isLost = (ip: string): boolean => {
       const isCut = network.isCut(this.name, ip) || network.isCut(ip, this.name)

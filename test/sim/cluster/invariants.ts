@@ -1,13 +1,13 @@
 import type { MemberName } from '../../../src/core/cluster/ids.ts'
 import type { Instance } from '../../../src/core/registry/instance.ts'
-import { Agreement } from './agreement.ts'
+import { ConvergenceChecker } from './agreement.ts'
 import { CheckedHealth } from './checked-health.ts'
 import type { ClusterClient } from './client.ts'
 import { IsolationChecker } from './isolation-checker.ts'
 import type { SimHost } from './host.ts'
 import { DiskRecoveryChecker } from './disk-recovery-checker.ts'
 import { IsolatedListChecker } from './isolated-list-checker.ts'
-import { recordHeartbeats, recordLinks, SPREAD } from './link-history.ts'
+import { recordHeartbeats, recordLinks, PROPAGATION_SECONDS } from './link-history.ts'
 import { watchExpiries } from './expiry-checker.ts'
 import {
   describe,
@@ -60,7 +60,7 @@ export class ClusterInvariants {
   #cutAt = Number.NEGATIVE_INFINITY
   readonly #kept: IsolatedListChecker
   readonly #disks = new DiskRecoveryChecker()
-  readonly #agreement: Agreement
+  readonly #agreement: ConvergenceChecker
   readonly #doubts = new IsolationChecker()
   readonly #health = new CheckedHealth()
   #isLossy = false
@@ -69,7 +69,7 @@ export class ClusterInvariants {
   constructor(sim: ClusterSimulation, quietAt: number, isWallRight: boolean) {
     this.#sim = sim
     this.#kept = new IsolatedListChecker(sim)
-    this.#agreement = new Agreement(sim, quietAt, isWallRight)
+    this.#agreement = new ConvergenceChecker(sim, quietAt, isWallRight)
     this.#isWallRight = isWallRight
   }
 
@@ -110,7 +110,7 @@ export class ClusterInvariants {
     const now = this.#now()
     const knownUntil = this.#views.get(name)?.knownUntil ?? now
     if (at === undefined) return false
-    return at > now - 4 || (knownUntil < now - SPREAD - 1 && at > knownUntil)
+    return at > now - 4 || (knownUntil < now - PROPAGATION_SECONDS - 1 && at > knownUntil)
   }
 
   /** Records a kill, and a full outage if no member is left. */

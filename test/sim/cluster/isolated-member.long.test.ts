@@ -7,7 +7,7 @@ import { ClusterSimulation } from './simulation.ts'
 
 const MINUTE = 60_000
 
-async function startWorld(size: number, seed: number): Promise<ClusterSimulation> {
+async function startSimulation(size: number, seed: number): Promise<ClusterSimulation> {
   const sim = new ClusterSimulation({ size, wallErrorMs: 50 }, new SimRandom(seed))
   for (const host of sim.hosts.values()) sim.start(host)
   await sim.runUntil(12_000, () => {})
@@ -44,7 +44,7 @@ test.each([
 ])(
   '%i members resurrect nothing after all but one were down for %i minutes (seed %i)',
   async (size, minutes, seed) => {
-    const sim = await startWorld(size, seed)
+    const sim = await startSimulation(size, seed)
     const hosts = [...sim.hosts.values()]
     for (const host of hosts.slice(1)) host.kill(false)
     await sim.runUntil(100_000, () => {})
@@ -63,7 +63,7 @@ test.each([
 test.each([1, 4, 8])(
   'a starting member drops nothing because of a recently partitioned peer (seed %i)',
   async (seed) => {
-    const sim = await startWorld(2, seed)
+    const sim = await startSimulation(2, seed)
     await sim.runUntil(31 * MINUTE, () => {})
     const [one, other] = [...sim.hosts.values()]
     if (one === undefined || other === undefined) throw new Error('two members')
@@ -97,7 +97,7 @@ function isolate(
 test.each([1, 2, 3])(
   'a member isolated for 40 minutes drops nothing while responses are slow (seed %i)',
   async (seed) => {
-    const sim = await startWorld(3, seed)
+    const sim = await startSimulation(3, seed)
     const [host] = sim.hosts.values()
     if (host === undefined) throw new Error('a cluster has members')
     isolate(sim, host, 40 * MINUTE)
@@ -113,7 +113,7 @@ test.each([1, 2, 3])(
 test.each([1, 2])(
   'a stale disk stays stale if its member first starts in isolation (seed %i)',
   async (seed) => {
-    const sim = await startWorld(3, seed)
+    const sim = await startSimulation(3, seed)
     const hosts = [...sim.hosts.values()]
     const [host] = hosts
     if (host === undefined) throw new Error('a cluster has members')
@@ -136,7 +136,7 @@ test.each([1, 2])(
 test.each([1, 2, 6])(
   'messages read after a pause resurrect no dead client on other members (seed %i)',
   async (seed) => {
-    const sim = await startWorld(3, seed)
+    const sim = await startSimulation(3, seed)
     await sim.runUntil(150_000, () => {})
     const [still, lost, third] = [...sim.hosts.values()]
     if (still === undefined || lost === undefined || third === undefined) throw new Error('three')

@@ -10,7 +10,7 @@ const ALONE = 36
 /** Seconds for a member to notice losing or regaining a majority. */
 const NOTICED = 10
 /** Seconds for a member's changes to reach its peers. */
-export const SPREAD = 10
+export const PROPAGATION_SECONDS = 10
 /** Seconds for a heartbeat to be reported to connected peers. */
 const REPORTED = 3
 /** Seconds without a heartbeat after which a member may soon drop a client. */
@@ -43,7 +43,7 @@ export function recordLinks(
   if (isLinked && host.isReady) {
     recordConnected(view, now, lag)
     const hasListener = near.some((other) => other !== host && other.isReady)
-    if (hasListener && view.good >= SPREAD) view.knownUntil = now - SPREAD
+    if (hasListener && view.good >= PROPAGATION_SECONDS) view.knownUntil = now - PROPAGATION_SECONDS
   } else {
     view.good = 0
     view.goodSince = undefined

@@ -1,14 +1,14 @@
 import { beforeAll, expect, test } from 'vitest'
 import { IS_LONG, sampleOf } from '../../long.ts'
 import type { MutantResult } from '../mutants/run.ts'
-import { readVerdicts } from '../mutants/results.ts'
+import { readMutantResults } from '../mutants/results.ts'
 import { CLUSTER_MUTANTS } from './mutants.ts'
 
 const planted = sampleOf(CLUSTER_MUTANTS, 3)
 let verdicts: ReadonlyMap<string, MutantResult> = new Map()
 
 beforeAll(async () => {
-  verdicts = await readVerdicts(planted, '--cluster')
+  verdicts = await readMutantResults(planted, '--cluster')
 })
 
 test.each(planted)('the cluster simulation detects: $name', ({ name, seed }) => {

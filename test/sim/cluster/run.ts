@@ -23,7 +23,7 @@ export async function runSeed(
   traced?: string,
 ): Promise<Outcome> {
   const story = createClusterScenario(seed, only)
-  const { world: sim, quietAt, endsAt, wallErrorMs } = story
+  const { sim, quietAt, endsAt, wallErrorMs } = story
   if (traced !== undefined) trace(sim, traced)
   const promises = new ClusterInvariants(sim, quietAt, wallErrorMs < 1_000)
   new FaultInjector(story, promises, seed, only).start()

@@ -34,7 +34,7 @@ export type Fault = (typeof FAULTS)[number]
 export const FIRST_FAULTS: readonly Fault[] = FAULTS.slice(0, FAULTS.indexOf('late-beats'))
 
 export interface ClusterScenario {
-  readonly world: ClusterSimulation
+  readonly sim: ClusterSimulation
   /** When faults end, and when the run ends. */
   readonly quietAt: number
   readonly endsAt: number
@@ -52,7 +52,7 @@ export function createClusterScenario(
   const size = random.fork('size').pick([3, 3, 3, 4, 5])
   const sim = new ClusterSimulation({ size, wallErrorMs }, random.fork('world'))
   const quietAt = random.fork('length').between(150_000, 400_000)
-  return { world: sim, quietAt, endsAt: quietAt + 150_000, wallErrorMs }
+  return { sim, quietAt, endsAt: quietAt + 150_000, wallErrorMs }
 }
 
 /** Draws and injects the faults of a scenario. */
@@ -70,7 +70,7 @@ export class FaultInjector {
     seed: number,
     only: readonly Fault[] = FAULTS,
   ) {
-    this.#sim = scenario.world
+    this.#sim = scenario.sim
     this.#invariants = invariants
     this.#quietAt = scenario.quietAt
     this.#seed = seed

@@ -12,19 +12,19 @@ const CUT_MS = 60_000
 const SERVICES = [0, 1, 2, 3].map(refOf)
 
 class TimelineFixture {
-  readonly world: ClusterSimulation
+  readonly sim: ClusterSimulation
   readonly hosts: readonly SimHost[]
 
   constructor(seed: number) {
-    this.world = new ClusterSimulation(
+    this.sim = new ClusterSimulation(
       { size: 3, wallErrorMs: 500, keepsHistory: true },
       new SimRandom(seed),
     )
-    this.hosts = [...this.world.hosts.values()]
+    this.hosts = [...this.sim.hosts.values()]
   }
 
   run(ms: number): Promise<void> {
-    return this.world.runSettled(this.world.clock.now() + ms)
+    return this.sim.runSettled(this.sim.clock.now() + ms)
   }
 
   async settle<Answer>(request: Promise<Answer> | undefined): Promise<Answer> {
@@ -61,36 +61,36 @@ test.each([1, 2, 3, 4])(
   'members report the same history after a partition: seed %i',
   async (seed) => {
     const fixture = new TimelineFixture(seed)
-    const { world, hosts } = fixture
+    const { sim, hosts } = fixture
     const [a, b, c] = hosts
     if (a === undefined || b === undefined || c === undefined) throw new Error('three members')
-    const begin = world.clock.wall()
-    for (const host of hosts) world.start(host)
+    const begin = sim.clock.wall()
+    for (const host of hosts) sim.start(host)
     await fixture.run(20_000)
-    for (const client of world.clients) client.up()
+    for (const client of sim.clients) client.up()
     await fixture.run(60_000)
     for (const other of [b.name, c.name]) {
-      world.network.cut(a.name, other, CUT_MS)
-      world.network.cut(other, a.name, CUT_MS)
+      sim.network.cut(a.name, other, CUT_MS)
+      sim.network.cut(other, a.name, CUT_MS)
     }
-    world.clients[0]?.die(true)
+    sim.clients[0]?.die(true)
     await fixture.run(CUT_MS + 60_000)
     b.kill(false)
-    world.clients[1]?.die(true)
+    sim.clients[1]?.die(true)
     await fixture.run(30_000)
-    world.start(b)
+    sim.start(b)
     await fixture.run(90_000)
     const changes = await fixture.changesAt(a)
     expect(await fixture.changesAt(b)).toEqual(changes)
     expect(await fixture.changesAt(c)).toEqual(changes)
     expect(new Set(changes).size).toBe(changes.length)
     // Instances removed during the partition rejoined after it.
-    for (const { key } of world.clients) {
+    for (const { key } of sim.clients) {
       const events = changes.filter((one) => one.includes(` ${splitInstanceKey(key).ip} `))
       expect(events.filter((one) => one.endsWith('joined')).length).toBeLessThanOrEqual(2)
       expect(events.filter((one) => one.endsWith('removed')).length).toBeLessThanOrEqual(2)
     }
-    for (let at = begin + 30_000; at < world.clock.wall(); at += 10_000) {
+    for (let at = begin + 30_000; at < sim.clock.wall(); at += 10_000) {
       const answers = await fixture.answersAt(a, at)
       expect(await fixture.answersAt(b, at)).toEqual(answers)
       expect(await fixture.answersAt(c, at)).toEqual(answers)

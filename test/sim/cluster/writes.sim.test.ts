@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, test } from 'vitest'
 import { sampleOf } from '../../long.ts'
 import type { MutantResult } from '../mutants/run.ts'
-import { readVerdicts } from '../mutants/results.ts'
+import { readMutantResults } from '../mutants/results.ts'
 import { WRITE_MUTANTS } from './write-mutants.ts'
 import { runSeed } from './writes.ts'
 
@@ -17,7 +17,7 @@ describe('the linearizability checker finds the mutant:', () => {
   const mutants = sampleOf(WRITE_MUTANTS, 1)
   let verdicts: ReadonlyMap<string, MutantResult> = new Map()
   beforeAll(async () => {
-    verdicts = await readVerdicts(mutants, '--writes')
+    verdicts = await readMutantResults(mutants, '--writes')
   })
 
   test.each(mutants)('$name', ({ name }) => {

@@ -36,7 +36,7 @@ const REFUSALS: ReadonlySet<string> = new Set(['unavailable', 'overloaded', 'lat
 /** Clients that send random config writes to random members and record the results. */
 class Workload {
   readonly history: Operation[] = []
-  readonly #world: ClusterSimulation
+  readonly #sim: ClusterSimulation
   readonly #chance: SimRandom
   /** The last acknowledged content of each key, which makes many compare-and-sets succeed. */
   readonly #acknowledged = new Map<string, string | undefined>()
@@ -44,8 +44,8 @@ class Workload {
   /** A logical clock, because many events share one simulated millisecond. */
   #time = 0
 
-  constructor(world: ClusterSimulation, chance: SimRandom) {
-    this.#world = world
+  constructor(sim: ClusterSimulation, chance: SimRandom) {
+    this.#sim = sim
     this.#chance = chance
   }
 
@@ -57,7 +57,7 @@ class Workload {
     while (!this.isDone) {
       const request = this.#nextRequest()
       const start = ++this.#time
-      const result = await this.#send(pickHost(this.#world, this.#chance), request)
+      const result = await this.#send(pickHost(this.#sim, this.#chance), request)
       if (result !== 'refused') this.history.push({ ...request, result, start, end: ++this.#time })
       if (result === 'applied') this.#acknowledged.set(request.key, request.value)
       await this.#delay(result === 'refused' ? 200 : this.#chance.between(0, 20))
@@ -94,7 +94,7 @@ class Workload {
   }
 
   #delay(ms: number): Promise<undefined> {
-    return new Promise((resolve) => this.#world.clock.after(millis(ms), () => resolve(undefined)))
+    return new Promise((resolve) => this.#sim.clock.after(millis(ms), () => resolve(undefined)))
   }
 }
 
@@ -117,20 +117,20 @@ function md5OrEmpty(content: string | undefined): string {
   return content === undefined ? '' : md5(content)
 }
 
-function pickHost(world: ClusterSimulation, chance: SimRandom): SimHost {
-  const [first, ...rest] = world.hosts.values()
+function pickHost(sim: ClusterSimulation, chance: SimRandom): SimHost {
+  const [first, ...rest] = sim.hosts.values()
   if (first === undefined) throw new Error('the cluster has no members')
   return chance.pick([first, ...rest])
 }
 
-function injectFault(world: ClusterSimulation, chance: SimRandom): void {
-  const { store } = world
-  const host = pickHost(world, chance)
+function injectFault(sim: ClusterSimulation, chance: SimRandom): void {
+  const { store } = sim
+  const host = pickHost(sim, chance)
   store.faults.delayMs = chance.pick([2, 20, 100])
   store.faults.unknown = chance.pick([0, 0, 0.3])
   store.setUp(chance.coin(0.9))
   if (chance.coin(0.1)) store.startOver()
-  if (host.member === undefined) world.start(host)
+  if (host.member === undefined) sim.start(host)
   else if (host.isStarted && chance.coin(0.1)) host.kill(false)
   else if (host.isAwake && chance.coin(0.2)) host.pause(chance.between(100, 5_000))
 }
@@ -138,29 +138,29 @@ function injectFault(world: ClusterSimulation, chance: SimRandom): void {
 /** Runs three members under faults, and checks that the history of writes is linearizable. */
 export async function runSeed(seed: number): Promise<SeedResult> {
   const chance = new SimRandom(seed)
-  const world = new ClusterSimulation({ size: 3, wallErrorMs: 50 }, chance)
-  const run = (ms: number): Promise<void> => world.runSettled(world.clock.now() + ms)
+  const sim = new ClusterSimulation({ size: 3, wallErrorMs: 50 }, chance)
+  const run = (ms: number): Promise<void> => sim.runSettled(sim.clock.now() + ms)
   const startAll = async (): Promise<void> => {
-    for (const host of world.hosts.values()) world.start(host)
+    for (const host of sim.hosts.values()) sim.start(host)
     await run(SETTLE_MS)
   }
   await startAll()
-  const workload = new Workload(world, chance.fork('workload'))
+  const workload = new Workload(sim, chance.fork('workload'))
   const clients = Array.from({ length: CLIENTS }, () => workload.runClient())
   const faults = chance.fork('faults')
   while (!workload.isDone) {
-    injectFault(world, faults)
+    injectFault(sim, faults)
     await run(faults.between(100, 1_000))
   }
-  Object.assign(world.store.faults, { delayMs: 2, unknown: 0 })
-  world.store.setUp(true)
+  Object.assign(sim.store.faults, { delayMs: 2, unknown: 0 })
+  sim.store.setUp(true)
   await startAll()
-  const reads = [...world.hosts.values()].flatMap(({ member }) =>
+  const reads = [...sim.hosts.values()].flatMap(({ member }) =>
     member ? [workload.readAll(member)] : [],
   )
   await run(1_000)
   await Promise.all([...clients, ...reads])
-  for (const host of world.hosts.values()) host.kill(false)
+  for (const host of sim.hosts.values()) host.kill(false)
   const [violation] = checkLinearizability(workload.history)
   return { violation: violation && formatViolation(violation), history: workload.history }
 }

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, test } from 'vitest'
 import { IS_LONG, sampleOf } from '../../long.ts'
 import type { MutantResult } from '../mutants/run.ts'
-import { readVerdicts } from '../mutants/results.ts'
+import { readMutantResults } from '../mutants/results.ts'
 import { ETCD_MUTANTS } from './mutants.ts'
 import { runSeed } from './run.ts'
 
@@ -23,7 +23,7 @@ describe('members on an etcd that loses events', () => {
 describe('the etcd simulation detects:', () => {
   let verdicts: ReadonlyMap<string, MutantResult> = new Map()
   beforeAll(async () => {
-    verdicts = await readVerdicts(planted, '--etcd')
+    verdicts = await readMutantResults(planted, '--etcd')
   })
 
   test.each(planted)('$name', ({ name, seed }) => {

@@ -2,13 +2,13 @@ import { beforeAll, expect, test } from 'vitest'
 import { IS_LONG, sampleOf } from '../../long.ts'
 import { MUTANTS } from './list.ts'
 import type { MutantResult } from './run.ts'
-import { readVerdicts } from './results.ts'
+import { readMutantResults } from './results.ts'
 
 const planted = sampleOf(MUTANTS, 3)
 let verdicts: ReadonlyMap<string, MutantResult> = new Map()
 
 beforeAll(async () => {
-  verdicts = await readVerdicts(planted)
+  verdicts = await readMutantResults(planted)
 })
 
 // Mutation testing shows that the simulator can detect real bugs.

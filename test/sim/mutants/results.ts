@@ -12,7 +12,7 @@ const LIMIT = `ulimit -t ${IS_LONG ? 1_200 : 120}; exec "$@"`
  * Returns the simulator's results by mutant name; '' is the unmutated run, made only in long mode.
  * Uses a child process, which isolates the module hooks and can be killed.
  */
-export async function readVerdicts(
+export async function readMutantResults(
   mutants: readonly Mutant[],
   ...args: readonly string[]
 ): Promise<ReadonlyMap<string, MutantResult>> {

@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, test } from 'vitest'
 import { sampleOf } from '../../long.ts'
-import { readVerdicts } from '../mutants/results.ts'
+import { readMutantResults } from '../mutants/results.ts'
 import type { MutantResult } from '../mutants/run.ts'
 import { ROLE_MUTANTS } from './mutants.ts'
 import { runSeed } from './run.ts'
@@ -25,7 +25,7 @@ describe('the role simulation detects:', () => {
   const mutants = sampleOf(ROLE_MUTANTS, 2)
   let verdicts: ReadonlyMap<string, MutantResult> = new Map()
   beforeAll(async () => {
-    verdicts = await readVerdicts(mutants, '--roles')
+    verdicts = await readMutantResults(mutants, '--roles')
   })
 
   test.each(mutants)('$name', ({ name }) => {

@@ -23,7 +23,7 @@ export type Reply = (bytes: Uint8Array) => void
 export type Behaviour = (query: ReceivedQuery, reply: Reply) => void
 
 /** Answers any name with one address, TTL 300. */
-export const HONEST: Behaviour = ({ packet, name }, reply) => {
+export const WELL_BEHAVED: Behaviour = ({ packet, name }, reply) => {
   reply(answerTo(packet, { answers: [`${name.toLowerCase()} 300 A 192.0.2.7`] }))
 }
 
@@ -35,7 +35,7 @@ export function respondWith(parts: AnswerParts): Behaviour {
 /** A scriptable name server on the loopback interface, over UDP and TCP. */
 export class FakeUpstream implements AsyncDisposable {
   readonly heard: ReceivedQuery[] = []
-  behaviour: Behaviour = HONEST
+  behaviour: Behaviour = WELL_BEHAVED
   readonly #udp: Socket
   readonly #tcp: Server
   #isClosed = false

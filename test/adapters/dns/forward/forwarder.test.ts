@@ -1,7 +1,7 @@
 import { createSocket } from 'node:dgram'
 import { expect, test } from 'vitest'
 import { answerTo } from '../../../core/dns/forward/upstream-message.ts'
-import { FakeUpstream, HONEST, respondWith, type Behaviour } from './fake-upstream.ts'
+import { FakeUpstream, WELL_BEHAVED, respondWith, type Behaviour } from './fake-upstream.ts'
 import { ForwarderFixture } from './forwarder-fixture.ts'
 
 const EVIL = 'www.example. 300 A 6.6.6.6'
@@ -24,7 +24,7 @@ test('spoofed responses are discarded, and only the real answer is cached', asyn
   expect(await fixture.resolve('www.example.')).toBe('7')
   expect(fixture.counts.get('forward_discarded')).toBe(4)
   expect(fixture.cache.size).toBe(1)
-  upstream.behaviour = HONEST
+  upstream.behaviour = WELL_BEHAVED
   expect(await fixture.resolve('bank.example.')).toBe('7')
 })
 
@@ -32,7 +32,7 @@ test('five spoofed responses cause a retry over TCP', async () => {
   await using upstream = await FakeUpstream.start()
   using fixture = new ForwarderFixture([upstream])
   upstream.behaviour = (query, reply) => {
-    if (query.via === 'tcp') return HONEST(query, reply)
+    if (query.via === 'tcp') return WELL_BEHAVED(query, reply)
     const spoofed = answerTo(query.packet, { answers: [EVIL], id: query.id ^ 1 })
     for (let i = 0; i < 5; i++) reply(spoofed)
   }
@@ -46,7 +46,7 @@ test('an answer from another address or port never arrives', async () => {
   const stranger = createSocket('udp4')
   upstream.behaviour = (query, reply) => {
     const spoofed = answerTo(query.packet, { answers: [EVIL] })
-    stranger.send(spoofed, query.port, '127.0.0.1', () => HONEST(query, reply))
+    stranger.send(spoofed, query.port, '127.0.0.1', () => WELL_BEHAVED(query, reply))
   }
   try {
     for (let i = 0; i < 20; i++) expect(await fixture.resolve(`n${i}.example.`)).toBe('7')
@@ -60,7 +60,7 @@ test('a truncated response is retried over TCP with the same upstream', async ()
   await using upstream = await FakeUpstream.start()
   using fixture = new ForwarderFixture([upstream])
   upstream.behaviour = (query, reply) => {
-    if (query.via === 'tcp') return HONEST(query, reply)
+    if (query.via === 'tcp') return WELL_BEHAVED(query, reply)
     reply(answerTo(query.packet, { flags: 0x8380 }))
   }
   expect(await fixture.resolve('www.example.')).toBe('7')
@@ -113,7 +113,7 @@ test('queries over the per-client limit are queued, and shed when the queue is f
   const waiting: (() => void)[] = []
   const started = Promise.withResolvers<void>()
   upstream.behaviour = (query, reply) => {
-    waiting.push(() => HONEST(query, reply))
+    waiting.push(() => WELL_BEHAVED(query, reply))
     // The other client's query is the third to arrive.
     if (waiting.length === 3) started.resolve()
   }
@@ -123,7 +123,7 @@ test('queries over the per-client limit are queued, and shed when the queue is f
   expect(fixture.counts.get('forward_shed')).toBe(1)
   await started.promise
   expect([fixture.forwarder.inFlight, fixture.forwarder.queued]).toEqual([3, 3])
-  upstream.behaviour = HONEST
+  upstream.behaviour = WELL_BEHAVED
   for (const answer of waiting) answer()
   expect(await Promise.all([...results.slice(0, 5), other])).toEqual(Array(6).fill('7'))
   expect([fixture.forwarder.inFlight, fixture.forwarder.queued]).toEqual([0, 0])
@@ -147,7 +147,7 @@ test('a prefetch is never queued, and can be retried if it got no slot', async (
   fixture.seed('popular.example.', 300)
   const popular = fixture.cached('popular.example.')
   const started = Promise.withResolvers<() => void>()
-  upstream.behaviour = (query, reply) => started.resolve(() => HONEST(query, reply))
+  upstream.behaviour = (query, reply) => started.resolve(() => WELL_BEHAVED(query, reply))
   const first = fixture.resolve('a.example.')
   if (popular !== undefined) popular.isRefreshing = true
   fixture.refresh('popular.example.')
@@ -159,7 +159,7 @@ test('a prefetch is never queued, and can be retried if it got no slot', async (
   const second = fixture.resolve('b.example.')
   expect(fixture.forwarder.queued).toBe(1)
   const answer = await started.promise
-  upstream.behaviour = HONEST
+  upstream.behaviour = WELL_BEHAVED
   answer()
   expect(await Promise.all([first, second])).toEqual(['7', '7'])
   fixture.refresh('popular.example.')

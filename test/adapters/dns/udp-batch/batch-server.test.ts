@@ -13,7 +13,7 @@ import {
 } from './fixture.ts'
 import { LibcProxy } from './libc-proxy.ts'
 import { Clients } from './wire.ts'
-import { worksHere } from './availability.ts'
+import { isBatchEngineAvailable } from './availability.ts'
 
 const ADDRESSES = ['127.0.0.1', '::1'] as const
 const FORMERR = 1
@@ -110,7 +110,7 @@ function expectOwn(answers: readonly ReadMessage[]): void {
   }
 }
 
-describe.runIf(worksHere).each(ADDRESSES)('at %s', (address) => {
+describe.runIf(isBatchEngineAvailable).each(ADDRESSES)('at %s', (address) => {
   test('forwarded queries are answered later, while other batches continue', async () => {
     const forwarding = new StubForwarding()
     await using harness = await Harness.open(address, { forwarding })
@@ -290,7 +290,7 @@ describe.runIf(worksHere).each(ADDRESSES)('at %s', (address) => {
   })
 })
 
-test.runIf(worksHere).each([
+test.runIf(isBatchEngineAvailable).each([
   ['0.0.0.0', '127.0.0.1'],
   ['0.0.0.0', '127.9.8.7'],
 ])(
@@ -309,7 +309,7 @@ test.runIf(worksHere).each([
   },
 )
 
-test.runIf(worksHere)(
+test.runIf(isBatchEngineAvailable)(
   'a successor drains inherited sockets that its wildcard address now covers',
   async () => {
     await using harness = await Harness.open('127.0.0.1')

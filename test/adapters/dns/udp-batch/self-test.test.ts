@@ -3,7 +3,7 @@ import { CMSG, MMSGHDR, openLibc, SYS } from '../../../../src/adapters/dns/udp-b
 import type { Libc } from '../../../../src/adapters/dns/udp-batch/libc.ts'
 import { selfTestBatchEngine } from '../../../../src/adapters/dns/udp-batch/self-test.ts'
 import { LibcProxy } from './libc-proxy.ts'
-import { worksHere } from './availability.ts'
+import { isBatchEngineAvailable } from './availability.ts'
 
 type Calls = Partial<Libc['functions']>
 
@@ -39,7 +39,7 @@ test.runIf(process.env['CI'] === 'true')('the batched engine works on this machi
   expect(selfTestBatchEngine()).toBeUndefined()
 })
 
-describe.runIf(worksHere)('the self-test', () => {
+describe.runIf(isBatchEngineAvailable)('the self-test', () => {
   test('passes on this machine', () => {
     expect(selfTestBatchEngine()).toBeUndefined()
   })

@@ -6,8 +6,8 @@ import { ReceiveTable, STRIDE } from '../../../../src/adapters/dns/udp-batch/rec
 import { SendTable } from '../../../../src/adapters/dns/udp-batch/send-table.ts'
 import { LibcProxy } from './libc-proxy.ts'
 import { Wire, type Family } from './wire.ts'
-import { worksHere } from './availability.ts'
-import { triesOf } from '../../../long.ts'
+import { isBatchEngineAvailable } from './availability.ts'
+import { runCount } from '../../../long.ts'
 
 const FAMILIES: readonly Family[] = [
   { isV6: false, hasInfo: false },
@@ -16,7 +16,7 @@ const FAMILIES: readonly Family[] = [
   { isV6: true, hasInfo: true },
 ]
 const CLIENTS = 24
-const ROUNDS = triesOf(400, 100)
+const ROUNDS = runCount(400, 100)
 
 /** A server's receive and send tables, with clients that track the responses they expect. */
 class Harness implements Disposable {
@@ -111,149 +111,152 @@ class Harness implements Disposable {
   }
 }
 
-describe.runIf(worksHere).each(FAMILIES)('IPv6: $isV6, packet info: $hasInfo', (family) => {
-  test('each client receives exactly its own responses, intact and once', () => {
-    using harness = new Harness(openLibc(), family, 7)
-    let answers = 0
-    let messages = 0
-    for (let round = 0; round < ROUNDS; round++) {
-      answers += harness.randomBatch()
+describe.runIf(isBatchEngineAvailable).each(FAMILIES)(
+  'IPv6: $isV6, packet info: $hasInfo',
+  (family) => {
+    test('each client receives exactly its own responses, intact and once', () => {
+      using harness = new Harness(openLibc(), family, 7)
+      let answers = 0
+      let messages = 0
+      for (let round = 0; round < ROUNDS; round++) {
+        answers += harness.randomBatch()
+        expect(harness.flush()).toBe(0)
+        messages += harness.send.count
+        expect(harness.missing()).toBe(0)
+      }
+      expect(harness.received.isIntact).toBe(true)
+      expect(areBlocksIntact()).toBe(true)
+      // The test is only meaningful if many responses were coalesced.
+      expect(messages).toBeLessThan(answers * 0.75)
+    })
+
+    test('one client gets a full batch of the largest responses that can be coalesced', () => {
+      using harness = new Harness(openLibc(), family, 8)
+      harness.sendQueries(64, 1)
+      for (let i = 0; i < 64; i++) harness.answer(i, 1_232, i % 2 === 0)
       expect(harness.flush()).toBe(0)
-      messages += harness.send.count
+      expect(harness.send.count).toBe(2)
       expect(harness.missing()).toBe(0)
-    }
-    expect(harness.received.isIntact).toBe(true)
-    expect(areBlocksIntact()).toBe(true)
-    // The test is only meaningful if many responses were coalesced.
-    expect(messages).toBeLessThan(answers * 0.75)
-  })
+    })
 
-  test('one client gets a full batch of the largest responses that can be coalesced', () => {
-    using harness = new Harness(openLibc(), family, 8)
-    harness.sendQueries(64, 1)
-    for (let i = 0; i < 64; i++) harness.answer(i, 1_232, i % 2 === 0)
-    expect(harness.flush()).toBe(0)
-    expect(harness.send.count).toBe(2)
-    expect(harness.missing()).toBe(0)
-  })
-
-  test('a client gets equal-sized responses coalesced, plus one shorter one at the end', () => {
-    using harness = new Harness(openLibc(), family, 9)
-    harness.sendQueries(60, 3)
-    for (let i = 0; i < 60; i++) harness.answer(i, 100, false)
-    harness.send.seal(harness.received)
-    expect(harness.send.count).toBe(3)
-    harness.sendQueries(60, 1)
-    // With increasing sizes each response starts a new message, which preserves the order.
-    for (let i = 0; i < 60; i++) harness.answer(i, 100 + i, false)
-    expect(harness.flush()).toBe(0)
-    expect(harness.send.count).toBe(60)
-    expect(harness.missing()).toBe(0)
-    harness.sendQueries(7, 1)
-    for (const [i, length] of [90, 90, 90, 50, 50, 60, 70].entries()) {
-      harness.answer(i, length, false)
-    }
-    expect(harness.flush()).toBe(0)
-    // 90 90 90 50, 50, 60, 70.
-    expect(harness.send.count).toBe(4)
-    expect(harness.missing()).toBe(0)
-  })
-
-  test('without segmentation each response is its own message', () => {
-    using harness = new Harness(openLibc(), family, 10)
-    harness.send.canSegment = false
-    for (let round = 0; round < 20; round++) {
-      const answers = harness.randomBatch()
+    test('a client gets equal-sized responses coalesced, plus one shorter one at the end', () => {
+      using harness = new Harness(openLibc(), family, 9)
+      harness.sendQueries(60, 3)
+      for (let i = 0; i < 60; i++) harness.answer(i, 100, false)
+      harness.send.seal(harness.received)
+      expect(harness.send.count).toBe(3)
+      harness.sendQueries(60, 1)
+      // With increasing sizes each response starts a new message, which preserves the order.
+      for (let i = 0; i < 60; i++) harness.answer(i, 100 + i, false)
       expect(harness.flush()).toBe(0)
-      expect(harness.send.count).toBe(answers)
+      expect(harness.send.count).toBe(60)
       expect(harness.missing()).toBe(0)
-    }
-  })
+      harness.sendQueries(7, 1)
+      for (const [i, length] of [90, 90, 90, 50, 50, 60, 70].entries()) {
+        harness.answer(i, length, false)
+      }
+      expect(harness.flush()).toBe(0)
+      // 90 90 90 50, 50, 60, 70.
+      expect(harness.send.count).toBe(4)
+      expect(harness.missing()).toBe(0)
+    })
 
-  test.each(['EIO', 'EINVAL', 'EMSGSIZE'] as const)(
-    'if segmentation fails with %s, it is disabled and no response is lost',
-    (code) => {
-      let refused = 0
+    test('without segmentation each response is its own message', () => {
+      using harness = new Harness(openLibc(), family, 10)
+      harness.send.canSegment = false
+      for (let round = 0; round < 20; round++) {
+        const answers = harness.randomBatch()
+        expect(harness.flush()).toBe(0)
+        expect(harness.send.count).toBe(answers)
+        expect(harness.missing()).toBe(0)
+      }
+    })
+
+    test.each(['EIO', 'EINVAL', 'EMSGSIZE'] as const)(
+      'if segmentation fails with %s, it is disabled and no response is lost',
+      (code) => {
+        let refused = 0
+        const proxy = new LibcProxy(openLibc(), (fake) => ({
+          sendmmsg: (fd, from, n, flags) => {
+            const whole = countWhole(fake, from, n)
+            if (whole > 0) return fake.real.sendmmsg(fd, from, whole, flags)
+            refused++
+            return fake.fail(SYS[code])
+          },
+        }))
+        using harness = new Harness(proxy.libc, family, 11)
+        for (let round = 0; round < 50; round++) {
+          harness.randomBatch()
+          expect(harness.flush()).toBe(0)
+          expect(harness.missing()).toBe(0)
+        }
+        expect(harness.send.canSegment).toBe(false)
+        expect(refused).toBe(1)
+      },
+    )
+
+    test('an unreachable client does not disable segmentation for others', () => {
       const proxy = new LibcProxy(openLibc(), (fake) => ({
         sendmmsg: (fd, from, n, flags) => {
-          const whole = countWhole(fake, from, n)
-          if (whole > 0) return fake.real.sendmmsg(fd, from, whole, flags)
-          refused++
-          return fake.fail(SYS[code])
+          const before = beforeClient(fake, from, n)
+          return before > 0 ? fake.real.sendmmsg(fd, from, before, flags) : fake.fail(SYS.EINVAL)
         },
       }))
-      using harness = new Harness(proxy.libc, family, 11)
+      using harness = new Harness(proxy.libc, family, 12)
+      unreachable = harness.wire.clients.open[0]?.port ?? 0
+      // Its queries still arrive; only the server's responses to it fail.
+      harness.sendQueries(40, 2)
+      for (let i = 0; i < 40; i++) harness.answer(i, 100, true)
+      const lost = harness.flush()
+      expect(lost).toBeGreaterThan(5)
+      expect(harness.missing()).toBe(lost)
+      expect(harness.send.canSegment).toBe(true)
+    })
+
+    test('messages left over by one call are sent with the next', () => {
+      let calls = 0
+      const proxy = new LibcProxy(openLibc(), (fake) => ({
+        sendmmsg: (fd, from, n, flags) =>
+          fake.real.sendmmsg(fd, from, Math.min(n, 1 + (calls++ % 3)), flags),
+      }))
+      using harness = new Harness(proxy.libc, family, 13)
       for (let round = 0; round < 50; round++) {
         harness.randomBatch()
         expect(harness.flush()).toBe(0)
         expect(harness.missing()).toBe(0)
       }
-      expect(harness.send.canSegment).toBe(false)
-      expect(refused).toBe(1)
-    },
-  )
+    })
 
-  test('an unreachable client does not disable segmentation for others', () => {
-    const proxy = new LibcProxy(openLibc(), (fake) => ({
-      sendmmsg: (fd, from, n, flags) => {
-        const before = beforeClient(fake, from, n)
-        return before > 0 ? fake.real.sendmmsg(fd, from, before, flags) : fake.fail(SYS.EINVAL)
-      },
-    }))
-    using harness = new Harness(proxy.libc, family, 12)
-    unreachable = harness.wire.clients.open[0]?.port ?? 0
-    // Its queries still arrive; only the server's responses to it fail.
-    harness.sendQueries(40, 2)
-    for (let i = 0; i < 40; i++) harness.answer(i, 100, true)
-    const lost = harness.flush()
-    expect(lost).toBeGreaterThan(5)
-    expect(harness.missing()).toBe(lost)
-    expect(harness.send.canSegment).toBe(true)
-  })
-
-  test('messages left over by one call are sent with the next', () => {
-    let calls = 0
-    const proxy = new LibcProxy(openLibc(), (fake) => ({
-      sendmmsg: (fd, from, n, flags) =>
-        fake.real.sendmmsg(fd, from, Math.min(n, 1 + (calls++ % 3)), flags),
-    }))
-    using harness = new Harness(proxy.libc, family, 13)
-    for (let round = 0; round < 50; round++) {
-      harness.randomBatch()
-      expect(harness.flush()).toBe(0)
-      expect(harness.missing()).toBe(0)
-    }
-  })
-
-  test.each([
-    ['EAGAIN', SYS.EAGAIN],
-    ['EPERM', SYS.EPERM],
-    ['ENETUNREACH', 101],
-    ['ENOBUFS', 105],
-  ])('after %s for one message the others are sent, and losses are counted', (_, errno) => {
-    let calls = 0
-    const proxy = new LibcProxy(openLibc(), (fake) => ({
-      // Every third call fails and the others send one message. Client sends are unaffected.
-      sendmmsg: (fd, from, n, flags) =>
-        isArmed && ++calls % 3 === 0
-          ? fake.fail(errno)
-          : fake.real.sendmmsg(fd, from, isArmed ? 1 : n, flags),
-    }))
-    using harness = new Harness(proxy.libc, family, 14)
-    let lost = 0
-    for (let round = 0; round < 200; round++) {
-      harness.randomBatch()
-      isArmed = true
-      const now = harness.flush()
-      isArmed = false
-      expect(harness.missing()).toBe(now)
-      lost += now
-    }
-    expect(lost).toBeGreaterThan(100)
-    expect(harness.send.canSegment).toBe(true)
-    expect(areBlocksIntact()).toBe(true)
-  })
-})
+    test.each([
+      ['EAGAIN', SYS.EAGAIN],
+      ['EPERM', SYS.EPERM],
+      ['ENETUNREACH', 101],
+      ['ENOBUFS', 105],
+    ])('after %s for one message the others are sent, and losses are counted', (_, errno) => {
+      let calls = 0
+      const proxy = new LibcProxy(openLibc(), (fake) => ({
+        // Every third call fails and the others send one message. Client sends are unaffected.
+        sendmmsg: (fd, from, n, flags) =>
+          isArmed && ++calls % 3 === 0
+            ? fake.fail(errno)
+            : fake.real.sendmmsg(fd, from, isArmed ? 1 : n, flags),
+      }))
+      using harness = new Harness(proxy.libc, family, 14)
+      let lost = 0
+      for (let round = 0; round < 200; round++) {
+        harness.randomBatch()
+        isArmed = true
+        const now = harness.flush()
+        isArmed = false
+        expect(harness.missing()).toBe(now)
+        lost += now
+      }
+      expect(lost).toBeGreaterThan(100)
+      expect(harness.send.canSegment).toBe(true)
+      expect(areBlocksIntact()).toBe(true)
+    })
+  },
+)
 
 let isArmed = false
 let unreachable = 0

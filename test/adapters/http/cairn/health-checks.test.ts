@@ -203,7 +203,7 @@ test('the cause of the last failure is returned until the instance recovers', as
   await using fixture = await withInstance()
   await fixture.put({ type: 'http', interval: '1s', rise: 1, fall: 1 })
   const explain = async (outcome: 'failed' | 'passed', error: string): Promise<unknown> => {
-    fixture.prober.world.set('10.0.0.1:5432', { afterMs: 1, finding: { outcome, error } })
+    fixture.prober.targets.set('10.0.0.1:5432', { afterMs: 1, finding: { outcome, error } })
     fixture.clock.pass(1_100)
     await fixture.text('POST /nacos/v1/ns/instance', `${ONE}&ephemeral=false&weight=2`)
     return asObjects(

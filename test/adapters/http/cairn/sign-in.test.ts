@@ -176,8 +176,8 @@ function cookieOf({ headers }: Awaited<ReturnType<HttpFixture['request']>>): str
   return String(headers['set-cookie']).split(';')[0] ?? ''
 }
 
-async function consoleLogin(world: HttpFixture): Promise<SessionHeaders> {
-  const response = await world.request(
+async function consoleLogin(fixture: HttpFixture): Promise<SessionHeaders> {
+  const response = await fixture.request(
     'POST /login',
     'username=ann&password=secret34&session=console',
   )
@@ -185,19 +185,19 @@ async function consoleLogin(world: HttpFixture): Promise<SessionHeaders> {
   return { cookie: cookieOf(response), 'cairn-session': session.secret }
 }
 
-async function renew(world: HttpFixture, session: SessionHeaders): Promise<SessionHeaders> {
-  const response = await world.request('PUT /login', undefined, session)
+async function renew(fixture: HttpFixture, session: SessionHeaders): Promise<SessionHeaders> {
+  const response = await fixture.request('PUT /login', undefined, session)
   expect(response.status).toBe(200)
   expect(response.text).not.toContain(session['cairn-session'])
   return { ...session, cookie: cookieOf(response) }
 }
 
 async function statusWith(
-  world: HttpFixture,
+  fixture: HttpFixture,
   headers: Record<string, string>,
   request: string = SERVICES,
 ): Promise<number> {
-  return (await world.request(request, undefined, headers)).status
+  return (await fixture.request(request, undefined, headers)).status
 }
 
 test('the cookie of a console session is valid only with its own secret', async () => {

@@ -212,7 +212,7 @@ const TYPES = [
 ] as const
 
 /** Creates a fixture with random services and settings. */
-function randomFixture(seed: number): { world: DnsFixture; names: string[]; settings: Settings } {
+function randomFixture(seed: number): { fixture: DnsFixture; names: string[]; settings: Settings } {
   const rng = new SeededRng(seed)
   const below = (n: number): number => rng.u32() % n
   const pick = <T>(all: readonly [T, ...T[]]): T => all[below(all.length)] ?? all[0]
@@ -258,7 +258,7 @@ function randomFixture(seed: number): { world: DnsFixture; names: string[]; sett
     localNets: [0x0a00, 0x0a01],
     ...(seed % 2 > 0 ? { localities } : {}),
   }
-  return { world: fixture, names: [...names, 'nope.nacos', 'x.y.nacos', 'public.nacos'], settings }
+  return { fixture, names: [...names, 'nope.nacos', 'x.y.nacos', 'public.nacos'], settings }
 }
 
 type Settings = typeof SETTINGS
@@ -286,15 +286,15 @@ function sendMany(twin: PathComparator, seed: number, names: readonly string[]):
 describe('for arbitrary input', () => {
   test.each([1, 2])('both paths agree, or the fast path declines: seed %i', (seed) => {
     const services = 'order uneven six mixed sick empty big nope'.split(' ')
-    const small = { world: createFixture(), names: services.map((name) => `${name}.nacos`) }
-    const { world: fixture, names } = seed === 1 ? createFuzzFixture() : small
+    const small = { fixture: createFixture(), names: services.map((name) => `${name}.nacos`) }
+    const { fixture, names } = seed === 1 ? createFuzzFixture() : small
     expect(sendMany(new PathComparator(fixture.memory, SETTINGS), seed, names)).toBeGreaterThan(
       2_000,
     )
   })
 
   test.each(sampleOf([1, 2], 1))('over TCP: seed %i', (seed) => {
-    const { world: fixture, names, settings } = randomFixture(seed)
+    const { fixture, names, settings } = randomFixture(seed)
     const twin = new PathComparator(fixture.memory, settings, undefined, true)
     expect(sendMany(twin, seed, names)).toBeGreaterThan(2_000)
   })
@@ -315,7 +315,7 @@ describe('for arbitrary input', () => {
   test.each(sampleOf([1, 2, 3, 4, 5, 6], 2))(
     'with random services and settings: seed %i',
     (seed) => {
-      const { world: fixture, names, settings } = randomFixture(seed)
+      const { fixture, names, settings } = randomFixture(seed)
       expect(sendMany(new PathComparator(fixture.memory, settings), seed, names)).toBeGreaterThan(
         2_000,
       )

@@ -5,7 +5,7 @@ import { concatNames, formatName, parseName, prefixName } from '../../../../src/
 import type { ServiceRef } from '../../../../src/core/registry/state.ts'
 import { ref } from '../../registry/build.ts'
 import { at, DnsFixture } from './fixture.ts'
-import { triesOf } from '../../../long.ts'
+import { runCount } from '../../../long.ts'
 
 const APEX = parseName('nacos.')
 
@@ -63,7 +63,7 @@ function sample(count: number, seed: number): readonly ServiceRef[] {
 const addressOf = (i: number): string => `10.${i >> 16}.${(i >> 8) & 255}.${i & 255}`
 
 test('each of many valid names resolves to its own service only', () => {
-  const count = triesOf(10_000, 2_000)
+  const count = runCount(10_000, 2_000)
   const refs = sample(count, 20_261_101)
   const fixture = new DnsFixture({ bytes: 1 << 26 })
   const fresh = fixture.table.nameCount

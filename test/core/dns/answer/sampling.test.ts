@@ -3,7 +3,7 @@ import { SeededRng } from '../../../../src/kernel/rng.ts'
 import { WeightedSampler } from '../../../../src/core/dns/selection/weighted-sampler.ts'
 import { ref } from '../../registry/build.ts'
 import { at, DnsFixture } from './fixture.ts'
-import { triesOf } from '../../../long.ts'
+import { runCount } from '../../../long.ts'
 
 /** Returns the cumulative weights in the layout of the zone table. */
 function sumsOf(weights: readonly number[]): DataView {
@@ -55,7 +55,7 @@ function ordered(weights: readonly number[], k: number): Map<string, number> {
 }
 
 describe('weighted choice', () => {
-  const draws = triesOf(40_000, 10_000)
+  const draws = runCount(40_000, 10_000)
 
   test.each([
     ['equal weights', [1, 1, 1, 1, 1], 1],

@@ -9,7 +9,7 @@ import { INSTANCE_REASONS } from '../../../../src/core/dns/why/reasons.ts'
 import type { Instance } from '../../../../src/core/registry/instance.ts'
 import { ref } from '../../registry/build.ts'
 import { at, DnsFixture, RESPONDER } from '../answer/fixture.ts'
-import { triesOf } from '../../../long.ts'
+import { runCount } from '../../../long.ts'
 
 /** Host addresses for the randomly generated services. */
 const HOSTS = ['10.0.0.1', '10.0.0.2', '10.1.0.1', '192.0.2.1', '2001:db8::1', '2001:DB8:0::1']
@@ -105,7 +105,7 @@ test('every instance is either in the answer or has a reason for its exclusion',
         }
       },
     ),
-    { numRuns: triesOf(300, 60) },
+    { numRuns: runCount(300, 60) },
   )
 })
 

@@ -1,10 +1,10 @@
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { triesOf } from '../../../long.ts'
+import { runCount } from '../../../long.ts'
 import { query } from '../answer/fixture.ts'
 import { ForwardFixture, type FakeUpstream } from './forward-fixture.ts'
 
-const RUNS = triesOf(200, 50)
+const RUNS = runCount(200, 50)
 const SOA = 'example. 600 SOA ns.example. host.example. 60'
 
 /**

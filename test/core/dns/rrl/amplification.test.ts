@@ -7,12 +7,12 @@ import { ServerCookies } from '../../../../src/core/dns/cookie/cookies.ts'
 import { SeededRng } from '../../../../src/kernel/rng.ts'
 import { createFuzzFixture } from '../../../fuzz/dns-fuzz.ts'
 import { PacketSource } from '../../../fuzz/dns-packets.ts'
-import { triesOf } from '../../../long.ts'
+import { runCount } from '../../../long.ts'
 import { query, RESPONDER, type DnsFixture } from '../answer/fixture.ts'
 
 /** An untrusted client address in TEST-NET-3. */
 const UNTRUSTED = 0xcb00_7105
-const PACKETS = triesOf(100_000, 40_000)
+const PACKETS = runCount(100_000, 40_000)
 const EDNS = { edns: 1232 }
 
 /**
@@ -45,7 +45,7 @@ let fixture: DnsFixture
 let names: readonly string[]
 beforeAll(() => {
   const fuzzed = createFuzzFixture()
-  fixture = fuzzed.world
+  fixture = fuzzed.fixture
   fixture.loadZone('signed.test.', SIGNED_ZONE)
   names = [...fuzzed.names, ...SIGNED_NAMES.split(' ')]
 })

@@ -6,7 +6,7 @@ import { typeName } from '../../../../src/core/dns/records/type-names.ts'
 import { formatRdata } from '../../../../src/core/dns/records/rdata.ts'
 import { readZone } from '../../../../src/core/dns/zone/read-zone.ts'
 import { formatZoneError, type ZoneReadResult } from '../../../../src/core/dns/zone/diagnostics.ts'
-import { triesOf } from '../../../long.ts'
+import { runCount } from '../../../long.ts'
 
 const APEX = parseName('example.test.')
 
@@ -287,7 +287,7 @@ describe('arbitrary text', () => {
         for (const error of reading.errors) expect(error.line).toBeGreaterThan(0)
         for (const { type, rdata } of reading.records) formatRdata(type, rdata)
       }),
-      { numRuns: triesOf(3000, 500) },
+      { numRuns: runCount(3000, 500) },
     )
   })
 

@@ -231,6 +231,6 @@ export const DIFFERING: readonly (readonly [Program, why: string, texts: readonl
 ]
 
 /** Cases in which another program accepts a zone but parses different records. */
-export const READ_OTHERWISE: readonly (readonly [Program, string, why: string])[] = [
+export const PARSED_DIFFERENTLY: readonly (readonly [Program, string, why: string])[] = [
   ['ldns', '$ORIGIN sub\na A 192.0.2.2', 'treats the origin as an absolute name'],
 ]

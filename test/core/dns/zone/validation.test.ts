@@ -8,7 +8,7 @@ import { typeName } from '../../../../src/core/dns/records/type-names.ts'
 import { formatRdata } from '../../../../src/core/dns/records/rdata.ts'
 import { readZone } from '../../../../src/core/dns/zone/read-zone.ts'
 import type { ZoneReadResult } from '../../../../src/core/dns/zone/diagnostics.ts'
-import { BAD, DIFFERING, GOOD, HEAD, READ_OTHERWISE, WARNED } from './validation-cases.ts'
+import { BAD, DIFFERING, GOOD, HEAD, PARSED_DIFFERENTLY, WARNED } from './validation-cases.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'cairn-verdicts-'))
 afterAll(() => rmSync(directory, { recursive: true }))
@@ -99,7 +99,7 @@ describe.each(PROGRAMS)('%s', (name, program, args) => {
 
   // kzonecheck does not print the parsed zone.
   test.skipIf(!isInstalled || name === 'knot')('reads the same records, except as listed', () => {
-    const otherwise = READ_OTHERWISE.flatMap(([who, text]) => (who === name ? [text] : []))
+    const otherwise = PARSED_DIFFERENTLY.flatMap(([who, text]) => (who === name ? [text] : []))
     const found = GOOD.filter((text, n) => {
       if (differing.has(text)) return false
       const theirs = linesOf(readZone(results[n]?.printed ?? '', name, parseName('z.test.')))

@@ -8,7 +8,7 @@ import type { SimStore } from './store.ts'
 const PAGE_ENTRIES = 3
 
 /** One member's watch on the simulated store. Delivers every event in order, with a delay. */
-export class StoreFollower {
+export class StoreWatcher {
   readonly #store: SimStore
   readonly #take: (news: StoreEvent) => void | Promise<void>
   readonly #scope: SyncScope

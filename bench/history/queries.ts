@@ -40,7 +40,7 @@ function runQueries(folder: HistoryDirectory, { samples, largest }: HistoryQuery
     const then = serviceAt(folder.segments, names, at)
     folder.closeIdleFiles()
     took[service.name === largest.name ? 'largest' : 'service'].push(msSince(startedAt))
-    const shown = reconstructAnswers(then.state, readRecords(then.records)).filter(
+    const shown = (reconstructAnswers(then.state, readRecords(then.records))?.answers ?? []).filter(
       ({ isReturned }) => isReturned,
     )
     const isRight =

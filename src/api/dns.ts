@@ -1,4 +1,4 @@
-import type { OverrideJson } from './services.ts'
+import type { InvalidMetadataJson, OverrideJson, RouteJson } from './services.ts'
 import type { DenialReason } from '../core/auth/denial-reason.ts'
 import type { InstanceReason, NoCnameCause } from '../core/dns/why/reasons.ts'
 
@@ -25,6 +25,10 @@ export interface DnsExplainResponse {
   readonly serial: number
   /** The service behind the DNS name, with `name` as `GROUP@@NAME`. Absent if there is none. */
   readonly service?: { readonly name: string; readonly namespace: string } | undefined
+  /** The route of the name. Absent for a service's own name without a route or a split. */
+  readonly route?: RouteJson | undefined
+  /** Absent if all `dns.*` metadata of the service and its instances is valid. */
+  readonly invalidMetadata?: readonly InvalidMetadataJson[] | undefined
   readonly answer: readonly AnswerRecordJson[]
   /** The result of looking up the name in this server's zones, after following any aliases. */
   readonly place: {

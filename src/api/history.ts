@@ -1,10 +1,11 @@
 import type { ExplainedInstance } from './dns.ts'
+import type { RouteJson } from './services.ts'
 import type { InstanceReason } from '../core/dns/why/reasons.ts'
 import type { ChangeType, ChangeSubject } from '../core/history/change-types.ts'
 
 /**
  * Response of `GET service/history?groupName=&serviceName=&at=&limit=`: the state of a service at
- * the time `at`.
+ * the time `at`. With `extraName=LABEL`, the answers are those for that extra name.
  */
 export interface ServiceHistoryResponse extends HistoryResponse {
   /**
@@ -14,6 +15,8 @@ export interface ServiceHistoryResponse extends HistoryResponse {
    */
   readonly state: 'fail_open' | 'strict' | 'no_service' | 'stopped' | 'too_old'
   readonly instances: readonly PastInstanceJson[]
+  /** The name's route at that time. Absent if it had neither a route nor a split. */
+  readonly route?: RouteJson | undefined
   readonly at: string
 }
 

@@ -1,3 +1,5 @@
+import type { RouteSummary } from '../core/registry/route-summary.ts'
+import type { InstanceReason } from '../core/dns/why/reasons.ts'
 import type { DenialReason } from '../core/auth/denial-reason.ts'
 
 /**
@@ -35,10 +37,24 @@ export interface ServiceResponse extends ServiceSummaryJson {
   readonly isFailOpen: boolean
   readonly names: readonly {
     readonly name: string
-    readonly finds: 'some' | 'all' | 'ports' | 'cluster'
+    readonly finds: 'some' | 'all' | 'ports' | 'cluster' | 'route'
+    /** The steps of an extra name's route, if `finds` is `route`. */
+    readonly steps?: readonly string[] | undefined
   }[]
+  /** The route of the service's own name. Absent if it has neither a route nor a split. */
+  readonly route?: RouteJson | undefined
+  /** Absent if all `dns.*` metadata is valid. */
+  readonly invalidMetadata?: readonly InvalidMetadataJson[] | undefined
   readonly instances: readonly InstanceJson[]
   readonly overrides: readonly AddressOverrideJson[]
+}
+export type RouteJson = RouteSummary
+/** A `dns.*` metadata entry that does not work as written. */
+export interface InvalidMetadataJson {
+  readonly key: string
+  readonly message: string
+  /** The address of the instance that has the entry. Absent for service metadata. */
+  readonly instance?: string | undefined
 }
 /** An override that applies to any instance that registers at the address. */
 export type AddressOverrideJson = Pick<InstanceJson, 'ip' | 'port' | 'cluster'> &
@@ -86,6 +102,10 @@ export interface InstanceJson {
   readonly override?: OverrideJson | null | undefined
   /** The instance's share of DNS answers, from 0 to 1. */
   readonly share: number
+  /** Why the service's own name never returns the instance at present, if its route excludes it. */
+  readonly excluded?: InstanceReason | undefined
+  /** Index of the instance's part in `route.split`. Absent without a split. */
+  readonly part?: number | undefined
 }
 export interface OverrideJson {
   readonly by: string

@@ -46,9 +46,10 @@ export interface ZonePublisher {
   publish(touched: readonly ServiceRef[], snapshot: Snapshot): void
   /**
    * Returns false if another service with a colliding name holds this service's regular DNS names.
-   * This service is then reachable only under a fallback name derived from a hash.
+   * This service is then reachable only under a fallback name derived from a hash. With `label`,
+   * returns false if another service holds that extra name.
    */
-  hasNames(ref: ServiceRef): boolean
+  hasNames(ref: ServiceRef, label?: string): boolean
   /**
    * Allows DNS to answer from the published roles for `forMs` from now. After that, role routes
    * answer SERVFAIL, even if the engine is stalled and cannot withdraw the roles.

@@ -123,6 +123,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
       'src/core/auth/denial-reason.ts',
       'src/core/dns/why/reasons.ts',
       'src/core/history/change-types.ts',
+      'src/core/registry/route-summary.ts',
     ],
   },
   'src/engine/': engine(),

@@ -64,7 +64,7 @@ class TimelineFixture {
     const then = serviceAt(this.history.parts, names, at)
     if (then.state !== 'fail_open') return undefined
     return textOf(
-      reconstructAnswers(then.state, readRecords(then.records)).map((entry) => [
+      (reconstructAnswers(then.state, readRecords(then.records))?.answers ?? []).map((entry) => [
         entry.instance,
         entry.isReturned,
       ]),

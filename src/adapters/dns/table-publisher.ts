@@ -127,8 +127,8 @@ export class TablePublisher implements ZonePublisher {
     this.#schedule(0)
   }
 
-  hasNames(ref: ServiceRef): boolean {
-    return this.#options.table.hasNames(ref)
+  hasNames(ref: ServiceRef, label?: string): boolean {
+    return this.#options.table.hasNames(ref, label)
   }
 
   /**

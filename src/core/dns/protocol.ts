@@ -140,6 +140,8 @@ export const EDE = {
    */
   BEYOND_LOCAL: 0x1_0000,
   NO_LOCAL: 0x2_0000,
+  /** The cause of a SERVFAIL for a name that selects by database role. It is never sent. */
+  ROLES_UNKNOWN: 0x3_0000,
 } as const
 
 /** Query types that have their own metric label. All remaining types are counted as `other`. */

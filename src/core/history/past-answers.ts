@@ -1,13 +1,24 @@
 import { INSTANCE_REASONS, type InstanceReason } from '../dns/why/reasons.ts'
 import { isProtectionActive } from '../dns/compile/candidates.ts'
 import {
+  planRoute,
+  routedInstances,
+  summarizeRoute,
+  type Routable,
+} from '../dns/compile/route-plan.ts'
+import {
   isInclusionReason,
   reasonForInactiveSide,
   reasonForStatus,
 } from '../dns/why/instance-reason.ts'
 import { isCandidate, isHealthy, statusRank } from '../dns/table/instance-status.ts'
+import { NO_METADATA } from '../registry/instance.ts'
+import type { InstanceRole } from '../registry/roles.ts'
+import type { RouteSummary } from '../registry/route-summary.ts'
+import { routingOf } from '../registry/routing.ts'
 import { isOnSide, onSide, selectLocality } from '../registry/select.ts'
 import type { HistoryRecord, PastInstance } from './record.ts'
+import { ROLE_FIELD, ROLES_UNKNOWN } from './routing-fields.ts'
 import type { PastServiceState } from './service-at.ts'
 
 /** An instance at a past time, and whether DNS returned it. */
@@ -17,34 +28,63 @@ export interface PastDnsAnswer {
   readonly reason: InstanceReason
 }
 
+/** What DNS returned for one name at a past time. */
+export interface PastName {
+  /** All instances of the service, those that DNS returned first. */
+  readonly answers: readonly PastDnsAnswer[]
+  readonly route: RouteSummary | undefined
+}
+
+type RoutableRecord = PastInstance & Routable & { readonly instance: PastInstance }
+
+const ROLES: readonly InstanceRole[] = ['primary', 'replica', 'superseded', 'contested']
+
 /**
- * Reconstructs which instances DNS returned, using the same rules as the DNS table. Returned
- * instances come first.
+ * Reconstructs which instances DNS returned for a service's own name or its extra name `name`,
+ * using the same rules as the DNS table. Returns undefined if the extra name did not exist.
  */
 export function reconstructAnswers(
   state: PastServiceState,
   records: readonly HistoryRecord[],
-): readonly PastDnsAnswer[] {
-  const instances = records.flatMap(({ instance }) => instance ?? [])
+  name?: string,
+): PastName | undefined {
   const serviceRecord = records.find(({ subject }) => subject === 'service')
-  const side = selectLocality(instances, ({ standing }) => statusRank(standing))
-  const eligible = onSide(instances, side)
+  const routing = routingOf({ metadata: serviceRecord?.routing ?? NO_METADATA })
+  const route = name === undefined ? routing.route : routing.names.get(name)
+  if (route === undefined) return undefined
+  const items = records.flatMap(({ instance, routing: metadata = NO_METADATA }): RoutableRecord[] =>
+    instance === undefined ? [] : [{ ...instance, metadata, instance }],
+  )
+  const plan = planRoute(items, {
+    route,
+    protectThreshold: serviceRecord?.protectThreshold ?? 0,
+    failOpen: routing.failOpen ?? state === 'fail_open',
+    statusOf: ({ standing }) => standing,
+    roleOf: ({ metadata }) =>
+      ROLES.find((role) => route.isByRole && role === metadata.get(ROLE_FIELD)),
+  })
+  const routed = routedInstances(items, plan)
+  const side = selectLocality(routed, ({ standing }) => statusRank(standing))
+  const eligible = onSide(routed, side)
   const total = eligible.filter(({ standing }) => isCandidate(standing)).length
   const healthy = eligible.filter(({ standing }) => isHealthy(standing)).length
-  const counts = { healthy, total }
-  const isProtected = isProtectionActive(
-    counts,
-    serviceRecord?.protectThreshold ?? 0,
-    state === 'fail_open',
-  )
-  const answered = instances.map((instance) => {
-    const { standing } = instance
-    const reason = isOnSide(instance, side)
-      ? reasonForStatus(standing, isProtected, healthy)
-      : reasonForInactiveSide(standing)
-    return { instance, reason, isReturned: isInclusionReason(INSTANCE_REASONS.indexOf(reason)) }
+  const isProtected = isProtectionActive({ healthy, total }, plan.protectThreshold, plan.failOpen)
+  const reasonOf = (item: RoutableRecord): InstanceReason => {
+    // DNS answered SERVFAIL.
+    if (route.isByRole && item.metadata.get(ROLE_FIELD) === ROLES_UNKNOWN) return 'no_role'
+    const exclusion = plan.excluded.get(item)
+    if (exclusion !== undefined) return reasonForStatus(exclusion, false, healthy)
+    return isOnSide(item, side)
+      ? reasonForStatus(item.standing, isProtected, healthy)
+      : reasonForInactiveSide(item.standing)
+  }
+  const answers = items.map((item) => {
+    const reason = reasonOf(item)
+    const isReturned = isInclusionReason(INSTANCE_REASONS.indexOf(reason))
+    return { instance: item.instance, reason, isReturned }
   })
-  return answered.sort(comparePastAnswers)
+  const chosen = items.filter((_, i) => answers[i]?.isReturned)
+  return { answers: answers.sort(comparePastAnswers), route: summarizeRoute(plan, chosen, name) }
 }
 
 /** Sorts instances that DNS returned first, then by address. */

@@ -1,5 +1,6 @@
 import { readFailure } from '../registry/check-failures.ts'
 import { DEFAULT_CLUSTER } from '../registry/ids.ts'
+import type { Metadata } from '../registry/instance.ts'
 import type { NameFilter } from './name-filter.ts'
 import {
   RECORD_OFFSET,
@@ -157,7 +158,14 @@ export class RecordReader {
     const after =
       instance && failure !== undefined ? { ...instance.after, failure } : instance?.after
     const rest = { instance: after, weightBefore, protectThreshold, by }
-    return { at, kind, subject, what, ...names, ...rest }
+    const record = { at, kind, subject, what, ...names, ...rest }
+    return this.#at < this.#next ? { ...record, routing: this.#routingFields() } : record
+  }
+
+  #routingFields(): Metadata {
+    const fields = new Map<string, string>()
+    while (this.#at < this.#next) fields.set(this.#text(), this.#text())
+    return fields
   }
 
   #has(flag: number): boolean {

@@ -1,6 +1,6 @@
 import { instanceStatusOf } from '../dns/table/instance-status.ts'
 import { DEFAULT_CLUSTER } from '../registry/ids.ts'
-import type { Instance, Override } from '../registry/instance.ts'
+import type { Instance, Metadata, Override } from '../registry/instance.ts'
 import {
   RECORD_OFFSET,
   ENABLED_VALUES,
@@ -21,8 +21,8 @@ import {
 
 /** Size at which a batch of history records is full. */
 export const BATCH_BYTES = 65_536
-/** Upper bound of a record's size. Names have length limits and other strings are truncated. */
-const RECORD_BYTES_MAX = 4_096
+/** Upper bound of a record's size. Names and routes have limits, and the rest is truncated. */
+const RECORD_BYTES_MAX = 16_384
 /** Maximum length of an author name in characters. */
 const BY_MAX = 128
 
@@ -69,7 +69,13 @@ export class RecordWriter {
   }
 
   /** Writes an instance record. `before` is the instance's previous state, if any. */
-  instance(head: RecordHeader, after: Instance, before?: Instance, by?: string): void {
+  instance(
+    head: RecordHeader,
+    after: Instance,
+    before?: Instance,
+    by?: string,
+    routing?: Metadata,
+  ): void {
     const hasNewWeight = before !== undefined && before.weight !== after.weight
     const isOlder = after.since !== head.at
     const isEphemeral = after.kind === 'ephemeral'
@@ -88,7 +94,7 @@ export class RecordWriter {
     if (isOlder) this.#time(after.since)
     if (hasNewWeight) this.#u32(Math.round(before.weight * WEIGHT_UNIT))
     if (hasMore) this.#extraFields(after)
-    this.#end(start, by, after.failure)
+    this.#end(start, by, after.failure, routing)
   }
 
   #extraFields({ copiedFrom, far, override }: Instance): void {
@@ -99,10 +105,10 @@ export class RecordWriter {
     this.#buffer[this.#size++] = ENABLED_VALUES.indexOf(enabled) | (far === true ? FAR_BIT : 0)
   }
 
-  service(head: RecordHeader, protectThreshold: number, by?: string): void {
+  service(head: RecordHeader, protectThreshold: number, by?: string, routing?: Metadata): void {
     const start = this.#begin(head, 'service')
     this.#u32(Math.round(protectThreshold * THRESHOLD_UNIT))
-    this.#end(start, by)
+    this.#end(start, by, undefined, routing)
   }
 
   /** Writes a config or member record. */
@@ -130,9 +136,10 @@ export class RecordWriter {
     return start
   }
 
-  #end(start: number, by = '', failure?: string): void {
+  #end(start: number, by = '', failure?: string, routing?: Metadata): void {
     this.#text(truncate(by))
-    if (failure !== undefined) this.#text(failure)
+    if (failure !== undefined || routing !== undefined) this.#text(failure ?? '')
+    if (routing !== undefined) for (const text of [...routing].flat()) this.#text(text)
     this.#lengthAt(start, this.#size - start)
   }
 

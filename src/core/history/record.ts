@@ -1,3 +1,4 @@
+import type { Metadata } from '../registry/instance.ts'
 import type { ChangeSubject, ChangeType } from './change-types.ts'
 
 /** An instance's state after a change, or just before its removal. */
@@ -56,6 +57,8 @@ export interface HistoryRecord {
   readonly weightBefore: number | undefined
   /** Share of healthy instances at or below which DNS returns all of a service's instances. */
   readonly protectThreshold: number
+  /** The routing fields of the service or the instance (`routing-fields.ts`), if it had any. */
+  readonly routing?: Metadata | undefined
   /**
    * The account behind the change, or an anonymous caller's address. Undefined if the change was
    * automatic or the author is unknown.
@@ -78,6 +81,9 @@ export interface HistoryRecord {
 // last failed check follows. Older releases ignore it.
 //
 // Service: u32 protect threshold. Weights are in thousandths, thresholds in millionths.
+//
+// Both may end with routing fields: alternating key and value strings after the failure string,
+// which is empty if there is no failure.
 
 export const RECORD_OFFSET = { LENGTH: 0, FLAGS: 2, WORD: 3, TIME: 4, NAMES: 10 } as const
 /** Bits of a history record's flags byte. The lowest two hold the subject's index. */

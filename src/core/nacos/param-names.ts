@@ -131,6 +131,7 @@ type ExplainParam =
   | 'limit'
   | 'before'
   | 'at'
+  | 'extraName'
   | 'minutes'
 
 /** Parameters that select cluster members, by address, address prefix or state. */
@@ -297,6 +298,7 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   limit: SHORT,
   before: SHORT,
   at: SHORT,
+  extraName: SHORT,
   minutes: SHORT,
   keyword: 270,
   address: 270,

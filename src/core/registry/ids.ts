@@ -141,6 +141,11 @@ export function parseWeight(raw: number): Weight {
   return (raw > 0 && raw < 0.01 ? 0.01 : raw) as Weight
 }
 
+/** Returns a weight that Cairn has derived from others, which may be outside the input range. */
+export function computedWeight(value: number): Weight {
+  return value as Weight
+}
+
 /**
  * Splits a `GROUP@@name` from the registry's own index. It was validated on entry, so is not
  * checked again.

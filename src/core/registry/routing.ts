@@ -44,8 +44,8 @@ export interface Routing {
   /** Overrides the server's `dns.fail_open`. */
   readonly failOpen: boolean | undefined
   readonly usesRoles: boolean
-  /** The instance metadata keys that the selectors read. */
-  readonly keys: readonly string[]
+  /** The pairs of all selectors that refer to instance metadata. */
+  readonly pairs: Selector
   readonly errors: readonly MetadataError[]
 }
 
@@ -56,7 +56,7 @@ export const DEFAULT_ROUTING: Routing = {
   names: new Map(),
   failOpen: undefined,
   usesRoles: false,
-  keys: [],
+  pairs: [],
   errors: [],
 }
 
@@ -149,13 +149,12 @@ function parseRouting(metadata: Metadata): Routing {
   }
   const routes = [route, ...names.values()]
   const selectors = [...routes.flatMap(({ steps }) => steps), ...split.map((p) => p.selector)]
-  const keys = new Set(selectors.flat().map(([key]) => key))
   return {
     route,
     names,
     failOpen: read(FAIL_OPEN_KEY, parseBoolean),
     usesRoles: routes.some((each) => each.isByRole),
-    keys: [...keys].filter((key) => key !== 'role' && key !== 'cluster'),
+    pairs: selectors.flat().filter(([key]) => key !== 'role' && key !== 'cluster'),
     errors,
   }
 }

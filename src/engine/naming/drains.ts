@@ -1,7 +1,7 @@
 import { millis, type Millis } from '../../kernel/brand.ts'
 import {
   DRAINING_TTL,
-  configuredTtl,
+  longestTtl,
   type AnswerPolicy,
 } from '../../core/dns/compile/answer-policy.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
@@ -111,8 +111,8 @@ export class Drains implements Disposable {
     settings,
   }: AppliedChange & { readonly kind: 'service_put' }): void {
     if (before === undefined) return
-    const oldTtl = configuredTtl({ ref, settings: before }, this.#policy)
-    if (configuredTtl({ ref, settings }, this.#policy) >= oldTtl) return
+    const oldTtl = longestTtl({ ref, settings: before }, this.#policy)
+    if (longestTtl({ ref, settings }, this.#policy) >= oldTtl) return
     const now = this.#ports.clock.now()
     for (const [id, { since }] of this.#loweredTtls) {
       if (now - since <= TTL_MAX_MS && this.#loweredTtls.size < LOWERED_MAX) break
@@ -135,7 +135,7 @@ export class Drains implements Disposable {
   #cachedMs(ref: ServiceRef): number {
     const { settings } = findService(this.#registry.snapshot, ref) ?? { settings: DEFAULT_SETTINGS }
     const oldTtlUntil = this.#loweredTtls.get(serviceId(ref))?.until ?? 0
-    const ttlMs = configuredTtl({ ref, settings }, this.#policy) * 1_000
+    const ttlMs = longestTtl({ ref, settings }, this.#policy) * 1_000
     return Math.max(ttlMs, oldTtlUntil - this.#ports.clock.now())
   }
 

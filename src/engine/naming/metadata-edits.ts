@@ -1,5 +1,7 @@
+import { findRejectedMetadata } from '../../core/dns/compile/metadata-errors.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import type { Metadata } from '../../core/registry/instance.ts'
+import { invalid } from '../../kernel/errors.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { WriteService } from '../auth/actions.ts'
 import type { MaybePromise } from '../store-client.ts'
@@ -22,9 +24,14 @@ export class MetadataEdits {
     this.#naming = naming
   }
 
-  /** Replaces all metadata. Throws `conflict` if the current metadata differs from `from`. */
+  /**
+   * Replaces all metadata. Throws `conflict` if the current metadata differs from `from`, and
+   * `invalid_argument` if the change sets an invalid routing value.
+   */
   set(grant: Grant<WriteService>, { key, from, to }: MetadataChange): MaybePromise<unknown> {
     const naming = this.#naming
+    const error = findRejectedMetadata(from, to, key === undefined ? 'service' : 'instance')
+    if (error !== undefined) throw invalid(`${error.key}: ${error.message}`)
     if (key === undefined) {
       return naming.updateService(grant, { metadata: to }, ({ metadata }) =>
         checkUnchanged(metadata, from),

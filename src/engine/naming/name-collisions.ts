@@ -1,8 +1,20 @@
-import { compareCaseVariants, preferredCaseVariant } from '../../core/dns/compile/name-claims.ts'
+import {
+  compareCaseVariants,
+  extraNameRef,
+  preferredCaseVariant,
+} from '../../core/dns/compile/name-claims.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
 import type { NamespaceId } from '../../core/registry/ids.ts'
-import { findService, serviceId, type ServiceRef } from '../../core/registry/state.ts'
+import { NAME_PREFIX, routingOf } from '../../core/registry/routing.ts'
+import {
+  DEFAULT_SETTINGS,
+  findService,
+  serviceId,
+  type ServiceRef,
+  type ServiceSettings,
+} from '../../core/registry/state.ts'
 import { partitionPoint } from '../../kernel/binary-search.ts'
+import { CairnError } from '../../kernel/errors.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { WriteService } from '../auth/actions.ts'
 import type { Registry } from '../registry.ts'
@@ -22,7 +34,7 @@ type Variants = Map<string, ServiceRef[]>
 
 /**
  * Resolves collisions between services whose names differ only in case and therefore share one DNS
- * name.
+ * name, and between services and extra names.
  */
 export class NameCollisions {
   readonly #registry: Registry
@@ -34,6 +46,10 @@ export class NameCollisions {
    */
   readonly #owners: Variants = new Map()
   readonly #yielding: Variants = new Map()
+  /** The services that declare each extra name, keyed like `Variants`. */
+  readonly #declarers: Variants = new Map()
+  /** The keys under which each service is listed in `#declarers`, by service ID. */
+  readonly #declared = new Map<string, readonly string[]>()
 
   constructor(
     registry: Registry,
@@ -44,7 +60,12 @@ export class NameCollisions {
     this.#namespaces = namespaces
     this.#aliases = aliases
     registry.onCommit((changes) => {
-      for (const change of changes) if (affectsNames(change)) this.#reindex(change.ref)
+      for (const change of changes) {
+        if (affectsNames(change)) this.#reindex(change.ref)
+        if (change.kind === 'service_put' || change.kind === 'service_removed') {
+          this.#reindexExtraNames(change.ref)
+        }
+      }
     })
   }
 
@@ -59,9 +80,54 @@ export class NameCollisions {
     if (findService(this.#registry.snapshot, ref) === undefined) {
       checkAliases(grant, this.#aliases, this.#namespaces.has(ref.namespace))
     }
-    const owner = this.#otherOwnerOf(ref)
-    if (owner === undefined) return undefined
-    return grant.may({ verb: 'write', subject: 'naming', ...owner }) ? undefined : true
+    const owner = this.#otherOwnerOf(ref) ?? this.#extraNameAt(ref)
+    return owner === undefined || mayWrite(grant, owner) ? undefined : true
+  }
+
+  /**
+   * Throws `permission_denied` if new settings add an extra name that the caller could not use as a
+   * service name. That requires write permission for the name, and for its current owner if the
+   * spelling differs in case.
+   */
+  checkExtraNames(grant: Grant<WriteService>, settings: ServiceSettings): void {
+    if (grant.isAdmin) return
+    const { service } = grant.action
+    const before = findService(this.#registry.snapshot, service)?.settings ?? DEFAULT_SETTINGS
+    for (const label of routingOf(settings).names.keys()) {
+      if (routingOf(before).names.has(label)) continue
+      const ref = extraNameRef(service, label)
+      const owner = this.#otherOwnerOf(ref) ?? this.#extraNameAt(ref) ?? ref
+      const denied = [ref, owner].find((each) => !mayWrite(grant, each))
+      if (denied === undefined) continue
+      const reason = denied === ref ? `the service name ${label}` : 'the current owner of the name'
+      throw new CairnError(
+        'permission_denied',
+        `${NAME_PREFIX}${label} requires write permission for ${reason}`,
+      )
+    }
+  }
+
+  /**
+   * Returns the extra name that occupies a service's DNS name, spelled as in the declaring service.
+   * Returns undefined if there is none, or if the service already claims the name.
+   */
+  #extraNameAt(ref: ServiceRef): ServiceRef | undefined {
+    if (this.#declarers.size === 0 || this.#claimsName(ref)) return undefined
+    const first = preferredCaseVariant(ref)
+    const declarer = this.#declarers.get(serviceId(first))?.[0]
+    return declarer && extraNameRef(declarer, first.name)
+  }
+
+  #reindexExtraNames(ref: ServiceRef): void {
+    const id = serviceId(ref)
+    for (const key of this.#declared.get(id) ?? []) setIncluded(this.#declarers, key, ref, false)
+    const { settings = DEFAULT_SETTINGS } = findService(this.#registry.snapshot, ref) ?? {}
+    const keys = [...routingOf(settings).names.keys()].map((label) =>
+      serviceId(preferredCaseVariant(extraNameRef(ref, label))),
+    )
+    for (const key of keys) setIncluded(this.#declarers, key, ref, true)
+    if (keys.length === 0) this.#declared.delete(id)
+    else this.#declared.set(id, keys)
   }
 
   /** Returns true if the service's DNS name belongs to another service. */
@@ -99,6 +165,10 @@ export class NameCollisions {
     setIncluded(this.#yielding, id, ref, doesYield)
     setIncluded(this.#owners, id, ref, !isFirst && service !== undefined && !doesYield)
   }
+}
+
+function mayWrite(grant: Grant<WriteService>, ref: ServiceRef): boolean {
+  return grant.may({ verb: 'write', subject: 'naming', ...ref })
 }
 
 /**

@@ -388,6 +388,7 @@ export class Naming {
   }
 
   #declare(grant: Grant<WriteService>, fields: ServiceSettings): RegistryChange {
+    this.#deps.collisions.checkExtraNames(grant, fields)
     const settings = { ...fields, yields: this.#deps.collisions.mustYield(grant) }
     return { kind: 'service_put', ref: grant.action.service, settings, declared: true }
   }

@@ -6,9 +6,21 @@ import {
   RecordWriter,
   type RecordHeader,
 } from '../../core/history/record-writer.ts'
+import { instanceRoutingFields, serviceRoutingFields } from '../../core/history/routing-fields.ts'
 import type { ChangeType } from '../../core/history/change-types.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
-import { servicesOf, type RegistryService, type Snapshot } from '../../core/registry/state.ts'
+import { isSameMetadata, NO_METADATA, type Metadata } from '../../core/registry/instance.ts'
+import { rolesOf } from '../../core/registry/roles.ts'
+import { DEFAULT_ROUTING, routingOf } from '../../core/registry/routing.ts'
+import {
+  findService,
+  serviceId,
+  servicesOf,
+  type RegistryService,
+  type ServiceRef,
+  type ServiceRoles,
+  type Snapshot,
+} from '../../core/registry/state.ts'
 import { millis } from '../../kernel/brand.ts'
 import type { Registry } from '../registry.ts'
 import type { EngineClock, HistoryStore } from '../ports.ts'
@@ -57,6 +69,8 @@ export class HistoryWriter implements Disposable {
   readonly #writer = new RecordWriter()
   /** Incrementally writes the base snapshot, the registry state at the start of the segment. */
   readonly #slices: TimeSlicer
+  /** The roles as last recorded, by service ID. */
+  readonly #roles = new Map<string, ServiceRoles>()
   #base: Iterator<void> | undefined
   #timer: Disposable | undefined
   #pulse: Disposable | undefined
@@ -95,9 +109,10 @@ export class HistoryWriter implements Disposable {
     )
     switch (change.kind) {
       case 'service_put':
-        this.#writer.service(head, change.settings.protectThreshold, by)
+        this.#writeService(head, change, by)
         break
       case 'service_removed':
+        this.#roles.delete(serviceId(change.ref))
         this.#writer.service(head, 0, by)
         break
       case 'instance_removed':
@@ -105,12 +120,54 @@ export class HistoryWriter implements Disposable {
         break
       default: {
         const { before, after } = change
-        if (action === undefined && before !== undefined && hasSameHistoryFields(before, after))
-          return
-        this.#writer.instance(head, after, before, by)
+        const service = findService(this.#deps.registry.snapshot, change.ref)
+        const routing = instanceRoutingFields(service, after)
+        const isSame =
+          action === undefined &&
+          before !== undefined &&
+          hasSameHistoryFields(before, after) &&
+          isSameFields(routing, instanceRoutingFields(service, before))
+        if (isSame) return
+        this.#writer.instance(head, after, before, by, routing)
       }
     }
     this.#scheduleFlush()
+  }
+
+  /** Records this member's new view of a service's roles. An instance's new role is listed. */
+  onRoles(ref: ServiceRef): void {
+    const service = findService(this.#deps.registry.snapshot, ref)
+    if (service === undefined || this.#pulse === undefined) return
+    const [id, roles] = [serviceId(ref), rolesOf(service)]
+    const before = this.#roles.get(id)
+    if (roles === undefined) this.#roles.delete(id)
+    else this.#roles.set(id, roles)
+    for (const instance of service.instances.list) {
+      const role = roles?.get(instance.key)
+      if (before && roles && before.get(instance.key) === role) continue
+      const head = this.#headOf(role === undefined ? 'state' : 'news', 'changed', ref)
+      const routing = instanceRoutingFields(service, instance)
+      this.#writer.instance(head, instance, undefined, undefined, routing)
+      this.#scheduleFlush()
+    }
+  }
+
+  /** Writes a service record. New routes read other fields, so all instances are recorded again. */
+  #writeService(
+    head: RecordHeader,
+    { ref, before, settings }: AppliedChange & { readonly kind: 'service_put' },
+    by: string | undefined,
+  ): void {
+    const routing = serviceRoutingFields(settings)
+    this.#writer.service(head, settings.protectThreshold, by, routing)
+    if (isSameFields(routing, before && serviceRoutingFields(before))) return
+    const service = findService(this.#deps.registry.snapshot, ref)
+    const stateHead: RecordHeader = { ...head, kind: 'state', what: 'changed' }
+    for (const instance of service?.instances.list ?? []) {
+      if (this.#writer.isFull) this.flush()
+      const fields = instanceRoutingFields(service, instance)
+      this.#writer.instance(stateHead, instance, undefined, undefined, fields)
+    }
   }
 
   /** Records a config or member event. */
@@ -198,10 +255,14 @@ export class HistoryWriter implements Disposable {
     for (const namespace of namespaces.values()) {
       for (const service of servicesOf(namespace)) {
         const serviceHead: RecordHeader = { ...head, ...service.ref }
-        if (needsRecord(service))
-          this.#writer.service(serviceHead, service.settings.protectThreshold)
+        const { settings } = service
+        if (needsRecord(service)) {
+          const routing = serviceRoutingFields(settings)
+          this.#writer.service(serviceHead, settings.protectThreshold, undefined, routing)
+        }
         for (const instance of service.instances.list) {
-          this.#writer.instance(serviceHead, instance)
+          const routing = instanceRoutingFields(service, instance)
+          this.#writer.instance(serviceHead, instance, undefined, undefined, routing)
           if (this.#writer.isFull) this.flush()
           if (++count % SLICE === 0) yield
         }
@@ -215,8 +276,14 @@ export class HistoryWriter implements Disposable {
 
 /**
  * Returns true if a service needs its own record in a history snapshot, because it is empty or has
- * a protection threshold. Other services can be reconstructed from their instance records.
+ * a protection threshold or routing. Other services can be reconstructed from their instances.
  */
 function needsRecord({ instances, settings }: RegistryService): boolean {
-  return instances.size === 0 || settings.protectThreshold > 0
+  return (
+    instances.size === 0 || settings.protectThreshold > 0 || routingOf(settings) !== DEFAULT_ROUTING
+  )
+}
+
+function isSameFields(a: Metadata = NO_METADATA, b: Metadata = NO_METADATA): boolean {
+  return isSameMetadata(a, b)
 }

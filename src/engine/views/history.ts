@@ -1,4 +1,9 @@
-import { reconstructAnswers, type PastDnsAnswer } from '../../core/history/past-answers.ts'
+import type { RouteSummary } from '../../core/registry/route-summary.ts'
+import {
+  reconstructAnswers,
+  type PastDnsAnswer,
+  type PastName,
+} from '../../core/history/past-answers.ts'
 import {
   mergeAnswers,
   mergeChanges,
@@ -69,6 +74,7 @@ export interface HistoryPage {
 export interface HistoricalService {
   readonly state: PastServiceState
   readonly instances: readonly MergedPastAnswer[]
+  readonly route: RouteSummary | undefined
   readonly silent: readonly MemberName[]
 }
 
@@ -90,8 +96,15 @@ export class ClusterHistory implements Disposable {
     deps.queries?.handle(TOPIC, (text) => this.#onPeerQuery(text))
   }
 
-  /** Returns the state of a service and each of its instances at a past time. */
-  async serviceAt({ action }: Grant<ReadService>, at: number): Promise<HistoricalService> {
+  /**
+   * Returns the state of a service and each of its instances at a past time. With `extraName`, the
+   * answers are those for that name, and the state is `no_service` if the name did not exist.
+   */
+  async serviceAt(
+    { action }: Grant<ReadService>,
+    at: number,
+    extraName?: string,
+  ): Promise<HistoricalService> {
     const { namespace, group, name } = action.service
     const names = nameFilterOf(namespace, group, name)
     const { said: replies, silent } = await this.#queryAll({ about: 'service', names, at })
@@ -101,13 +114,15 @@ export class ClusterHistory implements Disposable {
     const running = states.filter(({ what }) => serviceExisted(what) || what.state === 'no_service')
     const [first] = [...withService, ...running, ...states]
     const answers: MemberResult<readonly PastDnsAnswer[]>[] = []
+    let past: PastName | undefined
     for (const { member, what } of running) {
-      answers.push({
-        member,
-        what: reconstructAnswers(what.state, await this.#decode(what.records)),
-      })
+      const own = reconstructAnswers(what.state, await this.#decode(what.records), extraName)
+      if (serviceExisted(what)) past ??= own
+      answers.push({ member, what: own?.answers ?? [] })
     }
-    return { state: first?.what.state ?? 'too_old', instances: mergeAnswers(answers), silent }
+    const isMissing = withService.length > 0 && past === undefined
+    const state = isMissing ? 'no_service' : (first?.what.state ?? 'too_old')
+    return { state, instances: mergeAnswers(answers), route: past?.route, silent }
   }
 
   /** Returns a page of a service's changes. */

@@ -53,6 +53,7 @@ export class RecentChangeLog {
     this.emptied = new EmptiedServices(deps)
     this.#epoch = deps.clock.wall().toString(36)
     deps.registry.onCommit((changes) => this.#onCommit(changes))
+    deps.registry.onRoles(({ ref }) => deps.historyWriter?.onRoles(ref))
     deps.configs.onChange((ref, config, before) => this.#onConfigChange(ref, config, before))
   }
 

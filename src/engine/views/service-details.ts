@@ -1,16 +1,22 @@
 import type { InstanceStateCode, StateReason } from '../../api/services.ts'
 import type { DenialReason } from '../../core/auth/denial-reason.ts'
-import { computeTrafficShares } from '../../core/dns/compile/traffic-shares.ts'
+import { partOf } from '../../core/dns/compile/route-plan.ts'
+import { computeTrafficShares, type TrafficShares } from '../../core/dns/compile/traffic-shares.ts'
+import { reasonForStatus } from '../../core/dns/why/instance-reason.ts'
+import type { InstanceReason } from '../../core/dns/why/reasons.ts'
 import type { Instance } from '../../core/registry/instance.ts'
-import type { RegistryService, ServiceRef } from '../../core/registry/state.ts'
+import { DEFAULT_ROUTING, routingOf } from '../../core/registry/routing.ts'
+import { findService, type RegistryService, type ServiceRef } from '../../core/registry/state.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { DeniedHeartbeats } from '../auth/denied-heartbeats.ts'
-import type { ReadService, WriteService } from '../auth/actions.ts'
+import type { Action, ReadService, WriteService } from '../auth/actions.ts'
 import type { LeaseExpiry } from '../health/lease-expiry.ts'
 import type { Naming } from '../naming/naming.ts'
-import type { EngineClock } from '../ports.ts'
+import type { EngineClock, ZonePublisher } from '../ports.ts'
+import type { Registry } from '../registry.ts'
 import { yieldToEventLoop } from '../time-slicer.ts'
 import { stateReasonOf, instanceStateOf } from './instance-state.ts'
+import { listInvalidMetadata, type RoutingView } from './service-routing.ts'
 import type { ServiceListRow, ServiceViews } from './service-views.ts'
 
 /** Number of instances described per event-loop tick. */
@@ -33,9 +39,13 @@ export interface InstanceView {
   readonly removedAt: number | undefined
   /** The instance's share of DNS answers, from 0 to 1. */
   readonly share: number
+  /** Why the route of the service's own name excludes the instance, if it does. */
+  readonly excluded: InstanceReason | undefined
+  /** Index of the instance's part of the split. Undefined without a split. */
+  readonly part: number | undefined
 }
 
-export interface ServiceView {
+export interface ServiceView extends RoutingView {
   readonly row: ServiceListRow
   readonly service: RegistryService
   /** True if DNS currently returns the service's unhealthy instances too. */
@@ -45,6 +55,8 @@ export interface ServiceView {
 }
 
 interface Deps {
+  readonly registry: Pick<Registry, 'snapshot'>
+  readonly zones: Pick<ZonePublisher, 'hasNames'>
   readonly naming: Pick<Naming, 'find'>
   readonly serviceViews: ServiceViews
   readonly health: LeaseExpiry
@@ -81,15 +93,34 @@ export class ServiceDetails {
     const shares = computeTrafficShares(service, failOpen)
     const instances: InstanceView[] = []
     for (const instance of first) {
-      instances.push({ ...this.#describe(grant, instance), share: shares.shareOf(instance) })
+      instances.push({ ...this.#describe(grant, instance), ...trafficOf(shares, instance) })
       if (instances.length % SLICE === 0) await yieldToEventLoop(clock)
     }
     return {
       row: serviceViews.describe(service),
       service,
       isFailOpen: shares.isProtected,
+      route: shares.route,
+      invalidMetadata: listInvalidMetadata(service, this.#deps.zones),
       instances: await this.#withDenials(service.ref, instances),
     }
+  }
+
+  /**
+   * Describes the routing of a service's own name, or of its extra name `name`. Returns undefined
+   * if the service does not exist or the caller may not read it.
+   */
+  routing(
+    grant: Pick<Grant<Action>, 'may'>,
+    ref: ServiceRef,
+    name: string | undefined,
+  ): RoutingView | undefined {
+    const { registry, zones, failOpen } = this.#deps
+    const service = findService(registry.snapshot, ref)
+    if (!service || !grant.may({ verb: 'read', subject: 'naming', ...ref })) return undefined
+    const isRouted = routingOf(service.settings) !== DEFAULT_ROUTING
+    const route = isRouted ? computeTrafficShares(service, failOpen, name).route : undefined
+    return { route, invalidMetadata: listInvalidMetadata(service, zones) }
   }
 
   async #withDenials(
@@ -106,12 +137,24 @@ export class ServiceDetails {
   #describe(
     grant: Grant<ReadService | WriteService>,
     instance: Instance,
-  ): Omit<InstanceView, 'share'> {
+  ): Omit<InstanceView, keyof Traffic> {
     const { health, clock } = this.#deps
     const reason = stateReasonOf(instance, clock.wall())
     const { lastSeenAt, removedAt } = health.leaseStatusOf(grant.action.service, instance) ?? {}
     const error = reason === 'failed_check' ? instance.failure : undefined
     return { instance, state: instanceStateOf(instance), reason, error, lastSeenAt, removedAt }
+  }
+}
+
+type Traffic = Pick<InstanceView, 'share' | 'excluded' | 'part'>
+
+function trafficOf(shares: TrafficShares, instance: Instance): Traffic {
+  const { plan } = shares
+  const status = plan.excluded.get(instance)
+  return {
+    share: shares.shareOf(instance),
+    excluded: status === undefined ? undefined : reasonForStatus(status, false, 1),
+    part: plan.route.split.length === 0 ? undefined : partOf(instance, plan),
   }
 }
 

@@ -80,8 +80,8 @@ class TableZones implements ZonePublisher {
     return this.#table.isFull
   }
 
-  hasNames(ref: ServiceRef): boolean {
-    return this.#table.hasNames(ref)
+  hasNames(ref: ServiceRef, label?: string): boolean {
+    return this.#table.hasNames(ref, label)
   }
 
   publish(touched: readonly ServiceRef[], snapshot: Snapshot): void {

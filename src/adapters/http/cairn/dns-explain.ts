@@ -12,6 +12,7 @@ import { typeName } from '../../../core/dns/records/type-names.ts'
 import { optionalParam, parseFlag, requiredParam } from '../../../core/nacos/params.ts'
 import { withFailureText } from '../../../core/registry/check-failures.ts'
 import { parseNamespaceId, splitGroupedName } from '../../../core/registry/ids.ts'
+import type { ServiceRef } from '../../../core/registry/state.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { millis } from '../../../kernel/brand.ts'
 import { formatIPv6, parseIPv6 } from '../../../kernel/ip.ts'
@@ -84,7 +85,10 @@ export function explainEndpoint(deps: HttpDeps): AnyEndpoint {
     const rows = instances
       .slice(0, limit)
       .map((row) => encodeInstance(row, detailsFor(row.instance)))
-    const head = explanationToJson(question, explanation, instances)
+    const head = {
+      ...explanationToJson(question, explanation, instances),
+      ...routingToJson(deps, grant, explanation),
+    }
     const { service } = explanation
     if (service === undefined || !rows.some(mayHaveDeniedHeartbeats))
       return jsonReply({ ...head, instances: rows })
@@ -182,6 +186,21 @@ function explanationToJson(
   }
 }
 
+function routingToJson(
+  { serviceDetails }: Pick<HttpDeps, 'serviceDetails'>,
+  grant: Grant<ReadOwnAccount>,
+  { service, extraName }: VisibleExplanation,
+): Pick<DnsExplainResponse, 'route' | 'invalidMetadata'> {
+  const view = service && serviceDetails.routing(grant, refOf(service), extraName)
+  if (view === undefined) return {}
+  const { route, invalidMetadata } = view
+  return { route, invalidMetadata: invalidMetadata.length > 0 ? invalidMetadata : undefined }
+}
+
+function refOf({ namespace, name }: NonNullable<Explanation['service']>): ServiceRef {
+  return { namespace: parseNamespaceId(namespace), ...splitGroupedName(name) }
+}
+
 /**
  * Returns a function that looks up extra details of an instance by host and port. The details are
  * the cause of a failed check, the operator's override and, for an instance imported from a remote
@@ -193,7 +212,7 @@ function createDetailsLookup(
   { service }: VisibleExplanation,
 ): (row: Pick<InstanceRowReader, 'host' | 'port' | 'cluster'>) => InstanceDetails {
   if (service === undefined) return () => NO_DETAILS
-  const ref = { namespace: parseNamespaceId(service.namespace), ...splitGroupedName(service.name) }
+  const ref = refOf(service)
   const [overridden, imported] = [overrides.list(grant, ref), bridges.list(grant, ref)]
   const failing = serviceChecks.failing(grant, ref)
   if (overridden.length + imported.length + failing.length === 0) return () => NO_DETAILS

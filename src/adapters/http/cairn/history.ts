@@ -3,6 +3,7 @@ import { reasonForStatus } from '../../../core/dns/why/instance-reason.ts'
 import { isHealthy } from '../../../core/dns/table/instance-status.ts'
 import type { MergedPastAnswer } from '../../../core/history/merge.ts'
 import type { HistoryRecord, PastInstance } from '../../../core/history/record.ts'
+import { ROLE_FIELD, ROLES_UNKNOWN } from '../../../core/history/routing-fields.ts'
 import { optionalParam, type RequestParams } from '../../../core/nacos/params.ts'
 import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
 import { withFailureText } from '../../../core/registry/check-failures.ts'
@@ -34,13 +35,17 @@ const EXAMPLE_TIME = '2026-12-24T14:03:00Z'
 export function historyEndpoints({ clusterHistory, clock }: HttpDeps): readonly AnyEndpoint[] {
   const serviceHistory = endpoint({
     route: 'GET /service/history',
-    parse: ({ params }) => ({ ref: parseServiceRef(params), ...parseHistoryParams(params) }),
+    parse: ({ params }) => ({
+      ref: parseServiceRef(params),
+      extraName: optionalParam(params, 'extraName').toLowerCase() || undefined,
+      ...parseHistoryParams(params),
+    }),
     access: readsService,
-    async handle({ at, ...query }, grant) {
+    async handle({ at, extraName, ...query }, grant) {
       const past = clusterHistory.listServiceChanges(grant, query)
       if (at === undefined) return jsonReply(historyToJson(await past))
-      const { state, instances } = await clusterHistory.serviceAt(grant, at)
-      const head = { at: isoDate(at), state, ...historyToJson(await past) }
+      const { state, instances, route } = await clusterHistory.serviceAt(grant, at, extraName)
+      const head = { at: isoDate(at), state, route, ...historyToJson(await past) }
       const rows = await stringifyRows(clock, instances, pastInstanceToJson)
       return listReply<ServiceHistoryResponse>(head, 'instances', rows)
     },
@@ -103,7 +108,7 @@ function recordToJson(record: HistoryRecord): PastChangeJson {
   const { instance, weightBefore } = record
   const healthy = instance === undefined || isHealthy(instance.standing)
   const reason = healthy ? null : reasonForStatus(instance.standing, false, 1)
-  const importText = bridgeChangeText(record)
+  const healthyText = bridgeChangeText(record) ?? roleText(record)
   return {
     ...changeEventToJson(record, 1),
     weight: instance?.weight ?? null,
@@ -114,7 +119,7 @@ function recordToJson(record: HistoryRecord): PastChangeJson {
       record.what === 'reverted'
         ? REVERTED_TEXT
         : reason === null
-          ? importText
+          ? healthyText
           : withFailureText(REASON_TEXT[reason], instance?.failure),
   }
 }
@@ -127,6 +132,11 @@ function bridgeChangeText({ instance, what }: HistoryRecord): string | null {
   if (instance?.copiedFrom === undefined) return null
   if (what === 'joined') return `imported from ${instance.copiedFrom}`
   return what === 'left' ? `no longer registered in ${instance.copiedFrom}` : null
+}
+
+function roleText({ instance, routing }: HistoryRecord): string | null {
+  const role = instance && routing?.get(ROLE_FIELD)
+  return role === undefined || role === ROLES_UNKNOWN ? null : `role: ${role}`
 }
 
 function pastInstanceToJson({

@@ -3,11 +3,13 @@ import type {
   InstanceJson,
   ServiceClientsResponse,
 } from '../../../api/services.ts'
-import { encodeLabel } from '../../../core/dns/labels.ts'
+import { extraNameRef } from '../../../core/dns/compile/name-claims.ts'
+import { displayName, encodeLabel } from '../../../core/dns/labels.ts'
 import { resolveInstanceKey } from '../../../core/nacos/find-instance.ts'
 import { parseMetadataChange } from '../../../core/nacos/parse-metadata-change.ts'
 import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
 import { parseWeights } from '../../../core/nacos/parse-weights.ts'
+import { formatSelector, routingOf } from '../../../core/registry/routing.ts'
 import type { Grant } from '../../../engine/auth/authorizer.ts'
 import type { ReadService, WriteService } from '../../../engine/auth/actions.ts'
 import type { InstanceView, ServiceView } from '../../../engine/views/service-details.ts'
@@ -49,7 +51,9 @@ async function serviceReply(
     ...serviceRowToJson(view.row, zone),
     isFailOpen: view.isFailOpen,
     metadata: Object.fromEntries(view.service.settings.metadata),
-    names: dnsNamesOf(view, `${view.row.dns}.${zone}`),
+    names: [...dnsNamesOf(view, `${view.row.dns}.${zone}`), ...extraNamesOf(view, zone)],
+    route: view.route,
+    invalidMetadata: view.invalidMetadata.length > 0 ? view.invalidMetadata : undefined,
     overrides: overrides.map(addressOverrideToJson),
   }
   const instances = await stringifyRows(deps.clock, view.instances, instanceToJson)
@@ -73,6 +77,14 @@ function dnsNamesOf({ service }: ServiceView, name: string): ServiceResponse['na
       finds: 'cluster' as const,
     })),
   ]
+}
+
+function extraNamesOf({ service }: ServiceView, zone: string): ServiceResponse['names'] {
+  return [...routingOf(service.settings).names].map(([label, { steps }]) => ({
+    name: `${displayName(extraNameRef(service.ref, label))}.${zone}`,
+    finds: 'route',
+    steps: steps.map(formatSelector),
+  }))
 }
 
 function instanceToJson(view: InstanceView): InstanceJson {
@@ -102,6 +114,8 @@ function instanceToJson(view: InstanceView): InstanceJson {
           },
     override: overrideToJson(view.instance),
     share: view.share,
+    excluded: view.excluded,
+    part: view.part,
   }
 }
 

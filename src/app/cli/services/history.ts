@@ -13,6 +13,7 @@ import { formatJson, formatRows, type OutputRow } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { parseTimeFlag } from './parse-time.ts'
 import { findRemovedService } from './removed-service.ts'
+import { routeLines } from './route-text.ts'
 import type { ServiceArgs } from './usage.ts'
 import { explainName, INSTANCE_HEADINGS, instanceRows } from './why.ts'
 
@@ -47,7 +48,7 @@ export async function showHistory(
 }
 
 type RawHistory = Unvalidated<ServiceHistoryResponse>
-type Bounds = Readonly<Record<'limit' | 'at', string>>
+type Bounds = Readonly<Record<'limit' | 'at', string> & { extraName?: string }>
 
 /**
  * Fetches a service's change history. The argument is tried as a service name first, and then as a
@@ -60,7 +61,7 @@ async function findHistory(
 ): Promise<{ readonly found: RawHistory; readonly hint: string }> {
   const found = await fetchHistory(args, context.url, bounds)
   if (args.name === '' || hasHistory(found)) return { found, hint: '' }
-  const { service, hint, place } = await explainName(args, context)
+  const { service, hint, place, route } = await explainName(args, context)
   const zone = asString(asObject<DnsExplainResponse['place']>(place).zone) || context.zone
   const { name, namespace } = asObject<DnsExplainResponse['service']>(
     service ?? (await removedService(args, context.url, zone)),
@@ -71,7 +72,8 @@ async function findHistory(
     name: asString(name),
     flags: new Map([['namespace', asString(namespace)]]),
   }
-  return { found: await fetchHistory(resolved, context.url, bounds), hint: '' }
+  const extraName = asString(asObject<DnsExplainResponse['route']>(route).name)
+  return { found: await fetchHistory(resolved, context.url, { ...bounds, extraName }), hint: '' }
 }
 
 /**
@@ -116,6 +118,7 @@ function formatPointInTime(
   const before = asObjects(result.changes)
   return [
     `${name} at ${at.toString({ smallestUnit: 'second' })}: ${summary}\n`,
+    ...routeLines(result.route).map((line) => `${line}\n`),
     formatRows(answerRows(result), 'table', { ...INSTANCE_HEADINGS, at: 'members' }),
     before.length === 0
       ? ''
@@ -165,7 +168,7 @@ function fullRowOf(change: Unvalidated<PastChangeJson>): OutputRow {
 async function fetchHistory(
   { name, flags }: ServiceArgs,
   url: string,
-  { limit, at }: Bounds,
+  { limit, at, extraName = '' }: Bounds,
 ): Promise<RawHistory> {
   const path = name === '' ? 'history' : 'service/history'
   const scope = { namespaceId: flags.get('namespace') ?? '', groupName: flags.get('group') ?? '' }
@@ -174,7 +177,7 @@ async function fetchHistory(
   let before = ''
   for (let page = 0; page < PAGES_MAX; page++) {
     const remaining = String(Number(limit) - changes.length)
-    const query = { serviceName: name, ...scope, at, before, limit: remaining }
+    const query = { serviceName: name, ...scope, at, extraName, before, limit: remaining }
     const response = asObject<HistoryResponse>(await getCairnApi(url, path, query))
     first ??= response
     changes.push(...asObjects(response.changes))

@@ -42,7 +42,7 @@ export const SERVICE_HELP: Readonly<Record<ServiceVerb, CommandHelp>> = {
   A URL, HOST:PORT or IP address is also accepted.
 
   --namespace ID, --group NAME   look up NAME as a service in this namespace and group
-  --type A|AAAA|SRV|TXT|...      record type; default: SRV for a service, otherwise A
+  --type A|AAAA|SRV|TXT|...      record type; default: SRV and A for a service, otherwise A
   --client ADDRESS               explain the response that this client would receive
   -o, --output table|json|yaml
 `,

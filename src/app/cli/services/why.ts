@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { DnsExplainResponse, AnswerRecordJson, ExplainedInstance } from '../../../api/dns.ts'
 import type { OverrideJson } from '../../../api/services.ts'
 import type { Unvalidated } from '../../../kernel/json.ts'
@@ -8,11 +9,19 @@ import { groupedName } from '../../../core/registry/state.ts'
 import { getCairnApi, type Form } from '../../remote/api-client.ts'
 import { formatJson, formatRows, type Headings, type OutputRow } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
+import { invalidMetadataLines, routeLines } from './route-text.ts'
 import type { ServiceArgs } from './usage.ts'
 
 export const INSTANCE_HEADINGS: Headings = { answered: 'returned', why: 'reason' }
 
 type RawExplanation = Unvalidated<DnsExplainResponse>
+
+/** Explaining a service with more instances uses up the server's rate limit for one second. */
+const LARGE_SERVICE = 3_000
+const RATE_LIMIT_MS = 1_000
+
+/** The reasons that exclude an instance from A answers although SRV answers include it. */
+const ADDRESS_REASONS: ReadonlySet<unknown> = new Set(['no_address', 'wrong_family', 'not_local'])
 
 /**
  * Runs `cairn why`, which shows the DNS answer for a name, the instances that it omits, and the
@@ -23,13 +32,50 @@ export async function runWhy(
   { url, write, zone }: ClientCommandContext,
 ): Promise<number> {
   const explanation = await explainName(args, { url, zone })
-  if (args.output === 'json') write(formatJson(explanation))
+  const address = await explainAddress(args, url, explanation)
+  if (args.output === 'json') write(formatJson({ ...explanation, address }))
   else {
-    const rows = formatRows(rowsOf(explanation), args.output, INSTANCE_HEADINGS)
-    write(`${headline(explanation)}\n${rows}`)
+    const rows = formatRows(rowsOf(explanation, address), args.output, INSTANCE_HEADINGS)
+    const details = [
+      ...(address === undefined ? [] : [addressLine(address)]),
+      ...routeLines(explanation.rcode === 'SERVFAIL' ? undefined : explanation.route),
+      ...invalidMetadataLines(explanation.invalidMetadata),
+    ]
+    const lines = [headline(explanation), ...(args.output === 'table' ? details : [])]
+    write(`${lines.join('\n')}\n${rows}`)
   }
   const isKnown = explanation.service !== undefined || isHidden(explanation)
   return isKnown || asObjects(explanation.answer).length > 0 ? 0 : 4
+}
+
+/**
+ * Fetches the explanation of the A answer to go with that of a service's SRV answer. Returns
+ * undefined if the user chose the type, or if the name has only SRV records.
+ */
+async function explainAddress(
+  args: ServiceArgs,
+  url: string,
+  srv: RawExplanation,
+): Promise<RawExplanation | undefined> {
+  const name = asString(srv.name)
+  const isService = srv.type === 'SRV' && srv.service !== undefined
+  if (!isService || args.flags.has('type') || /\._(?:tcp|udp)\./i.test(name)) return undefined
+  if (Number(srv.in) + Number(srv.out) > LARGE_SERVICE) await sleep(RATE_LIMIT_MS)
+  return fetchExplanation(args, url, { name, type: 'A' })
+}
+
+/** Formats an A answer on one line, with the reason if it holds only some of the addresses. */
+function addressLine({ name, rcode, answer, decided, hint }: RawExplanation): string {
+  const records = asObjects<AnswerRecordJson>(answer).map(({ type, data }) => {
+    return type === 'A' ? asString(data) : `${asString(type)} ${asString(data)}`
+  })
+  const { candidates, because } = asObject<DnsExplainResponse['decided']>(decided)
+  const isSample = because !== 'cname' && records.length > 0 && records.length < Number(candidates)
+  return [
+    `${asString(name)} A: ${asString(rcode)}, ${records.join(', ') || 'no records'}`,
+    isSample ? ` (${records.length} of ${Number(candidates)} addresses, chosen by weight)` : '',
+    asString(hint) === '' || rcode === 'SERVFAIL' ? '' : `: ${asString(hint)}`,
+  ].join('')
 }
 
 /** Resolves the name argument and fetches the server's explanation of its DNS answer. */
@@ -45,13 +91,30 @@ export function explainName(
  * Returns the table rows for `cairn why`: one per instance if the DNS answer was built from a
  * service's instances, otherwise one per DNS record.
  */
-function rowsOf(explanation: RawExplanation): readonly OutputRow[] {
+function rowsOf(
+  explanation: RawExplanation,
+  address: RawExplanation | undefined,
+): readonly OutputRow[] {
   if (explanation.decided === undefined) {
     return asObjects<AnswerRecordJson>(explanation.answer).map(({ name, ttl, type, data }) => {
       return { name: asString(name), ttl: Number(ttl), type: asString(type), data: asString(data) }
     })
   }
-  return instanceRows(asObjects(explanation.instances))
+  const omitted = new Map(
+    asObjects<ExplainedInstance>(address?.instances)
+      .filter(({ reason }) => ADDRESS_REASONS.has(reason))
+      .map((instance) => [instanceId(instance), asString(instance.text)]),
+  )
+  const instances = Array.from(asObjects<ExplainedInstance>(explanation.instances), (instance) => {
+    const note = instance.in === true ? omitted.get(instanceId(instance)) : undefined
+    if (note === undefined) return instance
+    return { ...instance, text: `${asString(instance.text)}; in SRV but not in A: ${note}` }
+  })
+  return instanceRows(instances)
+}
+
+function instanceId({ host, port, cluster }: Unvalidated<ExplainedInstance>): string {
+  return JSON.stringify([host, port, cluster])
 }
 
 export function instanceRows(
@@ -102,11 +165,6 @@ function earliestExpiry(name: string, ends: unknown): string | undefined {
   return times.toSorted()[0]
 }
 
-/**
- * Formats the first line of the `cairn why` output: the queried name, type and response code, and
- * the service that owns the name. The service is shown because several services can map to one DNS
- * name.
- */
 /** Lists the records of an answer with a service's CNAME, which the instance table lacks. */
 function cnameText({ decided, answer }: RawExplanation): string {
   if (asObject<DnsExplainResponse['decided']>(decided).because !== 'cname') return ''
@@ -114,6 +172,11 @@ function cnameText({ decided, answer }: RawExplanation): string {
   return records.map(({ type, data }) => `, ${asString(type)} ${asString(data)}`).join('')
 }
 
+/**
+ * Formats the first line of the `cairn why` output: the queried name, type and response code, and
+ * the service that owns the name. The service is shown because several services can map to one DNS
+ * name.
+ */
 function headline(explanation: RawExplanation): string {
   const { name, type, rcode, service, hint, decided, instances } = explanation
   const { name: grouped, namespace } = asObject<DnsExplainResponse['service']>(service)
@@ -151,10 +214,10 @@ async function explainService(
   const { name: grouped, namespace } = asObject<DnsExplainResponse['service']>(explanation.service)
   const isOther =
     grouped !== undefined && (grouped !== groupedName(ref) || namespace !== ref.namespace)
-  const isElsewhere = isOther || isHidden(explanation)
-  return isElsewhere
-    ? fetchExplanation(args, url, { name: `${hashLabel(ref)}.${zone}` })
-    : explanation
+  if (!isOther && !isHidden(explanation)) return explanation
+  const byHash = await fetchExplanation(args, url, { name: `${hashLabel(ref)}.${zone}` })
+  const isExtraName = asObject<DnsExplainResponse['route']>(explanation.route).name !== undefined
+  return isExtraName && byHash.service === undefined ? explanation : byHash
 }
 
 /** Returns true if the name belongs to a service that the caller is not permitted to read. */

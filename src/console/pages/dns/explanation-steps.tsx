@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import type { DnsExplainResponse } from '../../../api/dns.ts'
 import { me } from '../../api/me.ts'
+import { describeInvalidMetadata, describeRoute } from '../../components/route-texts.ts'
 import { currentRoute, linkTo } from '../../shell/router.ts'
 import { dnsTexts } from './texts.tsx'
 
@@ -18,6 +19,7 @@ export function explanationSteps(explanation: DnsExplainResponse): readonly Expl
     ...addressSteps(explanation),
     ...aliasSteps(answer),
     ...(service === undefined ? placeSteps(explanation) : [serviceStep(service)]),
+    ...routingSteps(explanation),
     ...(decided === undefined ? typeSteps(explanation) : choiceSteps(explanation, decided)),
     ...(decided?.because === 'cname' && hint !== undefined
       ? [{ title: texts.noTargetAddress, detail: hint }]
@@ -35,6 +37,18 @@ function serviceStep({
   const [group = '', name = ''] = grouped.split('@@')
   const link = <a href={linkTo(['services', group, name], { namespace })}>{name}</a>
   return { title: texts.isService, detail: texts.serviceIs(link, group, namespace) }
+}
+
+function routingSteps({
+  route,
+  invalidMetadata = [],
+  rcode,
+  hint,
+}: DnsExplainResponse): readonly ExplanationStep[] {
+  const invalid = invalidMetadata.map((error) => ({ title: describeInvalidMetadata(error) }))
+  if (route === undefined) return invalid
+  const { title, detail } = describeRoute(route)
+  return [...invalid, { title, detail: rcode === 'SERVFAIL' ? hint : detail }]
 }
 
 function choiceSteps(

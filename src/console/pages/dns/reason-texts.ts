@@ -23,6 +23,13 @@ export const answerReasonTexts = defineTexts<Readonly<Record<ExplainedInstance['
     far: 'in a remote data centre, and local instances are healthy',
     not_chosen: 'healthy, but not selected for this answer',
     no_room: 'healthy, but did not fit in the response',
+    not_selected: "does not match the name's route",
+    later_step: 'fallback: an earlier step of the route has a healthy instance',
+    standby: 'standby: used only if no other instance is healthy',
+    zero_share: 'its part of the split has 0% of the traffic',
+    no_role: 'no role is confirmed; roles come from mysql, postgres and redis checks',
+    superseded: 'claims to be primary, but another instance has replaced it',
+    contested: 'claims to be primary, and so does another instance',
   },
   {
     healthy: '健康',
@@ -44,6 +51,13 @@ export const answerReasonTexts = defineTexts<Readonly<Record<ExplainedInstance['
     far: '位于另一数据中心，本地有健康实例',
     not_chosen: '健康，本次选中了其他实例',
     no_room: '健康，但超出应答大小限制',
+    not_selected: '不匹配此域名的路由',
+    later_step: '后备实例：路由中靠前的步骤有健康实例',
+    standby: '备用实例：仅在其他实例均不健康时使用',
+    zero_share: '所在分流部分的比例为 0%',
+    no_role: '角色未确认；角色来自 mysql、postgres 和 redis 检查',
+    superseded: '自称主库，但已被其他实例取代',
+    contested: '与另一实例同时自称主库',
   },
 )
 

@@ -124,8 +124,13 @@ export class InstanceActions {
   }
 
   #isLastHealthy(instance: InstanceJson): boolean {
-    const { well } = this.#service
-    return instance.state === 'well' && well === 1
+    const { well, route } = this.#service
+    // A route may have no substitute for its only instance, such as the primary of a database.
+    const isOnlyMatch =
+      instance.share === 1 &&
+      route?.step === (route?.steps.length ?? 0) - 1 &&
+      route.split.length === 0
+    return instance.state === 'well' && (well === 1 || isOnlyMatch)
   }
 
   /** Returns the number of healthy instances that DNS would return with the edited weights. */

@@ -11,6 +11,7 @@ import { Menu } from '../../components/menu.tsx'
 import { denialTexts } from '../../components/denial-texts.ts'
 import { StateLabel } from '../../components/state.tsx'
 import { shortTime, Time } from '../../components/time.tsx'
+import { answerReasonTexts } from '../dns/reason-texts.ts'
 import type { InstanceActions } from './actions.ts'
 import { isClearOfCaches, lastInstanceWarning, subscriberWarning } from './drain-safety.ts'
 import { OverrideNote } from './override-note.tsx'
@@ -251,7 +252,11 @@ function noteOf(instance: InstanceJson, warning: string | undefined) {
     return { variant: 'bad', text: texts.failedCheck(bold(since), describeCheckError(error ?? '')) }
   if (reason === 'told_unhealthy')
     return { variant: 'bad', text: texts.markedUnhealthy(bold(since)) }
-  return reason === 'weight_zero' ? { variant: '', text: texts.weightZero } : undefined
+  if (reason === 'weight_zero') return { variant: '', text: texts.weightZero }
+  const { excluded } = instance
+  if (reason !== null || excluded === undefined) return undefined
+  const isConflict = excluded === 'superseded' || excluded === 'contested'
+  return { variant: isConflict ? 'bad' : '', text: answerReasonTexts()[excluded] }
 }
 
 function noteOfDrain(

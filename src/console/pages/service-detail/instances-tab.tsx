@@ -20,6 +20,7 @@ import { DnsLookupPanel } from './dns-lookup-panel.tsx'
 import { isClearOfCaches } from './drain-safety.ts'
 import { InstanceTableRow } from './instance-row.tsx'
 import { MetadataDialog, ServiceMetadata } from './metadata.tsx'
+import { RoutingNotes } from './routing-notes.tsx'
 import { confirmAndDeleteService } from './delete-service.ts'
 import type { InstancesTabProps } from './instance-params.ts'
 import { previewShares, editsSince, weightForShare, type WeightDraft } from './weight-shares.ts'
@@ -55,6 +56,7 @@ export function InstancesTab({ serviceId, service, refetch, put }: InstancesTabP
             </span>
           </p>
         )}
+        <RoutingNotes service={service} />
         <section class="panel">
           {service.instances.length === 0 ? (
             <div class="empty-page">
@@ -133,7 +135,9 @@ function Instances({ serviceId, service, refetch, put }: InstancesTabProps) {
           items={instances}
           keyOf={instanceRowKey}
           // On phones, weight and share take a second line.
-          isHigh={({ reason }) => reason !== null || isPhone.value}
+          isHigh={({ reason, excluded }) =>
+            reason !== null || excluded !== undefined || isPhone.value
+          }
           row={(instance) => (
             <InstanceTableRow
               service={service}

@@ -15,12 +15,14 @@ export function NamesTab({ serviceId, service }: ServiceTabProps) {
   return (
     <section class="panel scroll">
       <DataTable heads={[texts.name, [texts.returns, 'narrow'], texts.currentAnswer]}>
-        {service.names.map(({ name, finds }) => (
+        {service.names.map(({ name, finds, steps }) => (
           <tr key={name + finds}>
             <td>
               <Copyable text={finds === 'ports' ? `${name} SRV` : name} />
             </td>
-            <td class="narrow quiet nowrap">{texts.nameKinds[finds]}</td>
+            <td class="narrow quiet nowrap">
+              {texts.nameKinds[finds]} {steps && <code>{steps.join('; ')}</code>}
+            </td>
             <td class="mono">
               <Answer serviceId={serviceId} name={name} type={finds === 'ports' ? 'SRV' : 'A'} />
             </td>

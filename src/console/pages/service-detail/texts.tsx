@@ -9,6 +9,7 @@ const NAME_KINDS_EN: Readonly<Record<NameKind, string>> = {
   all: 'all healthy instances',
   ports: 'addresses with ports and weights',
   cluster: 'only instances in this cluster',
+  route: 'instances that match',
 }
 
 export const serviceTexts = defineTexts(
@@ -222,6 +223,7 @@ export const tabTexts = defineTexts(
       all: '全部健康实例',
       ports: '地址、端口和权重',
       cluster: '仅此集群的实例',
+      route: '匹配以下路由的实例',
     },
     currentAnswer: '当前解析结果',
     checkType: '检查方式',

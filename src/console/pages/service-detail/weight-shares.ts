@@ -26,13 +26,21 @@ export function previewShares(
   draft: WeightDraft,
 ): (instance: InstanceJson) => number {
   if (draft.size === 0) return ({ share }) => share
-  const sum = totalWeight(service, draft)
-  return (instance) => (sum === 0 ? 0 : effectiveWeight(service, draft, instance) / sum)
+  const parts = new Map(
+    [...new Set(service.instances.map(({ part }) => part))].map((part) => {
+      return [part, totalsOf(service, draft, part)]
+    }),
+  )
+  return (instance) => {
+    const { weight = 0, share = 0 } = parts.get(instance.part) ?? {}
+    return weight === 0 ? 0 : (share * effectiveWeight(service, draft, instance)) / weight
+  }
 }
 
 /**
  * Returns the weight that `instance` needs to receive the fraction `share` of DNS answers. Returns
- * NaN if no other instance of the service is in DNS answers, because the weight then has no effect.
+ * NaN if no weight can do that: no other instance competes with it, or its part of the service's
+ * split is too small.
  */
 export function weightForShare(
   service: WeightedService,
@@ -40,16 +48,26 @@ export function weightForShare(
   instance: InstanceJson,
   share: number,
 ): number {
-  const others = totalWeight(service, draft) - effectiveWeight(service, draft, instance)
-  if (others === 0) return Number.NaN
-  return Number(((others * share) / (1 - share)).toPrecision(DIGITS))
+  const totals = totalsOf(service, draft, instance.part)
+  const others = totals.weight - effectiveWeight(service, draft, instance)
+  if (others === 0 || share > totals.share) return Number.NaN
+  return Number(((others * share) / (totals.share - share)).toPrecision(DIGITS))
 }
 
-function totalWeight(service: WeightedService, draft: WeightDraft): number {
-  return service.instances.reduce(
-    (sum, instance) => sum + effectiveWeight(service, draft, instance),
-    0,
-  )
+/**
+ * Returns the total weight and the share of DNS answers of one part of a split. Weights apply only
+ * within a part. Without a split, `part` is undefined and covers all instances.
+ */
+function totalsOf(
+  service: WeightedService,
+  draft: WeightDraft,
+  part: number | undefined,
+): { readonly weight: number; readonly share: number } {
+  const members = service.instances.filter((instance) => instance.part === part)
+  return {
+    weight: members.reduce((sum, instance) => sum + effectiveWeight(service, draft, instance), 0),
+    share: part === undefined ? 1 : members.reduce((sum, { share }) => sum + share, 0),
+  }
 }
 
 /** Returns an instance's weight including edits, or 0 if DNS does not return the instance. */
@@ -58,7 +76,7 @@ function effectiveWeight(
   draft: WeightDraft,
   instance: InstanceJson,
 ): number {
-  const { state, weight } = instance
+  const { state, weight, excluded } = instance
   const isAnswered = state === 'well' || (isFailOpen && state === 'unhealthy')
-  return isAnswered ? (draft.get(instanceRowKey(instance)) ?? weight) : 0
+  return isAnswered && excluded === undefined ? (draft.get(instanceRowKey(instance)) ?? weight) : 0
 }

@@ -44,7 +44,7 @@ const NO_VIEWS: readonly number[] = []
 const NOT_AUTHORITATIVE: number = BLOCK_FLAG.CUT | BLOCK_FLAG.OCCLUDED | BLOCK_FLAG.UNREADY
 
 /** Flags of a name that only the general `Responder` answers. */
-const FULL_PATH_NAME: number = NOT_AUTHORITATIVE | BLOCK_FLAG.CNAME
+const FULL_PATH_NAME: number = NOT_AUTHORITATIVE | BLOCK_FLAG.CNAME | BLOCK_FLAG.BY_ROLE
 /** Flags of a closest encloser below which only the general `Responder` answers. */
 const FULL_PATH_ENCLOSER: number =
   NOT_AUTHORITATIVE | BLOCK_FLAG.DNAME | BLOCK_FLAG.WILDCARD | BLOCK_FLAG.MONGODB

@@ -361,6 +361,12 @@ export class Resolver {
   }
 
   #resolveService(block: number, type: number, owner: number, length: number): number {
+    const isByRole = this.#lookup.hasFlag(block, BLOCK_FLAG.BY_ROLE)
+    if (isByRole && this.#lookup.hasFlag(block, BLOCK_FLAG.ROLES_UNKNOWN)) {
+      this.#failNotReady()
+      this.ede = EDE.ROLES_UNKNOWN
+      return 0
+    }
     const hasToken = this.#lookup.selectors.tokenLength > 0
     if (type === TYPE.ANY && !hasToken) return this.#writeHinfo(owner)
     // `_http._tcp.service` has at most one RRset, which is the answer to ANY (RFC 8482 §4.1).
@@ -369,11 +375,24 @@ export class Resolver {
       // Matching instances may not have re-registered yet.
       if (this.#lookup.isIncomplete && this.#services.mayLackInstances(effectiveType))
         return this.#failNotReady()
+      const start = this.#message.at
       this.#nodes.writeNegative(this.#lookup.apex, owner, length)
+      if (isByRole) this.#clearNegativeTtl(start)
     }
     const { ede, cnameTarget } = this.#services
     if (ede !== EDE.NONE) this.ede = ede
     return type === TYPE.CNAME || this.#stopsAtServices ? 0 : cnameTarget
+  }
+
+  /**
+   * Sets the TTL and the MINIMUM field of the SOA at message offset `start` to 0, so that no cache
+   * keeps the negative answer (RFC 2308 §5). Does nothing if the SOA did not fit.
+   */
+  #clearNegativeTtl(start: number): void {
+    const message = this.#message
+    if (message.at === start) return
+    message.view.setUint32(message.start + start + TTL_OFFSET, 0)
+    message.view.setUint32(message.start + message.at - 4, 0)
   }
 
   /**

@@ -1,4 +1,5 @@
 import type { NamespaceId } from '../../registry/ids.ts'
+import { routingOf } from '../../registry/routing.ts'
 import type { RegistryService } from '../../registry/state.ts'
 import { parseSeconds } from '../records/seconds.ts'
 
@@ -46,9 +47,23 @@ type TtlPolicy = Pick<AnswerPolicy, 'ttl' | 'namespaces'>
  */
 export function configuredTtl({ ref, settings }: PolicySubject, policy: TtlPolicy): number {
   const text = settings.metadata.get('dns.ttl')
-  const seconds = text === undefined ? undefined : parseSeconds(text)
-  if (seconds !== undefined && seconds <= 3600) return seconds
-  return policy.namespaces?.get(ref.namespace)?.ttl ?? policy.ttl
+  const seconds = text === undefined ? undefined : parseTtlValue(text)
+  return seconds ?? policy.namespaces?.get(ref.namespace)?.ttl ?? policy.ttl
+}
+
+export function parseTtlValue(text: string): number | undefined {
+  const seconds = parseSeconds(text)
+  return seconds !== undefined && seconds <= 3600 ? seconds : undefined
+}
+
+/**
+ * Returns the longest configured TTL among all names of a service, in seconds. Names that select by
+ * role have TTL 0.
+ */
+export function longestTtl(service: PolicySubject, policy: TtlPolicy): number {
+  const { route, names } = routingOf(service.settings)
+  const areAllByRole = route.isByRole && names.values().every(({ isByRole }) => isByRole)
+  return areAllByRole ? 0 : configuredTtl(service, policy)
 }
 
 /**
@@ -68,12 +83,16 @@ export function effectiveTtl(service: RegistryService, policy: TtlPolicy): numbe
  */
 export function configuredAnswers({ ref, settings }: PolicySubject, policy: AnswerPolicy): number {
   const text = settings.metadata.get('dns.answers')
+  const answers = text === undefined ? undefined : parseAnswersValue(text)
+  return answers ?? policy.namespaces?.get(ref.namespace)?.answers ?? policy.answers
+}
+
+export function parseAnswersValue(text: string): number | undefined {
   if (text === 'auto') return 0
   if (text === 'all') return -1
-  if (text !== undefined && /^\d{1,2}$/.test(text) && Number(text) >= 1 && Number(text) <= 64) {
-    return Number(text)
-  }
-  return policy.namespaces?.get(ref.namespace)?.answers ?? policy.answers
+  return /^\d{1,2}$/.test(text) && Number(text) >= 1 && Number(text) <= 64
+    ? Number(text)
+    : undefined
 }
 
 /**
@@ -84,7 +103,10 @@ export function configuredLocality(
   { settings }: PolicySubject,
   policy: AnswerPolicy,
 ): LocalityMode {
-  const text = settings.metadata.get('dns.locality')
-  if (text === 'off' || text === 'prefer' || text === 'spill' || text === 'only') return text
-  return policy.locality ?? 'off'
+  return parseLocalityValue(settings.metadata.get('dns.locality')) ?? policy.locality ?? 'off'
+}
+
+export function parseLocalityValue(text: string | undefined): LocalityMode | undefined {
+  const isMode = text === 'off' || text === 'prefer' || text === 'spill' || text === 'only'
+  return isMode ? text : undefined
 }

@@ -1,4 +1,5 @@
 import type { Instance } from '../../registry/instance.ts'
+import { routingOf } from '../../registry/routing.ts'
 import type { RegistryService } from '../../registry/state.ts'
 import {
   canonicalLabels,
@@ -26,7 +27,10 @@ export interface ServiceScope {
   readonly naming: NamingOptions
 }
 
-const EXTRA_NAME_PREFIX = 'dns.name.'
+/** Returns true if a service that has addresses may also answer with a CNAME. */
+export function usesMixedCnames({ metadata }: RegistryService['settings']): boolean {
+  return metadata.get('dns.cname') === 'true'
+}
 
 /**
  * Returns the `ROW_FAMILY` of a valid host name in wire format. Only a `NAME` may become a CNAME
@@ -49,10 +53,7 @@ function isOwnName(name: Uint8Array, { service, naming }: ServiceScope): boolean
   const canonical = canonicalLabels(labels, naming.aliases)?.join('.')
   if (canonical === undefined) return false
   const { ref, settings } = service
-  const extraNames = [...settings.metadata.keys()]
-    .filter((key) => key.startsWith(EXTRA_NAME_PREFIX))
-    .map((key) => key.slice(EXTRA_NAME_PREFIX.length))
-  return [ref.name, ...extraNames].some((own) => {
+  return [ref.name, ...routingOf(settings).names.keys()].some((own) => {
     const ownRef = { ...ref, name: own }
     if (looksLikeHashLabel(canonical)) return canonical === hashLabel(ownRef)
     return canonical === readableNames(ownRef, apex.length).full?.join('.')
@@ -71,7 +72,7 @@ export function buildCnames(
   scope: ServiceScope,
 ): boolean {
   if (named.length === 0) return false
-  if (hasAddresses && scope.service.settings.metadata.get('dns.cname') !== 'true') return false
+  if (hasAddresses && !usesMixedCnames(scope.service.settings)) return false
   const targets = mergeByName(named, scope)
   if (targets.length === 0) return false
   const set = builder.skip(CNAME_SET.TABLE + targets.length * 12)

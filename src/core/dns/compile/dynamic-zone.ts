@@ -1,17 +1,19 @@
+import { routingOf } from '../../registry/routing.ts'
 import type { RegistryService, ServiceRef } from '../../registry/state.ts'
 import type { BlockGrowth } from '../table/arena.ts'
 import { BLOCK_FLAG } from '../table/layout.ts'
 import { EmptyNonTerminals } from './empty-non-terminals.ts'
-import { insertClaim, removeClaim } from './name-claims.ts'
-import { buildServiceBlock, type ServiceOptions } from './service-block.ts'
+import { extraNameRef, insertClaim, removeClaim } from './name-claims.ts'
+import { buildServiceBlock, routeOf, type ServiceOptions } from './service-block.ts'
 import { serviceNames } from '../labels.ts'
 import { prefixName } from '../name.ts'
 import { ShardedMap } from './sharded-map.ts'
-import type { TableWriter } from './table-writer.ts'
+import { tryEach, type TableWriter } from './table-writer.ts'
 
 /** The table keys for all names of one service in one zone. */
 interface ServiceKeys {
-  readonly hash: Uint8Array
+  /** Undefined for an extra name, because the hash name belongs to the service's own route. */
+  readonly hash: Uint8Array | undefined
   readonly hashLabel: string
   /**
    * Keys of `service.group.namespace` and, where they exist, the short forms `service.group` and
@@ -25,9 +27,16 @@ interface ServiceKeys {
   readonly folded: string | undefined
 }
 
-/** Tracks the zone table entries of one service in one zone generated from the service registry. */
+/**
+ * Tracks the zone table entries of one service, or of one of its extra names, in one zone generated
+ * from the service registry.
+ */
 export interface PublishedService {
+  /** The service. For an extra name, `ref.name` is its label. */
   readonly ref: ServiceRef
+  readonly declaredBy: ServiceRef | undefined
+  /** The service's extra names, by label. Undefined if it has never had one. */
+  extraNames: Map<string, PublishedService> | undefined
   readonly keys: ServiceKeys
   block: number
   /**
@@ -59,6 +68,7 @@ export interface PublishedService {
 }
 
 const INITIAL_STATE = {
+  extraNames: undefined,
   block: 0,
   hashEntry: 0,
   nameEntries: [],
@@ -96,8 +106,7 @@ export class DynamicZone {
   }
 
   /**
-   * Number of services whose DNS names are taken by another service whose name differs only in
-   * case.
+   * Number of services and extra names whose DNS names belong to another service.
    */
   get collisions(): number {
     return this.#collisions
@@ -125,6 +134,7 @@ export class DynamicZone {
     service: RegistryService | undefined,
   ): PublishedService | undefined {
     if (service === undefined) {
+      for (const extra of previous?.extraNames?.values() ?? []) this.#remove(extra)
       if (previous !== undefined) this.#remove(previous)
       return undefined
     }
@@ -133,10 +143,35 @@ export class DynamicZone {
     return previous
   }
 
-  #add(service: RegistryService): PublishedService {
-    const { ref } = service
-    const keys = serviceKeysOf(ref, this.#options.apex)
-    const added: PublishedService = { ref, keys, ...INITIAL_STATE, yields: service.yields === true }
+  /**
+   * Adds, updates and removes a published service's extra names. Throws if the zone table is full,
+   * after trying every name.
+   */
+  publishExtraNames(published: PublishedService, service: RegistryService): void {
+    const { names } = routingOf(service.settings)
+    if (names.size === 0 && published.extraNames === undefined) return
+    const extras = (published.extraNames ??= new Map<string, PublishedService>())
+    for (const [label, extra] of extras) {
+      if (names.has(label)) continue
+      extras.delete(label)
+      this.#remove(extra)
+    }
+    tryEach(names.keys(), (label) => {
+      const extra = extras.get(label)
+      if (extra === undefined) extras.set(label, this.#add(service, label, published.keys))
+      else this.#rebuild(extra, service)
+    })
+  }
+
+  /** Adds a service, or its extra name `label` if that and the service's `ownKeys` are given. */
+  #add(service: RegistryService, label?: string, ownKeys?: ServiceKeys): PublishedService {
+    const ref = label === undefined ? service.ref : extraNameRef(service.ref, label)
+    const all = serviceKeysOf(ref, this.#options.apex)
+    const keys =
+      ownKeys === undefined ? all : { ...all, hash: undefined, hashLabel: ownKeys.hashLabel }
+    const declaredBy = label === undefined ? undefined : service.ref
+    const yields = label === undefined && service.yields === true
+    const added: PublishedService = { ref, declaredBy, keys, ...INITIAL_STATE, yields }
     added.isLive = this.#rebuild(added, service)
     if (keys.folded === undefined) return added
     const claims = this.#claimsOf(keys)
@@ -201,26 +236,46 @@ export class DynamicZone {
    * old data to be freed. Returns true if DNS returns at least one instance of the service.
    */
   #rebuild(published: PublishedService, service: RegistryService): boolean {
+    const label = published.declaredBy === undefined ? undefined : published.ref.name
+    try {
+      return this.#replaceBlock(published, service, label)
+    } catch (error) {
+      // The old block stays in use, and may hold an instance that no longer has the role.
+      if (published.block !== 0 && routeOf(service, label).isByRole) {
+        this.#writer.addFlags(published.block, BLOCK_FLAG.BY_ROLE | BLOCK_FLAG.ROLES_UNKNOWN)
+      }
+      throw error
+    }
+  }
+
+  #replaceBlock(
+    published: PublishedService,
+    service: RegistryService,
+    label: string | undefined,
+  ): boolean {
     const { builder, memory, arena } = this.#writer
     const { unpublished, isLive } = buildServiceBlock(
       builder,
       service,
       this.#options,
       published.keys.hashLabel,
+      label,
     )
     const growth = growthOf(service.instances.size, published.instanceCount)
     published.instanceCount = service.instances.size
     const block = builder.copyTo(memory, arena, growth)
+    const { hash } = published.keys
     try {
-      if (published.hashEntry === 0) published.hashEntry = this.#writer.reserve(published.keys.hash)
+      if (published.hashEntry === 0 && hash) published.hashEntry = this.#writer.reserve(hash)
     } catch (error) {
       arena.retire(block)
       throw error
     }
-    this.#writer.exchange(published.hashEntry, block)
+    if (hash !== undefined) this.#writer.exchange(published.hashEntry, block)
     for (const name of published.nameEntries) this.#writer.exchange(name, block)
     this.#writer.retire(published.block)
     published.block = block
+    if (label !== undefined) return isLive
     this.#unpublished += unpublished - published.unpublishedCount
     published.unpublishedCount = unpublished
     return isLive
@@ -228,7 +283,7 @@ export class DynamicZone {
 
   /** Removes a service's hash-based name (`h--…`) and schedules its table memory to be freed. */
   #drop(published: PublishedService): void {
-    this.#writer.unlink(published.keys.hash)
+    if (published.keys.hash !== undefined) this.#writer.unlink(published.keys.hash)
     this.#writer.retire(published.block)
     this.#unpublished -= published.unpublishedCount
   }

@@ -1,6 +1,6 @@
 import type { Instance } from '../../registry/instance.ts'
 import { instanceStatusOf } from '../table/instance-status.ts'
-import { ROW, ROW_FAMILY, ROW_FAILOVER, SERVICE } from '../table/layout.ts'
+import { ROW, ROW_EXCLUDED, ROW_FAMILY, ROW_FAILOVER, SERVICE } from '../table/layout.ts'
 import { ipv4ToNumber, parseNonIPv4Host, pushAddress } from './address.ts'
 import type { BlockBuilder } from './block-builder.ts'
 import { protocolToken } from './candidates.ts'
@@ -27,6 +27,7 @@ export function buildInstanceRows(
   builder: BlockBuilder,
   instances: readonly Instance[],
   options: RowOptions,
+  excluded: ReadonlyMap<Instance, number>,
 ): void {
   builder.align()
   const rows = builder.skip(instances.length * ROW.SIZE)
@@ -40,7 +41,9 @@ export function buildInstanceRows(
     builder.setFloat64(at + ROW.WEIGHT, instance.weight)
     builder.setInt32(at + ROW.PORT, instance.port)
     const failoverFlag = instance.far === true ? ROW_FAILOVER : 0
-    builder.setInt32(at + ROW.STATUS, instanceStatusOf(instance) | failoverFlag)
+    const exclusion = excluded.size === 0 ? undefined : excluded.get(instance)
+    const status = exclusion === undefined ? instanceStatusOf(instance) : exclusion | ROW_EXCLUDED
+    builder.setInt32(at + ROW.STATUS, status | failoverFlag)
     builder.setInt32(at + ROW.SECTION, sectionOf(instance, options))
     buildHost(builder, at, instance, options.hosts)
     const token = options.hasTokens ? protocolToken(instance.metadata) : undefined

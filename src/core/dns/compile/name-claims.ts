@@ -22,6 +22,8 @@ export interface NameClaim {
    * permission on the service that already had the name.
    */
   readonly yields: boolean
+  /** The service that declares this extra name. Undefined for a service's own name. */
+  readonly declaredBy?: ServiceRef | undefined
 }
 
 /** Inserts a claim into a list sorted by `compareClaims`. */
@@ -46,12 +48,17 @@ function findPosition(claims: readonly NameClaim[], claim: NameClaim): number {
 
 /**
  * Orders services that compete for one DNS name, with the winner first. Services with `yields` set
- * come last, services with instances precede empty ones, and letter case breaks ties. The order
- * depends only on the services, so all cluster members agree.
+ * come last, services precede extra names, services with instances precede empty ones, and spelling
+ * breaks ties. Health does not rank extra names, so such a name never moves between services during
+ * an outage. The order depends only on the services, so all cluster members agree.
  */
 function compareClaims(a: NameClaim, b: NameClaim): number {
+  if (a.declaredBy !== undefined && b.declaredBy !== undefined) {
+    return compareCaseVariants(a.ref, b.ref) || byCodePoint(a.declaredBy.name, b.declaredBy.name)
+  }
   return (
     Number(a.yields) - Number(b.yields) ||
+    Number(a.declaredBy !== undefined) - Number(b.declaredBy !== undefined) ||
     Number(b.isLive) - Number(a.isLive) ||
     compareCaseVariants(a.ref, b.ref)
   )
@@ -68,6 +75,11 @@ export function compareCaseVariants(a: ServiceRef, b: ServiceRef): number {
     byCodePoint(a.group, b.group) ||
     byCodePoint(a.name, b.name)
   )
+}
+
+/** Returns the identity of the service whose DNS names an extra name of `ref` occupies. */
+export function extraNameRef({ namespace, group }: ServiceRef, label: string): ServiceRef {
+  return { namespace, group, name: parseServiceName(label) }
 }
 
 const LOWER_DEFAULT = lowerAscii(DEFAULT_GROUP)

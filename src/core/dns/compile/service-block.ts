@@ -1,5 +1,6 @@
 import type { ClusterName } from '../../registry/ids.ts'
 import type { Instance } from '../../registry/instance.ts'
+import { routingOf, type Route } from '../../registry/routing.ts'
 import { onSide, type FailoverSide } from '../../registry/select.ts'
 import type { RegistryService } from '../../registry/state.ts'
 import { encodeLabel } from '../labels.ts'
@@ -13,7 +14,7 @@ import {
   SECTION_FLAG,
   SERVICE,
 } from '../table/layout.ts'
-import { pushAddress } from './address.ts'
+import { ipv4ToNumber, isPublishableHost, parseNonIPv4Host, pushAddress } from './address.ts'
 import {
   configuredAnswers,
   effectiveTtl,
@@ -27,12 +28,21 @@ import {
   mergeByAddress,
   protocolToken,
   type Candidates,
+  type MergedHosts,
   type WeightedAddresses,
 } from './candidates.ts'
-import { buildCnames, type NamingOptions } from './cname-targets.ts'
+import { buildCnames, usesMixedCnames, type NamingOptions } from './cname-targets.ts'
 import { buildInstanceRows, type RowOptions } from './instance-rows.ts'
-import { usesMetadataIPv6 } from './metadata-ipv6.ts'
+import { metadataIPv6Of, usesMetadataIPv6 } from './metadata-ipv6.ts'
 import { buildMongoOptions } from './mongodb-options.ts'
+import {
+  applySplit,
+  lacksRoles,
+  planServiceRoute,
+  routedInstances,
+  type RoutePlan,
+} from './route-plan.ts'
+import { buildRoutingNotes } from './routing-notes.ts'
 import { buildServiceTxt } from './service-txt.ts'
 import { buildSrvs } from './srv-table.ts'
 
@@ -49,46 +59,56 @@ export interface ServiceOptions extends AnswerPolicy, NamingOptions {
 export interface ServiceBuildResult {
   /** Number of instances omitted because their host cannot appear in a DNS record. */
   readonly unpublished: number
-  /** True if DNS returns at least one instance of the service. */
+  /**
+   * True if DNS returns at least one instance of the service. Always true for a role route, whose
+   * empty answer must not pass the name to a service that differs only in case.
+   */
   readonly isLive: boolean
 }
 
 /**
  * Serializes a service's DNS data into `builder` for the shared zone table, in time proportional to
- * its instance count.
+ * its instance count. `name` is the label of one of the service's extra names, if the block is for
+ * that name.
  */
 export function buildServiceBlock(
   builder: BlockBuilder,
   service: RegistryService,
   options: ServiceOptions,
   hashLabel: string,
+  name?: string,
 ): ServiceBuildResult {
   const instances = service.instances.list
+  const route = routeOf(service, name)
+  const plan = planServiceRoute(service, route, options.failOpen)
   const { selections, sections } = planSections(instances)
-  const hasFailoverSplit = dnsSideOf(instances) !== 'any'
+  const hasFailoverSplit = dnsSideOf(routedInstances(instances, plan)) !== 'any'
   const all: readonly SectionInput[] = hasFailoverSplit
     ? [{ label: undefined, instances, includesFailover: true }]
     : []
   builder.reset(SERVICE.SECTIONS + (selections.length + all.length) * SECTION.SIZE)
   builder.setInt32(BLOCK.KIND, BLOCK_KIND.SERVICE)
-  builder.setInt32(BLOCK.FLAGS, BLOCK_FLAG.DYNAMIC)
+  builder.setInt32(BLOCK.FLAGS, BLOCK_FLAG.DYNAMIC | roleFlags(service, route))
   builder.setInt32(BLOCK.ZONE, options.zone)
-  const ttl = effectiveTtl(service, options)
+  const ttl = route.isByRole ? 0 : effectiveTtl(service, options)
   builder.setInt32(SERVICE.TTL, ttl)
-  builder.setInt32(SERVICE.ANSWERS, configuredAnswers(service, options))
+  // Clients sort addresses, so a split holds only if an answer has just one.
+  builder.setInt32(
+    SERVICE.ANSWERS,
+    route.split.length > 0 ? 0 : configuredAnswers(service, options),
+  )
   builder.setInt32(SERVICE.LOCALITY, MODES[configuredLocality(service, options)])
   builder.setInt32(SERVICE.SECTION_COUNT, selections.length)
   builder.setInt32(SERVICE.ALL, hasFailoverSplit ? selections.length : 0)
   const hasTokens = instances.some((instance) => protocolToken(instance.metadata) !== undefined)
   const hosts = { service, naming: options, isDualStack: usesMetadataIPv6(service.settings) }
-  const sectionOptions = { apex: options.apex, ttl, hasTokens, sections, hosts }
-  const { protectThreshold } = service.settings
+  const sectionOptions = { apex: options.apex, ttl, hasTokens, sections, hosts, plan }
   let unpublished = 0
   let overall: Candidates = NO_CANDIDATES
   for (const [i, selection] of [...selections, ...all].entries()) {
-    const side = selection.includesFailover === true ? 'any' : dnsSideOf(selection.instances)
-    const onActiveSide = onSide(selection.instances, side)
-    const chosen = chooseCandidates(onActiveSide, protectThreshold, options.failOpen)
+    const routed = routedInstances(selection.instances, plan)
+    const side = selection.includesFailover === true ? 'any' : dnsSideOf(routed)
+    const chosen = chooseCandidates(onSide(routed, side), plan.protectThreshold, plan.failOpen)
     const at = SERVICE.SECTIONS + i * SECTION.SIZE
     const skipped = buildSection(builder, at, chosen, { ...sectionOptions, side })
     buildCluster(builder, at, selection.label)
@@ -98,8 +118,20 @@ export function buildServiceBlock(
   }
   if (hasTokens) buildMongoOptions(builder, service)
   buildServiceTxt(builder, service, overall, hashLabel, ttl)
-  buildInstanceRows(builder, instances, sectionOptions)
-  return { unpublished, isLive: overall.chosen.length > 0 }
+  buildRoutingNotes(builder, service, plan, overall.chosen, name)
+  buildInstanceRows(builder, instances, sectionOptions, plan.excluded)
+  return { unpublished, isLive: route.isByRole || overall.chosen.length > 0 }
+}
+
+/** Returns the route of a service's extra name, or of its own name if `name` is undefined. */
+export function routeOf({ settings }: RegistryService, name: string | undefined): Route {
+  const { route, names } = routingOf(settings)
+  return (name === undefined ? undefined : names.get(name)) ?? route
+}
+
+function roleFlags(service: RegistryService, route: Route): number {
+  if (!route.isByRole) return 0
+  return BLOCK_FLAG.BY_ROLE | (lacksRoles(service, route) ? BLOCK_FLAG.ROLES_UNKNOWN : 0)
 }
 
 const SIDE_FLAGS = {
@@ -197,6 +229,7 @@ function buildCluster(builder: BlockBuilder, at: number, label: string | undefin
 
 interface SectionOptions extends RowOptions {
   readonly side: FailoverSide
+  readonly plan: RoutePlan<Instance>
 }
 
 function buildSection(
@@ -205,13 +238,17 @@ function buildSection(
   candidates: Candidates,
   options: SectionOptions,
 ): number {
-  const { v4, v6, named } = mergeByAddress(candidates.chosen, options.hosts.isDualStack)
+  const { plan } = options
+  const isSplit = plan.route.split.length > 0
+  const { v4, v6, named } = isSplit
+    ? splitByType(candidates.chosen, options)
+    : mergeByAddress(candidates.chosen, options.hosts.isDualStack)
   const flags =
     (candidates.isProtected ? SECTION_FLAG.PROTECTED : 0) |
     (options.hasTokens ? SECTION_FLAG.TOKENS : 0) |
     SIDE_FLAGS[options.side] |
-    (isUneven(v4) ? SECTION_FLAG.A_UNEQUAL : 0) |
-    (isUneven(v6) ? SECTION_FLAG.AAAA_UNEQUAL : 0)
+    (isSplit || isUneven(v4) ? SECTION_FLAG.A_UNEQUAL : 0) |
+    (isSplit || isUneven(v6) ? SECTION_FLAG.AAAA_UNEQUAL : 0)
   builder.setInt32(at + SECTION.FLAGS, flags)
   builder.setFloat64(at + SECTION.CAPACITY, candidates.capacity)
   builder.setInt32(at + SECTION.HEALTHY, candidates.healthy)
@@ -224,7 +261,32 @@ function buildSection(
     builder.addFlag(at + SECTION.FLAGS, SECTION_FLAG.CNAME)
     if (at === SERVICE.SECTIONS) builder.addFlag(BLOCK.FLAGS, BLOCK_FLAG.CNAME)
   }
-  return buildSrvs(builder, at, candidates.chosen, options)
+  if (!isSplit) return buildSrvs(builder, at, candidates.chosen, options)
+  const targets = candidates.chosen.filter(({ ip }) => isPublishableHost(ip))
+  buildSrvs(builder, at, applySplit(targets, plan), options)
+  return candidates.chosen.length - targets.length
+}
+
+/**
+ * Applies a split separately to the instances that can answer each record type, so that it holds
+ * for both A and AAAA.
+ */
+function splitByType(chosen: readonly Instance[], { plan, hosts }: SectionOptions): MergedHosts {
+  const { isDualStack, service } = hosts
+  const { named } = mergeByAddress(chosen, false)
+  // With `dns.cname`, host names compete with the addresses. Otherwise they never share an answer.
+  const competing = new Set(usesMixedCnames(service.settings) ? named : [])
+  const merge = (hasAddress: (instance: Instance) => boolean): MergedHosts => {
+    const instances = chosen.filter((instance) => hasAddress(instance) || competing.has(instance))
+    return mergeByAddress(applySplit(instances, plan), isDualStack)
+  }
+  const a = merge(({ ip }) => ipv4ToNumber(ip) >= 0)
+  const aaaa = merge((instance) =>
+    ipv4ToNumber(instance.ip) >= 0
+      ? isDualStack && metadataIPv6Of(instance) !== undefined
+      : parseNonIPv4Host(instance.ip).family === 6,
+  )
+  return { v4: a.v4, v6: aaaa.v6, named: competing.size > 0 ? a.named : applySplit(named, plan) }
 }
 
 function isUneven({ weights }: WeightedAddresses): boolean {

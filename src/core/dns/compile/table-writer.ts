@@ -154,6 +154,11 @@ export class TableWriter {
     return this.#index.exchange(entry, block)
   }
 
+  /** Sets `BLOCK_FLAG` bits on a published block. Does not allocate. */
+  addFlags(block: number, flags: number): void {
+    Atomics.or(this.memory.words, (block + BLOCK.FLAGS) >> 2, flags)
+  }
+
   removeNode(key: Uint8Array): void {
     this.retire(this.unlink(key))
   }
@@ -217,4 +222,21 @@ export class TableWriter {
       throw error
     }
   }
+}
+
+/**
+ * Calls `write` for every item, even if the table is too full for some, and then rethrows the first
+ * such error. One name that does not fit must not leave the others out of date.
+ */
+export function tryEach<Item>(items: Iterable<Item>, write: (item: Item) => void): void {
+  let firstError: CairnError | undefined
+  for (const item of items) {
+    try {
+      write(item)
+    } catch (error) {
+      if (!(error instanceof CairnError)) throw error
+      firstError ??= error
+    }
+  }
+  if (firstError !== undefined) throw firstError
 }

@@ -1,9 +1,18 @@
 import type { Instance } from '../../registry/instance.ts'
-import { isOnSide, onSide } from '../../registry/select.ts'
+import type { RouteSummary } from '../../registry/route-summary.ts'
+import { onSide } from '../../registry/select.ts'
 import type { RegistryService } from '../../registry/state.ts'
-import { isReturnedByDns, instanceStatusOf } from '../table/instance-status.ts'
 import { isPublishableHost } from './address.ts'
 import { chooseCandidates, dnsSideOf } from './candidates.ts'
+import {
+  applySplit,
+  lacksRoles,
+  planServiceRoute,
+  routedInstances,
+  summarizeRoute,
+  type RoutePlan,
+} from './route-plan.ts'
+import { routeOf } from './service-block.ts'
 
 /**
  * How DNS answers are distributed among a service's instances, for display. Computed with the same
@@ -12,28 +21,36 @@ import { chooseCandidates, dnsSideOf } from './candidates.ts'
 export interface TrafficShares {
   /** True if unhealthy instances are returned too, because too few are healthy. */
   readonly isProtected: boolean
+  readonly plan: RoutePlan<Instance>
+  readonly route: RouteSummary | undefined
   /** Returns an instance's fraction of DNS answers, 0 … 1, ignoring client locality. */
   shareOf(instance: Instance): number
 }
 
+/** Computes the shares for a service's own name, or for its extra name `name`. */
 export function computeTrafficShares(
-  { instances, settings }: RegistryService,
+  service: RegistryService,
   failOpen: boolean,
+  name?: string,
 ): TrafficShares {
-  const side = dnsSideOf(instances.list)
+  const route = routeOf(service, name)
+  const plan = planServiceRoute(service, route, failOpen)
+  const routed = lacksRoles(service, route) ? [] : routedInstances(service.instances.list, plan)
   const { chosen, isProtected } = chooseCandidates(
-    onSide(instances.list, side),
-    settings.protectThreshold,
-    failOpen,
+    onSide(routed, dnsSideOf(routed)),
+    plan.protectThreshold,
+    plan.failOpen,
   )
-  let sum = 0
-  for (const instance of chosen) if (isPublishableHost(instance.ip)) sum += instance.weight
+  const returned = applySplit(
+    chosen.filter(({ ip }) => isPublishableHost(ip)),
+    plan,
+  )
+  const weights = new Map(returned.map(({ key, weight }) => [key, weight]))
+  const sum = returned.reduce((total, { weight }) => total + weight, 0)
   return {
     isProtected,
-    shareOf: (instance) => {
-      const isReturned =
-        isOnSide(instance, side) && isReturnedByDns(instanceStatusOf(instance), isProtected)
-      return isReturned && isPublishableHost(instance.ip) ? instance.weight / sum : 0
-    },
+    plan,
+    route: summarizeRoute(plan, chosen, name),
+    shareOf: ({ key }) => (sum === 0 ? 0 : (weights.get(key) ?? 0) / sum),
   }
 }

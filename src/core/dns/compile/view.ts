@@ -4,7 +4,7 @@ import { DynamicZone, type PublishedService } from './dynamic-zone.ts'
 import type { ZoneId } from './host-node.ts'
 import { HostNames } from './host-names.ts'
 import type { ServiceOptions } from './service-block.ts'
-import type { TableWriter } from './table-writer.ts'
+import { tryEach, type TableWriter } from './table-writer.ts'
 
 export interface DnsViewDeps {
   readonly writer: TableWriter
@@ -27,8 +27,7 @@ export class DnsView {
   }
 
   /**
-   * Number of services whose DNS names are taken by another service whose name differs only in
-   * case.
+   * Number of services and extra names whose DNS names belong to another service.
    */
   get collisions(): number {
     return this.#zones[0]?.collisions ?? 0
@@ -47,7 +46,14 @@ export class DnsView {
    * zone and is updated in place.
    */
   publish(inZones: (PublishedService | undefined)[], service: RegistryService | undefined): void {
-    for (const [i, zone] of this.#zones.entries()) inZones[i] = zone.publish(inZones[i], service)
+    tryEach(this.#zones.entries(), ([i, zone]) => {
+      try {
+        inZones[i] = zone.publish(inZones[i], service)
+      } finally {
+        const published = inZones[i]
+        if (published && service) zone.publishExtraNames(published, service)
+      }
+    })
   }
 
   /** Updates the host names of a service's instances. Call after `publish`. */

@@ -16,6 +16,7 @@ import { IPV6_KEY, usesMetadataIPv6 } from './metadata-ipv6.ts'
 import type { PublishedService } from './dynamic-zone.ts'
 import { memberNames, putMemberList, putMemberServers, type DnsMember } from './members.ts'
 import { hasSameRouting, type Instance } from '../../registry/instance.ts'
+import { isStandby, routingOf, type Selector } from '../../registry/routing.ts'
 import { protocolToken } from './candidates.ts'
 import { ShardedMap } from './sharded-map.ts'
 import { createRestrictedView, DnsView } from './view.ts'
@@ -234,10 +235,11 @@ export class ZoneTable {
   /**
    * Returns true if the service owns its regular `service.group.namespace` name. Otherwise it is
    * reachable only by its fallback name (`h--…`), for example because another service's name
-   * differs only in case.
+   * differs only in case. With `label`, returns true if the service owns that extra name.
    */
-  hasNames(ref: ServiceRef): boolean {
-    const entry = this.#services.get(serviceId(ref))?.inZones[0]
+  hasNames(ref: ServiceRef, label?: string): boolean {
+    const own = this.#services.get(serviceId(ref))?.inZones[0]
+    const entry = label === undefined ? own : own?.extraNames?.get(label)
     return entry === undefined || entry.nameEntries.length > 0
   }
 
@@ -354,22 +356,26 @@ function checkNoNesting(zones: readonly Uint8Array[], reverseZones: readonly Uin
  * can be skipped. DNS ignores an instance's connection and most of its metadata.
  */
 function hasSameAnswers(a: RegistryService, b: RegistryService): boolean {
-  if (a.settings !== b.settings || a.yields !== b.yields) return false
+  if (a.settings !== b.settings || a.yields !== b.yields || a.roles !== b.roles) return false
+  const { pairs } = routingOf(a.settings)
   const others = b.instances.list
   const { list } = a.instances
   if (list.length !== others.length) return false
   if (usesMetadataIPv6(a.settings) && !list.every((old, i) => hasSameIPv6(old, others[i]))) {
     return false
   }
-  return list.every((instance, i) => isSameInDns(instance, others[i]))
+  return list.every((instance, i) => isSameInDns(instance, others[i], pairs))
 }
 
 function hasSameIPv6(a: Instance, b: Instance | undefined): boolean {
   return a.metadata.get(IPV6_KEY) === b?.metadata.get(IPV6_KEY)
 }
 
-function isSameInDns(a: Instance, b: Instance | undefined): boolean {
+/** `pairs` lists the metadata that the service's selectors read. */
+function isSameInDns(a: Instance, b: Instance | undefined, pairs: Selector): boolean {
   if (a === b) return true
   if (a.key !== b?.key || a.since !== b.since || !hasSameRouting(a, b)) return false
+  if (isStandby(a) !== isStandby(b)) return false
+  if (pairs.some(([key]) => a.metadata.get(key) !== b.metadata.get(key))) return false
   return protocolToken(a.metadata) === protocolToken(b.metadata)
 }

@@ -22,6 +22,7 @@ import { readAnswerRecords, type FormattedRecord } from './read-answer.ts'
 import { isInclusionReason } from '../why/instance-reason.ts'
 import {
   readClusterLabel,
+  readExtraName,
   readInstanceRows,
   readTxtValue,
   type InstanceRow,
@@ -117,6 +118,8 @@ export interface Explanation {
   readonly cnameTarget?: string | undefined
   /** The service that the name belongs to, or undefined. */
   readonly service: { readonly name: string; readonly namespace: string } | undefined
+  /** The label, if the name is one of the service's extra names. */
+  readonly extraName?: string | undefined
   /** Selection details. Defined only for A, AAAA and SRV queries of a service. */
   readonly selection: SelectionSummary | undefined
   readonly instances: Iterable<InstanceExplanation>
@@ -187,6 +190,7 @@ export class Explainer {
       location,
       cnameTarget: isCname ? answers.at(-1)?.data : undefined,
       service: location.kind === 'service' ? this.#serviceOf(block) : undefined,
+      extraName: location.kind === 'service' ? readExtraName(this.#memory, block) : undefined,
       selection: hasSelection ? this.#summarizeSelection(type) : undefined,
       instances: hasSelection ? this.#instances(type, answers) : [],
     }

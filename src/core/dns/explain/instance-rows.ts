@@ -2,6 +2,7 @@ import { formatIPv4 } from '../../../kernel/ip.ts'
 import { latin1 } from '../name.ts'
 import { ROW, ROW_FAMILY, SECTION, SERVICE } from '../table/layout.ts'
 import type { TableMemory } from '../table/memory.ts'
+import { routingNotesAt } from '../why/why-answer.ts'
 
 const UTF8 = new TextDecoder()
 
@@ -125,6 +126,13 @@ export function readTxtValue(
     if (text.startsWith(key)) return text.slice(key.length)
   }
   return undefined
+}
+
+/** Returns the label of the extra name that `block` answers, or undefined for a service's own. */
+export function readExtraName({ view, bytes }: MemoryViews, block: number): string | undefined {
+  const notes = routingNotesAt(view, block)
+  if (view.getUint16(notes) === 0) return undefined
+  return /^name=(.+)/.exec(UTF8.decode(textAt(bytes, notes + 2)))?.[1]
 }
 
 /**

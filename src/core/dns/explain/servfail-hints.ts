@@ -8,6 +8,11 @@ export const SERVFAIL_HINTS: ReadonlyMap<number, string> = new Map([
     EDE.NOT_AUTHORITATIVE,
     'the name is outside the local zones, and no forwarders are configured (dns.forward)',
   ],
+  [
+    EDE.ROLES_UNKNOWN,
+    'the name selects by role, and this server does not know the current roles: it has just ' +
+      'started, cannot reach the member that runs the checks, or has a full DNS table',
+  ],
   [EDE.CACHED_ERROR, 'the upstream servers failed recently; retry in 5 s'],
   [EDE.NO_REACHABLE_AUTHORITY, 'the upstream servers returned no usable response'],
   [EDE.NETWORK_ERROR, 'the upstream servers are unreachable'],

@@ -17,6 +17,14 @@ export const INSTANCE_STATUS = {
   DISABLED: 5,
   WEIGHT_ZERO: 6,
   DRAINED: 7,
+  // The statuses from 16 describe a healthy instance that the route of one name excludes.
+  NOT_SELECTED: 16,
+  LATER_STEP: 17,
+  STANDBY: 18,
+  ZERO_SHARE: 19,
+  NO_ROLE: 20,
+  SUPERSEDED: 21,
+  CONTESTED: 22,
 } as const
 
 type StatusFields = Pick<

@@ -118,6 +118,13 @@ export const BLOCK_FLAG = {
   SIGNED: 64,
   /** The node is the apex of a local zone that failed to load, so its contents are unknown. */
   UNREADY: 128,
+  /** The service name selects instances by database role, so negative answers have TTL 0. */
+  BY_ROLE: 256,
+  /**
+   * The name selects by role, but the roles are unknown, so queries get SERVFAIL. This flag is the
+   * only exception to immutability: it is set on a block whose replacement does not fit.
+   */
+  ROLES_UNKNOWN: 512,
   /** The service's first section has a `CNAME_SET`, which only the full path can answer from. */
   CNAME: 0x1000,
   /**
@@ -188,6 +195,10 @@ export const SERVICE = {
   /** Maximum number of addresses per response; 0 means auto and −1 means all. */
   ANSWERS: 16,
   SECTION_COUNT: 20,
+  /**
+   * Offset of the TXT record. It is followed by a 16-bit length and that many bytes of
+   * character-strings about routing, which only `_why` shows.
+   */
   TXT_OFFSET: 24,
   TXT_BYTES: 28,
   /** The service's `LOCALITY` mode. */
@@ -323,6 +334,8 @@ export const ROW = {
 } as const
 
 export const ROW_FAILOVER = 0x100
+/** Set in `ROW.STATUS` if the name's route excludes the instance, even when failing open. */
+export const ROW_EXCLUDED = 0x200
 
 /** Kind of host in an instance row. The values below `V4` are stored as text. */
 export const ROW_FAMILY = {

@@ -4,7 +4,15 @@ import { countCnames, hasCnames } from '../selection/cnames.ts'
 import { equalsTableText } from '../selection/sections.ts'
 import type { Selectors } from '../selection/selectors.ts'
 import { TYPE } from '../protocol.ts'
-import { ROW, ROW_FAMILY, ROW_FAILOVER, SECTION, SECTION_FLAG, SERVICE } from '../table/layout.ts'
+import {
+  ROW,
+  ROW_EXCLUDED,
+  ROW_FAMILY,
+  ROW_FAILOVER,
+  SECTION,
+  SECTION_FLAG,
+  SERVICE,
+} from '../table/layout.ts'
 import {
   isReturnedByDns,
   isCandidate,
@@ -50,6 +58,13 @@ const OMITTED_BY_STATUS: Readonly<Record<number, number>> = {
   [INSTANCE_STATUS.DISABLED]: codeOf('disabled'),
   [INSTANCE_STATUS.WEIGHT_ZERO]: codeOf('weight_zero'),
   [INSTANCE_STATUS.DRAINED]: codeOf('drained'),
+  [INSTANCE_STATUS.NOT_SELECTED]: codeOf('not_selected'),
+  [INSTANCE_STATUS.LATER_STEP]: codeOf('later_step'),
+  [INSTANCE_STATUS.STANDBY]: codeOf('standby'),
+  [INSTANCE_STATUS.ZERO_SHARE]: codeOf('zero_share'),
+  [INSTANCE_STATUS.NO_ROLE]: codeOf('no_role'),
+  [INSTANCE_STATUS.SUPERSEDED]: codeOf('superseded'),
+  [INSTANCE_STATUS.CONTESTED]: codeOf('contested'),
 }
 
 /**
@@ -112,8 +127,9 @@ export class ReasonEvaluator {
     const isOtherCluster = this.#selectors.clusterLength > 0 && rowSection !== selected
     if (isOtherCluster) return OTHER_CLUSTER
     const statusBits = table.getInt32(row + ROW.STATUS, true)
-    const status = statusBits & ~ROW_FAILOVER
-    if (!isCandidate(status)) return OMITTED_BY_STATUS[status] ?? HEALTHY
+    const status = statusBits & ~(ROW_FAILOVER | ROW_EXCLUDED)
+    const isExcluded = (statusBits & ROW_EXCLUDED) !== 0
+    if (isExcluded || !isCandidate(status)) return OMITTED_BY_STATUS[status] ?? HEALTHY
     if (this.#isOnlyLocal() && rowSection !== local) {
       return isHealthy(status) ? NOT_LOCAL : (OMITTED_BY_STATUS[status] ?? NOT_LOCAL)
     }

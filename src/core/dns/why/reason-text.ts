@@ -29,4 +29,11 @@ export const REASON_TEXT: Readonly<Record<InstanceReason, string>> = {
   far: 'in a remote data centre, used only if no local instance is healthy',
   not_chosen: 'not selected for this answer, which holds only some of the instances',
   no_room: 'did not fit in the response',
+  not_selected: "does not match the name's route",
+  later_step: 'fallback: an earlier step of the route has a healthy instance',
+  standby: 'standby: used only if no other instance is healthy',
+  zero_share: 'its part of the split has 0% of the traffic',
+  no_role: 'no role is confirmed; roles come from mysql, postgres and redis checks',
+  superseded: 'claims to be primary, but another instance has replaced it',
+  contested: 'claims to be primary, and so does another instance',
 }

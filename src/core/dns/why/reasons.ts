@@ -22,6 +22,13 @@ export const INSTANCE_REASONS = [
   'far',
   'not_chosen',
   'no_room',
+  'not_selected',
+  'later_step',
+  'standby',
+  'zero_share',
+  'no_role',
+  'superseded',
+  'contested',
 ] as const
 export type InstanceReason = (typeof INSTANCE_REASONS)[number]
 

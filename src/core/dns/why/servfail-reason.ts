@@ -16,6 +16,7 @@ const SERVFAIL_TEXT: ReadonlyMap<number, string> = new Map([
     EDE.NOT_AUTHORITATIVE,
     'the name is in no zone of this server, and it has nobody to ask (dns.forward)',
   ],
+  [EDE.ROLES_UNKNOWN, 'the name selects by role, and this server does not know the current roles'],
   [EDE.CACHED_ERROR, 'the servers that it is forwarded to have just failed; wait 5 s'],
   [EDE.NO_REACHABLE_AUTHORITY, 'the servers that it is forwarded to do not answer it'],
   [EDE.NETWORK_ERROR, 'the servers that it is forwarded to cannot be reached'],

@@ -109,7 +109,8 @@ export class WhyAnswer {
   #fits(block: number): boolean {
     const { table, message } = this.#deps
     const bytes = table.getInt32(block + SERVICE.TXT_BYTES, true)
-    return bytes + RECORD_OVERHEAD + SUMMARY_BYTES_MAX <= message.freeBytes
+    const notes = table.getUint16(routingNotesAt(table, block))
+    return bytes + notes + RECORD_OVERHEAD + SUMMARY_BYTES_MAX <= message.freeBytes
   }
 
   #writeSummary(block: number, owner: number): void {
@@ -137,13 +138,15 @@ export class WhyAnswer {
     this.#end(start, message.at)
   }
 
-  /** Copies the leading strings of the service's own TXT record. */
+  /** Copies the leading strings of the service's own TXT record, and its routing notes. */
   #copyStrings(block: number): void {
     const { table, message } = this.#deps
     const first = block + table.getInt32(block + SERVICE.TXT_OFFSET, true) + STRINGS_OFFSET
     let at = first
     for (let i = 0; i < COPIED_STRINGS; i++) at += 1 + table.getUint8(at)
     message.copy(table, first, at - first)
+    const notes = routingNotesAt(table, block)
+    message.copy(table, notes + 2, table.getUint16(notes))
   }
 
   #putClient(): void {
@@ -341,6 +344,12 @@ export class WhyAnswer {
     )
     message.answers++
   }
+}
+
+/** Returns the table offset of the 16-bit length that precedes a name's routing notes. */
+export function routingNotesAt(table: DataView, block: number): number {
+  const txt = block + table.getInt32(block + SERVICE.TXT_OFFSET, true)
+  return txt + table.getInt32(block + SERVICE.TXT_BYTES, true)
 }
 
 const COLON = 0x3a

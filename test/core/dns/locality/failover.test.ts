@@ -63,7 +63,7 @@ describe('instances of another data centre', () => {
     for (const instance of [ONE, FAR]) {
       writer.instance({ at: 1, kind: 'base', what: 'joined', ...ORDERS }, instance)
     }
-    const then = reconstructAnswers('fail_open', readRecords(writer.flush()))
+    const then = reconstructAnswers('fail_open', readRecords(writer.flush()))?.answers ?? []
     expect(then.map(({ reason, isReturned }) => [reason, isReturned])).toEqual([
       ['healthy', true],
       ['far', false],

@@ -1,0 +1,45 @@
+import type { InvalidMetadataJson, RouteJson } from '../../api/services.ts'
+import { defineTexts } from '../i18n.ts'
+
+const routeTexts = defineTexts(
+  {
+    route: (steps: string) => `Route: ${steps}`,
+    invalidRoute: 'The route is invalid, so no instance is returned.',
+    step: (step: string) => `The step ${step} answers.`,
+    noStep: 'No step has a healthy instance.',
+    byRole: 'It selects by role, so it has TTL 0 and never returns unhealthy instances.',
+    split: (parts: string) => `Split: ${parts}.`,
+    others: 'other instances',
+    invalid: (key: string, message: string) => `Invalid metadata ${key}: ${message}`,
+  },
+  {
+    route: (steps) => `路由：${steps}`,
+    invalidRoute: '路由无效，不会返回任何实例。',
+    step: (step) => `当前由步骤 ${step} 应答。`,
+    noStep: '所有步骤都没有健康实例。',
+    byRole: '按角色选择实例，因此 TTL 为 0，且不会返回不健康实例。',
+    split: (parts) => `分流：${parts}。`,
+    others: '其余实例',
+    invalid: (key, message) => `元数据 ${key} 无效：${message}`,
+  },
+)
+
+/** Describes a route, the step that currently answers, and the current shares of its split. */
+export function describeRoute({ steps, step, isByRole, split }: RouteJson): {
+  readonly title: string
+  readonly detail: string
+} {
+  const texts = routeTexts()
+  if (steps.length === 0) return { title: texts.invalidRoute, detail: '' }
+  const parts = split.map(({ selector, current }) => `${selector ?? texts.others} ${current}%`)
+  const sentences = [
+    step === null ? texts.noStep : steps.length > 1 ? texts.step(steps[step] ?? '') : '',
+    isByRole ? texts.byRole : '',
+    parts.length > 0 ? texts.split(parts.join(', ')) : '',
+  ]
+  return { title: texts.route(steps.join('; ')), detail: sentences.filter(Boolean).join(' ') }
+}
+
+export function describeInvalidMetadata({ key, message, instance }: InvalidMetadataJson): string {
+  return routeTexts().invalid(instance === undefined ? key : `${key} (${instance})`, message)
+}

@@ -1,0 +1,230 @@
+import { computedWeight } from '../../registry/ids.ts'
+import type { Instance } from '../../registry/instance.ts'
+import { rolesOf, type InstanceRole } from '../../registry/roles.ts'
+import type { RouteSummary } from '../../registry/route-summary.ts'
+import {
+  DEFAULT_ROUTE,
+  formatSelector,
+  isStandby,
+  matchesSelector,
+  remainingPercent,
+  routingOf,
+  type Route,
+  type Selectable,
+} from '../../registry/routing.ts'
+import type { RegistryService } from '../../registry/state.ts'
+import { INSTANCE_STATUS, instanceStatusOf, isHealthy } from '../table/instance-status.ts'
+
+/** An instance of the registry or of the history. */
+export type Routable = Selectable & Pick<Instance, 'failure'> & { readonly weight: number }
+
+export interface RouteInput<Item> {
+  readonly route: Route
+  readonly protectThreshold: number
+  readonly failOpen: boolean
+  /** Returns an instance's `INSTANCE_STATUS`. */
+  readonly statusOf: (instance: Item) => number
+  readonly roleOf: (instance: Item) => InstanceRole | undefined
+}
+
+/**
+ * The outcome of a route for one DNS name. It applies to all record types, clusters and data
+ * centres, so no selector or client location can reach an excluded instance.
+ */
+export interface RoutePlan<Item> extends RouteInput<Item> {
+  /** Index of the step that answers, or −1 if no step has a healthy instance. */
+  readonly step: number
+  /** The instances that the name never returns, each with the `INSTANCE_STATUS` to report. */
+  readonly excluded: ReadonlyMap<Item, number>
+}
+
+const NONE_EXCLUDED: ReadonlyMap<never, number> = new Map<never, number>()
+const NO_ROLE = (): undefined => undefined
+
+/** Plans one of a service's routes. `failOpen` is the server's setting. */
+export function planServiceRoute(
+  service: RegistryService,
+  route: Route,
+  failOpen: boolean,
+): RoutePlan<Instance> {
+  const { instances, settings } = service
+  const roles = route.isByRole ? rolesOf(service) : undefined
+  return planRoute(instances.list, {
+    route,
+    protectThreshold: settings.protectThreshold,
+    failOpen: routingOf(settings).failOpen ?? failOpen,
+    statusOf: instanceStatusOf,
+    roleOf: roles === undefined ? NO_ROLE : ({ key }) => roles.get(key),
+  })
+}
+
+/** Returns true if a route needs roles that this member cannot know. DNS then answers SERVFAIL. */
+export function lacksRoles(service: RegistryService, { isByRole, steps }: Route): boolean {
+  return isByRole && steps.length > 0 && rolesOf(service) === undefined
+}
+
+/**
+ * Chooses the first step of a route that has a healthy instance. Within a step, standbys are used
+ * only if no other instance is healthy. The plan's `protectThreshold` and `failOpen` are those to
+ * apply to the instances that remain.
+ */
+export function planRoute<Item extends Routable>(
+  instances: readonly Item[],
+  input: RouteInput<Item>,
+): RoutePlan<Item> {
+  const { route, statusOf, roleOf } = input
+  if (route === DEFAULT_ROUTE && !instances.some(needsPlan)) {
+    const { protectThreshold, failOpen } = input
+    return { route, protectThreshold, failOpen, statusOf, roleOf, step: 0, excluded: NONE_EXCLUDED }
+  }
+  const eligible = instances.filter((item) => !isReadOnly(item) && !isInConflict(roleOf(item)))
+  const tiers = route.steps.flatMap((selector) => {
+    const matches = eligible.filter((item) => matchesSelector(selector, item, roleOf(item)))
+    return [matches.filter((item) => !isStandby(item)), matches.filter(isStandby)]
+  })
+  const tier = tiers.findIndex((items) => items.some((item) => isHealthy(statusOf(item))))
+  const firstTier = tiers[0]?.length === 0 ? 1 : 0
+  const members = tiers[tier < 0 ? firstTier : tier] ?? []
+  const included = new Set(withoutZeroShares(members, input))
+  const step = tier < 0 ? -1 : tier >> 1
+  const excluded = new Map<Item, number>()
+  for (const item of instances) {
+    if (!included.has(item)) excluded.set(item, exclusionStatus(item, step, members, input))
+  }
+  return {
+    ...input,
+    protectThreshold: route.isByRole ? 0 : input.protectThreshold,
+    failOpen: input.failOpen && !route.isByRole && tier <= firstTier,
+    step,
+    excluded,
+  }
+}
+
+/** Returns the instances that a plan does not exclude. */
+export function routedInstances<Item>(
+  instances: readonly Item[],
+  { excluded }: RoutePlan<Item>,
+): readonly Item[] {
+  return excluded.size === 0 ? instances : instances.filter((item) => !excluded.has(item))
+}
+
+function needsPlan(instance: Routable): boolean {
+  return isReadOnly(instance) || isStandby(instance)
+}
+
+/** A read-only database would accept connections and reject writes, so it never fails open. */
+function isReadOnly({ failure }: Routable): boolean {
+  return failure === 'read_only'
+}
+
+function isInConflict(role: InstanceRole | undefined): boolean {
+  return role === 'superseded' || role === 'contested'
+}
+
+function exclusionStatus<Item extends Routable>(
+  item: Item,
+  step: number,
+  [member]: readonly Item[],
+  { route, statusOf, roleOf }: RouteInput<Item>,
+): number {
+  const [status, role] = [statusOf(item), roleOf(item)]
+  if (!isHealthy(status)) return status
+  if (role === 'superseded') return INSTANCE_STATUS.SUPERSEDED
+  if (role === 'contested') return INSTANCE_STATUS.CONTESTED
+  const first = route.steps.findIndex((selector) => matchesSelector(selector, item, role))
+  if (first < 0) {
+    const lacksRole = route.isByRole && route.steps.length > 0 && role === undefined
+    return lacksRole ? INSTANCE_STATUS.NO_ROLE : INSTANCE_STATUS.NOT_SELECTED
+  }
+  if (first > step) return INSTANCE_STATUS.LATER_STEP
+  const isInTier = member !== undefined && isStandby(member) === isStandby(item)
+  return isInTier ? INSTANCE_STATUS.ZERO_SHARE : INSTANCE_STATUS.STANDBY
+}
+
+/** Omits the parts of a split that have 0%, unless no other part has a healthy instance. */
+function withoutZeroShares<Item extends Routable>(
+  items: readonly Item[],
+  input: RouteInput<Item>,
+): readonly Item[] {
+  if (input.route.split.length === 0) return items
+  const percents = percentsOf(input.route)
+  const others = items.filter((item) => percents[partOf(item, input)] !== 0)
+  return others.some((item) => isHealthy(input.statusOf(item))) ? others : items
+}
+
+/** Returns the percentage of each part of a split, followed by that of the remaining instances. */
+function percentsOf({ split }: Route): readonly number[] {
+  return [...split.map(({ percent }) => percent), remainingPercent(split)]
+}
+
+/** Returns the index of an instance's part in `percentsOf`. The first matching part wins. */
+export function partOf<Item extends Routable>(
+  item: Item,
+  { route, roleOf }: RouteInput<Item>,
+): number {
+  const role = roleOf(item)
+  const index = route.split.findIndex(({ selector }) => matchesSelector(selector, item, role))
+  return index < 0 ? route.split.length : index
+}
+
+/**
+ * Returns weights under which each part of a split has its percentage of the total. A part that has
+ * no instance in the list leaves its share to the others, in proportion to their percentages.
+ */
+function splitWeights<Item extends Routable>(
+  items: readonly Item[],
+  plan: RoutePlan<Item>,
+): readonly number[] {
+  const percents = percentsOf(plan.route)
+  const parts = items.map((item) => partOf(item, plan))
+  const weights = items.map(({ weight }) => weight)
+  // Parts with 0% remain only if no other part is healthy, and then plain weights apply.
+  if (parts.some((part) => percents[part] === 0)) return weights
+  const sums = sumByPart(parts, weights, percents.length)
+  return parts.map((part, i) => ((weights[i] ?? 0) * (percents[part] ?? 0)) / (sums[part] ?? 1))
+}
+
+function sumByPart(
+  parts: readonly number[],
+  weights: readonly number[],
+  count: number,
+): readonly number[] {
+  const sums = Array.from({ length: count }, () => 0)
+  for (const [i, part] of parts.entries()) sums[part] = (sums[part] ?? 0) + (weights[i] ?? 0)
+  return sums
+}
+
+/** Returns the instances with the weights that produce the route's split, if it has one. */
+export function applySplit(
+  instances: readonly Instance[],
+  plan: RoutePlan<Instance>,
+): readonly Instance[] {
+  if (plan.route.split.length === 0) return instances
+  const weights = splitWeights(instances, plan)
+  return instances.map((instance, i) => ({ ...instance, weight: computedWeight(weights[i] ?? 0) }))
+}
+
+/**
+ * Summarizes a plan. `chosen` lists the instances that DNS returns. Returns undefined for a
+ * service's own name that has neither a route nor a split.
+ */
+export function summarizeRoute<Item extends Routable>(
+  plan: RoutePlan<Item>,
+  chosen: readonly Item[],
+  name: string | undefined,
+): RouteSummary | undefined {
+  const { route, step } = plan
+  if (route === DEFAULT_ROUTE) return undefined
+  const percents = route.split.length === 0 ? [] : percentsOf(route)
+  const items = percents.length === 0 ? [] : chosen
+  const parts = items.map((item) => partOf(item, plan))
+  const sums = sumByPart(parts, splitWeights(items, plan), percents.length)
+  const total = sums.reduce((a, b) => a + b, 0)
+  const split = percents.map((percent, i) => {
+    const selector = route.split[i]?.selector
+    const current = total === 0 ? 0 : Math.round(((sums[i] ?? 0) / total) * 10_000) / 100
+    return { selector: selector && formatSelector(selector), percent, current }
+  })
+  const steps = route.steps.map(formatSelector)
+  return { name, steps, step: step < 0 ? null : step, isByRole: route.isByRole, split }
+}

@@ -1,0 +1,37 @@
+import type { InvalidMetadataJson, RouteJson } from '../../api/services.ts'
+import { findMetadataErrors } from '../../core/dns/compile/metadata-errors.ts'
+import { NAME_PREFIX, routingOf } from '../../core/registry/routing.ts'
+import type { RegistryService } from '../../core/registry/state.ts'
+import type { ZonePublisher } from '../ports.ts'
+
+/** Maximum number of invalid metadata entries reported for one service. */
+const INVALID_MAX = 20
+
+/** The route of one DNS name, and the mistakes in its service's `dns.*` metadata. */
+export interface RoutingView {
+  /** Undefined for a service's own name if that has neither a route nor a split. */
+  readonly route: RouteJson | undefined
+  readonly invalidMetadata: readonly InvalidMetadataJson[]
+}
+
+/** Lists the `dns.*` metadata of a service and its instances that does not work as written. */
+export function listInvalidMetadata(
+  { ref, settings, instances }: RegistryService,
+  zones: Pick<ZonePublisher, 'hasNames'>,
+): readonly InvalidMetadataJson[] {
+  const errors: InvalidMetadataJson[] = [...findMetadataErrors(settings.metadata, 'service')]
+  for (const label of routingOf(settings).names.keys()) {
+    if (zones.hasNames(ref, label)) continue
+    const message = 'the name belongs to another service, or is too long for this zone'
+    errors.push({ key: NAME_PREFIX + label, message })
+  }
+  for (const { ip, port, metadata } of instances.list) {
+    if (errors.length >= INVALID_MAX) break
+    if (metadata.size === 0) continue
+    const instance = ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`
+    for (const { key, message } of findMetadataErrors(metadata, 'instance')) {
+      errors.push({ key, message, instance })
+    }
+  }
+  return errors.slice(0, INVALID_MAX)
+}

@@ -62,7 +62,7 @@ function readLine(line: string): Frame | undefined {
 }
 
 /**
- * Parses a symbol such as `JS:*answer file:///…/src/core/dns/answer.ts:12:3`. The mark is the
+ * Parses a symbol such as `JS:*answer file:///…/src/core/dns/name.ts:12:3`. The mark is the
  * compilation tier.
  */
 function readFunction(name: string): Frame {

@@ -11,9 +11,7 @@ export function checkGlobals(root: string): readonly string[] {
   const random = /\b(Math\s*\.\s*random)\b/g
   const files = readSources(root, ['src']).filter(isPure)
   return [word, random].flatMap((pattern) =>
-    files.flatMap((file) =>
-      findViolations(file, file.bare, pattern, (name) => `reaches for ${name}`),
-    ),
+    files.flatMap((file) => findViolations(file, file.bare, pattern, (name) => `uses ${name}`)),
   )
 }
 

@@ -25,8 +25,8 @@ const BY_APPLICATION = ['application.service-discovery.migration=FORCE_APPLICATI
 interface Sides extends AsyncDisposable {
   readonly registry: StartedRegistry
   readonly cairn: TestServer
-  readonly there: RegistryEndpoint
-  readonly here: RegistryEndpoint
+  readonly remote: RegistryEndpoint
+  readonly local: RegistryEndpoint
 }
 
 /** Starts the remote registry and a Cairn server with a two-way bridge to it. */
@@ -40,8 +40,8 @@ async function startBoth(): Promise<Sides> {
   return {
     registry,
     cairn,
-    there: endpointAt(port),
-    here: { address: `127.0.0.1:${cairn.http}` },
+    remote: endpointAt(port),
+    local: { address: `127.0.0.1:${cairn.http}` },
     async [Symbol.asyncDispose]() {
       await cairn[Symbol.asyncDispose]()
       await registry[Symbol.asyncDispose]()
@@ -98,7 +98,7 @@ async function leave(provider: Application, at: number): Promise<void> {
 
 async function moveSpring(): Promise<void> {
   await using sides = await startBoth()
-  const { registry, here, there } = sides
+  const { registry, local, remote } = sides
   const folder = makeDirectory()
   const ports = await Promise.all([1, 2, 3, 4, 5].map(freePort))
   const [first = 0, second = 0, third = 0, left = 0, moved = 0] = ports
@@ -106,17 +106,17 @@ async function moveSpring(): Promise<void> {
   const findAll = async (count: number): Promise<void> => {
     await Promise.all(callers.map((caller) => waitForConsumer(caller, 'providers', String(count))))
   }
-  using oldProvider = startSpring('provider', there, folder, first)
+  using oldProvider = startSpring('provider', remote, folder, first)
   await oldProvider.waitForLine('registered')
-  using _left = startSpring('consumer', there, folder, left)
-  using _moved = startSpring('consumer', here, folder, moved)
+  using _left = startSpring('consumer', remote, folder, left)
+  using _moved = startSpring('consumer', local, folder, moved)
   await findAll(1)
   await Promise.all(callers.map((caller) => waitForConsumer(caller, 'ask', 'none')))
   logStep('Spring: a remote provider, and a caller on each side that finds it')
   using atOther = new Caller('the remote caller', `http://127.0.0.1:${left}/ask`)
   using atCairn = new Caller('the local caller', `http://127.0.0.1:${moved}/ask`)
 
-  using newProvider = startSpring('provider', here, folder, second)
+  using newProvider = startSpring('provider', local, folder, second)
   await newProvider.waitForLine('registered')
   await findAll(2)
   logStep('a second, local provider: both callers find both')
@@ -124,7 +124,7 @@ async function moveSpring(): Promise<void> {
   await findAll(1)
   logStep('the first provider has left: both callers find the local one')
 
-  using staying = startSpring('provider', there, folder, third)
+  using staying = startSpring('provider', remote, folder, third)
   await staying.waitForLine('registered')
   await findAll(2)
   logStep('a third, remote provider: both callers find both')
@@ -156,10 +156,10 @@ function wholly(metadata: string): readonly string[] {
 async function moveDubbo(
   way: string,
   [provides, calls]: readonly [readonly string[], readonly string[]],
-  from: 'here' | 'there',
+  from: 'local' | 'remote',
 ): Promise<void> {
   await using sides = await startBoth()
-  const to = from === 'here' ? 'there' : 'here'
+  const to = from === 'local' ? 'remote' : 'local'
   const folder = makeDirectory()
   using old = startDubbo('greeter', sides[from], folder, provides)
   await old.waitForLine('registered')
@@ -168,7 +168,7 @@ async function moveDubbo(
   using left = startDubbo('consumer', sides[from], makeDirectory(), calls)
   const callers = [moved, left]
   await Promise.all(callers.map((caller) => caller.waitForLine(HELLO)))
-  logStep(`Dubbo, ${way}: a provider ${from}, and a caller on each side that calls it`)
+  logStep(`Dubbo, ${way}: a ${from} provider, and a caller on each side that calls it`)
   const found = performance.now()
   using next = startDubbo('greeter', sides[to], folder, provides)
   await next.waitForLine('registered')
@@ -179,7 +179,7 @@ async function moveDubbo(
   logStep(`the provider has moved: ${lost.length} of 2 callers had a failed call`)
   using fresh = startDubbo('consumer', sides[from], makeDirectory(), calls)
   await fresh.waitForLine(HELLO)
-  logStep(`a caller that starts ${from} finds it, too`)
+  logStep(`a new ${from} caller also finds it`)
   logStep((await runCairn(['bridge', 'status', '--server', sides.cairn.url])).stdout)
 }
 
@@ -190,7 +190,7 @@ if (SPRING.name.includes(word)) {
 if (DUBBO.name.includes(word)) {
   fetchPackages(DUBBO)
   for (const [way, settings] of Object.entries(WAYS)) {
-    for (const from of ['here', 'there'] as const) await moveDubbo(way, settings, from)
+    for (const from of ['local', 'remote'] as const) await moveDubbo(way, settings, from)
   }
 }
 process.exit(0)

@@ -77,10 +77,10 @@ function seedsTo(last: number): readonly number[] {
 }
 
 /**
- * `--cluster`: bugs of several members; `--etcd`: of their way to etcd; `--writes`: bugs that break
- * linearizability; `--roles`: bugs in database roles. `--name silence --name beat`:
- * those whose name has one of them in it. `--quick` writes one line of JSON for each verdict, for
- * the test; the name of none is ''.
+ * Selects the suite: `--cluster` (replication), `--etcd` (the etcd store), `--writes`
+ * (linearizability) or `--roles` (database roles). `--name lease --name heartbeat` runs the mutants
+ * whose name contains one of the strings. `--quick` prints one JSON line per result, for the tests;
+ * the run without a mutant has the name ''.
  */
 async function main(args: readonly string[]): Promise<number> {
   const { values } = parseArgs({

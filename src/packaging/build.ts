@@ -42,7 +42,7 @@ const THREADS = [
   'src/adapters/dns/zone-worker.ts',
   'src/adapters/history/history-worker.ts',
   'src/adapters/passwords/worker.ts',
-  'src/adapters/probes/mysql-worker.ts',
+  'src/adapters/probes/worker.ts',
   'src/adapters/sqlite/worker.ts',
 ]
 
@@ -109,8 +109,8 @@ const { metafile, outputFiles } = await build({
   outdir: 'dist',
   write: false,
   bundle: true,
-  // ssh2's optional native modules, and esbuild, which builds the console only in a checkout.
-  external: ['cpu-features', '*.node', 'esbuild'],
+  // Optional native modules of ssh2 and pg, and esbuild, which only a checkout needs.
+  external: ['cpu-features', 'pg-native', '*.node', 'esbuild'],
   splitting: true,
   format: 'esm',
   platform: 'node',

@@ -21,6 +21,8 @@ const TLS = 'src/adapters/tls/'
 const HTTP2 = 'src/adapters/http2/'
 /** Threads for slow work. */
 const THREADS = 'src/adapters/threads/'
+/** Host name resolution for outgoing connections. */
+const RESOLVER = 'src/adapters/resolver/'
 /** Protocol servers may import the engine's types but not its implementation, which is injected. */
 const PROTOCOL_SERVER: Layer = {
   ...ADAPTER,
@@ -156,9 +158,10 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/adapters/telemetry/': { ...ADAPTER, types: ['src/engine/'] },
   'src/adapters/schedule/': ADAPTER,
   'src/adapters/bundler/': ADAPTER,
-  'src/adapters/probes/': ADAPTER,
+  [RESOLVER]: ADAPTER,
+  'src/adapters/probes/': { imports: [...ADAPTER.imports, RESOLVER] },
   'src/adapters/ssh/': ADAPTER,
-  'src/adapters/webhooks/': ADAPTER,
+  'src/adapters/webhooks/': { imports: [...ADAPTER.imports, RESOLVER] },
   'src/adapters/dns/': PROTOCOL_SERVER,
   // The data plane, which keeps answering from its own data even if the engine is down.
   'src/adapters/dns/worker.ts': {
@@ -213,6 +216,7 @@ export const PACKAGES: Readonly<Record<string, string | readonly string[]>> = {
   immutable: 'src/kernel/persistent-map.ts',
   mysql2: 'src/adapters/probes/',
   'node-cron': 'src/adapters/schedule/',
+  pg: 'src/adapters/probes/postgres.ts',
   pino: 'src/adapters/telemetry/',
   preact: 'src/console/',
   'prom-client': 'src/adapters/telemetry/',

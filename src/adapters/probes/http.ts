@@ -1,6 +1,12 @@
-import { PASSED, type ProbeResult } from '../../core/health/check.ts'
-import type { HttpChecker } from '../../core/registry/checkers/checker.ts'
+import { PASSED } from '../../core/health/check.ts'
+import {
+  isExpectedStatus,
+  type HttpChecker,
+  type HttpsChecker,
+} from '../../core/registry/checkers/checker.ts'
 import type { ProbeAttempt } from '../../engine/ports.ts'
+import { ProbeConnection } from './connection.ts'
+import type { Endpoint, ResultCallback } from './endpoint.ts'
 import { socketErrorResult } from './socket-errors.ts'
 
 // An `import` would also load a second HTTP client.
@@ -17,57 +23,63 @@ const HEAD_BYTES_MAX = 16_384
 const INTERIM_MAX = 10
 
 /**
- * Runs an HTTP health check on a new connection and compares the status code. Redirects are not
- * followed.
+ * Runs an HTTP or HTTPS health check on a new connection and compares the status code. Redirects
+ * are not followed. The server name and the `Host` header default to each other, and then to the
+ * instance's host.
  */
 export function probeHttp(
+  endpoint: Endpoint,
+  checker: HttpChecker | HttpsChecker,
+  onResult: ResultCallback,
+): ProbeAttempt {
+  const connection = new ProbeConnection(endpoint, onResult)
+  const tls =
+    checker.type === 'HTTPS'
+      ? { ...checker, serverName: checker.serverName ?? hostHeaderName(checker) ?? endpoint.host }
+      : undefined
+  const host = tls?.serverName ?? endpoint.host
+  return connection.open(tls, () => sendRequest(connection, host, endpoint.port, checker))
+}
+
+/** Returns the host of a configured `Host` header, without the port. */
+function hostHeaderName({ headers }: HttpsChecker): string | undefined {
+  const value = headers.findLast(([name]) => name.toLowerCase() === 'host')?.[1]
+  const name = value === undefined ? undefined : URL.parse(`https://${value}`)?.hostname
+  return name?.replaceAll(/^\[|\]$/g, '')
+}
+
+function sendRequest(
+  connection: ProbeConnection,
   host: string,
   port: number,
-  { path, headers, expected }: HttpChecker,
-  onResult: (result: ProbeResult) => void,
-): ProbeAttempt {
-  let isDone = false
-  const finish = (result: ProbeResult): void => {
-    if (isDone) return
-    isDone = true
-    outgoing.destroy()
-    onResult(result)
-  }
+  checker: HttpChecker | HttpsChecker,
+): void {
   const outgoing = request({
     host,
     port,
-    path: path || '/',
-    agent: false,
+    defaultPort: checker.type === 'HTTPS' ? 443 : 80,
+    path: checker.path || '/',
+    createConnection: () => connection.socket,
     maxHeaderSize: HEAD_BYTES_MAX,
   })
   outgoing.once('response', ({ statusCode = 0 }) => {
-    finish(statusCode === expected ? PASSED : { outcome: 'failed', error: `status_${statusCode}` })
+    if (isExpectedStatus(checker, statusCode)) connection.finish(PASSED)
+    else connection.fail(`status_${statusCode}`)
   })
   let interim = 0
   outgoing.on('information', () => {
-    if (++interim > INTERIM_MAX) finish({ outcome: 'failed', error: 'no_http' })
+    if (++interim > INTERIM_MAX) connection.fail('no_http')
   })
   // Uses `on`, so that errors after the check has finished are handled too.
-  outgoing.on('error', (error) => finish(socketErrorResult(error)))
-  outgoing.once('close', () => finish({ outcome: 'failed', error: 'no_answer' }))
+  outgoing.on('error', (error) => connection.finish(socketErrorResult(error)))
   try {
     // Not passed to `request`, which would write the headers at once and throw if they include
     // `Expect`.
     outgoing.setHeader('User-Agent', 'cairn-check')
-    for (const [name, value] of headers) outgoing.setHeader(name, value)
+    for (const [name, value] of checker.headers) outgoing.setHeader(name, value)
     outgoing.end()
-  } catch (error) {
+  } catch {
     // A header that is invalid on a GET request, such as `Trailer`.
-    outgoing.destroy(error instanceof Error ? error : undefined)
-  }
-  return {
-    abort() {
-      isDone = true
-      const isConnected = outgoing.socket?.connecting === false
-      outgoing.destroy()
-      return isConnected
-        ? { outcome: 'failed', error: 'no_answer' }
-        : { outcome: 'silent', error: 'timeout' }
-    },
+    connection.finish({ outcome: 'untried', error: 'invalid_header' })
   }
 }

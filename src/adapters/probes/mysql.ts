@@ -1,8 +1,10 @@
-import { connect, Socket } from 'node:net'
+import { Socket } from 'node:net'
 import { createConnection, type Connection, type QueryError, type SslOptions } from 'mysql2'
 import { PASSED, type ProbeResult } from '../../core/health/check.ts'
 import type { MysqlChecker } from '../../core/registry/checkers/checker.ts'
 import type { ProbeAttempt } from '../../engine/ports.ts'
+import { ProbeConnection } from './connection.ts'
+import type { Endpoint, ResultCallback } from './endpoint.ts'
 import { socketErrorResult } from './socket-errors.ts'
 
 /** Maximum bytes read from a database during a check. A longer response fails the check. */
@@ -13,6 +15,7 @@ const RESPONSE_BYTES_MAX = 1_048_576
  * query, the check fails if the server is read-only. Any other query only has to succeed.
  */
 const READ_ONLY_QUERY = "show global variables where variable_name='read_only'"
+const READ_ONLY: ProbeResult = { outcome: 'failed', error: 'read_only' }
 
 /**
  * TLS options for MySQL health checks that accept any certificate and the old TLS versions of MySQL
@@ -26,56 +29,41 @@ const ANY_TLS: SslOptions = {
   ciphers: 'DEFAULT:@SECLEVEL=0',
 }
 
-/** Runs a MySQL health check by logging in and executing the checker's query. */
+/**
+ * Runs a MySQL health check by logging in and executing the checker's query. If `needsRole` is set,
+ * the check reads `read_only` first.
+ */
 export function probeMysql(
-  host: string,
-  port: number,
+  endpoint: Endpoint,
   checker: MysqlChecker,
-  onResult: (result: ProbeResult) => void,
+  needsRole: boolean,
+  onResult: ResultCallback,
 ): ProbeAttempt {
-  const socket = connect({ host, port })
-  let connection: Connection | undefined
-  let isDone = false
-  const stop = (): void => {
-    isDone = true
-    connection?.destroy()
-    socket.destroy()
-  }
-  const finish = (result: ProbeResult): void => {
-    if (isDone) return
-    stop()
-    onResult(result)
-  }
-  // Uses `on`, so that errors after the check has finished are handled too.
-  socket.on('error', (error) => finish(socketErrorResult(error)))
+  const connection = new ProbeConnection(endpoint, onResult)
+  const { socket } = connection
   const limitBytes = (stream: Socket): void => {
     stream.on('data', () => {
-      if (stream.bytesRead > RESPONSE_BYTES_MAX) finish({ outcome: 'failed', error: 'too_long' })
+      if (stream.bytesRead <= RESPONSE_BYTES_MAX) return
+      connection.fail('too_long')
+      socket.destroy()
     })
   }
   socket.once('data', (greeting: Buffer) => {
-    if (isDone) return
     socket.unshift(greeting)
     const client = logIn(socket, checker, offersTls(greeting))
-    connection = client
-    connection.on('error', (error) => finish(queryErrorResult(error)))
+    client.on('error', (error) => connection.finish(queryErrorResult(error)))
+    socket.once('close', () => client.destroy())
     limitBytes(socket)
     // After the greeting, mysql2 may switch to a TLS stream.
     socket.once('data', () => {
       const stream: unknown = Reflect.get(client, 'stream')
       if (stream !== socket && stream instanceof Socket) limitBytes(stream)
     })
-    runQuery(client, checker.command, finish)
+    const { command } = checker
+    const queries = needsRole && !isReadOnlyQuery(command) ? [READ_ONLY_QUERY, command] : [command]
+    runQueries(client, queries, connection)
   })
-  return {
-    abort() {
-      const isConnected = !socket.connecting
-      stop()
-      return isConnected
-        ? { outcome: 'failed', error: 'no_answer' }
-        : { outcome: 'silent', error: 'timeout' }
-    },
-  }
+  return connection.open(undefined, () => {})
 }
 
 /**
@@ -107,27 +95,32 @@ function offersTls(greeting: Buffer): boolean {
   return at + 2 <= greeting.length && (greeting.readUInt16LE(at) & CLIENT_SSL) !== 0
 }
 
-function runQuery(
-  connection: Connection,
-  sql: string,
-  finish: (result: ProbeResult) => void,
+/** Runs the queries in order. The last one is the checker's own and decides the result. */
+function runQueries(
+  client: Connection,
+  [sql = '', ...remaining]: readonly string[],
+  connection: ProbeConnection,
 ): void {
-  connection.query({ sql, rowsAsArray: true }, (error, rows) => {
-    if (error !== null) finish(queryErrorResult(error))
-    else if (isReplica(sql, rows)) finish({ outcome: 'failed', error: 'read_only' })
-    else finish(PASSED)
+  client.query({ sql, rowsAsArray: true }, (error, rows) => {
+    const role = error === null && isReadOnlyQuery(sql) ? readRole(rows) : undefined
+    if (role !== undefined) connection.setRole(role)
+    if (error === null && remaining.length > 0) return runQueries(client, remaining, connection)
+    const result = role === 'replica' ? READ_ONLY : PASSED
+    // Without COM_QUIT, the server logs an aborted connection.
+    connection.end(error === null ? result : queryErrorResult(error), () => client.end(() => {}))
   })
 }
 
-/**
- * Returns true if `sql` is the read-only query and its result shows that the database rejects
- * writes.
- */
-export function isReplica(sql: string, rows: unknown): boolean {
-  if (sql.trim().toLowerCase() !== READ_ONLY_QUERY || !Array.isArray(rows)) return false
-  const first: unknown = rows[0]
+function isReadOnlyQuery(sql: string): boolean {
+  return sql.trim().toLowerCase() === READ_ONLY_QUERY
+}
+
+/** Returns the role that the rows of the read-only query show, or undefined if there are none. */
+export function readRole(rows: unknown): ProbeResult['role'] {
+  const first: unknown = Array.isArray(rows) ? rows[0] : undefined
+  if (!Array.isArray(first)) return undefined
   // MariaDB 12 has several read-only values: ON, NO_LOCK and NO_LOCK_NO_ADMIN.
-  return Array.isArray(first) && first[1] !== 'OFF'
+  return first[1] === 'OFF' ? 'primary' : 'replica'
 }
 
 /**

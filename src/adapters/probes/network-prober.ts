@@ -1,96 +1,82 @@
-import { Resolver } from 'node:dns/promises'
 import { isIP } from 'node:net'
-import type { HealthCheck, CheckedType, ProbeResult } from '../../core/health/check.ts'
-import type { Checker } from '../../core/registry/checkers/checker.ts'
+import { checkTimeoutMs, type HealthCheck, type ProbeResult } from '../../core/health/check.ts'
 import type { ProbeAttempt, EngineClock, Prober } from '../../engine/ports.ts'
+import { HostResolver } from '../resolver/host-resolver.ts'
 import { ProbeEgressPolicy, type ProbeEgressSettings } from './egress-policy.ts'
+import type { ResultCallback } from './endpoint.ts'
 import { probeHttp } from './http.ts'
-import { MysqlThread } from './mysql-thread.ts'
-import { runTcpCheck } from './tcp.ts'
+import { ProbeThread } from './probe-thread.ts'
+import { probeTcp } from './tcp.ts'
 
-type ResultCallback = (result: ProbeResult) => void
-type ProbeFunction<Config> = (
-  address: string,
-  port: number,
-  checker: Config,
-  onResult: ResultCallback,
-) => ProbeAttempt
-
-/** Timeout for resolving an instance's host name. Shorter than the timeout of a health check. */
-const RESOLVE_MS = 400
+/** A check is not started if name resolution has left it less than this share of its timeout. */
+const TIME_LEFT_MIN = 0.2
 
 /**
- * Runs TCP, HTTP and MySQL health checks, subject to the egress policy. Each check reports at most
- * one result, and never synchronously.
+ * Runs health checks, subject to the egress policy. Each check reports at most one result, and
+ * never synchronously.
  */
 export class NetworkProber implements Prober {
   readonly #policy: ProbeEgressPolicy
-  readonly #databases = new MysqlThread()
-  readonly #probes: { readonly [Type in CheckedType]: ProbeFunction<Checker<Type>> } = {
-    TCP: (address, port, _, onResult) => runTcpCheck(address, port, onResult),
-    HTTP: probeHttp,
-    HTTPS: (_address, _port, _checker, onResult) => untriedAttempt('unsupported', onResult),
-    GRPC: (_address, _port, _checker, onResult) => untriedAttempt('unsupported', onResult),
-    POSTGRES: (_address, _port, _checker, onResult) => untriedAttempt('unsupported', onResult),
-    REDIS: (_address, _port, _checker, onResult) => untriedAttempt('unsupported', onResult),
-    MYSQL: (...args) => this.#databases.probe(...args),
-  }
-  /**
-   * Queries DNS directly. `getaddrinfo` uses the thread pool, where slow lookups would block file
-   * I/O.
-   */
-  readonly #resolver = new Resolver({ timeout: RESOLVE_MS, tries: 1 })
+  readonly #clock: Pick<EngineClock, 'now'>
+  readonly #resolver: Pick<HostResolver, 'resolve'>
+  /** Databases have their own thread, so that many HTTPS checks cannot make roles expire. */
+  readonly #databaseThread = new ProbeThread('databases')
+  readonly #webThread = new ProbeThread('web-checks')
 
-  constructor(settings: ProbeEgressSettings, clock: Pick<EngineClock, 'now'>) {
+  constructor(
+    settings: ProbeEgressSettings,
+    clock: Pick<EngineClock, 'now'>,
+    resolver: Pick<HostResolver, 'resolve'> = new HostResolver(clock),
+  ) {
     this.#policy = new ProbeEgressPolicy(settings, clock)
+    this.#clock = clock
+    this.#resolver = resolver
   }
 
   probe(check: HealthCheck, onResult: ResultCallback): ProbeAttempt {
     if (isIP(check.ip) === 0) return this.#resolve(check, onResult)
-    const denial = this.#policy.denialReason(check.ip)
-    return denial === undefined
-      ? this.#start(check, check.ip, onResult)
-      : untriedAttempt(denial, onResult)
+    return this.#start(check, [check.ip], checkTimeoutMs(check), onResult)
   }
 
-  /**
-   * Resolves a host name for every check, and applies the egress policy to the resolved address.
-   */
+  /** Resolves a host name for every check. Resolution counts towards the check's timeout. */
   #resolve(check: HealthCheck, onResult: ResultCallback): ProbeAttempt {
+    const timeoutMs = checkTimeoutMs(check)
+    const endsAt = this.#clock.now() + timeoutMs
     let attempt: ProbeAttempt | undefined
-    let isDone = false
-    const begin = (address: string | undefined): void => {
-      if (isDone) return
-      const denial = address === undefined ? 'unknown_name' : this.#policy.denialReason(address)
+    let isAborted = false
+    const onResolved = (addresses: readonly string[]): void => {
+      if (isAborted) return
+      const leftMs = endsAt - this.#clock.now()
       attempt =
-        address !== undefined && denial === undefined
-          ? this.#start(check, address, onResult)
-          : untriedAttempt(denial ?? '', onResult)
+        addresses.length === 0 || leftMs < timeoutMs * TIME_LEFT_MIN
+          ? untriedAttempt('unknown_name', onResult)
+          : this.#start(check, addresses, leftMs, onResult)
     }
-    void this.#lookUp(check.ip).then(begin)
+    void this.#resolver.resolve(check.ip).then(onResolved)
     return {
       abort() {
-        isDone = true
+        isAborted = true
         return attempt?.abort() ?? { outcome: 'untried', error: 'unknown_name' }
       },
     }
   }
 
-  #start<Type extends CheckedType>(
-    { checker, port }: { readonly checker: Checker<Type>; readonly port: number },
-    address: string,
+  /** Starts a check on those of the candidate addresses that the egress policy allows. */
+  #start(
+    { checker, ip: host, port, reportsRole }: HealthCheck,
+    candidates: readonly string[],
+    timeoutMs: number,
     onResult: ResultCallback,
   ): ProbeAttempt {
-    return this.#probes[checker.type](address, port, checker, onResult)
-  }
-
-  async #lookUp(name: string): Promise<string | undefined> {
-    const [v4, v6] = await Promise.allSettled([
-      this.#resolver.resolve4(name),
-      this.#resolver.resolve6(name),
-    ])
-    const address = v4.status === 'fulfilled' ? v4.value[0] : undefined
-    return address ?? (v6.status === 'fulfilled' ? v6.value[0] : undefined)
+    const denials = candidates.map((address) => this.#policy.denialReason(address))
+    const addresses = candidates.filter((_, index) => denials[index] === undefined)
+    if (addresses.length === 0) return untriedAttempt(denials[0] ?? '', onResult)
+    const endpoint = { host, addresses, port, timeoutMs }
+    if (checker.type === 'TCP') return probeTcp(endpoint, onResult)
+    if (checker.type === 'HTTP') return probeHttp(endpoint, checker, onResult)
+    const isWeb = checker.type === 'HTTPS' || checker.type === 'GRPC'
+    const thread = isWeb ? this.#webThread : this.#databaseThread
+    return thread.probe({ endpoint, checker, needsRole: reportsRole === true }, onResult)
   }
 }
 

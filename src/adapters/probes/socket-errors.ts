@@ -19,6 +19,14 @@ const RESULTS: Readonly<Record<string, ProbeResult>> = {
  * `untried` instead of a failure.
  */
 export function socketErrorResult(error: Error): ProbeResult {
+  if (error instanceof AggregateError) {
+    // Every address of a host name failed. A response from any of them is the best evidence.
+    const results = error.errors.filter((cause) => cause instanceof Error).map(socketErrorResult)
+    const best =
+      results.find(({ outcome }) => outcome === 'failed') ??
+      results.find(({ outcome }) => outcome === 'silent')
+    if (best !== undefined) return best
+  }
   const code = 'code' in error ? String(error.code) : error.name
   if (code.startsWith('HPE_')) return { outcome: 'failed', error: 'no_http' }
   return RESULTS[code] ?? { outcome: 'untried', error: code.toLowerCase() }

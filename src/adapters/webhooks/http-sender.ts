@@ -1,10 +1,11 @@
-import { Resolver } from 'node:dns/promises'
+import { once } from 'node:events'
 import type { RequestOptions } from 'node:http'
-import { isIP } from 'node:net'
+import type { TcpNetConnectOpts } from 'node:net'
 import type { WebhookResponse } from '../../core/notify/webhook-response.ts'
 import type { WebhookRequest } from '../../core/notify/request.ts'
 import type { Webhooks } from '../../engine/ports.ts'
 import { errorMessage } from '../../kernel/errors.ts'
+import { fixedLookup, type HostResolver } from '../resolver/host-resolver.ts'
 
 // An `import` would also load a second HTTP client.
 const http = process.getBuiltinModule('node:http')
@@ -12,8 +13,8 @@ const https = process.getBuiltinModule('node:https')
 
 /** Timeout for a whole webhook request, including name resolution and connecting. */
 const TIMEOUT_MS = 10_000
-/** Timeout for one DNS query for a webhook's host name. */
-const RESOLVE_MS = 2_000
+/** Time that each address of a host name, except the last, has to accept the connection. */
+const ATTEMPT_MS = 2_000
 /** Maximum size of the status line and headers in a webhook's response. */
 const HEAD_BYTES_MAX = 16_384
 /** Maximum size of a webhook's response body. The rest is not read. */
@@ -29,61 +30,60 @@ export type WebhookEgressCheck = (
 export class HttpWebhookSender implements Webhooks {
   readonly sender: string
   readonly #checkEgress: WebhookEgressCheck
-  /**
-   * Queries DNS directly. `getaddrinfo` uses the thread pool, where slow lookups would block file
-   * I/O.
-   */
-  readonly #resolver = new Resolver({ timeout: RESOLVE_MS, tries: 2 })
+  readonly #resolver: Pick<HostResolver, 'resolve'>
 
-  constructor(sender: string, checkEgress: WebhookEgressCheck) {
+  constructor(
+    sender: string,
+    checkEgress: WebhookEgressCheck,
+    resolver: Pick<HostResolver, 'resolve'>,
+  ) {
     this.sender = sender
     this.#checkEgress = checkEgress
+    this.#resolver = resolver
   }
 
   async post(request: WebhookRequest, networks: readonly string[]): Promise<WebhookResponse> {
     const signal = AbortSignal.timeout(TIMEOUT_MS)
     try {
-      const { hostname } = new URL(request.url)
-      const host = hostname.replaceAll(/^\[|\]$/g, '')
-      const address = await this.#lookUp(host)
-      if (address === undefined) return { status: 0, text: `cannot resolve ${host}` }
-      // The name is resolved for every request, and the resolved address is checked.
-      const denial = this.#checkEgress(address, networks)
-      if (denial !== undefined) return { status: 0, text: `${address}: ${denial}` }
-      return await send(request, address, signal)
+      const host = hostOf(new URL(request.url))
+      const timedOut = once(signal, 'abort').then(() => [])
+      // The name is resolved for every request, and each resolved address is checked.
+      const candidates = await Promise.race([this.#resolver.resolve(host), timedOut])
+      if (candidates.length === 0) return { status: 0, text: `cannot resolve ${host}` }
+      const denials = candidates.map((address) => this.#checkEgress(address, networks))
+      const addresses = candidates.filter((_, index) => denials[index] === undefined)
+      if (addresses.length === 0) return { status: 0, text: `${candidates[0]}: ${denials[0]}` }
+      return await send(request, addresses, signal)
     } catch (error) {
-      const text = signal.aborted ? 'no response within 10 s' : errorMessage(error)
+      const cause: unknown = error instanceof AggregateError ? error.errors[0] : error
+      const text = signal.aborted ? 'no response within 10 s' : errorMessage(cause)
       return { status: 0, text: text || 'connection failed' }
     }
   }
+}
 
-  async #lookUp(host: string): Promise<string | undefined> {
-    if (isIP(host) !== 0) return host
-    // `localhost` is never resolved through DNS (RFC 6761).
-    if (host === 'localhost') return '127.0.0.1'
-    const [v4, v6] = await Promise.allSettled([
-      this.#resolver.resolve4(host),
-      this.#resolver.resolve6(host),
-    ])
-    const address = v4.status === 'fulfilled' ? v4.value[0] : undefined
-    return address ?? (v6.status === 'fulfilled' ? v6.value[0] : undefined)
-  }
+function hostOf({ hostname }: URL): string {
+  return hostname.replaceAll(/^\[|\]$/g, '')
 }
 
 /**
- * Posts a webhook request to `address` without following redirects. Rejects if no response arrives.
+ * Posts a webhook request to the first of `addresses` that accepts the connection, without
+ * following redirects. Rejects if no response arrives.
  */
 function send(
   { url: text, headers, body }: WebhookRequest,
-  address: string,
+  addresses: readonly string[],
   signal: AbortSignal,
 ): Promise<WebhookResponse> {
   const url = new URL(text)
   const isEncrypted = url.protocol === 'https:'
-  const host = url.hostname
-  const options: RequestOptions = {
+  const options: RequestOptions &
+    Pick<TcpNetConnectOpts, 'autoSelectFamily' | 'autoSelectFamilyAttemptTimeout'> = {
     method: 'POST',
-    host: address,
+    host: hostOf(url),
+    lookup: fixedLookup(addresses),
+    autoSelectFamily: true,
+    autoSelectFamilyAttemptTimeout: ATTEMPT_MS,
     port: url.port || (isEncrypted ? 443 : 80),
     path: `${url.pathname}${url.search}`,
     headers: { ...headers, Host: url.host, 'Content-Length': Buffer.byteLength(body) },
@@ -93,12 +93,7 @@ function send(
     ...(url.username === '' ? {} : { auth: basicAuthOf(url) }),
   }
   const { promise, resolve, reject } = Promise.withResolvers<WebhookResponse>()
-  const outgoing = isEncrypted
-    ? https.request({
-        ...options,
-        ...(isIP(address) && address !== host ? { servername: host } : {}),
-      })
-    : http.request(options)
+  const outgoing = (isEncrypted ? https : http).request(options)
   let hasResponse = false
   // Uses `on`, so that errors after the response are handled too.
   outgoing.on('error', (error) => {

@@ -1,5 +1,6 @@
 import { ProbeEgressPolicy } from '../../adapters/probes/egress-policy.ts'
-import { HttpWebhookSender } from '../../adapters/webhooks/http-sender.ts'
+import { HostResolver } from '../../adapters/resolver/host-resolver.ts'
+import { HttpWebhookSender, type WebhookEgressCheck } from '../../adapters/webhooks/http-sender.ts'
 import type { WebhookConfig } from '../../core/notify/webhook.ts'
 import type { EngineClock, Telemetry } from '../../engine/ports.ts'
 import { errorMessage } from '../../kernel/errors.ts'
@@ -15,13 +16,14 @@ export function createWebhookClient(
   clock: Pick<EngineClock, 'now'>,
 ): HttpWebhookSender {
   const exceptNetworks = health.checkNever.map(({ text }) => text)
-  return new HttpWebhookSender(server.name, (address, networks) => {
+  const checkEgress: WebhookEgressCheck = (address, networks) => {
     const guard = new ProbeEgressPolicy({ networks, exceptNetworks, perHostMax: Infinity }, clock)
     return (
       guard.denialReason(address) &&
       'blocked by notify.NAME.networks (default: health.check_networks) or health.check_never'
     )
-  })
+  }
+  return new HttpWebhookSender(server.name, checkEgress, new HostResolver(clock))
 }
 
 /**

@@ -11,6 +11,19 @@ const FAILURE_TEXTS: ReadonlyMap<string, string> = new Map([
   ['too_long', 'response too large'],
   ['read_only', 'database is read-only'],
   ['unknown_name', 'host name not resolved'],
+  ['protocol', 'invalid response'],
+  ['tls_handshake', 'TLS handshake failed'],
+  ['tls_unavailable', 'server does not offer TLS'],
+  ['certificate_untrusted', 'certificate not trusted'],
+  ['certificate_expired', 'certificate expired'],
+  ['certificate_name', 'certificate name mismatch'],
+  ['not_serving', 'gRPC service not serving'],
+  ['authentication', 'authentication failed'],
+  ['cleartext_password', 'cleartext password requested without TLS'],
+  ['no_permission', 'command not permitted'],
+  ['loading', 'database is loading'],
+  ['replica_disconnected', 'replica not connected to its primary'],
+  ['redis_error', 'Redis error'],
 ])
 
 /** Causes that include a numeric status or an SQLSTATE, with the text that precedes the number. */

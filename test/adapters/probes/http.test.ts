@@ -5,6 +5,7 @@ import { expect, test } from 'vitest'
 import { probeHttp } from '../../../src/adapters/probes/http.ts'
 import type { ProbeResult } from '../../../src/core/health/check.ts'
 import type { HttpChecker } from '../../../src/core/registry/checkers/checker.ts'
+import { loopbackEndpoint } from './fixture.ts'
 
 type Handler = (request: IncomingMessage, response: ServerResponse) => void
 
@@ -16,7 +17,7 @@ async function runCheck(handler: Handler, checker: HttpChecker = CHECKER): Promi
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const { port } = server.address() as AddressInfo
   try {
-    return await new Promise((resolve) => void probeHttp('127.0.0.1', port, checker, resolve))
+    return await new Promise((resolve) => void probeHttp(loopbackEndpoint(port), checker, resolve))
   } finally {
     server.closeAllConnections()
     server.close()
@@ -91,10 +92,17 @@ test('an instance that accepts the request but never responds fails with no_answ
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const { port } = server.address() as AddressInfo
   const results: ProbeResult[] = []
-  const attempt = probeHttp('127.0.0.1', port, CHECKER, (finding) => results.push(finding))
+  const attempt = probeHttp(loopbackEndpoint(port), CHECKER, (finding) => results.push(finding))
   await once(server, 'request')
   expect(attempt.abort()).toEqual({ outcome: 'failed', error: 'no_answer' })
   server.closeAllConnections()
   await once(server.close(), 'close')
   expect(results).toEqual([])
+})
+
+test('accepts a list of statuses and status classes', async () => {
+  const checker = { ...CHECKER, statuses: ['2xx', '429'] }
+  const errorFor = async (status: number): Promise<string> =>
+    (await runCheck((_, response) => response.writeHead(status).end(), checker)).error
+  expect(await Promise.all([204, 429, 404].map(errorFor))).toEqual(['', '', 'status_404'])
 })

@@ -14,6 +14,7 @@ import { hasOpenssl, makeCertificate } from '../../e2e/certificate.ts'
 import { SimClock } from '../../sim/clock.ts'
 
 const EVERYWHERE = ['0.0.0.0/0', '::/0']
+const LOOPBACK = { resolve: () => Promise.resolve(['127.0.0.1']) }
 
 async function listen(server: Server): Promise<AsyncDisposable & { readonly port: number }> {
   server.listen(0, '127.0.0.1')
@@ -46,7 +47,7 @@ function requestTo(url: string) {
 test('posts to the URL exactly as written', async () => {
   const received: string[] = []
   await using server = await listen(createHttp(recordingHandler(received)))
-  const poster = new HttpWebhookSender('a', () => undefined)
+  const poster = new HttpWebhookSender('a', () => undefined, LOOPBACK)
   const url = `http://localhost:${server.port}/hook?key=1&x=%20`
   expect(await poster.post(requestTo(url), EVERYWHERE)).toEqual({ status: 200, text: 'thanks' })
   expect(received).toEqual([
@@ -63,7 +64,7 @@ test('a protocol upgrade response does not count as a delivery', async () => {
   await using server = await listen(
     createTcp((socket) => socket.on('error', () => undefined).once('data', () => socket.end(head))),
   )
-  const poster = new HttpWebhookSender('a', () => undefined)
+  const poster = new HttpWebhookSender('a', () => undefined, LOOPBACK)
   const request = requestTo(`http://127.0.0.1:${server.port}/`)
   expect(await poster.post(request, EVERYWHERE)).toEqual({ status: 101, text: '' })
 })
@@ -75,7 +76,7 @@ test('a truncated 200 response counts as a delivery', async () => {
       socket.on('error', () => undefined).once('data', () => socket.end(answer))
     }),
   )
-  const poster = new HttpWebhookSender('a', () => undefined)
+  const poster = new HttpWebhookSender('a', () => undefined, LOOPBACK)
   const request = requestTo(`http://127.0.0.1:${server.port}/`)
   expect(await poster.post(request, EVERYWHERE)).toEqual({ status: 200, text: 'ok' })
 })
@@ -83,7 +84,7 @@ test('a truncated 200 response counts as a delivery', async () => {
 test('nothing is sent outside the allowed networks or to health.check_never', async () => {
   const received: string[] = []
   await using server = await listen(createHttp(recordingHandler(received)))
-  const request = requestTo(`http://localhost:${server.port}/`)
+  const request = requestTo(`http://127.0.0.1:${server.port}/`)
   const host = { name: 'vm1', cores: 1 }
   const flags = [{ key: 'health.check_never', written: '', text: '127.0.0.0/8' }]
   const refused = {
@@ -108,7 +109,7 @@ test.skipIf(!hasOpenssl)('over HTTPS the certificate must be valid for the host 
   rmSync(dir, { recursive: true })
   const received: string[] = []
   await using server = await listen(createHttps({ cert, key }, recordingHandler(received)))
-  const poster = new HttpWebhookSender('a', () => undefined)
+  const poster = new HttpWebhookSender('a', () => undefined, LOOPBACK)
   const request = requestTo(`https://localhost:${server.port}/`)
   const untrusted = await poster.post(request, EVERYWHERE)
   expect(untrusted).toEqual({ status: 0, text: expect.stringContaining('certificate') as string })
@@ -132,6 +133,28 @@ test.each([
     createHttp((_request, response) => response.writeHead(429, { 'Retry-After': header }).end()),
   )
   const request = requestTo(`http://127.0.0.1:${server.port}/`)
-  const answer = await new HttpWebhookSender('a', () => undefined).post(request, EVERYWHERE)
+  const answer = await new HttpWebhookSender('a', () => undefined, LOOPBACK).post(
+    request,
+    EVERYWHERE,
+  )
   expect(answer).toEqual({ status: 429, text: '', retryAfterMs: ms })
+})
+
+test('tries every allowed address of a host name, and no other', async () => {
+  const received: string[] = []
+  await using server = await listen(createHttp(recordingHandler(received)))
+  const request = requestTo(`http://hooks.test:${server.port}/`)
+  const resolver = { resolve: () => Promise.resolve(['127.0.0.2', '127.0.0.3', '127.0.0.1']) }
+  const post = (denied: string) =>
+    new HttpWebhookSender(
+      'a',
+      (address) => (address === denied ? 'denied' : undefined),
+      resolver,
+    ).post(request, EVERYWHERE)
+  expect(await post('127.0.0.1')).toEqual({
+    status: 0,
+    text: `connect ECONNREFUSED 127.0.0.2:${server.port}`,
+  })
+  expect(received).toEqual([])
+  expect(await post('127.0.0.2')).toEqual({ status: 200, text: 'thanks' })
 })

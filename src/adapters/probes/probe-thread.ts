@@ -1,28 +1,31 @@
 import { Worker } from 'node:worker_threads'
-import type { ProbeResult } from '../../core/health/check.ts'
-import type { MysqlChecker } from '../../core/registry/checkers/checker.ts'
 import type { ProbeAttempt } from '../../engine/ports.ts'
-import type { MysqlProbeResponse, MysqlProbeRequest } from './mysql-worker.ts'
+import type { ResultCallback } from './endpoint.ts'
+import type { ProbeRequest, ProbeResponse, ThreadCheck } from './worker.ts'
 
 const MEMORY_MB = 128
 
-type ResultCallback = (result: ProbeResult) => void
-
 /**
- * Runs MySQL health checks in a worker thread that starts on first use. A third-party package
- * parses the untrusted responses, so a crash ends only the thread.
+ * Runs health checks in a worker thread that starts on first use. TLS handshakes and logins then
+ * cannot delay the main thread, and a crash in a database driver ends only the worker.
  */
-export class MysqlThread {
+export class ProbeThread {
+  readonly #name: string
   readonly #pending = new Map<number, ResultCallback>()
   #worker: Worker | undefined
   #lastId = 0
 
-  probe(host: string, port: number, checker: MysqlChecker, onResult: ResultCallback): ProbeAttempt {
+  constructor(name: string) {
+    this.#name = name
+  }
+
+  probe(check: ThreadCheck, onResult: ResultCallback): ProbeAttempt {
     const id = ++this.#lastId
+    const deadline = process.hrtime.bigint() + BigInt(Math.ceil(check.endpoint.timeoutMs * 1e6))
     this.#pending.set(id, onResult)
     try {
       this.#worker ??= this.#startWorker()
-      this.#worker.postMessage({ id, host, port, checker } satisfies MysqlProbeRequest)
+      this.#worker.postMessage({ ...check, id, deadline } satisfies ProbeRequest)
     } catch {
       // The OS could not create the thread.
       setImmediate(() => this.#onWorkerExit())
@@ -37,9 +40,11 @@ export class MysqlThread {
   }
 
   #startWorker(): Worker {
-    const worker = new Worker(new URL('./mysql-worker.ts', import.meta.url), {
-      name: 'databases',
-      // Discard the warnings that mysql2 prints.
+    const worker = new Worker(new URL('./worker.ts', import.meta.url), {
+      name: this.#name,
+      // Database drivers would take settings from variables such as PGOPTIONS.
+      env: {},
+      // Discard the warnings that the drivers print.
       stdout: true,
       stderr: true,
       resourceLimits: { maxOldGenerationSizeMb: MEMORY_MB },
@@ -47,10 +52,10 @@ export class MysqlThread {
     worker.unref()
     worker.stdout.resume()
     worker.stderr.resume()
-    worker.on('message', ({ id, finding }: MysqlProbeResponse) => {
+    worker.on('message', ({ id, result }: ProbeResponse) => {
       const onResult = this.#pending.get(id)
       this.#pending.delete(id)
-      onResult?.(finding)
+      onResult?.(result)
     })
     worker.on('error', () => this.#onWorkerExit())
     return worker

@@ -1,0 +1,152 @@
+import type { Socket } from 'node:net'
+import { Duplex } from 'node:stream'
+import type { ProbeResult } from '../../core/health/check.ts'
+import type { ProbeAttempt } from '../../engine/ports.ts'
+import { connectTo, type Endpoint, type ResultCallback } from './endpoint.ts'
+import { socketErrorResult } from './socket-errors.ts'
+import { certificateError, certificateExpiry, startTls, type TlsHandshake } from './tls.ts'
+
+/** How long an instance has to close its side after an orderly shutdown. */
+const LINGER_MS = 500
+
+/** The connection of one health check. It reports exactly one result, unless it is aborted. */
+export class ProbeConnection implements ProbeAttempt {
+  readonly #host: string
+  readonly #onResult: ResultCallback
+  #socket: Socket
+  #state: 'connecting' | 'handshake' | 'open' | 'done' = 'connecting'
+  /** What the check has read so far. It is part of any result, including a failure. */
+  readonly #findings: { role?: 'primary' | 'replica'; certificateExpiresAt?: number } = {}
+
+  constructor(endpoint: Endpoint, onResult: ResultCallback) {
+    this.#host = endpoint.host
+    this.#onResult = onResult
+    this.#socket = this.#watch(connectTo(endpoint))
+  }
+
+  /** The current socket, which `startTls` replaces. */
+  get socket(): Socket {
+    return this.#socket
+  }
+
+  /** Calls `onOpen` once connected, after a TLS handshake if `tls` is set. */
+  open(tls: TlsHandshake | undefined, onOpen: () => void): this {
+    this.#socket.once('connect', () => {
+      this.#state = 'open'
+      if (tls === undefined) this.#guard(onOpen)
+      else this.startTls(tls, onOpen)
+    })
+    return this
+  }
+
+  /** Upgrades the connection, and calls `onSecure` if the certificate is acceptable. */
+  startTls(options: TlsHandshake, onSecure: () => void): void {
+    this.#state = 'handshake'
+    this.#guard(() => {
+      const socket = startTls(this.#socket, this.#host, options)
+      this.#socket = this.#watch(socket)
+      socket.once('secureConnect', () => {
+        this.#guard(() => {
+          const expiresAt = certificateExpiry(socket)
+          if (expiresAt !== undefined) this.#findings.certificateExpiresAt = expiresAt
+          const error = certificateError(socket, options)
+          this.#state = 'open'
+          if (error === undefined) onSecure()
+          else this.fail(error)
+        })
+      })
+    })
+  }
+
+  /** Passes received data to `onData`. The check fails after `bytesMax`, or if `onData` throws. */
+  read(bytesMax: number, onData: (chunk: Buffer) => void): void {
+    const socket = this.#socket
+    let bytes = 0
+    socket.on('data', (chunk: Buffer) => {
+      bytes += chunk.length
+      if (bytes <= bytesMax) return this.#guard(() => onData(chunk))
+      this.fail('too_long')
+      socket.destroy()
+    })
+  }
+
+  /**
+   * Returns a stream for a protocol library, to which the rules of `read` apply. The library
+   * receives no socket errors and cannot close the connection.
+   */
+  createStream(bytesMax: number): Duplex {
+    const stream = new Duplex({
+      read() {},
+      write: (chunk: Buffer, _encoding, done) => {
+        if (this.#socket.writable) this.#socket.write(chunk)
+        done()
+      },
+    })
+    this.read(bytesMax, (chunk) => stream.push(chunk))
+    this.#socket.once('close', () => stream.destroy())
+    return stream
+  }
+
+  setRole(role: 'primary' | 'replica'): void {
+    this.#findings.role = role
+  }
+
+  /** Reports the result and closes the connection at once. */
+  finish(result: ProbeResult): void {
+    if (this.#state === 'done') return
+    this.#state = 'done'
+    this.#socket.destroy()
+    this.#onResult({ ...result, ...this.#findings })
+  }
+
+  fail(error: string): void {
+    this.finish({ outcome: 'failed', error })
+  }
+
+  /**
+   * Reports the result and shuts down in order, because databases log aborted connections. If
+   * `quit` is set, it sends a message that makes the instance close the connection.
+   */
+  end(result: ProbeResult, quit?: () => void): void {
+    if (this.#state === 'done') return
+    this.#state = 'done'
+    const socket = this.#socket
+    const timer = setTimeout(() => socket.destroy(), LINGER_MS)
+    socket.once('close', () => clearTimeout(timer))
+    if (quit === undefined) socket.end()
+    else quit()
+    this.#onResult({ ...result, ...this.#findings })
+  }
+
+  abort(): ProbeResult {
+    const isConnected = this.#state !== 'connecting'
+    this.#state = 'done'
+    this.#socket.destroy()
+    return isConnected
+      ? { outcome: 'failed', error: 'no_answer', ...this.#findings }
+      : { outcome: 'silent', error: 'timeout' }
+  }
+
+  #watch(socket: Socket): Socket {
+    // Uses `on`, so that errors after the check has finished are handled too.
+    socket.on('error', (error) => {
+      const result = socketErrorResult(error)
+      const isTlsError = this.#state === 'handshake' || 'library' in error
+      if (isTlsError) this.fail('tls_handshake')
+      else this.finish(result)
+    })
+    return socket.once('close', () => {
+      if (socket === this.#socket) this.fail(this.#state === 'open' ? 'reset' : 'tls_handshake')
+    })
+  }
+
+  /** Runs a step of the check unless it has finished. An exception fails only this check. */
+  #guard(step: () => void): void {
+    if (this.#state === 'done') return
+    try {
+      step()
+    } catch {
+      this.fail(this.#state === 'handshake' ? 'tls_handshake' : 'protocol')
+    }
+  }
+}

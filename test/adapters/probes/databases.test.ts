@@ -1,0 +1,163 @@
+import { createServer, type Socket } from 'node:net'
+import { describe, expect, test, vi } from 'vitest'
+import { readRole } from '../../../src/adapters/probes/mysql.ts'
+import { ProbeThread } from '../../../src/adapters/probes/probe-thread.ts'
+import type { PostgresChecker } from '../../../src/core/registry/checkers/checker.ts'
+import { listen, loopbackEndpoint, runCheck, summarize } from './fixture.ts'
+
+type Reply = string | ((request: string) => string)
+
+/**
+ * Starts a server that sends the next reply for each chunk that it receives. `received` resolves
+ * when the client has closed the connection.
+ */
+async function startMock(...replies: readonly Reply[]) {
+  const { promise: received, resolve } = Promise.withResolvers<string>()
+  const server = createServer((socket: Socket) => {
+    const requests: string[] = []
+    socket.setEncoding('latin1').on('data', (request: string) => {
+      const reply = replies[requests.push(request) - 1] ?? ''
+      socket.write(typeof reply === 'string' ? reply : reply(request), 'latin1')
+    })
+    socket.once('close', () => resolve(requests.join('')))
+  })
+  return { port: await listen(server), received }
+}
+
+function int32(value: number): string {
+  return Buffer.from(value.toString(16).padStart(8, '0'), 'hex').toString('latin1')
+}
+
+function message(type: string, body: string): string {
+  return type + int32(body.length + 4) + body
+}
+
+describe('PostgreSQL', () => {
+  const CHECKER: PostgresChecker = { type: 'POSTGRES', user: 'u', password: 'secret', database: '' }
+  const auth = (code: number, data = ''): string => message('R', int32(code) + data)
+  const error = (code: string): string => message('E', `SFATAL\0C${code}\0Mtext\0\0`)
+  const READY = message('Z', 'I')
+  const LOGGED_IN = auth(0) + message('S', 'in_hot_standby\0off\0') + READY
+  const SCRAM = auth(10, 'SCRAM-SHA-256\0\0')
+  const challenge = (rounds: number, times = 1): Reply => {
+    return (request) =>
+      auth(11, `r=${request.split('r=')[1]}x,s=c2FsdA==,i=${rounds}`).repeat(times)
+  }
+  const RECOVERY_ROW =
+    message('T', `\0\x01case\0${int32(0)}\0\0${int32(25)}\0\0${int32(0)}\0\0`) +
+    message('D', `\0\x01${int32(2)}on`) +
+    message('C', 'SELECT 1\0')
+
+  test.each<[string, readonly Reply[], string]>([
+    ['reports its role at login', ['N', LOGGED_IN], 'passed primary'],
+    ['is older than version 14', ['N', auth(0) + READY, RECOVERY_ROW + READY], 'passed replica'],
+    ['is starting up', ['N', error('57P03')], 'failed postgres_57P03'],
+    [
+      'rejects the user after AuthenticationOk',
+      ['N', auth(0) + error('28000')],
+      'failed postgres_28000',
+    ],
+    ['sends text as its SQLSTATE', ['N', error('<b>hello')], 'failed protocol'],
+    ['responds with HTTP', ['HTTP/1.1 400 Bad Request\r\n\r\n'], 'failed protocol'],
+    ['sends plain text after accepting TLS', [`S${LOGGED_IN}`], 'failed protocol'],
+    ['accepts TLS but does not use it', ['S', LOGGED_IN], 'failed tls_handshake'],
+    ['makes the parser throw', ['N', auth(99)], 'failed protocol'],
+    ['sends a row without a query', ['N', RECOVERY_ROW], 'failed protocol'],
+    [
+      'sends an endless message',
+      ['N', `S${int32(2 ** 30)}${'x'.repeat(200_000)}`],
+      'failed too_long',
+    ],
+    [
+      'demands too many SCRAM iterations',
+      ['N', SCRAM, challenge(100_001)],
+      'failed authentication',
+    ],
+    ['repeats the SCRAM challenge', ['N', SCRAM, challenge(4_096, 100)], 'failed protocol'],
+  ])('a server that %s', async (_, replies, expected) => {
+    const { port } = await startMock(...replies)
+    expect(summarize(await runCheck(port, CHECKER))).toBe(expected)
+  })
+
+  test('a cleartext password is never sent without TLS', async () => {
+    const { port, received } = await startMock('N', auth(3))
+    expect(summarize(await runCheck(port, CHECKER))).toBe('failed cleartext_password')
+    expect(await received).not.toContain('secret')
+  })
+
+  test.each([
+    ['requests a password', SCRAM, 'passed'],
+    ['rejects the default user', error('28000'), 'passed'],
+    ['is starting up', error('57P03'), 'failed postgres_57P03'],
+  ])('without a login, a server that %s', async (_, reply, expected) => {
+    const { port } = await startMock('N', reply)
+    expect(summarize(await runCheck(port, { ...CHECKER, user: '', password: '' }))).toBe(expected)
+  })
+
+  test('PG* environment variables have no effect', async ({ onTestFinished }) => {
+    onTestFinished(() => void vi.unstubAllEnvs())
+    for (const name of ['PGOPTIONS', 'PGREPLICATION', 'PGPASSWORD']) vi.stubEnv(name, 'inherited')
+    const { port, received } = await startMock('N', LOGGED_IN)
+    const check = { endpoint: loopbackEndpoint(port), checker: CHECKER, needsRole: false }
+    await new Promise((resolve) => void new ProbeThread('test').probe(check, resolve))
+    expect(await received).toContain('cairn-check')
+    expect(await received).not.toContain('inherited')
+  })
+
+  test('a server that never responds fails within the timeout of the check', async () => {
+    // The first check starts the worker and loads the driver.
+    await runCheck((await startMock('N', LOGGED_IN)).port, CHECKER)
+    const { port } = await startMock()
+    expect(summarize(await runCheck(port, { ...CHECKER, timeoutMs: 1_000 }))).toBe(
+      'failed no_answer',
+    )
+  })
+})
+
+function replicaRole(state: string): string {
+  return `*5\r\n$5\r\nslave\r\n$1\r\nh\r\n:1\r\n$${state.length}\r\n${state}\r\n:0\r\n`
+}
+
+describe('Redis', () => {
+  const CHECKER = { type: 'REDIS', user: '', password: '' } as const
+  const MASTER = '*3\r\n$6\r\nmaster\r\n:0\r\n*0\r\n'
+
+  test.each([
+    ['is a primary', `+PONG\r\n${MASTER}`, 'passed primary'],
+    ['is a replica', `+PONG\r\n${replicaRole('connected')}`, 'passed replica'],
+    ['is synchronizing', `+PONG\r\n${replicaRole('sync')}`, 'failed replica_disconnected replica'],
+    ['is loading', `-LOADING text\r\n${MASTER}`, 'failed loading primary'],
+    ['is a sentinel', '+PONG\r\n*2\r\n$8\r\nsentinel\r\n*0\r\n', 'passed'],
+    ['has disabled ROLE', '+PONG\r\n-ERR unknown command\r\n', 'passed'],
+    ['has too many clients', '-ERR max number of clients reached\r\n', 'failed redis_error'],
+    ['reports an unknown role', '+PONG\r\n*3\r\n$1\r\nx\r\n', 'failed protocol'],
+    ['responds with HTTP', 'HTTP/1.1 400 Bad Request\r\n\r\n', 'failed protocol'],
+    ['sends an endless line', 'x'.repeat(100_000), 'failed too_long'],
+  ])('a server that %s', async (_, reply, expected) => {
+    const { port } = await startMock(reply)
+    expect(summarize(await runCheck(port, CHECKER))).toBe(expected)
+  })
+
+  test('a line break in the password does not start a command', async () => {
+    const { port, received } = await startMock(`+OK\r\n+PONG\r\n${MASTER}`)
+    await runCheck(port, { ...CHECKER, password: 'a\r\nb' })
+    expect(await received).toContain('*2\r\n$4\r\nAUTH\r\n$4\r\na\r\nb\r\n*1\r\n$4\r\nPING')
+  })
+})
+
+describe('MySQL', () => {
+  test.each([
+    ['OFF', 'primary'],
+    ['ON', 'replica'],
+    ['NO_LOCK', 'replica'],
+    ['NO_LOCK_NO_ADMIN', 'replica'],
+  ])('a database whose read_only is %s, as in MariaDB 12, is a %s', (value, expected) => {
+    expect(readRole([['read_only', value]])).toBe(expected)
+  })
+
+  test('a server that responds with HTTP fails the check', async () => {
+    const server = createServer((socket) => socket.resume().end('HTTP/1.1 400 Bad Request\r\n\r\n'))
+    const checker = { type: 'MYSQL', user: 'a', password: 'b', command: 'select 1' } as const
+    expect(await runCheck(await listen(server), checker)).toMatchObject({ outcome: 'failed' })
+  })
+})

@@ -1,0 +1,48 @@
+import { spawn, spawnSync, type ChildProcess, type SpawnOptions } from 'node:child_process'
+import { once } from 'node:events'
+
+/** Where a test server listens. DNS tests give each server its own loopback address and one port. */
+export interface ListenAddress {
+  readonly host?: string
+  readonly port?: number
+}
+
+/** How much of a server's log is kept. */
+const LOG_LENGTH_MAX = 1_000_000
+
+export function hasProgram(name: string): boolean {
+  return spawnSync('sh', ['-c', 'command -v "$0"', name]).status === 0
+}
+
+/** A server that logs to its standard output or error. It can be stopped and started again. */
+export class ServerProcess {
+  /** The most recent output. */
+  log: string = ''
+  #child: ChildProcess | undefined
+
+  /** Starts the program and waits until its output matches `ready`. */
+  async start(argv: readonly string[], ready: RegExp, options: SpawnOptions = {}): Promise<void> {
+    const [program = '', ...args] = argv
+    const child = spawn(program, args, { ...options, stdio: ['ignore', 'pipe', 'pipe'] })
+    this.#child = child
+    this.log = ''
+    await new Promise<void>((resolve, reject) => {
+      const onOutput = (chunk: Buffer): void => {
+        this.log = (this.log + chunk.toString()).slice(-LOG_LENGTH_MAX)
+        if (ready.test(this.log)) resolve()
+      }
+      child.stdout.on('data', onOutput)
+      child.stderr.on('data', onOutput)
+      child.once('error', reject).once('close', () => reject(new Error(this.log)))
+    })
+  }
+
+  /** Sends a signal and waits until the process and its children have closed their output. */
+  async stop(signal: NodeJS.Signals): Promise<void> {
+    const child = this.#child
+    this.#child = undefined
+    if (child === undefined || child.exitCode !== null || child.signalCode !== null) return
+    child.kill(signal)
+    await once(child, 'close')
+  }
+}

@@ -107,6 +107,20 @@ describe('a service whose instances are host names', () => {
     expect(why(dns).filter((row) => row.startsWith('in|'))).toHaveLength(3)
   })
 
+  test('follows splits, extra names and standbys', () => {
+    const dns = createFixture()
+    const v2 = at('y.example', { metadata: { version: 'v2' } })
+    const settings = withMetadata({ 'dns.split': 'version=v2:10', 'dns.name.db-v2': 'version=v2' })
+    dns.put(ref('db'), [at('x.example'), v2], settings)
+    expect(shareOf(dns, 'y.example.')).toBeCloseTo(0.1, 1)
+    expect(dns.lookup('db-v2.nacos')).toBe('y.example.')
+    const standby = at('x.example', { metadata: { 'dns.standby': 'true' } })
+    dns.put(ref('db'), [at('10.0.0.1'), standby], withMetadata({ 'dns.cname': 'true' }))
+    expect(shareOf(dns, '10.0.0.1')).toBe(1)
+    dns.put(ref('db'), [at('10.0.0.1', { healthy: false }), standby])
+    expect(dns.lookup('db.nacos')).toBe('x.example.')
+  })
+
   test('sets TC if a CNAME does not fit', () => {
     const dns = createFixture()
     for (let n = 0; n < 4; n++) dns.put(ref(long(n)), [at(`${long(n + 1)}.default.public.nacos`)])
@@ -203,7 +217,7 @@ describe('a host name that cannot be a CNAME target', () => {
     const dns = createFixture({ table })
     const settings = withMetadata({ 'dns.name.db-ro': '*' })
     dns.put(ref('db'), [at(host)], settings)
-    expect(dns.lookup('db.nacos')).toBe('-')
+    expect([dns.lookup('db.nacos'), dns.lookup('db-ro.nacos')]).toEqual(['-', '-'])
     expect(dns.query('db.nacos', 'SRV').answers).toHaveLength(1)
     expect(why(dns)[1]).toMatch(/^out.*why=no_address/)
     expect(reasonsOf(await explain(dns, 'db.nacos'))).toEqual([cause])

@@ -15,15 +15,18 @@ function createFixture(metadata: Readonly<Record<string, string>> = {}): Forward
   return fixture
 }
 
-test.each(['db.nacos', 'db.default.nacos', 'db.default_group.public.nacos', '_c-default.db.nacos'])(
-  'the seeds of %s lie below that name and resolve',
-  (name) => {
-    const dns = createFixture()
-    expect(dns.lookup(`_mongodb._tcp.${name}`, 'SRV')).toBe(`0 1 27017 10-0-0-1.${name}.`)
-    expect(dns.lookup(`10-0-0-1.${name}`)).toBe('10.0.0.1')
-    expect(dns.lookup(`10-0-0-1.${name}`, 'AAAA')).toBe('')
-  },
-)
+test.each([
+  'db.nacos',
+  'db-all.nacos',
+  'db.default.nacos',
+  'db.default_group.public.nacos',
+  '_c-default.db.nacos',
+])('the seeds of %s lie below that name and resolve', (name) => {
+  const dns = createFixture({ 'dns.name.db-all': '*' })
+  expect(dns.lookup(`_mongodb._tcp.${name}`, 'SRV')).toBe(`0 1 27017 10-0-0-1.${name}.`)
+  expect(dns.lookup(`10-0-0-1.${name}`)).toBe('10.0.0.1')
+  expect(dns.lookup(`10-0-0-1.${name}`, 'AAAA')).toBe('')
+})
 
 test('an IPv6 seed resolves, and a host name stays as it is', () => {
   const dns = createFixture()

@@ -1,6 +1,5 @@
 import type { Instance } from '../../registry/instance.ts'
 import { routingOf } from '../../registry/routing.ts'
-import { routingOf } from '../../registry/routing.ts'
 import type { RegistryService } from '../../registry/state.ts'
 import {
   canonicalLabels,

@@ -29,7 +29,7 @@ export function countCnames(
   type: number,
   selectors: Selectors,
 ): number {
-  if (section === 0 || !hasCnames(table, section) || selectors.tokenLength > 0) return 0
+  if (section === 0 || !hasCnames(table, section)) return 0
   if (type !== TYPE.A && type !== TYPE.AAAA && type !== TYPE.CNAME) return 0
   const v6Count = table.getInt32(section + SECTION.AAAA_COUNT, true)
   if (v6Count + table.getInt32(section + SECTION.A_COUNT, true) > 0) {

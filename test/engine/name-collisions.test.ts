@@ -98,3 +98,36 @@ test('registering in a group whose name is an alias needs permission for both', 
   const both = await buildWithAuth(['public:*:*'], { aliases })
   expect(both.naming.register(await byAnn(both, { ...PLAIN, group }), ONE)).toBeUndefined()
 })
+
+const WEB = ref('web')
+const WITH_NAME = { ...SETTINGS, metadata: new Map([['dns.name.orders', '*']]) }
+
+test.each([
+  [['web'], undefined, false],
+  [['web', 'orders'], undefined, true],
+  [['web', 'orders'], CAPITAL, false],
+  [['web', 'orders', 'Orders'], CAPITAL, true],
+])(
+  'with write permission for %j and the owner %j, an extra name is allowed: %s',
+  async (names, owner, isAllowed) => {
+    const member = await buildWithAuth(names.map((name) => `public:*:naming/${name}`))
+    if (owner !== undefined) await member.naming.register(toWrite(owner), ONE)
+    const create = async (): Promise<unknown> =>
+      member.naming.createService(await byAnn(member, WEB), WITH_NAME)
+    const outcome = await create().then(
+      () => 'created',
+      (error: unknown) => String(error),
+    )
+    expect(outcome).toMatch(isAllowed ? 'created' : 'requires write permission')
+  },
+)
+
+test('a service that differs in case yields to an extra name that its creator may not write', async () => {
+  const member = await buildWithAuth(['public:*:naming/Orders'])
+  await member.naming.createService(toWrite(WEB), WITH_NAME)
+  await member.naming.register(await byAnn(member, CAPITAL), ONE)
+  expect(findService(member.registry.snapshot, CAPITAL)?.yields).toBe(true)
+  await member.naming.deleteService(toWrite(WEB))
+  await member.naming.register(await byAnn(member, CAPITAL), instance(2))
+  expect(findService(member.registry.snapshot, CAPITAL)?.yields).toBeUndefined()
+})

@@ -298,7 +298,7 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   limit: SHORT,
   before: SHORT,
   at: SHORT,
-  extraName: SHORT,
+  extraName: 63,
   minutes: SHORT,
   keyword: 270,
   address: 270,

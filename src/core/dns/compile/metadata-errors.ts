@@ -36,7 +36,7 @@ const INSTANCE_RULES: Rules = new Map([
 
 const UNKNOWN_KEY = 'unknown key'
 
-/** Returns the `dns.*` keys of a service's or an instance's metadata that are invalid or unknown. */
+/** Returns the invalid and unknown `dns.*` keys in the metadata of a service or an instance. */
 export function findMetadataErrors(
   metadata: Metadata,
   owner: 'service' | 'instance',

@@ -43,3 +43,30 @@ test('the metadata of a service are replaced, and its other settings are kept', 
   expect((await fixture.request(METADATA, bodyOf({}, {}))).status).toBe(409)
   expect((await fixture.request(METADATA, '{"serviceName":"orders"}')).status).toBe(400)
 })
+
+test.each([
+  [{ 'dns.route': 'role=master' }, {}],
+  [{ 'dns.name.a_b': '*' }, {}],
+  [{ 'dns.split': 'version=2:101' }, {}],
+  [{ 'dns.fail_open': 'no' }, {}],
+  [{ 'dns.cname': 'yes' }, {}],
+  [{ 'dns.ipv6': '1' }, {}],
+  [{ 'dns.standby': 'yes' }, { instance: INSTANCE }],
+])('the invalid metadata %j is rejected', async (to, more) => {
+  await using fixture = await withOrders('persistent')
+  const from = 'instance' in more ? { version: '1', zone: 'a' } : {}
+  const { status, text } = await fixture.request(METADATA, bodyOf(from, to, more))
+  expect([status, text]).toEqual([400, expect.stringContaining(Object.keys(to).join())])
+})
+
+test('invalid metadata from the Nacos API is reported, and does not block other edits', async () => {
+  await using fixture = await withOrders('persistent')
+  const from = { 'dns.route': 'v2' }
+  await fixture.text(
+    'PUT /nacos/v1/ns/service?serviceName=orders&protectThreshold=0&metadata=dns.route=v2',
+  )
+  const to = { ...from, 'dns.ttl': 'long', 'dns.rout': '*' }
+  expect(await fixture.json(METADATA, bodyOf(from, to))).toMatchObject({
+    invalidMetadata: [{ key: 'dns.route' }, { key: 'dns.ttl' }, { key: 'dns.rout' }],
+  })
+})

@@ -52,9 +52,10 @@ export interface ZonePublisher {
   hasNames(ref: ServiceRef, label?: string): boolean
   /**
    * Allows DNS to answer from the published roles for `forMs` from now. After that, role routes
-   * answer SERVFAIL, even if the engine is stalled and cannot withdraw the roles.
+   * answer SERVFAIL, even if the engine is stalled and cannot withdraw the roles. An extension
+   * takes effect once DNS has caught up with `revision`, the last commit that changed roles.
    */
-  confirmRoles?(forMs: number): void
+  confirmRoles?(forMs: number, revision: number): void
 }
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error'

@@ -79,6 +79,12 @@ export class TablePublisher implements ZonePublisher {
   #timer: NodeJS.Timeout | undefined
   #sweepTimer: NodeJS.Timeout | undefined
   #isFull = false
+  /** The latest registry revision that is fully compiled. */
+  #compiled = 0
+  /** The deadline for roles that the table holds, from `performance.now()`. */
+  #rolesUntil = 0
+  /** A deadline that waits for the compilation of the roles to which it applies. */
+  #nextRoles: { readonly until: number; readonly revision: number } | undefined
 
   constructor(options: PublisherOptions) {
     this.#options = options
@@ -127,6 +133,15 @@ export class TablePublisher implements ZonePublisher {
     this.#schedule(0)
   }
 
+  confirmRoles(forMs: number, revision: number): void {
+    const until = performance.now() + forMs
+    // An older deadline keeps its place, so that constant changes cannot delay every extension.
+    const waiting = this.#nextRoles ?? { until, revision }
+    this.#nextRoles = { ...waiting, until: Math.min(waiting.until, until) }
+    this.#rolesUntil = Math.min(this.#rolesUntil, until)
+    this.#writeRolesUntil()
+  }
+
   hasNames(ref: ServiceRef, label?: string): boolean {
     return this.#options.table.hasNames(ref, label)
   }
@@ -167,9 +182,19 @@ export class TablePublisher implements ZonePublisher {
       now = done
       if (now - started > ROUND_MS && !isLoading) break
     }
-    this.#options.table.finishRound(this.#compiledRevision(snapshot.revision))
+    this.#compiled = this.#compiledRevision(snapshot.revision)
+    this.#options.table.finishRound(this.#compiled)
+    if (this.#nextRoles !== undefined) this.#writeRolesUntil()
     if (this.#dirty.size > 0) this.#schedule(now - started > ROUND_MS ? 0 : this.#nextDelayMs(now))
     this.#scheduleSweep()
+  }
+
+  #writeRolesUntil(): void {
+    if (this.#nextRoles !== undefined && this.#nextRoles.revision <= this.#compiled) {
+      this.#rolesUntil = this.#nextRoles.until
+      this.#nextRoles = undefined
+    }
+    this.#options.table.setRolesUntil(this.#rolesUntil)
   }
 
   /**

@@ -74,12 +74,12 @@ class DnsWorker {
   constructor(data: DnsWorkerData, secure: TlsServerFactories | undefined) {
     const table = openTable(data.table)
     const reader = new TableReadGuard(table, data.worker)
-    const spellings = makeNameAliases(data.groupAliases, data.namespaceAliases)
+    const nameAliases = makeNameAliases(data.groupAliases, data.namespaceAliases)
     const limits = new TransferLimits(data.transfersPerSecond)
     const transfer = { access: data.access, limits, now: () => Math.floor(Date.now() / 1000) }
     this.#cookies = new ServerCookies(data.gate.secrets)
     const gate = new RrlPolicy(this.#cookies, data.gate.settings, data.gate.table)
-    const settings = { ...data.responder, nameAliases: spellings, transfer, rrl: gate }
+    const settings = { ...data.responder, nameAliases, transfer, rrl: gate, monotonicNow }
     const rng = new SeededRng(data.seed)
     const slots = new Float64Array(data.counters)
     const counters = new AnswerCounters(slots, openQueryLog(data, rng))
@@ -356,3 +356,8 @@ parentPort?.on('message', (message: ToWorker) => {
   else if (message.kind === 'forward_inquiry') worker.handleForwardRequest(message)
   else worker.transfers.handle(message)
 })
+
+/** All threads of a process share the origin of this clock. */
+function monotonicNow(): number {
+  return performance.now()
+}

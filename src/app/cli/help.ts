@@ -121,7 +121,7 @@ function generalHelp(): string {
   const lines = all.map(({ usage, summary }) => `  ${usage.padEnd(width)}  ${summary}\n`)
   return `Cairn: service discovery over DNS, compatible with Nacos.
 Usage: cairn COMMAND
-${lines.join('')}
+${lines.join('').trimEnd()}
   -c, --config FILE    TOML settings file; default: /etc/cairn/cairn.toml, if it exists
       --server URL     server to connect to (or CAIRN_SERVER); default: the local server
 `

@@ -27,7 +27,7 @@ export interface EventNotification {
   readonly group: string
   readonly name: string
   readonly instance?: { readonly ip: string; readonly port: number } | undefined
-  /** The registry's reason code for the loss of the last healthy instance, or a conflict's kind. */
+  /** The reason code for the loss of the last healthy instance, or a role conflict's kind. */
   readonly reason?: string | undefined
   /** The error code of the instance's last check, if failed checks caused the event. */
   readonly error?: string | undefined
@@ -35,7 +35,7 @@ export interface EventNotification {
   readonly since?: number | undefined
   /** The author of the change. Undefined if it was automatic or the author is unknown. */
   readonly by?: string | undefined
-  /** Distinguishes notifications about the same subject: a config's version or a conflict's kind. */
+  /** Distinguishes notifications about one subject: a config's version or a conflict's kind. */
   readonly version?: string | undefined
   /**
    * True if this server detected the event right after it started. The event may then be old, and

@@ -123,7 +123,7 @@ function overlap(a: Observation, b: Observation): boolean {
   return a.startedAt >= b.since && b.startedAt >= a.since
 }
 
-/** Returns the record with `promoted` as its primary and current marks, or undefined if unchanged. */
+/** Returns the record with `promoted` as primary and current marks, or undefined if unchanged. */
 function nextRecord(
   { candidates, record, recordSince }: RoleInput,
   promoted: string | undefined,

@@ -24,15 +24,15 @@ export interface RoleView {
 }
 
 export interface RoleHeader {
-  /** Identifies the sender's process. */
-  readonly process: number
+  /** A random number that identifies the sender's process. It also changes after a stall. */
+  readonly boot: number
   /** Increases with every message of that process. */
   readonly sequence: number
   /** The sender's monotonic time. */
   readonly now: number
   /** Digest of the sender's primary records. */
   readonly digest: number
-  /** The recipient's process, or 0 if the sender has received nothing from the recipient. */
+  /** The recipient's `boot`, or 0 if the sender has received nothing from the recipient. */
   readonly recipient: number
   /** A lower bound of the send time, on the monotonic clock of the recipient's process. */
   readonly sentAt: number
@@ -64,7 +64,7 @@ export function decodeRoleMessage(
     return [asString(view['service']), readView(view, sentAt)] as const
   })
   return {
-    process: requireNumber(json['process']),
+    boot: requireNumber(json['boot']),
     sequence: requireNumber(json['sequence']),
     now: requireNumber(json['now']),
     digest: requireNumber(json['digest']),

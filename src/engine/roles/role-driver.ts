@@ -71,6 +71,8 @@ interface RoleService {
   view: RoleView | undefined
   /** The sender of the last view that a peer supplied. */
   origin: ViewOrigin | undefined
+  /** When the first of the published roles expires. */
+  expiresAt: number
   /** When the service must be updated next. */
   dueAt: number
 }
@@ -90,8 +92,10 @@ export class RoleDriver implements Disposable {
   #batchTimer: Disposable | undefined
   #orphanTimer: Disposable | undefined
   #isRunning = false
-  /** When the first of the published views expires. */
+  /** When the first published role of any service expires. */
   #deadline = 0
+  /** The registry's revision after the last change of roles. */
+  #revision = 0
 
   constructor(deps: RoleDriverDeps) {
     this.#deps = deps
@@ -149,7 +153,8 @@ export class RoleDriver implements Disposable {
       if (change.kind === 'instance_removed') state.tenure?.seen.delete(change.key)
       state.dueAt = 0
     } else if (change.kind === 'service_put' && usesRoles(change.settings)) {
-      const added = { ref, id, tenure: undefined, view: undefined, origin: undefined, dueAt: 0 }
+      const empty = { tenure: undefined, view: undefined, origin: undefined }
+      const added = { ref, id, ...empty, expiresAt: Number.POSITIVE_INFINITY, dueAt: 0 }
       this.#services.set(id, added)
       this.#trackOwner(added)
       this.#startTicker()
@@ -186,7 +191,7 @@ export class RoleDriver implements Disposable {
     const isUrgent = tenure.isWaiting || after.role !== before?.role
     if (!isUrgent || !this.#isRunning) return
     const changes = this.#update(state)
-    this.#publish(changes, Math.min(this.#deadline, state.view?.until ?? this.#deadline))
+    this.#publish(changes, Math.min(this.#deadline, state.expiresAt))
     if (changes.length > 0) this.#tickSoon()
   }
 
@@ -215,7 +220,7 @@ export class RoleDriver implements Disposable {
     let isOwner = false
     for (const state of this.#services.values()) {
       if (state.dueAt <= now) changes.push(...this.#update(state))
-      deadline = Math.min(deadline, state.view?.until ?? deadline)
+      deadline = Math.min(deadline, state.expiresAt)
       isOwner ||= state.tenure !== undefined
     }
     this.#publish(changes, deadline)
@@ -229,7 +234,8 @@ export class RoleDriver implements Disposable {
     const { clock, registry, zones } = this.#deps
     this.#deadline = deadline
     registry.commitRoles(changes)
-    zones.confirmRoles?.(deadline - clock.now())
+    if (changes.length > 0) this.#revision = registry.snapshot.revision
+    zones.confirmRoles?.(deadline - clock.now(), this.#revision)
   }
 
   #refreshOwners(): void {
@@ -254,7 +260,7 @@ export class RoleDriver implements Disposable {
     const { ref, tenure } = state
     const service = findService(this.#deps.registry.snapshot, ref)
     const soon = this.#deps.clock.now() + MARGIN_MS
-    state.dueAt = Number.POSITIVE_INFINITY
+    state.dueAt = state.expiresAt = Number.POSITIVE_INFINITY
     if (service === undefined || !usesRoles(service.settings)) {
       this.#services.delete(state.id)
       state.view = undefined
@@ -273,9 +279,10 @@ export class RoleDriver implements Disposable {
     for (const [key, { role, until }] of view?.roles ?? []) {
       if (until <= soon || (role === 'primary' && isOverruled)) continue
       roles?.set(key, role)
-      state.dueAt = Math.min(state.dueAt, until - MARGIN_MS)
+      state.expiresAt = Math.min(state.expiresAt, until)
     }
-    if (view !== undefined) state.dueAt = Math.min(state.dueAt, view.until - MARGIN_MS)
+    if (view !== undefined) state.expiresAt = Math.min(state.expiresAt, view.until)
+    state.dueAt = Math.min(state.dueAt, state.expiresAt - MARGIN_MS)
     return isSameRoles(service.roles, roles) ? [] : [{ ref, roles }]
   }
 

@@ -22,14 +22,14 @@ const DRIFT = 0.002
 /** The position of a view in the order of everything that this member has received. */
 export interface ViewOrigin {
   readonly member: MemberName
-  readonly process: number
+  readonly boot: number
   readonly sequence: number
   readonly sentAt: number
 }
 
 /** The latest message from a peer. */
 interface PeerClock {
-  readonly process: number
+  readonly boot: number
   readonly sequence: number
   /** The peer's time when it sent the message. */
   readonly sentAt: number
@@ -55,7 +55,7 @@ export class RoleExchange {
   /** For each peer, the last time at which it held the same primary records as this member. */
   readonly #agreedAt = new Map<MemberName, number>()
   readonly #outbox = new Map<string, RoleView>()
-  #process = 0
+  #boot = 0
   #sequence = 0
   #beatAt = Number.NEGATIVE_INFINITY
   /** When the last successful read barrier started. */
@@ -104,7 +104,7 @@ export class RoleExchange {
 
   /** Discards everything that depends on this member's clock having run without a gap. */
   reset(): void {
-    this.#process = 0
+    this.#boot = 0
     this.#barrierAt = Number.NEGATIVE_INFINITY
     this.#agreedAt.clear()
     this.#clocks.clear()
@@ -113,12 +113,12 @@ export class RoleExchange {
 
   #broadcast(views: readonly string[], now: number): void {
     const { queries, records, rng } = this.#deps
-    this.#process ||= rng.u32() + 1
-    const header = { process: this.#process, sequence: ++this.#sequence, now }
+    this.#boot ||= rng.u32() + 1
+    const header = { boot: this.#boot, sequence: ++this.#sequence, now }
     for (const peer of queries.others) {
       const clock = this.#clocks.get(peer)
       const sentAt = clock === undefined ? 0 : clock.sentAt + (now - clock.receivedAt) * (1 - DRIFT)
-      const fields = { ...header, digest: records.digest, recipient: clock?.process ?? 0, sentAt }
+      const fields = { ...header, digest: records.digest, recipient: clock?.boot ?? 0, sentAt }
       queries.notify(peer, TOPIC, encodeRoleMessage(fields, clock === undefined ? [] : views))
     }
   }
@@ -126,17 +126,17 @@ export class RoleExchange {
   #receive(text: string, member: MemberName): undefined {
     const receivedAt = this.#deps.clock.now()
     const message = decodeRoleMessage(text, receivedAt)
-    const { process, sequence, sentAt } = message
+    const { boot, sequence, sentAt } = message
     const last = this.#clocks.get(member)
-    if (last?.process !== process || last.sequence < sequence) {
-      this.#clocks.set(member, { process, sequence, sentAt: message.now, receivedAt })
+    if (last?.boot !== boot || last.sequence < sequence) {
+      this.#clocks.set(member, { boot, sequence, sentAt: message.now, receivedAt })
     }
     // Times on the clock of an earlier process mean nothing.
-    if (this.#process === 0 || message.recipient !== this.#process) return
+    if (this.#boot === 0 || message.recipient !== this.#boot) return
     if (message.digest === this.#deps.records.digest) {
       this.#agreedAt.set(member, Math.max(sentAt, this.#agreedAt.get(member) ?? sentAt))
     }
-    const origin = { member, process, sequence, sentAt }
+    const origin = { member, boot, sequence, sentAt }
     for (const [service, view] of message.views) this.#deps.onView(service, view, origin)
   }
 
@@ -157,6 +157,6 @@ export class RoleExchange {
 /** Returns true if a view from `origin` replaces a view from `held`. */
 export function isNewer(origin: ViewOrigin, held: ViewOrigin | undefined): boolean {
   if (held === undefined) return true
-  const isSameProcess = origin.member === held.member && origin.process === held.process
+  const isSameProcess = origin.member === held.member && origin.boot === held.boot
   return isSameProcess ? origin.sequence > held.sequence : origin.sentAt > held.sentAt
 }

@@ -1,6 +1,6 @@
 import { EDE, RCODE, TYPE } from '../protocol.ts'
 import { FORWARD_LOOKUP, type ForwardedNames } from '../forward/forwarded-names.ts'
-import { BLOCK_FLAG } from '../table/layout.ts'
+import { BLOCK_FLAG, TABLE_HEADER } from '../table/layout.ts'
 import { AdditionalWriter } from './additional.ts'
 import { DenialWriter } from './denial.ts'
 import { LOOKUP_RESULT, type NameLookup } from './lookup.ts'
@@ -34,6 +34,7 @@ export interface ResolverDeps {
   readonly forwarded: ForwardedNames | undefined
   /** True to end a chain at the CNAME of a service instead of resolving its target. */
   readonly stopsAtServices: boolean
+  readonly monotonicNow: (() => number) | undefined
 }
 
 /**
@@ -60,6 +61,7 @@ export class Resolver {
   readonly #additional: AdditionalWriter
   readonly #forwarded: ForwardedNames | undefined
   readonly #stopsAtServices: boolean
+  readonly #monotonicNow: (() => number) | undefined
   /** Message offsets of the names in the CNAME chain. */
   readonly #owners = new Int32Array(HOPS_MAX + 2)
   readonly #labelAt = new Uint8Array(129)
@@ -89,6 +91,7 @@ export class Resolver {
     this.#additional = new AdditionalWriter(deps.message, deps.lookup, deps.nodes)
     this.#forwarded = deps.forwarded
     this.#stopsAtServices = deps.stopsAtServices
+    this.#monotonicNow = deps.monotonicNow
   }
 
   /** Writes the answer records to the message, and sets `rcode`, `isAuthoritative` and `ede`. */
@@ -360,9 +363,18 @@ export class Resolver {
     return this.#nodes.writeSet(block, set, owner) > 0
   }
 
+  /** Returns true if the roles were unknown when the block was compiled, or have expired since. */
+  #lacksRoles(block: number): boolean {
+    if (this.#lookup.hasFlag(block, BLOCK_FLAG.ROLES_UNKNOWN)) return true
+    if (this.#monotonicNow === undefined) return false
+    // The 32-bit time wraps around after 49 days, so compare the difference.
+    const until = this.#table.getInt32(TABLE_HEADER.ROLES_UNTIL, true)
+    return ((until - (this.#monotonicNow() | 0)) | 0) <= 0
+  }
+
   #resolveService(block: number, type: number, owner: number, length: number): number {
     const isByRole = this.#lookup.hasFlag(block, BLOCK_FLAG.BY_ROLE)
-    if (isByRole && this.#lookup.hasFlag(block, BLOCK_FLAG.ROLES_UNKNOWN)) {
+    if (isByRole && this.#lacksRoles(block)) {
       this.#failNotReady()
       this.ede = EDE.ROLES_UNKNOWN
       return 0

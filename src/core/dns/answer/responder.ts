@@ -51,6 +51,8 @@ export interface ResponderSettings extends SelectionSettings {
    * that service afterwards.
    */
   readonly stopsAtServices?: boolean
+  /** Returns the process's monotonic time in ms. If absent, roles in the table never expire. */
+  readonly monotonicNow?: () => number
 }
 
 /**
@@ -165,6 +167,7 @@ export class Responder {
       services,
       forwarded,
       stopsAtServices,
+      monotonicNow: settings.monotonicNow,
     })
   }
 

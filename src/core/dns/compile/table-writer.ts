@@ -196,6 +196,10 @@ export class TableWriter {
     Atomics.store(this.memory.words, TABLE_HEADER.COMPLETE >> 2, COMPLETENESS[complete])
   }
 
+  setRolesUntil(until: number): void {
+    Atomics.store(this.memory.words, TABLE_HEADER.ROLES_UNTIL >> 2, until | 0)
+  }
+
   setNsTaken(isTaken: boolean): void {
     Atomics.store(this.memory.words, TABLE_HEADER.NS_TAKEN >> 2, isTaken ? 1 : 0)
   }

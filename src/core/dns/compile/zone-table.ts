@@ -177,6 +177,11 @@ export class ZoneTable {
     this.#writer.setComplete(complete)
   }
 
+  /** Sets the monotonic time after which workers answer SERVFAIL for names that select by role. */
+  setRolesUntil(until: number): void {
+    this.#writer.setRolesUntil(until)
+  }
+
   /**
    * Publishes the cluster members in DNS. All members become name servers of the zones generated
    * from the registry, and the live members are listed under the name `_members`. Throws

@@ -49,6 +49,11 @@ export const TABLE_HEADER = {
    */
   NS_TAKEN: 32,
   /**
+   * The time until which the compiled roles may be used, as the low 32 bits of the process's
+   * monotonic ms. Workers enforce it, because a stalled main thread cannot withdraw a role.
+   */
+  ROLES_UNTIL: 40,
+  /**
    * Start of the reader slots, one per worker, 64 bytes apart so that workers do not share a cache
    * line.
    */

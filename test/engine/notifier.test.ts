@@ -275,3 +275,25 @@ test('skips corrupt stored entries', async () => {
   await fixture.pass(60)
   expect(fixture.sent).toEqual([])
 })
+
+test('reports a role conflict once per cluster, and unknown roles do not end it', async () => {
+  const fixture = new NotifierFixture(['a', 'b'])
+  const setRole = async (role: 'superseded' | 'contested' | 'replica' | undefined) => {
+    const roles = role && new Map([[ONE.key, role]])
+    fixture.registry.commitRoles([{ ref: ref('orders'), roles }])
+    await fixture.pass(60)
+  }
+  fixture.put(ONE, 'registered')
+  await setRole('superseded')
+  await setRole(undefined)
+  expect(textsOf(fixture)).toEqual([
+    '10.0.0.1:8080 of orders was superseded but claims to be primary',
+  ])
+  await setRole('contested')
+  await setRole('replica')
+  expect(textsOf(fixture).slice(1)).toEqual([
+    'no superseded instance of orders claims to be primary any more',
+    'orders has several primaries, so DNS returns none of them',
+    'orders no longer has several primaries',
+  ])
+})

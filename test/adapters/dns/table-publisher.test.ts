@@ -49,6 +49,12 @@ class Table {
     return true
   }
 
+  rolesUntil = 0
+
+  setRolesUntil(until: number): void {
+    this.rolesUntil = until
+  }
+
   finishRound(revision: number): void {
     this.did.push(`settle ${revision}`)
   }
@@ -248,4 +254,20 @@ test('a change that does not affect DNS does not count as recovery of a full tab
   expect(events).toEqual(['table_full'])
   table.isFull = false
   await until(() => publisher.backlog === 0)
+})
+
+test('the deadline of roles is shortened at once, and extended only after compilation', async () => {
+  const { table, publisher } = build()
+  const start = now
+  publisher.confirmRoles(2_000, 0)
+  expect(table.rolesUntil).toBe(start + 2_000)
+  publisher.publish([ref('heavy')], at(1))
+  publisher.confirmRoles(3_000, 1)
+  expect(table.rolesUntil).toBe(start + 2_000)
+  await turn()
+  expect(table.rolesUntil).toBe(start + 3_000)
+  publisher.publish([ref('heavy')], at(2))
+  publisher.confirmRoles(500, 2)
+  expect(table.rolesUntil).toBe(now + 500)
+  await turn()
 })

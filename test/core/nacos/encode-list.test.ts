@@ -2,6 +2,7 @@ import { Instances } from '../../../src/core/registry/instances.ts'
 import { expect, test } from 'vitest'
 import { millis } from '../../../src/kernel/brand.ts'
 import { encodeInstanceList } from '../../../src/core/nacos/encode-list.ts'
+import { encodeServiceInfo } from '../../../src/core/nacos/grpc/encode-naming.ts'
 import { parseParams } from '../../../src/core/nacos/params.ts'
 import { parseInstance } from '../../../src/core/nacos/parse-instance.ts'
 import { parseListQuery, parseServiceRef } from '../../../src/core/nacos/parse-service.ts'
@@ -148,4 +149,26 @@ test('lists instances of another data centre only if no local one is healthy', (
   const far: Instance = { ...instance('ip=1.1.2.1'), far: true }
   expect(hosts(service(0, UP, DOWN, far))).toBe('1.1.1.1+ 1.1.1.2-')
   expect(hosts(service(0, DOWN, far))).toBe('1.1.2.1+')
+})
+
+test.each([
+  ['HTTP', encodeInstanceList],
+  ['gRPC', encodeServiceInfo],
+])('the protect threshold never reports a read-only database as healthy over %s', (_, encode) => {
+  const down = { healthy: false, down: 'checks' } as const
+  const dead = { ...instance('ip=10.0.0.1'), ...down, failure: 'refused' }
+  const readOnly = { ...instance('ip=10.0.0.2'), ...down, failure: 'read_only' }
+  const databases = { ...service(0, dead, readOnly), declared: true }
+  const hostsOf = (params: string): readonly string[] => {
+    const text = encode(
+      databases,
+      parseListQuery(parseParams(`serviceName=x${params}`, '')),
+      AT,
+      millis(3_000),
+    )
+    const { hosts } = JSON.parse(text) as { hosts: { ip: string; healthy: boolean }[] }
+    return hosts.map(({ ip, healthy }) => `${ip} ${healthy}`)
+  }
+  expect(hostsOf('')).toEqual(['10.0.0.1 true', '10.0.0.2 false'])
+  expect(hostsOf('&healthyOnly=true')).toEqual(['10.0.0.1 true'])
 })

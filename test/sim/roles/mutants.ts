@@ -78,7 +78,7 @@ export const ROLE_MUTANTS: readonly Mutant[] = [
     put: 'now',
   },
   {
-    name: 'members with different records confirm each other',
+    name: 'agreement with one other member confirms a stale record',
     seed: 1,
     file: EXCHANGE,
     find: 'Math.max(this.#barrierAt, Math.min(...agreed))',
@@ -88,8 +88,8 @@ export const ROLE_MUTANTS: readonly Mutant[] = [
     name: 'DNS workers keep answering while the main thread is stalled',
     seed: 1,
     file: DRIVER,
-    find: 'zones.confirmRoles?.(deadline - clock.now())',
-    put: 'zones.confirmRoles?.(Infinity)',
+    find: 'zones.confirmRoles?.(deadline - clock.now(), this.#revision)',
+    put: 'zones.confirmRoles?.(Infinity, this.#revision)',
   },
   {
     name: 'a new owner decides before it has all results',

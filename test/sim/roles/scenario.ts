@@ -90,15 +90,36 @@ export class RoleScenario {
     world.faultUntil = Math.max(world.faultUntil, world.clock.now() + forMs)
     random.pick<Action>([
       () => this.#restart(host, forMs),
+      () => this.#restart(host, 300),
       () => this.#pause(host, Math.min(forMs, 12_000)),
       () => world.cut(host.name, STORE, forMs),
       () => this.#degrade(forMs),
+      () => this.#delayLastMessages(owner ?? host),
       cutFromPeers,
       cutFromDatabase,
       isolate,
-      isolate,
+      () => this.#splitBrain(host),
+      () => this.#splitBrain(this.#anyHost()),
       loseQuorum,
     ])()
+  }
+
+  /**
+   * Splits the site in two. One side has `host` and the store, and promotes a replica. The other
+   * side keeps the old primary, and cannot learn of the promotion.
+   */
+  #splitBrain(host: SimHost): void {
+    const world = this.#world
+    const forMs = this.#random.between(16_000, 22_000)
+    const [primary, replica] = [this.#find('primary'), this.#find('replica')]
+    const near = world.hosts.filter((other) => other === host || this.#random.coin(0.25))
+    const far = world.hosts.filter((other) => !near.includes(other))
+    for (const { name } of near) world.cut(name, primary.instance.ip, forMs)
+    for (const { name } of far) {
+      const unreachable = [STORE, replica.instance.ip, ...near.map((other) => other.name)]
+      for (const other of unreachable) world.cut(name, other, forMs)
+    }
+    this.#set(replica, 'primary', 1_000)
   }
 
   #restart(host: SimHost, afterMs: number): void {
@@ -115,16 +136,29 @@ export class RoleScenario {
   }
 
   /** Delays, repeats and loses messages, and makes the outcome of writes uncertain. */
-  #degrade(forMs: number): void {
+  #degrade(forMs: number, tail = 0.4): void {
     const { network, store, clock } = this.#world
     this.#world.trace(`degrade for ${forMs}`)
     this.#world.storeFaultUntil = Math.max(this.#world.storeFaultUntil, clock.now() + forMs)
-    Object.assign(network.faults, { loss: 0.1, doubles: 0.3, tail: 0.4 })
+    Object.assign(network.faults, { loss: 0.1, doubles: 0.3, tail })
     Object.assign(store.faults, { unknown: 0.3, delayMs: 300 })
     this.#after(forMs, () => {
       Object.assign(network.faults, { loss: 0, doubles: 0, tail: 0 })
       Object.assign(store.faults, { unknown: 0, delayMs: 2 })
     })
+  }
+
+  /** Pauses a member and stops the databases while that member's last messages are in transit. */
+  #delayLastMessages(host: SimHost): void {
+    const world = this.#world
+    world.faultUntil = Math.max(world.faultUntil, world.clock.now() + 6_000)
+    this.#degrade(1_000, 1)
+    for (const database of world.databases) {
+      const state = database.state.current
+      this.#set(database, 'stopped', 900)
+      this.#set(database, state, 5_000)
+    }
+    this.#after(900, () => this.#pause(host, 4_000))
   }
 
   #reregister(database: Database): void {

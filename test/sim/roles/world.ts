@@ -136,7 +136,7 @@ export class RoleWorld {
   #behaviorOf(state: DatabaseState): ProbeBehavior {
     if (state === 'lost') return LOST
     if (state === 'stopped') return REFUSED
-    const afterMs = this.#random.coin(0.8) ? 2 : this.#random.between(2, 400)
+    const afterMs = this.#random.coin(0.5) ? 2 : this.#random.between(2, 400)
     return { afterMs, finding: { outcome: 'passed', error: '', role: state } }
   }
 
@@ -166,7 +166,13 @@ export class RoleWorld {
       const enqueue = (event: StoreEvent): void => {
         if (backlog.push(event) === 1) drain()
       }
-      return link.watch(from, enqueue, scope)
+      const watching = link.watch(from, enqueue, scope)
+      return {
+        [Symbol.dispose]: () => {
+          backlog.length = 0
+          watching[Symbol.dispose]()
+        },
+      }
     }
     return {
       latestRevision: () => unlessCut(() => this.store.latestRevision()),

@@ -241,6 +241,20 @@ describe('role routes', () => {
     expect(why(dns, 'db')).toContain('why=no_role')
   })
 
+  test.each([1_000, 2 ** 31 - 500, 2 ** 32 - 500])(
+    'roles expire without the main thread, %d ms after the start of the process',
+    (start) => {
+      let now = start
+      const dns = database(['primary', 'replica'], { responder: { monotonicNow: () => now } })
+      dns.put(refOf('web'), [FIRST])
+      dns.table.setRolesUntil(start + 1_000)
+      expect(dns.lookup('db.nacos')).toBe('10.0.0.1')
+      now += 1_000
+      expect(readMessage(respond(dns, 'db.nacos', 'A')).rcode).toBe(2)
+      expect(dns.lookup('web.nacos')).toBe('10.0.0.1')
+    },
+  )
+
   test.each(['role=master', 'role:primary', 'role=primary;', 'Role'])(
     'the invalid route %s returns nothing',
     (route) => {

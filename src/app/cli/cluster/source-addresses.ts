@@ -1,14 +1,9 @@
 import { X509Certificate } from 'node:crypto'
-import { createSocket } from 'node:dgram'
-import { lookup } from 'node:dns/promises'
-import { once } from 'node:events'
 import { invalid } from '../../../kernel/errors.ts'
 import { parseMemberSetting, type MemberSetting } from '../../settings/sections/cluster.ts'
+import { sourceAddressTo } from '../services/local-address.ts'
 import type { LocalInstall } from './join.ts'
 import type { MemberFile } from './member-file.ts'
-
-/** The destination port for the route lookup. Any port works, because no packet is sent. */
-const PORT = 2380
 
 /**
  * Returns the source IP addresses that this host's routing table selects for reaching the other
@@ -54,18 +49,6 @@ async function sourcesOf(
 }
 
 /** Returns the local source address used to reach `host`, or undefined if there is no route yet. */
-async function sourceTo(host: string): Promise<string | undefined> {
-  try {
-    const { address, family } = await lookup(host)
-    const socket = createSocket(family === 6 ? 'udp6' : 'udp4')
-    try {
-      socket.connect(PORT, address)
-      await once(socket, 'connect')
-      return socket.address().address
-    } finally {
-      socket.close()
-    }
-  } catch {
-    return undefined
-  }
+function sourceTo(host: string): Promise<string | undefined> {
+  return sourceAddressTo(host).catch(() => undefined)
 }

@@ -1,0 +1,38 @@
+import { invalid } from '../../kernel/errors.ts'
+import { asString, objectsIn, readPairs } from '../../kernel/json.ts'
+
+/** The instance metadata key that holds the label given to `cairn apply --owner`. */
+export const OWNER_KEY = 'cairn.owner'
+
+/** An owner that lists a service in its files. It is stored with the service's settings. */
+export interface ServiceOwner {
+  /** The owner's label. The entry with an empty name holds the policy of owners that have left. */
+  readonly name: string
+  /** The policy keys that the owner declares, each with a digest of the declared value. */
+  readonly claims: readonly (readonly [key: string, digest: string])[]
+}
+
+/** Validates an owner label. */
+export function parseOwner(text: string): string {
+  if (/^[\w.:/@-]{1,128}$/.test(text)) return text
+  throw invalid('an owner must have 1 to 128 letters, digits and characters from _ . : / @ -')
+}
+
+/** Decodes the stored owners of a service. Returns undefined if there are none. */
+export function readOwners(value: unknown): readonly ServiceOwner[] | undefined {
+  const owners = objectsIn(value).map((owner) => {
+    return { ...owner, name: asString(owner['name']), claims: readPairs(owner['claims']) }
+  })
+  return owners.length === 0 ? undefined : owners
+}
+
+/** Returns the stored size of a service's owners in characters. */
+export function lengthOfOwners(owners: readonly ServiceOwner[] | undefined): number {
+  if (owners === undefined) return 0
+  let length = LENGTHS.get(owners)
+  if (length === undefined) LENGTHS.set(owners, (length = JSON.stringify(owners).length))
+  return length
+}
+
+/** Every change to an instance recomputes the size of its service. */
+const LENGTHS = new WeakMap<readonly ServiceOwner[], number>()

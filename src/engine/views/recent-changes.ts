@@ -2,6 +2,7 @@ import { CONFIG_PREFIX, configPath } from '../../core/config/keys.ts'
 import type { Config, ConfigRef } from '../../core/config/state.ts'
 import { REQUESTED_REASONS, type AppliedChange } from '../../core/registry/changes.ts'
 import type { Instance } from '../../core/registry/instance.ts'
+import type { ServiceRef } from '../../core/registry/state.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { BrowseChanges } from '../auth/actions.ts'
 import type { Registry } from '../registry.ts'
@@ -53,7 +54,7 @@ export class RecentChangeLog {
     this.emptied = new EmptiedServices(deps)
     this.#epoch = deps.clock.wall().toString(36)
     deps.registry.onCommit((changes) => this.#onCommit(changes))
-    deps.registry.onRoles(({ ref }) => deps.historyWriter?.onRoles(ref))
+    deps.registry.onRoles(({ ref }) => this.#onRoles(ref))
     deps.configs.onChange((ref, config, before) => this.#onConfigChange(ref, config, before))
   }
 
@@ -109,6 +110,13 @@ export class RecentChangeLog {
       entries.push([this.toCursor(sequence), change])
     }
     return entries
+  }
+
+  /** Logs a change of roles as a change of the service, so that the console reloads its shares. */
+  #onRoles(ref: ServiceRef): void {
+    if (!this.#hasStarted) return
+    this.#deps.historyWriter?.onRoles(ref)
+    this.#add('service', 'changed', ref)
   }
 
   #onCommit(changes: readonly AppliedChange[]): void {

@@ -176,12 +176,15 @@ describe('extra names', () => {
     expect(all(dns, 'web-v2')).toBe('10.0.0.2')
   })
 
-  test('an extra name of a restricted namespace is hidden from other clients', () => {
-    const dns = new DnsFixture({ table: { views: [{ namespaces: ['prod'] }] } })
-    const ref = refOf('web', 'shop', 'prod')
-    dns.put(ref, list, names)
-    expect(dns.table.hasNames(ref, 'web-v2')).toBe(true)
-    expect(dns.lookup('web-v2.shop.prod.nacos')).toBe('NXDOMAIN')
+  test('an extra name of a restricted namespace resolves only in its view', () => {
+    const views = [
+      { namespaces: ['prod'], networks: [{ octets: Uint8Array.of(10, 0, 0, 0), bits: 8 }] },
+    ]
+    const dns = new DnsFixture({ table: { views }, responder: { audiences: views } })
+    dns.put(refOf('web', 'shop', 'prod'), list, names)
+    expect(all(dns, 'web-v2.shop.prod')).toBe('NXDOMAIN')
+    dns.responder.client.setV4(0x0a09_0909)
+    expect(all(dns, 'web-v2.shop.prod')).toBe('10.0.0.2')
   })
 })
 
@@ -212,6 +215,29 @@ describe('role routes', () => {
     }
     setRoles(dns, DB, ['replica', 'primary'])
     expect(all(dns, 'db')).toBe('10.0.0.2')
+  })
+
+  test.each([
+    ['prefer', '10.0.0.1'],
+    ['spill', '10.0.0.1'],
+    ['only', '-'],
+  ] as const)('locality %s does not return the nearby replica', (locality, answer) => {
+    const localities = [{ octets: Uint8Array.of(203, 0, 113, 0), bits: 24, cluster: 'b' }]
+    const dns = database(['primary', 'replica'], { table: { locality }, responder: { localities } })
+    expect([dns.lookup('db.nacos'), dns.lookup('db-read.nacos')]).toEqual([answer, '10.0.0.2'])
+  })
+
+  test('another data centre does not replace a failed primary', () => {
+    const dns = database(['primary'])
+    dns.put(
+      DB,
+      [
+        { ...FIRST, healthy: false },
+        { ...SECOND, far: true },
+      ],
+      settings,
+    )
+    expect([dns.lookup('db.nacos'), all(dns, 'db')]).toEqual(['-', '-'])
   })
 
   test.each(['A', 'AAAA', 'SRV'] as const)('an empty %s answer cannot be cached', (type) => {
@@ -298,6 +324,27 @@ describe('splits', () => {
     const answers = Array.from({ length: 5000 }, () => dns.lookup('web.nacos'))
     expect(answers.filter((answer) => answer.includes(' '))).toEqual([])
     const share = answers.filter((answer) => answer.startsWith('10.0.2.')).length / 50
+    expect(Math.abs(share - 5)).toBeLessThan(1)
+  })
+
+  test.each([
+    ['only host names', 'A', {}, [at('a.example', V1), at('b.example', V1), at('v2.example', V2)]],
+    ['a mixed service', 'A', { 'dns.cname': 'true' }, [...fleet(3, 0), at('v2.example', V2)]],
+    [
+      'IPv6 metadata',
+      'AAAA',
+      { 'dns.ipv6': 'true' },
+      [
+        ...fleet(3, 3),
+        at('fd00::1', V1),
+        at('10.0.3.1', { metadata: { version: 'v2', IPv6: 'fd00::2' } }),
+      ],
+    ],
+  ] as const)('the split holds with %s', (_, type, metadata, list) => {
+    const dns = new DnsFixture()
+    dns.put(WEB, list, withMetadata({ 'dns.split': 'version=v2:5', ...metadata }))
+    const answers = Array.from({ length: 5000 }, () => dns.lookup('web.nacos', type))
+    const share = answers.filter((answer) => /^v2\.|:0*2$/.test(answer)).length / 50
     expect(Math.abs(share - 5)).toBeLessThan(1)
   })
 

@@ -150,7 +150,11 @@ export interface InstanceIdentityJson extends Pick<InstanceJson, 'ip' | 'port' |
 }
 export interface DrainResponse extends InstanceIdentityJson {
   readonly drain: string
+  readonly changed?: boolean
   readonly by?: string | undefined
+  readonly owner?: string | undefined
+  /** Milliseconds until `clearOfCachesAt`, for clients whose clock differs from the server's. */
+  readonly clearInMs?: number
   readonly outOfAnswersAt?: string | undefined
   readonly clearOfCachesAt?: string | undefined
 }

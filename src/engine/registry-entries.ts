@@ -114,7 +114,7 @@ function instanceChange(
  */
 export function withCurrentHealth(stored: Instance, current: Instance | undefined): Instance {
   if (current === undefined || current.healthSaid !== stored.healthSaid) return stored
-  const { healthy, down, failure } = current
-  const after = { ...stored, healthy, down, failure }
+  const { healthy, down, failure, pending } = current
+  const after = { ...stored, healthy, down, failure, pending }
   return hasSameStatus(current, after) ? { ...after, since: current.since } : after
 }

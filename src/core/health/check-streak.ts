@@ -17,14 +17,16 @@ export function updateStreak(streak: CheckStreak, { outcome }: ProbeResult): voi
 /**
  * Returns whether consecutive check results should mark an instance up or down, or undefined for no
  * change. Checks can mark an instance up only if checks marked it down, or if it is persistent and
- * was registered as unhealthy. An instance that an operator marked down stays down.
+ * was registered as unhealthy. An instance that an operator marked down stays down. A pending
+ * instance needs only one passed check.
  */
 export function healthChangeOf(
   { passed, failed }: CheckStreak,
-  { kind, healthy, down }: Pick<Instance, 'kind' | 'healthy' | 'down'>,
+  { kind, healthy, down, pending }: Pick<Instance, 'kind' | 'healthy' | 'down' | 'pending'>,
   { rise, fall }: CheckThresholds,
 ): 'up' | 'down' | undefined {
   if (down === 'operator') return undefined
+  if (pending === true) return passed > 0 ? 'up' : undefined
   if (failed >= fall) return down === undefined ? 'down' : undefined
   const mayRestore = down === 'checks' || (kind === 'persistent' && !healthy)
   return passed >= rise && mayRestore ? 'up' : undefined

@@ -1,6 +1,9 @@
 import type { Instance } from '../registry/instance.ts'
 
-type Health = Partial<Pick<Instance, 'healthy' | 'down' | 'failure' | 'healthSaid'>>
+type Health = Partial<Pick<Instance, 'healthy' | 'down' | 'failure' | 'pending' | 'healthSaid'>>
+
+/** The health of a new instance that waits for its first successful check. */
+export const PENDING_HEALTH: Health = { healthy: false, down: 'checks', pending: true }
 
 /**
  * Returns the health fields that an instance keeps when it registers again. Registering does not
@@ -9,6 +12,7 @@ type Health = Partial<Pick<Instance, 'healthy' | 'down' | 'failure' | 'healthSai
 export function preservedHealth(before: Instance | undefined): Health {
   if (before === undefined) return {}
   const { kind, healthy, down, failure, healthSaid } = before
+  if (before.pending === true) return { healthy, down, failure, pending: true }
   if (kind === 'ephemeral')
     return down === undefined ? { healthy: true } : { healthy: false, down, failure }
   return down === undefined && healthSaid === undefined
@@ -21,11 +25,13 @@ export function preservedHealth(before: Instance | undefined): Health {
  * the next heartbeat overrides them.
  */
 export function operatorHealth({ kind, healthSaid = 0 }: Instance, healthy: boolean): Health {
-  if (kind === 'ephemeral') return { healthy, down: undefined, failure: undefined }
+  if (kind === 'ephemeral')
+    return { healthy, down: undefined, failure: undefined, pending: undefined }
   return {
     healthy,
     down: healthy ? undefined : 'operator',
     failure: undefined,
+    pending: undefined,
     healthSaid: healthSaid + 1,
   }
 }
@@ -38,10 +44,10 @@ export function operatorHealth({ kind, healthSaid = 0 }: Instance, healthy: bool
 export function withCheckResult(after: Instance, before: Instance | undefined): Instance {
   if (after.copiedFrom !== undefined) return after
   if (before === undefined) return after
-  const { failure } = before
+  const { failure, pending } = before
   const isSame = (before.down === 'checks') === (after.down === 'checks')
-  if (isSame && failure === after.failure) return after
+  if (isSame && failure === after.failure && pending === after.pending) return after
   return before.down === 'checks'
-    ? { ...after, healthy: false, down: 'checks', failure }
-    : { ...after, healthy: true, down: undefined, failure }
+    ? { ...after, healthy: false, down: 'checks', failure, pending }
+    : { ...after, healthy: true, down: undefined, failure, pending }
 }

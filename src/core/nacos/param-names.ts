@@ -146,9 +146,10 @@ type UserParam = 'admin' | 'days' | SessionParam
  */
 type SessionParam = 'session' | 'sessionSecret'
 
-/** Cairn-specific parameters for an override's scope and duration. */
-type CheckParam = 'check' | 'dryRun'
+/** Cairn-specific parameters for health checks, policy and drains. */
+type CheckParam = 'check' | 'dryRun' | 'pending' | 'owner'
 
+/** Cairn-specific parameters for an override's scope and duration. */
 type OverrideParam = 'scope' | 'for'
 
 /** Maximum length of a flag or number. Valid values are shorter. */
@@ -203,6 +204,8 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   // Enough for a bundle of CA certificates.
   check: 24_576,
   dryRun: SHORT,
+  pending: SHORT,
+  owner: 128,
   valid: SHORT,
   // 64 names with their commas.
   clusters: 64 * 65,

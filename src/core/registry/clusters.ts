@@ -27,7 +27,9 @@ export const NO_CLUSTERS: Clusters = new Map()
  * Metadata key, on an instance or its cluster, that enables active health checks for ephemeral
  * instances.
  */
-const CHECK_KEY = 'health.check'
+export const CHECK_KEY = 'health.check'
+/** Metadata key with which a client registers a new instance as pending. */
+export const PENDING_KEY = 'health.pending'
 
 /**
  * Returns true if an instance gets active health checks: always if persistent, otherwise if enabled
@@ -37,8 +39,16 @@ export function needsActiveChecks(instance: Instance, cluster: ServiceClusterSet
   return instance.kind === 'persistent' || isSet(instance.metadata) || isSet(cluster.metadata)
 }
 
-function isSet(metadata: Metadata): boolean {
-  return metadata.size > 0 && metadata.get(CHECK_KEY)?.toLowerCase() === 'true'
+/** Returns true if a new instance must pass a health check before it receives traffic. */
+export function startsPending({
+  pending,
+  metadata,
+}: Pick<Instance, 'pending' | 'metadata'>): boolean {
+  return pending === true || isSet(metadata, PENDING_KEY)
+}
+
+function isSet(metadata: Metadata, key: string = CHECK_KEY): boolean {
+  return metadata.size > 0 && metadata.get(key)?.toLowerCase() === 'true'
 }
 
 /** The health checks that are set on a service and on its clusters. */

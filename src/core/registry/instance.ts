@@ -34,6 +34,8 @@ export interface LeaseTimes {
  */
 export interface Drain {
   readonly by: 'operator' | 'metadata'
+  /** The label of the automation that started an `operator` drain. Absent for a manual drain. */
+  readonly owner?: string | undefined
   /**
    * While `leaving`, DNS still returns the instance with a short TTL. Once `drained`, it does not.
    */
@@ -110,6 +112,12 @@ export interface Instance {
   readonly down?: 'operator' | 'checks' | undefined
   /** The error code of the last failed check (`check-failures.ts`), while `down` is `checks`. */
   readonly failure?: string | undefined
+  /**
+   * True until the first health check passes. Meanwhile `down` is `checks`, and neither fail-open
+   * nor the protect threshold returns the instance. In a registration, it requests that state for a
+   * new instance and has no effect on an existing instance.
+   */
+  readonly pending?: true | undefined
   /** Number of times an operator set the health of this persistent instance. Absent if never. */
   readonly healthSaid?: number | undefined
   readonly metadata: Metadata
@@ -210,6 +218,7 @@ export function hasSameRouting(a: Instance, b: Instance): boolean {
     a.healthy === b.healthy &&
     a.down === b.down &&
     a.failure === b.failure &&
+    a.pending === b.pending &&
     a.healthSaid === b.healthSaid &&
     a.drain === b.drain &&
     a.yields === b.yields &&

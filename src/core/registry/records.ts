@@ -197,6 +197,8 @@ export function readInstanceRecord(key: InstanceKey, value: string): Instance {
     drain: drain === undefined ? undefined : readDrain(drain),
     down: down === 'operator' || down === 'checks' ? down : undefined,
     failure: down === 'checks' ? readFailure(json['failure']) : undefined,
+    // A release without this field keeps it after a check has passed.
+    pending: (down === 'checks' && json['pending'] === true) || undefined,
     healthSaid: typeof healthSaid === 'number' ? healthSaid : undefined,
     connection: typeof connection === 'string' ? connectionId(connection) : undefined,
     override: readOverride(json['override']),
@@ -229,10 +231,11 @@ function readExpiries(value: unknown): OverrideExpiries {
 
 function readDrain(value: unknown): Drain {
   const drain = isObject(value) ? value : {}
-  const { by, phase, outAt, clearAt } = drain
+  const { by, owner, phase, outAt, clearAt } = drain
   return {
     ...drain,
     by: by === 'operator' ? 'operator' : 'metadata',
+    owner: typeof owner === 'string' ? owner : undefined,
     phase: phase === 'drained' ? 'drained' : 'leaving',
     outAt: millis(requireNumber(outAt)),
     clearAt: millis(requireNumber(clearAt)),

@@ -21,10 +21,11 @@ export function isProtected(healthy: number, total: number, protectThreshold: nu
 
 /**
  * Returns true if an instance is reported as healthy. The protect threshold covers every unhealthy
- * instance except a read-only database, which would reject the writes that it receives.
+ * instance except a pending instance and a read-only database, which would reject writes.
  */
 export function isReportedHealthy(instance: Instance, isProtectedNow: boolean): boolean {
-  return instance.healthy || (isProtectedNow && instance.failure !== 'read_only')
+  if (instance.healthy) return true
+  return isProtectedNow && instance.failure !== 'read_only' && instance.pending !== true
 }
 
 /**

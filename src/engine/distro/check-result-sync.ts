@@ -29,6 +29,9 @@ interface DownInstance extends InstanceRef {
   readonly name: RecordId
 }
 
+/** Time allowed for a registration to reach the member that checks the instance. */
+const REPLICATION_LAG_MS = 3_000
+
 type CheckResultMessage = Extract<DistroMessage, { readonly kind: 'found' }>
 
 /**
@@ -133,10 +136,17 @@ export class CheckResultSync {
     for (const [path, target] of parts > 0 ? this.#down : []) {
       const isOmitted = target.name % parts === part && !reported.has(path)
       if (!isOmitted || this.#deps.membership.ownerOf(target.ref) !== origin) continue
-      changes.push(...this.#changeTo(UP, target))
+      if (!this.#isNewlyPending(target)) changes.push(...this.#changeTo(UP, target))
     }
     this.#deps.registry.commit(changes)
     return true
+  }
+
+  /** Returns true if the owner may have omitted a pending instance because it is not yet known. */
+  #isNewlyPending(target: InstanceRef): boolean {
+    const instance = this.#records.instanceOf(target)
+    if (instance?.pending !== true) return false
+    return Math.abs(this.#deps.clock.wall() - instance.since) < REPLICATION_LAG_MS
   }
 
   #acceptIfNew({ origin, at, part }: CheckResultMessage): boolean {

@@ -108,7 +108,7 @@ export class CheckTargets {
   /**
    * Returns and clears the list of ephemeral instances whose health checks were removed while the
    * checks had them marked down. The caller must clear that mark, so that heartbeats decide their
-   * health again.
+   * health again. The list also has the pending instances that have no check to wait for.
    */
   drainReleased(): readonly InstanceRef[] {
     return this.#released.splice(0)
@@ -169,7 +169,8 @@ export class CheckTargets {
       this.#remove(ref, key)
       // A verified import gets its health from its remote registry.
       const isReleased = instance.copiedFrom === undefined || isUnverified
-      if (down === 'checks' && kind === 'ephemeral' && isReleased) this.#released.push({ ref, key })
+      const needsRelease = kind === 'ephemeral' || instance.pending === true
+      if (down === 'checks' && needsRelease && isReleased) this.#released.push({ ref, key })
       return
     }
     const existing = this.find(ref, key)

@@ -271,7 +271,9 @@ export class LeaseExpiry {
     failure?: string,
   ): InstancePut {
     const healthy = hasPassed && (before.kind === 'persistent' || this.#isAlive(ref, before))
-    const fields = { healthy, down: hasPassed ? undefined : ('checks' as const), failure }
+    const fields = hasPassed
+      ? { healthy, down: undefined, failure, pending: undefined }
+      : { healthy, down: 'checks' as const, failure }
     const after = withInstanceFields(before, fields, this.#ports.clock.wall())
     // Only this member can tell that an import is unverified, so replicate a normal update.
     if (before.copiedFrom !== undefined)

@@ -136,7 +136,9 @@ export class ProbeDriver implements Disposable {
       this.imports?.isUnverified(ref, imported) === true
     const targetOptions = { isEnabled: options.isEnabled, isUnverified }
     this.#targets = new CheckTargets(registry, this.#reach, targetOptions, (target, isChanged) => {
-      this.#scheduleAt(target, clock.now() + firstCheckDelay(target.check, isChanged, rng))
+      const isPending = registry.find(target.ref, target.key)?.pending === true
+      const delayMs = isPending ? 0 : firstCheckDelay(target.check, isChanged, rng)
+      this.#scheduleAt(target, clock.now() + delayMs)
     })
     registry.onCommit(() => this.#arm())
   }

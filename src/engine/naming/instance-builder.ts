@@ -1,5 +1,6 @@
 import { tableFullError } from '../../core/dns/table/tlsf-allocator.ts'
-import { preservedHealth } from '../../core/health/health-precedence.ts'
+import { PENDING_HEALTH, preservedHealth } from '../../core/health/health-precedence.ts'
+import { startsPending } from '../../core/registry/clusters.ts'
 import { instanceKey, type ConnectionId, type InstanceKey } from '../../core/registry/ids.ts'
 import { withInstanceFields, type Instance } from '../../core/registry/instance.ts'
 import { applyAddressOverride, keepOverride } from '../../core/registry/override.ts'
@@ -34,6 +35,7 @@ type InstanceDraft = Omit<Instance, 'since' | 'drain'>
 const CLEARED_FIELDS = {
   down: undefined,
   failure: undefined,
+  pending: undefined,
   healthSaid: undefined,
   override: undefined,
   copiedFrom: undefined,
@@ -61,6 +63,7 @@ const INSTANCE_SHAPE = {
   yields: undefined,
   down: undefined,
   failure: undefined,
+  pending: undefined,
   healthSaid: undefined,
   override: undefined,
   copiedFrom: undefined,
@@ -136,7 +139,8 @@ export class InstanceBuilder {
     const draft = {
       ...CLEARED_FIELDS,
       ...overridden,
-      ...preservedHealth(before),
+      pending: undefined,
+      ...(before === undefined && startsPending(spec) ? PENDING_HEALTH : preservedHealth(before)),
       key: keyOfSpec(spec),
       connection,
     }

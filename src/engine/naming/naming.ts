@@ -38,7 +38,7 @@ import type { ReadService, ReadServices, WriteService } from '../auth/actions.ts
 import type { Registry } from '../registry.ts'
 import type { Millis } from '../../kernel/brand.ts'
 import type { ClientConnections } from './connections.ts'
-import { DRAIN_KEY, type Drains } from './drains.ts'
+import { DRAIN_KEY, keepsDrain, type Drains } from './drains.ts'
 import { authorOf, type StoreClient, type MaybePromise } from '../store-client.ts'
 import type { LeaseExpiry } from '../health/lease-expiry.ts'
 import { keyOfSpec, type InstanceSpec, type InstanceBuilder } from './instance-builder.ts'
@@ -265,16 +265,20 @@ export class Naming {
 
   /**
    * Starts draining an instance: DNS lowers its TTL, then stops returning it. Idempotent. Returns
-   * the drain schedule, or undefined if the instance does not exist.
+   * the drain schedule, or undefined if the instance does not exist. A drain with an `owner` label
+   * never replaces another drain, and a drain without a label replaces any other.
    */
-  drain(grant: Grant<WriteService>, key: InstanceKey): MaybePromise<Drain | undefined> {
+  drain(
+    grant: Grant<WriteService>,
+    key: InstanceKey,
+    owner?: string,
+  ): MaybePromise<Drain | undefined> {
     const ref = grant.action.service
     return this.#decide(grant, splitInstanceKey(key).kind, () => {
       const before = this.#find(ref, key)
-      if (before === undefined || before.drain?.by === 'operator') return { outcome: before?.drain }
-      const drain: Drain = before.drain
-        ? { ...before.drain, by: 'operator' }
-        : this.#deps.drains.plan(ref, 'operator')
+      if (before === undefined || keepsDrain(before.drain, owner)) return { outcome: before?.drain }
+      const schedule = before.drain ?? this.#deps.drains.plan(ref, 'operator')
+      const drain: Drain = { ...schedule, by: 'operator', owner }
       return put(
         ref,
         withInstanceFields(before, { drain }, this.#deps.clock.wall()),
@@ -284,16 +288,21 @@ export class Naming {
     })
   }
 
-  /** Cancels an instance's drain, whoever started it, so that DNS returns the instance again. */
+  /**
+   * Cancels an instance's drain, so that DNS returns the instance again. If `owner` is given, a
+   * drain without that label is `kept`.
+   */
   undrain(
     grant: Grant<WriteService>,
     key: InstanceKey,
-  ): MaybePromise<'undrained' | 'not_draining' | 'no_instance'> {
+    owner?: string,
+  ): MaybePromise<'undrained' | 'not_draining' | 'kept' | 'no_instance'> {
     const ref = grant.action.service
     return this.#decide(grant, splitInstanceKey(key).kind, () => {
       const before = this.#find(ref, key)
       if (before === undefined) return { outcome: 'no_instance' }
       if (before.drain === undefined) return { outcome: 'not_draining' }
+      if (owner !== undefined && before.drain.owner !== owner) return { outcome: 'kept' }
       const metadata = new Map(before.metadata)
       metadata.delete(DRAIN_KEY)
       const after = withInstanceFields(

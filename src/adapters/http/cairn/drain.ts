@@ -1,6 +1,9 @@
 import type { InstanceIdentityJson, DrainResponse } from '../../../api/services.ts'
-import { parseInstanceAddress } from '../../../core/nacos/parse-instance.ts'
+import { optionalParam, type RequestParams } from '../../../core/nacos/params.ts'
+import { parseInstanceAddress, type InstanceAddress } from '../../../core/nacos/parse-instance.ts'
 import type { Drain } from '../../../core/registry/instance.ts'
+import { parseOwner } from '../../../core/registry/owners.ts'
+import { keepsDrain } from '../../../engine/naming/drains.ts'
 import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { writesService } from '../auth-actions.ts'
@@ -16,15 +19,15 @@ import { jsonReply } from './json-replies.ts'
  * Returns the endpoints that start and cancel draining an instance, which takes it out of DNS
  * answers. The instance is identified by Nacos parameters such as `serviceName`, `ip` and `port`.
  */
-export function drainEndpoints({ naming, audit }: HttpDeps): readonly AnyEndpoint[] {
+export function drainEndpoints({ naming, audit, clock }: HttpDeps): readonly AnyEndpoint[] {
   const begin = endpoint({
     route: 'POST /instance/drain',
-    parse: ({ params }) => parseInstanceAddress(params),
+    parse: ({ params }) => parseDrainRequest(params),
     access: writesService,
     handle: (address, grant) =>
       naming.withTargets(grant, [address], async (service) => {
         const instance = requireInstance(service, address)
-        const pending = naming.drain(grant, instance.key)
+        const pending = naming.drain(grant, instance.key, address.owner)
         const drain = await audit.log(
           grant,
           'instance_drained',
@@ -35,17 +38,19 @@ export function drainEndpoints({ naming, audit }: HttpDeps): readonly AnyEndpoin
         return jsonReply({
           ...instanceIdentityToJson(address.ref, instance),
           ...drainToJson(drain),
+          clearInMs: Math.max(0, Math.ceil(drain.clearAt - clock.wall())),
+          changed: !keepsDrain(instance.drain, address.owner),
         })
       }),
   })
   const cancel = endpoint({
     route: 'DELETE /instance/drain',
-    parse: ({ params }) => parseInstanceAddress(params),
+    parse: ({ params }) => parseDrainRequest(params),
     access: writesService,
     handle: (address, grant) =>
       naming.withTargets(grant, [address], async (service) => {
         const instance = requireInstance(service, address)
-        const pending = naming.undrain(grant, instance.key)
+        const pending = naming.undrain(grant, instance.key, address.owner)
         const drain = await audit.log(
           grant,
           'instance_undrained',
@@ -56,14 +61,21 @@ export function drainEndpoints({ naming, audit }: HttpDeps): readonly AnyEndpoin
         return jsonReply({
           ...instanceIdentityToJson(address.ref, instance),
           drain,
+          changed: drain === 'undrained',
         } satisfies DrainResponse)
       }),
   })
   return [begin, cancel]
 }
 
+function parseDrainRequest(params: RequestParams): InstanceAddress & Pick<Drain, 'owner'> {
+  const owner = optionalParam(params, 'owner')
+  return { ...parseInstanceAddress(params), owner: owner === '' ? undefined : parseOwner(owner) }
+}
+
 function drainToJson({
   by,
+  owner,
   phase,
   outAt,
   clearAt,
@@ -71,6 +83,7 @@ function drainToJson({
   return {
     drain: phase,
     by,
+    owner,
     outOfAnswersAt: new Date(outAt).toISOString(),
     clearOfCachesAt: new Date(clearAt).toISOString(),
   }

@@ -17,6 +17,8 @@ export const INSTANCE_STATUS = {
   DISABLED: 5,
   WEIGHT_ZERO: 6,
   DRAINED: 7,
+  /** The instance has not yet passed a health check. */
+  PENDING: 8,
   // The statuses from 16 describe a healthy instance that the route of one name excludes.
   NOT_SELECTED: 16,
   LATER_STEP: 17,
@@ -29,7 +31,7 @@ export const INSTANCE_STATUS = {
 
 type StatusFields = Pick<
   Instance,
-  'enabled' | 'weight' | 'drain' | 'healthy' | 'kind' | 'down' | 'copiedFrom'
+  'enabled' | 'weight' | 'drain' | 'healthy' | 'kind' | 'down' | 'pending' | 'copiedFrom'
 >
 
 export function instanceStatusOf(instance: StatusFields): number {
@@ -40,7 +42,8 @@ export function instanceStatusOf(instance: StatusFields): number {
   return instance.drain === undefined ? INSTANCE_STATUS.HEALTHY : INSTANCE_STATUS.LEAVING
 }
 
-function unhealthyStatus({ down, kind, copiedFrom }: StatusFields): number {
+function unhealthyStatus({ down, pending, kind, copiedFrom }: StatusFields): number {
+  if (pending === true) return INSTANCE_STATUS.PENDING
   if (down === 'checks') return INSTANCE_STATUS.CHECK_FAILED
   const sendsHeartbeats = kind === 'ephemeral' && copiedFrom === undefined
   return sendsHeartbeats ? INSTANCE_STATUS.SILENT : INSTANCE_STATUS.UNHEALTHY

@@ -58,6 +58,7 @@ const OMITTED_BY_STATUS: Readonly<Record<number, number>> = {
   [INSTANCE_STATUS.DISABLED]: codeOf('disabled'),
   [INSTANCE_STATUS.WEIGHT_ZERO]: codeOf('weight_zero'),
   [INSTANCE_STATUS.DRAINED]: codeOf('drained'),
+  [INSTANCE_STATUS.PENDING]: codeOf('pending'),
   [INSTANCE_STATUS.NOT_SELECTED]: codeOf('not_selected'),
   [INSTANCE_STATUS.LATER_STEP]: codeOf('later_step'),
   [INSTANCE_STATUS.STANDBY]: codeOf('standby'),

@@ -29,6 +29,7 @@ export const REASON_TEXT: Readonly<Record<InstanceReason, string>> = {
   far: 'in a remote data centre, used only if no local instance is healthy',
   not_chosen: 'not selected for this answer, which holds only some of the instances',
   no_room: 'did not fit in the response',
+  pending: 'pending: no health check has passed yet',
   not_selected: "does not match the name's route",
   later_step: 'fallback: an earlier step of the route has a healthy instance',
   standby: 'standby: used only if no other instance is healthy',

@@ -22,6 +22,7 @@ export const INSTANCE_REASONS = [
   'far',
   'not_chosen',
   'no_room',
+  'pending',
   'not_selected',
   'later_step',
   'standby',

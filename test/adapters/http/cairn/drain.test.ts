@@ -28,6 +28,8 @@ test('a drain reports when the instance leaves DNS answers and caches', async ()
     by: 'operator',
     outOfAnswersAt: '2026-11-20T00:00:00.000Z',
     clearOfCachesAt: '2026-11-20T00:00:03.000Z',
+    clearInMs: 3_000,
+    changed: true,
   })
   expect(await phaseOf(fixture)).toBe('leaving')
   fixture.clock.pass(1)
@@ -66,4 +68,25 @@ test('an oversized body is rejected in the Cairn error format', async () => {
     413,
     { code: 'too_large', message: 'the request body is too large' },
   ])
+})
+
+test('an owner ends only the drain that has its label', async () => {
+  await using fixture = await withInstance()
+  const as = (method: string, owner: string): Promise<unknown> =>
+    fixture.json(`${method} ${DRAIN}?${WHO}&owner=${owner}`)
+  expect(await as('POST', 'web1')).toMatchObject({ owner: 'web1', changed: true })
+  expect(await as('POST', 'web2')).toMatchObject({ owner: 'web1', changed: false })
+  expect(await as('DELETE', 'web2')).toMatchObject({ drain: 'kept', changed: false })
+  expect(await as('DELETE', 'web1')).toMatchObject({ drain: 'undrained', changed: true })
+  expect((await fixture.request(`POST ${DRAIN}?${WHO}&owner=a%20b`)).status).toBe(400)
+})
+
+test.each([
+  ['before', ['', 'web1']],
+  ['after', ['web1', '']],
+])("an operator's drain that starts %s an owner's drain stays", async (_, owners) => {
+  await using fixture = await withInstance()
+  for (const owner of owners) await fixture.json(`POST ${DRAIN}?${WHO}&owner=${owner}`)
+  expect(await fixture.json(`DELETE ${DRAIN}?${WHO}&owner=web1`)).toMatchObject({ drain: 'kept' })
+  expect(await fixture.json(`DELETE ${DRAIN}?${WHO}`)).toMatchObject({ drain: 'undrained' })
 })

@@ -23,11 +23,11 @@ afterEach(() => setLanguage('en'))
 test('a service without instances is reported with the time and the last address', () => {
   setLanguage('en')
   const { summary, detail } = overviewTexts().problems.no_instance
-  expect(summary(LOST)).toBe('lost its last instance at 09:41 after a heartbeat timeout')
+  expect(summary(LOST)).toBe('{name} lost its last instance at 09:41 after a heartbeat timeout')
   expect(detail(LOST)).toBe('The instance was 10.0.0.7:8080. DNS returns no addresses.')
   setLanguage('zh')
   const chinese = overviewTexts().problems.no_instance
-  expect(chinese.summary(LOST)).toBe('在 09:41 因心跳超时失去了最后一个实例')
+  expect(chinese.summary(LOST)).toBe('{name} 在 09:41 因心跳超时失去了最后一个实例')
   expect(chinese.detail(LOST)).toBe('该实例是 10.0.0.7:8080。DNS 没有可返回的地址。')
 })
 
@@ -35,7 +35,9 @@ test('a service whose heartbeats are denied is reported with the reason', () => 
   setLanguage('en')
   const { summary, detail } = overviewTexts().problems.no_instance
   const refused = { ...LOST, refused: 'none' } as const
-  expect(summary(refused)).toBe('lost its last instance at 09:41 because heartbeats were rejected')
+  expect(summary(refused)).toBe(
+    '{name} lost its last instance at 09:41 because heartbeats were rejected',
+  )
   expect(detail(refused)).toBe(
     'The instance was 10.0.0.7:8080 (no credentials). DNS returns no addresses.',
   )

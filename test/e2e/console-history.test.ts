@@ -18,7 +18,7 @@ test.skipIf(!HAS_CHROMIUM)(
     const path = `${server.url}/#/services/DEFAULT_GROUP/orders/changes`
     await browser.visit(path, async (page) => {
       await page.getByText('10.0.0.7:80 deregistered').waitFor()
-      await page.getByLabel('Show DNS answer at').fill('2020-01-01T00:00')
+      await page.getByLabel('Show the DNS answer at this time').fill('2020-01-01T00:00')
       await page.getByText('The history does not go back that far.').waitFor()
       await page.getByRole('button', { name: 'Back to now' }).click()
       await page.getByText('10.0.0.7:80 deregistered').waitFor()

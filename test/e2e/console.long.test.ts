@@ -141,7 +141,7 @@ describe.skipIf(!HAS_CHROMIUM)('the console (skipped without Chromium)', () => {
       await page.getByText('The name matches a service').waitFor()
       await find('orders.y', 'orders.yaml')
       await page.getByRole('heading', { name: 'orders.yaml' }).waitFor()
-      await find('fund.nacos', 'Does not resolve: see why')
+      await find('fund.nacos', 'This name does not resolve: see why')
       await page.getByText('No service matches this name').waitFor()
     })
   })

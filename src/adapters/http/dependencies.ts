@@ -201,6 +201,8 @@ export interface HttpDeps extends Pick<Engine, UseCase>, Omit<Views, 'notifier'>
    */
   readonly settings: readonly {
     readonly key: string
+    /** The documented key of a setting that was renamed after `key` was released. */
+    readonly currentKey?: string | undefined
     readonly formatted: string
     readonly isSecret: boolean
     readonly origin: string

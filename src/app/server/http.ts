@@ -269,7 +269,11 @@ export class HttpListeners {
         metadata: { keysMax: naming.metadataKeysMax, bytesMax: naming.metadataBytesMax },
       },
       version: build.version,
-      settings: this.#options.rows.map((row) => ({ ...row, key: releasedKeyOf(row) })),
+      settings: this.#options.rows.map((row) => ({
+        ...row,
+        key: releasedKeyOf(row),
+        currentKey: row.formerKey && row.key,
+      })),
       selfAddress: () => this.#selfAddress(),
       cluster: this.cluster,
       raft: () => this.#options.raft.read(),

@@ -5,7 +5,8 @@ type ChangeKind = ChangeJson['what']
 type Formatter = (count: number, address: string | null) => string
 
 /**
- * Returns an English formatter for texts such as `10.0.0.7:8080 registered` and `4 instances registered`.
+ * Returns an English formatter for texts such as `10.0.0.7:8080 registered` and
+ * `4 instances registered`.
  */
 function en(phrase: string, plural = phrase): Formatter {
   return (count, address) =>
@@ -34,7 +35,10 @@ export const instanceTexts = defineTexts<Readonly<Record<ChangeKind, Formatter>>
     deleted: en('removed'),
     up: en('is up', 'are up'),
     silent: en('is unreachable', 'are unreachable'),
-    reverted: en('override expired', 'had an override expire'),
+    reverted: (count, address) =>
+      count === 1
+        ? `the override of ${address ?? 'an instance'} expired`
+        : `the overrides of ${number(count)} instances expired`,
   },
   {
     joined: zh('已注册'),

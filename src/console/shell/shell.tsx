@@ -15,6 +15,7 @@ import { BulkJobProgress } from './bulk-job.tsx'
 import { Toaster } from './toast.tsx'
 import { TopBar } from './top-bar.tsx'
 import { UpdateBanner } from './update-banner.tsx'
+import { fillText } from '../components/fill-text.ts'
 
 /** Maps routes of the Nacos console, which users may have bookmarked, to Cairn's pages. */
 const NACOS_PAGES: Readonly<Record<string, string>> = {
@@ -207,12 +208,16 @@ function Warnings() {
         <p class="note warn above">
           <Icon name="warn" />
           <span>
-            {texts.authDisabled} {texts.enableAuthIn}{' '}
-            <a class="link" href={linkTo(['people'])}>
-              {texts.accessControl}
-            </a>
+            {texts.authDisabled}{' '}
+            {fillText(texts.enableAuthIn, {
+              page: (
+                <a class="link" href={linkTo(['people'])}>
+                  {texts.accessControl}
+                </a>
+              ),
+            })}
             <span class="narrow">
-              {texts.orRun} <code>{cliCommand('cairn auth enable')}</code>
+              {fillText(texts.orRun, { command: <code>{cliCommand('cairn auth enable')}</code> })}
             </span>
           </span>
         </p>

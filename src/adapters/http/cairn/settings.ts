@@ -10,8 +10,13 @@ import { jsonReply } from './json-replies.ts'
  */
 export function settingsEndpoint(deps: Pick<HttpDeps, 'settings'>): AnyEndpoint {
   const rows = () =>
-    deps.settings.map(({ key, formatted, isSecret, origin }) => {
-      return { name: key, value: isSecret ? null : formatted, from: origin }
+    deps.settings.map(({ key, currentKey, formatted, isSecret, origin }) => {
+      return {
+        name: key,
+        currentName: currentKey,
+        value: isSecret ? null : formatted,
+        from: origin,
+      }
     })
   return simpleGet(
     '/settings',

@@ -34,7 +34,7 @@ export const clusterTexts = defineTexts(
       'Do not stop another member: the cluster would lose quorum and could not save changes.',
     start: (names: readonly string[]) => `Start ${either(names)}.`,
     noDataLost: 'No data has been lost.',
-    ifUnrecoverable: 'If the data on those members is unrecoverable, run:',
+    ifUnrecoverable: 'If the data on the unreachable members is unrecoverable, run:',
     freeSpace: 'Free up space in etcd.',
     freeSpaceHelp: 'See "etcd is full" in docs/operations/cluster-recovery.md.',
     member: (name: string) => `Member ${name}`,
@@ -49,7 +49,7 @@ export const clusterTexts = defineTexts(
       isServerUp ? 'etcd unreachable' : 'Cairn unreachable',
     address: 'Address',
     queryRate: 'DNS queries per second',
-    responsibleFor: 'Responsible for',
+    responsibleFor: 'Checks health of',
     owned: (services: number, instances: number) =>
       `${plural(services, 'service', 'services')}, ${plural(instances, 'instance', 'instances')}`,
     lag: 'Replication lag',
@@ -80,7 +80,8 @@ export const clusterTexts = defineTexts(
     renew: 'Renew certificates',
     standalone: 'Standalone mode',
     standaloneNote:
-      'No failover: if this server stops, DNS is unavailable. A three-member cluster tolerates one failure.',
+      'No failover: if this server stops, DNS is unavailable. ' +
+      'A three-member cluster tolerates one failure.',
     createCluster: 'Create a three-member cluster',
     install: 'Install Cairn on two more hosts, and etcd on all three',
     init: 'On this host, generate the certificates and settings',

@@ -77,7 +77,8 @@ export const configTexts = defineTexts(
     changeNoteHint: 'Shown in the version history',
 
     merged: (author: string, version: string) =>
-      `${author} published ${version} while you were editing. Their changes were merged into your draft.`,
+      `${author} published ${version} while you were editing. ` +
+      'Their changes were merged into your draft.',
     anotherUser: 'Another user',
     wasDeleted: 'This config was deleted while you were editing. Publishing will recreate it.',
     conflict: (author: string, version: string) =>
@@ -126,7 +127,7 @@ export const configTexts = defineTexts(
     time: 'Time',
 
     betaTitle: 'Beta release',
-    betaText: 'Only these clients receive your draft. Other clients keep the current version.',
+    betaText: 'Only the listed clients receive your draft. Other clients keep the current version.',
     addresses: 'Client IP addresses, comma-separated',
     startBeta: 'Start beta',
     betaStarted: (clients: number) => `Beta released to ${plural(clients, 'client', 'clients')}`,
@@ -142,7 +143,7 @@ export const configTexts = defineTexts(
     md5: 'MD5',
     use: 'Usage',
     effect: 'Effect',
-    read: 'Read command',
+    read: 'Command to read this config',
     remove: 'Delete this config',
   },
   {

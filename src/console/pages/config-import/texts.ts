@@ -13,8 +13,9 @@ export const importTexts = defineTexts(
     skipped: (count: number) => `${plural(count, 'file', 'files')} skipped`,
     skippedReason: 'Each config must be a non-empty file with the path GROUP/DATA_ID.',
     cipherWarning:
-      'This archive has cipher- configs but no data keys, and Nacos exports such configs as ' +
-      'plain text. To keep them encrypted, copy them with “cairn import nacos --url URL”.',
+      'This archive has encrypted (cipher-) configs but no data keys, and Nacos exports such ' +
+      'configs as plain text. To keep them encrypted, copy them with ' +
+      '“cairn import nacos --url URL”.',
     summary: ([added, other, localOnly]: readonly [number, number, number], same: number) =>
       [
         [added, 'new'],
@@ -32,9 +33,11 @@ export const importTexts = defineTexts(
     isDifferent: 'different',
     isEncrypted: 'encrypted',
     encryptedNote:
-      'Configs encrypted with different keys appear different even if their plain text is identical.',
+      'Configs encrypted with different keys appear different even if their plain text is ' +
+      'identical.',
     isLocalOnly: 'only in this namespace',
-    onlySelected: (count: number) => `Showing ${number(count)} selected`,
+    onlySelected: (count: number) =>
+      `Showing ${plural(count, 'selected config', 'selected configs')}`,
     copying: {
       single: (to: string) => `Clone to ${to}`,
       multiple: (count: number, to: string) =>
@@ -55,7 +58,7 @@ export const importTexts = defineTexts(
     count: (count: number, all: number) =>
       `${count === all ? '' : `${number(count)} of `}${plural(all, 'config', 'configs')}`,
     hasChanged: 'This config has changed since the comparison. Review it again.',
-    undoNote: 'Undo clone or import',
+    undoNote: 'Undo the clone or import',
     isUndone: 'Changes undone',
     progress: 'Progress',
     doneOf: (done: number, all: number) => `${number(done)} of ${plural(all, 'config', 'configs')}`,

@@ -68,7 +68,7 @@ export const noCnameTexts = defineTexts<
   Readonly<Record<NonNullable<ExplainedInstance['noCname']>, string>>
 >(
   {
-    mixed: 'host name, but other instances have IP addresses and dns.cname=true is not set',
+    mixed: 'has a host name, but other instances have IP addresses and dns.cname=true is not set',
     addresses_only: 'host name, but this query returns only the IP addresses of a mixed service',
     single_label: 'a single-label host name cannot be a CNAME target',
     own_name: 'host is a name of this service, so a CNAME would point to itself',

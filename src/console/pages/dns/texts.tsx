@@ -78,15 +78,15 @@ export const dnsTexts = defineTexts(
     selected: (some: number, all: number) =>
       `${number(some)} of ${number(all)} selected for this answer`,
     allSelected: (all: number) => `All ${number(all)} instances are in the answer`,
-    srv: 'with ports and weights',
+    srv: 'SRV records include ports and weights.',
     selectionReasons: {
-      asked: 'the queried name sets the count',
-      setting: 'the service settings set the count',
-      only_one: 'only one instance is eligible',
-      weights_differ: 'by weighted random selection, because the weights differ.',
-      same_network: 'only the nearest, because clients would reorder multiple addresses.',
-      up_to_8: 'up to 8, shuffled for each query.',
-      cname: 'by weighted random selection, because a name can have only one CNAME.',
+      asked: 'The queried name sets the number of instances.',
+      setting: 'The service settings set the number of instances.',
+      only_one: 'Only one instance is eligible.',
+      weights_differ: 'The weights differ, so Cairn selects at random by weight.',
+      same_network: 'Only the nearest address is returned, because clients would reorder several.',
+      up_to_8: 'Up to 8 addresses are returned, shuffled for each query.',
+      cname: 'A name can have only one CNAME, so Cairn selects at random by weight.',
     },
     getsAll: (name: ComponentChildren) => <>Query {name} for all instances</>,
     truncated: 'The response is too large for UDP and is truncated',
@@ -98,7 +98,7 @@ export const dnsTexts = defineTexts(
     cachedDetail: (seconds: number): string =>
       seconds === 0
         ? 'clients see changes immediately'
-        : 'clients may take that long to see a change',
+        : 'clients may not see a change until the cached answer expires',
     hidden: 'You do not have permission to view this service',
     hiddenDetail: (records: number): string =>
       `clients receive ${plural(records, 'record', 'records')}`,
@@ -116,7 +116,7 @@ export const dnsTexts = defineTexts(
     isForwarded: (servers: readonly string[]) => `The query is forwarded to ${servers.join(', ')}`,
     route: (suffix: string) =>
       suffix === '.'
-        ? 'default for names outside the local zones'
+        ? 'default upstream servers for names outside the local zones'
         : `forwarding rule for ${suffix}`,
     responded: (server: string) => `${server} responded`,
     nxdomain: (server: string) => `${server} returned NXDOMAIN (no such name)`,
@@ -132,7 +132,7 @@ export const dnsTexts = defineTexts(
     reason: 'Reason',
     yes: 'Yes',
     no: 'No',
-    notThisTime: 'Not this time',
+    notThisTime: 'Not in this answer',
     onlyFirst: (some: number, all: number) =>
       `Showing ${number(some)} of ${number(all)} instances.`,
   },
@@ -222,7 +222,8 @@ export const zoneTexts = defineTexts(
     warn: 'Outdated',
     bad: 'Not served',
     oldServed: (count: number) =>
-      `The zone file has ${plural(count, 'error', 'errors')}. The last valid version is still served.`,
+      `The zone file has ${plural(count, 'error', 'errors')}. ` +
+      'The last valid version is still served.',
     notServed: (count: number) =>
       `The zone file has ${plural(count, 'error', 'errors')}, so the zone is not served.`,
   },
@@ -243,7 +244,8 @@ export const forwardingTexts = defineTexts(
     title: 'Forwarding',
     cached: (share: number) => `Cache hit rate: ${percent(share)}`,
     disabled:
-      'Forwarding is disabled. To resolve other names, set dns.forward to your upstream DNS servers.',
+      'Forwarding is disabled. To resolve other names, ' +
+      'set dns.forward to your upstream DNS servers.',
     only: (suffixes: readonly string[]) => `for ${suffixes.join(', ')}`,
     failed: (failed: number, all: number) => `${number(failed)} of ${number(all)} failed`,
     states: {

@@ -21,7 +21,7 @@ export const namespacesTexts = defineTexts(
     created: (name: string) => `Namespace ${name} created`,
     nameRule: 'The characters @ # $ % ^ & * are not allowed.',
     idRule: 'Use only letters, digits, - and _.',
-    idHint: 'Used by clients. Leave blank to generate.',
+    idHint: 'Clients use this ID. Leave blank to generate one.',
     description: 'Description',
     rename: 'Rename',
     renameTitle: (name: string) => `Rename ${name}`,

@@ -19,6 +19,7 @@ import { TopNamesPanel } from './top-names.tsx'
 import { headlineOf } from './headline.ts'
 import { MembersPanel } from './members-panel.tsx'
 import { overviewTexts } from './texts.ts'
+import { fillText } from '../../components/fill-text.ts'
 
 type Problem = OverviewResponse['needs'][number]
 
@@ -162,8 +163,9 @@ function ProblemItem({ problem }: { problem: Problem }) {
         <Icon name={level} />
       </span>
       <div>
-        {name !== null && <b>{link === undefined ? name : <a href={link}>{name}</a>}</b>}{' '}
-        {summary(problem)}
+        {fillText(summary(problem), {
+          name: <b>{link === undefined ? name : <a href={link}>{name}</a>}</b>,
+        })}
       </div>
       <p>
         {since !== null && !isEmpty && texts.since(shortTime(since, true))} {detail(problem)}

@@ -8,8 +8,8 @@ type Code = Problem['code']
 /** The UI strings that describe one kind of problem. */
 interface ProblemTexts {
   /**
-   * Returns the description of the problem, such as "has no healthy instance". The page puts the
-   * name of the affected service, member or zone before it, if there is one.
+   * Returns the description of the problem, in which `{name}` stands for the affected service,
+   * member, zone or file.
    */
   readonly summary: (problem: Problem) => string
   readonly detail: (problem: Problem) => string
@@ -30,38 +30,39 @@ const PROBLEMS_EN: Readonly<Record<Code, ProblemTexts>> = {
   },
   no_instance: {
     summary: ({ since, refused }) =>
-      `lost its last instance at ${clockTime(since ?? '')} ` +
+      `{name} lost its last instance at ${clockTime(since ?? '')} ` +
       (refused === undefined ? 'after a heartbeat timeout' : 'because heartbeats were rejected'),
     detail: ({ instance, refused }) =>
-      `The instance was ${instance}${refused === undefined ? '' : ` (${denialTexts().reasons[refused]})`}. ` +
+      `The instance was ${instance}` +
+      `${refused === undefined ? '' : ` (${denialTexts().reasons[refused]})`}. ` +
       'DNS returns no addresses.',
   },
   no_healthy: {
-    summary: () => 'has no healthy instance',
+    summary: () => '{name} has no healthy instance',
     detail: ({ count }) =>
       count === 1
         ? 'DNS still returns the unhealthy instance as a fallback.'
         : `DNS still returns the ${number(count)} unhealthy instances as a fallback.`,
   },
   unhealthy: {
-    summary: ({ count, of }) => `has ${number(count)} of ${instanceCount(of)} unhealthy`,
+    summary: ({ count, of }) => `{name} has ${number(count)} of ${instanceCount(of)} unhealthy`,
     detail: () => 'DNS returns the healthy instances.',
   },
   all_drained: {
-    summary: ({ of }) => `has ${instanceCount(of)}, all drained or offline`,
+    summary: ({ of }) => `{name} has ${instanceCount(of)}, all drained or offline`,
     detail: () => 'DNS returns no addresses.',
   },
   member_silent: {
-    summary: () => 'is unreachable',
+    summary: () => '{name} is unreachable',
     detail: () => 'The other members have taken over.',
   },
   broken_zone: {
-    summary: ({ count }) => `has ${plural(count, 'error', 'errors')}`,
+    summary: ({ count }) => `{name} has ${plural(count, 'error', 'errors')}`,
     detail: () =>
       'DNS still serves the last valid version of the zone. See the log for the errors.',
   },
   disk_full: {
-    summary: () => 'cannot be written: the disk is full',
+    summary: () => '{name} cannot be written: the disk is full',
     detail: () => 'DNS queries and heartbeats still work.',
   },
   open: {
@@ -77,29 +78,32 @@ const PROBLEMS_ZH: Readonly<Record<Code, ProblemTexts>> = {
   },
   no_instance: {
     summary: ({ since, refused }) =>
-      `在 ${clockTime(since ?? '')} 因心跳${refused === undefined ? '超时' : '被拒绝'}失去了最后一个实例`,
+      `{name} 在 ${clockTime(since ?? '')} 因心跳${refused === undefined ? '超时' : '被拒绝'}失去了最后一个实例`,
     detail: ({ instance, refused }) =>
       `该实例是 ${instance}${refused === undefined ? '' : `：${denialTexts().reasons[refused]}`}。` +
       'DNS 没有可返回的地址。',
   },
   no_healthy: {
-    summary: () => '没有健康实例',
+    summary: () => '{name} 没有健康实例',
     detail: ({ count }) => `DNS 兜底返回 ${number(count)} 个不健康实例。`,
   },
   unhealthy: {
-    summary: ({ count, of }) => `${number(of)} 个实例中有 ${number(count)} 个不健康`,
+    summary: ({ count, of }) => `{name} ${number(of)} 个实例中有 ${number(count)} 个不健康`,
     detail: () => 'DNS 返回健康实例。',
   },
   all_drained: {
-    summary: ({ of }) => `全部 ${number(of)} 个实例已摘流或下线`,
+    summary: ({ of }) => `{name} 全部 ${number(of)} 个实例已摘流或下线`,
     detail: () => 'DNS 不返回任何实例。',
   },
-  member_silent: { summary: () => '失联', detail: () => '已由其他节点接管。' },
+  member_silent: { summary: () => '{name} 失联', detail: () => '已由其他节点接管。' },
   broken_zone: {
-    summary: ({ count }) => `有 ${number(count)} 处错误`,
+    summary: ({ count }) => `{name} 有 ${number(count)} 处错误`,
     detail: () => 'DNS 继续使用上一个版本，错误位置见日志。',
   },
-  disk_full: { summary: () => '无法写入：磁盘已满', detail: () => 'DNS 解析和心跳不受影响。' },
+  disk_full: {
+    summary: () => '{name} 无法写入：磁盘已满',
+    detail: () => 'DNS 解析和心跳不受影响。',
+  },
   open: { summary: () => '未开启鉴权', detail: () => '能访问此服务器的任何人都拥有全部修改权限。' },
 }
 
@@ -124,7 +128,7 @@ export const overviewTexts = defineTexts(
     allUp: (members: number) =>
       members === 2 ? 'Both members are up.' : `All ${number(members)} members are up.`,
     needsAttention: 'Needs attention',
-    bySeverity: (count: number) => `${plural(count, 'issue', 'issues')}, by severity`,
+    bySeverity: (count: number) => `${plural(count, 'issue', 'issues')}, most severe first`,
     since: (time: string) => `Since ${time}.`,
     details: 'Details',
     seeAll: 'Show all',

@@ -3,7 +3,7 @@ import { defineTexts, number, plural } from '../../i18n.ts'
 
 export const pastTexts = defineTexts(
   {
-    answeredAt: 'Show DNS answer at',
+    answeredAt: 'Show the DNS answer at this time',
     answered: (some: number, all: number) =>
       `DNS returned ${number(some)} of ${plural(all, 'instance', 'instances')}`,
     missing: {
@@ -44,7 +44,7 @@ export const notFoundTexts = defineTexts(
   {
     since: (time: ComponentChildren) => <>This service was removed at {time}.</>,
     unknown: 'Service not found.',
-    hint: 'It will appear when an instance registers.',
+    hint: 'The service will appear when an instance registers.',
   },
   {
     since: (time) => <>此服务已于 {time} 移除。</>,

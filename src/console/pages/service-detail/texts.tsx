@@ -52,7 +52,8 @@ export const serviceTexts = defineTexts(
     removeService: 'Delete this service',
     removeTitle: (name: string) => `Delete ${name}?`,
     removeText:
-      'The settings and metadata of the service are also deleted. The service is recreated if an instance registers again.',
+      'The settings and metadata of the service are also deleted. ' +
+      'The service is recreated if an instance registers again.',
     removeYes: 'Delete',
     serviceRemoved: (name: string) => `Service ${name} deleted.`,
     draining: (address: string, time: string) => `${address} is draining. Safe to stop at ${time}.`,
@@ -157,7 +158,7 @@ export const sideTexts = defineTexts(
     tool: 'Tool',
     byWeight: 'one or more addresses, by weight',
     allHealthy: 'all healthy instances',
-    withPorts: 'with ports and weights',
+    withPorts: 'addresses with ports and weights',
     notNameServer: 'If this host does not use Cairn as its resolver:',
     copy: 'Copy',
   },
@@ -195,7 +196,8 @@ export const tabTexts = defineTexts(
     clientVersion: 'Client version',
     subscribedSince: 'Subscribed since',
     incomplete:
-      'This list is incomplete: a cluster member is unreachable or has more than 5,000 subscribers.',
+      'This list is incomplete: a cluster member is unreachable or has more than 5,000 ' +
+      'subscribers.',
     noClients: 'No subscribers. Applications that only use DNS are not listed.',
     name: 'Name',
     returns: 'Returns',

@@ -23,6 +23,7 @@ import {
   serviceSortColumn,
 } from './sort-and-filter.ts'
 import { bulkTexts, servicesTexts } from './texts.ts'
+import { fillText } from '../../components/fill-text.ts'
 
 const NO_SELECTION: ReadonlySet<string> = new Set()
 
@@ -116,8 +117,12 @@ function List({ count, services }: ServiceListResponse) {
         <span>{texts.shown(rows.length, count)}</span>
         {count > services.length && <span>{texts.more(services.length)}</span>}
         <span class="narrow">
-          {texts.press} <kbd>j</kbd> <kbd>k</kbd> {texts.toMove} <kbd>x</kbd> {texts.toSelect}{' '}
-          <kbd>Enter</kbd> {texts.toOpen}
+          {fillText(texts.shortcuts, {
+            next: <kbd>j</kbd>,
+            previous: <kbd>k</kbd>,
+            select: <kbd>x</kbd>,
+            open: <kbd>Enter</kbd>,
+          })}
         </span>
       </div>
     </>

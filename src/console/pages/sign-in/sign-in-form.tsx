@@ -5,6 +5,7 @@ import { signIn } from '../../api/me.ts'
 import { userErrorMessage } from '../../shell/error-toast.ts'
 import { Icon } from '../../components/icon.tsx'
 import { signInTexts } from './texts.ts'
+import { fillText } from '../../components/fill-text.ts'
 
 /** The username and password form. `children` appear above the fields. */
 export function SignInForm({ children }: { children: ComponentChildren }) {
@@ -63,8 +64,9 @@ export function SignInForm({ children }: { children: ComponentChildren }) {
         {isBusy ? texts.signingIn : texts.signIn}
       </button>
       <p class="faint">
-        {texts.forgotPassword} <code>cairn user password {name === '' ? 'NAME' : name}</code>{' '}
-        {texts.onServer}
+        {fillText(texts.forgotPassword, {
+          command: <code>cairn user password {name === '' ? 'NAME' : name}</code>,
+        })}
       </p>
     </form>
   )

@@ -57,7 +57,7 @@ export const usersTexts = defineTexts(
     revokeRole: (role: string) => `Revoke ${role}`,
     revoked: (name: string, role: string) => `Revoked ${role} from ${name}`,
     revokeOwnTitle: 'Revoke your own administrator role?',
-    revokeOwnText: 'Only another administrator can grant it to you again.',
+    revokeOwnText: 'Only another administrator can grant you this role again.',
     proceed: 'Continue',
     fullAccess: 'Full access to all namespaces, users and the server',
     metrics: 'Read server metrics',
@@ -194,7 +194,8 @@ export const accessTexts = defineTexts(
     partly: (namespaces: readonly string[]) =>
       namespaces.length === 0
         ? 'Enabled for server administration only. All namespaces allow anonymous access.'
-        : `Enabled for server administration and ${namespaces.join(', ')}. Other namespaces allow anonymous access.`,
+        : `Enabled for server administration and ${namespaces.join(', ')}. ` +
+          'Other namespaces allow anonymous access.',
     anonymous: 'Anonymous permissions:',
     enable: 'Enable authentication…',
     enableTitle: 'Enable authentication',

@@ -175,12 +175,13 @@ interface CredentialsProps {
 function CredentialsPanel({ user, refetch, setOpen }: CredentialsProps) {
   const texts = usersTexts()
   const { name, password, keys } = user
+  const openPassword = (): void => setOpen('password')
   return (
     <section class="panel">
       <header>
         <h2>{texts.credentials}</h2>
         <span class="end">
-          <Button variant="small" text={texts.newPassword} onClick={() => setOpen('password')} />{' '}
+          <Button variant="small" text={texts.newPassword} onClick={openPassword} />{' '}
           <Button variant="small" text={texts.newKey} onClick={() => setOpen('key')} />
         </span>
       </header>

@@ -37,7 +37,7 @@ async function cairn(line: string, flags: Readonly<Record<string, string>> = {})
 const GENERATE = { generate: 'true' }
 const JSON_ONLY = { output: 'json' }
 
-const LOCKED = 'No account exists yet. Create one: cairn user add NAME --admin\n'
+const LOCKED = 'No user exists yet. Create one: cairn user add NAME --admin\n'
 
 /** Registers an instance as a client, anonymously by default, and returns the HTTP status. */
 async function register(namespaceId: string, credentials = {}): Promise<number> {
@@ -95,7 +95,8 @@ test('roles are lists of permissions', async () => {
     'does not have permission',
   )
   await expect(cairn('role allow deploy prod rw')).rejects.toThrow('NAMESPACE:GROUP')
-  await expect(cairn('role revoke ci deploi')).rejects.toThrow('does not have role deploi')
+  await expect(cairn('role revoke ci deploi')).rejects.toThrow('user ci does not have role deploi')
+  await expect(cairn('role revoke cj deploy')).rejects.toThrow('user cj does not exist')
   await expect(cairn('role grant ci reader@*')).rejects.toThrow(
     'create a role with a permission on *:*:*',
   )
@@ -109,7 +110,7 @@ test('authentication can be required one namespace at a time', async () => {
   expect(await cairn('auth')).toMatch(
     /^Authentication is disabled: (?:.*\n){2}127\.0\.0\.1 +old-app +anonymous +dev /,
   )
-  expect(await cairn('auth enable prod')).toContain('Clients that write: 1.')
+  expect(await cairn('auth enable prod')).toContain('Any ephemeral instances that they registered')
   expect(await register('prod')).toBe(200)
   const yes = { yes: 'true' }
   expect(await cairn('auth enable prod', yes)).toContain(
@@ -122,7 +123,7 @@ test('authentication can be required one namespace at a time', async () => {
   expect(await cairn('auth disable prod')).toContain('enabled in dev')
   expect([await register('prod'), await register('dev')]).toEqual([200, 403])
   expect(await cairn('auth enable', yes)).toBe(
-    'Authentication is enabled.\nNo account exists yet. Create one: cairn user add NAME --admin\n',
+    'Authentication is enabled.\nNo user exists yet. Create one: cairn user add NAME --admin\n',
   )
   expect([await register('prod'), await register('new')]).toEqual([403, 403])
   expect(await cairn('auth disable prod')).toContain('writer@prod')
@@ -203,7 +204,7 @@ test('errors for a key without permission include advice', async () => {
   const { origin, host } = new URL(url)
   url = origin.replace(host, `:${key}@${host}`)
   await expect(cairn('user list')).rejects.toThrow(
-    'permission denied for account ann. An administrator can grant a role: cairn role grant ann ROLE',
+    'permission denied for user ann. An administrator can grant a role: cairn role grant ann ROLE',
   )
   await expect(cairn('user password ann', GENERATE)).rejects.toThrow(
     'without entering the current one',
@@ -286,5 +287,7 @@ test('access changes are listed with their author, newest first', async () => {
   const table = await cairn('auth log', { limit: '2' })
   expect(table.trim().split('\n')).toHaveLength(3)
   expect(table).toContain('namespace created')
+  expect(await cairn('auth log')).toMatch(/authentication enabled +all/)
+  expect(await cairn('auth log', { output: 'yaml' })).toContain('what: "closed"')
   expect((await fetch(`${origin}/cairn/v1/access/changes`)).status).toBe(403)
 })

@@ -52,7 +52,7 @@ test.each([
   ['', 'authorization failed!', 'authentication required. Use sudo'],
   [':key@', 'token invalid!', 'the API key in CAIRN_KEY is invalid'],
   [':key@', 'token expired!', 'the API key in CAIRN_KEY has expired'],
-  [':key@', 'authorization failed!', 'permission denied for the account of CAIRN_KEY'],
+  [':key@', 'authorization failed!', 'permission denied for the user of CAIRN_KEY'],
   ['operator:key@', 'token invalid!', 'the server rejected the operator key'],
 ])('with the credentials %j, the denial %j is explained instead', async (user, denial, text) => {
   const url = await serve((_, response) => void response.writeHead(403).end(denial))
@@ -62,6 +62,28 @@ test.each([
     code: 'permission_denied',
     message: expect.not.stringContaining(denial) as unknown,
   })
+})
+
+test('a denial names the namespace of the request, unless an administrator is required', async () => {
+  const url = await serve(
+    (_, response) => void response.writeHead(403).end('authorization failed!'),
+  )
+  const withKey = url.replace('//', '//:key@')
+  await expect(new ConfigApi(withKey, '').get('config', {})).rejects.toThrow('in namespace public.')
+  await expect(new ConfigApi(withKey, 'dev').post('config', {})).rejects.toThrow(
+    'in namespace dev.',
+  )
+  await expect(
+    callCairnApi(withKey, 'POST', 'access/open', { namespaceId: 'dev' }),
+  ).rejects.toThrow('permission denied for the user of CAIRN_KEY. ')
+})
+
+test("Nacos' text for an oversized config is replaced", async () => {
+  const text = 'invalid content, over 5 bytes (config.content_max)'
+  const url = await serve((_, response) => void response.writeHead(413).end(text))
+  await expect(new ConfigApi(url, '').post('config', {})).rejects.toThrow(
+    'the config exceeds the size limit of 5 bytes (config.content_max)',
+  )
 })
 
 test('an HTML response instead of JSON is reported as not being a Cairn server', async () => {

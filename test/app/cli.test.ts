@@ -180,6 +180,12 @@ test('--listen is short for --server.listen, and their values are combined', () 
 
 test.each([
   ['serve', 'unknown command serve, did you mean server?'],
+  ['auth enabel', 'unknown subcommand auth enabel, did you mean enable?'],
+  [
+    'config delete',
+    'unknown subcommand config delete; use one of get, set, list, diff, history, ' +
+      'rollback, export, import, watch',
+  ],
   ['server settings', 'expected one command, but got server and settings'],
   ['--dns.tttl 4s', 'unknown flag --dns.tttl, did you mean --dns.ttl?'],
   ['--nope', 'unknown flag --nope'],
@@ -262,4 +268,10 @@ test('file names are relative to the working directory', () => {
 test('a --server value that is not a URL is a usage error', () => {
   const command = run('config list --server 10.0.0.1:8848')
   expect(command).toMatchObject({ kind: 'fail', exitCode: 2 })
+})
+
+test('the arguments of an unknown command are not reported as further commands', () => {
+  expect(run('namespace add prod')).toMatchObject({
+    text: 'cairn: unknown command namespace\nTry cairn help.\n',
+  })
 })

@@ -44,7 +44,11 @@ test.each<[string, Readonly<Record<string, string>>, string]>([
   ['jion x', {}, 'did you mean join?'],
   ['init', {}, 'usage: cairn cluster init a=10.0.0.1'],
   ['init a=1.1.1.1 b=1.1.1.2', {}, '--witness c=ADDRESS'],
-  ['init a=1.1.1.1 b=1.1.1.2 c=1.1.1.3 d=1.1.1.4', {}, '4 tolerate no more failures than 3'],
+  [
+    'init a=1.1.1.1 b=1.1.1.2 c=1.1.1.3 d=1.1.1.4',
+    {},
+    '4 members tolerate no more failures than 3',
+  ],
   ['init a=1.1.1.1 b=1.1.1.2 b=1.1.1.3', {}, 'a unique name and address'],
   ['init a=1.1.1.1 b=1.1.1.2 c=1.1.1.2', {}, 'a unique name and address'],
   ['init A=1.1.1.1 b=1.1.1.2 c=1.1.1.3', {}, 'invalid member A=1.1.1.1'],
@@ -179,10 +183,10 @@ describe('a host', () => {
       () => ({ cairn_member: 2 }),
       'not a member file; create one with `cairn cluster init',
     ],
-    ['with the key of another', (_, { key }) => ({ key }), 'its key does not match its'],
+    ['with the key of another', (_, { key }) => ({ key }), "the member's key does not match its"],
     ['with a certificate of another', (_, { cert, key }) => ({ cert, key }), 'is for CN=c'],
     ['without a name', () => ({ name: 1 }), 'the field name is missing'],
-    ['for a non-member', () => ({ name: 'x' }), 'x is not in its member list'],
+    ['for a non-member', () => ({ name: 'x' }), "x is not in the file's member list"],
     ['with a broken certificate', () => ({ cert: 'x' }), 'cannot be used'],
   ])('rejects a file %s', async (_, change, message) => {
     const files = await createFiles(membersOf(THREE))
@@ -199,7 +203,7 @@ describe('a host', () => {
     const file = await fileOf('b')
     const later = new Date(NOW.getTime() + 4 * 365 * 86_400_000)
     const text = formatMemberFile(file)
-    expect(() => readMemberFile('b', text, later)).toThrow('its certificate expired')
+    expect(() => readMemberFile('b', text, later)).toThrow("member's certificate expired")
     rmSync(join(dir, 'cluster'), { recursive: true })
     const { ca } = await fileOf('b')
     const mixed = formatMemberFile({ ...file, ca })

@@ -93,7 +93,9 @@ test('an installed server may hold the ports; a rollback needs a previous versio
   const taken = facts('installed=0.1.0 aaaa', 'socket=udp 00000000:0035')
   expect(preflightProblems(taken, DESIRED)).toEqual([])
   const back = { ...DESIRED, isBack: true }
-  expect(preflightProblems(taken, back)).toEqual(['no previous version to roll back to'])
+  expect(preflightProblems(taken, back)).toEqual([
+    'the host has no previous version to roll back to',
+  ])
   expect(preflightProblems(facts('before=0.1.0 aaaa'), back)).toEqual([])
 })
 

@@ -221,8 +221,8 @@ test('override replaces client values, why shows both, and --undo removes it', a
   )
   await fetchWithKey(`${url}/${client}`, { method: 'POST' })
   expect(await cairn('why orders')).toContain(
-    '(overridden, last by 127.0.0.1: weight 0.5 until 2026-11-20T08:00:00.000Z, client value 1; ' +
-      'metadata {"zone":"b"} until 2026-11-20T08:00:00.000Z, client value {"zone":null})',
+    '(overridden, last by 127.0.0.1: weight 0.5 instead of 1 until 2026-11-20T08:00:00.000Z; ' +
+      'metadata {"zone":"b"} instead of {"zone":null} until 2026-11-20T08:00:00.000Z)',
   )
   expect(await cairn('services', { output: 'json' })).toContain('"overridden": 1')
   expect(await cairn(at, { undo: 'true' })).toBe(`${orders}: override removed\n`)
@@ -295,7 +295,7 @@ test('history shows changes and the DNS answer at a given time', async () => {
   await fixture.text('POST /nacos/v1/ns/instance?serviceName=bills&ip=10.0.0.7&port=80')
   await cairn('override bills 10.0.0.7:80', { weight: '0.5' })
   expect(await cairn('history bills', { at: '2026-12-01 12:00' })).toMatch(
-    /healthy \(overridden by 127.0.0.1: weight 0.5, client value 1\)/,
+    /healthy \(overridden by 127.0.0.1: weight 0.5 instead of 1\)/,
   )
   const none = await cairn('history orders', { at: '2020-01-01 00:00' })
   expect(none).toContain('the history does not go back that far')

@@ -49,7 +49,7 @@ async function expectReplaced(folder: string): Promise<void> {
   const whileItRuns = await runCairn(['restore', 'one'], { folder })
   expect(whileItRuns).toMatchObject({ code: 75, stdout: '' })
   expect(whileItRuns.stderr).toMatch(
-    /^cairn: data\/durable\.db is in use by another process: stop Cairn \(systemctl .*\)\n$/,
+    /^cairn: data\/durable\.db is in use by another process: stop the running Cairn .*\n$/,
   )
   await second.stop()
 
@@ -75,7 +75,7 @@ test('failures are reported in one line, with a specific exit code', async () =>
     return [code, stderr]
   }
   expect(await run('backup')).toEqual([2, expect.stringContaining('needs a file')])
-  expect(await run('restore', 'none')).toEqual([4, expect.stringContaining('ENOENT')])
+  expect(await run('restore', 'none')).toEqual([4, expect.stringContaining('none does not exist')])
   expect(await run('backup', 'b', port)).toEqual([4, expect.stringContaining('cannot connect')])
   await using empty = await TestServer.start()
   await runCairn(['backup', 'empty', `--server=${empty.url}`], { folder })

@@ -46,7 +46,7 @@ test('a full queue rejects checks only from the client with the most', async () 
   const all = ['a1', 'a2', 'a3', 'a4', 'a5', 'b1', 'b2'].map((name) => {
     return checks.add(name.slice(0, 1), name)
   })
-  const refused = expect.stringContaining('too many logins at once') as string
+  const refused = expect.stringContaining('too many concurrent logins') as string
   await checks.endAll(4)
   expect(await Promise.all(all)).toEqual(['a1', 'a2', 'a3', refused, refused, 'b1', refused])
 })
@@ -56,7 +56,7 @@ test('clients that logged in before go first and displace guessing clients', asy
   const guesses = ['e1', 'e2', 'e3', 'e4'].map((name) => checks.add(name, name, 2))
   const others = [checks.add('new', 'new', 1), checks.add('ops', 'ops', 0)]
   const late = checks.add('e5', 'e5', 2)
-  const refused = expect.stringContaining('too many logins at once') as string
+  const refused = expect.stringContaining('too many concurrent logins') as string
   await checks.endAll(4)
   expect(await Promise.all(others)).toEqual(['new', 'ops'])
   expect(await Promise.all(guesses)).toEqual(['e1', refused, refused, 'e4'])
@@ -71,7 +71,7 @@ test('the latest password for an account goes first, alternating with other acco
   const other = checks.add('b')
   await checks.endAll(5)
   expect(await Promise.all([owner, other])).toEqual(['owner', 'b'])
-  const refused = expect.stringContaining('too many logins at once') as string
+  const refused = expect.stringContaining('too many concurrent logins') as string
   expect(await Promise.all(guesses)).toEqual(['e1', 'e2', refused, refused, 'e5'])
   expect(checks.begun).toEqual(['e1', 'e2', 'owner', 'b', 'e5'])
 })

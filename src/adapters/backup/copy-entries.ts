@@ -129,7 +129,10 @@ async function withRetries(
       const result = await attempt()
       if (result !== 'conflict') return result
       if (attempts === ATTEMPTS_MAX)
-        throw new CairnError('conflict', 'concurrent writes keep conflicting: try again')
+        throw new CairnError(
+          'conflict',
+          'the backup keeps conflicting with concurrent writes: try again',
+        )
     } catch (error) {
       const isTransient = error instanceof CairnError && TRANSIENT_CODES.has(error.code)
       if (!isTransient || attempts === ATTEMPTS_MAX) throw error

@@ -51,7 +51,7 @@ export async function unpackConfigs(bytes: Uint8Array): Promise<ConfigArchiveCon
     return isConfig ? [{ entry, ref }] : []
   })
   if (refs.length > ARCHIVE_CONFIGS_MAX) {
-    const advice = `split it into archives of ${ARCHIVE_CONFIGS_MAX} or fewer`
+    const advice = `split the archive into parts of at most ${ARCHIVE_CONFIGS_MAX} configs`
     throw new CairnError('too_large', `the archive has ${refs.length} configs: ${advice}`)
   }
   const contents = await archive.read(

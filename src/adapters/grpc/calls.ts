@@ -52,7 +52,8 @@ export class UnaryCallHandler {
       },
       end: () => {
         this.#arriving.delete(stream)
-        if (message === undefined) stream.sendError(INVALID_ARGUMENT, 'the request has no message')
+        if (message === undefined)
+          stream.sendError(INVALID_ARGUMENT, 'the gRPC request contains no message')
         else this.#queue(connection, stream, { ...message, sentAfter })
       },
       close: () => {

@@ -47,7 +47,7 @@ function describeClientError(
     case 'ERR_HTTP_REQUEST_TIMEOUT':
       return [408, 'timed out waiting for the request\n']
     case 'HPE_CHUNK_EXTENSIONS_OVERFLOW':
-      return [413, 'chunk extensions are too long\n']
+      return [413, 'the chunk extensions of the request body are too long\n']
     default:
       return [400, 'malformed HTTP/1.1 request\n']
   }

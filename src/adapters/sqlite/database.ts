@@ -65,7 +65,7 @@ export function openDatabase(path: string, durability: Durability, onLoss: OnLos
       return openChecked(path, durability)
     }
     if (code === CODE.BUSY) {
-      const message = `${path} is in use by another process: stop Cairn (systemctl stop cairn)`
+      const message = `${path} is in use by another process: stop the running Cairn server first`
       throw new CairnError('unavailable', message, { cause: error })
     }
     if (isUnusable && !isRejected) throw damagedFileError(path, String(error))

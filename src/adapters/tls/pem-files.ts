@@ -121,9 +121,9 @@ function parseKey(file: PemFile, pem: string): KeyObject {
   try {
     return createPrivateKey(pem)
   } catch (cause) {
-    const reason = pem.includes('ENCRYPTED')
-      ? 'is encrypted; remove the passphrase with `openssl pkey`'
-      : 'has no complete PEM private key'
-    throw new CairnError('invalid_argument', `${label(file)} ${reason}`, { cause })
+    const message = pem.includes('ENCRYPTED')
+      ? `${label(file)} is encrypted; remove the passphrase with \`openssl pkey\``
+      : `${label(file)} has no complete PEM private key`
+    throw new CairnError('invalid_argument', message, { cause })
   }
 }

@@ -110,6 +110,7 @@ class CommandLineParser {
    * value and is skipped.
    */
   #unknown: OptionToken | undefined
+  #hasUnknownCommand = false
   #config: string | undefined
   #command: CommandLine['command'] | undefined
   readonly #topics: string[] = []
@@ -139,9 +140,8 @@ class CommandLineParser {
       this.#errors.push(`${command} needs a file: cairn ${command} FILE`)
     }
     if (this.#server !== undefined && command !== 'backup' && !COMMAND_SPECS.has(command)) {
-      this.#errors.push(
-        `--server applies only to these commands: ${['backup', ...COMMAND_SPECS.keys()].join(', ')}`,
-      )
+      const commands = ['backup', ...COMMAND_SPECS.keys()]
+      this.#errors.push(`--server applies only to these commands: ${commands.join(', ')}`)
     }
     for (const option of this.#options.keys()) {
       const commands = commandsWith(option)
@@ -229,6 +229,9 @@ class CommandLineParser {
     }
     const command = COMMAND_NAMES.find((name) => name === resolveCommand(value))
     if (command === undefined) {
+      // The words after an unknown command are its arguments, not further commands.
+      if (this.#hasUnknownCommand) return
+      this.#hasUnknownCommand = true
       this.#errors.push(`unknown command ${value}${didYouMean(value, COMMAND_NAMES)}`)
     } else if (this.#command !== undefined && this.#command !== command) {
       this.#errors.push(`expected one command, but got ${this.#command} and ${command}`)

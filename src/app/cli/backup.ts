@@ -1,5 +1,5 @@
 import { accessSync, constants, existsSync, statSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { formatFileTimestamp } from '../../adapters/backup/backup-directory.ts'
 import { readBackup } from '../../adapters/backup/read-backup.ts'
 import { streamBackup } from '../../adapters/backup/stream-backup.ts'
@@ -40,6 +40,10 @@ export async function makeBackup(
   args: BackupArgs & { readonly url: string | undefined },
   print: PrintLine,
 ): Promise<BackupWriteResult> {
+  const directory = dirname(args.target)
+  if (isMissing(directory)) {
+    throw new CairnError('not_found', `cannot write the backup: ${directory} does not exist`)
+  }
   const url = args.url ?? localServerUrl(args.settings)
   const text = await fetchBackup(withKey(url, args.settings, process.env), url)
   if (text !== undefined) {
@@ -79,6 +83,9 @@ export async function restoreBackup(args: BackupArgs, print: PrintLine): Promise
   const { dataDir } = args.settings.server
   const path = join(dataDir, DURABLE_DB_FILE)
   checkDirAccess(dataDir)
+  if (isMissing(args.target)) {
+    throw new CairnError('not_found', `${args.target} does not exist; nothing was restored`)
+  }
   // Reject a damaged or empty backup, such as one of a new server, before changing anything.
   if ((await countEntries(args.target)) === 0) {
     throw new CairnError('conflict', `${args.target} contains no entries; nothing was restored`)
@@ -221,6 +228,11 @@ async function* streamBody(response: Response, url: string): AsyncGenerator<Uint
     const message = `${url} stopped sending the backup; see the server log for the cause`
     throw new CairnError('unavailable', message, { cause })
   }
+}
+
+/** Returns true if a path does not exist. Unlike `existsSync`, throws if it is inaccessible. */
+function isMissing(path: string): boolean {
+  return statSync(path, { throwIfNoEntry: false }) === undefined
 }
 
 function isConnectionRefused(error: unknown): boolean {

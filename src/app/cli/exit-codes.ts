@@ -89,15 +89,18 @@ function describePortError({ address, port, setting, code, protocol }: PortError
     }
     case 'EACCES':
     case 'EPERM': {
-      const reason = 'cannot be bound: ports below 1024 need CAP_NET_BIND_SERVICE'
       return {
-        text: `cairn: ${endpoint} ${reason}; grant that capability, or ${advice}\n`,
+        text:
+          `cairn: ${endpoint} cannot be bound: ports below 1024 need CAP_NET_BIND_SERVICE; ` +
+          `grant that capability, or ${advice}\n`,
         exitCode: EXIT.NOT_PERMITTED,
       }
     }
     case 'EADDRNOTAVAIL': {
-      const reason = 'is not an address of this host; see --listen (server.listen)'
-      return { text: `cairn: ${address} ${reason}\n`, exitCode: EXIT.BAD_SETTINGS }
+      return {
+        text: `cairn: ${address} is not an address of this host; see --listen (server.listen)\n`,
+        exitCode: EXIT.BAD_SETTINGS,
+      }
     }
     default: {
       const text = `cairn: ${endpoint} cannot be bound: ${code} (${setting})\n`

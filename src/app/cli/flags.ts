@@ -32,8 +32,9 @@ export function unknownVerbMessage(
   name: string,
   verbs: readonly string[],
 ): string {
-  const suggestion = name === '' ? '' : didYouMean(name, verbs)
-  return `${command} needs a subcommand: ${verbs.join(', ')}${suggestion}`
+  if (name === '') return `${command} needs a subcommand: ${verbs.join(', ')}`
+  const advice = didYouMean(name, verbs) || `; use one of ${verbs.join(', ')}`
+  return `unknown subcommand ${command} ${name}${advice}`
 }
 
 /**

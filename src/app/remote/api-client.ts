@@ -171,10 +171,14 @@ export async function requestOrThrow(
     throw new CairnError('unavailable', `cannot connect to ${origin}: ${summary}${advice}`)
   })
   if (response.ok) return response
-  throw await explain(response, url)
+  throw await explain(response, url, init)
 }
 
-export type ResponseErrorMapper = (response: Response, url: string | URL) => Promise<CairnError>
+export type ResponseErrorMapper = (
+  response: Response,
+  url: string | URL,
+  init?: RequestInit,
+) => Promise<CairnError>
 
 /** Returns the namespaces in which the caller may read something. */
 export async function fetchVisibleNamespaces(
@@ -194,20 +198,29 @@ export async function checkNamespace(id: string, url: string): Promise<void> {
   if (['', 'public'].includes(id)) return
   const ids = (await fetchVisibleNamespaces(url)).map((namespace) => namespace.id)
   if (ids.includes(id)) return
-  throw new CairnError('not_found', `unknown namespace ${id}${didYouMean(id, ids)}`)
+  const advice = didYouMean(id, ids) || '; create it on the Namespaces page of the console'
+  throw new CairnError('not_found', `unknown namespace ${id}${advice}`)
 }
 
 /**
- * Converts an error response to a `CairnError`. The server words a denial as Nacos does, such as
- * `unknown user!`, so that text is replaced with the cause and the next step.
+ * Converts an error response to a `CairnError`. The server words some errors as Nacos does, such as
+ * `unknown user!`, so those texts are replaced with the cause and the next step.
  */
-export async function errorWithAdvice(response: Response, url: string | URL): Promise<CairnError> {
+export async function errorWithAdvice(
+  response: Response,
+  url: string | URL,
+  init: RequestInit = {},
+): Promise<CairnError> {
   const error = await errorFromResponse(response)
+  if (error.code === 'too_large') {
+    const message = error.message.replace(NACOS_TOO_LARGE, 'the config exceeds the size limit of')
+    return new CairnError(error.code, message)
+  }
   if (error.code !== 'permission_denied') return error
-  return new CairnError(error.code, await explainDenial(error.message, new URL(url)))
+  return new CairnError(error.code, await explainDenial(error.message, new URL(url), init))
 }
 
-async function explainDenial(message: string, url: URL): Promise<string> {
+async function explainDenial(message: string, url: URL, init: RequestInit): Promise<string> {
   const denial = NACOS_DENIAL.exec(message)?.[0]
   const hasKey = url.password !== ''
   if (denial === undefined) return hasKey ? message : `${message}. ${NO_KEY}`
@@ -217,9 +230,20 @@ async function explainDenial(message: string, url: URL): Promise<string> {
   if (denial === 'token expired!') return `the API key in CAIRN_KEY has expired. ${NEW_KEY}`
   if (denial !== 'authorization failed!') return `the API key in CAIRN_KEY is invalid. ${NEW_KEY}`
   const name = await fetchAccountName(url)
-  const account = name === '' ? 'the account of CAIRN_KEY' : `account ${name}`
+  const account = name === '' ? 'the user of CAIRN_KEY' : `user ${name}`
   const advice = `An administrator can grant a role: cairn role grant ${name || 'USER'} ROLE`
-  return `permission denied for ${account}. ${advice}`
+  const namespace = requestedNamespace(url, init)
+  const scope = namespace === undefined ? '' : ` in namespace ${namespace}`
+  return `permission denied for ${account}${scope}. ${advice}`
+}
+
+/** Returns the namespace in which a request needs permission, or undefined if it names none. */
+function requestedNamespace(url: URL, { body }: RequestInit): string | undefined {
+  // These routes name a namespace but require an administrator.
+  if (url.pathname.startsWith('/cairn/v1/access/')) return undefined
+  const params = body instanceof URLSearchParams ? body : url.searchParams
+  const id = params.get('namespaceId') ?? params.get('tenant') ?? undefined
+  return id === '' ? 'public' : id
 }
 
 /** Returns the name of the account that the URL's key belongs to, or '' if it is unavailable. */
@@ -239,6 +263,7 @@ export async function errorFromResponse(response: Response): Promise<CairnError>
 }
 
 const NACOS_DENIAL = /(?:unknown user|token invalid|token expired|authorization failed)!/
+const NACOS_TOO_LARGE = /^invalid content, over/
 const ACCOUNT_LOOKUP_MS = 2_000
 const NO_KEY = 'Use sudo on the server, or set CAIRN_KEY (see cairn help user).'
 const NEW_KEY = 'An administrator can create a new one: cairn user key USER'

@@ -214,8 +214,9 @@ function createDataDir(dataDir: string): void {
     mkdirSync(dataDir, { recursive: true, mode: 0o700 })
     accessSync(dataDir, constants.W_OK)
   } catch (cause) {
-    const service = '`systemctl status cairn` to see whether Cairn already runs as a service'
-    const advice = `run \`cairn settings\` to see where this path is set, or ${service}`
+    const advice =
+      'run `cairn settings` to see where this path is set, or ' +
+      '`systemctl status cairn` to see whether Cairn already runs as a service'
     const errorCode = systemErrorCode(cause)
     const message = `server.data_dir: ${dataDir} cannot be written: ${errorCode}; ${advice}`
     throw new CairnError('permission_denied', message, { cause })

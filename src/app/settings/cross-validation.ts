@@ -148,8 +148,10 @@ function* checkViewLimits(settings: Settings, originOf: OriginLookup): Iterable<
   const lists = dnsViewsOf(settings)
   const networks = lists.reduce((sum, view) => sum + view.networks.length, 0)
   if (lists.length <= NETWORK_LISTS_MAX && networks <= NETWORKS_MAX) return
-  const limits = `${NETWORK_LISTS_MAX} distinct lists and ${NETWORKS_MAX} networks in total`
-  yield { where: originOf(key), what: `${key}: supports at most ${limits}` }
+  const what =
+    `${key}: supports at most ${NETWORK_LISTS_MAX} distinct lists and ${NETWORKS_MAX} ` +
+    'networks in total'
+  yield { where: originOf(key), what }
 }
 
 /**

@@ -135,8 +135,10 @@ class SettingsResolver {
     return lookUp(key).flatMap((current, i) => {
       const former = formerValues[i]
       if (current !== undefined && former !== undefined) {
-        const what = `${former.key}: is the old name of ${key}, which is also set (${current.where})`
-        this.errors.push({ where: former.where, what: `${what}; remove one of them` })
+        const what =
+          `${former.key}: is the old name of ${key}, which is also set (${current.where}); ` +
+          'remove one of them'
+        this.errors.push({ where: former.where, what })
       }
       return current ?? former ?? []
     })

@@ -81,7 +81,8 @@ function parseResource(resource: string): Omit<Permission, Verb> {
   // Groups may contain a colon and names also a slash, so split at the first resource type.
   const [, group, subject, name] = /^(.+?):(?:(naming|config|\*)\/(.+)|\*)$/.exec(rest) ?? []
   if (group === undefined) {
-    throw invalid(`'${resource}' must have the form NAMESPACE:GROUP:naming/NAME; * is a wildcard`)
+    const forms = 'NAMESPACE:GROUP:naming/SERVICE or NAMESPACE:GROUP:config/DATAID'
+    throw invalid(`the resource '${resource}' must have the form ${forms}; * is a wildcard`)
   }
   return { namespace, group, subject: subjectOf(subject), name: name ?? '*' }
 }

@@ -77,7 +77,7 @@ function keepAuthentication(current: AccessRecords, backup: AccessRecords): Rest
   const accounts =
     names.size === 0
       ? 'There is no administrator: run `cairn user add NAME --admin`.'
-      : `Existing accounts are kept. Administrators: ${[...names].join(', ')}.`
+      : `Existing users are kept. Administrators: ${[...names].join(', ')}.`
   const warning =
     'The backup has authentication disabled, but it stays enabled on this server. ' +
     `${accounts} To disable authentication, run \`cairn auth disable\`.`

@@ -110,7 +110,10 @@ export function clusterIsNotFound(cluster: string): string {
 }
 
 export function tooManyInstances(count: number, max: number): string {
-  return `these services have ${count} instances, above the limit of ${max} per response: request fewer services`
+  return (
+    `these services have ${count} instances, above the limit of ${max} per response: ` +
+    'request fewer services'
+  )
 }
 
 // Clients.

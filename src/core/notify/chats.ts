@@ -30,5 +30,8 @@ export function templateWarning({
 }: Pick<WebhookConfig, 'url' | 'template'>): string | undefined {
   const required = requiredTemplate(url)
   if (required === undefined || required === template) return undefined
-  return `template "${template}" does not match the chat service at this URL; set template = "${required}"`
+  return (
+    `template "${template}" does not match the chat service at this URL; ` +
+    `set template = "${required}"`
+  )
 }

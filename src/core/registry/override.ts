@@ -321,6 +321,8 @@ export function readOverridableFields(value: unknown): OverridableFields {
 }
 
 function tooManyRules(): CairnError {
-  const limit = `the address overrides of a service exceed ${RULES_LENGTH_MAX} characters`
-  return new CairnError('too_large', `${limit}: remove some of them`)
+  const message =
+    `the address overrides of a service exceed ${RULES_LENGTH_MAX} characters: ` +
+    'remove some of them'
+  return new CairnError('too_large', message)
 }

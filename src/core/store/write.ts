@@ -84,7 +84,10 @@ export interface StoreWrite {
 export function checkWrite({ expect, changes }: StoreWrite): void {
   assert(changes.length > 0, 'a write changes something')
   if (Math.max(changes.length, expect.length) > WRITE_ENTRIES_MAX) {
-    throw new CairnError('too_large', `a write must not exceed ${WRITE_ENTRIES_MAX} entries`)
+    throw new CairnError(
+      'too_large',
+      `a single write to the store must not exceed ${WRITE_ENTRIES_MAX} entries`,
+    )
   }
   const keys = changes.map(({ key }) => key)
   for (const [i, { key, value = '' }] of changes.entries()) {
@@ -93,7 +96,10 @@ export function checkWrite({ expect, changes }: StoreWrite): void {
   }
   const mayBeLong = changesLength(changes) * BYTES_PER_CHARACTER > WRITE_BYTES_MAX
   if (mayBeLong && bytesOf(changes) > WRITE_BYTES_MAX) {
-    throw new CairnError('too_large', `a write must not exceed ${WRITE_BYTES_MAX} bytes`)
+    throw new CairnError(
+      'too_large',
+      `a single write to the store must not exceed ${WRITE_BYTES_MAX} bytes`,
+    )
   }
 }
 

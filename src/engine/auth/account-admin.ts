@@ -213,8 +213,7 @@ export class AccountAdmin {
     const key = { id: generated.id, hash: secretHash(generated.secret), endsAt, note }
     const subject = `${name} ${generated.id}`
     const outcome = await this.#updateAccount(grant, 'key_added', subject, name, (account) => {
-      if (account.keys.length >= API_KEYS_MAX)
-        throw limitError('API keys per account', API_KEYS_MAX)
+      if (account.keys.length >= API_KEYS_MAX) throw limitError('API keys per user', API_KEYS_MAX)
       return { ...account, keys: [...account.keys, key] }
     })
     return outcome === DONE ? formatApiKey(generated) : undefined

@@ -128,5 +128,5 @@ export class PasswordQueue {
 }
 
 function overloadedError(): CairnError {
-  return new CairnError('overloaded', 'too many logins at once: try again in a few seconds')
+  return new CairnError('overloaded', 'too many concurrent logins: try again in a few seconds')
 }

@@ -141,7 +141,7 @@ export class DubboConfigs implements Disposable {
       const excess = names.length - INTERFACES_MAX
       return (
         exchange.errors[0] ??
-        (excess > 0 ? `the interface limit is exceeded by ${excess}` : undefined)
+        (excess > 0 ? `the number of Dubbo interfaces exceeds the limit by ${excess}` : undefined)
       )
     } catch (error) {
       return errorMessage(error)

@@ -76,7 +76,9 @@ export class ContentValidator {
     this.#checked[typeof outcome === 'string' ? outcome : 'faulty']++
     if (outcome === 'good') return undefined
     if (outcome === 'unread') {
-      const message = `the content is too long or too complex for the syntax check of namespace ${ref.namespace}`
+      const message =
+        'the content is too long or too complex for the syntax check ' +
+        `of namespace ${ref.namespace}`
       return new CairnError('too_large', message)
     }
     const { line, column, reason } = outcome

@@ -111,7 +111,7 @@ export class ConfigQuota {
     const { contentsBytesMax, detailsBytesMax } = this.#limits
     const delta = bytesOf(after) - bytesOf(before)
     if (delta > 0 && this.#bytes + delta > contentsBytesMax) {
-      const message = `all configs together would exceed ${contentsBytesMax} bytes (config.contents_max)`
+      const message = `the configs would total over ${contentsBytesMax} bytes (config.contents_max)`
       throw this.#reject('bytes', message)
     }
     const detailsDelta = detailsBytesOf(after) - detailsBytesOf(before)

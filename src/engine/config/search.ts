@@ -80,7 +80,7 @@ function searchLimitError(max: number): CairnError {
   const limit = `${max} bytes (config.searched_bytes)`
   return new CairnError(
     'too_large',
-    `the search would read more than ${limit}: filter by dataId or group`,
+    `the config search would read more than ${limit}: filter by dataId or group`,
   )
 }
 

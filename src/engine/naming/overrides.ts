@@ -218,7 +218,7 @@ export class InstanceOverrides implements Disposable {
 
 function persistentError(): CairnError {
   const problem = 'overrides apply only to ephemeral instances'
-  const remedy = 'use cairn register --persistent or PUT /nacos/v1/ns/instance'
+  const remedy = 'change a persistent instance in the console or with PATCH /nacos/v1/ns/instance'
   return new CairnError('invalid_argument', `${problem}: ${remedy}`)
 }
 

@@ -5,14 +5,17 @@ import type { ServiceRef } from '../../core/registry/state.ts'
 import { CairnError } from '../../kernel/errors.ts'
 
 export function partialUpdateError(): CairnError {
-  const problem = 'this server was paused, so only the persistent instances were changed'
+  const problem =
+    'the server process stalled during the request, so only the persistent instances were changed'
   return new CairnError('timeout', `${problem}: send it again`)
 }
 
 export function tooManyChangesError(count: number): CairnError {
-  const limit = `the limit per request is ${CHANGES_PER_WRITE_MAX}`
-  const problem = `${count} instances would change, but ${limit}`
-  return new CairnError('too_large', `${problem}: split them into several requests`)
+  return new CairnError(
+    'too_large',
+    `${count} instances would change, but the limit per request is ${CHANGES_PER_WRITE_MAX}: ` +
+      'split them into several requests',
+  )
 }
 
 /**
@@ -72,6 +75,7 @@ export function weightConflictError(key: InstanceKey): CairnError {
 }
 
 export function metadataConflictError(): CairnError {
-  const problem = 'the target was removed, or its metadata has changed since you read it'
+  const problem =
+    'the service or instance was removed, or its metadata has changed since you read it'
   return new CairnError('conflict', `${problem}: nothing was changed`)
 }

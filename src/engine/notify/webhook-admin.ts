@@ -152,7 +152,7 @@ export class WebhookAdmin implements EntryConsumer<WebhookEntry> {
 
   #rejectStatic(name: string): void {
     if (!this.#deps.notifier.isStatic(name)) return
-    const message = `[notify.${name}] is defined in the settings file: edit it there, or use another name`
+    const message = `[notify.${name}] is in the settings file: edit it there, or use another name`
     throw new CairnError('conflict', message)
   }
 }

@@ -313,7 +313,10 @@ export class WebhookSender {
       this.#store.remove(batch.notifications)
       await Promise.all([
         this.#announceDelivered(batch.notifications),
-        this.#giveUp(obsolete, 'rejected, and superseded by a later event'),
+        this.#giveUp(
+          obsolete,
+          'the webhook rejected this event, and a later event has superseded it',
+        ),
       ])
     } else {
       this.#failed++

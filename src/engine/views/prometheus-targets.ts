@@ -75,6 +75,6 @@ export class PrometheusTargets {
 }
 
 function tooManyError(): CairnError {
-  const message = `there are more than ${TARGETS_MAX} instances`
-  return new CairnError('too_large', `${message}: filter by namespace, group or service`)
+  const message = `more than ${TARGETS_MAX} instances match: filter by namespace, group or service`
+  return new CairnError('too_large', message)
 }

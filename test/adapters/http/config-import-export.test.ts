@@ -380,5 +380,8 @@ test('unpacking an archive lists its configs without publishing them', async () 
   })
   expect(await contentsOf(fixture)).toEqual({})
   const empty = await imported(fixture, '/cairn/v1/configs/unpack', Buffer.alloc(0))
-  expect(empty).toEqual({ code: 'invalid_argument', message: 'the form has no file' })
+  expect(empty).toEqual({
+    code: 'invalid_argument',
+    message: 'the request has no file: upload the archive as a multipart form',
+  })
 })

@@ -14,7 +14,8 @@ test.each([RAFT.v1, RAFT.v2])(
     const send = async (form: string): Promise<unknown> => fixture.json(route, form)
     expect(await send('command=transferLeader&value=10.0.0.2:7848')).toEqual({
       code: 500,
-      message: 'Raft runs in etcd: use `etcdctl move-leader` to transfer leadership',
+      message:
+        'this command is not supported, because Raft runs in etcd: use `etcdctl move-leader` to transfer leadership',
       data: null,
     })
     expect(await send('{"command":"removePeer","value":"10.0.0.2:7848"}')).toMatchObject({
@@ -32,7 +33,7 @@ test('the Nacos 3 route responds as for a disabled function', async () => {
   await using fixture = new HttpFixture()
   expect(await fixture.text(RAFT.v3, 'command=doSnapshot&value=10.0.0.2:7848&groupId=a')).toBe(
     '501 {"code":40001,"message":"API function disabled.",' +
-      '"data":"Raft runs in etcd: snapshots are created automatically"}',
+      '"data":"this command is not supported, because Raft runs in etcd: snapshots are created automatically"}',
   )
   expect(await fixture.text(RAFT.v3, 'command=doSnapshot')).toMatch(/^400 \{"code":10000,.*'value'/)
 })

@@ -73,7 +73,7 @@ test('a second process, a newer version and a corrupt file each give a one-line 
   const first = await SqliteStore.open(path)
   await expect(SqliteStore.open(path)).rejects.toMatchObject({
     code: 'unavailable',
-    message: `${path} is in use by another process: stop Cairn (systemctl stop cairn)`,
+    message: `${path} is in use by another process: stop the running Cairn server first`,
   })
   await first[Symbol.asyncDispose]()
 

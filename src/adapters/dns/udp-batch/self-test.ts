@@ -144,7 +144,7 @@ class RoundTrip {
         if (!isComplete || bytes.some((byte) => byte !== count + i + 11))
           return 'a response was corrupted'
         if (this.#clientTable.portOf(i) !== this.#server.port)
-          return 'wrong source port in a response'
+          return 'a test response came from the wrong source port'
       }
       if (more === 0) return `${count} of 3 responses arrived`
       count += more
@@ -162,7 +162,9 @@ class RoundTrip {
     const address = this.#send.addressOf(0)
     const sent = functions.sendmmsg(from.fd, address, this.#send.count, SYS.MSG_DONTWAIT)
     if (sent === messages) return undefined
-    return sent < 0 ? `send failed: errno ${errno()}` : `${sent} of ${messages} messages were sent`
+    return sent < 0
+      ? `send failed: errno ${errno()}`
+      : `only ${sent} of ${messages} test messages were sent`
   }
 
   #receive(on: BatchSocket, table: ReceiveTable): number {

@@ -200,7 +200,11 @@ function getVersion({ configs }: HttpDeps): AnyEndpoint {
       const version = versions.find((entry) => entry.number === number)
       const content = version?.after && (await configs.contentOf(grant, version.after))
       if (version === undefined || content === undefined) {
-        throw new CairnError('not_found', `version ${number} has no content or is no longer stored`)
+        const isDeletion = version !== undefined && version.after === undefined
+        const problem = isDeletion
+          ? `version ${number} deleted the config, so it has no content`
+          : `version ${number} of this config does not exist, or has expired from its history`
+        throw new CairnError('not_found', problem)
       }
       const { encryptedDataKey } = version.after ?? {}
       return jsonReply({

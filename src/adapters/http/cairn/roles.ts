@@ -66,7 +66,7 @@ function permissionsToJson(
   })
 }
 
-function assignmentEndpoints({ accountAdmin }: RoleDeps): readonly AnyEndpoint[] {
+function assignmentEndpoints({ accounts, accountAdmin }: RoleDeps): readonly AnyEndpoint[] {
   const assign = endpoint({
     route: 'POST /roles/users',
     isAboutAccounts: true,
@@ -91,7 +91,11 @@ function assignmentEndpoints({ accountAdmin }: RoleDeps): readonly AnyEndpoint[]
         : accountAdmin.revokeRole(grant, name, role))
       if (outcome === 'last_administrator') throw lastAdminError(name)
       if (outcome === 'done') return EMPTY_JSON_REPLY
-      throw new CairnError('not_found', `user ${name} does not exist or does not have role ${role}`)
+      const exists = accounts.list(grant).some((account) => account.name === name)
+      const message = exists
+        ? `user ${name} does not have role ${role}`
+        : `user ${name} does not exist`
+      throw new CairnError('not_found', message)
     },
   })
   return [assign, revoke]

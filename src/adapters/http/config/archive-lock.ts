@@ -43,7 +43,10 @@ export class ArchiveLock implements Disposable {
       throw new CairnError('overloaded', 'another import or export is running: try again')
     }
     this.#slowStream.destroy(
-      new CairnError('overloaded', 'slow download aborted for a waiting request'),
+      new CairnError(
+        'overloaded',
+        'the download was aborted because it was slow and another request was waiting',
+      ),
     )
   }
 

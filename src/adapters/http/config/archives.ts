@@ -35,7 +35,11 @@ function unpackEndpoint({ archives, limits, clock }: HttpDeps): AnyEndpoint {
     }),
     access: ({ namespace }) => ({ action: 'write_configs', namespace }),
     async handle({ file }) {
-      if (file.length === 0) throw new CairnError('invalid_argument', 'the form has no file')
+      if (file.length === 0)
+        throw new CairnError(
+          'invalid_argument',
+          'the request has no file: upload the archive as a multipart form',
+        )
       const lock = ArchiveLock.acquire()
       try {
         const body = Readable.from(jsonChunks(await archives.unpack(file)))

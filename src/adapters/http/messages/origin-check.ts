@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { isIPv4 } from '../../../kernel/ip.ts'
 import { textReply, type HttpReply } from './send.ts'
 
-const TWO_HOSTS = textReply('more than one Host header\n', 400)
+const TWO_HOSTS = textReply('the request has more than one Host header\n', 400)
 const UNKNOWN_HOST = textReply(
   'the Host header is not allowed: add the host name to http.hosts, or use an IP address\n',
   421,

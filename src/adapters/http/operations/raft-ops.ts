@@ -57,7 +57,11 @@ export function raftEndpoint(base: `/${string}`, { unsupported }: OpsReplies): A
     access: admin,
     handle(command) {
       const hint = ALTERNATIVES.get(command)
-      return unsupported(hint ? `Raft runs in etcd: ${hint}` : `Not support command : ${command}`)
+      return unsupported(
+        hint
+          ? `this command is not supported, because Raft runs in etcd: ${hint}`
+          : `Not support command : ${command}`,
+      )
     },
   })
 }

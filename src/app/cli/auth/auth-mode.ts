@@ -35,7 +35,8 @@ export async function showAccess(
   if (output === 'table') write(`${describeAuthMode(access, url)}\n`)
   const anonymous = asObjects(access.onlyByAnonymous)
   writeStderr(unreachableWarning(access))
-  if (anonymous.length > 0) writeStderr('\nClients that rely on anonymous access, newest first:\n')
+  if (anonymous.length > 0)
+    writeStderr('\nClients that relied on anonymous access, newest first:\n')
   write(formatRows(anonymous.map(accessRow), output, HEADINGS))
   const denied = output === 'table' ? recentRecords(access, 'refused') : []
   if (denied.length > 0) {
@@ -67,7 +68,7 @@ function describeAuthMode(access: RawAccess, url: string): string {
   const rolesNote =
     roles.length === 0 ? '' : `; anonymous clients have the roles ${roles.join(', ')}`
   const lockedHint =
-    locked === true ? '\nNo account exists yet. Create one: cairn user add NAME --admin' : ''
+    locked === true ? '\nNo user exists yet. Create one: cairn user add NAME --admin' : ''
   if (!Array.isArray(closedNamespaces)) return `Authentication is enabled${rolesNote}.${lockedHint}`
   const closed = asStrings(closedNamespaces).join(' ')
   const notes = `${asObjects(gaps).map(describeGap).join('')}${lockedHint}`
@@ -111,13 +112,13 @@ export async function closeAccess(
   const missing = isForced ? '' : unreachableWarning(access)
   const lockedOut = isForced ? [] : activeAnonymousClients(access, namespaceId)
   if (lockedOut.length > 0) {
-    const registering = lockedOut.filter(({ does }) => does === 'writes').length
+    const warning = lockedOut.some(({ does }) => does === 'writes') ? WRITERS_WARNING : ''
+    if (output === 'table') write('Anonymous access in the last 10 minutes:\n')
     write(formatRows(lockedOut.map(accessRow), output, HEADINGS))
     if (output === 'table') {
       write(`
-Nothing was changed: these clients relied on anonymous access in the last 10 minutes and would be
-locked out. Clients that write: ${registering}. Their ephemeral instances would be removed from DNS.
-Configure credentials for each client (see cairn help user) and wait 10 minutes, or add --yes.
+Nothing was changed, because these clients would be locked out.
+${warning}Configure their credentials (see cairn help user) and wait 10 minutes, or add --yes.
 ${missing}`)
     }
     return 1
@@ -145,6 +146,8 @@ ${missing}`)
   return 0
 }
 
+const WRITERS_WARNING = 'Any ephemeral instances that they registered would be removed from DNS.\n'
+
 function lockedOutMessage(namespaceId: string): string {
   const where = namespaceId === '' ? '' : ` in ${namespaceId} and for server administration`
   const advice = 'Further commands need an API key in CAIRN_KEY (see cairn help user).'
@@ -167,7 +170,7 @@ async function describeAdministrators(url: string): Promise<string> {
   })
   if (admins.length === 0) return ''
   const names = admins.map(({ name }) => asString(name)).join(', ')
-  const advice = 'Until now anyone could create accounts, so review them: cairn user list'
+  const advice = 'Until now anyone could create users, so review them: cairn user list'
   return `Administrators: ${names}. ${advice}\n`
 }
 

@@ -181,7 +181,7 @@ async function showUsers(
 ): Promise<void> {
   const users = asObjects<User>(await getCairnApi(url, 'users', { username }))
   if (output === 'json') return write(formatJson(username === '' ? users : users[0]))
-  if (users.length === 0) writeStderr('no accounts exist. Create one: cairn user add NAME\n')
+  if (users.length === 0) writeStderr('no users exist. Create one: cairn user add NAME\n')
   write(formatRows(users.map(userRow), output))
   const keys = username === '' ? [] : asObjects(users[0]?.keys).map(keyRow)
   if (keys.length > 0 && output === 'table')
@@ -209,16 +209,33 @@ async function revokeAllTokens(_: AccessArgs, { url, write }: ClientCommandConte
   )
 }
 
+/** Table labels for the audit operations whose stored names are not self-explanatory. */
+const AUDIT_LABELS: ReadonlyMap<string, string> = new Map([
+  ['closed', 'authentication enabled'],
+  ['opened', 'authentication disabled'],
+  ['account_created', 'user created'],
+  ['account_removed', 'user removed'],
+  ['role_given', 'role granted'],
+  ['role_taken', 'role revoked'],
+  ['right_given', 'permission added'],
+  ['right_taken', 'permission removed'],
+  ['all_logins_ended', 'all tokens revoked'],
+  ['namespace_rules_changed', 'namespace settings changed'],
+])
+
 async function showChanges(
   { flags, output }: AccessArgs,
   { url, write, writeStderr }: ClientCommandContext,
 ): Promise<void> {
   const query = { limit: flags.get('limit') ?? '' }
   const response = asObject<AuditResponse>(await getCairnApi(url, 'access/changes', query))
-  const changes = asObjects(response.changes)
+  const changes = asObjects<AuditRecordJson>(response.changes)
+  const rows = changes.map((change) => {
+    const label = output === 'table' ? AUDIT_LABELS.get(asString(change.what)) : undefined
+    return label === undefined ? changeRow(change) : { ...changeRow(change), what: label }
+  })
   if (output === 'json') write(formatJson(changes))
-  else
-    write(formatRows(changes.map(changeRow), output, { at: 'time', what: 'action', of: 'subject' }))
+  else write(formatRows(rows, output, { at: 'time', what: 'action', of: 'subject' }))
   if (changes.length === 0) writeStderr('the audit log is empty\n')
 }
 
@@ -244,7 +261,7 @@ async function listRoles(
 ): Promise<void> {
   const roles = asObjects<RoleJson>(await getCairnApi(url, 'roles'))
   if (output === 'json') return write(formatJson(roles))
-  if (roles.length === 0) writeStderr('no account has a role yet; see cairn help role\n')
+  if (roles.length === 0) writeStderr('no user has a role yet; see cairn help role\n')
   const rows = roles.map(({ role, rights, users }) => {
     const permissions = asObjects(rights).map(formatPermission).join(', ')
     return { role: asString(role), users: asStrings(users).join(' '), rights: permissions }

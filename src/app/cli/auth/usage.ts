@@ -64,11 +64,11 @@ export const ACCESS_FLAGS: Readonly<Record<AccessCommand, Flags>> = {
 export const ACCESS_HELP: Readonly<Record<AccessCommand, CommandHelp>> = {
   user: {
     usage: 'user SUBCOMMAND ...',
-    summary: 'manage accounts: add, remove, password, key, list, show',
-    details: `  add NAME        create an account for a person or an application
+    summary: 'manage users: add, remove, password, key, list, show',
+    details: `  add NAME        create a user for a person or an application
                     --admin                grant all permissions
                     --role ROLE            grant a role, such as client@prod
-  remove NAME     delete an account and revoke its login tokens and API keys
+  remove NAME     delete a user and revoke its login tokens and API keys
   password NAME   change the password and revoke the login tokens of the old one
   key NAME        create an API key and print it once. Applications use the key as a
                   password, scripts as a bearer token (Authorization: Bearer KEY)
@@ -76,25 +76,25 @@ export const ACCESS_HELP: Readonly<Record<AccessCommand, CommandHelp>> = {
                     --note TEXT            description of the key
                     --remove-key ID        revoke a key. cairn user show lists the IDs,
                                            and each key starts with cairn_ID_
-  list            list all accounts
-  show NAME       show an account and its API keys
+  list            list all users
+  show NAME       show a user and its API keys
 
   add and password prompt for the password on a terminal, and otherwise read one line from
   standard input. If the password is empty, a random one is generated and printed once.
   --generate             generate a password without prompting
-  --without-password     create an account that can use only API keys
+  --without-password     create a user that can use only API keys
   -o, --output table|json|yaml
 
   On the server's host, run cairn as root or as the server's user, which needs no
-  credentials. On other hosts, set the environment variable CAIRN_KEY to an API key.
+  credentials and ignores CAIRN_KEY. Otherwise, set that variable to an API key.
 `,
   },
   role: {
     usage: 'role SUBCOMMAND ...',
     summary: 'manage roles: list, grant, revoke, allow, disallow',
-    details: `  list                            list roles with their permissions and accounts
-  grant USER ROLE                 grant a role to an account
-  revoke USER ROLE                revoke a role from an account
+    details: `  list                            list roles with their permissions and users
+  grant USER ROLE                 grant a role to a user
+  revoke USER ROLE                revoke a role from a user
   allow ROLE RESOURCE r|w|rw      add a read, write or read-write permission to a role
   disallow ROLE RESOURCE r|w|rw   remove a permission from a role
 
@@ -115,17 +115,17 @@ export const ACCESS_HELP: Readonly<Record<AccessCommand, CommandHelp>> = {
   },
   auth: {
     usage: 'auth [SUBCOMMAND ...]',
-    summary: 'manage authentication: status, enable, disable, log, ...',
+    summary: 'manage authentication: status, enable, disable and more',
     details: `  status                show whether authentication is enabled, which clients rely on
                         anonymous access, and which were denied (default subcommand)
   enable [NAMESPACE]    require authentication in one namespace or in all
                           --yes             proceed even if clients have relied on
                                             anonymous access in the last 10 minutes
   disable [NAMESPACE]   allow full access without credentials in one namespace or in all
-  log                   show the audit log of changes to accounts, permissions, namespaces
+  log                   show the audit log of changes to users, permissions, namespaces
                         and Nacos switches, newest first; 1000 entries are retained
                           --limit NUMBER    maximum number of entries
-  revoke-tokens         revoke the login tokens of all accounts; passwords and API keys
+  revoke-tokens         revoke the login tokens of all users; passwords and API keys
                         remain valid
 
   -o, --output table|json|yaml

@@ -112,8 +112,9 @@ async function rescue(
     print(
       'If `cairn cluster status` shows a surviving member with a higher index, rescue that one.',
     )
-    print('To continue with only this member: systemctl stop cairn-etcd')
-    print('                                   cairn cluster rescue --discard')
+    print('To rebuild the cluster from only this member, run both commands:')
+    print('  systemctl stop cairn-etcd')
+    print('  cairn cluster rescue --discard')
     return 0
   }
   await requireNoQuorum(access)
@@ -122,7 +123,7 @@ async function rescue(
   const file = await reinitCluster(self, home.file, new Date())
   applyMemberFile(file, home, print)
   print('Then add members again: cairn cluster add NAME=ADDRESS')
-  print('Former members must join with --discard.')
+  print('To rejoin a former member, run there: cairn cluster join FILE --discard')
   return 0
 }
 

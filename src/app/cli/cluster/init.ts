@@ -25,7 +25,8 @@ export async function initCluster(
 ): Promise<readonly MemberFile[]> {
   if (hasAuthority(settingsFile)) {
     const message =
-      'this host has already created a cluster; for new member files, run `cairn cluster renew`'
+      'this host has already created a cluster; to issue new member files, ' +
+      'run `cairn cluster renew`'
     throw new CairnError('already_exists', message)
   }
   const voters = witness === undefined ? servers : [...servers, witness]

@@ -53,10 +53,13 @@ function parse(text: string): MemberFile {
 }
 
 function validate({ name, ca, cert, key, voters }: MemberFile, now: Date): string | undefined {
-  if (!voters.some((voter) => voter.name === name)) return `${name} is not in its member list`
+  if (!voters.some((voter) => voter.name === name))
+    return `${name} is not in the file's member list`
   const [own, authority] = [new X509Certificate(cert), new X509Certificate(ca)]
-  if (!own.checkPrivateKey(createPrivateKey(key))) return 'its key does not match its certificate'
-  if (!own.verify(authority.publicKey)) return 'its certificate was signed by a different CA'
-  if (own.subject !== `CN=${name}`) return `its certificate is for ${own.subject}`
-  return own.validToDate < now ? `its certificate expired on ${own.validTo}` : undefined
+  if (!own.checkPrivateKey(createPrivateKey(key)))
+    return "the member's key does not match its certificate"
+  if (!own.verify(authority.publicKey))
+    return "the member's certificate was signed by a different CA"
+  if (own.subject !== `CN=${name}`) return `the member's certificate is for ${own.subject}`
+  return own.validToDate < now ? `the member's certificate expired on ${own.validTo}` : undefined
 }

@@ -13,7 +13,7 @@ const VERBS = ['init', 'join', 'status', 'owner', 'add', 'remove', 'renew', 'res
 
 export const CLUSTER_USAGE: CommandUsage = {
   usage: 'cluster SUBCOMMAND ...',
-  summary: 'create and manage a cluster: init, join, status, ...',
+  summary: 'create and manage a cluster: init, join, status and more',
   verbs: VERBS,
   flags: {
     witness: undefined,
@@ -122,7 +122,7 @@ function parseInit(
     return `${USAGE}; for two servers, add an etcd-only third host with --witness c=ADDRESS`
   }
   if (all.length % 2 === 0) {
-    const reason = `${all.length} tolerate no more failures than ${all.length - 1}`
+    const reason = `${all.length} members tolerate no more failures than ${all.length - 1}`
     return `use an odd number of members: ${reason}`
   }
   return { verb: 'init', members: { servers, witness } }

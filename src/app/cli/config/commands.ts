@@ -18,7 +18,7 @@ import { DEFAULT_GROUP } from '../../../core/registry/ids.ts'
 const LONG_POLL_MS = 30_000
 
 const PAGE_SIZE = 500
-const HEADINGS = { what: 'action', why: 'message' }
+const HEADINGS = { name: 'data id', what: 'action', why: 'message' }
 /** The largest file, in characters, whose syntax is checked. */
 const SYNTAX_CHECK_MAX = 2 ** 20
 /** Config attributes that a publish request clears unless it sends them again. */
@@ -55,8 +55,9 @@ const HANDLERS: Readonly<Record<ConfigArgs['verb'], VerbHandler>> = {
     const content = readUtf8File(file)
     const published = await publish(context, dataId, content, type === undefined ? {} : { type })
     const syntaxError = await findSyntaxError(asString(published['type']), dataId, content)
+    const source = file === '-' ? '<stdin>' : file
     if (syntaxError !== undefined)
-      context.writeStderr(`warning: ${file}:${syntaxError}; the config was published anyway\n`)
+      context.writeStderr(`warning: ${source}:${syntaxError}; the config was published anyway\n`)
     return 0
   },
   async list({ api, args, print, writeStderr }, pattern) {
@@ -104,7 +105,7 @@ const HANDLERS: Readonly<Record<ConfigArgs['verb'], VerbHandler>> = {
     }
     const archive = await api.download('config/export', { ...groupFilter(args), dataId: pattern })
     writeBytes(file, archive)
-    write(`${file}: ${length} configs\n`)
+    write(`${file}: ${length} ${length === 1 ? 'config' : 'configs'}\n`)
     return 0
   },
   import: upload,

@@ -20,7 +20,7 @@ const VERBS: readonly string[] = Object.keys(ARGUMENTS)
 
 export const CONFIG_USAGE: CommandUsage = {
   usage: 'config SUBCOMMAND ...',
-  summary: 'read and change configs: get, set, list, diff, history, ...',
+  summary: 'read and change configs: get, set, list, diff and more',
   verbs: VERBS,
   flags: {
     namespace: undefined,

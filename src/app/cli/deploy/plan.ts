@@ -52,11 +52,13 @@ export function preflightProblems(info: RemoteHostInfo, goal: DeployGoal): reado
   const minutesBehind = Math.round((goal.now - clock) / 60)
   if (!info.hasSystemd) problems.push('the host does not run systemd')
   if (info.isPackage) {
-    const advice = 'or run `apt remove cairn`, which keeps settings and data'
-    problems.push(`Cairn is installed as a Debian package: update it with apt, ${advice}`)
+    problems.push(
+      'Cairn is installed as a Debian package: update it with apt, ' +
+        'or first run `apt remove cairn`, which keeps settings and data',
+    )
   }
   if (goal.isBack) {
-    if (info.before === undefined) problems.push('no previous version to roll back to')
+    if (info.before === undefined) problems.push('the host has no previous version to roll back to')
     return problems
   }
   if (!SUPPORTED_ARCHS.has(machine)) problems.push(`unsupported CPU architecture ${machine}`)

@@ -71,7 +71,7 @@ async function activate(
   try {
     const down = facts.isMember ? await awaitPeers(job) : []
     if (down.length > 0) {
-      logLine(`skipped because another member is down: ${down.join(', ')}`)
+      logLine(`this host was skipped because another member is down: ${down.join(', ')}`)
       return finish('left', before)
     }
     const result = await machine.activate(action === 'back' ? 'back' : 'switch', DEPLOYER, logLine)

@@ -35,7 +35,7 @@ export async function withStoredContent(
   const isStored = (content: string): boolean => md5(content) === details['md5']
   if (!isCipherId(name.dataId) || isStored(asString(details['content']))) return details
   if (query === undefined)
-    throw new CairnError('conflict', 'the server returned the config decrypted')
+    throw new CairnError('conflict', 'Nacos returned plain text instead of the encrypted config')
   for (let attempt = 1; attempt <= CACHE_ATTEMPTS; attempt++) {
     if (attempt > 1) await sleep(CACHE_RETRY_MS)
     const content = await query(name).catch(explainQueryFailure)

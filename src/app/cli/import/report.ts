@@ -80,7 +80,7 @@ export class ImportReport {
    */
   compare(kind: ImportKind, where: string, { source, imported, skipped = 0 }: Totals): void {
     if (Number.isNaN(source)) {
-      this.warn(`the source reports no total of its ${kind}, so they could not be verified`)
+      this.warn(`cannot verify that all ${kind} were imported: the source does not report a total`)
       return
     }
     const missing = Math.max(0, source - imported - skipped)

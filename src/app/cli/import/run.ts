@@ -293,7 +293,7 @@ class Importer {
     const [path, create, update] = CALLS[kind]
     const form = { ...existing, ...desired, src_user: userName() }
     const response = await this.#server.send(existing === undefined ? create : update, path, form)
-    if (response === 'false') throw invalid('the name is not allowed')
+    if (response === 'false') throw invalid('Cairn does not allow this name')
     this.report.add(kind, existing === undefined ? 'created' : 'changed')
   }
 

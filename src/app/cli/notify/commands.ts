@@ -34,7 +34,14 @@ async function showStatus(
     arrived: asString(lastSent),
     fault: asString(asObject<WebhookJson['fault']>(fault).reason),
   }))
-  write(formatRows(rows, output, { waiting: 'queued', arrived: 'last delivered', fault: 'error' }))
+  write(
+    formatRows(rows, output, {
+      server: 'destination',
+      waiting: 'queued',
+      arrived: 'last delivered',
+      fault: 'error',
+    }),
+  )
   return rows.every(({ fault }) => fault === '') ? 0 : 1
 }
 

@@ -64,9 +64,7 @@ function reportUnmatched(
   note: ClientCommandContext['writeStderr'],
 ): number {
   if (found === undefined) {
-    note(
-      `requested the removal of ${instance}; this account lacks the read permission to verify it\n`,
-    )
+    note(`requested the removal of ${instance}; this user lacks the read permission to verify it\n`)
     return 0
   }
   if (found.length === 0) {

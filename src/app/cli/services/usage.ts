@@ -84,9 +84,10 @@ export const SERVICE_HELP: Readonly<Record<ServiceVerb, CommandHelp>> = {
     summary: 'remove an instance from DNS before shutting it down',
     details: `  SERVICE is a service name or a DNS name. The instance stays registered. The command
   prints the time by which the address will have expired from all DNS caches.
+  Nacos clients keep using the instance; see cairn help override.
 
   --undo                         return the instance to DNS
-  --cluster NAME
+  --cluster NAME                 required if the address exists in several clusters
   --namespace ID, --group NAME   default: public and DEFAULT_GROUP
   -o, --output table|json|yaml
 `,
@@ -102,7 +103,7 @@ export const SERVICE_HELP: Readonly<Record<ServiceVerb, CommandHelp>> = {
   --address                      also apply to later instances at this address; the
                                  override then expires after 7 days by default
   --undo                         remove the override and restore the client's values
-  --cluster NAME
+  --cluster NAME                 required if the address exists in several clusters
   --namespace ID, --group NAME   default: public and DEFAULT_GROUP
   -o, --output table|json|yaml
 `,

@@ -145,10 +145,7 @@ function overrideText(override: unknown): string {
   const fields = Object.entries(asObject(set)).map(([name, value]) => {
     const end = earliestExpiry(name, ends)
     const until = end === undefined ? '' : ` until ${end}`
-    return (
-      `${name} ${JSON.stringify(value)}${until}, ` +
-      `client value ${JSON.stringify(reported[name])}`
-    )
+    return `${name} ${JSON.stringify(value)} instead of ${JSON.stringify(reported[name])}${until}`
   })
   // Only the last author is recorded. The history lists all of them.
   const who = fields.length > 1 ? 'overridden, last by' : 'overridden by'

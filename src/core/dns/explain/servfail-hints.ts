@@ -2,7 +2,7 @@ import { EDE } from '../protocol.ts'
 
 /** The explanation of a SERVFAIL that `cairn why` and the console show, by `EDE` code. */
 export const SERVFAIL_HINTS: ReadonlyMap<number, string> = new Map([
-  [EDE.NOT_READY, 'the server has just started; the service may still register (dns.warm_up)'],
+  [EDE.NOT_READY, 'the server has just started; instances may still register (dns.warm_up)'],
   [EDE.INVALID_DATA, 'the zone file has errors; see the zone_refused log event'],
   [
     EDE.NOT_AUTHORITATIVE,

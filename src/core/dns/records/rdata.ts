@@ -47,7 +47,9 @@ function parseGeneric(tokens: TokenReader): Uint8Array {
   const length = tokens.integer('length', 0xffff)
   const rdata = tokens.hasMore ? takeHex(tokens, 'the data') : new Uint8Array(0)
   if (rdata.length === length) return rdata
-  throw zoneSyntaxError(`the data is ${rdata.length} bytes, but its declared length is ${length}`)
+  throw zoneSyntaxError(
+    `the record data is ${rdata.length} bytes, but its declared length is ${length}`,
+  )
 }
 
 function formatGeneric(rdata: Uint8Array): string {

@@ -32,7 +32,8 @@ function formatParams(reader: RdataReader): string {
     params.push({ key, value: reader.take(reader.u16()) })
   }
   for (const [i, { key }] of params.entries()) {
-    if (key < (params[i - 1]?.key ?? 0)) throw zoneSyntaxError('parameters are out of order')
+    if (key < (params[i - 1]?.key ?? 0))
+      throw zoneSyntaxError('the service parameters are out of order')
   }
   checkParams(params)
   const tokens = params.map(({ key, value }) => {

@@ -106,7 +106,8 @@ function formatMandatory(value: Uint8Array): string {
   let previous: number = SVC_KEY.MANDATORY
   for (const reader = new RdataReader(checkNonEmpty(value)); reader.hasMore;) {
     const key = reader.u16()
-    if (key <= previous) throw zoneSyntaxError('mandatory must list other keys, each once')
+    if (key <= previous)
+      throw zoneSyntaxError('the mandatory parameter must list other keys, each once')
     names.push(SVC_KEY_NAMES[key] ?? `key${key}`)
     previous = key
   }

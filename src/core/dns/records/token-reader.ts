@@ -90,8 +90,10 @@ export class TokenReader {
   characterString(label: string): number[] {
     const octets = this.octets(label)
     if (octets.length > STRING_MAX) {
-      const size = `${octets.length} bytes long, above the limit of ${STRING_MAX}`
-      throw zoneSyntaxError(`${label} is ${size}: split it into several strings, "…" "…"`)
+      throw zoneSyntaxError(
+        `${label} is ${octets.length} bytes long, above the limit of ${STRING_MAX}: ` +
+          'split it into several strings, "…" "…"',
+      )
     }
     return [octets.length, ...octets]
   }

@@ -8,7 +8,7 @@ const RDATA_MAX = 65_535
 export function joinOctets(parts: readonly ArrayLike<number>[]): Uint8Array {
   const rdata = concat(parts)
   if (rdata.length <= RDATA_MAX) return rdata
-  throw zoneSyntaxError(`the data is longer than ${RDATA_MAX} bytes`)
+  throw zoneSyntaxError(`the record data is longer than ${RDATA_MAX} bytes`)
 }
 
 /** Formats octets as a quoted, escaped zone file string (RFC 1035 §5.1). */
@@ -36,7 +36,7 @@ export class RdataReader {
 
   take(length: number): Uint8Array {
     const end = this.#at + length
-    if (end > this.#rdata.length) throw zoneSyntaxError('the data is too short')
+    if (end > this.#rdata.length) throw zoneSyntaxError('the record data is too short')
     const octets = this.#rdata.subarray(this.#at, end)
     this.#at = end
     return octets
@@ -74,7 +74,7 @@ export class RdataReader {
   }
 
   expectEnd(): void {
-    if (this.hasMore) throw zoneSyntaxError('the data is too long')
+    if (this.hasMore) throw zoneSyntaxError('the record data is too long')
   }
 }
 

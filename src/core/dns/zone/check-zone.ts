@@ -162,10 +162,10 @@ function checkSize({ records }: SourceRrset, warnings: ZoneDiagnostics): void {
   let size = START_BYTES + first.owner.length
   for (const { rdata } of records) size += RECORD_BYTES + rdata.length
   if (size <= MESSAGE_MAX) return
-  const limitText = `above the DNS message limit of ${MESSAGE_MAX}`
   warnings.add(
     first.position,
-    `${describeZoneRecord(first)} needs a response of ${size} bytes, ${limitText}`,
+    `${describeZoneRecord(first)} needs a response of ${size} bytes, ` +
+      `above the DNS message limit of ${MESSAGE_MAX}`,
   )
 }
 

@@ -19,10 +19,10 @@ export function parseGenerateDirective(fields: TokenReader): GenerateDirective {
   const match = /^(\d{1,10})-(\d{1,10})(?:\/(\d{1,10}))?$/.exec(text)
   const [start = 0, stop = -1, step = 0] = (match ?? []).slice(1).map((part) => Number(part ?? 1))
   if (stop < start || step < 1 || stop > COUNTER_MAX) {
-    throw zoneSyntaxError('range must have the form 1-100 or 1-100/2')
+    throw zoneSyntaxError('the range must have the form 1-100 or 1-100/2')
   }
   if (Math.floor((stop - start) / step) >= STEPS_MAX) {
-    throw zoneSyntaxError(`range has more than ${STEPS_MAX} steps`)
+    throw zoneSyntaxError(`the range has more than ${STEPS_MAX} steps`)
   }
   const tokens: ZoneToken[] = []
   while (fields.hasMore) tokens.push(fields.take('line'))
@@ -93,7 +93,7 @@ function parseModifier(modifier: string): (counter: number) => string {
 }
 
 function formatCounter(value: number, width: number, base: string): string {
-  if (value < 0) throw zoneSyntaxError('the offset makes the counter negative')
+  if (value < 0) throw zoneSyntaxError('the modifier offset makes the counter negative')
   if (base === 'n' || base === 'N') return formatNibbles(value, width, base === 'N')
   const radix = base === 'd' ? 10 : base === 'o' ? 8 : 16
   const digits = value.toString(radix).padStart(width, '0')

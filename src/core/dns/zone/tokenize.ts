@@ -55,7 +55,7 @@ class Scanner {
     const first = this.#text.charAt(this.#at)
     while (this.#step());
     const open = this.#openParens.at(-1)
-    if (open !== undefined) this.#fail(open, 'parenthesis is never closed')
+    if (open !== undefined) this.#fail(open, 'an opening parenthesis is never closed')
     return { tokens: this.#hasError ? [] : this.#tokens, isOwnerBlank: isSpace(first) }
   }
 
@@ -101,7 +101,7 @@ class Scanner {
     this.#at++
     if (character === '(') this.#openParens.push(position)
     else if (this.#openParens.pop() === undefined)
-      this.#fail(position, 'parenthesis was never opened')
+      this.#fail(position, 'a closing parenthesis has no opening parenthesis')
   }
 
   #unquoted(): void {
@@ -117,7 +117,7 @@ class Scanner {
     for (;;) {
       const character = this.#text.charAt(this.#at)
       if (character === '' || character === '\n') {
-        this.#fail(position, 'quote is not closed on its line')
+        this.#fail(position, 'a quoted string is not closed on its line')
         return
       }
       if (character === '"') break

@@ -57,7 +57,10 @@ test('version numbers continue after a deletion, and each version can be read', 
   const old = await fixture.json(`GET /cairn/v1/config/version?${APP}&number=2`)
   expect(old).toMatchObject({ number: 2, content: 'a: 2', type: 'yaml' })
   expect(await fixture.text(`GET /cairn/v1/config/version?${APP}&number=3`)).toBe(
-    '404 {"code":"not_found","message":"version 3 has no content or is no longer stored"}',
+    '404 {"code":"not_found","message":"version 3 deleted the config, so it has no content"}',
+  )
+  expect(await fixture.text(`GET /cairn/v1/config/version?${APP}&number=9`)).toContain(
+    'version 9 of this config does not exist',
   )
 })
 

@@ -74,7 +74,7 @@ test('a webhook from the settings can be listed and tested, but not changed', as
     )
     expect([status, text]).toEqual([
       409,
-      expect.stringContaining('[notify.team] is defined in the settings'),
+      expect.stringContaining('[notify.team] is in the settings'),
     ])
   }
 })

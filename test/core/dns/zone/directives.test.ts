@@ -113,7 +113,7 @@ describe('$INCLUDE', () => {
     expect(including(text, files).errors.map(formatZoneError)).toEqual([
       'z:6:10: there is no file gone',
       'z:7:5: "x" is not an IPv4 address',
-      'z:8:8: parenthesis is never closed',
+      'z:8:8: an opening parenthesis is never closed',
       'f:3:5: "x" is not an IPv4 address',
       'f/g:1:2: the record has no owner name, and there is no previous owner',
     ])

@@ -41,7 +41,8 @@ interface SecondarySetting {
 const DNS_PORT = 53
 
 const SECONDARY: SettingType<SecondarySetting> = stringType(
-  'an address such as 192.0.2.1, 192.0.2.1:5353 or [2001:db8::1]:53, optionally followed by a key name',
+  'an address such as 192.0.2.1, 192.0.2.1:5353 or [2001:db8::1]:53, ' +
+    'optionally followed by a key name',
   readSecondary,
   ({ text }) => formatTomlString(text),
 )

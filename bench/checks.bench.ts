@@ -1,5 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
+import { runHttpsLoad } from './checks/https.ts'
 import { runCheckLoad } from './checks/load.ts'
 import { runPartition } from './checks/partition.ts'
 import { runTargets } from './checks/targets.ts'
@@ -13,6 +14,7 @@ function runApart(what: string): void {
 const [what = 'targets'] = process.argv.slice(2)
 if (what === 'targets') await runTargets()
 else if (what === 'load') await runCheckLoad()
+else if (what === 'https') await runHttpsLoad()
 else if (what === 'partition') runApart('partition-inside')
 else if (what === 'partition-inside') await runPartition()
-else console.error('one of: targets, load, partition')
+else console.error('one of: targets, load, https, partition')

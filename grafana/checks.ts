@@ -49,6 +49,20 @@ export const CHECKS: Section = {
       queries: [{ expr: quantile(0.99, 'cairn_check_late_seconds'), legend: 'p99' }],
     },
     {
+      title: 'Certificates of instances',
+      description:
+        'Time until a certificate expires, for the ten services with the least time left.',
+      kind: 'timeseries',
+      unit: 's',
+      width: 24,
+      queries: [
+        {
+          expr: 'bottomk(10, min by (namespace, group, service) (cairn_check_certificate_expiry_timestamp_seconds{$S})) - time()',
+          legend: '{{namespace}} {{service}}',
+        },
+      ],
+    },
+    {
       title: 'Database roles',
       description:
         'Superseded and contested primaries, and services whose roles a server cannot know. All are normally 0.',

@@ -97,6 +97,12 @@ groups:
         annotations:
           summary: 'Health checks from {{ $labels.instance }} are timing out on many hosts. The server may have lost its network.'
           runbook_url: docs/operations/alerts.md#cairncheckscutoff
+      - alert: CairnInstanceCertificateExpiring
+        expr: min by (job, namespace, group, service) (cairn_check_certificate_expiry_timestamp_seconds) - time() < 14 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: 'A certificate of {{ $labels.service }} in namespace {{ $labels.namespace }} expires in {{ $value | humanizeDuration }}.'
+          runbook_url: docs/operations/alerts.md#cairninstancecertificateexpiring
       - alert: CairnSupersededPrimary
         expr: max by (job, namespace, group, service) (cairn_role_conflicts{kind="superseded"}) > 0
         labels: { severity: critical }

@@ -77,6 +77,21 @@ tests:
             exp_annotations:
               summary: Health checks from a are timing out on many hosts. The server may have lost its network.
               runbook_url: docs/operations/alerts.md#cairncheckscutoff
+  - name: the certificate of a checked instance expires within two weeks
+    interval: 1m
+    input_series:
+      - series: 'cairn_check_certificate_expiry_timestamp_seconds{job="c",instance="a",namespace="prod",group="g",service="web"}'
+        values: '86460x2'
+      - series: 'cairn_check_certificate_expiry_timestamp_seconds{job="c",instance="a",namespace="prod",group="g",service="api"}'
+        values: '1300000x2'
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: CairnInstanceCertificateExpiring
+        exp_alerts:
+          - exp_labels: { severity: warning, job: c, namespace: prod, group: g, service: web }
+            exp_annotations:
+              summary: A certificate of web in namespace prod expires in 1d 0h 0m 0s.
+              runbook_url: docs/operations/alerts.md#cairninstancecertificateexpiring
   - name: role conflicts raise one alert for the whole cluster
     interval: 30s
     input_series:

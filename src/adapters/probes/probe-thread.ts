@@ -21,11 +21,11 @@ export class ProbeThread {
 
   probe(check: ThreadCheck, onResult: ResultCallback): ProbeAttempt {
     const id = ++this.#lastId
-    const deadline = process.hrtime.bigint() + BigInt(Math.ceil(check.endpoint.timeoutMs * 1e6))
+    const sentAt = process.hrtime.bigint()
     this.#pending.set(id, onResult)
     try {
       this.#worker ??= this.#startWorker()
-      this.#worker.postMessage({ ...check, id, deadline } satisfies ProbeRequest)
+      this.#worker.postMessage({ ...check, id, sentAt } satisfies ProbeRequest)
     } catch {
       // The OS could not create the thread.
       setImmediate(() => this.#onWorkerExit())

@@ -5,6 +5,12 @@ import { verifiesCertificate, type TlsOptions } from '../../core/registry/checke
 /** Maximum number of cached TLS contexts. There is one for each distinct `ca` option. */
 const CONTEXTS_MAX = 256
 
+/**
+ * Key exchange groups, cheapest first. With Node's default, a handshake with nginx ends up on P-384
+ * and costs three times as much.
+ */
+const GROUPS = 'X25519:P-256:P-384:P-521:X448:X25519MLKEM768'
+
 /** Creating a context costs about as much as a handshake. Contexts hold no sessions. */
 const contexts = new Map<string | undefined, SecureContext>()
 
@@ -50,7 +56,9 @@ function contextFor(ca: string | undefined): SecureContext {
   let context = contexts.get(ca)
   if (context === undefined) {
     const trust = ca === undefined ? {} : { ca: ca === '' ? [] : ca }
-    context = process.getBuiltinModule('node:tls').createSecureContext(trust)
+    context = process
+      .getBuiltinModule('node:tls')
+      .createSecureContext({ ...trust, ecdhCurve: GROUPS })
     if (contexts.size === CONTEXTS_MAX) contexts.delete(contexts.keys().next().value)
     contexts.set(ca, context)
   }

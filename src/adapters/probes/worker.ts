@@ -12,8 +12,8 @@ export interface ThreadCheck {
 
 export interface ProbeRequest extends ThreadCheck {
   readonly id: number
-  /** The value of `process.hrtime.bigint()` after which the result is no longer needed. */
-  readonly deadline: bigint
+  /** The value of `process.hrtime.bigint()` when the request was sent. */
+  readonly sentAt: bigint
 }
 
 export interface ProbeResponse {
@@ -26,8 +26,13 @@ export interface ProbeResponse {
  * result arrives in time.
  */
 const MARGIN_MAX_MS = 200
+/** A worker that is active for more than this share of the time is overloaded. */
+const UTILIZATION_MAX = 0.9
+/** A check is dropped if it has waited for the worker for more than this share of its timeout. */
+const WAIT_MAX = 0.25
+const BUSY: ProbeResult = { outcome: 'untried', error: 'busy' }
 
-/** Returns a function that calls `load` once. A repeated `import()` would resolve the path again. */
+/** Returns a function that calls `load` once. Each `import()` resolves its path again. */
 function lazy<Module>(load: () => Promise<Module>): () => Promise<Module> {
   let loaded: Promise<Module> | undefined
   return () => (loaded ??= load())
@@ -57,17 +62,31 @@ async function prepare(check: ThreadCheck): Promise<(onResult: ResultCallback) =
 }
 
 async function runCheck(request: ProbeRequest): Promise<void> {
-  const start = await prepare(request)
-  // An overloaded worker catches up by dropping the checks that the main thread has aborted.
-  if (process.hrtime.bigint() > request.deadline) return
+  const {
+    id,
+    sentAt,
+    endpoint: { timeoutMs },
+  } = request
   const respond = (result: ProbeResult): void => {
-    clearTimeout(timer)
-    parentPort?.postMessage({ id: request.id, result } satisfies ProbeResponse)
+    parentPort?.postMessage({ id, result } satisfies ProbeResponse)
   }
-  const attempt = start(respond)
-  const { timeoutMs } = request.endpoint
-  const marginMs = Math.min(MARGIN_MAX_MS, timeoutMs / 5)
-  const timer = setTimeout(() => respond(attempt.abort()), Math.floor(timeoutMs - marginMs))
+  // An overloaded worker sheds new checks, so that the running ones can finish.
+  if (Number(process.hrtime.bigint() - sentAt) / 1e6 > timeoutMs * WAIT_MAX) return respond(BUSY)
+  const start = await prepare(request)
+  const atStart = performance.eventLoopUtilization()
+  const attempt = start((result) => {
+    clearTimeout(timer)
+    respond(result)
+  })
+  const onTimeout = (): void => {
+    const result = attempt.abort()
+    // The response may have arrived and be waiting for the worker.
+    respond(performance.eventLoopUtilization(atStart).utilization > UTILIZATION_MAX ? BUSY : result)
+  }
+  const timer = setTimeout(
+    onTimeout,
+    Math.floor(timeoutMs - Math.min(MARGIN_MAX_MS, timeoutMs / 5)),
+  )
 }
 
 parentPort?.on('message', (request: ProbeRequest) => void runCheck(request))

@@ -5,7 +5,7 @@ import type { Engine } from '../../engine/engine.ts'
 import { declareAccessMetrics } from './metrics/access.ts'
 import { declareBackupMetrics, type BackupStats } from './metrics/backups.ts'
 import { declareBridgeMetrics } from './metrics/bridges.ts'
-import { declareCheckMetrics, declareRoleMetrics } from './metrics/health-checks.ts'
+import { declareCheckMetrics, declareServiceMetrics } from './metrics/health-checks.ts'
 import { declareClusterMetrics } from './metrics/cluster.ts'
 import { declareConfigMetrics } from './metrics/config.ts'
 import { declareDnsForward } from './metrics/dns-forward.ts'
@@ -102,7 +102,7 @@ export function createMetrics(sources: MetricSources): Metrics {
   declareBackupMetrics(from(sources.backups))
   declareNotifyMetrics(from(() => engine()?.notifier?.stats))
   declareCheckMetrics(from(() => engine()?.probes.read()))
-  declareRoleMetrics(from(() => engine()?.roles.services()))
+  declareServiceMetrics(from(engine))
   declareBridgeMetrics(from(() => engine()?.bridges.read()))
   declareConfigMetrics(registry, engine)
   declareProcessMetrics(registry, build, sources.log)

@@ -10,6 +10,7 @@ import {
   type EffectivePermissions,
 } from '../../core/auth/roles.ts'
 import type { NamespaceId } from '../../core/registry/ids.ts'
+import type { ServiceRef } from '../../core/registry/state.ts'
 import { ignore, type CairnError } from '../../kernel/errors.ts'
 import { millis, type Millis } from '../../kernel/brand.ts'
 import { clientNetworkOf } from '../../kernel/ip.ts'
@@ -284,6 +285,16 @@ export class Authorizer {
       const [front = '', reason = ''] = key.split(' ')
       return [front, reason, count]
     })
+  }
+
+  /**
+   * Returns true if metrics may show a service's name. All scrapers receive the same page, so while
+   * anonymous callers may read it, it names only the services that they may read.
+   */
+  mayNameInMetrics(service: ServiceRef): boolean {
+    const anonymous = this.#permissionsOf(ANONYMOUS)
+    if (!allows(anonymous, { action: 'metrics' }, ANONYMOUS)) return true
+    return allows(anonymous, { action: 'read', service }, ANONYMOUS)
   }
 
   /**

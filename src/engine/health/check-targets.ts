@@ -1,5 +1,10 @@
 import { CheckLog } from '../../core/health/check-log.ts'
-import { healthCheckOf, isSameCheck, type HealthCheck } from '../../core/health/check.ts'
+import {
+  healthCheckOf,
+  isSameCheck,
+  type HealthCheck,
+  type ProbeResult,
+} from '../../core/health/check.ts'
 import type { ScheduledProbe } from '../../core/health/probe-schedule.ts'
 import type { HostReachability } from '../../core/health/host-reachability.ts'
 import type { CheckStreak } from '../../core/health/check-streak.ts'
@@ -63,6 +68,7 @@ export class CheckTargets {
   readonly #onAdded: (target: ProbeTarget, isChanged: boolean) => void
   readonly #targets = new Map<string, ProbeTarget>()
   readonly #released: InstanceRef[] = []
+  readonly #certificates = new Map<ProbeTarget, number>()
   #roleChecks = 0
 
   /**
@@ -101,6 +107,17 @@ export class CheckTargets {
     return this.#targets.get(idOf(ref, key))
   }
 
+  /** The wall-clock expiry of the last certificate of each target that this member checks. */
+  get certificates(): ReadonlyMap<Pick<ProbeTarget, 'ref'>, number> {
+    return this.#certificates
+  }
+
+  /** Records a result's certificate. A failure without one leaves the last certificate in place. */
+  recordCertificate(target: ProbeTarget, { outcome, certificateExpiresAt }: ProbeResult): void {
+    if (certificateExpiresAt !== undefined) this.#certificates.set(target, certificateExpiresAt)
+    else if (outcome === 'passed') this.#certificates.delete(target)
+  }
+
   get hasReleased(): boolean {
     return this.#released.length > 0
   }
@@ -127,6 +144,7 @@ export class CheckTargets {
    * when this member judges whether it has lost its network.
    */
   setOwned(target: ProbeTarget, isOwned: boolean): void {
+    if (!isOwned) this.#certificates.delete(target)
     // A peer that checks the target has either reached it or will mark it unhealthy.
     if (!target.isCancelled)
       this.#set(target, { isOwned, wasReached: target.wasReached || !isOwned })
@@ -216,6 +234,7 @@ export class CheckTargets {
     this.#set(target, { isHealthy: false })
     target.isCancelled = true
     this.#targets.delete(id)
+    this.#certificates.delete(target)
     if (target.check.reportsRole === true) this.#roleChecks--
   }
 

@@ -90,6 +90,7 @@ export interface ProbeStats {
   readonly isIsolated: boolean
   readonly results: Iterable<readonly [type: string, outcome: string, count: number]>
   readonly delays: CheckDelayHistogram
+  readonly certificates: CheckTargets['certificates']
 }
 
 /** Schedules active health checks of instances and commits the resulting health changes. */
@@ -158,6 +159,7 @@ export class ProbeDriver implements Disposable {
       isIsolated: this.#reach.isIsolated,
       results: this.#counts.results(),
       delays: this.#counts.delays,
+      certificates: this.#targets.certificates,
     }
   }
 
@@ -332,6 +334,7 @@ export class ProbeDriver implements Disposable {
     this.#counts.add(target.check.checker.type, result)
     if (target.isCancelled) return
     target.log.add({ ...result, at, tookMs: Math.round(now - startedAt) })
+    this.#targets.recordCertificate(target, result)
     const { ref, key, check } = target
     for (const listener of this.#listeners) listener({ ref, key, check, result, startedAt, at })
     this.#recordReachability(target, result, now)

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import type { AddressInfo, Server, Socket } from 'node:net'
@@ -53,9 +54,16 @@ export async function listen(server: Server): Promise<number> {
 }
 
 /** Returns a key and a self-signed certificate for `localhost` and 127.0.0.1, as PEM. */
-export function createKeyPair(): { readonly cert: string; readonly key: string } {
+export function createKeyPair({ isExpired = false }: { isExpired?: boolean } = {}): {
+  readonly cert: string
+  readonly key: string
+} {
   const dir = mkdtempSync(join(tmpdir(), 'cairn-probe-'))
   const files = makeCertificate(dir)
+  if (isExpired) {
+    const renew = ['x509', '-in', files.cert, '-key', files.key, '-days', '-1', '-out', files.cert]
+    execFileSync('openssl', renew, { stdio: 'ignore' })
+  }
   const pair = { cert: readFileSync(files.cert, 'utf8'), key: readFileSync(files.key, 'utf8') }
   rmSync(dir, { recursive: true })
   return pair

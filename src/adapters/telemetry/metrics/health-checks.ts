@@ -1,7 +1,13 @@
 import { findConflicts, rolesOf } from '../../../core/registry/roles.ts'
-import type { RegistryService } from '../../../core/registry/state.ts'
+import type { ServiceRef } from '../../../core/registry/state.ts'
+import type { Engine } from '../../../engine/engine.ts'
 import type { ProbeStats } from '../../../engine/health/probe-driver.ts'
-import type { MetricCollectors } from './collectors.ts'
+import type { MetricCollectors, MetricRow } from './collectors.ts'
+
+/** Maximum number of series for certificates. Those that expire first are reported. */
+const CERTIFICATE_SERIES_MAX = 1_000
+/** Replaces the group and the name of a service that metrics may not show. */
+const HIDDEN = '(hidden)'
 
 export function declareCheckMetrics({
   gauge,
@@ -29,14 +35,22 @@ export function declareCheckMetrics({
   )
 }
 
-/** Declares the metrics of the services that route by role. */
-export function declareRoleMetrics({ gauge }: MetricCollectors<Iterable<RegistryService>>): void {
+/** Declares the metrics that have a series per service. */
+export function declareServiceMetrics({ gauge }: MetricCollectors<Engine>): void {
+  gauge(
+    'cairn_check_certificate_expiry_timestamp_seconds',
+    'Unix time at which the first TLS certificate of the checked instances expires, by service.',
+    earliestExpiries,
+    'namespace',
+    'group',
+    'service',
+  )
   gauge(
     'cairn_role_conflicts',
     'Instances that claim to be primary and are not returned, by service and kind of conflict.',
-    (services) =>
-      [...services].flatMap((service) => {
-        const { namespace, group, name } = service.ref
+    (engine) =>
+      [...engine.roles.services()].flatMap((service) => {
+        const [namespace, group, name] = serviceLabels(engine, service.ref)
         return findConflicts(rolesOf(service)).map(
           ({ kind, keys }) => [namespace, group, name, kind, keys.length] as const,
         )
@@ -49,6 +63,26 @@ export function declareRoleMetrics({ gauge }: MetricCollectors<Iterable<Registry
   gauge(
     'cairn_roles_unknown',
     'Services whose role routes answer SERVFAIL because this server cannot know the roles.',
-    (services) => [...services].filter((service) => rolesOf(service) === undefined).length,
+    ({ roles }) => [...roles.services()].filter((service) => rolesOf(service) === undefined).length,
   )
+}
+
+type ServiceLabels = readonly [namespace: string, group: string, service: string]
+
+function serviceLabels({ access }: Engine, ref: ServiceRef): ServiceLabels {
+  const { namespace, group, name } = ref
+  return access.mayNameInMetrics(ref) ? [namespace, group, name] : [namespace, HIDDEN, HIDDEN]
+}
+
+function earliestExpiries(engine: Engine): readonly MetricRow[] {
+  const earliest = new Map<string, { readonly labels: ServiceLabels; readonly at: number }>()
+  for (const [{ ref }, at] of engine.probes.read().certificates) {
+    const labels = serviceLabels(engine, ref)
+    const key = labels.join('\n')
+    if (at < (earliest.get(key)?.at ?? Infinity)) earliest.set(key, { labels, at })
+  }
+  return [...earliest.values()]
+    .toSorted((a, b) => a.at - b.at)
+    .slice(0, CERTIFICATE_SERIES_MAX)
+    .map(({ labels: [namespace, group, name], at }) => [namespace, group, name, at / 1_000])
 }

@@ -4,7 +4,7 @@
 import type { ServiceRoles } from '../../../src/core/registry/state.ts'
 import type { SimHost } from '../cluster/host.ts'
 import { Violation } from '../invariants.ts'
-import { SERVICE, type Database, type RoleWorld } from './world.ts'
+import { SERVICE, type Database, type RoleSimulation } from './simulation.ts'
 
 /** Three intervals, plus the drift of the simulated clocks. */
 const EXPIRY_MS = 3_020
@@ -27,16 +27,16 @@ interface Term {
 export class RoleInvariants {
   /** How often each kind of answer was sampled. It shows that a run reached those states. */
   readonly samples: Record<string, number> = {}
-  readonly #world: RoleWorld
+  readonly #sim: RoleSimulation
   readonly #terms: Term[] = []
   #marks: readonly string[] = []
   #storedAt = 0
   #twoPrimariesAt = Number.NEGATIVE_INFINITY
   #failure: string | undefined
 
-  constructor(world: RoleWorld) {
-    this.#world = world
-    world.store.onMade = (_id, { changes }) => {
+  constructor(sim: RoleSimulation) {
+    this.#sim = sim
+    sim.store.onMade = (_id, { changes }) => {
       const value = changes.find(({ key }) => key.startsWith('primary/'))?.value
       if (value !== undefined) this.#onStored(value)
     }
@@ -44,7 +44,7 @@ export class RoleInvariants {
 
   /** Throws a `Violation` if a write or a member's current answer breaks a rule. */
   check(): void {
-    const { hosts, databases, clock } = this.#world
+    const { hosts, databases, clock } = this.#sim
     if (databases.filter(({ state }) => state.current === 'primary').length > 1) {
       this.#twoPrimariesAt = clock.now()
     }
@@ -60,8 +60,8 @@ export class RoleInvariants {
 
   #onStored(value: string): void {
     const { primary, superseded } = JSON.parse(value) as { primary: string; superseded: string[] }
-    const now = this.#world.clock.now()
-    this.#world.trace(`stored ${value}`)
+    const now = this.#sim.clock.now()
+    this.#sim.trace(`stored ${value}`)
     if (primary !== this.#terms.at(-1)?.primary) {
       this.#failure ??= this.#checkPromotion(primary)
       this.#terms.push({ primary, storedAt: now })
@@ -71,7 +71,7 @@ export class RoleInvariants {
   }
 
   #checkPromotion(address: string): string | undefined {
-    const { databases, clock } = this.#world
+    const { databases, clock } = this.#sim
     const promoted = databases.find((database) => database.address === address)
     const since = promoted?.state.startOf('primary', clock.now() - WRITE_MS)
     if (promoted === undefined || since === undefined) return `stored ${address}, not a primary`
@@ -87,17 +87,17 @@ export class RoleInvariants {
 
   /** Returns the unmarked databases that every member could have seen as primary since `from`. */
   #steadyPrimaries(from: number): readonly Database[] {
-    return this.#world.databases.filter(({ address, state, isRegistered, cutUntil }) => {
+    return this.#sim.databases.filter(({ address, state, isRegistered, cutUntil }) => {
       const isVisible = isRegistered.stayed(true, from) && cutUntil <= from
       return isVisible && state.stayed('primary', from) && !this.#marks.includes(address)
     })
   }
 
   #checkSafety(roles: ServiceRoles | undefined): string | undefined {
-    const now = this.#world.clock.now()
+    const now = this.#sim.clock.now()
     const primaries = [...(roles?.values() ?? [])].filter((role) => role === 'primary')
     if (primaries.length > 1) return 'returns two primaries'
-    for (const { instance, address, state } of this.#world.databases) {
+    for (const { instance, address, state } of this.#sim.databases) {
       const role = roles?.get(instance.key)
       if (role === undefined) continue
       if (!state.was(role === 'replica' ? 'replica' : 'primary', now - EXPIRY_MS)) {
@@ -113,7 +113,7 @@ export class RoleInvariants {
   }
 
   #checkPrimary(address: string): string | undefined {
-    const { clock, storeFaultUntil } = this.#world
+    const { clock, storeFaultUntil } = this.#sim
     const now = clock.now()
     const index = this.#terms.findLastIndex(({ primary }) => primary === address)
     const term = this.#terms[index]
@@ -131,7 +131,7 @@ export class RoleInvariants {
 
   /** Without faults, every member has exactly the true roles within 3 s of a change. */
   #checkProgress(host: SimHost, roles: ServiceRoles | undefined): string | undefined {
-    const { clock, databases, faultUntil } = this.#world
+    const { clock, databases, faultUntil } = this.#sim
     const from = clock.now() - PROMOTION_MS
     if (clock.now() < faultUntil + RECOVERY_MS || !host.isStarted) return undefined
     if (roles === undefined) return 'answers SERVFAIL without a fault'
@@ -154,6 +154,6 @@ export class RoleInvariants {
     if (!isRegistered.current) return undefined
     if (state.current !== 'primary') return state.current === 'replica' ? 'replica' : undefined
     if (this.#marks.includes(address)) return 'superseded'
-    return this.#steadyPrimaries(this.#world.clock.now()).length > 1 ? 'contested' : 'primary'
+    return this.#steadyPrimaries(this.#sim.clock.now()).length > 1 ? 'contested' : 'primary'
   }
 }

@@ -3,7 +3,7 @@ import { Violation } from '../invariants.ts'
 import { SimRandom } from '../random.ts'
 import { RoleInvariants } from './invariants.ts'
 import { RoleScenario } from './scenario.ts'
-import { RoleWorld } from './world.ts'
+import { RoleSimulation } from './simulation.ts'
 
 const SCENARIO_MS = 70_000
 /** Time after the scenario in which all faults end and the members must recover. */
@@ -19,22 +19,22 @@ export interface RoleRun {
 /** Plays one seed. Every fourth seed is a standalone server, and every fifth has no faults. */
 export async function runSeed(seed: number): Promise<RoleRun> {
   const random = new SimRandom(seed)
-  const world = new RoleWorld(seed % 4 === 0 ? 1 : 3, random.fork('world'))
-  const invariants = new RoleInvariants(world)
-  new RoleScenario(world, random.fork('scenario')).schedule(SCENARIO_MS, seed % 5 !== 0)
+  const sim = new RoleSimulation(seed % 4 === 0 ? 1 : 3, random.fork('world'))
+  const invariants = new RoleInvariants(sim)
+  new RoleScenario(sim, random.fork('scenario')).schedule(SCENARIO_MS, seed % 5 !== 0)
   let violation: string | undefined
   try {
-    await world.start()
-    while (world.clock.now() < SCENARIO_MS + RECOVERY_MS) {
-      await world.pass(SAMPLE_MS)
+    await sim.start()
+    while (sim.clock.now() < SCENARIO_MS + RECOVERY_MS) {
+      await sim.pass(SAMPLE_MS)
       invariants.check()
     }
   } catch (error) {
     if (!(error instanceof Violation)) throw error
-    violation = [...world.digest.tail, error.message].join('\n')
+    violation = [...sim.digest.tail, error.message].join('\n')
   }
-  for (const host of world.hosts) host.kill(false)
-  return { violation, digest: world.digest.hex(), samples: invariants.samples }
+  for (const host of sim.hosts) host.kill(false)
+  return { violation, digest: sim.digest.hex(), samples: invariants.samples }
 }
 
 async function main(): Promise<number> {

@@ -2,26 +2,32 @@ import { ignore } from '../../../src/kernel/errors.ts'
 import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
 import type { SimHost } from '../cluster/host.ts'
 import type { SimRandom } from '../random.ts'
-import { SERVICE, STORE, type Database, type DatabaseState, type RoleWorld } from './world.ts'
+import {
+  SERVICE,
+  STORE,
+  type Database,
+  type DatabaseState,
+  type RoleSimulation,
+} from './simulation.ts'
 
 type Action = () => void
 
 /** Generates failovers and faults from a seed. */
 export class RoleScenario {
-  readonly #world: RoleWorld
+  readonly #sim: RoleSimulation
   readonly #random: SimRandom
 
-  constructor(world: RoleWorld, random: SimRandom) {
-    this.#world = world
+  constructor(sim: RoleSimulation, random: SimRandom) {
+    this.#sim = sim
     this.#random = random
   }
 
   /** Schedules changes of the databases until `endMs`, and other faults if `hasFaults` is set. */
   schedule(endMs: number, hasFaults: boolean): void {
-    const { clock, databases } = this.#world
+    const { clock, databases } = this.#sim
     const random = this.#random
     for (const [i, database] of databases.entries()) {
-      this.#world.setState(database, i === 0 || random.coin(0.15) ? 'primary' : 'replica')
+      this.#sim.setState(database, i === 0 || random.coin(0.15) ? 'primary' : 'replica')
     }
     for (let at = 4_000; at < endMs; at += random.between(4_000, 9_000)) {
       clock.at(at, () => this.#changeDatabases())
@@ -36,7 +42,7 @@ export class RoleScenario {
     const primary = this.#find('primary')
     const replica = this.#find('replica')
     const down = this.#find(random.pick(['stopped', 'lost']))
-    const any = random.pick(this.#world.databases)
+    const any = random.pick(this.#sim.databases)
     const gapMs = random.between(0, 1_500)
     const failover = (): void => {
       this.#set(primary, random.pick(['stopped', 'lost']), 0)
@@ -68,31 +74,31 @@ export class RoleScenario {
   }
 
   #injectFault(): void {
-    const world = this.#world
+    const sim = this.#sim
     const random = this.#random
     const forMs = random.pick([random.between(300, 2_400), random.between(3_000, 20_000)])
-    const owner = world.hosts.find(({ member }) => member?.cluster?.membership.isOwner(SERVICE))
+    const owner = sim.hosts.find(({ member }) => member?.cluster?.membership.isOwner(SERVICE))
     const host = (random.coin(0.6) ? owner : undefined) ?? this.#anyHost()
-    const others = world.hosts.filter((other) => other !== host)
+    const others = sim.hosts.filter((other) => other !== host)
     const cutFromPeers = (): void => {
-      for (const other of others) world.cut(host.name, other.name, forMs)
+      for (const other of others) sim.cut(host.name, other.name, forMs)
     }
     const cutFromDatabase = (): void =>
-      world.cut(host.name, random.pick(world.databases).instance.ip, forMs)
+      sim.cut(host.name, random.pick(sim.databases).instance.ip, forMs)
     const isolate = (): void => {
       cutFromPeers()
-      world.cut(host.name, STORE, forMs)
+      sim.cut(host.name, STORE, forMs)
       cutFromDatabase()
     }
     const loseQuorum = (): void => {
-      for (const { name } of world.hosts) world.cut(name, STORE, forMs)
+      for (const { name } of sim.hosts) sim.cut(name, STORE, forMs)
     }
-    world.faultUntil = Math.max(world.faultUntil, world.clock.now() + forMs)
+    sim.faultUntil = Math.max(sim.faultUntil, sim.clock.now() + forMs)
     random.pick<Action>([
       () => this.#restart(host, forMs),
       () => this.#restart(host, 300),
       () => this.#pause(host, Math.min(forMs, 12_000)),
-      () => world.cut(host.name, STORE, forMs),
+      () => sim.cut(host.name, STORE, forMs),
       () => this.#degrade(forMs),
       () => this.#delayLastMessages(owner ?? host),
       cutFromPeers,
@@ -109,37 +115,37 @@ export class RoleScenario {
    * side keeps the old primary, and cannot learn of the promotion.
    */
   #splitBrain(host: SimHost): void {
-    const world = this.#world
+    const sim = this.#sim
     const forMs = this.#random.between(16_000, 22_000)
     const [primary, replica] = [this.#find('primary'), this.#find('replica')]
-    const near = world.hosts.filter((other) => other === host || this.#random.coin(0.25))
-    const far = world.hosts.filter((other) => !near.includes(other))
-    for (const { name } of near) world.cut(name, primary.instance.ip, forMs)
+    const near = sim.hosts.filter((other) => other === host || this.#random.coin(0.25))
+    const far = sim.hosts.filter((other) => !near.includes(other))
+    for (const { name } of near) sim.cut(name, primary.instance.ip, forMs)
     for (const { name } of far) {
       const unreachable = [STORE, replica.instance.ip, ...near.map((other) => other.name)]
-      for (const other of unreachable) world.cut(name, other, forMs)
+      for (const other of unreachable) sim.cut(name, other, forMs)
     }
     this.#set(replica, 'primary', 1_000)
   }
 
   #restart(host: SimHost, afterMs: number): void {
     if (host.member === undefined) return
-    this.#world.trace(`kill ${host.name} for ${afterMs}`)
+    this.#sim.trace(`kill ${host.name} for ${afterMs}`)
     host.kill(false)
     this.#after(afterMs, () => void host.start())
   }
 
   #pause(host: SimHost, forMs: number): void {
     if (!host.isAwake) return
-    this.#world.trace(`pause ${host.name} for ${forMs}`)
+    this.#sim.trace(`pause ${host.name} for ${forMs}`)
     host.pause(forMs)
   }
 
   /** Delays, repeats and loses messages, and makes the outcome of writes uncertain. */
   #degrade(forMs: number, tail = 0.4): void {
-    const { network, store, clock } = this.#world
-    this.#world.trace(`degrade for ${forMs}`)
-    this.#world.storeFaultUntil = Math.max(this.#world.storeFaultUntil, clock.now() + forMs)
+    const { network, store, clock } = this.#sim
+    this.#sim.trace(`degrade for ${forMs}`)
+    this.#sim.storeFaultUntil = Math.max(this.#sim.storeFaultUntil, clock.now() + forMs)
     Object.assign(network.faults, { loss: 0.1, doubles: 0.3, tail })
     Object.assign(store.faults, { unknown: 0.3, delayMs: 300 })
     this.#after(forMs, () => {
@@ -150,10 +156,10 @@ export class RoleScenario {
 
   /** Pauses a member and stops the databases while that member's last messages are in transit. */
   #delayLastMessages(host: SimHost): void {
-    const world = this.#world
-    world.faultUntil = Math.max(world.faultUntil, world.clock.now() + 6_000)
+    const sim = this.#sim
+    sim.faultUntil = Math.max(sim.faultUntil, sim.clock.now() + 6_000)
     this.#degrade(1_000, 1)
-    for (const database of world.databases) {
+    for (const database of sim.databases) {
       const state = database.state.current
       this.#set(database, 'stopped', 900)
       this.#set(database, state, 5_000)
@@ -163,37 +169,37 @@ export class RoleScenario {
 
   #reregister(database: Database): void {
     if (!database.isRegistered.current) return
-    this.#world.setRegistered(database, false)
-    this.#after(this.#random.between(100, 12_000), () => this.#world.setRegistered(database, true))
+    this.#sim.setRegistered(database, false)
+    this.#after(this.#random.between(100, 12_000), () => this.#sim.setRegistered(database, true))
   }
 
   #reinstate(database: Database): void {
     const { member, isAwake, isStarted } = this.#anyHost()
     if (member === undefined || !isAwake || !isStarted) return
-    const { clock } = this.#world
-    this.#world.trace(`reinstate ${database.address}`)
+    const { clock } = this.#sim
+    this.#sim.trace(`reinstate ${database.address}`)
     // The write may be retried, or applied after its response was lost.
-    database.reinstatedUntil = clock.now() + (this.#world.faultUntil > 0 ? 15_000 : 100)
+    database.reinstatedUntil = clock.now() + (this.#sim.faultUntil > 0 ? 15_000 : 100)
     const grant = internalGrant({ action: 'write', service: SERVICE })
     void Promise.try(() => member.roles.records.reinstate(grant, database.instance)).catch(ignore)
   }
 
   #set(database: Database, state: DatabaseState, afterMs: number): void {
-    this.#after(afterMs, () => this.#world.setState(database, state))
+    this.#after(afterMs, () => this.#sim.setState(database, state))
   }
 
   #after(ms: number, run: Action): void {
-    this.#world.clock.at(this.#world.clock.now() + ms, run)
+    this.#sim.clock.at(this.#sim.clock.now() + ms, run)
   }
 
   /** Returns a database in the given state, or any database if there is none. */
   #find(state: DatabaseState): Database {
-    const { databases } = this.#world
+    const { databases } = this.#sim
     const [first, ...more] = databases.filter((database) => database.state.current === state)
     return this.#random.pick(first === undefined ? databases : [first, ...more])
   }
 
   #anyHost(): SimHost {
-    return this.#random.pick(this.#world.hosts as [SimHost, ...SimHost[]])
+    return this.#random.pick(this.#sim.hosts as [SimHost, ...SimHost[]])
   }
 }

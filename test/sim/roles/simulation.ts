@@ -44,7 +44,7 @@ export const STORE = 'store'
 export const SERVICE: ServiceRef = ref('db')
 
 /** One service with three databases, and the members that check it. */
-export class RoleWorld {
+export class RoleSimulation {
   readonly clock: SimClock = new SimClock()
   readonly digest: Digest = new Digest()
   readonly network: SimNetwork

@@ -1,7 +1,7 @@
 import { spawn, spawnSync, type ChildProcess, type SpawnOptions } from 'node:child_process'
 import { once } from 'node:events'
 
-/** Where a test server listens. DNS tests give each server its own loopback address and one port. */
+/** Where a test server listens. The default is a free port on 127.0.0.1. */
 export interface ListenAddress {
   readonly host?: string
   readonly port?: number

@@ -3,6 +3,7 @@ import { describe, expect, test, vi } from 'vitest'
 import { readRole } from '../../../src/adapters/probes/mysql.ts'
 import { ProbeThread } from '../../../src/adapters/probes/probe-thread.ts'
 import type { PostgresChecker } from '../../../src/core/registry/checkers/checker.ts'
+import { eventually } from '../../eventually.ts'
 import { listen, loopbackEndpoint, runCheck, summarize } from './fixture.ts'
 
 type Reply = string | ((request: string) => string)
@@ -105,12 +106,20 @@ describe('PostgreSQL', () => {
   })
 
   test('a server that never responds fails within the timeout of the check', async () => {
-    // The first check starts the worker and loads the driver.
-    await runCheck((await startMock('N', LOGGED_IN)).port, CHECKER)
     const { port } = await startMock()
-    expect(summarize(await runCheck(port, { ...CHECKER, timeoutMs: 1_000 }))).toBe(
-      'failed no_answer',
-    )
+    // A check is untried while the worker starts or the machine is busy.
+    await eventually(async () => {
+      const result = await runCheck(port, { ...CHECKER, timeoutMs: 500 })
+      expect(summarize(result)).toBe('failed no_answer')
+    })
+  })
+
+  test('a check that waited too long for the worker is untried, not failed', async () => {
+    const { port } = await startMock()
+    const endpoint = { ...loopbackEndpoint(port), timeoutMs: 1 }
+    const check = { endpoint, checker: CHECKER, needsRole: false }
+    const result = await new Promise((resolve) => void new ProbeThread('new').probe(check, resolve))
+    expect(result).toEqual({ outcome: 'untried', error: 'busy' })
   })
 })
 

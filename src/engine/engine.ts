@@ -38,6 +38,7 @@ import { Membership } from './distro/membership.ts'
 import { Namespaces } from './config/namespaces.ts'
 import type { DnsAliases } from './naming/aliases.ts'
 import { NameCollisions } from './naming/name-collisions.ts'
+import { Definitions } from './naming/definitions.ts'
 import { MetadataEdits } from './naming/metadata-edits.ts'
 import { Naming } from './naming/naming.ts'
 import { InstanceOverrides } from './naming/overrides.ts'
@@ -95,6 +96,7 @@ export interface Engine extends Disposable, Views {
   readonly anonymousAccess: AnonymousAccess
   readonly naming: Naming
   readonly metadataEdits: MetadataEdits
+  readonly definitions: Definitions
   readonly overrides: InstanceOverrides
   readonly catalog: Catalog
   readonly contents: ContentValidator
@@ -299,6 +301,7 @@ export function createEngine(
     bridges,
     overrides,
     metadataEdits,
+    definitions: new Definitions({ registry, durable, builder, collisions }),
     catalog,
     configs,
     copies,

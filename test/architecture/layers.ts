@@ -118,6 +118,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/core/nacos/': {
     imports: [KERNEL, REGISTRY, 'src/core/cluster/', 'src/core/config/'],
   },
+  'src/core/definitions/': { imports: [KERNEL, REGISTRY, DNS, 'src/core/nacos/'] },
   // The console's type check includes these files, so they must not depend on Node.
   [API]: {
     imports: [],
@@ -210,7 +211,7 @@ export const PACKAGES: Readonly<Record<string, string | readonly string[]>> = {
   '@rgrove/parse-xml': 'src/adapters/config-syntax/',
   '@tanstack/virtual-core': 'src/console/',
   bcryptjs: 'src/adapters/passwords/',
-  'cli-progress': 'src/app/cli/import/',
+  'cli-progress': 'src/app/cli/progress.ts',
   esbuild: ['src/packaging/', 'src/adapters/bundler/'],
   fastify: 'src/adapters/http/',
   immutable: 'src/kernel/persistent-map.ts',

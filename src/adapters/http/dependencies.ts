@@ -165,6 +165,7 @@ export interface GrpcClientAdmin {
 type UseCase =
   | 'naming'
   | 'metadataEdits'
+  | 'definitions'
   | 'overrides'
   | 'probes'
   | 'roles'

@@ -40,6 +40,7 @@ const EXAMPLES: Partial<Readonly<Record<ParamName, string>>> = {
   healthChecker: '{"type":"NONE"}',
   check: '{"type":"tcp"}',
   dryRun: 'true',
+  definition: '{}',
   logLevel: 'INFO',
 }
 

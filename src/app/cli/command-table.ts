@@ -1,4 +1,5 @@
 import { LOCAL_COMMANDS } from './local-command-help.ts'
+import { APPLY_USAGE, EXPORT_USAGE, parseApplyCommand, parseExportCommand } from './apply/usage.ts'
 import {
   ACCESS_FLAGS,
   ACCESS_HELP,
@@ -52,10 +53,21 @@ const CONFIG = defineCommand(CONFIG_USAGE, parseConfigCommand, async (args, cont
 
 const IMPORT = defineCommand(IMPORT_USAGE, parseImportCommand, async (args, context) => {
   const { runImport } = await import('./import/run.ts')
-  const { createProgressBar } = await import('./import/progress.ts')
-  using progress = createProgressBar(process.stderr)
-  return runImport(args, context, progress)
+  const { createProgressBar } = await import('./progress.ts')
+  using progress = createProgressBar(process.stderr, 'importing')
+  return await runImport(args, context, progress)
 })
+
+const APPLY = defineCommand(APPLY_USAGE, parseApplyCommand, async (args, context) => {
+  const { runApply } = await import('./apply/run.ts')
+  const { createProgressBar } = await import('./progress.ts')
+  using progress = createProgressBar(process.stderr, 'applying')
+  return await runApply(args, context, progress)
+})
+
+const EXPORT = defineCommand(EXPORT_USAGE, parseExportCommand, async (args, context) =>
+  (await import('./apply/export.ts')).runExport(args, context),
+)
 
 const CLUSTER = defineCommand(CLUSTER_USAGE, parseClusterCommand, async (args, context) =>
   (await import('./cluster/commands.ts')).runCluster(args, context),
@@ -143,6 +155,8 @@ const COMPLETION: CommandSpec = {
  */
 export const COMMAND_SPECS: ReadonlyMap<string, CommandSpec> = new Map<string, CommandSpec>([
   ...SERVICES,
+  ['apply', APPLY],
+  ['export', EXPORT],
   ['config', CONFIG],
   ['import', IMPORT],
   ['bridge', BRIDGE],

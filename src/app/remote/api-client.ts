@@ -16,6 +16,7 @@ const CODE_BY_STATUS: Readonly<Record<number, ErrorCode>> = {
   404: 'not_found',
   // An API that the server has removed.
   410: 'not_found',
+  409: 'conflict',
   413: 'too_large',
   503: 'unavailable',
 }
@@ -337,12 +338,13 @@ export async function callCairnApi(
   method: 'GET' | 'POST' | 'PUT' | 'DELETE',
   path: string,
   form: Form = {},
+  signal: AbortSignal | null = null,
 ): Promise<unknown> {
   const target = new URL(`/cairn/v1/${path}`, url)
   const body = new URLSearchParams(form)
   const hasBody = method === 'POST' || method === 'PUT'
   if (!hasBody) target.search = body.toString()
-  const response = await requestOrThrow(target, hasBody ? { method, body } : { method })
+  const response = await requestOrThrow(target, { method, signal, ...(hasBody ? { body } : {}) })
   const json = parseJson(await response.text())
   if (json !== undefined) return json
   const reason = 'the response is not JSON. Check that the URL points to Cairn and not to a proxy'

@@ -1,3 +1,5 @@
+import { partitionPoint } from '../../kernel/binary-search.ts'
+
 /** The 1-based line and column of a TOML key and of the start of its value. */
 interface KeyPosition {
   readonly line: number
@@ -20,10 +22,11 @@ export type KeyPositions = ReadonlyMap<string, KeyPosition>
 /**
  * Finds the positions of the keys in TOML text that the parser has already accepted. It recognizes
  * only the delimiters and does not validate syntax. Invalid text ends the scan early without an
- * error.
+ * error. If `isIndexed` is true, paths include list indexes, as in `hosts.0.name`, and a table
+ * without a header has the position of its first key.
  */
-export function locateTomlKeys(text: string): KeyPositions {
-  return new Locator(text).run().places
+export function locateTomlKeys(text: string, isIndexed: boolean = false): KeyPositions {
+  return new Locator(text, isIndexed).run().places
 }
 
 /**
@@ -31,7 +34,7 @@ export function locateTomlKeys(text: string): KeyPositions {
  * For a table header such as `[dns]`, both offsets point to the end of the header's line.
  */
 export function locateValues(text: string): ReadonlyMap<string, Span> {
-  return new Locator(text).run().spans
+  return new Locator(text, false).run().spans
 }
 
 class Locator {
@@ -39,9 +42,13 @@ class Locator {
   readonly places = new Map<string, KeyPosition>()
   readonly spans = new Map<string, Span>()
   readonly #lineStarts: readonly number[]
+  readonly #isIndexed: boolean
+  /** The index of the latest `[[a.b]]` table, by path. */
+  readonly #lastIndexes = new Map<string, number>()
   #offset = 0
 
-  constructor(text: string) {
+  constructor(text: string, isIndexed: boolean) {
+    this.#isIndexed = isIndexed
     this.#text = text
     this.#lineStarts = [0, ...[...text.matchAll(/\n/g)].map(({ index }) => index + 1)]
   }
@@ -63,13 +70,27 @@ class Locator {
 
   /** Scans a table header, `[a.b]` or `[[a.b]]`, and returns its path. */
   #header(): readonly string[] {
+    const isItem = this.#text.startsWith('[[', this.#offset)
     this.#skip(/[[ \t]/y)
     const start = this.#offset
-    const path = this.#key()
+    const path = this.#isIndexed ? this.#withIndexes(this.#key(), isItem) : this.#key()
     this.#skip(/[\] \t]/y)
     this.#recordPosition(path, start, start)
     this.#skip(/[^\n]/y)
     this.#recordSpan(path, this.#offset)
+    return path
+  }
+
+  /** Inserts the current index after each key of a header that names a list of tables. */
+  #withIndexes(keys: readonly string[], isItem: boolean): readonly string[] {
+    const path: string[] = []
+    for (const [at, key] of keys.entries()) {
+      path.push(key)
+      const name = path.join('.')
+      const isNext = isItem && at === keys.length - 1
+      if (isNext) this.#lastIndexes.set(name, (this.#lastIndexes.get(name) ?? -1) + 1)
+      if (this.#lastIndexes.has(name)) path.push(String(this.#lastIndexes.get(name)))
+    }
     return path
   }
 
@@ -96,12 +117,19 @@ class Locator {
 
   #value(path: readonly string[]): void {
     const opener = this.#text[this.#offset]
-    if (opener === '[') this.#bracketed(']', () => this.#value(path))
+    let index = 0
+    if (opener === '[') this.#bracketed(']', () => this.#item(path, index++))
     else if (opener === '{') this.#bracketed('}', () => this.#pair(path))
     else
       this.#consume(
         /"""(?:[^\\]|\\[^])*?"{3,5}|'''[^]*?'{3,5}|"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|[^,\]}#\n]+/y,
       )
+  }
+
+  #item(list: readonly string[], index: number): void {
+    const path = this.#isIndexed ? [...list, String(index)] : list
+    this.#recordPosition(path, this.#offset, this.#offset)
+    this.#value(path)
   }
 
   #bracketed(closer: string, part: () => void): void {
@@ -121,6 +149,7 @@ class Locator {
   #recordPosition(path: readonly string[], key: number, value: number): void {
     const name = path.join('.')
     if (this.places.has(name)) return
+    if (this.#isIndexed && path.length > 1) this.#recordPosition(path.slice(0, -1), key, value)
     this.places.set(name, { ...this.#position(key), value: this.#position(value) })
   }
 
@@ -131,8 +160,7 @@ class Locator {
   }
 
   #position(offset: number): { readonly line: number; readonly column: number } {
-    // A linear search is enough, because settings files are small.
-    const line = this.#lineStarts.findLastIndex((start) => start <= offset)
+    const line = partitionPoint(this.#lineStarts, (start) => start <= offset) - 1
     return { line: line + 1, column: offset - (this.#lineStarts[line] ?? 0) + 1 }
   }
 

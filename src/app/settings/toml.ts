@@ -19,25 +19,63 @@ export interface SettingsError {
 
 /**
  * Parses a TOML file, checking only its syntax. Keys are validated later against the setting
- * definitions.
+ * definitions. In a `data` file, users choose the keys, so `constructor` is an ordinary key, and
+ * list items have positions.
  */
-export function parseToml(path: string, text: string): TomlFile | SettingsError {
+export function parseToml(
+  path: string,
+  text: string,
+  kind: 'settings' | 'data' = 'settings',
+): TomlFile | SettingsError {
   if (isOtherEncoding(text))
     return { where: `${path}:1:1`, what: 'not valid UTF-8; save the file as UTF-8' }
   try {
     const tables = parse(text, {
       maxDepth: 16,
-      unsafeKeyBehaviour: 'throw',
+      unsafeKeyBehaviour: kind === 'data' ? 'keep' : 'throw',
       integersAsBigInt: 'asNeeded',
     })
-    return { path, tables, places: locateTomlKeys(text) }
+    let places: KeyPositions | undefined
+    return {
+      path,
+      tables,
+      get places() {
+        return (places ??= locateTomlKeys(text, kind === 'data'))
+      },
+    }
   } catch (error) {
     if (!(error instanceof TomlError)) throw error
     const [first = ''] = error.message.split('\n')
     const line = text.split('\n')[error.line - 1] ?? ''
+    const lookalike = findLookalike(line, error.column)
+    if (lookalike !== undefined) {
+      return { where: `${path}:${error.line}:${lookalike.column}`, what: lookalike.what }
+    }
     const what = quotingAdvice(line) ?? first.replace('Invalid TOML document: ', '')
     return { where: `${path}:${error.line}:${error.column}`, what }
   }
+}
+
+/** Characters that word processors and input methods substitute for TOML's punctuation. */
+const LOOKALIKES: readonly (readonly [pattern: RegExp, what: string])[] = [
+  [/[\u2018-\u201F]/, 'typographic quote; use the straight quote " and turn off smart quotes'],
+  [/[\u00A0\u200B\u202F\u3000\uFEFF]/, 'non-breaking or invisible space; use an ordinary space'],
+  [/[\uFF01-\uFF5E]/, 'full-width character; use its ASCII form'],
+]
+
+/** Finds a substituted character outside the complete strings and the comment of a line. */
+function findLookalike(
+  line: string,
+  errorColumn: number,
+): { readonly column: number; readonly what: string } | undefined {
+  const syntax = line.replaceAll(/"[^"]*"|'[^']*'|#.*/g, (text) => ' '.repeat(text.length))
+  for (const text of [syntax, line.slice(0, errorColumn - 1).replace(/[^\u2018-\u201F]/g, ' ')]) {
+    for (const [pattern, what] of LOOKALIKES) {
+      const at = text.search(pattern)
+      if (at >= 0) return { column: at + 1, what }
+    }
+  }
+  return undefined
 }
 
 /**

@@ -31,6 +31,7 @@ export type ParamName =
   | UserParam
   | OverrideParam
   | CheckParam
+  | DefinitionParam
 
 type ClusterParam = 'checkPort' | 'useInstancePort4Check' | 'healthChecker' | 'valid'
 
@@ -152,6 +153,8 @@ type CheckParam = 'check' | 'dryRun' | 'pending' | 'owner'
 /** Cairn-specific parameters for an override's scope and duration. */
 type OverrideParam = 'scope' | 'for'
 
+type DefinitionParam = 'definition' | 'prune' | 'force'
+
 /** Maximum length of a flag or number. Valid values are shorter. */
 const SHORT = 40
 
@@ -204,6 +207,9 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   // Enough for a bundle of CA certificates.
   check: 24_576,
   dryRun: SHORT,
+  definition: BY_SETTING,
+  prune: SHORT,
+  force: SHORT,
   pending: SHORT,
   owner: 128,
   valid: SHORT,

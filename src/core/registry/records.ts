@@ -35,6 +35,7 @@ import {
   type Override,
 } from './instance.ts'
 import { readOverridableFields, type AddressOverride } from './override.ts'
+import { readOwners } from './owners.ts'
 import type { ServiceRef, ServiceSettings } from './state.ts'
 
 // Storage format of services and instances. Keys are human-readable paths that etcd can list by
@@ -119,6 +120,7 @@ export function readServiceSettings(value: string): ServiceSettings {
     clusters: readClusters(clusters),
     check: isObject(check) ? loadChecker(check) : undefined,
     overrides: readRules(json['overrides']),
+    owners: readOwners(json['owners']),
     yields: json['yields'] === true || undefined,
   }
 }

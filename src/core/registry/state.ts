@@ -10,6 +10,7 @@ import {
 } from './ids.ts'
 import { NO_METADATA, type Metadata } from './instance.ts'
 import { addressOverridesLength, type AddressOverride } from './override.ts'
+import { lengthOfOwners, type ServiceOwner } from './owners.ts'
 import { SortedNames } from './sorted-names.ts'
 
 export interface ServiceRef {
@@ -30,6 +31,8 @@ export interface ServiceSettings extends CheckSettings {
   readonly selector: string
   /** Operator overrides that apply to any instance at an address. Absent if there are none. */
   readonly overrides?: readonly AddressOverride[] | undefined
+  /** The owners that list the service in their service files. Absent if there are none. */
+  readonly owners?: readonly ServiceOwner[] | undefined
   /**
    * True if another service maps to the same DNS name and this service's creator lacks write
    * permission for it. The other service then keeps the name. Used only while this service has no
@@ -75,10 +78,10 @@ export interface RegistryService {
  */
 export function metadataLengthOf(service: RegistryService | undefined): number {
   if (service === undefined) return 0
-  const { metadata, overrides } = service.settings
+  const { metadata, overrides, owners } = service.settings
   const ofRules = overrides === undefined ? 0 : addressOverridesLength(overrides)
   const own = metadataCharCount(metadata) + lengthOfCheckSettings(service.settings) + ofRules
-  return service.instances.metadataLength + own
+  return service.instances.metadataLength + own + lengthOfOwners(owners)
 }
 
 /** Estimated memory per service (including DNS state), per instance and per character. */

@@ -26,6 +26,8 @@ export interface ServiceListQuery {
   /** Substring that the group name must contain. */
   readonly group: string
   readonly state: ServiceStateFilter | undefined
+  /** If not empty, selects the services that this owner has applied. */
+  readonly owner?: string
   /** Number of matching services to skip, for pagination. */
   readonly skip?: number
   readonly limit: number
@@ -92,7 +94,7 @@ export class ServiceViews {
   async #find(
     grant: Grant<BrowseServices>,
     id: NamespaceId,
-    { search, group, state }: ServiceListQuery,
+    { search, group, state, owner = '' }: ServiceListQuery,
   ): Promise<readonly Match[]> {
     const namespace = this.#deps.registry.snapshot.namespaces.get(id)
     const matches = createServiceMatcher(search)
@@ -100,6 +102,7 @@ export class ServiceViews {
     const ranks: readonly Match[][] = [[], [], [], []]
     await visitServices(this.#scans, namespace, createVisibilityFilter(grant, id), (service) => {
       if (!service.ref.group.includes(group) || !matches(service)) return
+      if (owner !== '' && !service.settings.owners?.some(({ name }) => name === owner)) return
       const counts = countStates(service)
       if (state === undefined || isInState(counts, state)) {
         ranks[severityRankOf(counts)]?.push([service, counts])

@@ -217,6 +217,7 @@ export class HttpFixture implements AsyncDisposable {
       overviews: this.member.overviews,
       targets: this.member.targets,
       metadataEdits: this.member.metadataEdits,
+      definitions: this.member.definitions,
       overrides: this.member.overrides,
       configClients: this.member.configClients,
       serviceChecks: this.member.serviceChecks,

@@ -7,6 +7,7 @@ import { bridgesEndpoint, bridgeSubscribersEndpoint } from './bridges.ts'
 import { changesEndpoint, eventsEndpoint } from './changes.ts'
 import { healthCheckEndpoints } from './health-checks.ts'
 import { clusterEndpoint } from './cluster.ts'
+import { definitionEndpoints } from './definitions.ts'
 import { dnsStateEndpoints } from './dns-state.ts'
 import { explainEndpoint } from './dns-explain.ts'
 import { namespacesEndpoint, strictModeEndpoint } from './namespace.ts'
@@ -57,6 +58,7 @@ export function cairnRoutes(routes: HttpRouter, deps: HttpDeps): void {
     bridgesEndpoint(deps),
     bridgeSubscribersEndpoint(deps),
     ...healthCheckEndpoints(deps),
+    ...definitionEndpoints(deps),
     ...backupEndpoints(deps),
     ...consoleConfigEndpoints(deps),
     ...drainEndpoints(deps),

@@ -18,6 +18,7 @@ export function servicesEndpoint(deps: HttpDeps): AnyEndpoint {
       search: optionalParam(params, 'search'),
       group: optionalParam(params, 'groupName'),
       state: parseState(params),
+      owner: optionalParam(params, 'owner'),
       skip: parseInteger(optionalParam(params, 'skip') || '0'),
       limit: parseListLimit(params),
     }),

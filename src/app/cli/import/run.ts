@@ -18,7 +18,7 @@ import {
   type RemoteConfigName,
 } from '../../remote/nacos-forms.ts'
 import { NacosHttpSession, NacosV1, openNacos, type NacosReadApi } from '../../remote/nacos-http.ts'
-import type { Progress } from './progress.ts'
+import type { Progress } from '../progress.ts'
 import { nacosErrorMapper } from './auth-hints.ts'
 import { ImportReport, type ImportKind } from './report.ts'
 import type { ImportArgs } from './usage.ts'

@@ -13,7 +13,7 @@ import type { ServiceArgs } from './usage.ts'
 /** The largest page size that the server allows. */
 const PAGE_SIZE = 10_000
 
-interface ServiceRow extends OutputRow {
+export interface ServiceRow extends OutputRow {
   readonly service: string
   readonly group: string
   /** The number of instances that DNS returns, which excludes drained and disabled ones. */
@@ -58,12 +58,22 @@ function describeScope({ flags }: ServiceArgs): string {
   return places.map((flag) => ` in ${flag} ${flags.get(flag)}`).join('')
 }
 
-/** Fetches the matching services of the requested namespace, or of all namespaces. */
-async function fetchServices(args: ServiceArgs, url: string): Promise<readonly ServiceRow[]> {
+type ServiceFilter = Pick<ServiceArgs, 'name' | 'flags'>
+
+/**
+ * Fetches the matching services of the requested namespace, or of all namespaces. If `owner` is not
+ * empty, fetches only the services that this owner has applied.
+ */
+export async function fetchServices(
+  args: ServiceFilter,
+  url: string,
+  owner: string = '',
+): Promise<readonly ServiceRow[]> {
   const requested = args.flags.get('namespace')
   const namespaces = requested === undefined ? await namespacesOf(url) : [requested]
   const rows: ServiceRow[] = []
-  for (const namespace of namespaces) rows.push(...(await fetchInNamespace(namespace, args, url)))
+  for (const namespace of namespaces)
+    rows.push(...(await fetchInNamespace(namespace, args, url, owner)))
   return rows
 }
 
@@ -85,8 +95,9 @@ async function namespacesOf(url: string): Promise<readonly string[]> {
 
 async function fetchInNamespace(
   namespaceId: string,
-  { name, flags }: ServiceArgs,
+  { name, flags }: ServiceFilter,
   url: string,
+  owner: string,
 ): Promise<readonly ServiceRow[]> {
   const namespace = parseNamespaceId(namespaceId)
   const group = (flags.get('group') ?? '').toLowerCase()
@@ -95,6 +106,7 @@ async function fetchInNamespace(
     const query = {
       namespaceId,
       search: longestLiteral(name),
+      owner,
       skip: String(skip),
       limit: String(PAGE_SIZE),
     }

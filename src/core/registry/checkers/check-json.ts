@@ -75,6 +75,9 @@ const OPTIONS_OF: Readonly<Record<CheckerType, readonly OptionName[]>> = {
   REDIS: [...COMMON, 'user', 'password', 'tls', ...TLS],
 }
 
+/** The option names of each type of check. */
+export const CHECK_OPTIONS: Readonly<Record<CheckerType, readonly string[]>> = OPTIONS_OF
+
 /** The `Checker` properties that this version knows, other than `type`. */
 export const CHECKER_FIELDS: ReadonlySet<string> = new Set([
   'expected',

@@ -7,7 +7,7 @@ export interface Progress extends Disposable {
   step(): void
 }
 
-export function createProgressBar(stream: NodeJS.WriteStream): Progress {
+export function createProgressBar(stream: NodeJS.WriteStream, verb: string): Progress {
   const bar = new SingleBar({
     stream,
     noTTYOutput: false,
@@ -15,7 +15,7 @@ export function createProgressBar(stream: NodeJS.WriteStream): Progress {
     hideCursor: false,
     linewrap: true,
     clearOnComplete: true,
-    format: 'importing [{bar}] {value}/{total}, {eta_formatted} left',
+    format: `${verb} [{bar}] {value}/{total}, {eta_formatted} left`,
   })
   let total = 0
   return {

@@ -1,0 +1,119 @@
+import type { ApplyResponse, DefinitionResponse } from '../../../api/definitions.ts'
+import type { ServiceDefinition } from '../../../core/definitions/definition.ts'
+import { exportDefinition } from '../../../core/definitions/export-definition.ts'
+import { parseDefinition } from '../../../core/definitions/parse-definition.ts'
+import type { DefinitionRequest } from '../../../core/definitions/plan.ts'
+import { displayName } from '../../../core/dns/labels.ts'
+import { optionalParam, requiredParam, type RequestParams } from '../../../core/nacos/params.ts'
+import type { MetadataLimits } from '../../../core/nacos/parse-metadata.ts'
+import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
+import { countJsonValues } from '../../../core/nacos/json.ts'
+import { parseOwner } from '../../../core/registry/owners.ts'
+import { groupedName } from '../../../core/registry/state.ts'
+import { CairnError, invalid } from '../../../kernel/errors.ts'
+import { parseJson } from '../../../kernel/json.ts'
+import { readsService, writesService } from '../auth-actions.ts'
+import type { HttpDeps } from '../dependencies.ts'
+import { endpoint, type AnyEndpoint } from '../endpoint.ts'
+import { jsonReply } from './json-replies.ts'
+
+/** A definition is parsed and compared on the main thread, so its size is limited. */
+const [BODY_BYTES_MAX, VALUES_MAX] = [4 * 1_024 * 1_024, 100_000]
+
+/** Returns the endpoints behind `cairn apply` and `cairn export`. */
+export function definitionEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
+  return [exportEndpoint(deps), applyEndpoint(deps, 'PUT'), applyEndpoint(deps, 'DELETE')]
+}
+
+function exportEndpoint({ naming }: HttpDeps): AnyEndpoint {
+  return endpoint({
+    route: 'GET /service/definition',
+    parse: ({ params }) => ({ ref: parseServiceRef(params), owner: optionalOwner(params) }),
+    access: readsService,
+    handle({ owner }, grant) {
+      const service = naming.find(grant)
+      if (service === undefined) throw new CairnError('not_found', 'no such service')
+      return jsonReply(exportDefinition(service, owner) satisfies DefinitionResponse)
+    },
+  })
+}
+
+function applyEndpoint(deps: HttpDeps, method: 'PUT' | 'DELETE'): AnyEndpoint {
+  const { definitions, naming, serviceViews, audit, limits } = deps
+  const isPut = method === 'PUT'
+  return endpoint({
+    route: `${method} /service/definition`,
+    ...(isPut ? { bytesMax: Math.min(BODY_BYTES_MAX, limits.bodyBytesMax) } : {}),
+    parse: ({ params }) => ({
+      ref: parseServiceRef(params),
+      isDryRun: parseSwitch(params, 'dryRun'),
+      ...(isPut ? parsePut(params) : parseDelete(params)),
+    }),
+    access: writesService,
+    async handle({ ref, isDryRun, text, ...options }, grant) {
+      // Parse only after authorization, because a large definition takes milliseconds.
+      const definition = text === undefined ? undefined : readDefinition(text, limits.metadata)
+      const request = { ...options, definition }
+      const { differences, notes } = await definitions[isDryRun ? 'preview' : 'apply'](
+        grant,
+        request,
+      )
+      const isChanged = differences.length > 0
+      if (isChanged && !isDryRun) {
+        void audit.log(
+          grant,
+          'service_applied',
+          `${ref.namespace}/${ref.group}/${ref.name}`,
+          'done',
+        )
+      }
+      const service = naming.find(grant)
+      const name = service === undefined ? displayName(ref) : serviceViews.describe(service).dns
+      return jsonReply({
+        namespace: ref.namespace,
+        service: groupedName(ref),
+        dns: `${name}.${deps.dns().zone}`,
+        changed: isChanged,
+        changes: differences,
+        notes,
+      } satisfies ApplyResponse)
+    },
+  })
+}
+
+type ApplyParams = Omit<DefinitionRequest, 'definition'> & { readonly text: string | undefined }
+
+function parsePut(params: RequestParams): ApplyParams {
+  const [owner, isPrune] = [optionalOwner(params), parseSwitch(params, 'prune')]
+  const isForce = parseSwitch(params, 'force')
+  const text = requiredParam(params, 'definition')
+  if (isPrune && owner === undefined) throw invalid('prune requires an owner')
+  return { text, owner, isPrune, isForce }
+}
+
+function parseDelete(params: RequestParams): ApplyParams {
+  const owner = parseOwner(requiredParam(params, 'owner'))
+  return { text: undefined, owner, isPrune: true, isForce: false }
+}
+
+function readDefinition(text: string, limits: MetadataLimits): ServiceDefinition {
+  if (countJsonValues(text) > VALUES_MAX) {
+    throw new CairnError('too_large', `a definition must not have more than ${VALUES_MAX} values`)
+  }
+  const { definition, errors } = parseDefinition(parseJson(text) ?? null, limits)
+  const [error] = errors
+  if (error === undefined) return definition
+  throw invalid(`${error.path.join('.').slice(0, 200) || 'definition'}: ${error.message}`)
+}
+
+function optionalOwner(params: RequestParams): string | undefined {
+  const text = optionalParam(params, 'owner')
+  return text === '' ? undefined : parseOwner(text)
+}
+
+/** Rejects other values than true and false, because a mistyped `dryRun` must not cause a write. */
+function parseSwitch(params: RequestParams, name: 'dryRun' | 'prune' | 'force'): boolean {
+  const text = optionalParam(params, name)
+  if (!['', 'true', 'false'].includes(text)) throw invalid(`${name} must be true or false`)
+  return text === 'true'
+}

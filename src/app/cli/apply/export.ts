@@ -1,0 +1,79 @@
+import type { DefinitionResponse } from '../../../api/definitions.ts'
+import { DEFAULT_GROUP, PUBLIC_NAMESPACE } from '../../../core/registry/ids.ts'
+import { CairnError, invalid } from '../../../kernel/errors.ts'
+import { asObject, asStrings, type JsonObject } from '../../../kernel/json.ts'
+import { getCairnApi } from '../../remote/api-client.ts'
+import type { ClientCommandContext } from '../command-types.ts'
+import { forEachConcurrent } from '../for-each-concurrent.ts'
+import { sanitizeForTerminal } from '../format-output.ts'
+import { fetchServices, type ServiceRow } from '../services/list.ts'
+import { formatDefinition, formatKey, formatPair } from './format-toml.ts'
+import { CONCURRENCY, requireDefinitions } from './run.ts'
+import type { ExportArgs } from './usage.ts'
+
+interface ExportedService extends Pick<ServiceRow, 'namespace' | 'group' | 'service'> {
+  readonly definition: JsonObject
+  readonly omitted: readonly string[]
+}
+
+/** Runs `cairn export` and returns the exit code. */
+export async function runExport(args: ExportArgs, context: ClientCommandContext): Promise<number> {
+  const { url } = context
+  const owner = args.flags.get('owner') ?? ''
+  const rows = await findServices(args, context, owner)
+  const exported = new Map<ServiceRow, ExportedService>()
+  await forEachConcurrent(rows, CONCURRENCY, async (row) => {
+    const { namespace, group, service } = row
+    const query = { namespaceId: namespace, groupName: group, serviceName: service, owner }
+    const response = await getCairnApi(url, 'service/definition', query).catch((error: unknown) => {
+      // The service was removed after it was listed.
+      if (error instanceof CairnError && error.message === 'no such service') return {}
+      throw requireDefinitions(error)
+    })
+    const { definition, omitted } = asObject<DefinitionResponse>(response)
+    const fields = { definition: asObject(definition), omitted: asStrings(omitted) }
+    exported.set(row, { namespace, group, service, ...fields })
+  })
+  const services = rows
+    .flatMap((row) => exported.get(row) ?? [])
+    .filter(({ definition, omitted }) => Object.keys(definition).length + omitted.length > 0)
+  if (services.length === 0) {
+    const subject = args.name === '' ? 'no service' : `no service that matches ${args.name}`
+    throw new CairnError('not_found', `${subject} has policy or persistent instances to export`)
+  }
+  context.write(formatFile(services))
+  return 0
+}
+
+async function findServices(
+  args: ExportArgs,
+  context: ClientCommandContext,
+  owner: string,
+): Promise<readonly ServiceRow[]> {
+  const rows = await fetchServices(args, context.url, owner)
+  if (rows.length > 0 || !args.name.includes('.')) return rows
+  const dns = args.name.toLowerCase().replace(/\.?$/, '.')
+  const all = await fetchServices({ ...args, name: '' }, context.url, owner)
+  return all.filter((row) => row.dns === dns)
+}
+
+function formatFile(services: readonly ExportedService[]): string {
+  const namespaces = [...new Set(services.map(({ namespace }) => namespace))]
+  if (namespaces.length > 1) {
+    const advice = `choose one with --namespace: ${namespaces.join(', ')}`
+    throw invalid(`a service file holds one namespace; ${advice}`)
+  }
+  const [namespace = PUBLIC_NAMESPACE] = namespaces
+  const groups = [...new Set(services.map(({ group }) => group))]
+  const [fileGroup = DEFAULT_GROUP] = groups.length === 1 ? groups : []
+  const header = [
+    namespace === PUBLIC_NAMESPACE ? '' : `${formatPair('namespace', namespace)}\n`,
+    fileGroup === DEFAULT_GROUP ? '' : `${formatPair('group', fileGroup)}\n`,
+  ].join('')
+  const tables = services.map(({ group, service, definition, omitted }) => {
+    const name = formatKey(group === fileGroup ? service : `${group}@@${service}`)
+    const comments = omitted.map((text) => `# Not exported: ${sanitizeForTerminal(text)}.\n`)
+    return `[service.${name}]\n${comments.join('')}${formatDefinition(definition)}`
+  })
+  return [header, ...tables].filter((part) => part !== '').join('\n')
+}

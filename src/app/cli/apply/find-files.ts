@@ -1,0 +1,70 @@
+import { isUtf8 } from 'node:buffer'
+import { readdirSync, readFileSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { errorMessage, systemErrorCode } from '../../../kernel/errors.ts'
+import type { SettingsError } from '../../settings/toml.ts'
+
+/** Editors' lock and autosave files, macOS' `._` files, and directories such as `.git`. */
+const IGNORED = /^[.#~]/
+
+/**
+ * Returns the given files and the `.toml` files below the given directories, each once. Adds an
+ * error for anything unreadable, because `--prune` would treat its services as removed.
+ */
+export function findFiles(paths: readonly string[], errors: SettingsError[]): readonly string[] {
+  const files: string[] = []
+  const seen = new Set<string>()
+  const visit = (path: string, isNamed: boolean): void => {
+    try {
+      const isToml = isNamed || /\.toml$/i.test(path)
+      const stats = statSync(path, { bigint: true, throwIfNoEntry: isToml })
+      if (stats === undefined) return
+      if (!isToml && !stats.isDirectory()) {
+        // Notepad and TextEdit append this extension without showing it.
+        if (/\.toml\.txt$/i.test(path))
+          errors.push({ where: path, what: 'remove the .txt extension' })
+        return
+      }
+      const id = `${stats.dev}:${stats.ino}`
+      if (seen.has(id)) return
+      seen.add(id)
+      if (!stats.isDirectory()) files.push(path)
+      for (const name of stats.isDirectory() ? readdirSync(path).toSorted() : []) {
+        if (!IGNORED.test(name)) visit(join(path, name), false)
+      }
+    } catch (error) {
+      errors.push({ where: path, what: describeReadError(error) })
+    }
+  }
+  for (const path of paths) visit(path, true)
+  return files
+}
+
+function describeReadError(error: unknown): string {
+  return systemErrorCode(error) === 'ENOENT'
+    ? 'no such file'
+    : `cannot be read: ${errorMessage(error)}`
+}
+
+/** Reads UTF-8 or UTF-16 text, without a byte order mark and with `\n` as the line ending. */
+export function readText(path: string): string | SettingsError {
+  let bytes: Buffer
+  try {
+    bytes = readFileSync(path)
+  } catch (error) {
+    return { where: path, what: describeReadError(error) }
+  }
+  const encoding = encodingOf(bytes)
+  const text = new TextDecoder(encoding).decode(bytes).replaceAll(/\r\n?/g, '\n')
+  const invalidAt = text.search(encoding === 'utf-8' && isUtf8(bytes) ? /\0/ : /[\0\uFFFD]/)
+  if (invalidAt < 0) return text
+  const lines = text.slice(0, invalidAt).split('\n')
+  const where = `${path}:${lines.length}:${(lines.at(-1)?.length ?? 0) + 1}`
+  return { where, what: 'not valid UTF-8; save the file as UTF-8' }
+}
+
+/** Without a byte order mark, UTF-16 shows in the zero byte of the first ASCII character. */
+function encodingOf([first, second]: Uint8Array): string {
+  if ((first === 0xff && second === 0xfe) || second === 0) return 'utf-16le'
+  return (first === 0xfe && second === 0xff) || first === 0 ? 'utf-16be' : 'utf-8'
+}

@@ -1,0 +1,212 @@
+import { dirname, resolve } from 'node:path'
+import type { ServiceDefinition } from '../../../core/definitions/definition.ts'
+import {
+  isTable,
+  parseDefinition,
+  unknownKeyMessage,
+  type KeyPath,
+} from '../../../core/definitions/parse-definition.ts'
+import { serviceRefOf } from '../../../core/nacos/parse-service.ts'
+import { parseGroupName, parseNamespaceId } from '../../../core/registry/ids.ts'
+import { METADATA_BYTES_MAX, METADATA_KEYS_MAX } from '../../../core/registry/records.ts'
+import { serviceId, type ServiceRef } from '../../../core/registry/state.ts'
+import { CairnError } from '../../../kernel/errors.ts'
+import type { JsonObject } from '../../../kernel/json.ts'
+import { parseToml, type SettingsError, type TomlFile } from '../../settings/toml.ts'
+import { findFiles, readText } from './find-files.ts'
+
+/** A service as a file declares it. */
+export interface FileService {
+  readonly ref: ServiceRef
+  readonly definition: ServiceDefinition
+  /** The service's table, with `:PORT` and references to other files resolved. */
+  readonly json: JsonObject
+  /** Returns the position of the service's table as `file:line:column`. */
+  readonly locate: () => string
+}
+
+export interface ServiceFiles {
+  /** Usable only if there are no errors. */
+  readonly services: readonly FileService[]
+  readonly errors: readonly SettingsError[]
+  /** True if a file has a `service` table, even an empty one. */
+  readonly hasServiceTable: boolean
+}
+
+export const FILE_KEYS: readonly string[] = ['namespace', 'group', 'service']
+
+/** The check options that can be read from a file, by the key that names the file. */
+export const FILE_OPTIONS: ReadonlyMap<string, string> = new Map([
+  ['password_file', 'password'],
+  ['ca_file', 'ca'],
+])
+
+/** The server applies its own, configured limits. */
+const LIMITS = { keysMax: METADATA_KEYS_MAX, bytesMax: METADATA_BYTES_MAX }
+
+/**
+ * Reads service files and directories, and collects all errors. `findLocalAddress` supplies the
+ * host of `:PORT`, and is called at most once.
+ */
+export async function readServiceFiles(
+  paths: readonly string[],
+  findLocalAddress: () => Promise<string>,
+): Promise<ServiceFiles> {
+  const errors: SettingsError[] = []
+  const files = findFiles(paths, errors)
+  if (files.length === 0 && errors.length === 0) {
+    errors.push({ where: paths.join(', '), what: 'no .toml files' })
+  }
+  let localAddress: Promise<string> | undefined
+  const services = new Map<string, FileService>()
+  let hasServiceTable = false
+  for (const path of files) {
+    const text = readText(path)
+    const toml = typeof text === 'string' ? parseToml(path, text, 'data') : text
+    if ('what' in toml) {
+      errors.push(toml)
+      continue
+    }
+    hasServiceTable ||= toml.tables['service'] !== undefined
+    const file = new ServiceFile(toml, () => (localAddress ??= findLocalAddress()))
+    await file.readInto(services)
+    for (const error of file.errors) errors.push(error)
+  }
+  return { services: [...services.values()], errors, hasServiceTable }
+}
+
+class ServiceFile {
+  readonly #toml: TomlFile
+  readonly #localAddress: () => Promise<string>
+  readonly #errors: { readonly path: KeyPath; readonly what: string }[] = []
+
+  constructor(toml: TomlFile, localAddress: () => Promise<string>) {
+    this.#toml = toml
+    this.#localAddress = localAddress
+  }
+
+  /** The errors in the order of their positions. */
+  get errors(): readonly SettingsError[] {
+    return this.#errors
+      .map(({ path, what }) => ({ ...this.#position(path), path, what }))
+      .toSorted((a, b) => a.line - b.line || a.column - b.column)
+      .map(({ path, what }) => ({ where: this.#locate(path), what }))
+  }
+
+  async readInto(services: Map<string, FileService>): Promise<void> {
+    const { tables } = this.#toml
+    for (const key of Object.keys(tables).filter((each) => !FILE_KEYS.includes(each))) {
+      this.#errors.push({ path: [key], what: unknownKeyMessage(key, FILE_KEYS) })
+    }
+    const namespace = this.#scope('namespace', parseNamespaceId, '_ -')
+    const group = this.#scope('group', parseGroupName, '_ - . :')
+    const { service: table = {} } = tables
+    if (!isTable(table)) this.#fail(['service'], 'expected tables such as [service.web]')
+    for (const [name, value] of Object.entries(isTable(table) ? table : {})) {
+      const path = ['service', name]
+      const json = isTable(value) ? await this.#resolve(path, value) : undefined
+      const { definition, errors } = parseDefinition(json ?? value, LIMITS)
+      for (const error of errors) this.#fail([...path, ...error.path], error.message)
+      const ref = attempt(() => serviceRefOf(namespace, group, name))
+      if (ref === undefined || TYPOGRAPHIC_QUOTE.test(name)) {
+        this.#fail(path, 'not a valid service name')
+        continue
+      }
+      const first = services.get(serviceId(ref))
+      if (first !== undefined) this.#fail(path, `already declared at ${first.locate()}`)
+      const locate = (): string => this.#locate(path)
+      services.set(serviceId(ref), first ?? { ref, definition, json: json ?? {}, locate })
+    }
+  }
+
+  #scope(key: string, parse: (text: string) => string, punctuation: string): string {
+    const { [key]: value = '' } = this.#toml.tables
+    const name = typeof value === 'string' ? attempt(() => parse(value)) : undefined
+    if (name === undefined) {
+      this.#fail([key], `expected a string of letters, digits and characters from ${punctuation}`)
+    }
+    return name ?? ''
+  }
+
+  /** Replaces the values that depend on this host. Invalid values are left to the parser. */
+  async #resolve(path: KeyPath, service: JsonObject): Promise<JsonObject> {
+    const { instances, clusters } = service
+    const resolved: Record<string, unknown> = { ...this.#withCheckFiles(path, service) }
+    if (Array.isArray(instances)) {
+      resolved['instances'] = await Promise.all(instances.map((item) => this.#withAddress(item)))
+    }
+    if (isTable(clusters)) {
+      const entries = Object.entries(clusters).map(([name, cluster]) => {
+        const at = [...path, 'clusters', name]
+        return [name, isTable(cluster) ? this.#withCheckFiles(at, cluster) : cluster]
+      })
+      resolved['clusters'] = Object.fromEntries(entries)
+    }
+    return resolved
+  }
+
+  async #withAddress(item: unknown): Promise<unknown> {
+    const text = isTable(item) ? item['address'] : item
+    if (typeof text !== 'string' || !/^:\d+$/.test(text)) return item
+    const host = await this.#localAddress()
+    const address = (host.includes(':') ? `[${host}]` : host) + text
+    return isTable(item) ? { ...item, address } : address
+  }
+
+  #withCheckFiles(parent: KeyPath, table: JsonObject): JsonObject {
+    if (!isTable(table['check'])) return table
+    const check = new Map(Object.entries(table['check']))
+    for (const [key, option] of FILE_OPTIONS) {
+      const name = check.get(key)
+      if (!check.delete(key)) continue
+      const path = [...parent, 'check', key]
+      if (check.has(option)) this.#fail(path, `set either ${option} or ${key}`)
+      const content = this.#readReferencedFile(path, name)
+      if (content !== undefined) check.set(option, content)
+    }
+    return { ...table, check: Object.fromEntries(check) }
+  }
+
+  #readReferencedFile(path: KeyPath, name: unknown): string | undefined {
+    const isName = typeof name === 'string' && name !== ''
+    const file = isName ? resolve(dirname(this.#toml.path), name) : ''
+    const text = isName ? readText(file) : undefined
+    if (text === undefined) this.#fail(path, 'expected a file name')
+    else if (typeof text !== 'string') this.#fail(path, `${text.where}: ${text.what}`)
+    else if (text.trim() === '') this.#fail(path, `${file} is empty`)
+    else return text.trim()
+    return undefined
+  }
+
+  #fail(path: KeyPath, message: string): void {
+    const name = path.filter((key) => typeof key === 'string').join('.')
+    this.#errors.push({ path, what: `${name}: ${message}` })
+  }
+
+  #locate(path: KeyPath): string {
+    const { line, column } = this.#position(path)
+    return `${this.#toml.path}:${line}:${column}`
+  }
+
+  /** Returns the position of a key, or else of the closest table that contains it. */
+  #position(path: KeyPath): { readonly line: number; readonly column: number } {
+    const { places } = this.#toml
+    for (let length = path.length; length > 0; length--) {
+      const name = path.slice(0, length).join('.')
+      const place = places.get(name) ?? places.get(`${name}_file`)
+      if (place !== undefined) return place
+    }
+    return { line: 1, column: 1 }
+  }
+}
+
+const TYPOGRAPHIC_QUOTE = /[\u2018-\u201F]/
+
+function attempt<T>(parse: () => T): T | undefined {
+  try {
+    return parse()
+  } catch (error) {
+    if (error instanceof CairnError) return undefined
+    throw error
+  }
+}

@@ -1,0 +1,68 @@
+import type { ApplyResponse, DifferenceJson } from '../../../api/definitions.ts'
+import { isTable } from '../../../core/definitions/parse-definition.ts'
+import {
+  asObjects,
+  asString,
+  asStrings,
+  type JsonObject,
+  type Unvalidated,
+} from '../../../kernel/json.ts'
+import { formatJson, sanitizeForTerminal } from '../format-output.ts'
+import { formatPair, formatValue } from './format-toml.ts'
+import type { ApplyArgs } from './usage.ts'
+
+export type ServiceResult = Unvalidated<ApplyResponse>
+
+const SIGNS: Readonly<Record<string, string>> = { add: '+', change: '~', remove: '-' }
+/** Long enough for a check, but not for its CA certificates. */
+const LINE_MAX = 240
+
+/** Formats the differences of all services, followed by their number. */
+export function formatReport(
+  results: readonly ServiceResult[],
+  { output, isDryRun }: Pick<ApplyArgs, 'output' | 'isDryRun'>,
+): string {
+  const count = results.reduce((sum, { changes }) => sum + asObjects(changes).length, 0)
+  if (output === 'json') {
+    return formatJson({ changed: count > 0, dryRun: isDryRun, count, services: results })
+  }
+  const lines = results.flatMap(({ dns, changes, notes }) => {
+    const items = [
+      ...asObjects<DifferenceJson>(changes).map(formatDifference),
+      ...asStrings(notes).map((note) => `! ${note}`),
+    ]
+    return items.length === 0 ? [] : [asString(dns), ...items.map((item) => `  ${item}`)]
+  })
+  const summary = count === 0 ? 'no changes' : `${count} ${isDryRun ? 'to change' : 'changed'}`
+  return [...lines, summary].map((line) => `${shorten(sanitizeForTerminal(line))}\n`).join('')
+}
+
+function shorten(line: string): string {
+  return line.length <= LINE_MAX ? line : `${line.slice(0, LINE_MAX)}...`
+}
+
+function formatDifference(difference: Unvalidated<DifferenceJson>): string {
+  const { action, kind, name, from, to, passwordChanged } = difference
+  const subject = `${SIGNS[asString(action)]} ${kind === 'owner' ? 'owner ' : ''}${asString(name)}`
+  const password = passwordChanged === true ? ['new password'] : []
+  const value = to ?? from
+  if (value === undefined || (kind === 'instance' && action === 'remove')) return subject
+  let details: readonly string[]
+  if (action === 'change') details = describeChange(from, to)
+  else if (!isTable(value)) details = [formatValue(value)]
+  else details = Object.entries(value).map((pair) => formatPair(...pair))
+  const text = [...password, ...details].join(', ')
+  return text === '' ? subject : `${subject}: ${text}`
+}
+
+function describeChange(from: unknown, to: unknown): readonly string[] {
+  if (!isTable(from) || !isTable(to)) return [formatTransition(from, to)]
+  const [before, after]: [JsonObject, JsonObject] = [from, to]
+  return Object.keys({ ...before, ...after })
+    .filter((key) => JSON.stringify(before[key]) !== JSON.stringify(after[key]))
+    .map((key) => `${key} ${formatTransition(before[key], after[key])}`)
+}
+
+function formatTransition(...values: readonly unknown[]): string {
+  return values.map((value) => (value === undefined ? 'default' : formatValue(value))).join(' -> ')
+}

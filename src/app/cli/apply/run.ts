@@ -1,0 +1,187 @@
+import type { ApplyResponse } from '../../../api/definitions.ts'
+import { serviceRefOf } from '../../../core/nacos/parse-service.ts'
+import { groupedName, serviceId, type ServiceRef } from '../../../core/registry/state.ts'
+import { CairnError, type ErrorCode } from '../../../kernel/errors.ts'
+import { asObject } from '../../../kernel/json.ts'
+import { callCairnApi } from '../../remote/api-client.ts'
+import type { SettingsError } from '../../settings/toml.ts'
+import type { ClientCommandContext } from '../command-types.ts'
+import { EXIT } from '../exit-codes.ts'
+import { forEachConcurrent } from '../for-each-concurrent.ts'
+import { formatJson, sanitizeForTerminal } from '../format-output.ts'
+import type { Progress } from '../progress.ts'
+import { fetchServices } from '../services/list.ts'
+import { localAddressFor } from '../services/local-address.ts'
+import { readServiceFiles, type FileService } from './read-files.ts'
+import { formatReport, type ServiceResult } from './report.ts'
+import type { ApplyArgs } from './usage.ts'
+
+/** Concurrent requests let the server commit several services with one disk write. */
+export const CONCURRENCY = 16
+/** Long enough for the largest service on a slow disk. */
+const REQUEST_TIMEOUT_MS = 60_000
+
+/** The errors that concern one service, so that the other services can still be checked. */
+const SERVICE_ERRORS: ReadonlySet<ErrorCode> = new Set([
+  'conflict',
+  'invalid_argument',
+  'too_large',
+])
+
+/** A service to apply. It has no `json` if the owner no longer lists it. */
+type Target = Pick<FileService, 'ref' | 'locate'> & Partial<Pick<FileService, 'json'>>
+
+/**
+ * Runs `cairn apply` and returns the exit code. All services are first sent as a dry run, so that
+ * an error in one of them stops the command before its first write.
+ */
+export async function runApply(
+  args: ApplyArgs,
+  context: ClientCommandContext,
+  progress?: Progress,
+): Promise<number> {
+  const files = await readServiceFiles(args.paths, () => findLocalAddress(context))
+  const errors = [...files.errors]
+  if (errors.length === 0 && args.isPrune && !files.hasServiceTable) {
+    const advice = 'to remove everything of this owner, apply a file with the line [service]'
+    errors.push({
+      where: args.paths.join(', '),
+      what: `no services, so nothing is pruned; ${advice}`,
+    })
+  }
+  if (errors.length > 0) return reportErrors(errors, [], args, context)
+  const { url } = context
+  const unlisted = args.isPrune ? await findUnlisted(files.services, args, url) : []
+  const targets: readonly Target[] = [...files.services, ...unlisted]
+  const run = { url, args, errors, progress }
+  const planned = await sendAll(targets, true, run, new Map())
+  const applied = new Map<Target, ServiceResult>()
+  const listResults = (...maps: readonly ReadonlyMap<Target, ServiceResult>[]): ServiceResult[] =>
+    targets.flatMap((target) => maps.find((map) => map.has(target))?.get(target) ?? [])
+  const changed = targets.filter((target) => planned.get(target)?.changed === true)
+  try {
+    // Removals go last, so that a renamed service exists before its old name disappears.
+    for (const isRemoval of args.isDryRun ? [] : [false, true]) {
+      const batch = changed.filter(({ json }) => (json === undefined) === isRemoval)
+      if (errors.length === 0) await sendAll(batch, false, run, applied)
+    }
+  } catch (error) {
+    progress?.[Symbol.dispose]()
+    const state = `stopped after ${applied.size} of ${changed.length} changed services`
+    context.writeStderr(`cairn: ${state}; run the command again to complete it\n`)
+    throw error
+  }
+  progress?.[Symbol.dispose]()
+  if (errors.length > 0) return reportErrors(errors, listResults(applied), args, context)
+  context.write(formatReport(listResults(applied, planned), args))
+  return args.isDryRun && changed.length > 0 ? EXIT.FAILED : 0
+}
+
+async function findLocalAddress(context: ClientCommandContext): Promise<string> {
+  const address = await localAddressFor(context.url)
+  if (address.startsWith('127.') || address === '::1') {
+    const advice = "for other hosts, write this host's address or connect to it with --server"
+    context.writeStderr(`cairn: :PORT means ${address}, as the server is on loopback; ${advice}\n`)
+  }
+  return address
+}
+
+/** Returns the services that the owner has applied and the files no longer list. */
+async function findUnlisted(
+  services: readonly FileService[],
+  { owner }: ApplyArgs,
+  url: string,
+): Promise<readonly Target[]> {
+  const listed = new Set(services.map(({ ref }) => serviceId(ref)))
+  const rows = await fetchServices({ name: '', flags: new Map() }, url, owner)
+  return rows
+    .map(({ namespace, group, service }) => serviceRefOf(namespace, group, service))
+    .filter((ref) => !listed.has(serviceId(ref)))
+    .map((ref) => ({ ref, locate: () => 'cairn' }))
+}
+
+interface Run {
+  readonly url: string
+  readonly args: ApplyArgs
+  /** Receives the errors that concern one service. Any other error is thrown. */
+  readonly errors: SettingsError[]
+  readonly progress: Progress | undefined
+}
+
+async function sendAll(
+  targets: readonly Target[],
+  isDryRun: boolean,
+  { url, args, errors, progress }: Run,
+  results: Map<Target, ServiceResult>,
+): Promise<ReadonlyMap<Target, ServiceResult>> {
+  const rejections = new Map<Target, string>()
+  const failures: unknown[] = []
+  progress?.add(targets.length)
+  await forEachConcurrent(targets, CONCURRENCY, async (target) => {
+    if (failures.length > 0) return
+    try {
+      results.set(target, await send(target, { ...args, isDryRun }, url))
+    } catch (error) {
+      const isOfService = error instanceof CairnError && SERVICE_ERRORS.has(error.code)
+      if (isOfService) rejections.set(target, error.message.trim())
+      else failures.push(explainFailure(error, target.ref))
+    }
+    progress?.step()
+  })
+  if (failures.length > 0) throw failures[0]
+  for (const target of targets) {
+    const message = rejections.get(target)
+    if (message === undefined) continue
+    errors.push({ where: target.locate(), what: `service.${target.ref.name}: ${message}` })
+  }
+  return results
+}
+
+async function send({ ref, json }: Target, args: ApplyArgs, url: string): Promise<ServiceResult> {
+  const form = {
+    namespaceId: ref.namespace,
+    serviceName: groupedName(ref),
+    owner: args.owner ?? '',
+    dryRun: String(args.isDryRun),
+  }
+  const options = { prune: String(args.isPrune), force: String(args.isForce) }
+  const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS)
+  const [method, fields] =
+    json === undefined
+      ? (['DELETE', form] as const)
+      : (['PUT', { ...form, ...options, definition: JSON.stringify(json) }] as const)
+  return asObject<ApplyResponse>(
+    await callCairnApi(url, method, 'service/definition', fields, signal),
+  )
+}
+
+function explainFailure(error: unknown, { namespace, name }: ServiceRef): unknown {
+  if (!(error instanceof CairnError && error.code === 'permission_denied')) {
+    return requireDefinitions(error)
+  }
+  const need = `service ${name} requires write permission, such as the role client@${namespace}`
+  return new CairnError(error.code, `${need}: ${error.message}`)
+}
+
+/** Explains the 404 response of a server that predates service files. */
+export function requireDefinitions(error: unknown): unknown {
+  if (!(error instanceof CairnError && error.code === 'not_found')) return error
+  return new CairnError(error.code, 'the server does not support service files; update it first')
+}
+
+function reportErrors(
+  errors: readonly SettingsError[],
+  applied: readonly ServiceResult[],
+  args: ApplyArgs,
+  { write, writeStderr }: ClientCommandContext,
+): number {
+  if (applied.length > 0) write(formatReport(applied, args))
+  else if (args.output === 'json') {
+    write(formatJson({ changed: false, dryRun: args.isDryRun, count: 0, services: [] }))
+  }
+  const lines = errors.map(({ where, what }) => `${sanitizeForTerminal(`${where}: ${what}`)}\n`)
+  const count = errors.length === 1 ? '1 error' : `${errors.length} errors`
+  const outcome = applied.length > 0 ? 'the other changes were applied' : 'nothing was applied'
+  writeStderr(`${lines.join('')}cairn: ${count}; ${outcome}\n`)
+  return EXIT.BAD_SETTINGS
+}

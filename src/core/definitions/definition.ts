@@ -1,0 +1,62 @@
+import type { CheckInput } from '../registry/checkers/check-json.ts'
+import type { ClusterName } from '../registry/ids.ts'
+import type { Instance, Metadata } from '../registry/instance.ts'
+import { FAIL_OPEN_KEY, NAME_PREFIX, ROUTE_KEY, SPLIT_KEY } from '../registry/routing.ts'
+
+// A definition is the desired state of one service. Its JSON form is the `[service.NAME]` table of
+// a service file, so the CLI and the API share one parser.
+
+export interface InstanceDefinition extends Pick<
+  Instance,
+  'ip' | 'port' | 'cluster' | 'weight' | 'metadata'
+> {
+  /** Undefined to keep the current value, which an operator may have set. */
+  readonly enabled: boolean | undefined
+}
+
+/** One setting of a service that an owner can declare. */
+export type PolicyEntry =
+  | { readonly kind: 'metadata'; readonly key: string; readonly value: string }
+  | { readonly kind: 'threshold'; readonly value: number }
+  | { readonly kind: 'check'; readonly cluster?: ClusterName; readonly input: CheckInput }
+
+export interface ServiceDefinition {
+  readonly policy: readonly PolicyEntry[]
+  readonly instances: readonly InstanceDefinition[]
+}
+
+/** Maximum number of instances in one definition. */
+export const DEFINITION_INSTANCES_MAX = 10_000
+
+export const DRAIN_METADATA_KEY = 'dns.drain'
+
+/** How a key of a definition is written, given the text of the metadata value. */
+export type ValueForm = 'scalar' | 'boolean' | 'route' | 'split'
+
+/** The keys of a definition that each stand for one key of service metadata. */
+export const METADATA_KEYS: readonly (readonly [name: string, key: string, form: ValueForm])[] = [
+  ['ttl', 'dns.ttl', 'scalar'],
+  ['answers', 'dns.answers', 'scalar'],
+  ['locality', 'dns.locality', 'scalar'],
+  ['fail_open', FAIL_OPEN_KEY, 'boolean'],
+  ['cname', 'dns.cname', 'boolean'],
+  ['ipv6', 'dns.ipv6', 'boolean'],
+  ['route', ROUTE_KEY, 'route'],
+  ['split', SPLIT_KEY, 'split'],
+]
+
+/** Returns the path at which a definition sets a key of service metadata. */
+export function pathOfMetadata(key: string): readonly string[] {
+  if (key.startsWith(NAME_PREFIX)) return ['names', key.slice(NAME_PREFIX.length)]
+  const named = METADATA_KEYS.find((entry) => entry[1] === key)
+  return named === undefined ? ['metadata', key] : [named[0]]
+}
+
+export function formatAddress({ ip, port }: Pick<Instance, 'ip' | 'port'>): string {
+  return ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`
+}
+
+/** Returns a copy of the metadata without the given keys. */
+export function omitKeys(metadata: Metadata, ...keys: readonly string[]): Metadata {
+  return new Map([...metadata].filter(([key]) => !keys.includes(key)))
+}

@@ -1,0 +1,142 @@
+import { CairnError } from '../../kernel/errors.ts'
+import type { JsonObject } from '../../kernel/json.ts'
+import { findMetadataErrors } from '../dns/compile/metadata-errors.ts'
+import { checkToJson, parseCheck } from '../registry/checkers/check-json.ts'
+import { passwordOf, type Checker } from '../registry/checkers/checker.ts'
+import { ownCheckerOf } from '../registry/clusters.ts'
+import { DEFAULT_CLUSTER } from '../registry/ids.ts'
+import type { Instance, Metadata } from '../registry/instance.ts'
+import { OWNER_KEY } from '../registry/owners.ts'
+import { isStandby, NAME_PREFIX, STANDBY_KEY } from '../registry/routing.ts'
+import type { RegistryService } from '../registry/state.ts'
+import {
+  DRAIN_METADATA_KEY,
+  formatAddress,
+  METADATA_KEYS,
+  omitKeys,
+  type ValueForm,
+} from './definition.ts'
+import { parseAddress, TO_TEXT } from './parse-definition.ts'
+import { checkPolicyKey, policyName } from './policy.ts'
+
+export interface ExportedDefinition {
+  /** Applying it to the same service changes nothing. */
+  readonly definition: JsonObject
+  /** Describes each password, and each value that a definition cannot express. */
+  readonly omitted: readonly string[]
+}
+
+/**
+ * Returns the JSON form of a service's policy and of its own persistent instances. If `owner` is
+ * given, returns only that owner's part.
+ */
+export function exportDefinition(
+  { settings, instances }: RegistryService,
+  owner?: string,
+): ExportedDefinition {
+  const claims = new Map(settings.owners?.find(({ name }) => name === owner)?.claims)
+  const isIncluded = (key: string): boolean => owner === undefined || claims.has(key)
+  const omitted: string[] = []
+  const exportCheck = (key: string, checker: Checker | undefined): JsonObject | undefined => {
+    if (checker === undefined || !isIncluded(key)) return undefined
+    const json = checkToJson(checker)
+    if (!isSameJson(json, () => checkToJson(parseCheck(json).checker))) {
+      omitted.push(`${policyName(key)}, which has options that are invalid in a file`)
+      return undefined
+    }
+    if (passwordOf(checker) !== '') omitted.push(`the password of ${policyName(key)}`)
+    return json
+  }
+  const listed = instances.list.filter((instance) => {
+    if (instance.kind !== 'persistent' || instance.copiedFrom !== undefined) return false
+    if (owner !== undefined && instance.metadata.get(OWNER_KEY) !== owner) return false
+    const address = formatAddress(instance)
+    if (isSameJson(instance.ip, () => parseAddress(address).ip)) return true
+    omitted.push(`instance ${address}, whose address is invalid`)
+    return false
+  })
+  const clusters = [...settings.clusters].flatMap(([name, cluster]) => {
+    const check = exportCheck(checkPolicyKey(name), ownCheckerOf(cluster))
+    return check === undefined ? [] : [[name, { check }] as const]
+  })
+  const { protectThreshold: threshold } = settings
+  const hasThreshold = threshold > 0 && threshold <= 1 && isIncluded('threshold')
+  const definition = withoutUndefined({
+    instances: listed.length === 0 ? undefined : listed.map(exportInstance),
+    check: exportCheck(checkPolicyKey(undefined), settings.check),
+    ...exportMetadata(new Map([...settings.metadata].filter(([k]) => isIncluded(`metadata/${k}`)))),
+    protect_threshold: hasThreshold ? threshold : undefined,
+    clusters: tableOf(clusters),
+  })
+  return { definition, omitted }
+}
+
+/** Uses the named keys where they reproduce the stored text, and `metadata` for everything else. */
+function exportMetadata(metadata: Metadata): JsonObject {
+  const invalidKeys = new Set(findMetadataErrors(metadata, 'service').map(({ key }) => key))
+  const named: [string, unknown][] = []
+  const names: [string, unknown][] = []
+  const raw: [string, unknown][] = []
+  for (const [key, text] of metadata) {
+    const [name, , form = 'route'] = METADATA_KEYS.find((entry) => entry[1] === key) ?? []
+    const value = FROM_TEXT[form](text)
+    const isExact = !invalidKeys.has(key) && isSameJson(text, () => TO_TEXT[form](value))
+    if (isExact && name !== undefined) named.push([name, value])
+    else if (isExact && key.startsWith(NAME_PREFIX))
+      names.push([key.slice(NAME_PREFIX.length), value])
+    else raw.push([key, text])
+  }
+  return { ...Object.fromEntries(named), names: tableOf(names), metadata: tableOf(raw) }
+}
+
+const FROM_TEXT: Readonly<Record<ValueForm, (text: string) => unknown>> = {
+  scalar: (text) => (/^[1-9]\d{0,8}$/.test(text) ? Number(text) : text),
+  boolean: (text) => text === 'true',
+  route: (text) => (text.includes(';') ? text.split(';') : text),
+  split: (text) =>
+    Object.fromEntries(
+      text.split(';').map((part) => {
+        const colon = part.lastIndexOf(':')
+        return [part.slice(0, colon), Number(part.slice(colon + 1))]
+      }),
+    ),
+}
+
+function exportInstance(instance: Instance): string | JsonObject {
+  const address = formatAddress(instance)
+  const options = instanceOptions(instance)
+  return Object.keys(options).length === 0 ? address : { address, ...options }
+}
+
+/** Returns the keys of an instance's table, apart from its address and from default values. */
+export function instanceOptions(
+  instance: Pick<Instance, 'cluster' | 'weight' | 'enabled' | 'metadata'>,
+): JsonObject {
+  const { cluster, weight, enabled, metadata } = instance
+  const standby = isStandby(instance) ? [STANDBY_KEY] : []
+  return withoutUndefined({
+    cluster: cluster === DEFAULT_CLUSTER ? undefined : cluster,
+    weight: weight === 1 ? undefined : weight,
+    standby: isStandby(instance) || undefined,
+    enabled: enabled ? undefined : false,
+    metadata: tableOf([...omitKeys(metadata, OWNER_KEY, DRAIN_METADATA_KEY, ...standby)]),
+  })
+}
+
+function tableOf(entries: readonly (readonly [string, unknown])[]): JsonObject | undefined {
+  return entries.length === 0 ? undefined : Object.fromEntries(entries)
+}
+
+function withoutUndefined(table: JsonObject): JsonObject {
+  return Object.fromEntries(Object.entries(table).filter(([, value]) => value !== undefined))
+}
+
+/** Returns true if `reparse` accepts its input and reproduces `expected`. */
+function isSameJson(expected: unknown, reparse: () => unknown): boolean {
+  try {
+    return JSON.stringify(reparse()) === JSON.stringify(expected)
+  } catch (error) {
+    if (error instanceof CairnError) return false
+    throw error
+  }
+}

@@ -1,0 +1,285 @@
+import { CairnError, invalid } from '../../kernel/errors.ts'
+import { findRejectedMetadata } from '../dns/compile/metadata-errors.ts'
+import { DEFAULT_CLUSTER, instanceKey, type InstanceKey } from '../registry/ids.ts'
+import { NO_METADATA, type Instance, type Metadata } from '../registry/instance.ts'
+import { lengthOfOwners, OWNER_KEY, type ServiceOwner } from '../registry/owners.ts'
+import { usesRoles } from '../registry/routing.ts'
+import { DEFAULT_SETTINGS, type RegistryService, type ServiceSettings } from '../registry/state.ts'
+import {
+  DRAIN_METADATA_KEY,
+  formatAddress,
+  type InstanceDefinition,
+  type PolicyEntry,
+  type ServiceDefinition,
+} from './definition.ts'
+import { instanceOptions } from './export-definition.ts'
+import {
+  digestOf,
+  policyKeyOf,
+  policyName,
+  policyPassword,
+  policyValue,
+  removePolicy,
+  setPolicy,
+} from './policy.ts'
+
+/** Maximum stored size of a service's owners in characters, because they share one record. */
+const OWNERS_LENGTH_MAX = 200_000
+/** The name of the entry that holds the policy of owners that have left. */
+const DEPARTED = ''
+const CONFLICTS_LISTED = 10
+
+export interface DefinitionRequest {
+  /** Undefined if the owner no longer lists the service. */
+  readonly definition: ServiceDefinition | undefined
+  readonly owner: string | undefined
+  /** Whether to remove the owner's instances and policy that the definition omits. */
+  readonly isPrune: boolean
+  /** Whether to take over conflicting instances and policy from other owners. */
+  readonly isForce: boolean
+}
+
+/** One difference between a service and its definition. `from` and `to` never hold a password. */
+export interface Difference {
+  readonly action: 'add' | 'change' | 'remove'
+  readonly kind: 'instance' | 'policy' | 'owner'
+  readonly name: string
+  readonly from?: unknown
+  readonly to?: unknown
+  readonly passwordChanged?: true | undefined
+}
+
+/** The fields that a definition sets on an instance. */
+export type InstanceFields = Omit<InstanceDefinition, 'enabled'> & Pick<Instance, 'enabled'>
+
+/**
+ * The writes that bring a service to its definition, in the order of these properties. Policy is
+ * set before instances are added and removed after instances are removed, so that no prefix of the
+ * writes lets DNS return an instance without its route and check.
+ */
+export interface Plan {
+  /** The settings to store first. Undefined if they need no change. */
+  readonly settings: ServiceSettings | undefined
+  readonly puts: readonly { readonly before: Instance | undefined; readonly to: InstanceFields }[]
+  readonly removals: readonly InstanceKey[]
+  /** The settings after pruning. Undefined if they need no change. */
+  readonly pruned: ServiceSettings | undefined
+  readonly differences: readonly Difference[]
+  /** Describes each object that was left alone although it differs from the definition. */
+  readonly notes: readonly string[]
+}
+
+/** Compares a service with its definition. Throws `conflict` if another owner disagrees. */
+export function planDefinition(
+  service: RegistryService | undefined,
+  request: DefinitionRequest,
+): Plan {
+  return new Planner(service, request).plan()
+}
+
+class Planner {
+  readonly #service: RegistryService | undefined
+  readonly #request: DefinitionRequest
+  /** The digests of each owner's policy keys, as the plan changes them. */
+  readonly #claims: Map<string, Map<string, string>>
+  readonly #differences: Difference[] = []
+  readonly #notes: string[] = []
+  readonly #conflicts: string[] = []
+
+  constructor(service: RegistryService | undefined, request: DefinitionRequest) {
+    this.#service = service
+    this.#request = request
+    const { owners = [] } = service?.settings ?? {}
+    this.#claims = new Map(owners.map(({ name, claims }) => [name, new Map(claims)]))
+  }
+
+  plan(): Plan {
+    const { definition, owner } = this.#request
+    const before = this.#service?.settings ?? DEFAULT_SETTINGS
+    const declared = this.#declare(before)
+    const puts = (definition?.instances ?? []).flatMap((instance) => this.#put(instance))
+    if (this.#conflicts.length > 0) throw conflictError(this.#conflicts)
+    const removals = this.#pruneInstances()
+    const pruned = this.#prunePolicy(declared, removals.length)
+    if (this.#differences.length === 0 && pruned !== before) {
+      const action = definition === undefined ? 'remove' : 'change'
+      this.#differences.push({ action, kind: 'owner', name: owner ?? '' })
+    }
+    return {
+      settings: declared === before ? undefined : declared,
+      puts,
+      removals,
+      pruned: pruned === declared ? undefined : pruned,
+      differences: this.#differences,
+      notes: this.#notes,
+    }
+  }
+
+  /** Returns the settings with the definition's policy and the owner's claims added. */
+  #declare(before: ServiceSettings): ServiceSettings {
+    const { definition, owner } = this.#request
+    if (definition === undefined) return before
+    if (owner !== undefined && !this.#claims.has(owner)) this.#claims.set(owner, new Map())
+    let settings = before
+    for (const entry of definition.policy) {
+      const key = policyKeyOf(entry)
+      const after = setPolicy(settings, entry)
+      const [from, to] = [policyValue(settings, key), policyValue(after, key)]
+      const isNewPassword = policyPassword(settings, key) !== policyPassword(after, key)
+      const isChanged = isNewPassword || JSON.stringify(from) !== JSON.stringify(to)
+      if (isChanged || owner !== undefined) this.#claim(entry, isNewPassword)
+      if (!isChanged) continue
+      settings = after
+      const action = from === undefined ? 'add' : 'change'
+      const passwordChanged = isNewPassword || undefined
+      const name = policyName(key)
+      this.#differences.push({ action, kind: 'policy', name, from, to, passwordChanged })
+    }
+    checkMetadata(before.metadata, settings.metadata, 'service')
+    return this.#withOwners(settings)
+  }
+
+  #claim(entry: PolicyEntry, isNewPassword: boolean): void {
+    const { owner, isForce } = this.#request
+    const [key, digest] = [policyKeyOf(entry), digestOf(entry)]
+    const rivals: string[] = []
+    for (const [name, claims] of this.#claims) {
+      if (name === owner) claims.set(key, digest)
+      else if (name === DEPARTED) claims.delete(key)
+      else if (claims.has(key) && (isNewPassword || claims.get(key) !== digest)) {
+        if (isForce) claims.delete(key)
+        else rivals.push(name)
+      }
+    }
+    if (rivals.length === 0) return
+    const more = rivals.length > 1 ? ` and ${rivals.length - 1} more` : ''
+    this.#conflicts.push(`${policyName(key)} differs from that of owner ${rivals[0]}${more}`)
+  }
+
+  #put(instance: InstanceDefinition): Plan['puts'] {
+    const { owner, isForce } = this.#request
+    const before = this.#service?.instances.get(keyOf(instance))
+    const name = nameOf(instance)
+    if (before?.copiedFrom !== undefined) {
+      this.#notes.push(`${name} is imported by bridge.${before.copiedFrom} and was left alone`)
+      return []
+    }
+    const previousOwner = before?.metadata.get(OWNER_KEY)
+    const metadata = new Map(instance.metadata)
+    const drain = before?.metadata.get(DRAIN_METADATA_KEY)
+    if (drain !== undefined) metadata.set(DRAIN_METADATA_KEY, drain)
+    const label = owner ?? previousOwner
+    if (label !== undefined) metadata.set(OWNER_KEY, label)
+    const to = { ...instance, metadata, enabled: instance.enabled ?? before?.enabled ?? true }
+    if (before !== undefined && hasFields(before, to)) return []
+    if (previousOwner !== undefined && previousOwner !== owner && !isForce) {
+      this.#conflicts.push(`instance ${name} belongs to owner ${previousOwner}`)
+    }
+    checkMetadata(before?.metadata ?? NO_METADATA, metadata, 'instance')
+    const action = before === undefined ? 'add' : 'change'
+    const from = before && describe(before)
+    this.#differences.push({ action, kind: 'instance', name, from, to: describe(to) })
+    return [{ before, to }]
+  }
+
+  #pruneInstances(): readonly InstanceKey[] {
+    const { definition, owner, isPrune } = this.#request
+    if (owner === undefined) return []
+    const listed = new Set(definition?.instances.map(keyOf))
+    const unlisted = (this.#service?.instances.list ?? []).filter((instance) => {
+      if (instance.kind !== 'persistent' || instance.copiedFrom !== undefined) return false
+      return instance.metadata.get(OWNER_KEY) === owner && !listed.has(instance.key)
+    })
+    for (const instance of unlisted) {
+      const [name, from] = [nameOf(instance), describe(instance)]
+      if (isPrune) this.#differences.push({ action: 'remove', kind: 'instance', name, from })
+      else this.#notes.push(`${name} is no longer listed; --prune removes it`)
+    }
+    return isPrune ? unlisted.map(({ key }) => key) : []
+  }
+
+  #prunePolicy(declared: ServiceSettings, removalCount: number): ServiceSettings {
+    const { definition, owner, isPrune } = this.#request
+    const own = owner === undefined ? undefined : this.#claims.get(owner)
+    if (owner === undefined || own === undefined) return declared
+    const listed = new Set(definition?.policy.map(policyKeyOf))
+    const unlisted = [...own.keys()].filter((key) => !listed.has(key))
+    if (isPrune) for (const key of unlisted) own.delete(key)
+    const others = [...this.#claims].filter(([name]) => name !== owner && name !== DEPARTED)
+    let keys = unlisted.filter((key) => !others.some(([, claims]) => claims.has(key)))
+    if (!isPrune) {
+      for (const key of keys)
+        this.#notes.push(`${policyName(key)} is no longer listed; --prune removes it`)
+      return declared
+    }
+    if (definition === undefined) {
+      keys = [...new Set([...keys, ...(this.#claims.get(DEPARTED)?.keys() ?? [])])]
+      this.#claims.delete(owner)
+      this.#claims.delete(DEPARTED)
+      // Without its route, DNS would return the remaining replicas as primaries.
+      const isInUse = usesRoles(declared) && (this.#service?.instances.size ?? 0) > removalCount
+      if (keys.length > 0 && (others.length > 0 || isInUse)) {
+        this.#claims.set(DEPARTED, new Map(keys.map((key) => [key, ''])))
+        const reason = others.length > 0 ? 'other owners' : 'other instances'
+        this.#notes.push(`${keys.map(policyName).join(', ')} kept: the service has ${reason}`)
+        keys = []
+      }
+    }
+    let settings = declared
+    for (const key of keys) {
+      const from = policyValue(settings, key)
+      if (from === undefined) continue
+      settings = removePolicy(settings, key)
+      this.#differences.push({ action: 'remove', kind: 'policy', name: policyName(key), from })
+    }
+    return this.#withOwners(settings)
+  }
+
+  /** Returns the settings with the current claims. They are the same object if nothing changed. */
+  #withOwners(settings: ServiceSettings): ServiceSettings {
+    const stored = new Map(settings.owners?.map((owner) => [owner.name, owner]))
+    const owners: ServiceOwner[] = []
+    for (const [name, claims] of this.#claims) {
+      if (name === DEPARTED && claims.size === 0) continue
+      owners.push({ ...stored.get(name), name, claims: [...claims] })
+    }
+    if (JSON.stringify(owners) === JSON.stringify(settings.owners ?? [])) return settings
+    if (lengthOfOwners(owners) > OWNERS_LENGTH_MAX) {
+      const problem = `the owners of a service must not exceed ${OWNERS_LENGTH_MAX} characters`
+      throw new CairnError('too_large', problem)
+    }
+    return { ...settings, owners: owners.length === 0 ? undefined : owners }
+  }
+}
+
+function keyOf({ ip, port, cluster }: InstanceDefinition): InstanceKey {
+  return instanceKey('persistent', ip, port, cluster)
+}
+
+function nameOf(instance: Pick<Instance, 'ip' | 'port' | 'cluster'>): string {
+  const { cluster } = instance
+  return formatAddress(instance) + (cluster === DEFAULT_CLUSTER ? '' : ` in cluster ${cluster}`)
+}
+
+function describe(instance: InstanceFields): unknown {
+  const options = instanceOptions({ ...instance, cluster: DEFAULT_CLUSTER })
+  return { ...options, owner: instance.metadata.get(OWNER_KEY) }
+}
+
+/** Ignores the order of metadata keys, which a TOML table does not have. */
+function hasFields(instance: Instance, { weight, enabled, metadata }: InstanceFields): boolean {
+  if (instance.weight !== weight || instance.enabled !== enabled) return false
+  if (instance.metadata.size !== metadata.size) return false
+  return metadata.entries().every(([key, value]) => instance.metadata.get(key) === value)
+}
+
+function checkMetadata(before: Metadata, after: Metadata, of: 'service' | 'instance'): void {
+  const error = findRejectedMetadata(before, after, of)
+  if (error !== undefined) throw invalid(`${error.key}: ${error.message}`)
+}
+
+function conflictError(conflicts: readonly string[]): CairnError {
+  const listed = conflicts.slice(0, CONFLICTS_LISTED)
+  if (conflicts.length > listed.length) listed.push(`${conflicts.length - listed.length} more`)
+  return new CairnError('conflict', `${listed.join('; ')}. Use --force to take over`)
+}

@@ -1,0 +1,123 @@
+import { planDefinition, type DefinitionRequest, type Plan } from '../../core/definitions/plan.ts'
+import { applyChanges } from '../../core/registry/apply-changes.ts'
+import type { RegistryChange } from '../../core/registry/changes.ts'
+import { metadataCharCount } from '../../core/registry/instances.ts'
+import { parseLeaseTimes } from '../../core/registry/lease-times.ts'
+import { DEFAULT_SETTINGS, findService, type ServiceSettings } from '../../core/registry/state.ts'
+import { CHANGES_PER_WRITE_MAX } from '../../core/store/write.ts'
+import { CairnError } from '../../kernel/errors.ts'
+import type { WriteService } from '../auth/actions.ts'
+import type { Grant } from '../auth/authorizer.ts'
+import { registryEntriesOf } from '../registry-entries.ts'
+import type { NamingDeps } from './naming.ts'
+
+/** Each added or removed entry also needs a marker in the write (see `guardWrite`). */
+const BATCH_MAX = CHANGES_PER_WRITE_MAX / 2
+/** Maximum characters of metadata in a batch of several instances. */
+const BATCH_LENGTH_MAX = 200_000
+
+type Deps = Pick<NamingDeps, 'registry' | 'durable' | 'builder' | 'collisions'>
+
+/**
+ * Brings services to their definitions. A plan may need several store writes. Each write is planned
+ * from the current state, so it cannot undo a concurrent drain or another owner's change, and
+ * repeating an interrupted request completes it.
+ */
+export class Definitions {
+  readonly #deps: Deps
+
+  constructor(deps: Deps) {
+    this.#deps = deps
+  }
+
+  /** Returns the plan that a request would carry out. Fails like the real request. */
+  async preview(grant: Grant<WriteService>, request: DefinitionRequest): Promise<Plan> {
+    return this.#deps.durable.afterSync(grant, () => {
+      const plan = this.#plan(grant, request)
+      this.#check(grant, [...this.#batches(grant, plan)].flat())
+      return plan
+    })
+  }
+
+  /** Carries out a request and returns its initial plan. Writes only the differences. */
+  async apply(grant: Grant<WriteService>, request: DefinitionRequest): Promise<Plan> {
+    const { durable } = this.#deps
+    const plan = await this.preview(grant, request)
+    if (plan.differences.length === 0) return plan
+    // Another client that keeps reverting the changes must not keep this request running.
+    const writesMax = plan.puts.length + plan.removals.length + 10
+    for (let writes = 0; writes < writesMax; writes++) {
+      const isDone = await durable.write(grant, () => {
+        const [changes = [], next] = this.#batches(grant, this.#plan(grant, request))
+        this.#check(grant, changes)
+        return { changes: registryEntriesOf(changes, durable), outcome: next === undefined }
+      })
+      if (isDone) return plan
+    }
+    throw new CairnError('conflict', 'another client keeps changing the service: try again')
+  }
+
+  #plan({ action }: Grant<WriteService>, request: DefinitionRequest): Plan {
+    return planDefinition(findService(this.#deps.registry.snapshot, action.service), request)
+  }
+
+  #check({ action }: Grant<WriteService>, changes: readonly RegistryChange[]): void {
+    const { builder, registry } = this.#deps
+    if (changes.length > 0) builder.check(action.service, applyChanges(registry.snapshot, changes))
+  }
+
+  /**
+   * Yields the store writes of a plan in order. Settings never share a write with instances,
+   * because members publish the two kinds of entry to DNS separately.
+   */
+  *#batches(grant: Grant<WriteService>, plan: Plan): Generator<readonly RegistryChange[], void> {
+    const ref = grant.action.service
+    if (plan.settings !== undefined) yield [this.#putSettings(grant, plan.settings)]
+    let [batch, length]: [RegistryChange[], number] = [[], 0]
+    for (const put of plan.puts) {
+      const size = metadataCharCount(put.to.metadata)
+      if (batch.length === BATCH_MAX || (batch.length > 0 && length + size > BATCH_LENGTH_MAX)) {
+        yield batch
+        ;[batch, length] = [[], 0]
+      }
+      batch.push(this.#putInstance(grant, put))
+      length += size
+    }
+    if (batch.length > 0) yield batch
+    for (let at = 0; at < plan.removals.length; at += BATCH_MAX) {
+      const keys = plan.removals.slice(at, at + BATCH_MAX)
+      yield keys.map((key) => ({ kind: 'instance_removed', ref, key, reason: 'deregistered' }))
+    }
+    if (plan.pruned === undefined) return
+    // Deleting the record keeps any remaining instances.
+    if (isDefault(plan.pruned)) yield [{ kind: 'service_removed', ref }]
+    else yield [this.#putSettings(grant, plan.pruned)]
+  }
+
+  #putSettings(grant: Grant<WriteService>, fields: ServiceSettings): RegistryChange {
+    const { collisions } = this.#deps
+    collisions.checkExtraNames(grant, fields)
+    const settings = { ...fields, yields: collisions.mustYield(grant) }
+    return { kind: 'service_put', ref: grant.action.service, settings, declared: true }
+  }
+
+  #putInstance(grant: Grant<WriteService>, { before, to }: Plan['puts'][number]): RegistryChange {
+    const { builder, registry } = this.#deps
+    const ref = grant.action.service
+    const fields = { ...to, times: parseLeaseTimes(to.metadata) }
+    if (before !== undefined) {
+      const after = builder.build(ref, before, { ...before, ...fields })
+      return { kind: 'instance_put', ref, after, reason: 'updated' }
+    }
+    const spec = { ...fields, kind: 'persistent', healthy: true, pending: true } as const
+    const service = findService(registry.snapshot, ref)
+    const after = builder.register(grant, { service, before }, spec)
+    return { kind: 'instance_put', ref, after, reason: 'registered' }
+  }
+}
+
+function isDefault(settings: ServiceSettings): boolean {
+  const { protectThreshold, metadata, clusters, selector, check, overrides, owners } = settings
+  if (protectThreshold !== 0 || metadata.size > 0 || clusters.size > 0) return false
+  return selector === DEFAULT_SETTINGS.selector && (check ?? overrides ?? owners) === undefined
+}

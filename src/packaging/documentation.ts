@@ -5,7 +5,7 @@ const PATTERNS: readonly string[] = [
   '{README,README.zh-CN,CHANGELOG}.md',
   'LICENSE',
   '.github/{SECURITY.md,*.png}',
-  'docs/**/*.{md,png}',
+  'docs/**/*.{md,png,json}',
   'grafana/README.md',
   'grafana/alerts/*.rules.yml',
   'grafana/dashboards/*.json',

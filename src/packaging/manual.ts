@@ -24,7 +24,7 @@ const EXIT_CODES = [
   ['70', 'internal error'],
   ['75', 'temporary failure, such as a port in use or an unreachable server'],
   ['77', 'permission denied'],
-  ['78', 'invalid settings'],
+  ['78', 'invalid settings or service files'],
 ]
 
 /** Renders the cairn(1) manual page from the `cairn help` texts of all commands. */

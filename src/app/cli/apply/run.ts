@@ -1,7 +1,7 @@
 import type { ApplyResponse } from '../../../api/definitions.ts'
 import { serviceRefOf } from '../../../core/nacos/parse-service.ts'
 import { groupedName, serviceId, type ServiceRef } from '../../../core/registry/state.ts'
-import { CairnError, type ErrorCode } from '../../../kernel/errors.ts'
+import { CairnError, errorMessage, type ErrorCode } from '../../../kernel/errors.ts'
 import { asObject } from '../../../kernel/json.ts'
 import { callCairnApi } from '../../remote/api-client.ts'
 import type { SettingsError } from '../../settings/toml.ts'
@@ -156,9 +156,11 @@ async function send({ ref, json }: Target, args: ApplyArgs, url: string): Promis
 }
 
 function explainFailure(error: unknown, { namespace, name }: ServiceRef): unknown {
-  if (!(error instanceof CairnError && error.code === 'permission_denied')) {
-    return requireDefinitions(error)
+  // These would exit with code 1, which means that a dry run found a difference.
+  if (!(error instanceof CairnError) || error.code === 'internal') {
+    return new CairnError('unavailable', `service ${name}: ${errorMessage(error)}`)
   }
+  if (error.code !== 'permission_denied') return requireDefinitions(error)
   const need = `service ${name} requires write permission, such as the role client@${namespace}`
   return new CairnError(error.code, `${need}: ${error.message}`)
 }
@@ -181,7 +183,8 @@ function reportErrors(
   }
   const lines = errors.map(({ where, what }) => `${sanitizeForTerminal(`${where}: ${what}`)}\n`)
   const count = errors.length === 1 ? '1 error' : `${errors.length} errors`
-  const outcome = applied.length > 0 ? 'the other changes were applied' : 'nothing was applied'
+  const outcome =
+    applied.length > 0 ? 'only the listed changes were applied' : 'nothing was applied'
   writeStderr(`${lines.join('')}cairn: ${count}; ${outcome}\n`)
   return EXIT.BAD_SETTINGS
 }

@@ -1,0 +1,250 @@
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import Fastify from 'fastify'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { formatDefinition } from '../../../../src/app/cli/apply/format-toml.ts'
+import {
+  FILE_KEYS,
+  FILE_OPTIONS,
+  readServiceFiles,
+} from '../../../../src/app/cli/apply/read-files.ts'
+import { parseToml } from '../../../../src/app/settings/toml.ts'
+import { INSTANCE_KEYS, SERVICE_KEYS } from '../../../../src/core/definitions/parse-definition.ts'
+import { CHECK_OPTIONS } from '../../../../src/core/registry/checkers/check-json.ts'
+import { asObject, asObjects, type JsonObject } from '../../../../src/kernel/json.ts'
+import { listDocumentation } from '../../../../src/packaging/documentation.ts'
+
+const ROOT = join(import.meta.dirname, '../../../..')
+const SCHEMA_PATH = 'docs/reference/service-file.schema.json'
+const MANUAL = readFileSync(join(ROOT, 'docs/reference/service-files.md'), 'utf8')
+const EXAMPLE = /```toml\n([^]*?)```/.exec(MANUAL)?.[1] ?? ''
+
+type Files = Readonly<Record<string, string | Uint8Array>>
+
+function writeFiles(files: Files): string {
+  const directory = mkdtempSync(join(tmpdir(), 'cairn-files-'))
+  onTestFinished(() => rmSync(directory, { recursive: true }))
+  for (const [name, content] of Object.entries({ 'secrets/monitor': 'pw\n', ...files })) {
+    mkdirSync(dirname(join(directory, name)), { recursive: true })
+    writeFileSync(join(directory, name), content)
+  }
+  return directory
+}
+
+async function read(
+  files: Files,
+  directory: string = writeFiles(files),
+): Promise<{ readonly tables: JsonObject; readonly errors: readonly string[] }> {
+  const { services, errors } = await readServiceFiles([directory], async () => 'fd00::9')
+  return {
+    tables: Object.fromEntries(
+      services.map(({ ref, json }) => [`${ref.namespace}/${ref.group}/${ref.name}`, json]),
+    ),
+    errors: errors.map(({ where, what }) => `${where}: ${what}`.replaceAll(`${directory}/`, '')),
+  }
+}
+
+function utf16(text: string): Buffer {
+  return Buffer.from(text.replaceAll('\n', '\r\n'), 'utf16le')
+}
+
+function propertiesOf(table: unknown): JsonObject {
+  return asObject(asObject(table)['properties'])
+}
+
+function inService(lines: string): string {
+  return `[service.a]\n${lines}`
+}
+
+describe('files as editors save them', () => {
+  const TEXT = `${EXAMPLE}metadata.team = "größe 订单"\n`
+
+  test.each<[string, (text: string) => string | Uint8Array]>([
+    ['a byte order mark', (text) => `\uFEFF${text}`],
+    ['CRLF', (text) => text.replaceAll('\n', '\r\n')],
+    ['CR', (text) => text.replaceAll('\n', '\r')],
+    ['UTF-16LE', (text) => utf16(`\uFEFF${text}`)],
+    ['UTF-16BE', (text) => utf16(`\uFEFF${text}`).swap16()],
+    ['UTF-16LE without a byte order mark', utf16],
+    ['no final newline', (text) => text.trimEnd()],
+  ])('a file and its password file with %s have the same result', async (_, save) => {
+    const plain = await read({ 'a.toml': TEXT })
+    expect(plain.errors).toEqual([])
+    expect(plain.tables['prod/shop/db']).toMatchObject({ check: { password: 'pw' } })
+    expect(await read({ 'a.toml': save(TEXT), 'secrets/monitor': save('pw\n') })).toEqual(plain)
+  })
+
+  test.each([
+    ['route = “a=b”', 'a.toml:2:9: typographic quote'],
+    ['route = "a=b”', 'a.toml:2:13: typographic quote'],
+    ['instances = [\n  ‘a:1’,\n]', 'a.toml:3:3: typographic quote'],
+    ['ttl\u00A0= "5s"', 'a.toml:2:4: non-breaking'],
+    ['instances = ["a:1"，"b:1"]', 'a.toml:2:19: full-width'],
+    ['ttl = 5s', 'quote the value: ttl = "5s"'],
+  ])('the error for %s has its cause and position', async (line, error) => {
+    const { errors } = await read({ 'a.toml': `\uFEFF[service.a]\r\n${line}\r\n` })
+    expect(errors).toEqual([expect.stringContaining(error)])
+  })
+
+  test('Latin-1 is rejected at its first invalid byte', async () => {
+    const { errors } = await read({ 'a.toml': Buffer.from('[service.a]\n# größe', 'latin1') })
+    expect(errors).toEqual(['a.toml:2:5: not valid UTF-8; save the file as UTF-8'])
+  })
+
+  test('backup, lock and hidden files are skipped, and a linked file is read once', async () => {
+    const names =
+      'a.toml a.toml~ a.toml.bak a.toml.dpkg-old #a.toml# .a.toml.swp ._a.toml .git/a.toml'
+    const files = Object.fromEntries(names.split(' ').map((name) => [name, '[service.a]']))
+    const directory = writeFiles({ ...files, 'more/B.TOML': '[service.b]' })
+    symlinkSync('ann@host.1234', join(directory, '.#a.toml'))
+    symlinkSync('a.toml', join(directory, 'link.toml'))
+    symlinkSync('..', join(directory, 'more/loop'))
+    const { tables, errors } = await read({}, directory)
+    expect(errors).toEqual([])
+    expect(Object.keys(tables)).toEqual(['public/DEFAULT_GROUP/a', 'public/DEFAULT_GROUP/b'])
+  })
+
+  test('a file that would be missed is an error, because pruning would remove its services', async () => {
+    const directory = writeFiles({ 'a.toml': '', 'b.toml.txt': '' })
+    symlinkSync('missing', join(directory, 'c.toml'))
+    expect((await read({}, directory)).errors).toEqual([
+      'b.toml.txt: remove the .txt extension',
+      'c.toml: no such file',
+    ])
+    expect((await read({})).errors).toEqual([expect.stringContaining('no .toml files')])
+  })
+})
+
+test('all errors of all files are reported in order, each with its position', async () => {
+  const { errors } = await read({
+    'a.toml': `nmespace = "prod"
+[service.web]
+instancs = []
+check = { type = "http", pth = "/", user = "u", ca_file = "none" }
+names.a_b = "x=y"
+split = { "v=1" = 60, "v=2" = 60 }
+[[service.web.instances]]
+address = "a:1"
+[[service.web.instances]]
+address = "http://a:1"
+metadata = { version = 1.10, "dns.drain" = "true" }
+[service.my.app]
+ttl = 5
+`,
+    'b.toml': '\n[service.web]\ninstances = ["a:1",\n  "a", "a:1"]\n',
+  })
+  expect(errors).toEqual(
+    [
+      'a.toml:1:1: unknown key "nmespace", did you mean namespace?',
+      'a.toml:3:1: service.web.instancs: unknown key "instancs", did you mean instances?',
+      'a.toml:4:26: service.web.check.pth: unknown key "pth", did you mean path?',
+      'a.toml:4:37: service.web.check.user: the check type http has no option "user"',
+      'a.toml:4:49: service.web.check.ca_file: none: no such file',
+      'a.toml:5:1: service.web.names.a_b: a name must be',
+      'a.toml:6:1: service.web.split: the percentages add up to more than 100',
+      'a.toml:10:1: service.web.instances.address: DNS cannot return a URL',
+      'a.toml:11:14: service.web.instances.metadata.version: expected a string',
+      'a.toml:11:30: service.web.instances.metadata.dns.drain: not allowed here',
+      'a.toml:12:2: service.my.app: put a service name that contains a dot in quotes',
+      'b.toml:2:2: service.web: already declared at a.toml:2:2',
+      'b.toml:4:3: service.web.instances: expected "ADDRESS:PORT"',
+      'b.toml:4:8: service.web.instances: a:1 is listed twice',
+    ].map((text): unknown => expect.stringContaining(text)),
+  )
+})
+
+test(':PORT is the local address, and GROUP@@ overrides the group of the file', async () => {
+  const text = 'group = "a"\n[service."b@@web"]\ninstances = [":80", { address = ":81" }]'
+  expect((await read({ 'a.toml': text })).tables).toEqual({
+    'public/b/web': { instances: ['[fd00::9]:80', { address: '[fd00::9]:81' }] },
+  })
+})
+
+test('exported text survives unchanged, whatever characters it has', async () => {
+  const metadata = JSON.parse(String.raw`{"__proto__":"a","constructor":"\"\\\n\t'","a.b c":"😀#"}`)
+  const table = { metadata: metadata as JsonObject }
+  const { tables, errors } = await read({ 'a.toml': `[service.a]\n${formatDefinition(table)}` })
+  expect(errors).toEqual([])
+  expect(JSON.stringify(tables['public/DEFAULT_GROUP/a'])).toBe(JSON.stringify(table))
+})
+
+describe('the JSON Schema', () => {
+  const schema = asObject(JSON.parse(readFileSync(join(ROOT, SCHEMA_PATH), 'utf8')))
+  const definitions = asObject(schema['definitions'])
+
+  test('is shipped with the manual', () => {
+    expect(listDocumentation(ROOT)).toContain(SCHEMA_PATH)
+  })
+
+  test('has the keys of the parser, and so has the manual', () => {
+    expect(Object.keys(propertiesOf(schema))).toEqual(FILE_KEYS)
+    expect(Object.keys(propertiesOf(definitions['service']))).toEqual(SERVICE_KEYS)
+    expect(Object.keys(propertiesOf(definitions['instance']))).toEqual(INSTANCE_KEYS)
+    for (const key of [...SERVICE_KEYS, ...INSTANCE_KEYS])
+      expect(MANUAL).toContain(`| \`${key}\` |`)
+  })
+
+  test('has the options of each type of check', () => {
+    const expected = Object.entries(CHECK_OPTIONS).map(([type, options]) => {
+      const files = [...FILE_OPTIONS].filter(([, option]) => options.includes(option))
+      return [
+        type.toLowerCase(),
+        new Set(['type', ...options, ...files.map(([key]) => key)]),
+      ] as const
+    })
+    const actual = asObjects(asObject(definitions['check'])['oneOf']).map((variant) => [
+      asObject(propertiesOf(variant)['type'])['const'],
+      new Set(asObject(variant['propertyNames'])['enum'] as string[]),
+    ])
+    expect(actual).toEqual(expected)
+    const all = new Set(expected.flatMap(([, keys]) => Array.from(keys)))
+    expect(new Set(Object.keys(propertiesOf(definitions['check'])))).toEqual(all)
+  })
+
+  const VALID = [
+    'ttl = 5\nanswers = 64\nlocality = "spill"\nfail_open = false\ncname = true\nipv6 = true',
+    'protect_threshold = 1\nmetadata = { a = "b", c = true }\nanswers = "all"',
+    'clusters.east.check = { type = "http", status = [200, "3xx"], rise = 10, headers.a = "b" }',
+    'instances = [":80", "[::1]:80", { address = "a.b:1", weight = 10000, enabled = false }]',
+  ]
+  const INVALID = [
+    'answers = 65',
+    'locality = "near"',
+    'fail_open = "true"',
+    'protect_threshold = 1.1',
+    'metadata.a = 1',
+    'route = []',
+    'route = ["a=1", "a=2", "a=3", "a=4", "a=5"]',
+    'split = { "a=b" = "5" }',
+    'names.a_b = "a=b"',
+    'check = { path = "/" }',
+    'check = { type = "tcp", path = "/" }',
+    'check = { type = "tcp", rise = 11 }',
+    'check = { type = "tcp", interval = "5" }',
+    'clusters."a.b".check.type = "tcp"',
+    'instances = ["a"]',
+    'instances = [{ weight = 1 }]',
+    'instances = [{ address = "a:1", weight = 10001 }]',
+  ]
+
+  test('accepts and rejects the same examples as the parser', async () => {
+    // Fastify includes a JSON Schema validator.
+    const customOptions = { coerceTypes: false, removeAdditional: false, strict: false }
+    await using validator = Fastify({ ajv: { customOptions } })
+    validator.post('/', { schema: { body: schema } }, () => '')
+    const judge = async (text: string): Promise<readonly unknown[]> => {
+      const toml = parseToml('a.toml', text, 'data')
+      const payload = 'tables' in toml ? JSON.stringify(toml.tables) : ''
+      const headers = { 'content-type': 'application/json' }
+      const { statusCode } = await validator.inject({ method: 'POST', url: '/', headers, payload })
+      return [text, statusCode === 200, (await read({ 'a.toml': text })).errors.length === 0]
+    }
+    for (const text of [EXAMPLE, ...VALID.map(inService)]) {
+      expect(await judge(text)).toEqual([text, true, true])
+    }
+    for (const text of INVALID.map(inService)) {
+      expect(await judge(text)).toEqual([text, false, false])
+    }
+  })
+})

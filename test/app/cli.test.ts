@@ -82,6 +82,7 @@ function textOf(line: string): string {
 
 test('every command has its own help, and is in the list of all', () => {
   const names = [...textOf('help').matchAll(/^ {2}([a-z]+) /gm)].map((match) => match[1] ?? '')
+  names.push(...(/^ {2}More commands: (.*)/m.exec(textOf('help'))?.[1]?.split(', ') ?? []))
   expect(names).toEqual(
     expect.arrayContaining(['server', 'settings', 'restore', ...COMMAND_SPECS.keys()]),
   )

@@ -49,6 +49,10 @@ const HELP_AND_VERSION: readonly CommandHelp[] = [
   },
 ]
 
+/** The general help lists these commands without a summary, so that it fits on a screen. */
+const SECONDARY_COMMANDS: readonly string[] =
+  'override reinstate bridge role notify health completion'.split(' ')
+
 /** Returns the help text for `topics`, the arguments after `cairn help` or before `--help`. */
 export function helpText(topics: readonly string[], table: readonly SettingInfo[]): string {
   const [topic, section] = topics
@@ -116,12 +120,13 @@ function sectionsOf(table: readonly SettingInfo[]): readonly string[] {
 }
 
 function generalHelp(): string {
-  const all = [...LOCAL_COMMANDS.values(), ...COMMAND_SPECS.values(), ...HELP_AND_VERSION]
+  const specs = [...COMMAND_SPECS].filter(([name]) => !SECONDARY_COMMANDS.includes(name))
+  const all = [...LOCAL_COMMANDS.values(), ...specs.map(([, spec]) => spec), ...HELP_AND_VERSION]
   const width = Math.max(...all.map(({ usage }) => usage.length))
   const lines = all.map(({ usage, summary }) => `  ${usage.padEnd(width)}  ${summary}\n`)
   return `Cairn: service discovery over DNS, compatible with Nacos.
 Usage: cairn COMMAND
-${lines.join('').trimEnd()}
+${lines.join('')}  More commands: ${SECONDARY_COMMANDS.join(', ')}
   -c, --config FILE    TOML settings file; default: /etc/cairn/cairn.toml, if it exists
       --server URL     server to connect to (or CAIRN_SERVER); default: the local server
 `

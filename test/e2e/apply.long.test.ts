@@ -172,6 +172,10 @@ test('the client role can apply, prune and export in its namespace, and nowhere 
   expect((await cairn('apply team.toml --owner h --prune', env)).stdout).toContain('3 changed')
   expect((await cairn('export', env)).stdout).toContain('names.b = "*"')
   write('team.toml', '[service]')
+  for (const CAIRN_KEY of ['', 'wrong']) {
+    const result = await cairn('apply team.toml --owner h --prune', { ...env, CAIRN_KEY })
+    expect(result.code).toBe(77)
+  }
   expect((await cairn('apply team.toml --owner h --prune', env)).stdout).toContain('3 changed')
 })
 

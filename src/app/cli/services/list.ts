@@ -1,4 +1,4 @@
-import type { NamespaceJson } from '../../../api/administration.ts'
+import type { Me, NamespaceJson } from '../../../api/administration.ts'
 import type { ServiceListResponse, ServiceSummaryJson } from '../../../api/services.ts'
 import type { Unvalidated } from '../../../kernel/json.ts'
 import { asObjects, asObject, asString, asStrings } from '../../../kernel/json.ts'
@@ -70,14 +70,14 @@ export async function fetchServices(
   owner: string = '',
 ): Promise<readonly ServiceRow[]> {
   const requested = args.flags.get('namespace')
-  const namespaces = requested === undefined ? await namespacesOf(url) : [requested]
+  const namespaces = requested === undefined ? await namespacesOf(url, owner) : [requested]
   const rows: ServiceRow[] = []
   for (const namespace of namespaces)
     rows.push(...(await fetchInNamespace(namespace, args, url, owner)))
   return rows
 }
 
-async function namespacesOf(url: string): Promise<readonly string[]> {
+async function namespacesOf(url: string, owner: string): Promise<readonly string[]> {
   try {
     return asObjects<NamespaceJson>(await getCairnApi(url, 'namespaces')).map(({ namespace }) =>
       asString(namespace),
@@ -87,10 +87,16 @@ async function namespacesOf(url: string): Promise<readonly string[]> {
     // The server still runs an older version that lacks this route.
     if (error.code === 'not_found') return ['']
     // Only administrators may list all namespaces, so fall back to those visible to the caller.
-    const visible = error.code === 'permission_denied' ? await fetchVisibleNamespaces(url) : []
-    if (visible.length === 0) throw error
+    if (error.code !== 'permission_denied') throw error
+    const visible = await fetchVisibleNamespaces(url)
+    // An owner's first run may precede the first service of its namespace.
+    if (visible.length === 0 && (owner === '' || !(await isAuthenticated(url)))) throw error
     return visible.filter(({ services }) => services > 0).map(({ id }) => id)
   }
+}
+
+async function isAuthenticated(url: string): Promise<boolean> {
+  return typeof asObject<Me>(await getCairnApi(url, 'me')).name === 'string'
 }
 
 async function fetchInNamespace(

@@ -20,6 +20,10 @@ afterAll(async () => {
   await fixture[Symbol.asyncDispose]()
 })
 
+function waitForSignal(): Promise<true> {
+  return Promise.withResolvers<true>().promise
+}
+
 function fileOf(name: string, text: string): string {
   const path = join(dir, name)
   writeFileSync(path, text)
@@ -32,7 +36,7 @@ async function cairn(line: string, flags: Readonly<Record<string, string>> = {})
   if (typeof args === 'string') return args
   let printed = ''
   const write = (text: string): string => (printed += text)
-  const code = await runConfig(args, { url, write, writeStderr: write })
+  const code = await runConfig(args, { url, write, writeStderr: write, waitForSignal })
   return code === 0 ? printed : `${printed}exit ${code}`
 }
 
@@ -211,7 +215,7 @@ test('watch prints the current state and later changes', async () => {
     if (lines.length === 2) throw new Error('seen')
     firstLine.resolve()
   }
-  const ended = runConfig(args, { url, write, writeStderr: write })
+  const ended = runConfig(args, { url, write, writeStderr: write, waitForSignal })
   const isOver = expect(ended).rejects.toThrow('seen')
   await firstLine.promise
   await cairn(`set seen ${fileOf('seen', '2')}`)

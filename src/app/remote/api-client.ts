@@ -34,9 +34,17 @@ const CODE_BY_NACOS_CODE: Readonly<Record<number, ErrorCode>> = {
 export class ConfigApi {
   readonly #url: string
   readonly #scope: Readonly<Record<'namespaceId' | 'groupName' | 'srcUser', string>>
+  readonly #signal: AbortSignal | null
 
-  constructor(url: string, namespace: string, group: string = DEFAULT_GROUP) {
+  /** `signal` aborts the client's requests. */
+  constructor(
+    url: string,
+    namespace: string,
+    group: string = DEFAULT_GROUP,
+    signal: AbortSignal | null = null,
+  ) {
     this.#url = url
+    this.#signal = signal
     this.#scope = { namespaceId: namespace, groupName: group, srcUser: userName() }
   }
 
@@ -58,7 +66,7 @@ export class ConfigApi {
   }
 
   async checkNamespace(): Promise<void> {
-    await checkNamespace(this.#scope.namespaceId, this.#url)
+    await checkNamespace(this.#scope.namespaceId, this.#url, this.#signal)
   }
 
   /** Sends a GET request to the Nacos v3 config API and returns the response's `data` field. */
@@ -102,7 +110,7 @@ export class ConfigApi {
   }
 
   fetch(path: string, init: RequestInit = {}): Promise<Response> {
-    return requestOrThrow(new URL(path, this.#url), init)
+    return requestOrThrow(new URL(path, this.#url), { signal: this.#signal, ...init })
   }
 
   #query(params: Form): string {
@@ -184,8 +192,9 @@ export type ResponseErrorMapper = (
 /** Returns the namespaces in which the caller may read something. */
 export async function fetchVisibleNamespaces(
   url: string,
+  signal: AbortSignal | null = null,
 ): Promise<readonly Pick<VisibleNamespace, 'id' | 'services'>[]> {
-  const me = asObject<Me>(await getCairnApi(url, 'me'))
+  const me = asObject<Me>(await callCairnApi(url, 'GET', 'me', {}, signal))
   return asObjects<VisibleNamespace>(me.namespaces).map(({ id, services }) => {
     return { id: asString(id), services: Number(services) }
   })
@@ -195,9 +204,13 @@ export async function fetchVisibleNamespaces(
  * Throws if a namespace does not exist. Nacos clients may use an undeclared namespace, but on the
  * command line it is likely a typo.
  */
-export async function checkNamespace(id: string, url: string): Promise<void> {
+export async function checkNamespace(
+  id: string,
+  url: string,
+  signal: AbortSignal | null = null,
+): Promise<void> {
   if (['', 'public'].includes(id)) return
-  const ids = (await fetchVisibleNamespaces(url)).map((namespace) => namespace.id)
+  const ids = (await fetchVisibleNamespaces(url, signal)).map((namespace) => namespace.id)
   if (ids.includes(id)) return
   const advice = didYouMean(id, ids) || '; create it on the Namespaces page of the console'
   throw new CairnError('not_found', `unknown namespace ${id}${advice}`)

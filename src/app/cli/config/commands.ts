@@ -13,9 +13,7 @@ import { fetchAllPages, ConfigApi, type Form } from '../../remote/api-client.ts'
 import { readBytes, readUtf8File, writeBytes } from './files.ts'
 import { sanitizeForTerminal, formatRows, type OutputRow } from '../format-output.ts'
 import type { ConfigArgs } from './usage.ts'
-import { DEFAULT_GROUP } from '../../../core/registry/ids.ts'
-
-const LONG_POLL_MS = 30_000
+import { syncToFile, watchConfig } from './watch.ts'
 
 const PAGE_SIZE = 500
 const HEADINGS = { name: 'data id', what: 'action', why: 'message' }
@@ -24,17 +22,18 @@ const SYNTAX_CHECK_MAX = 2 ** 20
 /** Config attributes that a publish request clears unless it sends them again. */
 const PRESERVED_FIELDS = ['type', 'desc', 'use', 'effect', 'schema', 'encryptedDataKey'] as const
 
-interface VerbContext extends Pick<ClientCommandContext, 'write' | 'writeStderr'> {
+type ConfigContext = Omit<ClientCommandContext, 'zone'>
+
+interface VerbContext extends Pick<ConfigContext, 'write' | 'writeStderr'> {
   readonly api: ConfigApi
   readonly args: ConfigArgs
   readonly print: (rows: readonly OutputRow[]) => void
 }
 
 /** Runs `cairn config` and returns the exit code. */
-export function runConfig(
-  args: ConfigArgs,
-  { url, write, writeStderr }: Pick<ClientCommandContext, 'url' | 'write' | 'writeStderr'>,
-): Promise<number> {
+export function runConfig(args: ConfigArgs, context: ConfigContext): Promise<number> {
+  if (args.verb === 'watch' && args.sync !== undefined) return syncToFile(args, args.sync, context)
+  const { url, write, writeStderr } = context
   const api = new ConfigApi(url, args.namespace, args.group)
   const print = (rows: readonly OutputRow[]): void => write(formatRows(rows, args.output, HEADINGS))
   return HANDLERS[args.verb]({ api, args, write, writeStderr, print }, ...args.positionals)
@@ -123,7 +122,7 @@ async function requireConfig(api: ConfigApi, dataId: string): Promise<JsonObject
  * their values.
  */
 async function publish(
-  { api, print }: VerbContext,
+  { api, args, print, writeStderr }: VerbContext,
   dataId: string,
   content: string,
   overrides: Form,
@@ -137,6 +136,10 @@ async function publish(
   await api.post('config', form, casMd5 === '' ? {} : { casMd5 })
   const published = await requireConfig(api, dataId)
   print([rowOf(published)])
+  const isSame = casMd5 === published['md5'] && existing['type'] === published['type']
+  const change = casMd5 === '' ? `created ${dataId}` : `updated ${dataId}`
+  const outcome = isSame ? `the content of ${dataId} is unchanged` : change
+  if (args.output === 'table') writeStderr(`${outcome}\n`)
   return published
 }
 
@@ -286,30 +289,4 @@ function historyRow(entry: JsonObject, version: Unvalidated<ConfigVersion> = {})
 
 function timeOf(value: unknown): string {
   return new Date(Number(value)).toISOString()
-}
-
-/**
- * Prints a config's current MD5, and again after each change. Runs until the process is stopped.
- */
-async function watchConfig(
-  api: ConfigApi,
-  { positionals: [dataId], group = DEFAULT_GROUP, namespace }: ConfigArgs,
-  print: (row: OutputRow) => void,
-): Promise<never> {
-  for (let lastMd5: string | undefined; ;) {
-    const config = (await api.find(dataId)) ?? {}
-    const md5 = asString(config['md5'])
-    if (md5 !== lastMd5) {
-      const changed = new Date(Number(config['modifyTime'] ?? Date.now())).toISOString()
-      print({ changed, name: dataId, md5: md5 || 'absent' })
-    }
-    lastMd5 = md5
-    await waitForChange(api, `${dataId}\u0002${group}\u0002${md5}\u0002${namespace}\u0001`)
-  }
-}
-
-async function waitForChange(api: ConfigApi, records: string): Promise<void> {
-  const body = new URLSearchParams({ 'Listening-Configs': records })
-  const headers = { 'long-pulling-timeout': String(LONG_POLL_MS) }
-  await (await api.fetch('/nacos/v1/cs/configs/listener', { method: 'POST', body, headers })).text()
 }

@@ -1,5 +1,6 @@
 import { formatIn, FORMATS, checkArguments, unknownVerbMessage, type Format } from '../flags.ts'
 import { CONTENT_TYPES } from '../../../core/nacos/parse-config.ts'
+import { parseDuration } from '../../../kernel/duration.ts'
 import type { CommandUsage } from '../command-types.ts'
 
 /** The positional arguments of each subcommand. Those in brackets are optional. */
@@ -28,6 +29,9 @@ export const CONFIG_USAGE: CommandUsage = {
     type: CONTENT_TYPES,
     output: FORMATS,
     policy: ['abort', 'skip', 'overwrite'],
+    to: undefined,
+    run: undefined,
+    timeout: undefined,
   },
   details: `  get DATAID              print the content
   set DATAID FILE         publish a file; - is standard input
@@ -42,8 +46,21 @@ export const CONFIG_USAGE: CommandUsage = {
   --namespace ID, --group NAME     default: public and DEFAULT_GROUP
   --type TYPE                      for set: json, yaml, toml, properties, xml, html, text
   --policy abort|skip|overwrite    for import, if a config exists; default: abort
+  --to FILE                        for watch: keep the content in FILE
+  --run COMMAND                    with --to: run COMMAND in sh after each change of FILE
+  --timeout DURATION               time limit of COMMAND; default: 60s
   -o, --output table|json|yaml
 `,
+}
+
+const DEFAULT_TIMEOUT = '60s'
+const TIMEOUT_MAX_MS = 86_400_000
+
+/** The options of `cairn config watch --to`. */
+export interface SyncOptions {
+  readonly file: string
+  readonly command: string | undefined
+  readonly timeoutMs: number
 }
 
 /** The parsed arguments of `cairn config`. */
@@ -58,6 +75,7 @@ export interface ConfigArgs {
   readonly group: string | undefined
   readonly type: string | undefined
   readonly policy: string
+  readonly sync: SyncOptions | undefined
   readonly output: Format
 }
 
@@ -75,6 +93,8 @@ export function parseConfigCommand(
     flags,
   )
   if (error !== undefined) return error
+  const sync = parseSyncOptions(name, flags)
+  if (typeof sync === 'string') return sync
   const [first = '', second = ''] = positionals
   return {
     verb: name,
@@ -83,8 +103,23 @@ export function parseConfigCommand(
     group: flags.get('group'),
     type: flags.get('type'),
     policy: flags.get('policy') ?? 'abort',
+    sync,
     output: formatIn(flags),
   }
+}
+
+function parseSyncOptions(
+  verb: Verb,
+  flags: ReadonlyMap<string, string>,
+): SyncOptions | string | undefined {
+  const { to: file, run: command, timeout } = Object.fromEntries(flags)
+  if ((file ?? command ?? timeout) === undefined) return undefined
+  if (verb !== 'watch') return '--to, --run and --timeout apply only to config watch'
+  if (timeout !== undefined && command === undefined) return '--timeout needs --run COMMAND'
+  if (file === undefined) return '--run needs --to FILE'
+  const timeoutMs = parseDuration(timeout ?? DEFAULT_TIMEOUT, 1_000) ?? 0
+  if (timeoutMs > 0 && timeoutMs <= TIMEOUT_MAX_MS) return { file, command, timeoutMs }
+  return `--timeout must be a duration of at most 24h, such as 30s, not "${timeout}"`
 }
 
 function isVerb(name: string): name is Verb {

@@ -1,0 +1,121 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { DEFAULT_GROUP } from '../../../core/registry/ids.ts'
+import { CairnError, errorMessage, invalid } from '../../../kernel/errors.ts'
+import { asString, type JsonObject } from '../../../kernel/json.ts'
+import { ConfigApi } from '../../remote/api-client.ts'
+import type { ClientCommandContext } from '../command-types.ts'
+import { formatRows, type OutputRow } from '../format-output.ts'
+import { replaceFile } from './files.ts'
+import { runShellCommand } from './run-command.ts'
+import type { ConfigArgs, SyncOptions } from './usage.ts'
+
+const LONG_POLL_MS = 30_000
+/** Time allowed for a response, in addition to the duration of a long poll. */
+const RESPONSE_MS = 10_000
+const RETRY_MS = 1_000
+/** Errors that a retry is unlikely to fix. They end the command until it has synchronized once. */
+const STARTUP_ERRORS: ReadonlySet<string> = new Set([
+  'permission_denied',
+  'not_found',
+  'invalid_argument',
+])
+
+type WatchContext = Omit<ClientCommandContext, 'zone'>
+
+/**
+ * Prints a config's current MD5, and again after each change. Runs until the process is stopped.
+ */
+export async function watchConfig(
+  api: ConfigApi,
+  args: ConfigArgs,
+  print: (row: OutputRow) => void,
+): Promise<never> {
+  for (let lastMd5: string | undefined; ;) {
+    const config = (await api.find(args.positionals[0])) ?? {}
+    const md5 = asString(config['md5'])
+    if (md5 !== lastMd5) print(changeRow(args, config))
+    lastMd5 = md5
+    await waitForChange(api, args, md5)
+  }
+}
+
+/**
+ * Keeps a config's content in a file until the process is stopped, and runs the command after each
+ * change of the file. The steps are sequential, so the file never changes while the command runs.
+ */
+export async function syncToFile(
+  args: ConfigArgs,
+  options: SyncOptions,
+  context: WatchContext,
+): Promise<number> {
+  const stop = new AbortController()
+  void context.waitForSignal().then(() => stop.abort())
+  const { signal } = stop
+  const pause = (): Promise<unknown> => sleep(RETRY_MS, undefined, { signal }).catch(() => true)
+  const request = async <T>(ms: number, send: (api: ConfigApi) => Promise<T>): Promise<T> => {
+    const limit = new AbortController()
+    const timer = setTimeout(() => limit.abort(new Error('no response')), ms)
+    const either = AbortSignal.any([signal, limit.signal])
+    // Read the URL again, because a restarted server has a new key for local commands.
+    const api = new ConfigApi(context.url, args.namespace, args.group, either)
+    return send(api).finally(() => clearTimeout(timer))
+  }
+  let [lastMd5, lastError]: (string | undefined)[] = []
+  while (!signal.aborted) {
+    try {
+      const config = (await request(RESPONSE_MS, (api) => api.find(args.positionals[0]))) ?? {}
+      const md5 = asString(config['md5'])
+      const isNew = md5 !== lastMd5
+      if (md5 !== '') await updateFile(config, options, context, signal)
+      else if (isNew) context.writeStderr(`the config does not exist; keeping ${options.file}\n`)
+      if (isNew) context.write(formatRows([changeRow(args, config)], args.output))
+      if (lastError !== undefined) context.writeStderr('synchronized again\n')
+      ;[lastMd5, lastError] = [md5, undefined]
+      // A poll returns at once while a beta release applies to this host.
+      if (!isNew) await pause()
+      await request(LONG_POLL_MS + RESPONSE_MS, (api) => waitForChange(api, args, md5))
+    } catch (error) {
+      if (signal.aborted) break
+      const isFatal = error instanceof CairnError && STARTUP_ERRORS.has(error.code)
+      if (isFatal && lastMd5 === undefined) throw error
+      const message = errorMessage(error)
+      if (message !== lastError) {
+        context.writeStderr(`warning: ${message}; keeping ${options.file} and retrying\n`)
+      }
+      lastError = message
+      await pause()
+    }
+  }
+  return 0
+}
+
+async function updateFile(
+  { content, encryptedDataKey }: JsonObject,
+  { file, command, timeoutMs }: SyncOptions,
+  { writeStderr }: WatchContext,
+  signal: AbortSignal,
+): Promise<void> {
+  if (asString(encryptedDataKey) !== '') throw invalid('the config is encrypted by its clients')
+  if (!replaceFile(file, asString(content))) return
+  writeStderr(`wrote ${file}\n`)
+  if (command === undefined) return
+  const failure = await runShellCommand(command, timeoutMs, signal)
+  if (failure === undefined) writeStderr('the command succeeded\n')
+  else writeStderr(`warning: the command ${failure}; it runs again after the next change\n`)
+}
+
+function changeRow({ positionals: [name] }: ConfigArgs, config: JsonObject): OutputRow {
+  const changed = new Date(Number(config['modifyTime'] ?? Date.now())).toISOString()
+  return { changed, name, md5: asString(config['md5']) || 'absent' }
+}
+
+async function waitForChange(
+  api: ConfigApi,
+  { positionals: [dataId], group = DEFAULT_GROUP, namespace }: ConfigArgs,
+  md5: string,
+): Promise<void> {
+  const records = `${dataId}\u0002${group}\u0002${md5}\u0002${namespace}\u0001`
+  const body = new URLSearchParams({ 'Listening-Configs': records })
+  const headers = { 'long-pulling-timeout': String(LONG_POLL_MS) }
+  await (await api.fetch('/nacos/v1/cs/configs/listener', { method: 'POST', body, headers })).text()
+}

@@ -179,12 +179,17 @@ test('granting a role without permissions prints a warning', async () => {
   notes = ''
   await cairn('user add ann', { ...GENERATE, role: 'writer@prod' })
   await cairn('role grant ann metrics')
-  expect(notes).toBe('')
+  await cairn('role grant ann metrics')
+  expect(notes).toBe(
+    'added user ann\ngranted role metrics to ann\nann already has role metrics; nothing changed\n',
+  )
+  notes = ''
   await cairn('user add bob', { ...GENERATE, role: 'reader' })
   await cairn('role grant ann writer@prd')
   expect(notes).toBe(
     "warning: the role reader has no permissions. To add one: cairn role allow reader 'NAMESPACE:*:*' r\n" +
-      'warning: unknown namespace prd, did you mean prod?\n',
+      'added user bob\nwarning: unknown namespace prd, did you mean prod?\n' +
+      'granted role writer@prd to ann\n',
   )
 })
 
@@ -193,7 +198,8 @@ test('granting a mistyped role suggests the intended one', async () => {
   notes = ''
   await cairn('role grant shop raeder@prod')
   expect(notes).toBe(
-    'warning: the role raeder@prod has no permissions, did you mean reader@prod?\n',
+    'warning: the role raeder@prod has no permissions, did you mean reader@prod?\n' +
+      'granted role raeder@prod to shop\n',
   )
 })
 

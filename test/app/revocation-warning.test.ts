@@ -54,7 +54,7 @@ test.each([
 })
 
 test('a member that catches up causes no warning, even while other writes go on', async () => {
-  expect(await warningsOf('user remove anna', [5, 5, 4], [9, 6, 5])).toBe('')
+  expect(await warningsOf('user remove anna', [5, 5, 4], [9, 6, 5])).toBe('removed user anna\n')
 })
 
 test('members that stay behind or report no revision are named', async () => {

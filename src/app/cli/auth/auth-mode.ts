@@ -133,17 +133,27 @@ ${missing}`)
   // Without credentials this command is locked out too, so fetch the administrators first.
   const administrators = access.open === true ? await describeAdministrators(url) : ''
   await callCairnApi(url, 'POST', 'access/close', { namespaceId })
-  if (output !== 'table') return 0
   const state = await fetchAccess(url).catch((error: unknown) => {
     if (!(error instanceof CairnError) || error.code !== 'permission_denied') throw error
     return undefined
   })
+  if (state !== undefined && isSameMode(access, state)) context.writeStderr(UNCHANGED)
+  if (output !== 'table') return 0
   write(
     `${state === undefined ? lockedOutMessage(namespaceId) : describeAuthMode(state, url)}\n` +
       administrators,
   )
   if (state === undefined && administrators === '') write(NO_ADMINISTRATOR)
   return 0
+}
+
+const UNCHANGED = 'nothing changed\n'
+
+function isSameMode(a: RawAccess, b: RawAccess): boolean {
+  const [first, second] = [a, b].map(({ open, closedNamespaces, anonymousRoles }) =>
+    JSON.stringify([open, closedNamespaces, anonymousRoles]),
+  )
+  return first === second
 }
 
 const WRITERS_WARNING = 'Any ephemeral instances that they registered would be removed from DNS.\n'
@@ -176,14 +186,17 @@ async function describeAdministrators(url: string): Promise<string> {
 
 export async function openAccess(
   { positionals: [namespaceId = ''], output }: AccessArgs,
-  { url, write }: ClientCommandContext,
+  { url, write, writeStderr }: ClientCommandContext,
 ): Promise<void> {
+  const before = await fetchAccess(url)
   // A namespace that requires authentication may be empty by now, so skip the existence check for
   // it.
-  const closed = namespaceId === '' ? [] : asStrings((await fetchAccess(url)).closedNamespaces)
+  const closed = asStrings(before.closedNamespaces)
   if (!closed.includes(namespaceId)) await checkNamespace(namespaceId, url)
   await callCairnApi(url, 'POST', 'access/open', { namespaceId })
-  if (output === 'table') write(`${describeAuthMode(await fetchAccess(url), url)}\n`)
+  const after = await fetchAccess(url)
+  if (isSameMode(before, after)) writeStderr(UNCHANGED)
+  if (output === 'table') write(`${describeAuthMode(after, url)}\n`)
 }
 
 /**

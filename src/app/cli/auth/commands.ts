@@ -19,7 +19,10 @@ import { closeAccess, openAccess, showAccess, type AccessCommandContext } from '
 import { warnIfNotReplicated } from './replication.ts'
 import type { AccessArgs } from './usage.ts'
 
-/** Runs one subcommand. Failure is reported by throwing. */
+/**
+ * Runs one subcommand. Failure is reported by throwing. A string result describes the change, and
+ * is printed to stderr, because scripts capture passwords and keys from stdout.
+ */
 type VerbHandler = (args: AccessArgs, context: AccessCommandContext) => Promise<unknown>
 
 /** Runs `cairn user`, `cairn role` or `cairn auth` and returns the exit code. */
@@ -28,7 +31,8 @@ export async function runAccessCommand(
   context: AccessCommandContext,
 ): Promise<number> {
   if (args.action === 'auth enable') return closeAccess(args, context)
-  await HANDLERS[args.action]?.(args, context)
+  const change = await HANDLERS[args.action]?.(args, context)
+  if (typeof change === 'string') context.writeStderr(`${change}\n`)
   if (REVOCATIONS.has(args.action) || args.flags.has('remove-key'))
     await warnIfNotReplicated(context)
   return 0
@@ -48,20 +52,31 @@ const REVOCATIONS: ReadonlySet<string> = new Set([
 
 const HANDLERS: Readonly<Record<string, VerbHandler>> = {
   'user add': addUser,
-  'user remove': ({ positionals: [username = ''] }, { url }) =>
-    callCairnApi(url, 'DELETE', 'users', { username }),
+  async 'user remove'({ positionals: [username = ''] }, { url }) {
+    await callCairnApi(url, 'DELETE', 'users', { username })
+    return `removed user ${username}`
+  },
   'user password': setPassword,
   'user key': manageKey,
   'user list': showUsers,
   'user show': showUsers,
   'role list': listRoles,
   'role grant': grantRole,
-  'role revoke': ({ positionals }, { url }) =>
-    callCairnApi(url, 'DELETE', 'roles/users', userAndRole(positionals)),
-  'role allow': ({ positionals }, { url }) =>
-    callCairnApi(url, 'POST', 'roles/rights', roleAndPermission(positionals)),
-  'role disallow': ({ positionals }, { url }) =>
-    callCairnApi(url, 'DELETE', 'roles/rights', roleAndPermission(positionals)),
+  async 'role revoke'({ positionals: [username = '', role = ''] }, { url }) {
+    await callCairnApi(url, 'DELETE', 'roles/users', { username, role })
+    return `revoked role ${role} from ${username}`
+  },
+  async 'role allow'({ positionals: [role = '', resource = '', action = ''] }, { url }) {
+    const isChanged = await postToRole(url, 'roles/rights', { role, resource, action })
+    const permission = `the permission ${resource} ${action}`
+    return isChanged
+      ? `added ${permission} to role ${role}`
+      : `role ${role} already has ${permission}; nothing changed`
+  },
+  async 'role disallow'({ positionals: [role = '', resource = '', action = ''] }, { url }) {
+    await callCairnApi(url, 'DELETE', 'roles/rights', { role, resource, action })
+    return `removed the permission ${resource} ${action} from role ${role}`
+  },
   'auth status': showAccess,
   'auth log': showChanges,
   'auth disable': openAccess,
@@ -71,7 +86,7 @@ const HANDLERS: Readonly<Record<string, VerbHandler>> = {
 async function addUser(
   args: AccessArgs,
   { url, write, writeStderr }: ClientCommandContext,
-): Promise<void> {
+): Promise<string> {
   const { positionals, flags, output } = args
   const [username = ''] = positionals
   const isPasswordless = flags.get('without-password') === 'true'
@@ -80,14 +95,29 @@ async function addUser(
   await callCairnApi(url, 'POST', 'users', { username, password, role, admin })
   printCredentials({ username, password: isMade ? password : '' }, write, output)
   writeStderr(await emptyRoleWarnings(url, role.split(',').filter(Boolean)))
+  return `added user ${username}`
 }
 
 async function grantRole(
-  { positionals }: AccessArgs,
+  { positionals: [username = '', role = ''] }: AccessArgs,
   { url, writeStderr }: ClientCommandContext,
-): Promise<void> {
-  await callCairnApi(url, 'POST', 'roles/users', userAndRole(positionals))
-  writeStderr(await emptyRoleWarnings(url, positionals.slice(1)))
+): Promise<string> {
+  const isChanged = await postToRole(url, 'roles/users', { username, role })
+  writeStderr(await emptyRoleWarnings(url, [role]))
+  return isChanged
+    ? `granted role ${role} to ${username}`
+    : `${username} already has role ${role}; nothing changed`
+}
+
+/** Sends an idempotent request about a role. Returns true if the role differs afterwards. */
+async function postToRole(url: string, path: string, form: Form): Promise<boolean> {
+  const read = async (): Promise<string> => {
+    const roles = asObjects<RoleJson>(await getCairnApi(url, 'roles'))
+    return JSON.stringify(roles.filter(({ role }) => role === form['role']))
+  }
+  const before = await read()
+  await callCairnApi(url, 'POST', path, form)
+  return before !== (await read())
 }
 
 /**
@@ -124,7 +154,10 @@ function emptyRoleWarning(name: string, roles: readonly Unvalidated<RoleJson>[])
   return `warning: the role ${name} has no permissions${advice}\n`
 }
 
-async function setPassword(args: AccessArgs, { url, write }: ClientCommandContext): Promise<void> {
+async function setPassword(
+  args: AccessArgs,
+  { url, write }: ClientCommandContext,
+): Promise<string> {
   const [username = ''] = args.positionals
   const { name, isAdmin } = asObject<Me>(await getCairnApi(url, 'me'))
   // Users may change their own password but must supply the old one, because an API key may have
@@ -134,6 +167,7 @@ async function setPassword(args: AccessArgs, { url, write }: ClientCommandContex
   const { password, isMade } = await passwordFor(args)
   await callCairnApi(url, 'PUT', 'users/password', { username, newPassword: password, oldPassword })
   printCredentials({ username, password: isMade ? password : '' }, write, args.output)
+  return `changed the password of ${username}`
 }
 
 const NO_PASSWORD = { password: '', isMade: false }
@@ -163,16 +197,19 @@ function printCredentials(
 async function manageKey(
   { positionals, flags, output }: AccessArgs,
   { url, write }: ClientCommandContext,
-): Promise<void> {
+): Promise<string> {
   const [username = ''] = positionals
   const id = flags.get('remove-key')
-  if (id !== undefined)
-    return void (await callCairnApi(url, 'DELETE', 'users/keys', { username, id }))
+  if (id !== undefined) {
+    await callCairnApi(url, 'DELETE', 'users/keys', { username, id })
+    return `removed API key ${id} of ${username}`
+  }
   const form = { username, days: flags.get('days') ?? '', desc: flags.get('note') ?? '' }
   const created = asObject<NewKeyResponse>(await callCairnApi(url, 'POST', 'users/keys', form))
   const row = { key: asString(created.key), ends: asString(created.ends) }
   // Print the key on a line of its own so that scripts can capture it.
   write(output === 'table' ? `${row.key}\n` : formatRows([row], output))
+  return `created an API key for ${username}`
 }
 
 async function showUsers(
@@ -273,12 +310,4 @@ function formatPermission({ resource, action, except }: Unvalidated<PermissionJs
   const all = `${asString(resource)} ${asString(action)}`
   const closed = asStrings(except).join(' ')
   return closed === '' ? all : `${all} except in ${closed}`
-}
-
-function userAndRole([username = '', role = '']: readonly string[]): Form {
-  return { username, role }
-}
-
-function roleAndPermission([role = '', resource = '', action = '']: readonly string[]): Form {
-  return { role, resource, action }
 }

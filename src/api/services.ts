@@ -16,6 +16,8 @@ export interface ServiceSummaryJson {
   readonly dns: string
   readonly well: number
   readonly unhealthy: number
+  /** How many of the unhealthy instances are pending. Absent if none is. */
+  readonly pending?: number | undefined
   readonly draining: number
   readonly off: number
   /** The number of clients on this member. */
@@ -65,6 +67,7 @@ export type InstanceStateCode = 'well' | 'unhealthy' | 'draining' | 'off'
 export type StateReason =
   | 'silent' // missed heartbeats, or its connection closed
   | 'failed_check' // the health check fails; `error` has the message
+  | 'pending' // no health check has passed yet; `error` has the last failure, if any
   | 'told_unhealthy' // marked unhealthy by its client or an operator
   | 'draining'
   | 'safe_to_stop'
@@ -148,6 +151,11 @@ export interface InstanceIdentityJson extends Pick<InstanceJson, 'ip' | 'port' |
   readonly namespace: string
   readonly service: string
 }
+/** Response of `PUT instance`. */
+export interface RegisterResponse extends InstanceIdentityJson {
+  readonly outcome: 'registered' | 'updated' | 'unchanged'
+  readonly changed: boolean
+}
 export interface DrainResponse extends InstanceIdentityJson {
   readonly drain: string
   readonly changed?: boolean
@@ -161,6 +169,7 @@ export interface DrainResponse extends InstanceIdentityJson {
 export interface OverrideResponse extends InstanceIdentityJson {
   /** The override after a POST request, or the outcome of a DELETE request, such as `ended`. */
   readonly override: OverrideJson | string | null
+  readonly changed?: boolean
 }
 
 /** Response of `GET instance/checks`: the latest health check results of an instance. */
@@ -230,6 +239,8 @@ export interface ServiceChecksResponse extends CheckSettingJson {
     readonly cluster: string
     readonly healthy: boolean
     readonly downBy?: 'operator' | 'checks' | undefined
+    /** True until the instance's first check passes. */
+    readonly pending?: true | undefined
     /** The error code of the last failed check, if checks made the instance unhealthy. */
     readonly error?: string | undefined
     readonly since: string

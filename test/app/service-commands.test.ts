@@ -118,7 +118,7 @@ test('a registration lasts as long as its command', async () => {
   const { hosts } = await fixture.json('GET /nacos/v1/ns/instance/list?serviceName=orders')
   expect(hosts).toMatchObject([{ weight: 2, metadata: { zone: 'a', v: '' } }])
   stop(true)
-  expect(await running).toBe('registered; press Ctrl+C to deregister\n')
+  expect(await running).toBe('registered; press Ctrl+C to deregister\nDNS name: orders.nacos\n')
   expect(await fixture.hosts('serviceName=orders')).toBe('')
 })
 
@@ -136,7 +136,7 @@ test('a registration continues when the server key changes', async () => {
   url = withKey(operatorKey)
   expect((await fetchWithKey(`${url}/cairn/v1/access/close`, { method: 'POST' })).status).toBe(200)
   stop(true)
-  expect(await running).toBe('registered; press Ctrl+C to deregister\n')
+  expect(await running).toBe('registered; press Ctrl+C to deregister\nDNS name: orders.nacos\n')
   await fetchWithKey(`${url}/cairn/v1/access/open`, { method: 'POST' })
   url = open
   expect(await fixture.hosts('serviceName=orders')).toBe('')
@@ -176,7 +176,7 @@ test('registration errors use the same messages as other commands', async () => 
 test('why shows which instances DNS returns, and drain removes one', async () => {
   await cairn('register orders 10.0.0.7:8080', { persistent: 'true' })
   expect(await cairn('why orders')).toMatch(
-    /^orders\.nacos\. SRV: NOERROR, service DEFAULT_GROUP@@orders in public\n.*\nyes +10\.0/,
+    /^orders\.nacos\. SRV: NOERROR, service DEFAULT_GROUP@@orders in public\n.* A: .*\n.*\nyes +10\.0/,
   )
   expect(await cairn('drain orders 10.0.0.7:8080')).toMatch(
     /^DEFAULT_GROUP@@orders 10\.0\.0\.7:8080 is drained; .* DNS caches by \d{4}-.*Z\n$/,
@@ -226,7 +226,7 @@ test('override replaces client values, why shows both, and --undo removes it', a
   )
   expect(await cairn('services', { output: 'json' })).toContain('"overridden": 1')
   expect(await cairn(at, { undo: 'true' })).toBe(`${orders}: override removed\n`)
-  expect(await cairn(at, { undo: 'true' })).toBe(`${orders} has no override\n`)
+  expect(await cairn(at, { undo: 'true' })).toBe(`${orders} has no override; nothing changed\n`)
   expect(await cairn(at, { enabled: 'no' })).toBe('--enabled must be one of true, false')
 })
 
@@ -367,4 +367,92 @@ test.each([
 
 test('register refuses a URL as the address', async () => {
   expect(await cairn('register web http://10.0.0.7:80', PERSISTENT)).toContain('use ADDRESS:PORT')
+})
+
+test('register reports the change and the DNS name', async () => {
+  const line = 'register web.shop.prod.nacos :8443'
+  const name = 'DNS name: web.shop.prod.nacos\n'
+  expect(await cairn(line, PERSISTENT)).toBe(`registered 127.0.0.1:8443\n${name}`)
+  expect(await cairn(line, PERSISTENT)).toContain('nothing changed')
+  expect(await cairn(line, { ...PERSISTENT, weight: '2' })).toBe(`updated 127.0.0.1:8443\n${name}`)
+  expect(await cairn('services web.shop.prod.nacos')).toMatch(/^web +shop .* prod /m)
+  await cairn('drain web.shop.prod.nacos :8443')
+  expect(await cairn(line, PERSISTENT)).toContain('note: the instance is still drained')
+  expect(await cairn('deregister web.shop.prod.nacos :8443')).toContain('deregistered web')
+  expect(await cairn('register primary.db :5432', PERSISTENT)).toContain('or primary.db.nacos')
+})
+
+test('a service whose name looks like a DNS name keeps that name', async () => {
+  await cairn('register web.nacos :80', { ...PERSISTENT, group: 'DEFAULT_GROUP' })
+  await cairn('register web :80', PERSISTENT)
+  expect(await cairn('drain web.nacos :80')).toMatch(/^DEFAULT_GROUP@@web\.nacos /)
+})
+
+test('an instance registered with a check is pending in why, services and history', async () => {
+  const flags = { ...PERSISTENT, check: 'https:/healthz,interval=5s,rise=2' }
+  expect(await cairn('register web :8443', flags)).toMatch(
+    /^set the check of web to https:\/healthz,interval=5s,rise=2,status=200\nregistered .*pending/s,
+  )
+  expect(await cairn('why web')).toMatch(/A: NOERROR, no records.*\nno +127.0.0.1:8443 .*pending/s)
+  expect(await cairn('services')).toMatch(/PENDING\nweb .* 1\n$/)
+  expect(await cairn('history web')).toMatch(/joined +pending/)
+  expect(await cairn('checks web.nacos')).toMatch(/check: https:.* pending +no result yet/s)
+  fixture.clock.pass(100)
+  expect(await cairn('checks web')).toMatch(/ healthy +1\/1 +passed/)
+  expect(JSON.parse(await cairn('register web :8443', { ...flags, output: 'json' }))).toEqual([
+    { changed: false, outcome: 'unchanged', address: '127.0.0.1:8443', dns: 'web.nacos' },
+  ])
+})
+
+test('policy creates the service, changes single keys and reports what changed', async () => {
+  const line = 'policy db ttl=5s names.db-read=role=replica;role=primary check=postgres,user=m'
+  expect(await cairn(line)).toBe(
+    'created the service db\nset the check of db to postgres,user=m\nset ttl to 5s\n' +
+      'set names.db-read to role=replica;role=primary\n',
+  )
+  expect(await cairn(line)).toBe('no changes\n')
+  expect(await cairn('policy db.nacos ttl= check= fail_open=false')).toBe(
+    'removed the check of db\nremoved ttl (was 5s)\nset fail_open to false\n',
+  )
+  expect(JSON.parse(await cairn('policy db', { output: 'json' }))).toEqual([
+    { key: 'names.db-read', value: 'role=replica;role=primary' },
+    { key: 'fail_open', value: 'false' },
+  ])
+  await expect(cairn('register db-read.nacos :5432', PERSISTENT)).rejects.toThrow('extra name')
+  await expect(cairn('policy absent ttl=')).rejects.toMatchObject({ code: 'not_found' })
+})
+
+test('drain --wait returns after the caches expire, and fails if the drain is ended', async () => {
+  await cairn('register web :80', PERSISTENT)
+  await cairn('drain web :80', { owner: 'host1' })
+  expect(await cairn('drain web :80', { undo: 'true', owner: 'host2' })).toContain('stays drained')
+  fixture.clock.pass(2_500)
+  const waiting = cairn('drain web :80', { wait: 'true' })
+  const undo = (): Promise<unknown> =>
+    fixture.json('DELETE /cairn/v1/instance/drain?serviceName=web&ip=127.0.0.1&port=80')
+  const revision = fixture.member.registry.snapshot.revision
+  await expect.poll(() => fixture.member.registry.snapshot.revision).not.toBe(revision)
+  await undo()
+  expect(await waiting).toMatch(/was ended.*\nexit 1$/)
+
+  await cairn('drain web :80')
+  fixture.clock.pass(3_000)
+  expect(await cairn('drain web :80', { wait: 'true' })).toMatch(/already drained.*has expired/s)
+})
+
+test.each([
+  ['register web :80', { check: 'htps:/x' }, 'the check type must be one of'],
+  ['register web :80', { check: 'http://web/x' }, 'write it as http:/PATH'],
+  ['register web :80', { check: 'tcp:/x' }, 'tcp has no option "path"'],
+  ['register web :80', { check: 'http,rise=often' }, 'rise must be an integer'],
+  ['register web :80', { check: 'redis,password=x' }, 'use password_file'],
+  ['register web :80', { check: '{"type":' }, 'not valid JSON'],
+  ['drain web :80', { wait: 'true', undo: 'true' }, 'cannot be combined'],
+  ['policy web tll=5s', {}, 'did you mean ttl'],
+  ['policy web ttl=soon', {}, 'ttl: expected a duration'],
+  ['policy web route=role=master', {}, 'role must be primary or replica'],
+  ['policy web ttl=1s ttl=2s', {}, 'ttl is set twice'],
+  ['policy web ttl=1s', { cluster: 'a' }, '--cluster applies only to check='],
+] as const)('%s %j is a usage error: %s', async (line, flags, text) => {
+  expect(await cairn(line, flags)).toContain(text)
 })

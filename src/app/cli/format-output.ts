@@ -2,7 +2,7 @@ import type { Format } from './flags.ts'
 
 /** One record of command output, printed as a table row or as an item of a JSON or YAML list. */
 export type OutputRow = Readonly<
-  Record<string, string | number | readonly string[] | readonly object[]>
+  Record<string, string | number | boolean | readonly string[] | readonly object[]>
 >
 
 /** Table column headings by field name. */

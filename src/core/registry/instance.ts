@@ -46,6 +46,12 @@ export interface Drain {
   readonly clearAt: Millis
 }
 
+/** Returns true if a request to drain, with or without an owner label, leaves `drain` unchanged. */
+export function keepsDrain(drain: Drain | undefined, owner: string | undefined): boolean {
+  if (drain === undefined) return false
+  return owner !== undefined || (drain.by === 'operator' && drain.owner === undefined)
+}
+
 /**
  * A subset of the instance fields that operators can override. Metadata is a list of pairs, where
  * null means that the key is absent.

@@ -151,12 +151,6 @@ export class Drains implements Disposable {
   }
 }
 
-/** Returns true if a request to drain, with or without an owner label, leaves `drain` unchanged. */
-export function keepsDrain(drain: Drain | undefined, owner: string | undefined): boolean {
-  if (drain === undefined) return false
-  return owner !== undefined || (drain.by === 'operator' && drain.owner === undefined)
-}
-
 /**
  * Returns the time by which a drained instance has left all DNS caches, given that it is omitted
  * from answers from `outAt` on.

@@ -19,6 +19,7 @@ import {
 import {
   withInstanceFields,
   isSameInstance,
+  keepsDrain,
   leaseKindOf,
   type Drain,
   type Instance,
@@ -38,7 +39,7 @@ import type { ReadService, ReadServices, WriteService } from '../auth/actions.ts
 import type { Registry } from '../registry.ts'
 import type { Millis } from '../../kernel/brand.ts'
 import type { ClientConnections } from './connections.ts'
-import { DRAIN_KEY, keepsDrain, type Drains } from './drains.ts'
+import { DRAIN_KEY, type Drains } from './drains.ts'
 import { authorOf, type StoreClient, type MaybePromise } from '../store-client.ts'
 import type { LeaseExpiry } from '../health/lease-expiry.ts'
 import { keyOfSpec, type InstanceSpec, type InstanceBuilder } from './instance-builder.ts'
@@ -60,6 +61,8 @@ import { registryEntriesOf } from '../registry-entries.ts'
 type HeartbeatOutcome =
   | { readonly kind: 'unknown' }
   | { readonly kind: 'known'; readonly intervalMs: Millis }
+
+type RegistrationOutcome = 'registered' | 'updated' | 'unchanged'
 
 export interface NamingDeps {
   readonly clock: Pick<EngineClock, 'wall'>
@@ -131,7 +134,7 @@ export class Naming {
    * last check result. If an open connection registered the instance earlier, the instance stays
    * tied to it.
    */
-  register(grant: Grant<WriteService>, spec: InstanceSpec): MaybePromise<void> {
+  register(grant: Grant<WriteService>, spec: InstanceSpec): MaybePromise<RegistrationOutcome> {
     const ref = grant.action.service
     const key = keyOfSpec(spec)
     return this.#decide(grant, spec.kind, () => {
@@ -141,7 +144,8 @@ export class Naming {
       const connection = spec.connection ?? connections.ownerOf(ref, before)
       const after = builder.register(grant, { service, before }, spec, connection)
       if (before !== undefined && isSameInstance(before, after)) return this.#touch(grant, before)
-      return put(ref, after, before ? 'updated' : 'registered', undefined)
+      const outcome = before ? 'updated' : 'registered'
+      return put(ref, after, outcome, outcome)
     })
   }
 
@@ -432,12 +436,15 @@ export class Naming {
   }
 
   /** Handles a registration that changes nothing by treating it as a heartbeat. */
-  #touch({ action, address }: Grant<WriteService>, existing: Instance): NamingDecision<undefined> {
+  #touch(
+    { action, address }: Grant<WriteService>,
+    existing: Instance,
+  ): NamingDecision<RegistrationOutcome> {
     const ref = action.service
     if (leaseKindOf(existing) === 'beating')
       this.#deps.health.recordHeartbeat(ref, existing, address)
     if (isEphemeral(existing)) this.#deps.cluster?.rebroadcast(ref, existing.key)
-    return { outcome: undefined }
+    return { outcome: 'unchanged' }
   }
 
   /**

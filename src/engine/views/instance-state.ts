@@ -21,6 +21,7 @@ export function stateReasonOf(instance: Instance, wall: number): StateReason | u
   if (state === 'draining') {
     return wall >= (instance.drain?.clearAt ?? 0) ? 'safe_to_stop' : 'draining'
   }
+  if (instance.pending === true) return 'pending'
   if (instance.down === 'checks') return 'failed_check'
   const isSilent = instance.down === undefined && leaseKindOf(instance) !== 'permanent'
   return isSilent ? 'silent' : 'told_unhealthy'

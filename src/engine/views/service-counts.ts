@@ -7,6 +7,8 @@ import { instanceStateOf } from './instance-state.ts'
 export interface InstanceStateCounts extends Readonly<Record<InstanceStateCode, number>> {
   /** Number of instances, in any state, that have an operator override. */
   readonly overridden: number
+  /** Number of unhealthy instances that are pending. Undefined if none is. */
+  readonly pending?: number | undefined
   /**
    * Wall-clock time of the latest state change among current instances. Undefined if there are no
    * instances.
@@ -31,12 +33,14 @@ export function countStates({
 }: Pick<RegistryService, 'instances'>): InstanceStateCounts {
   const counts = { well: 0, unhealthy: 0, draining: 0, off: 0 }
   let overridden = 0
+  let pending: number | undefined
   let changedAt: number | undefined
   let copiedFrom: BridgeName[] | undefined
   const since: Partial<Record<InstanceStateCode, number>> = {}
   for (const instance of instances.list) {
     const state = instanceStateOf(instance)
     counts[state]++
+    if (state === 'unhealthy' && instance.pending === true) pending = (pending ?? 0) + 1
     if (instance.override !== undefined) overridden++
     const { copiedFrom: bridge } = instance
     if (bridge !== undefined && copiedFrom?.includes(bridge) !== true) {
@@ -47,7 +51,7 @@ export function countStates({
   }
   const troubleSince =
     counts.well === 0 ? changedAt : (since.unhealthy ?? since.draining ?? since.off)
-  return { ...counts, overridden, changedAt, troubleSince, copiedFrom }
+  return { ...counts, overridden, pending, changedAt, troubleSince, copiedFrom }
 }
 
 /** A state by which the service list can be filtered. */

@@ -141,7 +141,7 @@ export class ServiceDetails {
     const { health, clock } = this.#deps
     const reason = stateReasonOf(instance, clock.wall())
     const { lastSeenAt, removedAt } = health.leaseStatusOf(grant.action.service, instance) ?? {}
-    const error = reason === 'failed_check' ? instance.failure : undefined
+    const error = reason === 'failed_check' || reason === 'pending' ? instance.failure : undefined
     return { instance, state: instanceStateOf(instance), reason, error, lastSeenAt, removedAt }
   }
 }

@@ -193,10 +193,11 @@ function instanceToJson(
 function healthToJson({
   healthy,
   down,
+  pending,
   failure,
   since,
-}: Instance): Pick<InstanceChecksJson, 'healthy' | 'downBy' | 'error' | 'since'> {
-  return { healthy, downBy: down, error: failure, since: isoDate(since) }
+}: Instance): Pick<InstanceChecksJson, 'healthy' | 'downBy' | 'pending' | 'error' | 'since'> {
+  return { healthy, downBy: down, pending, error: failure, since: isoDate(since) }
 }
 
 function checksToJson(checked: InstanceCheckStatus | undefined): ChecksResponse {

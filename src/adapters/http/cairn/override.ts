@@ -53,6 +53,7 @@ export function overrideEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
       return jsonReply({
         ...instanceIdentityToJson(ref, after),
         override: overrideToJson(after),
+        changed: effectOf(instance) !== effectOf(after),
       } satisfies OverrideResponse)
     },
   })
@@ -75,10 +76,17 @@ export function overrideEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
       return jsonReply({
         ...instanceIdentityToJson(ref, location),
         override: outcome,
+        changed: outcome === 'ended',
       } satisfies OverrideResponse)
     },
   })
   return [set, end]
+}
+
+/** Serializes an instance's override without its author and time, for comparison. */
+function effectOf(instance: Instance): string {
+  const { scope, ends, set } = overrideToJson(instance) ?? {}
+  return JSON.stringify([scope, ends, set])
 }
 
 function parseScope(text: string): Override['scope'] {

@@ -16,6 +16,7 @@ import { drainEndpoints } from './drain.ts'
 import { historyEndpoints } from './history.ts'
 import { overrideEndpoints } from './override.ts'
 import { overviewEndpoint } from './overview.ts'
+import { persistentInstanceEndpoint } from './register.ts'
 import { cairnRoleEndpoints } from './roles.ts'
 import {
   metadataEndpoint,
@@ -61,6 +62,7 @@ export function cairnRoutes(routes: HttpRouter, deps: HttpDeps): void {
     ...definitionEndpoints(deps),
     ...backupEndpoints(deps),
     ...consoleConfigEndpoints(deps),
+    persistentInstanceEndpoint(deps),
     ...drainEndpoints(deps),
     ...overrideEndpoints(deps),
     ...accessEndpoints(deps),

@@ -61,6 +61,7 @@ export function serviceRowToJson(row: ServiceListRow, zone: string): ServiceSumm
     dns: `${row.dns}.${zone}`,
     well,
     unhealthy,
+    pending: row.pending,
     draining,
     off,
     overridden,

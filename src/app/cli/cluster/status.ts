@@ -4,6 +4,8 @@ import { asObjects, asObject, asString, type JsonObject } from '../../../kernel/
 import { requestOrThrow, getCairnApi } from '../../remote/api-client.ts'
 import { formatRows, type OutputRow } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
+import { serviceParams } from '../services/instance-params.ts'
+import { resolveService } from '../services/resolve-service.ts'
 import type { ClusterArgs } from './usage.ts'
 
 const MIB = 2 ** 20
@@ -36,10 +38,11 @@ function problemOf(response: Unvalidated<ClusterResponse>): string | undefined {
  */
 export async function showOwner(
   { service, namespace, group }: Extract<ClusterArgs, { readonly verb: 'owner' }>,
-  { url, write }: Pick<ClientCommandContext, 'url' | 'write'>,
+  { url, zone, write }: Pick<ClientCommandContext, 'url' | 'zone' | 'write'>,
 ): Promise<number> {
   const target = new URL('/nacos/v1/ns/operator/distro/server', url)
-  const names = { serviceName: service, namespaceId: namespace, groupName: group }
+  const flags = new Map(Object.entries({ namespace, group }).filter(([, value]) => value !== ''))
+  const names = serviceParams(await resolveService({ name: service, flags }, { url, zone }))
   for (const [name, value] of Object.entries(names)) target.searchParams.set(name, value)
   const response = asObject(await (await requestOrThrow(target, {})).json())
   write(`${asString(response['responsibleServer'])}\n`)

@@ -1,17 +1,20 @@
-import type { DrainResponse, ReinstateResponse } from '../../../api/services.ts'
-import type { Unvalidated } from '../../../kernel/json.ts'
+import type { ReinstateResponse } from '../../../api/services.ts'
 import { asObject, asString } from '../../../kernel/json.ts'
 import { callCairnApi } from '../../remote/api-client.ts'
 import { formatRows } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
+import { showChecks } from './checks.ts'
 import { deregister } from './deregister.ts'
-import { changeInstance, instanceParams, withInstance } from './instance-params.ts'
+import { runDrain } from './drain.ts'
+import { instanceParams } from './instance-params.ts'
 import { showHistory } from './history.ts'
 import { listServices } from './list.ts'
+import { localAddressFor } from './local-address.ts'
 import { runOverride, stringifyFields } from './override.ts'
-import { keepRegistered } from './register.ts'
+import { runPolicy } from './policy.ts'
+import { runRegister } from './register.ts'
+import { resolveService } from './resolve-service.ts'
 import type { ServiceArgs, ServiceVerb } from './usage.ts'
-import { parseMetadataFlag } from './flag-validation.ts'
 import { runWhy } from './why.ts'
 
 type VerbHandler = (args: ServiceArgs, context: ClientCommandContext) => Promise<number>
@@ -28,71 +31,33 @@ const HANDLERS: Readonly<Record<ServiceVerb, VerbHandler>> = {
   services: listServices,
   why: runWhy,
   history: showHistory,
-  register,
-  deregister,
-  drain,
-  override: runOverride,
-  reinstate,
+  checks: resolving(showChecks),
+  register: resolving(runRegister),
+  deregister: resolving(deregister),
+  drain: resolving(runDrain),
+  override: resolving(runOverride),
+  policy: resolving(runPolicy),
+  reinstate: resolving(reinstate),
 }
 
-/**
- * Registers an instance. For an ephemeral instance the command keeps running until it is stopped,
- * and for a persistent one it exits immediately.
- */
-async function register(args: ServiceArgs, context: ClientCommandContext): Promise<number> {
-  const { name, address, flags } = args
-  const { weight = '1', metadata = '' } = Object.fromEntries(flags)
-  const pairs = parseMetadataFlag(metadata)
-  const form = instanceParams(args)
-  if (form.ephemeral === 'false') {
-    await changeInstance(context.url, 'POST', { ...form, weight, metadata: JSON.stringify(pairs) })
-    return 0
+/** Wraps a handler so that it accepts a DNS name for the service and `:PORT` for the address. */
+function resolving(handler: VerbHandler): VerbHandler {
+  return async (args, context) => {
+    const resolved = await resolveService(args, context)
+    if (args.address?.ip !== '') return handler(resolved, context)
+    const address = { ...args.address, ip: await localAddressFor(context.url) }
+    return handler({ ...resolved, address }, context)
   }
-  const instance = {
-    ip: address?.ip,
-    port: Number(address?.port),
-    weight: Number(weight),
-    metadata: pairs,
-    group: flags.get('group'),
-    cluster: flags.get('cluster'),
-  }
-  await keepRegistered(
-    { namespace: flags.get('namespace') ?? '', service: name, instance },
-    context,
-  )
-  return 0
-}
-
-/** Removes an instance from DNS answers without deregistering it. */
-async function drain(args: ServiceArgs, context: ClientCommandContext): Promise<number> {
-  const method = args.flags.get('undo') === 'true' ? 'DELETE' : 'POST'
-  const response = asObject(
-    await withInstance(args, context, (form) =>
-      callCairnApi(context.url, method, 'instance/drain', form),
-    ),
-  )
-  const isTable = args.output === 'table'
-  context.write(
-    isTable ? drainText(response) : formatRows([stringifyFields(response)], args.output),
-  )
-  return 0
-}
-
-function drainText({ service, ip, port, clearOfCachesAt }: Unvalidated<DrainResponse>): string {
-  const instance = `${asString(service)} ${asString(ip)}:${Number(port)}`
-  if (clearOfCachesAt === undefined) return `${instance} is no longer drained\n`
-  return `${instance} is drained; it expires from DNS caches by ${asString(clearOfCachesAt)}\n`
 }
 
 /** Clears the superseded mark of a former primary. */
 async function reinstate(args: ServiceArgs, context: ClientCommandContext): Promise<number> {
   const response = asObject<ReinstateResponse>(
-    await withInstance(args, context, (form) =>
-      callCairnApi(context.url, 'DELETE', 'service/superseded', form),
-    ),
+    await callCairnApi(context.url, 'DELETE', 'service/superseded', instanceParams(args)),
   )
   const instance = `${asString(response.service)} ${asString(response.address)}`
-  const state = response.changed === true ? 'no longer superseded' : 'not superseded'
+  const state =
+    response.changed === true ? 'no longer superseded' : 'not superseded; nothing changed'
   const isTable = args.output === 'table'
   context.write(
     isTable ? `${instance} is ${state}\n` : formatRows([stringifyFields(response)], args.output),

@@ -4,9 +4,9 @@ import { DEFAULT_CLUSTER, type InstanceKind } from '../../../core/registry/ids.t
 import { asObjects, asObject, asString } from '../../../kernel/json.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { parseIpBytes } from '../../../kernel/ip.ts'
-import { getCairnApi, type Form } from '../../remote/api-client.ts'
+import { getCairnApi, requestData, type Form } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
-import { changeInstance, instanceParams } from './instance-params.ts'
+import { formatAddress, instanceParams } from './instance-params.ts'
 import type { ServiceArgs } from './usage.ts'
 
 /**
@@ -15,6 +15,7 @@ import type { ServiceArgs } from './usage.ts'
  */
 const CHECKS_MAX = 20
 const CHECK_INTERVAL_MS = 100
+const RESPONSE_MS = 5_000
 
 /**
  * One registration of an `ip:port` in a service. The same address can be registered as both
@@ -93,7 +94,12 @@ function selectCluster(found: readonly Registration[]): string {
 }
 
 function remove(url: string, form: Form, kind: InstanceKind): Promise<unknown> {
-  return changeInstance(url, 'DELETE', { ...form, ephemeral: String(kind === 'ephemeral') })
+  const target = new URL('/nacos/v3/client/ns/instance', url)
+  target.search = new URLSearchParams({
+    ...form,
+    ephemeral: String(kind === 'ephemeral'),
+  }).toString()
+  return requestData(target, { method: 'DELETE', signal: AbortSignal.timeout(RESPONSE_MS) })
 }
 
 /**
@@ -151,7 +157,7 @@ function includes(list: readonly Registration[], { kind, cluster }: Registration
 }
 
 function describeInstance({ serviceName = '', ip = '', port = '' }: Form): string {
-  return `${serviceName} ${ip.includes(':') ? `[${ip}]` : ip}:${port}`
+  return `${serviceName} ${formatAddress(ip, port)}`
 }
 
 function describe(registrations: readonly Registration[]): string {

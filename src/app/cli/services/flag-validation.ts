@@ -1,5 +1,7 @@
+import { parseOwner } from '../../../core/registry/owners.ts'
 import { parseDuration } from '../../../kernel/duration.ts'
 import { invalid, errorMessage, type CairnError } from '../../../kernel/errors.ts'
+import { validateCheckSpec } from './check-spec.ts'
 import { parseTimeFlag } from './parse-time.ts'
 
 const WEIGHT_MAX = 10_000
@@ -14,6 +16,8 @@ const VALIDATORS: Readonly<Record<string, (text: string) => unknown>> = {
     if (!isNumber) throw formatError('--weight must be a number from 0 to 10000', text)
   },
   metadata: parseMetadataFlag,
+  check: validateCheckSpec,
+  owner: parseOwner,
   for(text) {
     const isTime = (parseDuration(text, 1_000) ?? 0) > 0
     if (!isTime) throw formatError('--for must be a duration such as 90m, 8h or 7d', text)

@@ -8,6 +8,7 @@ import { matchesGlob, parseGlob } from '../../../kernel/glob.ts'
 import { getCairnApi, fetchVisibleNamespaces } from '../../remote/api-client.ts'
 import { formatRows, type OutputRow } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
+import { resolveService } from './resolve-service.ts'
 import type { ServiceArgs } from './usage.ts'
 
 /** The largest page size that the server allows. */
@@ -23,6 +24,8 @@ export interface ServiceRow extends OutputRow {
   readonly namespace: string
   /** The number of instances that have an operator override. */
   readonly overridden: number
+  /** The number of instances that have not passed their first health check. */
+  readonly pending: number
   /**
    * The names of the bridges (links to remote registries) through which instances of this service
    * were imported.
@@ -36,17 +39,37 @@ export async function listServices(
   context: ClientCommandContext,
 ): Promise<number> {
   const { url, write, writeStderr } = context
-  const rows = await fetchServices(args, url)
+  const matching = await fetchServices(args, url)
+  const rows = matching.length > 0 ? matching : await fetchByDnsName(args, context)
   if (rows.length === 0 && args.name !== '') throw noMatchError(args)
   if (rows.length === 0 && args.output === 'table')
     writeStderr(`no services are registered${describeScope(args)}\n`)
-  const hasBridges = rows.some(({ from }) => from.length > 0)
-  write(formatRows(hasBridges ? rows : rows.map(withoutFrom), args.output))
+  const unused = [
+    ...(rows.some(({ from }) => from.length > 0) ? [] : ['from']),
+    ...(rows.some(({ pending }) => pending > 0) ? [] : ['pending']),
+  ]
+  write(
+    formatRows(
+      rows.map((row) => withoutColumns(row, unused)),
+      args.output,
+    ),
+  )
   return 0
 }
 
-function withoutFrom(row: ServiceRow): OutputRow {
-  return Object.fromEntries(Object.entries(row).filter(([name]) => name !== 'from'))
+function withoutColumns(row: ServiceRow, columns: readonly string[]): OutputRow {
+  return Object.fromEntries(Object.entries(row).filter(([name]) => !columns.includes(name)))
+}
+
+async function fetchByDnsName(
+  args: ServiceArgs,
+  context: ClientCommandContext,
+): Promise<readonly ServiceRow[]> {
+  const resolved = args.name.includes('*') ? args : await resolveService(args, context)
+  if (resolved === args) return []
+  const rows = await fetchServices(resolved, context.url)
+  const { name, flags } = resolved
+  return rows.filter(({ service, group }) => service === name && group === flags.get('group'))
 }
 
 function noMatchError(args: ServiceArgs): CairnError {
@@ -157,6 +180,7 @@ function toRow(
     namespace,
     // Older servers omit this field.
     overridden: Number(counts.overridden ?? 0),
+    pending: Number(counts.pending ?? 0),
     from: asStrings(copiedFrom),
   }
 }

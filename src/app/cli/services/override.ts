@@ -4,7 +4,7 @@ import { asObject, asString, type JsonObject } from '../../../kernel/json.ts'
 import { callCairnApi, type Form } from '../../remote/api-client.ts'
 import { formatRows } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
-import { withInstance } from './instance-params.ts'
+import { instanceParams } from './instance-params.ts'
 import { OVERRIDE_FLAGS, type ServiceArgs } from './usage.ts'
 import { parseMetadataFlag } from './flag-validation.ts'
 
@@ -20,11 +20,11 @@ export async function runOverride(
   const { flags, output } = args
   const isUndo = flags.get('undo') === 'true'
   const params = isUndo ? {} : overrideParams(flags)
-  const response = await withInstance(args, context, (form) =>
-    callCairnApi(url, isUndo ? 'DELETE' : 'POST', 'instance/override', { ...form, ...params }),
-  )
-  const { override: result, ...target } = asObject<OverrideResponse>(response)
-  if (output === 'table') write(describeResult(target, result, flags))
+  const form = { ...instanceParams(args), ...params }
+  const response = await callCairnApi(url, isUndo ? 'DELETE' : 'POST', 'instance/override', form)
+  const { override: result, changed, ...target } = asObject<OverrideResponse>(response)
+  const suffix = changed === false ? '; nothing changed' : ''
+  if (output === 'table') write(`${describeResult(target, result, flags)}${suffix}\n`)
   else write(formatRows([{ ...stringifyFields(target), override: JSON.stringify(result) }], output))
   return 0
 }
@@ -48,14 +48,14 @@ function describeResult(
   flags: ServiceArgs['flags'],
 ): string {
   const instance = `${asString(service)} ${asString(ip)}:${Number(port)}`
-  if (result === 'ended') return `${instance}: override removed\n`
-  if (result === null || typeof result === 'string') return `${instance} has no override\n`
+  if (result === 'ended') return `${instance}: override removed`
+  if (result === null || typeof result === 'string') return `${instance} has no override`
   const { ends, scope } = asObject<OverrideJson>(result)
   // All fields set by one command expire at the same time.
   const until = Object.entries(asObject(ends)).find(([field]) =>
     flags.has(field.split('.')[0] ?? ''),
   )?.[1]
   const end = scope === 'address' ? '' : ', or until the instance is removed'
-  if (typeof until === 'string') return `${instance} is overridden until ${until}${end}\n`
-  return `${instance} is overridden until you run --undo${end}\n`
+  if (typeof until === 'string') return `${instance} is overridden until ${until}${end}`
+  return `${instance} is overridden until you run --undo${end}`
 }

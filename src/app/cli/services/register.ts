@@ -1,3 +1,4 @@
+import type { InstanceJson, RegisterResponse } from '../../../api/services.ts'
 import { NACOS_ERROR_CODES } from '../../../adapters/bridge/error-mapping.ts'
 import type { TokenProvider } from '../../../client/token-provider.ts'
 import { NacosError } from '../../../client/errors.ts'
@@ -8,13 +9,110 @@ import { Nacos, type RegisterOptions } from '../../../client/index.ts'
 import { NODE_RUNTIME } from '../../../client/node-runtime.ts'
 import type { Transport } from '../../../client/transport.ts'
 import type { ClientRuntime } from '../../../client/runtime.ts'
+import { displayName } from '../../../core/dns/labels.ts'
+import { CHECK_KEY, PENDING_KEY } from '../../../core/registry/clusters.ts'
+import { parseGroupName, parseNamespaceId, parseServiceName } from '../../../core/registry/ids.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { withSameKey, isLocalServerUrl } from '../../server/operator-key.ts'
-import { errorWithAdvice, requestOrThrow } from '../../remote/api-client.ts'
+import { callCairnApi, errorWithAdvice, requestOrThrow } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
-import { asObject } from '../../../kernel/json.ts'
+import { asObject, asObjects, asString } from '../../../kernel/json.ts'
+import { formatRows, sanitizeForTerminal } from '../format-output.ts'
+import { readCheckSpec } from './check-spec.ts'
+import { updateCheck } from './checks.ts'
+import { parseMetadataFlag } from './flag-validation.ts'
+import { formatAddress, instanceParams, serviceParams } from './instance-params.ts'
+import { findService } from './resolve-service.ts'
+import type { ServiceArgs } from './usage.ts'
 
-export interface InstanceToRegister {
+const RESPONSE_MS = 5_000
+
+/**
+ * Runs `cairn register`. For an ephemeral instance the command keeps running until it is stopped,
+ * and for a persistent one it exits immediately.
+ */
+export async function runRegister(
+  args: ServiceArgs,
+  context: ClientCommandContext,
+): Promise<number> {
+  const { name, address, flags } = args
+  const { weight = '1', metadata = '', check } = Object.fromEntries(flags)
+  const pairs = parseMetadataFlag(metadata)
+  // The check goes first, or the default TCP check would end the pending state.
+  const change = check && (await updateCheck(args, context.url, readCheckSpec(check)))
+  if (change && args.output === 'table') context.write(`${sanitizeForTerminal(change)}\n`)
+  const report = (outcome: string): Promise<void> =>
+    printResult(args, context, outcome, change !== undefined)
+  if (flags.get('persistent') === 'true') {
+    const fields = { weight, metadata: JSON.stringify(pairs), pending: String(check !== undefined) }
+    const form = { ...instanceParams(args), ...fields }
+    const signal = AbortSignal.timeout(RESPONSE_MS)
+    const response = await callCairnApi(context.url, 'PUT', 'instance', form, signal)
+    await report(asString(asObject<RegisterResponse>(response).outcome))
+    return 0
+  }
+  const instance = {
+    ip: address?.ip,
+    port: Number(address?.port),
+    weight: Number(weight),
+    metadata: { ...(check && { [CHECK_KEY]: 'true', [PENDING_KEY]: 'true' }), ...pairs },
+    group: flags.get('group'),
+    cluster: flags.get('cluster'),
+  }
+  const namespace = flags.get('namespace') ?? ''
+  await keepRegistered({ namespace, service: name, instance }, context, () => report('registered'))
+  return 0
+}
+
+/** Prints the outcome of a registration, the DNS name, and what keeps the instance out of DNS. */
+async function printResult(
+  args: ServiceArgs,
+  { url, zone, write, writeStderr }: ClientCommandContext,
+  outcome: string,
+  isCheckChanged: boolean,
+): Promise<void> {
+  const { ip = '', port = '' } = args.address ?? {}
+  const address = formatAddress(ip, port)
+  // The registration has succeeded, so a failure of this lookup is not an error.
+  const service = await findService(url, serviceParams(args)).catch(() => undefined)
+  const dns = (asString(service?.dns) || expectedDnsName(args, zone)).replace(/\.$/, '')
+  if (args.output !== 'table') {
+    const changed = isCheckChanged || outcome !== 'unchanged'
+    write(formatRows([{ changed, outcome, address, dns }], args.output))
+  } else if (args.flags.get('persistent') !== 'true') {
+    write(`registered; press Ctrl+C to deregister\nDNS name: ${dns}\n`)
+  } else {
+    const unchanged = `${address} is already registered${isCheckChanged ? '' : '; nothing changed'}`
+    write(`${outcome === 'unchanged' ? unchanged : `${outcome} ${address}`}\nDNS name: ${dns}\n`)
+  }
+  const found = asObjects<InstanceJson>(service?.instances).find((other) => {
+    const isInCluster = other.cluster === (args.flags.get('cluster') ?? 'DEFAULT')
+    return other.ip === ip && other.port === Number(port) && isInCluster
+  })
+  if (found !== undefined && found.drain !== null) {
+    writeStderr(
+      `the instance is still drained; to end that: cairn drain ${dns} ${address} --undo\n`,
+    )
+  } else if (found?.reason === 'pending') {
+    writeStderr(`the instance is pending until a check passes; see cairn checks ${dns}\n`)
+  }
+  if (/^[\w-]+\.[\w-]+$/.test(args.name) && !args.flags.has('group')) {
+    const example = `${args.name}.${zone.replace(/\.$/, '')}`
+    writeStderr(
+      `the dot is part of the service name; to select a group, use --group or ${example}\n`,
+    )
+  }
+}
+
+/** Returns the DNS name that a service has unless another service claims the same name. */
+function expectedDnsName({ name, flags }: ServiceArgs, zone: string): string {
+  const [service = '', group = flags.get('group') ?? ''] = name.split('@@').toReversed()
+  const namespace = parseNamespaceId(flags.get('namespace') ?? '')
+  const ref = { namespace, group: parseGroupName(group), name: parseServiceName(service) }
+  return `${displayName(ref)}.${zone}`
+}
+
+interface InstanceToRegister {
   readonly namespace: string
   readonly service: string
   readonly instance: RegisterOptions
@@ -24,9 +122,10 @@ export interface InstanceToRegister {
  * Keeps an ephemeral instance registered until the command is stopped, registering it again after a
  * server restart or failover.
  */
-export async function keepRegistered(
+async function keepRegistered(
   { namespace, service, instance }: InstanceToRegister,
   context: ClientCommandContext,
+  onRegistered: () => Promise<void>,
 ): Promise<void> {
   const { url, write } = context
   let isRegistered = false
@@ -38,8 +137,7 @@ export async function keepRegistered(
   try {
     await nacos.register(service, instance)
     isRegistered = true
-    write('registered; press Ctrl+C to deregister\n')
-    await context.waitForSignal()
+    await Promise.all([context.waitForSignal(), onRegistered()])
     isRegistered = false
   } catch (error) {
     throw await toCairnError(error, url)

@@ -54,6 +54,16 @@ export async function findRemovedService(
 }
 
 /**
+ * Returns the service that a DNS name spells, such as `orders` in the group `shop` for
+ * `orders.shop.nacos`. Returns undefined if the name does not end with the zone, or is a hash.
+ */
+export function decodeServiceName(name: string, zone: string): ServiceRef | undefined {
+  const absolute = name.toLowerCase().replace(/\.?$/, '.')
+  const labels = absolute.endsWith(`.${zone.toLowerCase()}`) ? serviceLabels(name, zone) : undefined
+  return labels === undefined || labels.length < 3 ? undefined : decodeService(labels)
+}
+
+/**
  * Returns the normalized labels of `name` that precede `zone`, omitting underscore-prefixed query
  * options such as `_all`.
  */

@@ -1,5 +1,5 @@
 import { parseHost, parsePort } from '../../../core/registry/ids.ts'
-import { CairnError, invalid } from '../../../kernel/errors.ts'
+import { CairnError, errorMessage, invalid } from '../../../kernel/errors.ts'
 import type { CommandHelp } from '../local-command-help.ts'
 import {
   formatIn,
@@ -10,24 +10,33 @@ import {
   type Format,
 } from '../flags.ts'
 import { validateServiceFlags } from './flag-validation.ts'
+import { parsePolicy } from './policy-settings.ts'
 
 export const SERVICE_VERBS = [
   'services',
   'why',
   'history',
+  'checks',
   'register',
   'deregister',
   'drain',
   'override',
+  'policy',
   'reinstate',
 ] as const
 export type ServiceVerb = (typeof SERVICE_VERBS)[number]
+
+const CHECK_HELP = `  CHECK is TYPE[:PATH][,OPTION=VALUE...] or a JSON object. Examples:
+    tcp    https:/healthz,interval=5s    postgres,user=monitor,password_file=FILE
+  TYPE is tcp, http, https, grpc, mysql, postgres, redis or none.
+`
 
 export const SERVICE_HELP: Readonly<Record<ServiceVerb, CommandHelp>> = {
   services: {
     usage: 'services [PATTERN]',
     summary: 'list services, their health and their DNS names',
     details: `  PATTERN matches any part of the service name; * matches any text.
+  A DNS name is also accepted.
   HEALTHY does not count instances that are drained or disabled.
 
   --namespace ID       only this namespace; the default namespace is public
@@ -60,18 +69,35 @@ export const SERVICE_HELP: Readonly<Record<ServiceVerb, CommandHelp>> = {
   -o, --output table|json|yaml
 `,
   },
+  checks: {
+    usage: 'checks SERVICE',
+    summary: 'show health check settings, latest results and database roles',
+    details: `  SERVICE is a service name or a DNS name. To change the check, use cairn policy.
+
+  --namespace ID, --group NAME   default: public and DEFAULT_GROUP
+  -o, --output table|json|yaml
+`,
+  },
   register: {
     usage: 'register SERVICE ADDRESS:PORT',
     summary: 'register an instance for as long as the command runs',
-    details: `  --persistent                   register a persistent instance and exit
+    details: `  SERVICE is a service name or a DNS name. :PORT means this host's address on the
+  route to the server. The command prints the resulting DNS name.
+
+  --persistent                   register a persistent instance and exit
+  --check CHECK                  set the health check of the service, or of --cluster;
+                                 a new instance enters DNS when its first check passes
   --weight NUMBER, --cluster NAME, --metadata KEY=VALUE,...
   --namespace ID, --group NAME   default: public and DEFAULT_GROUP
-`,
+  -o, --output table|json|yaml
+
+${CHECK_HELP}`,
   },
   deregister: {
     usage: 'deregister SERVICE ADDRESS:PORT',
     summary: 'remove an instance',
-    details: `  Removes ephemeral and persistent instances, and prints the removed instances.
+    details: `  SERVICE is a service name or a DNS name. :PORT means this host's address.
+  Removes ephemeral and persistent instances, and prints the removed instances.
   Exits 1 if the instance is still registered, and 0 if it was not registered.
 
   --persistent                   remove only a persistent instance
@@ -85,8 +111,12 @@ export const SERVICE_HELP: Readonly<Record<ServiceVerb, CommandHelp>> = {
     details: `  SERVICE is a service name or a DNS name. The instance stays registered. The command
   prints the time by which the address will have expired from all DNS caches.
   Nacos clients keep using the instance; see cairn help override.
+  :PORT means this host's address on the route to the server.
 
+  --wait                         return only when the caches have expired
   --undo                         return the instance to DNS
+  --owner LABEL                  label the drain; with --undo, end only a drain that
+                                 has this label, so that an operator's drain stays
   --cluster NAME                 required if the address exists in several clusters
   --namespace ID, --group NAME   default: public and DEFAULT_GROUP
   -o, --output table|json|yaml
@@ -107,6 +137,26 @@ export const SERVICE_HELP: Readonly<Record<ServiceVerb, CommandHelp>> = {
   --namespace ID, --group NAME   default: public and DEFAULT_GROUP
   -o, --output table|json|yaml
 `,
+  },
+  policy: {
+    usage: 'policy SERVICE [KEY=VALUE...]',
+    summary: "show or set a service's TTL, routing and health check",
+    details: `  SERVICE is a service name or a DNS name. The service is created if necessary.
+  KEY= removes a setting. Without KEY=VALUE, the command shows the policy.
+
+  ttl=5s                         TTL of the DNS answers
+  route=role=primary             selectors in order of preference, separated by ;
+  names.LABEL=version=v2         an extra DNS name with its own route
+  split=version=v2:5             percentages of the answers, separated by ;
+  fail_open=true|false           return unhealthy instances if none is healthy
+  check=CHECK                    the health check
+  answers, locality, cname, ipv6 the service metadata dns.KEY
+
+  --cluster NAME                 set the check of this cluster only
+  --namespace ID, --group NAME   default: public and DEFAULT_GROUP
+  -o, --output table|json|yaml
+
+${CHECK_HELP}`,
   },
   reinstate: {
     usage: 'reinstate SERVICE ADDRESS:PORT',
@@ -131,9 +181,17 @@ export const SERVICE_FLAGS: Readonly<Record<ServiceVerb, Flags>> = {
   services: { ...SCOPE, ...OUTPUT },
   why: { ...SCOPE, type: TYPES, client: undefined, ...OUTPUT },
   history: { ...SCOPE, at: undefined, limit: undefined, ...OUTPUT },
-  register: { ...INSTANCE, weight: undefined, metadata: undefined, persistent: BOOLEAN_VALUES },
+  checks: { ...SCOPE, ...OUTPUT },
+  register: {
+    ...INSTANCE,
+    weight: undefined,
+    metadata: undefined,
+    persistent: BOOLEAN_VALUES,
+    check: undefined,
+    ...OUTPUT,
+  },
   deregister: { ...INSTANCE, persistent: BOOLEAN_VALUES },
-  drain: { ...INSTANCE, undo: BOOLEAN_VALUES, ...OUTPUT },
+  drain: { ...INSTANCE, undo: BOOLEAN_VALUES, wait: BOOLEAN_VALUES, owner: undefined, ...OUTPUT },
   override: {
     ...INSTANCE,
     weight: undefined,
@@ -144,6 +202,7 @@ export const SERVICE_FLAGS: Readonly<Record<ServiceVerb, Flags>> = {
     undo: BOOLEAN_VALUES,
     ...OUTPUT,
   },
+  policy: { ...INSTANCE, ...OUTPUT },
   reinstate: { ...SCOPE, ...OUTPUT },
 }
 
@@ -155,7 +214,10 @@ export interface ServiceArgs {
   readonly verb: ServiceVerb
   /** A service name, pattern or DNS name. Empty if the argument was omitted. */
   readonly name: string
+  /** `ip` is empty for `:PORT`. */
   readonly address: { readonly ip: string; readonly port: string } | undefined
+  /** The `KEY=VALUE` arguments of `cairn policy`. */
+  readonly policy: ReadonlyMap<string, string>
   readonly flags: ReadonlyMap<string, string>
   readonly output: Format
 }
@@ -167,19 +229,38 @@ export function parseServiceCommand(
   flags: ReadonlyMap<string, string>,
 ): ServiceArgs | string {
   const synopsis = SERVICE_HELP[verb].usage.slice(verb.length + 1)
+  const fixed = verb === 'policy' ? positionals.slice(0, 1) : positionals
   const error =
-    checkArguments(verb, synopsis, positionals, SERVICE_FLAGS[verb], flags) ??
+    checkArguments(verb, synopsis, fixed, SERVICE_FLAGS[verb], flags) ??
     validateServiceFlags(flags) ??
     (verb === 'override' ? checkOverrideFlags(flags) : undefined)
   if (error !== undefined) return error
-  const [name = '', address] = positionals
+  if (flags.get('wait') === 'true' && flags.get('undo') === 'true') {
+    return '--wait cannot be combined with --undo'
+  }
+  const policy = readPolicy(positionals.slice(fixed.length), flags)
+  if (typeof policy === 'string') return policy
+  const [name = '', address] = fixed
   // The other verbs accept it, so that an instance registered this way can be removed.
   if (verb === 'register' && address?.includes('://') === true) {
     return `${address} is a URL, which DNS cannot return; use ADDRESS:PORT`
   }
   const parsed = address === undefined ? undefined : parseAddress(address)
   if (typeof parsed === 'string') return parsed
-  return { verb, name, address: parsed, flags, output: formatIn(flags) }
+  return { verb, name, address: parsed, policy, flags, output: formatIn(flags) }
+}
+
+function readPolicy(
+  args: readonly string[],
+  flags: ReadonlyMap<string, string>,
+): ReadonlyMap<string, string> | string {
+  try {
+    const policy = parsePolicy(args)
+    const isServiceWide = policy.keys().some((key) => key !== 'check')
+    return isServiceWide && flags.has('cluster') ? '--cluster applies only to check=' : policy
+  } catch (error) {
+    return errorMessage(error)
+  }
 }
 
 function checkOverrideFlags(flags: ReadonlyMap<string, string>): string | undefined {
@@ -189,7 +270,8 @@ function checkOverrideFlags(flags: ReadonlyMap<string, string>): string | undefi
 }
 
 /**
- * Parses an address such as `10.0.0.7:8080`, `[2001:db8::7]:8080` or `db.example.test:3306`.
+ * Parses an address such as `10.0.0.7:8080`, `[2001:db8::7]:8080`, `db.example.test:3306` or
+ * `:8080`.
  * Returns an error message if it is invalid.
  */
 function parseAddress(text: string): { readonly ip: string; readonly port: string } | string {
@@ -198,6 +280,7 @@ function parseAddress(text: string): { readonly ip: string; readonly port: strin
   try {
     if (colon < 0) throw invalid('the port is missing')
     parsePort(port)
+    if (host === '') return { ip: '', port }
     return { ip: parseHost(host.replace(/^\[(.*)\]$/, '$1')), port }
   } catch (error) {
     const reason = error instanceof CairnError ? error.message : String(error)

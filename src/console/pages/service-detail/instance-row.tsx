@@ -248,6 +248,10 @@ function noteOf(instance: InstanceJson, warning: string | undefined) {
         : texts.heartbeatsRejected(denialTexts().reasons[refused], ...times)
     return { variant: 'bad', text }
   }
+  if (reason === 'pending') {
+    const text = texts.pending(bold(since), describeCheckError(error ?? ''))
+    return { variant: error === null ? 'warn' : 'bad', text }
+  }
   if (reason === 'failed_check')
     return { variant: 'bad', text: texts.failedCheck(bold(since), describeCheckError(error ?? '')) }
   if (reason === 'told_unhealthy')

@@ -18,6 +18,12 @@ export const instanceNoteTexts = defineTexts(
         {end !== undefined && <> The instance will be removed at {end} unless one is accepted.</>}
       </>
     ),
+    pending: (since: ComponentChildren, error: string) => (
+      <>
+        Pending since {since}. DNS returns the instance after its first successful health check.
+        {error !== '' && ` Last check: ${error}`}
+      </>
+    ),
     failedCheck: (since: ComponentChildren, error: string) => (
       <>
         Health check failing since {since}
@@ -41,6 +47,12 @@ export const instanceNoteTexts = defineTexts(
       <>
         心跳被拒绝：{reason}。{last !== undefined && <>最后一次被接受的心跳在 {last}。</>}
         {end !== undefined && <>若仍被拒绝，将于 {end} 移除。</>}
+      </>
+    ),
+    pending: (since, error) => (
+      <>
+        {since} 起待检查。首次通过健康检查后，DNS 才会返回此实例。
+        {error !== '' && `最近一次检查：${error}`}
       </>
     ),
     failedCheck: (since, error) => (

@@ -173,13 +173,18 @@ function Row({ row, isSelected, onSelect }: RowProps) {
   )
 }
 
-function HealthSummary({ well, unhealthy }: Pick<ServiceSummaryJson, 'well' | 'unhealthy'>) {
+function HealthSummary({
+  well,
+  unhealthy,
+  pending,
+}: Pick<ServiceSummaryJson, 'well' | 'unhealthy' | 'pending'>) {
   const texts = servicesTexts()
   if (unhealthy === 0) return <span class="quiet">{number(well)}</span>
+  const problem = well === 0 ? texts.noneHealthy : texts.unhealthy(unhealthy)
   return (
     <span class={`state ${well === 0 ? 'bad' : 'warn'}`}>
       <Icon name={well === 0 ? 'bad' : 'warn'} size={15} />
-      <span>{well === 0 ? texts.noneHealthy : texts.unhealthy(unhealthy)}</span>
+      <span>{pending === unhealthy ? texts.pending(pending) : problem}</span>
     </span>
   )
 }

@@ -1,0 +1,30 @@
+import type { RegisterResponse } from '../../../api/services.ts'
+import { optionalParam, parseFlag } from '../../../core/nacos/params.ts'
+import { parseInstance } from '../../../core/nacos/parse-instance.ts'
+import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
+import { writesService } from '../auth-actions.ts'
+import type { HttpDeps } from '../dependencies.ts'
+import { endpoint, type AnyEndpoint } from '../endpoint.ts'
+import { instanceIdentityToJson } from './instance-params.ts'
+import { jsonReply } from './json-replies.ts'
+
+/** Returns the endpoint that registers a persistent instance and reports whether it changed. */
+export function persistentInstanceEndpoint({ naming, limits }: HttpDeps): AnyEndpoint {
+  return endpoint({
+    route: 'PUT /instance',
+    parse: ({ params }) => ({
+      ref: parseServiceRef(params),
+      instance: parseInstance(params, limits.metadata, 'persistent'),
+      isPending: parseFlag(optionalParam(params, 'pending'), false),
+    }),
+    access: writesService,
+    async handle({ ref, instance, isPending }, grant) {
+      const outcome = await naming.register(grant, { ...instance, pending: isPending || undefined })
+      return jsonReply({
+        ...instanceIdentityToJson(ref, instance),
+        outcome,
+        changed: outcome !== 'unchanged',
+      } satisfies RegisterResponse)
+    },
+  })
+}

@@ -1,0 +1,66 @@
+import { parseCheck } from '../../../core/registry/checkers/check-json.ts'
+import { invalid } from '../../../kernel/errors.ts'
+import { isObject, parseJson, type JsonObject } from '../../../kernel/json.ts'
+import { readUtf8File } from '../config/files.ts'
+
+// A health check on the command line: `TYPE[:PATH][,OPTION=VALUE...]`, or the check's JSON form.
+
+const INTEGERS: ReadonlySet<string> = new Set(['rise', 'fall', 'port'])
+const BOOLEANS: ReadonlySet<string> = new Set(['tls', 'verify'])
+/** Maps each option that names a file to the option that takes the file's content. */
+const FILE_OPTIONS: ReadonlyMap<string, string> = new Map([
+  ['password_file', 'password'],
+  ['ca_file', 'ca'],
+])
+
+/** Throws `invalid_argument` if a check is invalid. Reads no files. */
+export function validateCheckSpec(text: string): void {
+  const options = Object.entries(parseSpec(text))
+  parseCheck(Object.fromEntries(options.filter(([name]) => !FILE_OPTIONS.has(name))))
+}
+
+/** Returns a check in the API's form, with the content of the files that it names. */
+export function readCheckSpec(text: string): JsonObject {
+  const options = Object.entries(parseSpec(text)).map(([name, value]) => {
+    const option = FILE_OPTIONS.get(name)
+    if (option === undefined) return [name, value]
+    return [option, readUtf8File(String(value)).replace(/^\uFEFF|\r?\n$/g, '')]
+  })
+  const check: JsonObject = Object.fromEntries(options)
+  parseCheck(check)
+  return check
+}
+
+/** Formats a check for display. */
+export function formatCheck({ type, path, ...options }: JsonObject): string {
+  const pairs = Object.entries(options).map(([name, value]) => {
+    if (name === 'ca') return 'ca=(set)'
+    return `${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`
+  })
+  return [typeof path === 'string' ? `${String(type)}:${path}` : type, ...pairs].join(',')
+}
+
+function parseSpec(text: string): JsonObject {
+  const check = text.trimStart().startsWith('{') ? parseJson(text) : parseShortForm(text)
+  if (!isObject(check)) throw invalid('the check is not valid JSON')
+  if (check['password'] !== undefined && check['password'] !== '') {
+    throw invalid('other users can read the command line; use password_file=FILE for the password')
+  }
+  return check
+}
+
+function parseShortForm(text: string): JsonObject {
+  const [head = '', ...pairs] = text.split(',')
+  const [, type = '', argument] = /^([^:]*)(?::(.*))?$/s.exec(head) ?? []
+  if (argument?.startsWith('//') === true) {
+    throw invalid(`a check is not a URL; write it as ${type}:/PATH`)
+  }
+  const options = pairs.map((pair): [string, unknown] => {
+    const [, name, value = ''] = /^(\w+)=(.*)$/s.exec(pair) ?? []
+    if (name === undefined) throw invalid('a check must be TYPE[:PATH][,OPTION=VALUE...] or JSON')
+    if (INTEGERS.has(name) || BOOLEANS.has(name)) return [name, parseJson(value) ?? value]
+    return [name, value]
+  })
+  const named = type.toLowerCase() === 'grpc' ? 'service' : 'path'
+  return { ...Object.fromEntries(options), ...(argument && { [named]: argument }), type }
+}

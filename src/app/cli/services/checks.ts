@@ -1,0 +1,130 @@
+import type {
+  ChecksResponse,
+  CheckUpdateResponse,
+  ServiceChecksResponse,
+} from '../../../api/services.ts'
+import { describeFailure } from '../../../core/registry/check-failures.ts'
+import {
+  asObject,
+  asObjects,
+  asString,
+  asStrings,
+  type JsonObject,
+  type Unvalidated,
+} from '../../../kernel/json.ts'
+import { callCairnApi, getCairnApi } from '../../remote/api-client.ts'
+import type { ClientCommandContext } from '../command-types.ts'
+import { formatJson, formatRows, sanitizeForTerminal, type OutputRow } from '../format-output.ts'
+import { formatCheck } from './check-spec.ts'
+import { formatAddress, serviceParams } from './instance-params.ts'
+import type { ServiceArgs } from './usage.ts'
+
+type RawChecks = Unvalidated<ServiceChecksResponse>
+type RawInstance = Unvalidated<ServiceChecksResponse['instances'][number]>
+type RawResult = Unvalidated<ChecksResponse['results'][number]>
+
+/** Runs `cairn checks`, which shows a service's check settings, latest results and roles. */
+export async function showChecks(
+  args: ServiceArgs,
+  { url, write }: ClientCommandContext,
+): Promise<number> {
+  const response = asObject<ServiceChecksResponse>(
+    await getCairnApi(url, 'service/checks', serviceParams(args)),
+  )
+  if (args.output === 'json') write(formatJson(response))
+  else {
+    const rows = asObjects<RawInstance>(response.instances).map(instanceRow)
+    const lines = args.output === 'table' ? summaryLines(response, rows.length) : []
+    const summary = lines.map((line) => `${sanitizeForTerminal(line)}\n`).join('')
+    write(summary + formatRows(rows, args.output, { last: 'last result', at: 'checked at' }))
+  }
+  return 0
+}
+
+/**
+ * Sets the check of the service, or of the cluster in `--cluster`. Removes the check if `check` is
+ * undefined. Returns a line that describes the change, or undefined if nothing changed.
+ */
+export async function updateCheck(
+  args: ServiceArgs,
+  url: string,
+  check: JsonObject | undefined,
+): Promise<string | undefined> {
+  const clusterName = args.flags.get('cluster') ?? ''
+  const form = {
+    ...serviceParams(args),
+    clusterName,
+    ...(check && { check: JSON.stringify(check) }),
+  }
+  const response = asObject<CheckUpdateResponse>(
+    await callCairnApi(url, check === undefined ? 'DELETE' : 'PUT', 'service/check', form),
+  )
+  if (response.changed !== true) return undefined
+  const subject = `the check of ${clusterName === '' ? args.name : `cluster ${clusterName}`}`
+  if (check === undefined) return `removed ${subject}`
+  const password = response.passwordChanged === true ? ' (password changed)' : ''
+  return `set ${subject} to ${formatCheck(asObject(response.check))}${password}`
+}
+
+/** Returns the check of the service and the checks of single clusters, by display name. */
+export function checkSettingsOf(response: RawChecks): readonly (readonly [string, string])[] {
+  const clusters = asObjects(response.clusters).map((cluster) => {
+    return [`check of cluster ${asString(cluster['cluster'])}`, describeCheck(cluster)] as const
+  })
+  return response.check === null ? clusters : [['check', describeCheck(response)], ...clusters]
+}
+
+function describeCheck({ check, hasPassword }: JsonObject): string {
+  return formatCheck(asObject(check)) + (hasPassword === true ? ',password=(set)' : '')
+}
+
+function summaryLines(response: RawChecks, shown: number): readonly string[] {
+  const { service, namespace, check, owner, isCurrent, recordedPrimary, total } = response
+  const superseded = asStrings(response.superseded).join(', ')
+  const lines = [
+    `service ${asString(service)} in ${asString(namespace)}`,
+    check === null && 'check: tcp (default)',
+    ...checkSettingsOf(response).map(([name, text]) => `${name}: ${text}`),
+    typeof owner === 'string' && `checked by member ${owner}`,
+    isCurrent === false && 'that member did not respond, so results are missing or old',
+    typeof recordedPrimary === 'string' && `recorded primary: ${recordedPrimary}`,
+    typeof recordedPrimary === 'string' &&
+      response.rolesKnown === false &&
+      'this member does not know the current roles',
+    superseded !== '' && `superseded: ${superseded} (see cairn help reinstate)`,
+    shown === 0 && 'the service has no instances',
+    shown < Number(total) && `showing ${shown} of ${Number(total)} instances, unhealthy first`,
+  ]
+  return lines.filter((line) => line !== false)
+}
+
+function instanceRow(instance: RawInstance): OutputRow {
+  const { checker, results } = asObject<ChecksResponse>(instance.checks)
+  const recent = asObjects<RawResult>(results)
+  const [last] = recent
+  const passed = recent.filter(({ result }) => result === 'passed').length
+  const missing = checker === 'NONE' ? 'not checked' : 'no result yet'
+  return {
+    address: formatAddress(asString(instance.ip), Number(instance.port)),
+    cluster: asString(instance.cluster),
+    health: healthOf(instance),
+    role: asString(instance.role) || asString(last?.role),
+    passed: last === undefined ? '' : `${passed}/${recent.length}`,
+    last: last === undefined ? missing : describeResult(last),
+    at: asString(last?.at),
+  }
+}
+
+function healthOf({ healthy, pending, downBy }: RawInstance): string {
+  if (pending === true) return 'pending'
+  if (healthy === true) return 'healthy'
+  return downBy === 'operator' ? 'marked unhealthy' : 'unhealthy'
+}
+
+function describeResult({ result, error, ms, certificateExpiresAt }: RawResult): string {
+  const expiry = asString(certificateExpiresAt).slice(0, 10)
+  const certificate = expiry === '' ? '' : `; certificate expires ${expiry}`
+  if (result === 'passed') return `passed in ${Number(ms)} ms${certificate}`
+  const cause = describeFailure(asString(error)) ?? asString(error)
+  return `${result === 'untried' ? 'not run' : 'failed'}: ${cause}${certificate}`
+}

@@ -1,0 +1,69 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { DrainResponse, InstanceJson } from '../../../api/services.ts'
+import { asObject, asObjects, asString, type Unvalidated } from '../../../kernel/json.ts'
+import { callCairnApi } from '../../remote/api-client.ts'
+import type { ClientCommandContext } from '../command-types.ts'
+import { formatRows } from '../format-output.ts'
+import { instanceParams, serviceParams } from './instance-params.ts'
+import { stringifyFields } from './override.ts'
+import { findService } from './resolve-service.ts'
+import type { ServiceArgs } from './usage.ts'
+
+type RawDrain = Unvalidated<DrainResponse>
+
+/** Runs `cairn drain`, which removes an instance from DNS answers without deregistering it. */
+export async function runDrain(args: ServiceArgs, context: ClientCommandContext): Promise<number> {
+  const { flags, output } = args
+  const method = flags.get('undo') === 'true' ? 'DELETE' : 'POST'
+  const form = { ...instanceParams(args), owner: flags.get('owner') ?? '' }
+  const response = asObject<DrainResponse>(
+    await callCairnApi(context.url, method, 'instance/drain', form),
+  )
+  const { changed: _changed, clearInMs: _clearInMs, ...fields } = response
+  const writeText = output === 'table' ? context.write : context.writeStderr
+  const instance = `${asString(response.service)} ${asString(response.ip)}:${Number(response.port)}`
+  if (output !== 'table') context.write(formatRows([stringifyFields(fields)], output))
+  if (output === 'table' || response.changed === false)
+    writeText(`${instance} ${describeDrain(response)}\n`)
+  if (flags.get('wait') !== 'true') return 0
+  if (await waitForCaches(args, context, response)) {
+    writeText(`${instance} has expired from DNS caches\n`)
+    return 0
+  }
+  context.writeStderr(`cairn: the drain of ${instance} was ended; DNS may return the instance\n`)
+  return 1
+}
+
+function describeDrain({ drain, changed, clearOfCachesAt }: RawDrain): string {
+  if (drain === 'kept') return 'stays drained, because the drain has another owner; nothing changed'
+  if (drain === 'not_draining') return 'is not drained; nothing changed'
+  if (clearOfCachesAt === undefined) return 'is no longer drained'
+  const state = changed === false ? 'was already drained' : 'is drained'
+  return `${state}; it expires from DNS caches by ${asString(clearOfCachesAt)}`
+}
+
+/**
+ * Waits until no DNS cache can hold a drained instance. Returns false if the drain was ended
+ * meanwhile. The server's times are only compared with each other, so the clocks may differ.
+ */
+async function waitForCaches(
+  args: ServiceArgs,
+  context: ClientCommandContext,
+  { ip, port, cluster, clearOfCachesAt, clearInMs }: RawDrain,
+): Promise<boolean> {
+  let clearAt = Date.parse(asString(clearOfCachesAt))
+  // Older servers omit `clearInMs`.
+  let remainingMs = Number(clearInMs ?? clearAt - Date.now())
+  do {
+    await sleep(Math.max(0, remainingMs))
+    const service = await findService(context.url, serviceParams(args))
+    const drains = asObjects<InstanceJson>(service?.instances)
+      .filter((other) => other.ip === ip && other.port === port && other.cluster === cluster)
+      .map(({ drain }) => asString(asObject(drain)['clearAt']))
+    if (drains.includes('')) return false
+    // A stall of the server, or a new drain, postpones the time.
+    remainingMs = Math.max(0, ...drains.map((at) => Date.parse(at) - clearAt))
+    clearAt += remainingMs
+  } while (remainingMs > 0)
+  return true
+}

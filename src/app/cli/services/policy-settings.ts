@@ -1,0 +1,45 @@
+import { findMetadataErrors } from '../../../core/dns/compile/metadata-errors.ts'
+import { NAME_PREFIX } from '../../../core/registry/routing.ts'
+import { invalid } from '../../../kernel/errors.ts'
+import { didYouMean } from '../../settings/suggest.ts'
+import { validateCheckSpec } from './check-spec.ts'
+
+/** The policy keys that are stored as service metadata, with the prefix `dns.`. */
+const DNS_KEYS = ['ttl', 'route', 'split', 'fail_open', 'answers', 'locality', 'cname', 'ipv6']
+const NAMES = 'names.'
+
+/** Parses the `KEY=VALUE` arguments of `cairn policy`. An empty value stands for removal. */
+export function parsePolicy(args: readonly string[]): ReadonlyMap<string, string> {
+  const policy = new Map<string, string>()
+  for (const arg of args) {
+    const [, typed, value = ''] = /^([^=]+)=(.*)$/s.exec(arg) ?? []
+    if (typed === undefined) throw invalid(`expected KEY=VALUE, such as ttl=5s, not "${arg}"`)
+    const key = typed.toLowerCase()
+    if (policy.has(key)) throw invalid(`${key} is set twice`)
+    if (key !== 'check') validateDnsSetting(key, value)
+    else if (value !== '') validateCheckSpec(value)
+    policy.set(key, value)
+  }
+  return policy
+}
+
+/** Returns the service metadata key that stores a policy key other than `check`. */
+export function metadataKeyOf(key: string): string {
+  return key.startsWith(NAMES) ? NAME_PREFIX + key.slice(NAMES.length) : `dns.${key}`
+}
+
+/** Returns the policy key that a service metadata key stores, or undefined if it stores none. */
+export function policyKeyOf(metadataKey: string): string | undefined {
+  if (metadataKey.startsWith(NAME_PREFIX)) return NAMES + metadataKey.slice(NAME_PREFIX.length)
+  return DNS_KEYS.find((key) => metadataKeyOf(key) === metadataKey)
+}
+
+function validateDnsSetting(key: string, value: string): void {
+  if (!DNS_KEYS.includes(key) && !key.startsWith(NAMES)) {
+    const keys = [...DNS_KEYS, 'check', 'names.LABEL']
+    throw invalid(`unknown key ${key}${didYouMean(key, keys) || `; use ${keys.join(', ')}`}`)
+  }
+  if (value === '') return
+  const [error] = findMetadataErrors(new Map([[metadataKeyOf(key), value]]), 'service')
+  if (error !== undefined) throw invalid(`${key}: ${error.message}`)
+}

@@ -1,0 +1,100 @@
+import type { ServiceChecksResponse, ServiceResponse } from '../../../api/services.ts'
+import { CairnError } from '../../../kernel/errors.ts'
+import { asObject, asString, type JsonObject } from '../../../kernel/json.ts'
+import { getCairnApi, requestData, requestOrThrow } from '../../remote/api-client.ts'
+import type { ClientCommandContext } from '../command-types.ts'
+import { formatRows, sanitizeForTerminal } from '../format-output.ts'
+import { readCheckSpec } from './check-spec.ts'
+import { checkSettingsOf, updateCheck } from './checks.ts'
+import { serviceParams } from './instance-params.ts'
+import { metadataKeyOf, policyKeyOf } from './policy-settings.ts'
+import type { ServiceArgs } from './usage.ts'
+
+/** Runs `cairn policy`, which shows or changes a service's DNS settings and health check. */
+export async function runPolicy(args: ServiceArgs, context: ClientCommandContext): Promise<number> {
+  if (args.policy.size === 0) return showPolicy(args, context)
+  const { url, write } = context
+  const changes: string[] = []
+  // Each change is printed at once, so that the output is complete even if a later step fails.
+  const report = (change: string): void => {
+    changes.push(change)
+    if (args.output === 'table') write(`${sanitizeForTerminal(change)}\n`)
+  }
+  const spec = args.policy.get('check')
+  const check = spec === undefined || spec === '' ? undefined : readCheckSpec(spec)
+  const metadata = await fetchOrCreate(args, url, report)
+  // The check goes first, because a role route returns nothing until checks report roles.
+  const checkChange = spec === undefined ? undefined : await updateCheck(args, url, check)
+  if (checkChange !== undefined) report(checkChange)
+  for (const change of await updateMetadata(args, url, metadata)) report(change)
+  if (args.output !== 'table')
+    write(formatRows([{ changed: changes.length > 0, changes }], args.output))
+  else if (changes.length === 0) write('no changes\n')
+  return 0
+}
+
+async function showPolicy(
+  args: ServiceArgs,
+  { url, write, writeStderr }: ClientCommandContext,
+): Promise<number> {
+  const settings = Object.entries(await fetchMetadata(args, url)).flatMap(([name, value]) => {
+    const key = policyKeyOf(name)
+    return key === undefined ? [] : [[key, asString(value)] as const]
+  })
+  const checks = asObject<ServiceChecksResponse>(
+    await getCairnApi(url, 'service/checks', { ...serviceParams(args), limit: '1' }),
+  )
+  const rows = [...settings, ...checkSettingsOf(checks)].map(([key, value]) => ({ key, value }))
+  if (rows.length === 0 && args.output === 'table') writeStderr(`${args.name} uses the defaults\n`)
+  write(formatRows(rows, args.output))
+  return 0
+}
+
+async function fetchMetadata(args: ServiceArgs, url: string): Promise<JsonObject> {
+  const query = { ...serviceParams(args), limit: '1' }
+  return asObject(asObject<ServiceResponse>(await getCairnApi(url, 'service', query)).metadata)
+}
+
+/** Returns a service's metadata. Creates a missing service, unless all settings are removals. */
+async function fetchOrCreate(
+  args: ServiceArgs,
+  url: string,
+  report: (change: string) => void,
+): Promise<JsonObject> {
+  try {
+    return await fetchMetadata(args, url)
+  } catch (error) {
+    const isMissing = error instanceof CairnError && error.code === 'not_found'
+    if (!isMissing || args.policy.values().every((value) => value === '')) throw error
+  }
+  const body = new URLSearchParams(serviceParams(args))
+  await requestData(new URL('/nacos/v3/admin/ns/service', url), { method: 'POST', body })
+  report(`created the service ${args.name}`)
+  return {}
+}
+
+/** Writes the changed keys by compare-and-swap, and returns a line for each. */
+async function updateMetadata(
+  args: ServiceArgs,
+  url: string,
+  from: JsonObject,
+): Promise<readonly string[]> {
+  const to = new Map(Object.entries(from))
+  const changes: string[] = []
+  for (const [key, value] of args.policy) {
+    const name = metadataKeyOf(key)
+    const before = asString(from[name])
+    if (key === 'check' || (value === '' ? !to.has(name) : value === before)) continue
+    if (value === '') to.delete(name)
+    else to.set(name, value)
+    const previous = before === '' ? '' : ` (was ${before})`
+    changes.push(value === '' ? `removed ${key}${previous}` : `set ${key} to ${value}${previous}`)
+  }
+  if (changes.length === 0) return changes
+  await requestOrThrow(new URL('/cairn/v1/service/metadata', url), {
+    method: 'PUT',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify({ ...serviceParams(args), from, to: Object.fromEntries(to) }),
+  })
+  return changes
+}

@@ -1,0 +1,72 @@
+import type { DnsExplainResponse } from '../../../api/dns.ts'
+import type { ServiceResponse } from '../../../api/services.ts'
+import { CairnError, invalid } from '../../../kernel/errors.ts'
+import { asObject, asString, type Unvalidated } from '../../../kernel/json.ts'
+import { getCairnApi, type Form } from '../../remote/api-client.ts'
+import type { ClientCommandContext } from '../command-types.ts'
+import { serviceParams } from './instance-params.ts'
+import { decodeServiceName } from './removed-service.ts'
+import type { ServiceArgs } from './usage.ts'
+
+type ServiceName = Pick<ServiceArgs, 'name' | 'flags'>
+
+/**
+ * Replaces a DNS name in the arguments with the name, group and namespace of its service. A DNS
+ * name must end with the zone, so that a service name with dots never selects another group. With
+ * `--namespace` or `--group`, or if a service has exactly this name, nothing is replaced.
+ */
+export async function resolveService<Args extends ServiceName>(
+  args: Args,
+  { url, zone }: Pick<ClientCommandContext, 'url' | 'zone'>,
+): Promise<Args> {
+  const { name, flags } = args
+  if (!/^[^@]+\.[^@]*$/.test(name) || flags.has('namespace') || flags.has('group')) return args
+  if ((await findService(url, { ...serviceParams(args), limit: '1' })) !== undefined) return args
+  const { service, route, place } = await explain(url, name)
+  const owner = asObject<DnsExplainResponse['service']>(service)
+  const withScope = (namespace: string, group: string, serviceName: string): Args => {
+    const scope = [['namespace', namespace] as const, ['group', group] as const]
+    return { ...args, name: serviceName, flags: new Map([...flags, ...scope]) }
+  }
+  if (owner.name !== undefined) {
+    const [group = '', serviceName = ''] = asString(owner.name).split('@@')
+    // An instance registered under an extra name might not match that name's route.
+    const isExtraName = asObject<DnsExplainResponse['route']>(route).name !== undefined
+    if (isExtraName && 'verb' in args && args.verb === 'register') {
+      throw invalid(
+        `${name} is an extra name of the service ${serviceName}; register in that service`,
+      )
+    }
+    return withScope(asString(owner.namespace), group, serviceName)
+  }
+  const serverZone = asString(asObject<DnsExplainResponse['place']>(place).zone) || zone
+  const ref = decodeServiceName(name, serverZone)
+  return ref === undefined ? args : withScope(ref.namespace, ref.group, ref.name)
+}
+
+/** Fetches a service. Returns undefined if it does not exist or the caller may not read it. */
+export async function findService(
+  url: string,
+  params: Form,
+): Promise<Unvalidated<ServiceResponse> | undefined> {
+  try {
+    return asObject<ServiceResponse>(await getCairnApi(url, 'service', params))
+  } catch (error) {
+    if (hasCode(error, 'not_found', 'permission_denied')) return undefined
+    throw error
+  }
+}
+
+async function explain(url: string, name: string): Promise<Unvalidated<DnsExplainResponse>> {
+  try {
+    return asObject(await getCairnApi(url, 'dns/explain', { name, type: 'SRV', forward: 'false' }))
+  } catch (error) {
+    // A service name need not be a valid DNS name.
+    if (hasCode(error, 'invalid_argument', 'permission_denied')) return {}
+    throw error
+  }
+}
+
+function hasCode(error: unknown, ...codes: readonly CairnError['code'][]): boolean {
+  return error instanceof CairnError && codes.includes(error.code)
+}

@@ -175,9 +175,9 @@ test('registration errors use the same messages as other commands', async () => 
 
 test('why shows which instances DNS returns, and drain removes one', async () => {
   await cairn('register orders 10.0.0.7:8080', { persistent: 'true' })
-  expect(await cairn('why orders')).toMatch(
-    /^orders\.nacos\. SRV: NOERROR, service DEFAULT_GROUP@@orders in public\n.* A: .*\n.*\nyes +10\.0/,
-  )
+  const why = await cairn('why orders')
+  expect(why).toMatch(/^orders\.nacos\. SRV: NOERROR, service DEFAULT_GROUP@@orders in public\n/)
+  expect(why).toMatch(/ A: NOERROR, 10\.0\.0\.7\n.*\nyes +10\.0/)
   expect(await cairn('drain orders 10.0.0.7:8080')).toMatch(
     /^DEFAULT_GROUP@@orders 10\.0\.0\.7:8080 is drained; .* DNS caches by \d{4}-.*Z\n$/,
   )
@@ -187,7 +187,8 @@ test('why shows which instances DNS returns, and drain removes one', async () =>
   await cairn('deregister orders 10.0.0.7:8080', { persistent: 'true' })
   expect(await cairn('why orders')).toBe(
     'orders.nacos. SRV: NOERROR, service DEFAULT_GROUP@@orders in public: ' +
-      'the service has no instances. See cairn history orders.nacos\n',
+      'the service has no instances. See cairn history orders.nacos\n' +
+      'orders.nacos. A: NOERROR, no records\n',
   )
   expect(await cairn('history orders.nacos')).toMatch(/10\.0\.0\.7:8080 +left/)
   await expect(cairn('drain orders 10.0.0.7:8080', { cluster: 'east' })).rejects.toThrow(

@@ -23,6 +23,17 @@ test('notifies when the last healthy instance is gone and when one is back', asy
   expect(textsOf(fixture).slice(1)).toEqual(['orders has a healthy instance again'])
 })
 
+test('a new service whose instance is pending causes no notification', async () => {
+  const fixture = new NotifierFixture()
+  const pending = { ...ONE, healthy: false, down: 'checks', pending: true } as const
+  fixture.put(pending, 'registered')
+  fixture.put({ ...pending, failure: 'refused' }, 'checks_failed')
+  await fixture.pass(60)
+  fixture.put(ONE, 'checks_passed')
+  await fixture.pass(60)
+  expect(fixture.sent).toEqual([])
+})
+
 test('a restart within 10 s causes no notification', async () => {
   const fixture = new NotifierFixture()
   fixture.put(ONE, 'registered')

@@ -31,6 +31,7 @@ test("an override is shown next to the client's values in every view", async () 
     client: { weight: 1, metadata: { zone: 'a' } },
   }
   expect(await fixture.json(`POST ${OVERRIDE}?${WHO}&${words}`)).toEqual({
+    changed: true,
     namespace: 'public',
     service: 'DEFAULT_GROUP@@orders',
     ip: '10.0.0.7',

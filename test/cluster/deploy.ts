@@ -45,7 +45,7 @@ for (const [name, fault] of Object.entries(FAULTS)) {
   )
   assert.equal(status, 1)
   assert.match(stdout, /0\.3\.0 good +0\.3\.0 good +failed, rolled back/)
-  if (name === 'broken') assert.match(stderr, /a fault of this version/)
+  if (name === 'broken') assert.match(stderr, /this version is broken/)
   assert.match(machines.do('a', 'cairn services'), /^db /m)
   logStep(`the ${name} version was rolled back`)
 }

@@ -15,7 +15,8 @@ export async function makeTraffic({ http, grpc, dns }: Ports): Promise<void> {
   const api = new NacosApi(url)
   await api.register('orders', '10.0.0.1', 80, EPHEMERAL)
   await api.register('orders', '10.0.0.2', 80, `&weight=3${EPHEMERAL}`)
-  await api.register('carts', '10.0.0.3', 80, '&enabled=false&ephemeral=false')
+  // Persistent instances get health checks, which must not leave this host.
+  await api.register('carts', '127.0.0.3', 80, '&enabled=false&ephemeral=false')
   await api.listed('orders')
   await fetch(`${url}/nacos/v1/ns/instance?serviceName=orders`, { method: 'POST' })
   using dnsClient = new DnsClient(dns)

@@ -43,7 +43,9 @@ look() {
   if [ -e $lib ]; then fact installed "$(version $lib)"; fi
   if [ -x $lib/node ]; then fact node "$($lib/cairn version | sed 's/.*node \([^,]*\),.*/\1/') $(stat -c %s $lib/node)"; fi
   if [ -e $lib.old ]; then fact before "$(version $lib.old)"; fi
-  if [ "$(dpkg-query -W -f='${db:Status-Status}' cairn 2>/dev/null)" = installed ]; then fact package yes; fi
+  for package in cairn cairn-cli; do
+    if [ "$(dpkg-query -W -f='${db:Status-Status}' $package 2>/dev/null)" = installed ]; then fact package $package; fi
+  done
   if [ -e /etc/cairn/cairn.toml ]; then fact settings yes; fi
   if [ -e /etc/cairn/etcd.yaml ]; then fact member yes; fi
   if command -v etcd >/dev/null; then fact etcd yes; fi

@@ -14,10 +14,12 @@ if [ -z "$to" ] && [ "$(id -u)" != 0 ]; then
   echo 'cairn: run this as root: sudo sh systemd/install.sh' >&2
   exit 77
 fi
-if [ -z "$to" ] && dpkg-query -W -f='${db:Status-Status}' cairn 2>/dev/null | grep -qx installed; then
-  echo 'cairn: Cairn is installed as a Debian package; upgrade it with apt, or first run: apt remove cairn' >&2
-  exit 69
-fi
+for package in cairn cairn-cli; do
+  if [ -z "$to" ] && dpkg-query -W -f='${db:Status-Status}' $package 2>/dev/null | grep -qx installed; then
+    echo "cairn: Cairn is installed as a Debian package; upgrade it with apt, or first run: apt remove $package" >&2
+    exit 69
+  fi
+done
 # Files downloaded into the checkout must belong to its owner, not to root.
 owner=$(stat -c %U "$root")
 as_owner() {

@@ -14,10 +14,12 @@ if [ -z "$to" ] && [ "$(id -u)" != 0 ]; then
   echo 'cairn: run this as root: sudo sh systemd/uninstall.sh' >&2
   exit 77
 fi
-if [ -z "$to" ] && dpkg-query -W -f='${db:Status-Status}' cairn 2>/dev/null | grep -qx installed; then
-  echo 'cairn: Cairn is installed as a Debian package; run: apt remove cairn' >&2
-  exit 69
-fi
+for package in cairn cairn-cli; do
+  if [ -z "$to" ] && dpkg-query -W -f='${db:Status-Status}' $package 2>/dev/null | grep -qx installed; then
+    echo "cairn: Cairn is installed as a Debian package; run: apt remove $package" >&2
+    exit 69
+  fi
+done
 has_systemd() { [ -z "$to" ] && [ -d /run/systemd/system ]; }
 units='cairn.service cairn-etcd.service'
 
@@ -25,12 +27,13 @@ units='cairn.service cairn-etcd.service'
 if has_systemd; then systemctl disable --now --quiet $units 2>/dev/null || true; fi
 rm -rf "$to"/usr/lib/cairn "$to"/usr/lib/cairn.* "$to/usr/bin/cairn" "$to/usr/share/bash-completion/completions/cairn"
 rm -rf "$to/usr/share/man/man1/cairn.1.gz" "$to/usr/share/doc/cairn"
-for unit in $units; do rm -f "$to/usr/lib/systemd/system/$unit"; done
+for unit in $units cairn-register@.service; do rm -f "$to/usr/lib/systemd/system/$unit"; done
 rm -rf "$to/var/cache/cairn" "$to/var/cache/private/cairn"
 if has_systemd; then systemctl daemon-reload; fi
 
 if [ "$*" = --purge ]; then
   rm -rf "$to/etc/cairn" "$to/var/lib/cairn" "$to/var/lib/private/cairn"
+  rm -f "$to"/etc/systemd/system/*.wants/cairn-register@*
   echo 'Removed Cairn, its settings and its data.'
 else
   echo 'Removed Cairn. Settings remain in /etc/cairn, and data in /var/lib/private/cairn.'

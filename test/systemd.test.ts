@@ -117,6 +117,7 @@ test('the install and uninstall scripts handle the program, command, unit and se
   expect(checked.stdout, checked.stderr).toMatch(/^settings ok/)
   expect(flagsOf(readFileSync(command, 'utf8'))).toEqual(NODE_FLAGS)
   expect(readFileSync(join(folder, 'etc/cairn/cairn.toml'), 'utf8')).toBe(packaged)
+  expect(filesIn(folder)).toContain('usr/lib/systemd/system/cairn-register@.service')
   const uninstall = (...flags: readonly string[]) =>
     spawnSync('sh', [new URL('uninstall.sh', SYSTEMD).pathname, ...flags], { env }).status
   expect(uninstall()).toBe(0)
@@ -129,8 +130,8 @@ test('the install and uninstall scripts handle the program, command, unit and se
 const hasSystemd = spawnSync('systemd-analyze', ['--version']).error === undefined
 const NOTICE = '(skipped without systemd-analyze: apt-get install systemd)'
 
-/** The error that is expected when Cairn is not installed on the test host. */
-const NOT_INSTALLED = /^\S+ Command \/usr\/\S+ is not executable: No such file.*$/
+/** The errors that are expected without Cairn and without the template's dummy instance, `i`. */
+const NOT_INSTALLED = /Command \/usr\/\S+ is not executable: No such file|Unit i\.service not found/
 
 function verify(file: string): readonly string[] {
   const { stdout, stderr } = spawnSync('systemd-analyze', ['verify', '--man=no', file], {
@@ -147,9 +148,14 @@ test('the unit lets password and config check threads lower their priority', () 
 
 const UNITS = [UNIT.pathname, ETCD.pathname]
 
-test.skipIf(!hasSystemd).each(UNITS)(`systemd understands every line of %s ${NOTICE}`, (path) => {
-  expect(verify(path)).toEqual([])
-})
+const ALL_UNITS = [...UNITS, new URL('cairn-register@.service', SYSTEMD).pathname]
+
+test.skipIf(!hasSystemd).each(ALL_UNITS)(
+  `systemd understands every line of %s ${NOTICE}`,
+  (path) => {
+    expect(verify(path)).toEqual([])
+  },
+)
 
 test.skipIf(!hasSystemd).each(UNITS)(
   `systemd rates the exposure of %s as low ${NOTICE}`,

@@ -26,6 +26,7 @@ const COPIED_FILES = [
   'src/packaging/node.sh',
   // Included so that a built tree can be installed locally or on another host.
   'systemd/cairn-etcd.service',
+  'systemd/cairn-register@.service',
   'systemd/cairn.service',
   'systemd/cairn.toml',
   'systemd/deploy.sh',

@@ -10,6 +10,8 @@ const ANY_HOST = { name: 'HOSTNAME', cores: 1 }
 
 const FILES = [
   ['/etc/cairn/cairn.toml', 'settings file'],
+  ['/etc/cairn/register.env', 'server address and key for cairn-register@.service'],
+  ['/etc/cairn/services', 'service files for cairn-register@.service'],
   ['/etc/cairn/zones', 'zone files'],
   ['/usr/share/doc/cairn', 'the manual, dashboards and alert rules'],
   ['/var/lib/cairn', 'data directory of the systemd service'],

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Builds all packages from the same build output into the directory `packages` (or $PACKAGES):
-#   packages.sh [npm|amd64|arm64 ...]      default: all
+#   packages.sh [npm|amd64|arm64|cli-amd64|cli-arm64 ...]      default: all
 # The Debian packages need only dpkg-deb. Builds are reproducible. SOURCE_DATE_EPOCH, the commit
 # time, is also the suffix of their version, so a later build counts as an upgrade.
 set -eu
@@ -36,58 +36,80 @@ TEXT
   cat "$work/tree/LICENCES.txt" "$1/LICENSE"
 }
 
+# control PACKAGE ARCH SIZE
 control() {
   cat <<CONTROL
-Package: cairn
+Package: $1
 Version: $version
-Architecture: $1
+Architecture: $2
 Maintainer: The Cairn project <cairn@localhost>
 Section: net
 Priority: optional
-Installed-Size: $2
+Installed-Size: $3
+CONTROL
+  if [ "$1" = cairn ]; then
+    cat <<CONTROL
 Depends: init-system-helpers, libatomic1, libc6 (>= 2.28), libstdc++6
 Suggests: etcd-client, etcd-server, prometheus
+Conflicts: cairn-cli
+Replaces: cairn-cli
 Description: service discovery over DNS, compatible with Nacos
  Services register with their existing Nacos client, and any application can
  discover them through DNS. Runs standalone or as a cluster with etcd.
 CONTROL
+  else
+    cat <<CONTROL
+Depends: libatomic1, libc6 (>= 2.28), libstdc++6
+Conflicts: cairn
+Description: commands for Cairn service discovery, without the server
+ The cairn command and the cairn-register@ unit, which keeps a systemd service
+ in DNS. For application hosts: the package starts nothing and opens no port.
+CONTROL
+  fi
 }
 
+# build_deb PACKAGE ARCH
 build_deb() {
-  case "$1" in
-  amd64) cpu=x64 ;;
-  arm64) cpu=arm64 ;;
-  *) echo "cairn: unknown package type $1; expected npm, amd64 or arm64" >&2 && exit 2 ;;
-  esac
-  stage="$work/stage-$1"
-  doc="$stage/usr/share/doc/cairn"
+  if [ "$2" = amd64 ]; then cpu=x64; else cpu=arm64; fi
+  stage="$work/stage-$1-$2"
+  doc="$stage/usr/share/doc/$1"
   node="$runtime/node_modules/node-linux-$cpu"
   if [ ! -e "$node" ]; then
-    fetch_node "$cpu"
     node="$work/$cpu/node_modules/node-linux-$cpu"
+    [ -e "$node" ] || fetch_node "$cpu"
   fi
   DESTDIR="$stage" BUILT_TREE="$work/tree" BUILT_NODE="$node/bin/node" sh "$root/systemd/install.sh"
   mkdir -p "$doc" "$stage/DEBIAN"
+  if [ "$1" = cairn ]; then
+    scripts="$root/src/packaging/debian"
+    echo /etc/cairn/cairn.toml >"$stage/DEBIAN/conffiles"
+  else
+    scripts="$root/src/packaging/debian-cli"
+    # The copies in /usr/lib/cairn stay, because `cairn deploy` installs them on other hosts.
+    (cd "$stage" && rm -r etc/cairn/cairn.toml etc/cairn/zones \
+      usr/lib/systemd/system/cairn.service usr/lib/systemd/system/cairn-etcd.service)
+  fi
   copyright "$node" >"$doc/copyright"
   gzip -9n <"$root/CHANGELOG.md" >"$doc/changelog.gz"
   size=$(du -sk --apparent-size "$stage" | cut -f1)
   (cd "$stage" && find usr -type f -print0 | sort -z | xargs -0 md5sum) >"$stage/DEBIAN/md5sums"
-  control "$1" "$size" >"$stage/DEBIAN/control"
-  echo /etc/cairn/cairn.toml >"$stage/DEBIAN/conffiles"
-  for script in preinst postinst prerm postrm; do
-    cp "$root/src/packaging/debian/$script" "$stage/DEBIAN/"
-    chmod 755 "$stage/DEBIAN/$script"
-  done
+  control "$1" "$2" "$size" >"$stage/DEBIAN/control"
+  install -m 755 "$scripts"/* "$stage/DEBIAN/"
   find "$stage" -exec touch -h -d "@$SOURCE_DATE_EPOCH" {} +
-  dpkg-deb --root-owner-group --build "$stage" "$packages/cairn_${version}_$1.deb" >/dev/null
+  dpkg-deb --root-owner-group --build "$stage" "$packages/$1_${version}_$2.deb" >/dev/null
+  rm -r "$stage"
 }
 
 mkdir -p "$packages"
-for kind in ${*:-npm amd64 arm64}; do
-  if [ "$kind" = npm ]; then
-    npm pack "$work/tree" --pack-destination "$packages" --silent >/dev/null
-  else
-    build_deb "$kind"
-  fi
+for kind in ${*:-npm amd64 arm64 cli-amd64 cli-arm64}; do
+  case "$kind" in
+  npm) npm pack "$work/tree" --pack-destination "$packages" --silent >/dev/null ;;
+  amd64 | arm64) build_deb cairn "$kind" ;;
+  cli-amd64 | cli-arm64) build_deb cairn-cli "${kind#cli-}" ;;
+  *)
+    echo "cairn: unknown package type $kind; expected npm, amd64, arm64, cli-amd64 or cli-arm64" >&2
+    exit 2
+    ;;
+  esac
 done
 ls "$packages"

@@ -71,7 +71,7 @@ describe.skipIf(!hasSshd())(
         )
         using host = await openHost(sshd)
         expect(host.address).toBe('127.0.0.1')
-        expect(await host.inspect()).toMatchObject({ machine: 'x86_64', isPackage: false })
+        expect(await host.inspect()).toMatchObject({ machine: 'x86_64', debianPackage: undefined })
         expect(await host.members()).toMatchObject([{ name: 'a' }])
         const lines: string[] = []
         const user = String.raw`CORP\o'neil!@laptop`

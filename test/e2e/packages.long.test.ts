@@ -18,7 +18,7 @@ const folder = mkdtempSync(join(tmpdir(), 'cairn-packages-'))
 
 beforeAll(() => {
   const env = { ...process.env, PACKAGES: folder, DPKG_DEB_COMPRESSOR_TYPE: 'none' }
-  run('sh', [PACKAGES, 'npm', ...(hasDpkg ? [DEBIAN] : [])], env)
+  run('sh', [PACKAGES, 'npm', ...(hasDpkg ? [DEBIAN, `cli-${DEBIAN}`] : [])], env)
 })
 afterAll(() => rmSync(folder, { recursive: true }))
 
@@ -28,9 +28,9 @@ function run(program: string, args: readonly string[], env = process.env): strin
   return ended.stdout
 }
 
-function built(ending: string): string {
-  const name = readdirSync(folder).find((file) => file.endsWith(ending))
-  if (name === undefined) throw new Error(`there is no ${ending}`)
+function built(pattern: RegExp): string {
+  const name = readdirSync(folder).find((file) => pattern.test(file))
+  if (name === undefined) throw new Error(`no package matches ${pattern}`)
   return join(folder, name)
 }
 
@@ -71,7 +71,7 @@ test('npm installs a command that starts the server', async () => {
   const modules = join(folder, 'node_modules')
   writeFileSync(join(folder, 'package.json'), '{}')
   const npm = join(RUNTIME, 'npm/bin/npm-cli.js')
-  run(process.execPath, [npm, 'install', '--offline', '--omit=optional', built('.tgz')])
+  run(process.execPath, [npm, 'install', '--offline', '--omit=optional', built(/\.tgz$/)])
   expect(readdirSync(modules).filter((name) => !name.startsWith('.'))).toEqual(['cairn'])
   // Avoids a 60 MB download.
   symlinkSync(join(RUNTIME, NODE), join(modules, NODE))
@@ -84,9 +84,21 @@ test.skipIf(!hasDpkg)(
   async () => {
     const root = join(folder, 'root')
     mkdirSync(root)
-    run('dpkg-deb', ['-x', built('.deb'), root])
+    run('dpkg-deb', ['-x', built(/^cairn_/), root])
     await serves(join(root, 'usr/bin/cairn'))
-    expect(run('dpkg-deb', ['-I', built('.deb'), 'conffiles'])).toBe('/etc/cairn/cairn.toml\n')
+    expect(run('dpkg-deb', ['-I', built(/^cairn_/), 'conffiles'])).toBe('/etc/cairn/cairn.toml\n')
     expectDocumentation(join(root, 'usr/share/doc/cairn'))
+  },
+)
+
+test.skipIf(!hasDpkg)(
+  'cairn-cli has the command and the registration unit, and no service (skipped without dpkg-deb)',
+  () => {
+    const root = join(folder, 'cli')
+    run('dpkg-deb', ['-x', built(/^cairn-cli_/), root])
+    expect(run(join(root, 'usr/bin/cairn'), ['help', 'unit'])).toContain('cairn-register@')
+    expect(readdirSync(join(root, 'usr/lib/systemd/system'))).toEqual(['cairn-register@.service'])
+    expect(readdirSync(join(root, 'etc/cairn'))).toEqual(['services'])
+    expect(run('dpkg-deb', ['-f', built(/^cairn-cli_/), 'Conflicts'])).toBe('cairn\n')
   },
 )

@@ -25,6 +25,7 @@ import {
   SERVICE_HELP,
   SERVICE_VERBS,
 } from './services/usage.ts'
+import { parseUnitCommand, UNIT_USAGE } from './unit/usage.ts'
 
 /**
  * Defines a command whose arguments are parsed immediately and whose implementation is loaded only
@@ -68,6 +69,16 @@ const APPLY = defineCommand(APPLY_USAGE, parseApplyCommand, async (args, context
 const EXPORT = defineCommand(EXPORT_USAGE, parseExportCommand, async (args, context) =>
   (await import('./apply/export.ts')).runExport(args, context),
 )
+
+const UNIT = defineCommand(UNIT_USAGE, parseUnitCommand, async (args, context) => {
+  try {
+    if (args.verb === 'stop') return await (await import('./unit/stop.ts')).stopUnit(args, context)
+    return await (await import('./unit/start.ts')).startUnit(args, context)
+  } finally {
+    // Neither a request that timed out nor the retrying child may keep this process alive.
+    setImmediate(() => process.exit())
+  }
+})
 
 const CLUSTER = defineCommand(CLUSTER_USAGE, parseClusterCommand, async (args, context) =>
   (await import('./cluster/commands.ts')).runCluster(args, context),
@@ -157,6 +168,7 @@ export const COMMAND_SPECS: ReadonlyMap<string, CommandSpec> = new Map<string, C
   ...SERVICES,
   ['apply', APPLY],
   ['export', EXPORT],
+  ['unit', UNIT],
   ['config', CONFIG],
   ['import', IMPORT],
   ['bridge', BRIDGE],

@@ -22,8 +22,8 @@ export interface RemoteHostInfo {
   readonly node: string | undefined
   /** The previous version, which `--rollback` would restore. */
   readonly before: string | undefined
-  /** True if Cairn was installed as a Debian package. */
-  readonly isPackage: boolean
+  /** The name of the Debian package that installed Cairn, if any. */
+  readonly debianPackage: string | undefined
   readonly hasSettings: boolean
   readonly isMember: boolean
   readonly hasEtcd: boolean
@@ -63,7 +63,7 @@ export function parseHostInfo(text: string): RemoteHostInfo | undefined {
     installed: field('installed'),
     node: field('node'),
     before: field('before'),
-    isPackage: fields.has('package'),
+    debianPackage: field('package'),
     hasSettings: fields.has('settings'),
     isMember: fields.has('member'),
     hasEtcd: fields.has('etcd'),

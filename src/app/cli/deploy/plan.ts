@@ -51,10 +51,10 @@ export function preflightProblems(info: RemoteHostInfo, goal: DeployGoal): reado
   const problems: string[] = []
   const minutesBehind = Math.round((goal.now - clock) / 60)
   if (!info.hasSystemd) problems.push('the host does not run systemd')
-  if (info.isPackage) {
+  if (info.debianPackage !== undefined) {
     problems.push(
       'Cairn is installed as a Debian package: update it with apt, ' +
-        'or first run `apt remove cairn`, which keeps settings and data',
+        `or first run \`apt remove ${info.debianPackage}\`, which keeps settings and data`,
     )
   }
   if (goal.isBack) {

@@ -1,0 +1,71 @@
+import { spawnSync } from 'node:child_process'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { DrainResponse } from '../../../api/services.ts'
+import { errorMessage } from '../../../kernel/errors.ts'
+import { asObject } from '../../../kernel/json.ts'
+import { callCairnApi } from '../../remote/api-client.ts'
+import { readServiceFiles } from '../apply/read-files.ts'
+import type { ClientCommandContext } from '../command-types.ts'
+import { localAddressFor } from '../services/local-address.ts'
+import {
+  describeInstance,
+  ignoreNotFound,
+  listInstances,
+  ownerOf,
+  withSavedInstances,
+} from './instances.ts'
+import { withTimeout } from './timeout.ts'
+import type { UnitArgs } from './usage.ts'
+
+/** Measured from the start of the process, and below the unit's `TimeoutStopSec` of 30 s. */
+const STOP_DEADLINE_MS = 28_000
+const SYSTEMCTL_TIMEOUT_MS = 2_000
+
+/**
+ * Runs `cairn unit stop`. Always returns 0, because the application stops whether or not the drain
+ * succeeded.
+ */
+export async function stopUnit(args: UnitArgs, context: ClientCommandContext): Promise<number> {
+  const { write, writeStderr } = context
+  // systemd also runs this command after a failed registration, while the application runs.
+  if (args.env['SERVICE_RESULT'] === 'exit-code') return 0
+  const clearInMs = await withTimeout(drain(args, context)).catch((error: unknown) => {
+    writeStderr(`cairn: ${args.unit} stops without a drain: ${errorMessage(error)}\n`)
+    return 0
+  })
+  // Waiting after a crash would only delay the application's restart.
+  if (clearInMs === 0 || hasExited(args.unit)) return 0
+  const waitMs = Math.max(0, Math.min(clearInMs, STOP_DEADLINE_MS - performance.now()))
+  if (waitMs < clearInMs) {
+    const excess = Math.ceil((clearInMs - waitMs) / 1_000)
+    const problem = `DNS clients may use ${args.unit} for ${excess} s after it stops`
+    writeStderr(`cairn: ${problem}; set the service's ttl to 20 s or less\n`)
+  }
+  write(`waiting ${Math.ceil(waitMs / 1_000)} s for DNS caches to expire\n`)
+  await sleep(waitMs)
+  return 0
+}
+
+/** Drains the unit's instances, and returns the time until no DNS cache can hold any of them. */
+async function drain(args: UnitArgs, { url, write }: ClientCommandContext): Promise<number> {
+  const localAddress = await localAddressFor(url)
+  const owner = ownerOf(localAddress, args.unit)
+  const { services } = await readServiceFiles([args.file], () => Promise.resolve(localAddress))
+  let longestMs = 0
+  for (const instance of withSavedInstances(listInstances(services), args)) {
+    const form = { ...instance, owner }
+    const response = await callCairnApi(url, 'POST', 'instance/drain', form).catch(ignoreNotFound)
+    if (response === undefined) continue
+    write(`${describeInstance(instance)} is drained\n`)
+    longestMs = Math.max(longestMs, Number(asObject<DrainResponse>(response).clearInMs ?? 0))
+  }
+  return longestMs
+}
+
+/** Returns true if systemd reports that the application no longer runs. */
+function hasExited(unit: string): boolean {
+  const args = ['show', '--property=ActiveState', '--value', '--', `${unit}.service`]
+  const options = { encoding: 'utf8', timeout: SYSTEMCTL_TIMEOUT_MS } as const
+  const { status, stdout } = spawnSync('systemctl', args, options)
+  return status === 0 && !['active', 'reloading', 'refreshing'].includes(stdout.trim())
+}

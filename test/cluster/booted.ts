@@ -54,10 +54,15 @@ export class BootedMachines implements AsyncDisposable {
   readonly #machines = new Map<string, Machine>()
 
   /** `base` is an existing `debootstrap` tree to use as a read-only base image. */
-  constructor(base: string | undefined, release = 'bookworm') {
+  constructor(
+    base: string | undefined,
+    release = 'bookworm',
+    extraPackages: readonly string[] = [],
+  ) {
     this.#base = base ?? join(this.directory, 'base')
     if (base === undefined) {
-      const args = ['--variant=minbase', `--include=${PACKAGES}`, release, this.#base]
+      const include = [PACKAGES, ...extraPackages].join(',')
+      const args = ['--variant=minbase', `--include=${include}`, release, this.#base]
       execFileSync('debootstrap', args, { stdio: 'ignore' })
     }
     const home = join(this.directory, 'home')
@@ -184,9 +189,7 @@ export class BootedMachines implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     for (const [name, { process }] of this.#machines) {
-      const ended = once(process, 'exit')
-      process.kill()
-      await ended
+      if (process.kill()) await once(process, 'exit')
       const root = join(this.directory, name)
       spawnSync('umount', [root, `${root}.disk`])
     }

@@ -11,6 +11,9 @@
  * - `test:loop needs="curl" name="a.nacos" expect="10.0.0.7"` runs until it is killed. The name
  * must resolve to the address, also after the instance was deregistered.
  * - `test:skip because="..."` is not run and gives the reason.
+ *
+ * `test:file name="web.toml"` marks a `toml` block that the later `test:server` examples can read.
+ * Those examples run in a temporary directory.
  */
 const KINDS = ['start', 'server', 'register', 'loop', 'skip'] as const
 
@@ -43,6 +46,19 @@ export function parseExamples(markdown: string): readonly Example[] {
 
 function attributeOf(attributes: string, name: string): string {
   return new RegExp(`\\b${name}="([^"]*)"`).exec(attributes)?.[1] ?? ''
+}
+
+const FILE_BLOCK = /<!-- test:file name="([^"]+)" -->\s*^```toml\n([\s\S]*?)^```$/gm
+
+/** Returns the latest content of each file that a document shows before a line, by file name. */
+export function filesBefore(markdown: string, line: number): ReadonlyMap<string, string> {
+  const blocks = markdown.split('\n', line).join('\n').matchAll(FILE_BLOCK)
+  return new Map([...blocks].map(([, name = '', content = '']) => [name, content]))
+}
+
+/** Moves the instances of a service file to loopback, because the server checks their health. */
+export function withLoopbackInstances(file: string, ports: ServerPorts): string {
+  return withPorts(file, ports).replaceAll(/"10\.0\.0\.(\d+):\d+"/g, `"127.0.0.$1:${ports.http}"`)
 }
 
 export interface ServerPorts {

@@ -1,10 +1,18 @@
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process'
-import { readFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { afterAll, describe, expect, test } from 'vitest'
+import { afterAll, describe, expect, onTestFinished, test } from 'vitest'
 import { listManual } from './documents.ts'
-import { parseExamples, withPorts, type Example, type ServerPorts } from './readme-examples.ts'
+import {
+  filesBefore,
+  parseExamples,
+  withLoopbackInstances,
+  withPorts,
+  type Example,
+  type ServerPorts,
+} from './readme-examples.ts'
 import { hasProgram, ReadmeServer } from './readme-server.ts'
 import { eventually, HANG_MS } from '../eventually.ts'
 
@@ -19,7 +27,8 @@ const DOCUMENTS = listManual(ROOT).filter(
 const START = 'npm start'
 
 describe.each(DOCUMENTS)('%s', (document) => {
-  const examples = parseExamples(readFileSync(join(ROOT, document), 'utf8'))
+  const markdown = readFileSync(join(ROOT, document), 'utf8')
+  const examples = parseExamples(markdown)
   const of = (kind: Example['kind']) => examples.filter((example) => example.kind === kind)
 
   test('has a test marker on every example', () => {
@@ -46,9 +55,12 @@ describe.each(DOCUMENTS)('%s', (document) => {
     if (missing.length > 0) skip(`not installed: ${missing.join(', ')}`)
     server ??= await ReadmeServer.start(ROOT, START)
     const { ports } = server
+    const files = filesBefore(markdown, example.line)
+    const cwd = files.size === 0 ? ROOT : createDirectory(files, ports)
+    const script = withPorts(example.script, ports)
     // A registration reaches DNS after a short delay, which is longer before JIT warm-up.
     await eventually(() => {
-      const { status, stdout, stderr } = runShell(withPorts(example.script, ports), envOf(ports))
+      const { status, stdout, stderr } = runShell(script, envOf(ports), cwd)
       expect({ status, stderr }).toMatchObject({ status: 0 })
       expect(stdout).toContain(example.expect)
     })
@@ -130,8 +142,20 @@ describe('an example', () => {
   })
 })
 
-function runShell(script: string, env: NodeJS.ProcessEnv = process.env) {
-  const options = { cwd: ROOT, env, encoding: 'utf8', timeout: HANG_MS } as const
+/** Creates a temporary directory with the files and a `./cairn` command, and returns its path. */
+function createDirectory(files: ReadonlyMap<string, string>, ports: ServerPorts): string {
+  const directory = mkdtempSync(join(tmpdir(), 'cairn-example-'))
+  onTestFinished(() => rmSync(directory, { recursive: true }))
+  const command = `#!/bin/sh\nexec '${join(ROOT, 'cairn')}' "$@"\n`
+  writeFileSync(join(directory, 'cairn'), command, { mode: 0o755 })
+  for (const [name, content] of files) {
+    writeFileSync(join(directory, name), withLoopbackInstances(content, ports))
+  }
+  return directory
+}
+
+function runShell(script: string, env: NodeJS.ProcessEnv = process.env, cwd: string = ROOT) {
+  const options = { cwd, env, encoding: 'utf8', timeout: HANG_MS } as const
   return spawnSync('sh', ['-eu', '-c', script], options)
 }
 

@@ -3,9 +3,12 @@ import { chromium, type Browser, type BrowserContextOptions, type Page } from 'p
 import { afterAll, expect } from 'vitest'
 import { HANG_MS } from '../eventually.ts'
 
-/** Path of the browser in Debian's chromium package. */
-const PROGRAM = '/usr/bin/chromium'
-export const HAS_CHROMIUM: boolean = existsSync(PROGRAM)
+/**
+ * Path of the browser. Debian's chromium-headless-shell is preferred: the full browser builds a
+ * window with its toolbars for every context, which takes several times as much CPU time.
+ */
+const PROGRAM = ['/usr/bin/chromium-headless-shell', '/usr/bin/chromium'].find(existsSync)
+export const HAS_CHROMIUM: boolean = PROGRAM !== undefined
 
 /** One browser shared by all tests of a file. Each page has its own browser context. */
 export class TestBrowser {
@@ -26,7 +29,7 @@ export class TestBrowser {
   ): Promise<void> {
     // Chromium's sandbox does not work as root.
     const args = process.getuid?.() === 0 ? ['--no-sandbox'] : []
-    this.#browser ??= chromium.launch({ executablePath: PROGRAM, args })
+    this.#browser ??= chromium.launch({ executablePath: PROGRAM ?? '', args })
     const browser = await this.#browser
     const context = await browser.newContext({ locale: 'en-GB', ...options })
     context.setDefaultTimeout(HANG_MS)

@@ -8,11 +8,15 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { DASHBOARDS } from '../../grafana/build.ts'
 import { CLUSTER } from '../../grafana/cluster.ts'
 import { absentIn, emptyIn, exprsOf, makeTraffic, seriesOf } from './board-metrics.ts'
+import { startContestedService } from './contested-service.ts'
 import { NacosApi } from './nacos-api.ts'
 import { eventually, TestServer } from './server.ts'
 import { settingsWith, TestWebhook } from './webhook.ts'
 
 let server: TestServer
+/** A second server, which runs health checks and so has the metrics of roles and certificates. */
+let checking: TestServer
+const disposables = new AsyncDisposableStack()
 let webhook: TestWebhook
 let settings: string
 
@@ -24,16 +28,18 @@ beforeAll(async () => {
   const optional = ['--dns.transfer-allow=127.0.0.1', '--config', settings]
   server = await TestServer.start({ flags: [`--dns.zones-dir=${zones}`, ...optional] })
   await makeTraffic(server)
+  checking = await startContestedService(disposables)
 })
 
 afterAll(async () => {
+  await disposables.disposeAsync()
   await server[Symbol.asyncDispose]()
   await webhook[Symbol.asyncDispose]()
   rmSync(dirname(settings), { recursive: true })
 })
 
-async function scrape(): Promise<string> {
-  return await (await fetch(`${server.url}/metrics`)).text()
+async function scrape({ url }: TestServer = server): Promise<string> {
+  return await (await fetch(`${url}/metrics`)).text()
 }
 
 /** Sum over all series of that name. */
@@ -50,9 +56,13 @@ const exprs = DASHBOARDS.filter((dashboard) => dashboard !== CLUSTER)
   // Bridges need another registry: `test/nacos` has one.
   .filter((expr) => !expr.includes('cairn_bridge_'))
 
+async function absentMetrics(): Promise<readonly string[]> {
+  return absentIn((await scrape()) + (await scrape(checking)), exprs)
+}
+
 test('every metric that a dashboard queries is in a real scrape', async () => {
   // Garbage collection runs eventually.
-  await expect.poll(async () => absentIn(await scrape(), exprs), { timeout: 60_000 }).toEqual([])
+  await expect.poll(absentMetrics, { timeout: 60_000, interval: 200 }).toEqual([])
 })
 
 test('counters increase with traffic', async () => {
@@ -106,13 +116,12 @@ test.skipIf(!has('promtool'))(`promtool accepts the scrape ${NOTICE}`, async () 
 test.skipIf(!has('prometheus'))(`every panel has data in Prometheus ${NOTICE}`, async () => {
   const port = await freePort()
   const config = join(server.folder, 'prometheus.yml')
+  const targets = [server, checking].map(({ http }) => `127.0.0.1:${http}`)
   writeFileSync(
     config,
     JSON.stringify({
       global: { scrape_interval: '1s' },
-      scrape_configs: [
-        { job_name: 'cairn', static_configs: [{ targets: [`127.0.0.1:${server.http}`] }] },
-      ],
+      scrape_configs: [{ job_name: 'cairn', static_configs: [{ targets }] }],
     }),
   )
   const prometheus = spawn('prometheus', [
@@ -123,7 +132,7 @@ test.skipIf(!has('prometheus'))(`every panel has data in Prometheus ${NOTICE}`, 
   try {
     await eventually(async () => {
       await makeTraffic(server)
-      expect(await seriesOf(port, 'count_over_time(up{job="cairn"}[1m]) >= 3')).toBe(1)
+      expect(await seriesOf(port, 'count_over_time(up{job="cairn"}[1m]) >= 3')).toBe(targets.length)
     })
     // A scrape that takes too long leaves a gap in all of them.
     await eventually(async () => expect(await emptyIn(port, exprs)).toEqual([]))

@@ -30,7 +30,7 @@ const UNREADABLE: Readonly<Record<string, string>> = {
   'service/public/G/b': '{"threshold":0.5}',
   'service/public/G/c/shard': '{"protectThreshold":0,"metadata":[],"selector":""}',
   'service/public/G/d':
-    '{"protectThreshold":0,"metadata":[],"selector":"","clusters":[{"name":"x","checker":{"type":"GRPC"}}]}',
+    '{"protectThreshold":0,"metadata":[],"selector":"","clusters":[{"name":"x","checker":{"type":"GOPHER"}}]}',
   'instance/public/G/a/10.0.0.1#80#DEFAULT#p': '',
   'instance/public/G/a/10.0.0.2#80#DEFAULT#p': '{"weight":{"now":1}}',
   'instance/public/G/a/10.0.0.3': '{"weight":1}',

@@ -8,6 +8,7 @@ import { DASHBOARDS, fileOf, textOf } from '../grafana/build.ts'
 import { exprOf } from '../grafana/dashboard.ts'
 import { createMetrics } from '../src/adapters/telemetry/metrics.ts'
 import { DEPRECATED_METRICS } from '../src/adapters/telemetry/metrics/deprecated.ts'
+import { IS_LONG } from './long.ts'
 import { someSources } from './adapters/telemetry/sources.ts'
 import { readSources } from './architecture/tree.ts'
 
@@ -245,7 +246,7 @@ test.skipIf(!hasPromtool)(`the queries of all panels are PromQL ${NOTICE}`, () =
   }
 })
 
-test.skipIf(!hasPromtool)(`the alerts are valid and pass their tests ${NOTICE}`, () => {
+test.skipIf(!IS_LONG || !hasPromtool)(`the alerts are valid and pass their tests ${NOTICE}`, () => {
   expect(promtool('check', 'rules', ALERTS.pathname)).toMatchObject({ status: 0 })
   const cases = new URL('alerts/cairn.test.yml', GRAFANA)
   expect(promtool('test', 'rules', cases.pathname)).toMatchObject({ status: 0 })

@@ -7,11 +7,13 @@ import { IS_LONG } from './long.ts'
 
 const E2E = 'test/e2e/**/*.test.ts'
 const LONG = 'test/**/*.long.test.ts'
-/**
- * Tests that simulate days. They run in isolation, because timers left by other tests would fire a
- * million times.
- */
-const DAYS = 'test/adapters/schedule/*.test.ts'
+/** Tests that need a fresh process. */
+const ISOLATED = [
+  // These simulate days, so timers left by other tests would fire a million times.
+  'test/adapters/schedule/*.test.ts',
+  // This forces garbage collections, which are slow on a heap that other tests have filled.
+  'test/app/fetch-backup.test.ts',
+]
 /** `npm run test:dgram` selects its test files explicitly. */
 const HAS_OTHER_ENGINE = process.env['CAIRN_DNS_ENGINE'] !== undefined
 const ROOT = new URL('..', import.meta.url).pathname
@@ -71,12 +73,12 @@ const config: ViteUserConfig = defineConfig({
               ...common,
               name: 'unit',
               include: ['test/**/*.test.ts'],
-              exclude: [E2E, LONG, DAYS],
+              exclude: [E2E, LONG, ...ISOLATED],
               // One process loads the program once, for all test files that it runs.
               isolate: false,
             },
           },
-          { test: { ...common, name: 'days', include: [DAYS] } },
+          { test: { ...common, name: 'isolated', include: ISOLATED } },
           {
             test: {
               ...common,

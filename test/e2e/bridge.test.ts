@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { Nacos } from '../../src/client/index.ts'
 import { freeHttpPort, freePort } from '../free-port.ts'
+import { IS_LONG } from '../long.ts'
 import { hasOpenssl, makeCertificate } from './certificate.ts'
 import { DnsClient } from './dns-client.ts'
 import { eventually, HANG_MS, makeDirectory, runCairn, TestServer } from './server.ts'
@@ -69,50 +70,53 @@ test('services of a remote registry stay resolvable while their clients migrate'
   await Promise.all([localClient.close(), remoteClient.close()])
 })
 
-test('Dubbo consumers on both sides find the providers of an interface', async () => {
-  const flags = [`--http.port=${await freeHttpPort()}`]
-  await using remote = await TestServer.start({ flags })
-  const folder = makeDirectory()
-  const file = join(folder, 'bridge.toml')
-  writeFileSync(file, `[bridge.old]\nurl = "${remote.url}"\ngive = ["*"]\n`)
-  const own = [`--http.port=${await freeHttpPort()}`, `--config=${file}`]
-  await using server = await TestServer.start({ flags: own }, folder)
-  const [remoteClient, localClient] = [
-    new Nacos(remote.url, LONG_TIMEOUT),
-    new Nacos(server.url, LONG_TIMEOUT),
-  ]
-  const MAPPING = { group: 'mapping' }
-  const register = async (nacos: Nacos, name: string, ip: string): Promise<void> => {
-    await nacos.publish('shop.Greeter', name, { ...MAPPING, ifMd5: '0' })
-    await nacos.publish(name, `{"app":"${name}"}`, { group: 'a1' })
-    const metadata = {
-      'dubbo.metadata.revision': 'a1',
-      'dubbo.metadata.storage-type': 'remote',
+test.runIf(IS_LONG)(
+  'Dubbo consumers on both sides find the providers of an interface',
+  async () => {
+    const flags = [`--http.port=${await freeHttpPort()}`]
+    await using remote = await TestServer.start({ flags })
+    const folder = makeDirectory()
+    const file = join(folder, 'bridge.toml')
+    writeFileSync(file, `[bridge.old]\nurl = "${remote.url}"\ngive = ["*"]\n`)
+    const own = [`--http.port=${await freeHttpPort()}`, `--config=${file}`]
+    await using server = await TestServer.start({ flags: own }, folder)
+    const [remoteClient, localClient] = [
+      new Nacos(remote.url, LONG_TIMEOUT),
+      new Nacos(server.url, LONG_TIMEOUT),
+    ]
+    const MAPPING = { group: 'mapping' }
+    const register = async (nacos: Nacos, name: string, ip: string): Promise<void> => {
+      await nacos.publish('shop.Greeter', name, { ...MAPPING, ifMd5: '0' })
+      await nacos.publish(name, `{"app":"${name}"}`, { group: 'a1' })
+      const metadata = {
+        'dubbo.metadata.revision': 'a1',
+        'dubbo.metadata.storage-type': 'remote',
+      }
+      await nacos.register(name, { ip, port: 20880, metadata })
     }
-    await nacos.register(name, { ip, port: 20880, metadata })
-  }
-  await register(remoteClient, 'stays', '10.0.0.1')
-  await register(localClient, 'moved', '10.0.0.2')
-  await eventually(async () => {
-    expect(await localClient.config('shop.Greeter', MAPPING)).toBe('moved,stays')
-    expect(await remoteClient.config('shop.Greeter', MAPPING)).toBe('stays,moved')
-    expect(await localClient.config('stays', { group: 'a1' })).toBe('{"app":"stays"}')
-    expect(await remoteClient.config('moved', { group: 'a1' })).toBe('{"app":"moved"}')
-  })
-  // An interface that both sides already have gains another application.
-  await remoteClient.publish('shop.Greeter', 'stays,moved,late', MAPPING)
-  await remoteClient.register('late', {
-    ip: '10.0.0.3',
-    port: 20880,
-    metadata: { 'dubbo.metadata.revision': 'b2' },
-  })
-  await eventually(async () => {
-    expect(await localClient.config('shop.Greeter', MAPPING)).toBe('moved,stays,late')
-  })
-  await Promise.all([localClient.close(), remoteClient.close()])
-})
+    await register(remoteClient, 'stays', '10.0.0.1')
+    await register(localClient, 'moved', '10.0.0.2')
+    await eventually(async () => {
+      expect(await localClient.config('shop.Greeter', MAPPING)).toBe('moved,stays')
+      expect(await remoteClient.config('shop.Greeter', MAPPING)).toBe('stays,moved')
+      expect(await localClient.config('stays', { group: 'a1' })).toBe('{"app":"stays"}')
+      expect(await remoteClient.config('moved', { group: 'a1' })).toBe('{"app":"moved"}')
+    })
+    // An interface that both sides already have gains another application.
+    await remoteClient.publish('shop.Greeter', 'stays,moved,late', MAPPING)
+    await remoteClient.register('late', {
+      ip: '10.0.0.3',
+      port: 20880,
+      metadata: { 'dubbo.metadata.revision': 'b2' },
+    })
+    await eventually(async () => {
+      expect(await localClient.config('shop.Greeter', MAPPING)).toBe('moved,stays,late')
+    })
+    await Promise.all([localClient.close(), remoteClient.close()])
+  },
+)
 
-test('bridge check reports problems before a bridge is set up', async () => {
+test.runIf(IS_LONG)('bridge check reports problems before a bridge is set up', async () => {
   const port = await freeHttpPort()
   // The gRPC port is not at the offset that clients expect.
   const flags = [`--http.port=${port}`, `--grpc.port=${await freePort()}`]
@@ -133,7 +137,7 @@ test('bridge check reports problems before a bridge is set up', async () => {
   rmSync(folder, { recursive: true })
 })
 
-test.skipIf(!hasOpenssl)('a server with a certificate from a private CA', async () => {
+test.skipIf(!IS_LONG || !hasOpenssl)('a server with a certificate from a private CA', async () => {
   const folder = makeDirectory()
   const { cert, key } = makeCertificate(folder)
   const port = await freeHttpPort()
@@ -159,7 +163,7 @@ async function isFound(by: Nacos, name: string, ip: string): Promise<void> {
   await eventually(async () => expect((await by.pick(name)).ip).toBe(ip))
 }
 
-test('a registry without gRPC, such as Nacos 1, is accessed over HTTP', async () => {
+test.runIf(IS_LONG)('a registry without gRPC, such as Nacos 1, is accessed over HTTP', async () => {
   const port = await freeHttpPort()
   await using remote = await TestServer.start({ flags: [`--http.port=${port}`, '--grpc.port=off'] })
   const remoteClient = new Nacos(remote.url, LONG_TIMEOUT)

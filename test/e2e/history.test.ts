@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { IS_LONG } from '../long.ts'
 import { NacosApi } from './nacos-api.ts'
 import { runCairn, TestServer } from './server.ts'
 
@@ -32,7 +33,7 @@ test('history, including earlier DNS answers, survives kill -9', async () => {
   expect(then.instances).toMatchObject([{ host: '10.0.0.7', in: true }])
 })
 
-test('history suggests the intended name, as the why command does', async () => {
+test.runIf(IS_LONG)('history suggests the intended name, as the why command does', async () => {
   await using server = await TestServer.start()
   await new NacosApi(server.url).register('stock', '10.0.0.7', 80, '&groupName=shop')
   const { stderr, code } = await runCairn(['history', 'stock', '--server', server.url])
@@ -44,7 +45,7 @@ test('history suggests the intended name, as the why command does', async () => 
   expect(stdout).toMatch(/10\.0\.0\.7:80 +joined/)
 })
 
-test('history is disabled when history.size is 0', async () => {
+test.runIf(IS_LONG)('history is disabled when history.size is 0', async () => {
   await using server = await TestServer.start({ flags: ['--history.size=0B'] })
   const answer = await fetch(`${server.url}/cairn/v1/history`)
   expect([answer.status, await answer.text()]).toEqual([

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { hasEtcd, NO_ETCD } from '../etcd/etcd-process.ts'
+import { IS_LONG } from '../long.ts'
 import { hasOpenssl } from './certificate.ts'
 import { EPHEMERAL, NacosApi } from './nacos-api.ts'
 import { eventually, makeDirectory, TestServer } from './server.ts'
@@ -67,7 +68,7 @@ test('overrides survive a killed server and a re-registration', async () => {
 })
 
 describe.skipIf(!hasOpenssl || !hasEtcd)(`in a cluster ${NO_ETCD}`, () => {
-  test('overrides survive when the member that set them is killed', async () => {
+  test.runIf(IS_LONG)('overrides survive when the member that set them is killed', async () => {
     await using cluster = await Cluster.start(['a', 'b', 'c'])
     const [a, b, c] = cluster.servers
     await register(a)

@@ -4,6 +4,7 @@ import { parseWeight } from '../../src/core/registry/ids.ts'
 import type { Instance, Metadata } from '../../src/core/registry/instance.ts'
 import { DEFAULT_SETTINGS } from '../../src/core/registry/state.ts'
 import { instance, ref } from '../core/registry/build.ts'
+import { IS_LONG } from '../long.ts'
 import { build, find, type EngineFixture } from './build.ts'
 import { toWrite } from './grants.ts'
 
@@ -210,7 +211,7 @@ test('an instance records when its state last changed', async () => {
   expect(built.clock.wall()).toBe(millis(start + 26_000))
 })
 
-test('remembers lowered TTLs for only the latest 10,000 services', async () => {
+test.runIf(IS_LONG)('remembers lowered TTLs for only the latest 10,000 services', async () => {
   const built = build({ answers: { ttl: 1, answers: 0 } })
   const { naming } = built.member
   const lower = async (name: string): Promise<void> => {

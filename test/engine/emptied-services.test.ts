@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { DEFAULT_SETTINGS, findService } from '../../src/core/registry/state.ts'
 import { instance, ref } from '../core/registry/build.ts'
+import { IS_LONG } from '../long.ts'
 import { build, type EngineFixture } from './build.ts'
 import { toWrite } from './grants.ts'
 
@@ -87,7 +88,7 @@ test.each([true, false])(
   },
 )
 
-test('keeps the latest 10,000 lost services', async () => {
+test.runIf(IS_LONG)('keeps the latest 10,000 lost services', async () => {
   const built = await setUp()
   const { clock, member } = built
   for (let n = 0; n < 10_000; n++) {

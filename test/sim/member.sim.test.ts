@@ -14,7 +14,7 @@ import { toWrite } from '../engine/grants.ts'
 const SEEDS = Array.from({ length: 60 }, (_, i) => i + 1)
 
 describe('a simulated standalone member', () => {
-  test.each([...sampleOf(SEEDS, 4), ...readRegressionSeeds()])(
+  test.each([...sampleOf(SEEDS, 2), ...readRegressionSeeds()])(
     'upholds its invariants with seed %i',
     async (seed) => {
       const { violation } = await runSeed(seed)

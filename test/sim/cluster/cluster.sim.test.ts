@@ -46,7 +46,7 @@ const FOUND_LATER = [
 ]
 
 describe('a simulated cluster', () => {
-  test.each([...sampleOf(FIRST, 4), ...sampleOf(FOUND_LATER, 3)])(
+  test.each([...sampleOf(FIRST, 2), ...sampleOf(FOUND_LATER, 1)])(
     'upholds its invariants with seed %i',
     async (seed) => {
       expect((await runSeed(seed)).violation).toBeUndefined()

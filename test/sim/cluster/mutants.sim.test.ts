@@ -4,7 +4,7 @@ import type { MutantResult } from '../mutants/run.ts'
 import { readMutantResults } from '../mutants/results.ts'
 import { CLUSTER_MUTANTS } from './mutants.ts'
 
-const planted = sampleOf(CLUSTER_MUTANTS, 3)
+const planted = sampleOf(CLUSTER_MUTANTS, 1)
 let verdicts: ReadonlyMap<string, MutantResult> = new Map()
 
 beforeAll(async () => {

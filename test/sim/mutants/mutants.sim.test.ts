@@ -4,7 +4,7 @@ import { MUTANTS } from './list.ts'
 import type { MutantResult } from './run.ts'
 import { readMutantResults } from './results.ts'
 
-const planted = sampleOf(MUTANTS, 3)
+const planted = sampleOf(MUTANTS, 1)
 let verdicts: ReadonlyMap<string, MutantResult> = new Map()
 
 beforeAll(async () => {

@@ -16,7 +16,7 @@ const FAMILIES: readonly Family[] = [
   { isV6: true, hasInfo: true },
 ]
 const CLIENTS = 24
-const ROUNDS = runCount(400, 100)
+const ROUNDS = runCount(400, 30)
 
 /** A server's receive and send tables, with clients that track the responses they expect. */
 class Harness implements Disposable {

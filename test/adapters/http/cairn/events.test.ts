@@ -7,6 +7,7 @@ import { instance, ref } from '../../../core/registry/build.ts'
 import { toWrite } from '../../../engine/grants.ts'
 import { eventually } from '../../../eventually.ts'
 import { HttpFixture } from '../fixture.ts'
+import { IS_LONG } from '../../../long.ts'
 
 const INSTANCE = '/nacos/v1/ns/instance'
 
@@ -102,7 +103,7 @@ test('up to ten changes a second are sent individually, more are aggregated', as
   expect(listener.received).toEqual(['joined  20'])
 })
 
-test('a slow reader later gets aggregates, or a lost event', async () => {
+test.runIf(IS_LONG)('a slow reader later gets aggregates, or a lost event', async () => {
   await using fixture = new HttpFixture()
   const listener = new Listener()
   using _ = fixture.member.changeStreams.open(grantFor(''), '', listener)

@@ -10,7 +10,7 @@ import { formatRdata, parseRdata } from '../../../../src/core/dns/records/rdata.
 import { soaMinimum } from '../../../../src/core/dns/records/wire.ts'
 import { ZoneDiagnostics } from '../../../../src/core/dns/zone/diagnostics.ts'
 import { tokenize } from '../../../../src/core/dns/zone/tokenize.ts'
-import { runCount } from '../../../long.ts'
+import { IS_LONG, runCount } from '../../../long.ts'
 import { TYPE_CASES } from './type-cases.ts'
 
 /** BIND's record checker. The comparison is skipped if it is not installed. */
@@ -46,7 +46,7 @@ describe('each type parses and formats its fields', () => {
   const isInstalled = spawnSync(BIND, ['-h']).error === undefined
   if (!isInstalled) console.warn(`${BIND} is not installed: the comparison with it is skipped`)
 
-  test.skipIf(!isInstalled)('BIND parses our output to the same bytes', () => {
+  test.skipIf(!IS_LONG || !isInstalled)('BIND parses our output to the same bytes', () => {
     const input = TYPE_CASES.map(([type, text]) => {
       const number = typeNumber(type) ?? -1
       return `IN ${type} ${formatRdata(number, parse(type, text))}\n`

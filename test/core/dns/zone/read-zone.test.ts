@@ -6,7 +6,7 @@ import { typeName } from '../../../../src/core/dns/records/type-names.ts'
 import { formatRdata } from '../../../../src/core/dns/records/rdata.ts'
 import { readZone } from '../../../../src/core/dns/zone/read-zone.ts'
 import { formatZoneError, type ZoneReadResult } from '../../../../src/core/dns/zone/diagnostics.ts'
-import { runCount } from '../../../long.ts'
+import { IS_LONG, runCount } from '../../../long.ts'
 
 const APEX = parseName('example.test.')
 
@@ -298,7 +298,7 @@ describe('arbitrary text', () => {
   })
 
   // A quadratic algorithm would take hours on these inputs.
-  test('is parsed in linear time', () => {
+  test.runIf(IS_LONG)('is parsed in linear time', () => {
     const hosts = Array.from(
       { length: 100_000 },
       (_, i) => `h${i} A 10.0.${(i >> 8) & 255}.${i & 255}`,

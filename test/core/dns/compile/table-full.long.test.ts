@@ -6,7 +6,6 @@ import type { Instance } from '../../../../src/core/registry/instance.ts'
 import type { ServiceRef } from '../../../../src/core/registry/state.ts'
 import { ref } from '../../registry/build.ts'
 import { at, DnsFixture } from '../answer/fixture.ts'
-import { sampleOf } from '../../../long.ts'
 
 const OPTIONS = { bytes: 1 << 20, table: { reverseZones: [parseName('10.in-addr.arpa.')] } }
 
@@ -73,46 +72,43 @@ test('a service that fit into only one of two zones is removed completely', () =
   }
 })
 
-test.each(sampleOf([1, 2], 1))(
-  'a full table stops returning removed instances (seed %s)',
-  (seed) => {
-    const fixture = new DnsFixture(OPTIONS)
-    const rng = new SeededRng(seed)
-    const services = new Map<ServiceRef, Instance[]>()
-    /**
-     * Returns 1 if the change did not fit, otherwise 0. A failed change may be partly in the table.
-     */
-    const put = (service: ServiceRef, list: readonly Instance[]): number => {
-      try {
-        fixture.put(service, list)
-        return 0
-      } catch (error) {
-        expect(error).toMatchObject({ code: 'too_large' })
-        return 1
-      }
+test.each([1, 2])('a full table stops returning removed instances (seed %s)', (seed) => {
+  const fixture = new DnsFixture(OPTIONS)
+  const rng = new SeededRng(seed)
+  const services = new Map<ServiceRef, Instance[]>()
+  /**
+   * Returns 1 if the change did not fit, otherwise 0. A failed change may be partly in the table.
+   */
+  const put = (service: ServiceRef, list: readonly Instance[]): number => {
+    try {
+      fixture.put(service, list)
+      return 0
+    } catch (error) {
+      expect(error).toMatchObject({ code: 'too_large' })
+      return 1
     }
-    // Vary the sizes while filling, to fragment the free memory.
-    for (let i = 0, failures = 0; failures < 50; i++) {
-      const service = [...services.keys()][rng.u32() % 60] ?? ref(`s${i}`)
-      const count = 1 + (rng.u32() % (i % 10 === 0 ? 250 : 20))
-      services.set(
-        service,
-        Array.from({ length: count }, (_, k) => at(`10.${i & 255}.${k}.${i >> 8}`)),
-      )
-      failures += put(service, services.get(service) ?? [])
+  }
+  // Vary the sizes while filling, to fragment the free memory.
+  for (let i = 0, failures = 0; failures < 50; i++) {
+    const service = [...services.keys()][rng.u32() % 60] ?? ref(`s${i}`)
+    const count = 1 + (rng.u32() % (i % 10 === 0 ? 250 : 20))
+    services.set(
+      service,
+      Array.from({ length: count }, (_, k) => at(`10.${i & 255}.${k}.${i >> 8}`)),
+    )
+    failures += put(service, services.get(service) ?? [])
+  }
+  for (const [service, list] of services) {
+    for (const gone of list.splice(-3)) {
+      put(service, list)
+      const reply = fixture.query(`_all.${service.name}.nacos`)
+      expect(reply.answers.filter(({ data }) => data === gone.ip)).toEqual([])
+      expect(fixture.lookup(`${gone.ip.replaceAll('.', '-')}.nacos`)).toBe('NXDOMAIN')
     }
-    for (const [service, list] of services) {
-      for (const gone of list.splice(-3)) {
-        put(service, list)
-        const reply = fixture.query(`_all.${service.name}.nacos`)
-        expect(reply.answers.filter(({ data }) => data === gone.ip)).toEqual([])
-        expect(fixture.lookup(`${gone.ip.replaceAll('.', '-')}.nacos`)).toBe('NXDOMAIN')
-      }
-      fixture.remove(service)
-    }
-    expect(fixture.table.isFull).toBe(false)
-  },
-)
+    fixture.remove(service)
+  }
+  expect(fixture.table.isFull).toBe(false)
+})
 
 /** Returns one of many services that share ancestor names. */
 const refOf = (n: number): ServiceRef =>

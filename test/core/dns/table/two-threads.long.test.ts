@@ -4,7 +4,6 @@ import { expect, test } from 'vitest'
 import { SeededRng } from '../../../../src/kernel/rng.ts'
 import { at, DnsFixture } from '../answer/fixture.ts'
 import { ref } from '../../registry/build.ts'
-import { runCount } from '../../../long.ts'
 import type { AnsweringData, AnsweringResult } from './answering-worker.ts'
 
 const SERVICES = 30
@@ -44,7 +43,7 @@ test('while a writer churns, every answer on another thread matches one publishe
 test('memory use does not grow with the number of publishes', () => {
   const fixture = new DnsFixture({ bytes: 1 << 20 })
   const states = [1, 2, 3].map((port) => [at(`10.0.0.${port % 2}`, { port })])
-  for (let i = 0; i < runCount(200_000, 40_000); i++)
+  for (let i = 0; i < 200_000; i++)
     fixture.putState(ref(`service-${i % 2}`), states[i % 3] ?? [], i)
   expectEmpty(fixture)
 })

@@ -5,11 +5,10 @@ import type { InstanceKey } from '../../src/core/registry/ids.ts'
 import type { Instance } from '../../src/core/registry/instance.ts'
 import type { ServiceRef } from '../../src/core/registry/state.ts'
 import { instance, ref } from '../core/registry/build.ts'
-import { runCount } from '../long.ts'
 import { ofKind, OTHER, startClustered } from './clustered.ts'
 
-const COUNT = runCount(200_000, 60_000)
-const FAILING = runCount(50_000, 15_000)
+const COUNT = 200_000
+const FAILING = 50_000
 
 test(`reports of ${COUNT} heartbeats on one member fit the message size`, async () => {
   const { member, clock, sent } = await startClustered()

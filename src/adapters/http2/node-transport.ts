@@ -49,14 +49,20 @@ export class NodeHttp2 implements Http2Transport {
 
   accept(socket: Socket): void {
     const secure = this.#secure
-    if (secure === undefined) {
-      this.#plain.emit('connection', socket)
-      return
-    }
+    if (secure === undefined) return this.#servePlain(socket)
     detectTls(socket, this.#options.handshakeMs, (isTls) => {
-      const server = isTls ? secure : this.#plain
-      server.emit('connection', socket)
+      if (isTls) secure.emit('connection', socket)
+      else this.#servePlain(socket)
     })
+  }
+
+  #servePlain(socket: Socket): void {
+    this.#plain.once('session', (session) => {
+      // In the next tick, Node passes the socket's buffered data to the session. That throws an
+      // uncaught error if the session was rejected, so discard the data.
+      if (session.destroyed) socket.read()
+    })
+    this.#plain.emit('connection', socket)
   }
 
   #onSession(session: ServerHttp2Session): void {

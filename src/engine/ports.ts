@@ -17,6 +17,7 @@ import type { MemberName } from '../core/cluster/ids.ts'
 import type { GroupName, NamespaceId } from '../core/registry/ids.ts'
 import type { NamespaceInfo } from '../core/registry/namespaces.ts'
 import type { ServiceRef, Snapshot } from '../core/registry/state.ts'
+import type { WebhookTransport } from '../core/notify/webhook.ts'
 
 /** The source of time and timers. In simulation, time advances only when the simulator steps it. */
 export interface EngineClock {
@@ -208,7 +209,11 @@ export interface Webhooks {
    * Sends a request, connecting only to addresses in `networks` and following no redirects. Always
    * resolves within a few seconds, with the start of the response.
    */
-  post(request: WebhookRequest, networks: readonly string[]): Promise<WebhookResponse>
+  post(
+    request: WebhookRequest,
+    networks: readonly string[],
+    transport: WebhookTransport,
+  ): Promise<WebhookResponse>
 }
 
 /** Hashes passwords in a separate thread and generates random bytes for secrets. */

@@ -176,7 +176,7 @@ test("notifications stay queued while the webhook's secret is unreadable", async
   await fixture.pass(300)
   expect([fixture.sent.length, fixture.waiting]).toEqual([0, [1]])
   expect(notifier.stats[0]?.fault?.text).toBe(
-    'the webhook is disabled because its secret_file cannot be read',
+    'the webhook is disabled because its secret_file or ca cannot be read',
   )
   notifier.setStatic([HOOK])
   await fixture.pass(10)

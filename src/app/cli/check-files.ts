@@ -60,9 +60,10 @@ export function checkFiles(settings: Settings, rows: readonly EffectiveSetting[]
       [`bridge.${name}`, 'password_file', passwordFile, readSecretFile] as const,
       [`bridge.${name}`, 'ca', ca, readCaFile] as const,
     ]),
-    ...notify.map(({ name, secretFile }) => {
-      return [`notify.${name}`, 'secret_file', secretFile, readSecretFile] as const
-    }),
+    ...notify.flatMap(({ name, secretFile, caFile }) => [
+      [`notify.${name}`, 'secret_file', secretFile, readSecretFile] as const,
+      [`notify.${name}`, 'ca', caFile, readCaFile] as const,
+    ]),
   ]
   const warnings = optionalFiles.flatMap(([section, key, path, read]) => {
     const lines = checkPath(`${section}.${key}`, path, read)

@@ -7,6 +7,7 @@ import { errorMessage } from '../../kernel/errors.ts'
 import { readSecretFile, type LastGoodFiles } from '../settings/secret-file.ts'
 import type { NotifySettings } from '../settings/sections/notify.ts'
 import type { Settings } from '../settings/settings.ts'
+import { readCaFile } from './bridge-credentials.ts'
 
 /**
  * Creates the HTTP client for webhooks. The egress restrictions of health checks apply to it too.
@@ -27,9 +28,9 @@ export function createWebhookClient(
 }
 
 /**
- * Builds the webhooks defined in the settings. If a webhook's secret file cannot be read, the
- * secret from an earlier load is used. If there is none, the webhook is disabled and the error is
- * logged.
+ * Builds the webhooks defined in the settings. If a webhook's secret or CA file cannot be read, the
+ * contents from an earlier load are used. If there are none, the webhook is disabled and the error
+ * is logged.
  */
 export function loadWebhooks(
   { notify }: Pick<Settings, 'notify'>,
@@ -41,22 +42,25 @@ export function loadWebhooks(
       return loadWebhook(
         section,
         files.read(`notify.${section.name}.secret_file`, section.secretFile, readSecretFile),
+        files.read(`notify.${section.name}.ca`, section.caFile, readCaFile),
       )
     } catch (error) {
       telemetry.event('error', 'notify_off', { hook: section.name, message: errorMessage(error) })
-      return Object.assign(loadWebhook(section, ''), { isOff: true })
+      return Object.assign(loadWebhook(section, '', ''), { isOff: true })
     }
   })
 }
 
-/** Builds a webhook from its settings section. Throws if its secret file cannot be read. */
+/** Builds a webhook from its settings section. Throws if one of its files cannot be read. */
 export function loadWebhook(
-  { secretFile, networks, ...webhook }: NotifySettings,
+  { secretFile, caFile, networks, ...webhook }: NotifySettings,
   secret: string = readSecretFile(secretFile).value,
+  ca: string = readCaFile(caFile).value,
 ): WebhookConfig {
   return {
     ...webhook,
     secret,
+    ca,
     networks: networks.map(({ text }) => text),
   }
 }

@@ -7,6 +7,7 @@ import {
   WEBHOOK_PATTERN_MAX,
   WEBHOOK_TEMPLATES,
   type WebhookConfig,
+  type WebhookTransport,
 } from './webhook.ts'
 import { NOTIFICATION_EVENTS, ALERT_EVENTS } from './notification.ts'
 import { parseReminderInterval } from './reminders.ts'
@@ -24,7 +25,7 @@ const SECRET_MAX = 1_000
  * A webhook created through the HTTP API. It has no `networks` field, because only the server
  * settings determine which addresses a webhook may reach.
  */
-export type StoredWebhook = Omit<WebhookConfig, 'networks' | 'isOff'>
+export type StoredWebhook = Omit<WebhookConfig, 'networks' | 'isOff' | keyof WebhookTransport>
 
 /** A request to create or update a webhook. An undefined URL or secret keeps the existing one. */
 export interface WebhookInput extends Omit<StoredWebhook, 'url' | 'secret'> {
@@ -46,6 +47,8 @@ const KEYS: readonly string[] = [
   'remind',
 ] satisfies readonly Key[]
 
+const SETTINGS_ONLY: ReadonlySet<string> = new Set(['networks', 'ca', 'proxy', 'proxy_resolves'])
+
 /**
  * Parses a JSON body of the form `{name, url, template, secret, events, namespaces, names,
  * remind}`.
@@ -55,7 +58,7 @@ export function parseWebhookInput(text: string): WebhookInput {
   if (!isObject(json))
     throw fieldError('the body', 'expected JSON such as {"name":"team","url":"https://…"}')
   for (const key of Object.keys(json)) {
-    if (key === 'networks') throw fieldError(key, 'can be set only in the settings file')
+    if (SETTINGS_ONLY.has(key)) throw fieldError(key, 'can be set only in the settings file')
     if (!KEYS.includes(key))
       throw fieldError(key, `unknown field; valid fields are ${KEYS.join(', ')}`)
   }

@@ -9,14 +9,24 @@ export type TemplateName = (typeof WEBHOOK_TEMPLATES)[number]
 const URL_MAX = 2_048
 export const WEBHOOK_PATTERN_MAX = 700
 
+/** How a webhook is reached. Only the settings file can set these fields. */
+export interface WebhookTransport {
+  /** The CA certificates to trust, in PEM format. If absent or empty, the default CAs are used. */
+  readonly ca?: string
+  /** The URL of an HTTP proxy. If absent or empty, the connection is direct. */
+  readonly proxy?: string
+  /** True if a host name that this server cannot resolve is passed to the proxy unchecked. */
+  readonly proxyResolves?: boolean
+}
+
 /** A webhook endpoint and the events that it subscribes to. */
-export interface WebhookConfig {
+export interface WebhookConfig extends WebhookTransport {
   readonly name: string
   readonly url: string
   readonly template: TemplateName
   /** The signing secret. If empty, messages are not signed. */
   readonly secret: string
-  /** True if the secret cannot be read. Messages stay queued until it can. */
+  /** True if the secret or CA file cannot be read. Messages stay queued until it can. */
   readonly isOff?: boolean
   readonly events: readonly NotificationEvent[]
   /** Namespace IDs to notify about. Empty means all. */

@@ -168,5 +168,5 @@ export function sendSample(
     server: webhooks.sender,
     notifications: [sampleNotification(at)],
   }
-  return webhooks.post(buildWebhookRequest(webhook, message, at), webhook.networks)
+  return webhooks.post(buildWebhookRequest(webhook, message, at), webhook.networks, webhook)
 }

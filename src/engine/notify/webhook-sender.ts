@@ -42,9 +42,9 @@ const QUERY_MAX_MS = 60_000
  */
 const FAILOVER_MS = 30_000
 
-/** Error message shown for a webhook that is disabled because its secret is unreadable. */
+/** Error message shown for a webhook that is disabled because one of its files is unreadable. */
 export const WEBHOOK_DISABLED_MESSAGE =
-  'the webhook is disabled because its secret_file cannot be read'
+  'the webhook is disabled because its secret_file or ca cannot be read'
 
 export interface WebhookSenderDeps {
   readonly webhooks: Webhooks
@@ -301,6 +301,7 @@ export class WebhookSender {
     const response = await webhooks.post(
       buildWebhookRequest(webhook, message, clock.wall()),
       webhook.networks,
+      webhook,
     )
     this.#isPosting = false
     const error = deliveryError(webhook, response)

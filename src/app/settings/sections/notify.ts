@@ -12,7 +12,7 @@ import {
 import { parseReminderInterval } from '../../../core/notify/reminders.ts'
 import type { NamespaceId } from '../../../core/registry/ids.ts'
 import { isShortName } from '../../../kernel/short-name.ts'
-import { choice, OPTIONAL_PATH, stringType, textType } from '../value-types.ts'
+import { BOOLEAN, choice, OPTIONAL_PATH, stringType, textType } from '../value-types.ts'
 import { listType, NAMESPACE } from '../collection-types.ts'
 import { NETWORK, type Network } from '../network.ts'
 import type { DefineSetting } from '../define-setting.ts'
@@ -31,11 +31,24 @@ export interface NotifySettings {
   readonly names: readonly string[]
   readonly remind: string
   readonly networks: readonly Network[]
+  readonly caFile: string
+  /** The URL of an HTTP proxy. Empty means a direct connection. */
+  readonly proxy: string
+  readonly proxyResolves: boolean
 }
 
 const WEBHOOK_URL = stringType('a URL such as https://hooks.example.com/cairn', (value) =>
   isWebhookUrl(value) ? value : undefined,
 )
+
+const PROXY_URL = stringType('a URL such as http://proxy.example.com:3128', (value) =>
+  value === '' || isProxyUrl(value) ? value : undefined,
+)
+
+function isProxyUrl(text: string): boolean {
+  const url = URL.parse(text)
+  return url?.protocol === 'http:' && url.pathname + url.search + url.hash === '/'
+}
 
 const REMIND = stringType('"off" or a duration from 10m to 30d', (value) =>
   parseReminderInterval(value) === undefined ? undefined : value,
@@ -83,6 +96,16 @@ export function describeNotify(
       }),
       networks: define(`${section}.networks`, listType(NETWORK, 1), checkNetworks, {
         doc: 'Networks that the webhook URL may resolve to.',
+      }),
+      caFile: define(`${section}.ca`, OPTIONAL_PATH, '', {
+        doc: 'CA certificates (PEM) to trust for an https URL. Empty: the default CAs.',
+      }),
+      proxy: define(`${section}.proxy`, PROXY_URL, '', {
+        doc: 'HTTP proxy for this webhook, as http://[USER:PASSWORD@]HOST:PORT. Empty: none.',
+        secret: true,
+      }),
+      proxyResolves: define(`${section}.proxy_resolves`, BOOLEAN, false, {
+        doc: 'Pass a host name that this server cannot resolve to the proxy, unchecked.',
       }),
     }
   })

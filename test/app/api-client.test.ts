@@ -98,7 +98,9 @@ test('an HTML response instead of JSON is reported as not being a Cairn server',
   for (const call of calls) {
     await expect(call()).rejects.toMatchObject({
       code: 'unavailable',
-      message: expect.stringContaining(`unexpected response from ${url}: `) as unknown,
+      message: expect.stringMatching(
+        `^the response from ${url}/\\S+ .* is not from Cairn`,
+      ) as unknown,
     })
   }
 })

@@ -23,6 +23,8 @@ import { readEtcdAccess } from '../server/etcd-credentials.ts'
 import { renameStore } from '../server/standalone-migration.ts'
 import { DURABLE_DB_FILE } from '../server/storage.ts'
 import type { Settings } from '../settings/settings.ts'
+import { routeUrl } from '../remote/server-url.ts'
+import { rejectForeignResponse } from '../remote/foreign-response.ts'
 
 interface BackupArgs {
   readonly settings: Settings
@@ -204,13 +206,14 @@ export async function fetchBackup(
   target: string,
   url: string,
 ): Promise<AsyncIterable<Uint8Array> | undefined> {
-  const response = await fetchWithKey(new URL('/cairn/v1/backup', target), {}).catch(
+  const response = await fetchWithKey(routeUrl(target, '/cairn/v1/backup'), {}).catch(
     (error: unknown) => {
       if (isConnectionRefused(error)) return undefined
       throw new CairnError('unavailable', `cannot connect to ${url}: ${String(error)}`)
     },
   )
   if (response === undefined) return undefined
+  await rejectForeignResponse(response, response.url)
   if (response.ok) return streamBody(response, url)
   if (response.status === 403) throw await errorWithAdvice(response, target)
   const body = (await response.text()).slice(0, 200)

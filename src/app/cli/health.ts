@@ -1,10 +1,12 @@
 import { Resolver } from 'node:dns/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { errorMessage } from '../../kernel/errors.ts'
+import { CairnError, errorMessage } from '../../kernel/errors.ts'
 import { localServerUrl } from './backup.ts'
 import { fetchWithKey } from '../remote/api-client.ts'
 import type { ClientCommandContext } from './command-types.ts'
 import type { Settings } from '../settings/settings.ts'
+import { routeUrl } from '../remote/server-url.ts'
+import { foreignResponseError } from '../remote/foreign-response.ts'
 
 /** Timeout of one health probe. Shorter than the usual timeout of a container health check. */
 const PROBE_TIMEOUT_MS = 3_000
@@ -65,9 +67,12 @@ export async function awaitHealth(
 async function probeReadiness(url: string): Promise<ProbeResult> {
   const signal = AbortSignal.timeout(PROBE_TIMEOUT_MS)
   try {
-    const response = await fetchWithKey(new URL('/readyz?verbose', url), { signal })
-    return { isReady: response.ok, said: `${await response.text()}\n` }
-  } catch {
+    const response = await fetchWithKey(routeUrl(url, '/readyz?verbose'), { signal })
+    const text = await response.text()
+    if (!/(?:^|\n)(?:ok|not ready)$/.test(text)) throw foreignResponseError(response.status, url)
+    return { isReady: response.ok, said: `${text}\n` }
+  } catch (error) {
+    if (error instanceof CairnError) return { isReady: false, said: `cairn: ${error.message}\n` }
     return { isReady: false, said: `cairn: cannot connect to ${new URL(url).origin}\n` }
   }
 }

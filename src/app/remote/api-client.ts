@@ -5,6 +5,8 @@ import { DEFAULT_GROUP } from '../../core/registry/ids.ts'
 import { asObjects, asObject, parseJson, asString, type JsonObject } from '../../kernel/json.ts'
 import { CairnError, errorMessage, type ErrorCode } from '../../kernel/errors.ts'
 import { didYouMean } from '../settings/suggest.ts'
+import { foreignResponseError, rejectForeignResponse } from './foreign-response.ts'
+import { routeUrl, serverOf } from './server-url.ts'
 
 const CONFIGS = '/nacos/v3/admin/cs/'
 
@@ -110,7 +112,7 @@ export class ConfigApi {
   }
 
   fetch(path: string, init: RequestInit = {}): Promise<Response> {
-    return requestOrThrow(new URL(path, this.#url), { signal: this.#signal, ...init })
+    return requestOrThrow(routeUrl(this.#url, path), { signal: this.#signal, ...init })
   }
 
   #query(params: Form): string {
@@ -179,6 +181,8 @@ export async function requestOrThrow(
     const advice = isCertificate === undefined ? '' : `. ${PRIVATE_CA_ADVICE}`
     throw new CairnError('unavailable', `cannot connect to ${origin}: ${summary}${advice}`)
   })
+  // Requests with another error mapper go to Nacos, whose servlet container has HTML error pages.
+  if (explain === errorWithAdvice) await rejectForeignResponse(response, url)
   if (response.ok) return response
   throw await explain(response, url, init)
 }
@@ -254,7 +258,7 @@ async function explainDenial(message: string, url: URL, init: RequestInit): Prom
 /** Returns the namespace in which a request needs permission, or undefined if it names none. */
 function requestedNamespace(url: URL, { body }: RequestInit): string | undefined {
   // These routes name a namespace but require an administrator.
-  if (url.pathname.startsWith('/cairn/v1/access/')) return undefined
+  if (url.pathname.includes('/cairn/v1/access/')) return undefined
   const params = body instanceof URLSearchParams ? body : url.searchParams
   const id = params.get('namespaceId') ?? params.get('tenant') ?? undefined
   return id === '' ? 'public' : id
@@ -264,7 +268,7 @@ function requestedNamespace(url: URL, { body }: RequestInit): string | undefined
 async function fetchAccountName(url: URL): Promise<string> {
   try {
     const signal = AbortSignal.timeout(ACCOUNT_LOOKUP_MS)
-    const response = await fetchWithKey(new URL('/cairn/v1/me', url), { signal })
+    const response = await fetchWithKey(routeUrl(serverOf(url), '/cairn/v1/me'), { signal })
     return asString(asObject(await response.json())['name'])
   } catch {
     return ''
@@ -299,7 +303,9 @@ export function userName(): string {
 
 async function dataOf(response: Response): Promise<unknown> {
   const text = await response.text()
-  const { code, data } = asObject(parseJson(text))
+  const json = parseJson(text)
+  if (json === undefined && text !== '') throw foreignResponseError(response.status, response.url)
+  const { code, data } = asObject(json)
   // Nacos rejects some requests with status 200 and an error code. Codes 0 and 200 mean success.
   if (typeof code === 'number' && code !== 0 && code !== 200) throw toError(response.status, text)
   return data
@@ -353,13 +359,12 @@ export async function callCairnApi(
   form: Form = {},
   signal: AbortSignal | null = null,
 ): Promise<unknown> {
-  const target = new URL(`/cairn/v1/${path}`, url)
+  const target = routeUrl(url, `/cairn/v1/${path}`)
   const body = new URLSearchParams(form)
   const hasBody = method === 'POST' || method === 'PUT'
   if (!hasBody) target.search = body.toString()
   const response = await requestOrThrow(target, { method, signal, ...(hasBody ? { body } : {}) })
   const json = parseJson(await response.text())
   if (json !== undefined) return json
-  const reason = 'the response is not JSON. Check that the URL points to Cairn and not to a proxy'
-  throw new CairnError('unavailable', `unexpected response from ${target.origin}: ${reason}`)
+  throw foreignResponseError(response.status, target)
 }

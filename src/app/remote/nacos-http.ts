@@ -18,6 +18,7 @@ import {
   type RemoteConfigName,
   type RemoteServiceName,
 } from './nacos-forms.ts'
+import { displayUrl, routeUrl } from './server-url.ts'
 
 /**
  * Page size for listing configs. It is small because the v1 API includes each config's content, up
@@ -107,7 +108,7 @@ export class NacosHttpSession implements NacosHttpReader {
   readonly #signal: AbortSignal | null
 
   /**
-   * `url` is the server's base URL; if it has no path, `/nacos` is appended. `explain` converts an
+   * `url` is the server's URL including its context path. `explain` converts an
    * error response to an error with advice for the user. `signal` aborts all requests.
    */
   constructor(
@@ -118,11 +119,14 @@ export class NacosHttpSession implements NacosHttpReader {
   ) {
     this.#signal = signal
     this.#explain = explain
-    const { origin, pathname } = new URL(url)
-    const path = pathname === '/' ? '/nacos' : pathname.replace(/\/$/, '')
-    this.url = origin + path
+    this.url = displayUrl(url)
     // Send the token in a header, because servers log URLs.
     this.#headers = token === '' ? {} : { authorization: `Bearer ${token}` }
+  }
+
+  /** The URL in the form that the Node client takes, in which `/.` is the context path `/`. */
+  get clientUrl(): string {
+    return new URL(this.url).pathname === '/' ? `${this.url}/.` : this.url
   }
 
   async login(username: string, password: string): Promise<NacosHttpSession> {
@@ -144,12 +148,12 @@ export class NacosHttpSession implements NacosHttpReader {
   /** Sends a POST request to a `/cairn/v1` route, which only Cairn has. */
   async postCairn(path: string, form: Form): Promise<void> {
     const init = { method: 'POST', body: new URLSearchParams(form) }
-    await this.#request(new URL(`/cairn/v1/${path}`, this.url), init)
+    await this.#request(routeUrl(this.url, `/cairn/v1/${path}`), init)
   }
 
   /** Sends a GET request to a `/cairn/v1` route, which only Cairn has. */
   async readOwn(path: string): Promise<unknown> {
-    return parse(await this.#request(new URL(`/cairn/v1/${path}`, this.url), {}))
+    return parse(await this.#request(routeUrl(this.url, `/cairn/v1/${path}`), {}))
   }
 
   async #request(url: string | URL, init: RequestInit): Promise<string> {
@@ -165,6 +169,41 @@ export class NacosHttpSession implements NacosHttpReader {
       throw new CairnError('unavailable', `${message}: ${errorMessage(error)}`, { cause: error })
     })
   }
+}
+
+/** Routes of which every Nacos version has at least one. */
+const PROBE_PATHS = ['/v1/console/namespaces', '/v3/admin/core/namespace/list'] as const
+
+/**
+ * Opens a session for the Nacos server at `url`. A path in the URL is the context path. Without a
+ * path, uses `/nacos`, unless the server has its API only at `/`.
+ */
+export async function findContextPath(
+  url: string,
+  open: (url: string) => NacosHttpSession,
+): Promise<NacosHttpSession> {
+  const { origin, pathname } = new URL(url)
+  if (pathname !== '/') return open(url)
+  const [usual, root] = [open(`${origin}/nacos`), open(origin)]
+  if ((await probeApi(usual)) !== 'absent') return usual
+  return (await probeApi(root)) === 'present' ? root : usual
+}
+
+/**
+ * Tests for the Nacos API without logging in. A denial counts as present. Other errors are left for
+ * later requests to report.
+ */
+async function probeApi(server: NacosHttpReader): Promise<'present' | 'absent' | 'unknown'> {
+  for (const path of PROBE_PATHS) {
+    try {
+      await server.read(path, {})
+      return 'present'
+    } catch (error) {
+      const code = error instanceof CairnError ? error.code : undefined
+      if (code !== 'not_found') return code === 'permission_denied' ? 'present' : 'unknown'
+    }
+  }
+  return 'absent'
 }
 
 /** Detects the server's API version and returns a reader for it. Nacos 3 serves only the v3 API. */

@@ -10,6 +10,7 @@ import { CairnError } from '../../../kernel/errors.ts'
 import { requireAuthOffline } from './require-auth-offline.ts'
 import { isLocalServerUrl } from '../../server/operator-key.ts'
 import type { AccessArgs } from './usage.ts'
+import { displayUrl } from '../../remote/server-url.ts'
 
 type RawAccess = Unvalidated<AccessResponse>
 type RawRecord = Unvalidated<AccessRecordJson>
@@ -60,7 +61,7 @@ function unreachableWarning({ silentMembers }: RawAccess): string {
 function describeAuthMode(access: RawAccess, url: string): string {
   const { open, locked, closedNamespaces, anonymousRoles, gaps } = access
   if (open === true) {
-    const server = isLocalServerUrl(url) ? '' : ` --server ${new URL(url).origin}`
+    const server = isLocalServerUrl(url) ? '' : ` --server ${displayUrl(url)}`
     const advice = `To enable it: cairn auth enable${server}`
     return `Authentication is disabled: all clients have full access. ${advice}`
   }

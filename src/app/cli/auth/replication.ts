@@ -5,6 +5,7 @@ import { asObjects, asObject, asString } from '../../../kernel/json.ts'
 import { errorMessage } from '../../../kernel/errors.ts'
 import { requestOrThrow, getCairnApi } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
+import { routeUrl } from '../../remote/server-url.ts'
 
 /**
  * Maximum number of times that the cluster status is polled before a lagging member is reported.
@@ -66,7 +67,7 @@ function explain({ revision, startedAt }: Unvalidated<MemberJson>): string {
 
 async function isStandalone(url: string): Promise<boolean> {
   try {
-    const list = await (await requestOrThrow(new URL('/nacos/serverlist', url), {})).text()
+    const list = await (await requestOrThrow(routeUrl(url, '/nacos/serverlist'), {})).text()
     return !list.trim().includes('\n')
   } catch {
     return false

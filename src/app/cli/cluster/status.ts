@@ -7,6 +7,7 @@ import type { ClientCommandContext } from '../command-types.ts'
 import { serviceParams } from '../services/instance-params.ts'
 import { resolveService } from '../services/resolve-service.ts'
 import type { ClusterArgs } from './usage.ts'
+import { routeUrl } from '../../remote/server-url.ts'
 
 const MIB = 2 ** 20
 
@@ -40,7 +41,7 @@ export async function showOwner(
   { service, namespace, group }: Extract<ClusterArgs, { readonly verb: 'owner' }>,
   { url, zone, write }: Pick<ClientCommandContext, 'url' | 'zone' | 'write'>,
 ): Promise<number> {
-  const target = new URL('/nacos/v1/ns/operator/distro/server', url)
+  const target = routeUrl(url, '/nacos/v1/ns/operator/distro/server')
   const flags = new Map(Object.entries({ namespace, group }).filter(([, value]) => value !== ''))
   const names = serviceParams(await resolveService({ name: service, flags }, { url, zone }))
   for (const [name, value] of Object.entries(names)) target.searchParams.set(name, value)

@@ -17,13 +17,20 @@ import {
   namespaceForm,
   type RemoteConfigName,
 } from '../../remote/nacos-forms.ts'
-import { NacosHttpSession, NacosV1, openNacos, type NacosReadApi } from '../../remote/nacos-http.ts'
+import {
+  findContextPath,
+  NacosHttpSession,
+  NacosV1,
+  openNacos,
+  type NacosReadApi,
+} from '../../remote/nacos-http.ts'
 import type { Progress } from '../progress.ts'
 import { nacosErrorMapper } from './auth-hints.ts'
 import { ImportReport, type ImportKind } from './report.ts'
 import type { ImportArgs } from './usage.ts'
 import { copyUsers } from './users.ts'
 import { verifyNamespace, type NamespaceTally, type ServiceTally } from './verify.ts'
+import { routeUrl } from '../../remote/server-url.ts'
 
 /** The number of items that are compared and written concurrently. */
 const CONCURRENCY = 8
@@ -62,7 +69,13 @@ export async function runImport(
 ): Promise<number> {
   const { url, write } = context
   const requests = new AbortController()
-  const target = new NacosHttpSession(url, new URL(url).password, errorWithAdvice, requests.signal)
+  const targetUrl = routeUrl(url, '/nacos/').href
+  const target = new NacosHttpSession(
+    targetUrl,
+    new URL(url).password,
+    errorWithAdvice,
+    requests.signal,
+  )
   const importer = new Importer(target, progress)
   const { report } = importer
   using resources = new DisposableStack()
@@ -71,11 +84,13 @@ export async function runImport(
   const copy = async (): Promise<void> => {
     if (from.kind === 'archive') return importer.addArchive(from.file, from.namespace)
     const { username, password, namespaces, includesUsers } = from
-    const server = new NacosHttpSession(from.url, '', nacosErrorMapper(username), requests.signal)
+    const open = (base: string): NacosHttpSession =>
+      new NacosHttpSession(base, '', nacosErrorMapper(username), requests.signal)
+    const server = await findContextPath(from.url, open)
     let grpc: RemoteNacos | undefined
     const queryContent = failFast(({ tenant, ...key }) => {
       requests.signal.throwIfAborted()
-      grpc ??= resources.use(new RemoteNacos({ url: server.url, username, password, ca: '' }))
+      grpc ??= resources.use(new RemoteNacos({ url: server.clientUrl, username, password, ca: '' }))
       return grpc.queryConfig(parseNamespaceId(tenant), key)
     })
     const session = username === '' ? server : await server.login(username, password)

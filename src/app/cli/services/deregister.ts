@@ -8,6 +8,7 @@ import { getCairnApi, requestData, type Form } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { formatAddress, instanceParams } from './instance-params.ts'
 import type { ServiceArgs } from './usage.ts'
+import { routeUrl } from '../../remote/server-url.ts'
 
 /**
  * Maximum number of polls to confirm a deregistration. In a cluster, the removal takes a moment to
@@ -94,7 +95,7 @@ function selectCluster(found: readonly Registration[]): string {
 }
 
 function remove(url: string, form: Form, kind: InstanceKind): Promise<unknown> {
-  const target = new URL('/nacos/v3/client/ns/instance', url)
+  const target = routeUrl(url, '/nacos/v3/client/ns/instance')
   target.search = new URLSearchParams({
     ...form,
     ephemeral: String(kind === 'ephemeral'),

@@ -9,6 +9,7 @@ import { checkSettingsOf, updateCheck } from './checks.ts'
 import { serviceParams } from './instance-params.ts'
 import { metadataKeyOf, policyKeyOf } from './policy-settings.ts'
 import type { ServiceArgs } from './usage.ts'
+import { routeUrl } from '../../remote/server-url.ts'
 
 /** Runs `cairn policy`, which shows or changes a service's DNS settings and health check. */
 export async function runPolicy(args: ServiceArgs, context: ClientCommandContext): Promise<number> {
@@ -68,7 +69,7 @@ async function fetchOrCreate(
     if (!isMissing || args.policy.values().every((value) => value === '')) throw error
   }
   const body = new URLSearchParams(serviceParams(args))
-  await requestData(new URL('/nacos/v3/admin/ns/service', url), { method: 'POST', body })
+  await requestData(routeUrl(url, '/nacos/v3/admin/ns/service'), { method: 'POST', body })
   report(`created the service ${args.name}`)
   return {}
 }
@@ -91,7 +92,7 @@ async function updateMetadata(
     changes.push(value === '' ? `removed ${key}${previous}` : `set ${key} to ${value}${previous}`)
   }
   if (changes.length === 0) return changes
-  await requestOrThrow(new URL('/cairn/v1/service/metadata', url), {
+  await requestOrThrow(routeUrl(url, '/cairn/v1/service/metadata'), {
     method: 'PUT',
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify({ ...serviceParams(args), from, to: Object.fromEntries(to) }),

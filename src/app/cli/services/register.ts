@@ -24,6 +24,7 @@ import { parseMetadataFlag } from './flag-validation.ts'
 import { formatAddress, instanceParams, serviceParams } from './instance-params.ts'
 import { findService } from './resolve-service.ts'
 import type { ServiceArgs } from './usage.ts'
+import { routeUrl } from '../../remote/server-url.ts'
 
 const RESPONSE_MS = 5_000
 
@@ -150,8 +151,9 @@ async function keepRegistered(
  * Formats a server URL with an explicit port, because Nacos clients use a different default port
  * than browsers.
  */
-function withExplicitPort({ protocol, hostname, port }: URL): string {
-  return `${protocol}//${hostname}:${port || (protocol === 'https:' ? 443 : 80)}`
+function withExplicitPort(server: URL): string {
+  const { protocol, hostname, port, pathname } = routeUrl(server, '/nacos/')
+  return `${protocol}//${hostname}:${port || (protocol === 'https:' ? 443 : 80)}${pathname}`
 }
 
 /**
@@ -228,7 +230,7 @@ async function requiresAuth(url: string): Promise<boolean> {
  */
 async function fetchText(path: string, url: string): Promise<string> {
   try {
-    return await (await requestOrThrow(new URL(path, url), {})).text()
+    return await (await requestOrThrow(routeUrl(url, path), {})).text()
   } catch (error) {
     if (error instanceof CairnError && error.code === 'unavailable') throw error
     return ''

@@ -1,0 +1,47 @@
+import { CairnError } from '../../kernel/errors.ts'
+import { asObject, asString, parseJson } from '../../kernel/json.ts'
+import { displayUrl } from './server-url.ts'
+
+const CHECK_URL = 'Check the server URL, including its path, and the proxy in front of Cairn'
+
+const ADVICE_BY_STATUS: Readonly<Record<number, string>> = {
+  401: 'A proxy requires its own authentication',
+  407: 'A proxy requires its own authentication',
+  413: 'The request exceeds the body size limit of a proxy',
+  502: 'A proxy cannot reach Cairn',
+  503: 'A proxy cannot reach Cairn',
+  504: 'A proxy timed out waiting for Cairn',
+}
+
+/** Routes that always describe a missing resource in JSON. */
+const JSON_ROUTES = /\/cairn\/v1\/|\/nacos\/v3\/admin\//
+
+/** Returns the error for a response that came from a proxy or another site instead of Cairn. */
+export function foreignResponseError(status: number, url: string | URL): CairnError {
+  const advice = ADVICE_BY_STATUS[status] ?? CHECK_URL
+  const message = `the response from ${displayUrl(url)} (HTTP ${status}) is not from Cairn`
+  return new CairnError(status === 413 ? 'too_large' : 'unavailable', `${message}. ${advice}`)
+}
+
+/**
+ * Throws if a response did not come from the requested Cairn route. Otherwise a proxy's 404 page
+ * would be reported as a missing config, and its sign-in page as a successful write. Leaves the
+ * body of a genuine response unread.
+ */
+export async function rejectForeignResponse(response: Response, url: string | URL): Promise<void> {
+  const { status, headers } = response
+  // The Nacos v1 API returns a config of type `html` with that content type.
+  const isPage =
+    /^text\/html/i.test(headers.get('content-type') ?? '') && !headers.has('config-type')
+  if (isPage || [401, 407, 502, 504].includes(status)) {
+    await response.body?.cancel()
+    throw foreignResponseError(status, url)
+  }
+  if (status !== 404 || !JSON_ROUTES.test(new URL(url).pathname)) return
+  const { code, path } = asObject(parseJson(await response.clone().text()))
+  if (code !== undefined) return
+  if (path === undefined) throw foreignResponseError(status, url)
+  // Cairn reports the path of an unknown route. An older version may lack a valid route.
+  if (/^\/(?:cairn\/v1|nacos\/v3)\//.test(asString(path))) return
+  throw new CairnError('unavailable', `${displayUrl(url)} does not exist. ${CHECK_URL}`)
+}

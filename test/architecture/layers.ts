@@ -17,6 +17,8 @@ const API = 'src/api/'
 const ADAPTER: Layer = { imports: [KERNEL, 'src/core/', 'src/engine/ports.ts'] }
 /** Certificates, and TLS on the same port as plain text. */
 const TLS = 'src/adapters/tls/'
+/** Trusted proxies and the PROXY protocol. */
+const PROXY = 'src/adapters/proxy/'
 /** The server's side of HTTP/2 for gRPC. */
 const HTTP2 = 'src/adapters/http2/'
 /** Threads for slow work. */
@@ -26,7 +28,7 @@ const RESOLVER = 'src/adapters/resolver/'
 /** Protocol servers may import the engine's types but not its implementation, which is injected. */
 const PROTOCOL_SERVER: Layer = {
   ...ADAPTER,
-  imports: [...ADAPTER.imports, TLS],
+  imports: [...ADAPTER.imports, TLS, PROXY],
   types: ['src/engine/', API],
 }
 
@@ -146,6 +148,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/engine/engine.ts': { imports: [KERNEL, 'src/core/', 'src/engine/'] },
   'src/adapters/threads/': ADAPTER,
   'src/adapters/tls/': ADAPTER,
+  [PROXY]: ADAPTER,
   'src/adapters/config-archive/': ADAPTER,
   'src/adapters/certificates/': ADAPTER,
   'src/adapters/clock/': ADAPTER,

@@ -2,7 +2,11 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 
-const READMES = ['../../docs/dns/integrations.md', '../../README.md']
+const READMES = [
+  '../../docs/dns/integrations.md',
+  '../../docs/operations/proxies.md',
+  '../../README.md',
+]
 /** Cairn's address and port as written in the recipes. */
 const ADDRESS = /\b10\.0\.0\.53\b/g
 const PORT = /\b5300\b/g

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { afterAll, describe, expect, test } from 'vitest'
 import { HttpFixture } from '../adapters/http/fixture.ts'
+import { ReverseProxies } from '../../src/adapters/http/messages/forwarding.ts'
 
 const FILES = ['configs.golden.txt', 'configs-v2-v3.golden.txt']
 /** Matches a request or response header in a golden line. */
@@ -23,7 +24,7 @@ async function exchange(fixture: HttpFixture, line: string, expected: string): P
 
 describe.each(FILES)('%s', (file) => {
   // The second client is behind a local proxy.
-  const fixture = new HttpFixture({ proxies: ['127.0.0.0/8'] })
+  const fixture = new HttpFixture({ proxies: new ReverseProxies(['127.0.0.0/8'], '') })
   afterAll(() => fixture[Symbol.asyncDispose]())
   const text = readFileSync(new URL(file, import.meta.url), 'utf8')
   const [, ...scenarios] = text.split('\n# ')

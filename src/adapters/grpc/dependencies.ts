@@ -4,6 +4,7 @@ import type { EngineClock } from '../../engine/ports.ts'
 import { millis, type Millis } from '../../kernel/brand.ts'
 import type { FairScheduler } from '../../kernel/fair-scheduler.ts'
 import type { Http2Engine } from '../http2/choose-engine.ts'
+import type { ProxyProtocolReader } from '../proxy/proxy-protocol.ts'
 
 /** Timeouts that apply to gRPC clients. */
 interface GrpcTimeouts {
@@ -67,6 +68,8 @@ export interface GrpcDeps extends Pick<Engine, UseCase> {
   readonly limits: GrpcLimits
   /** Selects which HTTP/2 implementation the gRPC server uses. */
   readonly engine: Http2Engine
+  /** Reads the client's address on connections from TCP proxies, if any are configured. */
+  readonly proxyProtocol?: ProxyProtocolReader | undefined
   /**
    * Records metrics for one response. `type` is a known request type or `unknown`, `code` is the
    * Nacos `errorCode`, and `seconds` is the handling time.

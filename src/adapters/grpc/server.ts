@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { createServer, type Server } from 'node:net'
+import { createServer, type Server, type Socket } from 'node:net'
 import { millis } from '../../kernel/brand.ts'
 import type { Certificate } from '../http2/certificate.ts'
 import { createHttp2Transport } from '../http2/choose-engine.ts'
@@ -29,11 +29,13 @@ export class GrpcServer {
   readonly #calls: UnaryCallHandler
   readonly #bidi: BidiStreamHandler
   readonly #http2: Http2Transport
+  readonly #proxyProtocol: GrpcDeps['proxyProtocol']
   readonly #listeners: Server[] = []
   readonly #timer: Disposable
 
   constructor(deps: GrpcDeps) {
     this.#limits = deps.limits
+    this.#proxyProtocol = deps.proxyProtocol
     this.#clients = new GrpcClients(deps)
     this.#calls = new UnaryCallHandler(deps, this.#clients)
     this.#bidi = new BidiStreamHandler(deps, this.#clients)
@@ -65,8 +67,8 @@ export class GrpcServer {
   async listen(host: string, port: number): Promise<number> {
     const listener = createServer({ noDelay: true }, (socket) => {
       socket.on('error', () => socket.destroy())
-      if (this.#clients.admits(socket.remoteAddress ?? '')) this.#http2.accept(socket)
-      else socket.destroy()
+      if (this.#proxyProtocol === undefined) this.#accept(socket)
+      else this.#proxyProtocol.accept(socket, () => this.#accept(socket))
     })
     // This also limits sockets that never complete the HTTP/2 handshake, which nothing else counts.
     listener.maxConnections = 2 * this.#limits.connectionsMax
@@ -95,6 +97,12 @@ export class GrpcServer {
 
   #close(): void {
     for (const listener of this.#listeners.splice(0)) listener.close()
+    this.#proxyProtocol?.[Symbol.dispose]()
+  }
+
+  #accept(socket: Socket): void {
+    if (this.#clients.admits(socket.remoteAddress ?? '')) this.#http2.accept(socket)
+    else socket.destroy()
   }
 
   #onConnection(peer: Http2Peer): Http2ConnectionHandler | undefined {

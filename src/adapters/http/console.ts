@@ -3,6 +3,7 @@ import { gzip } from 'node:zlib'
 import { simpleGet, type RequestHead, type AnyEndpoint } from './endpoint.ts'
 import type { HttpDeps } from './dependencies.ts'
 import { textReply, type HttpReply } from './messages/send.ts'
+import { NACOS_CONTEXT_PATH } from './context-path.ts'
 
 const CONTENT_TYPES: Readonly<Record<string, string>> = {
   css: 'text/css;charset=UTF-8',
@@ -51,17 +52,25 @@ export function consoleEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
       },
     }
   }
+  const contextPaths = new Set(
+    [NACOS_CONTEXT_PATH, deps.contextPath].filter((path) => path !== '/'),
+  )
   return [
     simpleGet('/', (request) => serve(request, 'index.html', 'no-cache')),
     // Asset names contain a content hash, so they can be cached indefinitely.
     simpleGet('/assets/:name', (request) =>
       serve(request, request.path.slice('/assets/'.length), 'public, max-age=31536000, immutable'),
     ),
-    // Health probes also request this path and expect 200.
-    simpleGet('/nacos', (request) =>
-      request.header('accept').includes('text/html')
-        ? redirectToConsole(request)
-        : textReply(`cairn ${deps.version}`),
+    ...Array.from(contextPaths, (path) =>
+      simpleGet(`/${path.slice(1)}`, (request) => {
+        // Health probes also request this path and expect 200.
+        if (!request.header('accept').includes('text/html'))
+          return textReply(`cairn ${deps.version}`)
+        // The page's relative links need the trailing slash.
+        if (!request.path.endsWith('/'))
+          return redirectTo(`${path.slice(path.lastIndexOf('/') + 1)}/`)
+        return serve(request, 'index.html', 'no-cache')
+      }),
     ),
     ...NACOS_CONSOLE_PATHS.map((path) => simpleGet(path, redirectToConsole)),
   ]
@@ -69,12 +78,12 @@ export function consoleEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
 
 const compress: (file: Uint8Array) => Promise<Buffer> = promisify(gzip)
 
-/**
- * Redirects to the console. The location is relative, because a proxy may serve Cairn under a path
- * prefix.
- */
+/** Redirects to the console at the context path, because a proxy may forward only that path. */
 function redirectToConsole({ path }: RequestHead): HttpReply {
-  const depth = path.split('/').length - 2
-  const location = depth === 0 ? './' : '../'.repeat(depth)
-  return { ...textReply('the console is at /\n', 302), headers: { location } }
+  return redirectTo(path.endsWith('/') ? '../' : './')
+}
+
+/** Returns a redirect. `location` is relative, because a proxy may serve Cairn under a prefix. */
+function redirectTo(location: string): HttpReply {
+  return { ...textReply(`the console is at ${location}\n`, 302), headers: { location } }
 }

@@ -27,6 +27,7 @@ import type { HostStatsView } from '../../engine/views/host-stats.ts'
 import type { Views } from '../../engine/views/views.ts'
 import type { HttpAdmission } from './admission/http-admission.ts'
 import type { UdpPushes } from './udp-push/pushes.ts'
+import type { ReverseProxies } from './messages/forwarding.ts'
 
 /** Size and time limits for HTTP requests. */
 export interface HttpLimits {
@@ -238,8 +239,10 @@ export interface HttpDeps extends Pick<Engine, UseCase>, Omit<Views, 'notifier'>
   setLogLevel(grant: Grant<AdminAction>, level: LogLevel): void
   /** Lower-case host names that clients may use for this server. Undefined allows any. */
   readonly hosts: ReadonlySet<string> | undefined
-  /** Networks of the proxies that are trusted to report the client's address. */
-  readonly proxies: readonly string[]
+  /** The proxies that are trusted to report the client's address. */
+  readonly proxies: ReverseProxies
+  /** The path at which the Nacos API is served in addition to `/nacos`. */
+  readonly contextPath: string
   /** Liveness check. Returns false if the process should be restarted. */
   livez(): boolean
   /**

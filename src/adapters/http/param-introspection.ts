@@ -6,6 +6,7 @@ import { CairnError } from '../../kernel/errors.ts'
 import type { AnyEndpoint } from './endpoint.ts'
 import { fastPathExchange, type HttpExchange } from './messages/exchange.ts'
 import { ApiRequest } from './messages/request.ts'
+import { ReverseProxies } from './messages/forwarding.ts'
 
 /** The parts of a request that an endpoint reads. */
 export interface EndpointInputs {
@@ -208,5 +209,5 @@ class RecordingMap<Key, Value> extends Map<Key, Value> {
 function emptyExchange(): HttpExchange {
   const request = new IncomingMessage(new Socket())
   const response = new ServerResponse(request)
-  return fastPathExchange(request, response, '')
+  return fastPathExchange(request, response, '', new ReverseProxies([], ''))
 }

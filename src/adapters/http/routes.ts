@@ -33,7 +33,7 @@ export interface HttpRoute extends Omit<RouteScope, 'prefix' | 'isConsole'> {
   readonly endpoint: AnyEndpoint
 }
 
-type RouterDeps = Pick<HttpDeps, 'access' | 'admission' | 'clock'>
+type RouterDeps = Pick<HttpDeps, 'access' | 'admission' | 'clock' | 'proxies'>
 
 const MARK = Symbol('endpoint')
 
@@ -186,11 +186,11 @@ export class HttpRouter {
       ],
       errorHandler: (error, request, reply) => {
         reply.hijack()
-        route.errors(error, fastifyExchange(request, reply))
+        route.errors(error, fastifyExchange(request, reply, this.#deps.proxies))
       },
       handler: (request, reply) => {
         reply.hijack()
-        this.handle(route, fastifyExchange(request, reply))
+        this.handle(route, fastifyExchange(request, reply, this.#deps.proxies))
       },
     })
   }
@@ -230,10 +230,10 @@ function admitHook(admit: (bytes: number) => void): onRequestHookHandler {
  * Returns a hook that rejects a long body before it is read if the request carries an invalid
  * token.
  */
-function tokenCheckHook({ access, clock }: RouterDeps): onRequestHookHandler {
+function tokenCheckHook({ access, clock, proxies }: RouterDeps): onRequestHookHandler {
   return (request, reply, done) => {
     if (!hasLongBody(request.raw)) return done()
-    const exchange = fastifyExchange(request, reply)
+    const exchange = fastifyExchange(request, reply, proxies)
     try {
       access.checkToken(exchange.address, credentialsOf(new ApiRequest(exchange, Infinity)))
       done()

@@ -12,6 +12,7 @@ import { BODY_FREE_BYTES, installBodyBudget } from './admission/body-budget.ts'
 import { cairnRoutes } from './cairn/routes.ts'
 import { handleClientError } from './client-error.ts'
 import { consoleEndpoints } from './console.ts'
+import { resolveContextPath } from './context-path.ts'
 import { credentialsOf } from './credentials.ts'
 import { configRoutes } from './config/routes.ts'
 import { hasBody, isShortForm, readFormsAsText, readShortForm } from './messages/forms.ts'
@@ -51,14 +52,14 @@ export function createHttpServer(deps: HttpDeps): HttpServer {
   const routes = new HttpRouter(server, deps)
   installFastPath(server, routes, deps)
   installBodyBudget(server, deps.admission, (request, reply) => {
-    const apiRequest = new ApiRequest(fastifyExchange(request, reply), Infinity)
+    const apiRequest = new ApiRequest(fastifyExchange(request, reply, deps.proxies), Infinity)
     return deps.access.isStranger(apiRequest.address, credentialsOf(apiRequest))
   })
   addHooks(server, routes, deps)
   const errors = createErrorHandler(deps, PLAIN_ERRORS)
   server.setErrorHandler((error, request, reply) => {
     reply.hijack()
-    errors(error, fastifyExchange(request, reply))
+    errors(error, fastifyExchange(request, reply, deps.proxies))
   })
   server.setNotFoundHandler(({ raw }, reply) => sendRaw(reply, unknownPath(deps, raw)))
   readFormsAsText(server)
@@ -69,12 +70,12 @@ export function createHttpServer(deps: HttpDeps): HttpServer {
   configRoutes(routes, deps)
   cairnRoutes(routes, deps)
   routes.add({ errors }, [openapiEndpoint(() => routes.apiRoutes())])
-  // Behind a proxy, GET requests also go through Fastify, which resolves the client address.
+  // GET requests with a long body also go through Fastify.
   server.get('*', { config: ENDPOINT_ROUTE_CONFIG }, (request, reply) => {
     const route = routes.find(request.raw)
     if (route === undefined) return sendRaw(reply, unknownPath(deps, request.raw))
     reply.hijack()
-    dispatch(routes, route, { ...fastifyExchange(request, reply), route: route.path })
+    dispatch(routes, route, { ...fastifyExchange(request, reply, deps.proxies), route: route.path })
   })
   return { server, endpoints: routes.names }
 }
@@ -85,7 +86,7 @@ export function createHttpServer(deps: HttpDeps): HttpServer {
  * Fastify.
  */
 function installFastPath(server: FastifyInstance, routes: HttpRouter, deps: HttpDeps): void {
-  const { admission, proxies, limits } = deps
+  const { admission, proxies, limits, contextPath } = deps
   server.server.on('connection', (socket, madeAfter?: number) => admission.admit(socket, madeAfter))
   // Admission runs before Fastify, so that queued or dropped requests stay cheap.
   const [handle] = server.server.listeners('request')
@@ -93,10 +94,11 @@ function installFastPath(server: FastifyInstance, routes: HttpRouter, deps: Http
   const shortMax = Math.min(BODY_FREE_BYTES, limits.bodyBytesMax)
   server.server.removeAllListeners('request')
   server.server.on('request', (request, response) => {
+    request.url = resolveContextPath(request.url ?? '', contextPath)
     admission.admitRequest(request, response, () => {
       const startedAt = performance.now()
       const passToFastify = (): unknown => Reflect.apply(handle, server.server, [request, response])
-      const route = proxies.length === 0 ? routes.find(request) : undefined
+      const route = routes.find(request)
       if (route === undefined || route.endpoint.admit !== undefined) return passToFastify()
       const respond = (body?: string): void => {
         handleFastPath(
@@ -104,7 +106,7 @@ function installFastPath(server: FastifyInstance, routes: HttpRouter, deps: Http
           deps,
           startedAt,
           route,
-          fastPathExchange(request, response, route.path, body),
+          fastPathExchange(request, response, route.path, proxies, body),
         )
       }
       if (!hasBody(request)) return respond()
@@ -156,9 +158,8 @@ function unknownPath(deps: HttpDeps, request: IncomingMessage): HttpReply {
 
 /** Returns the Fastify options. Logging stays off because request URLs can contain tokens. */
 function fastifyOptions(deps: HttpDeps): FastifyHttpOptions<RawServerDefault> {
-  const { limits, proxies } = deps
+  const { limits } = deps
   return {
-    trustProxy: proxies.length > 0 && [...proxies],
     bodyLimit: maxFormBytes(limits),
     requestTimeout: limits.requestMs,
     keepAliveTimeout: limits.keepAliveMs,

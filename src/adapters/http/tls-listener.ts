@@ -15,7 +15,6 @@ const SETUP_MS = 10_000
 
 /** A connection that has not sent any data yet or has not finished its TLS handshake. */
 interface PendingConnection {
-  readonly name: string
   readonly client: string
   readonly usedAt: number
   readonly socket: Socket
@@ -49,7 +48,7 @@ export class TlsListener implements Disposable {
   readonly #tls: TlsServer
   readonly #options: TlsListenerOptions
   readonly #pending = new ConnectionsByClient<PendingConnection>()
-  readonly #byName = new Map<string, PendingConnection>()
+  readonly #bySocket = new Map<Socket | undefined, PendingConnection>()
   #accepted = 0
   #isClosed = false
 
@@ -62,11 +61,14 @@ export class TlsListener implements Disposable {
       for (const listener of listeners) Reflect.apply(listener, server, [socket, madeAfter])
     }
     server.removeAllListeners('connection')
-    server.on('connection', (socket: Socket) => this.#accept(socket, handOver))
+    server.on('connection', (socket: Socket, madeAfter: number = options.accept()) => {
+      this.#accept(socket, madeAfter, handOver)
+    })
     this.#tls.on('tlsClientError', (_error, socket) => socket.destroy())
     this.#tls.on('secureConnection', (socket) => {
       disableTlsRenegotiation(socket)
-      const pending = this.#byName.get(socketKey(socket))
+      const { _parent: tcpSocket }: TlsSocketInternals = socket
+      const pending = this.#bySocket.get(tcpSocket)
       this.#remove(pending)
       // The connection was evicted in favour of a newer one.
       if (pending === undefined) socket.destroy()
@@ -82,11 +84,10 @@ export class TlsListener implements Disposable {
   /** Closes the connections that are still in setup, so that shutdown does not wait for them. */
   [Symbol.dispose](): void {
     this.#isClosed = true
-    for (const { socket } of this.#byName.values()) socket.destroy()
+    for (const { socket } of this.#bySocket.values()) socket.destroy()
   }
 
-  #accept(socket: Socket, handOver: HandOver): void {
-    const madeAfter = this.#options.accept()
+  #accept(socket: Socket, madeAfter: number, handOver: HandOver): void {
     if (this.#isClosed) {
       socket.destroy()
       return
@@ -96,11 +97,10 @@ export class TlsListener implements Disposable {
       this.#remove(oldest)
       oldest?.socket.destroy()
     }
-    const name = socketKey(socket)
     const client = clientNetworkOf(socket.remoteAddress ?? '')
-    const pending = { name, client, usedAt: ++this.#accepted, socket, madeAfter }
+    const pending = { client, usedAt: ++this.#accepted, socket, madeAfter }
     this.#pending.add(pending)
-    this.#byName.set(name, pending)
+    this.#bySocket.set(socket, pending)
     socket.once('close', () => this.#remove(pending))
     socket.on('error', () => socket.destroy())
     detectTls(socket, SETUP_MS, (isTls) => {
@@ -116,12 +116,14 @@ export class TlsListener implements Disposable {
   #remove(pending: PendingConnection | undefined): void {
     if (pending === undefined) return
     this.#pending.delete(pending)
-    const { name } = pending
-    if (this.#byName.get(name) === pending) this.#byName.delete(name)
+    this.#bySocket.delete(pending.socket)
   }
 }
 
-/** Returns a key that is the same for a TCP socket and the TLS socket that wraps it. */
-function socketKey({ remoteAddress, remotePort }: Socket): string {
-  return `${remoteAddress} ${remotePort}`
+/**
+ * A TLS socket with Node's internal link to the TCP socket that it wraps. The peer's address and
+ * port cannot serve as the link, because a proxy may report the same pair for several connections.
+ */
+interface TlsSocketInternals extends Pick<Socket, 'bytesRead'> {
+  readonly _parent?: Socket
 }

@@ -16,6 +16,7 @@ import type { FairScheduler } from '../../kernel/fair-scheduler.ts'
 import type { BoundAddresses } from './banner.ts'
 import { PortError } from '../../kernel/port-error.ts'
 import type { Settings } from '../settings/settings.ts'
+import { createProxyProtocolReader } from './proxy-protocol.ts'
 
 export interface GrpcSubsystemOptions {
   readonly settings: Settings
@@ -57,6 +58,7 @@ export class GrpcSubsystem implements GrpcClientAdmin {
       clock,
       scheduler,
       engine: grpc.engine,
+      proxyProtocol: createProxyProtocolReader('grpc', settings, { clock, telemetry: log }),
       limits: {
         ...GRPC_TIMEOUTS,
         ...grpc,

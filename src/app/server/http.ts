@@ -18,6 +18,8 @@ import {
   type ListenAddress,
 } from '../../adapters/http/extra-listeners.ts'
 import { throttleMetrics } from '../../adapters/http/operations/metrics-throttle.ts'
+import { ReverseProxies } from '../../adapters/http/messages/forwarding.ts'
+import { acceptProxyProtocol } from '../../adapters/http/proxy-listener.ts'
 import { TlsListener } from '../../adapters/http/tls-listener.ts'
 import type { CertificateExpiries } from '../../adapters/tls/pem-files.ts'
 import { TlsFiles, type TlsFilesOptions } from '../../adapters/tls/tls-files.ts'
@@ -53,6 +55,7 @@ import { readOperatorCounts } from './operator-metrics.ts'
 import { advertisedHost } from './advertised-host.ts'
 import { releasedKeyOf, type EffectiveSetting } from '../settings/read.ts'
 import type { Settings } from '../settings/settings.ts'
+import { createProxyProtocolReader } from './proxy-protocol.ts'
 
 /**
  * A DNS worker thread counts as stalled if it has not reported that it is alive for this long. The
@@ -113,6 +116,7 @@ export class HttpListeners {
   readonly #extraListeners: ExtraListener[] = []
   readonly #addresses: string[] = []
   #port: number
+  #proxyProtocol: Disposable | undefined
   #tls: TlsFiles | undefined
   #tlsListener: TlsListener | undefined
   #state: 'starting' | 'ready' | 'draining' = 'starting'
@@ -204,6 +208,7 @@ export class HttpListeners {
     }
     const { server } = createHttpServer(this.#createDeps())
     this.#enableTls(server)
+    this.#enableProxyProtocol(server)
     try {
       await server.listen(target)
     } catch (error) {
@@ -231,6 +236,13 @@ export class HttpListeners {
     this.#tlsListener = listener
   }
 
+  #enableProxyProtocol({ server }: HttpServer): void {
+    const { settings, clock, log, admission } = this.#options
+    const reader = createProxyProtocolReader('http', settings, { clock, telemetry: log })
+    if (reader !== undefined) acceptProxyProtocol(server, reader, () => admission.accept())
+    this.#proxyProtocol = reader
+  }
+
   /** Reloads the TLS certificate. */
   reload(): void {
     this.#tls?.reload()
@@ -245,6 +257,7 @@ export class HttpListeners {
     this.#addresses.length = 0
     this.#tls?.stop()
     this.#tlsListener?.[Symbol.dispose]()
+    this.#proxyProtocol?.[Symbol.dispose]()
     const abortTimer = setTimeout(() => server?.server.closeAllConnections(), SHUTDOWN_GRACE_MS)
     await Promise.all([
       server?.close(),
@@ -292,8 +305,7 @@ export class HttpListeners {
         address: this.#selfHost(),
         port: this.#options.dns.port,
       }),
-      hosts: allowedHosts(settings),
-      proxies: settings.http.proxies.map(({ text }) => text),
+      ...requestSettings(settings),
       livez: () => true,
       readiness: () => this.#readiness(),
       status,
@@ -389,6 +401,16 @@ const CATCHING_UP = 'this member is loading data from the cluster'
 /** Always returns `UP`, because the HTTP port opens only after the stored data has been loaded. */
 function status(): ServerStatus {
   return 'UP'
+}
+
+function requestSettings(settings: Settings): Pick<HttpDeps, 'hosts' | 'proxies' | 'contextPath'> {
+  const { proxies, clientHeader, contextPath } = settings.http
+  const networks = proxies.map(({ text }) => text)
+  return {
+    hosts: allowedHosts(settings),
+    proxies: new ReverseProxies(networks, clientHeader),
+    contextPath,
+  }
 }
 
 /**

@@ -6,6 +6,7 @@ import { ANONYMOUS, parseAccountName, parseRoleName } from '../../../src/core/au
 import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
 import { millis } from '../../../src/kernel/brand.ts'
 import { HttpFixture } from './fixture.ts'
+import { ReverseProxies } from '../../../src/adapters/http/messages/forwarding.ts'
 
 const ADMIN = internalGrant({ action: 'admin' })
 
@@ -302,7 +303,7 @@ test('X-Forwarded-For is trusted only from configured proxies', async () => {
     [['10.0.0.1'], '127.0.0.1'],
     [[], '127.0.0.1'],
   ] as const) {
-    await using fixture = new HttpFixture({ proxies })
+    await using fixture = new HttpFixture({ proxies: new ReverseProxies(proxies, '') })
     await fixture.request('GET /nacos/v1/ns/service/list?pageNo=1&pageSize=1', undefined, headers)
     const { onlyByAnonymous } = await fixture.json('GET /cairn/v1/access')
     expect(onlyByAnonymous).toContainEqual(expect.objectContaining({ address, does: 'reads' }))

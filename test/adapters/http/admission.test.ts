@@ -70,6 +70,15 @@ test.each([
   await expect.poll(() => admission.stats().connections).toBe(0)
 })
 
+test('a reverse proxy is exempt from the per-client limit', async () => {
+  const admission = admissionOf({ connectionsPerClientMax: 1, proxies: [{ text: '127.0.0.1' }] })
+  await using fixture = new HttpFixture({ admission })
+  const port = await listen(fixture)
+  const [first, second] = [await open(port), await open(port)]
+  expect([await isServed(second), await isServed(first)]).toEqual([true, true])
+  for (const socket of [first, second]) socket.destroy()
+})
+
 test('a pending long poll does not count as idle', async () => {
   const admission = admissionOf({ connectionsPerClientMax: 2 })
   await using fixture = new HttpFixture({ admission })

@@ -37,11 +37,10 @@ test('an asset of another version returns 404', async () => {
 })
 
 test.each([
-  ['/nacos', './'],
-  ['/nacos/', '../'],
-  ['/nacos/index.html', '../'],
-  ['/nacos/next', '../'],
-  ['/nacos/next/', '../../'],
+  ['/nacos', 'nacos/'],
+  ['/nacos/index.html', './'],
+  ['/nacos/next', './'],
+  ['/nacos/next/', '../'],
 ])(
   'the bookmark %s redirects to the console, also behind a proxy prefix',
   async (path, location) => {

@@ -44,6 +44,7 @@ import { MemoryStore } from '../../engine/memory-store.ts'
 import { SimClock } from '../../sim/clock.ts'
 import { SimPasswords } from '../../sim/passwords.ts'
 import { SimProber } from '../../sim/prober.ts'
+import { ReverseProxies } from '../../../src/adapters/http/messages/forwarding.ts'
 
 /** The defaults from the settings. */
 export const DEFAULT_ADMISSION_LIMITS: HttpAdmissionLimits = {
@@ -286,7 +287,8 @@ export class HttpFixture implements AsyncDisposable {
       raft: () => Promise.resolve(standaloneRaftView('test')),
       cluster: { members: () => this.members, ownerOf: () => '10.0.0.2:8848' },
       hosts: undefined,
-      proxies: [],
+      proxies: new ReverseProxies([], ''),
+      contextPath: '/nacos',
       livez: () => this.isLive,
       readiness: () => ({ ready: this.reasons.length === 0, reasons: this.reasons }),
       status: () => this.status,

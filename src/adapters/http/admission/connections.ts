@@ -3,10 +3,13 @@ import type { Socket } from 'node:net'
 import { clientNetworkOf } from '../../../kernel/ip.ts'
 import { ConnectionsByClient } from '../../../kernel/connections-by-client.ts'
 import { leaseQueueKey } from '../../../kernel/fair-scheduler.ts'
+import { ProxyNetworks } from '../../proxy/proxy-networks.ts'
 
 export interface HttpConnectionLimits {
   readonly connectionsMax: number
   readonly connectionsPerClientMax: number
+  /** Reverse proxies, which carry many clients and are exempt from the per-client limit. */
+  readonly proxies?: readonly { readonly text: string }[]
 }
 
 /**
@@ -57,6 +60,7 @@ export interface HttpConnection {
  */
 export class HttpConnections {
   readonly #limits: HttpConnectionLimits
+  readonly #proxies: ProxyNetworks
   readonly #bySocket = new Map<Socket, HttpConnection>()
   readonly #heartbeating = new ConnectionsByClient<HttpConnection>()
   readonly #others = new ConnectionsByClient<HttpConnection>()
@@ -64,6 +68,7 @@ export class HttpConnections {
 
   constructor(limits: HttpConnectionLimits) {
     this.#limits = limits
+    this.#proxies = new ProxyNetworks(limits.proxies?.map(({ text }) => text) ?? [])
   }
 
   get size(): number {
@@ -82,7 +87,7 @@ export class HttpConnections {
    */
   add(socket: Socket, madeAfter: number): 'connections' | 'client' | undefined {
     const client = clientNetworkOf(socket.remoteAddress ?? '')
-    const reached = this.#limitReached(client)
+    const reached = this.#limitReached(client, socket)
     if (reached !== undefined) this.#closeIdle(reached === 'client' ? client : undefined)
     // Counts as busy because its first request is on the way.
     const usedAt = ++this.#uses + BUSY_OFFSET
@@ -127,10 +132,11 @@ export class HttpConnections {
     connection.usedAt = ++this.#uses + (connection.inFlight > 0 ? BUSY_OFFSET : 0)
   }
 
-  #limitReached(client: string): 'connections' | 'client' | undefined {
+  #limitReached(client: string, socket: Socket): 'connections' | 'client' | undefined {
     const { connectionsMax, connectionsPerClientMax } = this.#limits
     const clientCount = this.#others.countOf(client) + this.#heartbeating.countOf(client)
-    if (clientCount >= connectionsPerClientMax) return 'client'
+    if (clientCount >= connectionsPerClientMax && !this.#proxies.has(socket.remoteAddress ?? ''))
+      return 'client'
     return this.size >= connectionsMax ? 'connections' : undefined
   }
 

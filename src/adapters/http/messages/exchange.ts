@@ -3,6 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import type { EngineClock } from '../../../engine/ports.ts'
 import type { Millis } from '../../../kernel/brand.ts'
+import type { ReverseProxies } from './forwarding.ts'
 
 /** An HTTP request and its response object, whether or not the request passed through Fastify. */
 export interface HttpExchange {
@@ -16,27 +17,31 @@ export interface HttpExchange {
   readonly route: string
   /** Maximum size of the request body, in bytes. */
   readonly bodyLimit: number
-  /** The client's IP address, taken from `X-Forwarded-For` behind a configured proxy. */
+  /** The client's IP address, taken from the forwarding headers behind a configured proxy. */
   readonly address: string
   /** True if the client uses TLS, either to this server or to a configured proxy. */
   readonly isSecure: boolean
 }
 
 /** Creates the exchange for a request that Fastify has read. */
-export function fastifyExchange(request: FastifyRequest, reply: FastifyReply): HttpExchange {
+export function fastifyExchange(
+  request: FastifyRequest,
+  reply: FastifyReply,
+  proxies: ReverseProxies,
+): HttpExchange {
   const { url = 'unmatched', bodyLimit } = request.routeOptions
   const { body } = request
   // Drop Fastify's reference, so that the body can be garbage collected.
   request.body = undefined
-  const { raw, ip, protocol } = request
+  const { raw } = request
   return {
     request: raw,
     response: reply.raw,
     body,
     route: url,
     bodyLimit,
-    address: unmapIPv4(ip),
-    isSecure: protocol === 'https',
+    address: proxies.clientAddress(raw),
+    isSecure: proxies.isSecure(raw),
   }
 }
 
@@ -45,22 +50,18 @@ export function fastPathExchange(
   request: IncomingMessage,
   response: ServerResponse,
   route: string,
+  proxies: ReverseProxies,
   body?: string,
 ): HttpExchange {
-  const { socket } = request
   return {
     request,
     response,
     body,
     route,
     bodyLimit: 0,
-    address: unmapIPv4(socket.remoteAddress ?? ''),
-    isSecure: 'encrypted' in socket && socket.encrypted === true,
+    address: proxies.clientAddress(request),
+    isSecure: proxies.isSecure(request),
   }
-}
-
-function unmapIPv4(address: string): string {
-  return address.startsWith('::ffff:') ? address.slice(7) : address
 }
 
 /**

@@ -1,6 +1,8 @@
 import type { GrpcResourceLimits } from '../../../adapters/grpc/dependencies.ts'
 import { choice, integer, MIB, OPTIONAL_PATH, PORT_OR_OFF, size } from '../value-types.ts'
 import type { DefineSetting } from '../define-setting.ts'
+import { listType } from '../collection-types.ts'
+import { NETWORK, type Network } from '../network.ts'
 
 export interface GrpcSettings extends GrpcResourceLimits {
   /** The gRPC port. 0 selects `http.port` + 1000 if it is free, otherwise any free port. */
@@ -10,6 +12,7 @@ export interface GrpcSettings extends GrpcResourceLimits {
   /** The path of the TLS certificate file. Empty disables TLS. */
   readonly tlsCert: string
   readonly tlsKey: string
+  readonly proxyProtocolFrom: readonly Network[]
 }
 
 /**
@@ -29,6 +32,9 @@ export function describeGrpc(define: DefineSetting, port: number): GrpcSettings 
     }),
     tlsKey: define('grpc.tls_key', OPTIONAL_PATH, '', {
       doc: 'Private key file (PEM) for grpc.tls_cert.',
+    }),
+    proxyProtocolFrom: define('grpc.proxy_protocol_from', listType(NETWORK, 0), [], {
+      doc: 'TCP proxies that must send a PROXY protocol header (v1 or v2) to this port.',
     }),
     messageBytesMax: define('grpc.message_max', size('64KiB', '64MiB'), 10 * MIB, {
       doc: 'Maximum size of a gRPC message from a client.',

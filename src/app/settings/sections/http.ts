@@ -1,8 +1,9 @@
 import type { HttpAdmissionLimits } from '../../../adapters/http/admission/http-admission.ts'
-import { integer, MIB, OPTIONAL_PATH, PORT, size, textType } from '../value-types.ts'
+import { integer, MIB, OPTIONAL_PATH, PORT, size, stringType, textType } from '../value-types.ts'
 import { listType } from '../collection-types.ts'
 import { NETWORK, type Network } from '../network.ts'
 import type { DefineSetting } from '../define-setting.ts'
+import { NACOS_CONTEXT_PATH, parseContextPath } from '../../../adapters/http/context-path.ts'
 
 export interface HttpSettings extends HttpAdmissionLimits {
   /** The HTTP port. 0 means any free port. */
@@ -11,11 +12,24 @@ export interface HttpSettings extends HttpAdmissionLimits {
   readonly tlsKey: string
   readonly hosts: readonly string[]
   readonly proxies: readonly Network[]
+  /** The header in which `proxies` report the client. Empty selects the usual headers. */
+  readonly clientHeader: string
+  readonly proxyProtocolFrom: readonly Network[]
+  readonly contextPath: string
   readonly bodyMaxBytes: number
   readonly eventStreamsMax: number
   readonly subscriptionsMax: number
   readonly subscriptionsPerClientMax: number
 }
+
+const HEADER_NAME = stringType('a header name such as X-Real-IP', (value) =>
+  /^[\w-]{0,100}$/.test(value) ? value : undefined,
+)
+
+const CONTEXT_PATH = stringType(
+  'a path such as / or /registry that Cairn does not use for its own routes',
+  parseContextPath,
+)
 
 export function describeHttp(define: DefineSetting): HttpSettings {
   return {
@@ -32,7 +46,16 @@ export function describeHttp(define: DefineSetting): HttpSettings {
       doc: 'Allowed Host header names. Empty: any name, or only localhost when on loopback.',
     }),
     proxies: define('http.proxies', listType(NETWORK, 0), [], {
-      doc: 'Trusted reverse proxies. Their X-Forwarded-For header identifies the client.',
+      doc: 'Trusted reverse proxies. Their forwarding headers identify the client.',
+    }),
+    clientHeader: define('http.client_header', HEADER_NAME, '', {
+      doc: 'Header that identifies the client. Empty: X-Forwarded-For, Forwarded or X-Real-IP.',
+    }),
+    proxyProtocolFrom: define('http.proxy_protocol_from', listType(NETWORK, 0), [], {
+      doc: 'TCP proxies that must send a PROXY protocol header (v1 or v2) to this port.',
+    }),
+    contextPath: define('http.context_path', CONTEXT_PATH, NACOS_CONTEXT_PATH, {
+      doc: 'Context path that Nacos clients use, such as "/" or "/registry". /nacos always works.',
     }),
     bodyMaxBytes: define('http.body_max', size('1KiB', '64MiB'), 10 * MIB, {
       doc: 'Maximum request body size. naming.metadata_bytes_max sets a lower one for services.',

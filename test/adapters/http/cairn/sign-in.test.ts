@@ -3,6 +3,7 @@ import { ANONYMOUS, parseAccountName, parseRoleName } from '../../../../src/core
 import { parseRight } from '../../../../src/core/auth/permissions.ts'
 import { internalGrant } from '../../../../src/engine/auth/authorizer.ts'
 import { HttpFixture } from '../fixture.ts'
+import { ReverseProxies } from '../../../../src/adapters/http/messages/forwarding.ts'
 
 const ADMIN = internalGrant({ action: 'admin' })
 const INSTANCE = 'POST /nacos/v1/ns/instance?ip=10.0.0.7&port=80'
@@ -125,7 +126,7 @@ test('a page of another origin changes nothing with the cookie', async () => {
 })
 
 test('over TLS the cookie has the Secure attribute', async () => {
-  await using fixture = new HttpFixture({ proxies: ['127.0.0.1'] })
+  await using fixture = new HttpFixture({ proxies: new ReverseProxies(['127.0.0.1'], '') })
   const headers = { 'x-forwarded-proto': 'https' }
   const signOut = await fixture.request('DELETE /login', undefined, headers)
   expect(signOut.headers['set-cookie']).toBe('cairn=; HttpOnly; SameSite=Strict; Secure')

@@ -1,6 +1,6 @@
 import { CairnError } from '../../kernel/errors.ts'
 import type { JsonObject } from '../../kernel/json.ts'
-import { parseCheckOptions, parsePath } from '../registry/checkers/check-json.ts'
+import { isValidOption, parseCheckOptions, parsePath } from '../registry/checkers/check-json.ts'
 import type { NacosClusterUpdate } from '../registry/checkers/check-updates.ts'
 import type { Checker, HttpChecker } from '../registry/checkers/checker.ts'
 import { parseClusterName, parsePort, type ClusterName } from '../registry/ids.ts'
@@ -39,7 +39,8 @@ export function parseClusterUpdate(params: RequestParams, limits: MetadataLimits
 }
 
 /** The options of Cairn's checks that may be added to Nacos' `healthChecker`. */
-const CAIRN_OPTIONS = ['interval', 'timeout', 'rise', 'fall', 'server_name', 'ca', 'verify']
+const TIMING_OPTIONS = ['interval', 'timeout', 'rise', 'fall']
+const CAIRN_OPTIONS = [...TIMING_OPTIONS, 'server_name', 'ca', 'verify']
 
 type Fields = ReadonlyMap<string, unknown>
 
@@ -52,7 +53,8 @@ function readChecker(text: string): Pick<NacosClusterUpdate, 'checker' | 'disabl
     throw new CairnError('invalid_argument', messages.checkerIncorrect(types))
   }
   if (base.type === 'NONE') return { checker: base }
-  const tls = fields.get('tls') ?? undefined
+  const flag = fields.get('tls') ?? undefined
+  const tls = flag === 'true' || flag === 'false' ? flag === 'true' : flag
   const isHttp = base.type === 'HTTP' || base.type === 'HTTPS'
   if (tls !== undefined && tls !== (base.type === 'HTTPS') && !(isHttp && tls === true)) {
     const message = 'the check option tls must be true or false, and true requires the type HTTP'
@@ -63,13 +65,18 @@ function readChecker(text: string): Pick<NacosClusterUpdate, 'checker' | 'disabl
   return { checker: { ...checker, ...options }, disablesTls: tls === false }
 }
 
-/** Returns the options that Nacos lacks. As in Nacos, a duration without a unit is in ms. */
+/**
+ * Returns the options that Nacos lacks. As in Nacos, a duration without a unit is in ms. Invalid
+ * timing options are omitted, because clients may send such fields to Nacos, which ignores them.
+ */
 function cairnOptions(fields: Fields): JsonObject {
   const entries = CAIRN_OPTIONS.flatMap((name): [string, unknown][] => {
     const value = fields.get(name) ?? undefined
     const isMs =
       (name === 'interval' || name === 'timeout') && /^\d+$/.test(scalarText(value) ?? '')
-    return value === undefined ? [] : [[name, isMs ? `${Number(value)}ms` : value]]
+    const option = isMs ? `${Number(value)}ms` : value
+    const isIgnored = TIMING_OPTIONS.includes(name) && !isValidOption(name, option)
+    return value === undefined || isIgnored ? [] : [[name, option]]
   })
   return Object.fromEntries(entries)
 }

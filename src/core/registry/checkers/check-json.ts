@@ -123,6 +123,12 @@ export function parseCheckOptions(type: CheckerType, options: JsonObject): JsonO
   return Object.fromEntries(entries)
 }
 
+/** Returns true if `name` is an option of some check type and `value` is valid for it. */
+export function isValidOption(name: string, value: unknown): boolean {
+  const options: Readonly<Record<string, CheckOption>> = OPTIONS
+  return Object.hasOwn(options, name) && options[name]?.parse(value) !== undefined
+}
+
 /** Returns a check's JSON form, without the password and without options that are not set. */
 export function checkToJson(checker: Checker): JsonObject & { readonly type: string } {
   const fields: JsonObject = { ...checker }

@@ -188,7 +188,13 @@ describe("Nacos' PUT /cluster", () => {
     await fixture.putNacos({ type: 'HTTP', path: 'up', tls: false })
     expect(await fixture.checks()).toMatchObject({ clusters: [{ check: { type: 'http' } }] })
     expect(await fixture.putNacos({ type: 'TCP', tls: true })).toContain('400 the check option tls')
-    expect(await fixture.putNacos({ type: 'TCP', interval: 'soon' })).toContain('interval must be')
+  })
+
+  test('ignores timing options that are invalid, as release 8c63b976 did', async () => {
+    await using fixture = await withInstance()
+    const options = { interval: 5, timeout: 'soon', rise: 0, fall: 2 }
+    expect(await fixture.putNacos({ type: 'TCP', tls: 'false', ...options })).toBe('ok')
+    expect(await fixture.nacosChecker()).toEqual({ type: 'TCP', fall: 2 })
   })
 
   test("a different check overrides the service's check", async () => {

@@ -29,6 +29,8 @@ export const ROLE_INTERVAL_MS = 1_000
 /** The default number of consecutive results that change health (`checkTimes` in Nacos). */
 const STREAK = 3
 
+const COMMON_FIELDS = new Set(['intervalMs', 'timeoutMs', 'rise', 'fall', 'port'])
+
 /** Default timeouts. They are longer for types that need a handshake or a login. */
 const TIMEOUTS_MS: Readonly<Record<CheckedType, number>> = {
   TCP: 500,
@@ -73,12 +75,24 @@ export function healthCheckOf(
   const needsCheck = isImported ? isUnverified : needsActiveChecks(instance, cluster)
   if (!needsCheck) return undefined
   const effective = checkerOf(settings, instance.cluster)
-  const { checker } = effective
+  const checker = isImported ? withoutPassword(effective.checker) : effective.checker
   const port = checkPortOf(effective) ?? instance.port
   if (checker.type === 'NONE' || port === 0) return undefined
   const reportsRole = usesRoles(settings)
   const intervalMs = checker.intervalMs ?? (reportsRole ? ROLE_INTERVAL_MS : undefined)
   return { checker, ip: instance.ip, port, intervalMs, reportsRole }
+}
+
+/**
+ * Replaces a PostgreSQL or Redis check that has a password with a TCP check. The users of a remote
+ * registry choose the addresses of imported instances, and need no permission on this server.
+ */
+function withoutPassword(checker: Checker): Checker {
+  if ((checker.type !== 'POSTGRES' && checker.type !== 'REDIS') || checker.password === '') {
+    return checker
+  }
+  const options = Object.entries(checker).filter(([name]) => COMMON_FIELDS.has(name))
+  return { ...Object.fromEntries(options), type: 'TCP' }
 }
 
 /** The numbers of consecutive results that make an instance healthy and unhealthy. */

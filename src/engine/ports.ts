@@ -52,11 +52,11 @@ export interface ZonePublisher {
    */
   hasNames(ref: ServiceRef, label?: string): boolean
   /**
-   * Allows DNS to answer from the published roles for `forMs` from now. After that, role routes
-   * answer SERVFAIL, even if the engine is stalled and cannot withdraw the roles. An extension
-   * takes effect once DNS has caught up with `revision`, the last commit that changed roles.
+   * Allows DNS to answer from a service's published roles for `forMs` from now. After that, its
+   * role routes answer SERVFAIL, even if the engine is stalled and cannot withdraw the roles.
+   * `forMs` is 0 if the service has no roles.
    */
-  confirmRoles?(forMs: number, revision: number): void
+  confirmRoles?(ref: ServiceRef, forMs: number): void
 }
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error'

@@ -45,11 +45,15 @@ test('a superseded primary is reported, backed up and reinstated, and roles expi
   using dns = new DnsClient(server.dns)
   const api = new NacosApi(server.url)
   const metadata = encodeURIComponent('{"dns.route":"role=primary"}')
-  await api.call('POST', `/nacos/v1/ns/service?serviceName=db&metadata=${metadata}`)
-  await api.call('PUT', '/cairn/v1/service/check?serviceName=db&check={"type":"redis"}')
-  for (const [i, port] of ports.entries()) {
-    const address = `ip=127.0.0.${i + 1}&port=${port}`
-    await api.call('POST', `/nacos/v1/ns/instance?serviceName=db&ephemeral=false&${address}`)
+  for (const [name, interval] of Object.entries({ db: '1s', slow: '1m' })) {
+    const service = `serviceName=${name}`
+    const check = JSON.stringify({ type: 'redis', interval })
+    await api.call('POST', `/nacos/v1/ns/service?${service}&metadata=${metadata}`)
+    await api.call('PUT', `/cairn/v1/service/check?${service}&check=${check}`)
+    for (const [i, port] of ports.entries()) {
+      const address = `ip=127.0.0.${i + 1}&port=${port}`
+      await api.call('POST', `/nacos/v1/ns/instance?${service}&ephemeral=false&${address}`)
+    }
   }
   const answers = (...addresses: readonly string[]): Promise<void> =>
     eventually(async () => {
@@ -57,6 +61,8 @@ test('a superseded primary is reported, backed up and reinstated, and roles expi
       expect(response).toMatchObject({ answers: addresses.map((address) => ({ data: address })) })
     })
   await answers('127.0.0.1')
+  const slowAnswer = { answers: [{ data: '127.0.0.1' }] }
+  await eventually(async () => expect(await dns.query('slow.nacos', 'A')).toMatchObject(slowAnswer))
 
   first.isUp = false
   second.isUp = true
@@ -78,6 +84,8 @@ test('a superseded primary is reported, backed up and reinstated, and roles expi
   server.signal('SIGUSR2')
   await eventually(async () => {
     expect(await dns.query('db.nacos', 'A')).toMatchObject({ rcode: 'SERVFAIL' })
+    // The roles of another service have their own expiry.
+    expect(await dns.query('slow.nacos', 'A')).toMatchObject(slowAnswer)
     // The main thread is still blocked.
     await expect(fetch(server.url, { signal: AbortSignal.timeout(200) })).rejects.toThrow('timeout')
   })

@@ -22,8 +22,8 @@ export class SimZones implements ZonePublisher {
   /** The revision of the snapshot that was published last. */
   revision = 0
   publishCount = 0
-  /** The member's time after which DNS workers stop answering from the published roles. */
-  rolesUntil = 0
+  /** The member's time after which DNS workers stop answering from each service's roles. */
+  readonly #rolesUntil = new Map<string, number>()
   /** Set when a revision did not grow by one. */
   fault: string | undefined
   readonly #digest: Digest
@@ -38,13 +38,14 @@ export class SimZones implements ZonePublisher {
     return true
   }
 
-  confirmRoles(forMs: number): void {
-    this.rolesUntil = this.#clock.now() + forMs
+  confirmRoles(ref: ServiceRef, forMs: number): void {
+    this.#rolesUntil.set(idOf(ref), this.#clock.now() + forMs)
   }
 
   /** Returns the roles that DNS workers answer from, even while the main thread is stalled. */
   rolesOf(ref: ServiceRef): RegistryService['roles'] {
-    return this.#clock.now() < this.rolesUntil ? this.published.get(idOf(ref))?.roles : undefined
+    const isCurrent = this.#clock.now() < (this.#rolesUntil.get(idOf(ref)) ?? 0)
+    return isCurrent ? this.published.get(idOf(ref))?.roles : undefined
   }
 
   publish(touched: readonly ServiceRef[], snapshot: Snapshot): void {

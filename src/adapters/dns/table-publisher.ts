@@ -79,12 +79,8 @@ export class TablePublisher implements ZonePublisher {
   #timer: NodeJS.Timeout | undefined
   #sweepTimer: NodeJS.Timeout | undefined
   #isFull = false
-  /** The latest registry revision that is fully compiled. */
-  #compiled = 0
-  /** The deadline for roles that the table holds, from `performance.now()`. */
-  #rolesUntil = 0
-  /** A deadline that waits for the compilation of the roles to which it applies. */
-  #nextRoles: { readonly until: number; readonly revision: number } | undefined
+  /** When the published roles of each service expire, by service ID, from `performance.now()`. */
+  readonly #rolesUntil = new Map<string, number>()
 
   constructor(options: PublisherOptions) {
     this.#options = options
@@ -133,13 +129,12 @@ export class TablePublisher implements ZonePublisher {
     this.#schedule(0)
   }
 
-  confirmRoles(forMs: number, revision: number): void {
-    const until = performance.now() + forMs
-    // An older deadline keeps its place, so that constant changes cannot delay every extension.
-    const waiting = this.#nextRoles ?? { until, revision }
-    this.#nextRoles = { ...waiting, until: Math.min(waiting.until, until) }
-    this.#rolesUntil = Math.min(this.#rolesUntil, until)
-    this.#writeRolesUntil()
+  confirmRoles(ref: ServiceRef, forMs: number): void {
+    const id = serviceId(ref)
+    if (forMs > 0) this.#rolesUntil.set(id, performance.now() + forMs)
+    else this.#rolesUntil.delete(id)
+    // Until a change is compiled, the table holds older roles, which keep their own deadline.
+    if (!this.#dirty.has(id)) this.#writeRolesUntil(id, ref)
   }
 
   hasNames(ref: ServiceRef, label?: string): boolean {
@@ -171,6 +166,7 @@ export class TablePublisher implements ZonePublisher {
       if (isLoading ? dirty.hasFailed : this.#earliestStart(id, dirty) > now) continue
       this.#dirty.delete(id)
       const outcome = this.#compile(dirty.ref, snapshot)
+      this.#writeRolesUntil(id, dirty.ref)
       const done = performance.now()
       if (outcome !== 'same') this.#recordCost(id, done, done - now)
       if (this.#heavy.has(id) && findService(snapshot, dirty.ref) === undefined) {
@@ -182,19 +178,14 @@ export class TablePublisher implements ZonePublisher {
       now = done
       if (now - started > ROUND_MS && !isLoading) break
     }
-    this.#compiled = this.#compiledRevision(snapshot.revision)
-    this.#options.table.finishRound(this.#compiled)
-    if (this.#nextRoles !== undefined) this.#writeRolesUntil()
+    this.#options.table.finishRound(this.#compiledRevision(snapshot.revision))
     if (this.#dirty.size > 0) this.#schedule(now - started > ROUND_MS ? 0 : this.#nextDelayMs(now))
     this.#scheduleSweep()
   }
 
-  #writeRolesUntil(): void {
-    if (this.#nextRoles !== undefined && this.#nextRoles.revision <= this.#compiled) {
-      this.#rolesUntil = this.#nextRoles.until
-      this.#nextRoles = undefined
-    }
-    this.#options.table.setRolesUntil(this.#rolesUntil)
+  #writeRolesUntil(id: string, ref: ServiceRef): void {
+    const until = this.#rolesUntil.get(id)
+    if (until !== undefined) this.#options.table.setRolesUntil(ref, until)
   }
 
   /**

@@ -133,7 +133,7 @@ function parseRouting(metadata: Metadata): Routing {
   // An invalid route returns nothing, because a wider answer could send writes to a replica.
   const readRoute = (key: string): Route => {
     const steps = read(key, parseSteps)
-    const isByRole = steps?.some(hasRole) ?? /role/i.test(metadata.get(key) ?? '')
+    const isByRole = steps?.some(hasRole) ?? /role|primary|replica/i.test(metadata.get(key) ?? '')
     return { steps: steps ?? [], split: [], isByRole }
   }
   const declared = readRoute(ROUTE_KEY)

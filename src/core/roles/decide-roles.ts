@@ -13,6 +13,8 @@ const ABSENT_MARKS_MAX = 32
 /** The latest check result of an instance. */
 export interface Observation {
   readonly role: ProbeResult['role']
+  /** True if the check failed. A claim of a failing instance only blocks other claimants. */
+  readonly hasFailed: boolean
   /** When the check started. The database had the role at some later moment. */
   readonly startedAt: number
   /** When the first of the consecutive results with this role arrived. */
@@ -63,11 +65,18 @@ export function observe(
 ): Observation {
   const { startedAt, now, intervalMs } = times
   const isCurrent = before !== undefined && before.expiresAt > now
-  // A check that could not run implies nothing about the instance.
-  if (result.outcome === 'untried' && isCurrent) return before
+  // A check that could not run implies nothing about the instance, so its role stands.
+  if (result.outcome === 'untried' && isCurrent && before.role !== undefined) return before
   const { role } = result
   const since = isCurrent && before.role === role ? before.since : now
-  return { role, startedAt, since, expiresAt: startedAt + EXPIRY_INTERVALS * intervalMs }
+  const hasFailed = result.outcome !== 'passed'
+  return { role, hasFailed, startedAt, since, expiresAt: startedAt + EXPIRY_INTERVALS * intervalMs }
+}
+
+/** Applies the current interval to a result of a check that may have had a longer one. */
+export function limitExpiry(seen: Observation, intervalMs: number): Observation {
+  const expiresAt = seen.startedAt + EXPIRY_INTERVALS * intervalMs
+  return expiresAt < seen.expiresAt ? { ...seen, expiresAt } : seen
 }
 
 /** Decides the roles of a service's instances, and how its primary record must change. */
@@ -80,6 +89,7 @@ export function decideRoles(input: RoleInput): RoleDecision {
   const [first] = claimants
   const rival = claimants.find(({ address }) => address !== first?.address)
   const isUnopposed = first !== undefined && rival === undefined
+  const isUsable = isUnopposed && !first.seen.hasFailed && !isDemoted(first, candidates)
   const isRecorded = isUnopposed && first.address === record?.primary
   const isContested = first !== undefined && rival !== undefined && overlap(first.seen, rival.seen)
 
@@ -90,7 +100,7 @@ export function decideRoles(input: RoleInput): RoleDecision {
     if (seen.role === 'replica') roles.set(key, { role: 'replica', until })
     else if (marks.has(address)) roles.set(key, { role: 'superseded', until })
     else if (isContested) roles.set(key, { role: 'contested', until })
-    else if (isRecorded && key === first.key) roles.set(key, { role: 'primary', until })
+    else if (isUsable && isRecorded && key === first.key) roles.set(key, { role: 'primary', until })
   }
 
   const since = Math.max(recordSince, (rival ?? first)?.seen.since ?? recordSince)
@@ -101,14 +111,21 @@ export function decideRoles(input: RoleInput): RoleDecision {
       return seen === undefined || seen.startedAt < (isSoleClaim ? recordSince : since)
     })
     .map(({ key }) => key)
-  const isAccepted =
-    isUnopposed && !isRecorded && outdated.length === 0 && first.seen.expiresAt > now
+  const isAccepted = isUsable && !isRecorded && outdated.length === 0 && first.seen.expiresAt > now
   return {
     roles,
     write: nextRecord(input, isAccepted ? first.address : undefined),
     outdated,
     since,
   }
+}
+
+/** Returns true if a later check of the same address, in another cluster, found a replica. */
+function isDemoted(claimant: Claimant, candidates: readonly Candidate[]): boolean {
+  return candidates.some(({ address, seen }) => {
+    const isLater = seen !== undefined && seen.startedAt >= claimant.seen.startedAt
+    return isLater && address === claimant.address && seen.role === 'replica'
+  })
 }
 
 function isClaimant(candidate: Candidate): candidate is Claimant {

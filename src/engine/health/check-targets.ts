@@ -31,6 +31,8 @@ export interface ProbeTarget extends ScheduledProbe {
   readonly log: CheckLog
   /** Number of checks that this member has started since it became responsible for the target. */
   started: number
+  /** When the latest check started. */
+  startedAt: number
   /** When the instance stopped responding to checks. Undefined if it responded to the last one. */
   unresponsiveSince: number | undefined
   /** The instance's current health in the registry. */
@@ -214,6 +216,7 @@ export class CheckTargets {
       streak: { passed: 0, failed: 0 },
       log: new CheckLog(),
       started: 0,
+      startedAt: Number.NEGATIVE_INFINITY,
       isHealthy: false,
       isOwned: false,
       wasReached: false,

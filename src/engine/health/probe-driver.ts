@@ -18,7 +18,7 @@ import type { InstancePut } from '../../core/registry/changes.ts'
 import { readFailure } from '../../core/registry/check-failures.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import type { Instance } from '../../core/registry/instance.ts'
-import type { ServiceRef } from '../../core/registry/state.ts'
+import { serviceId, type ServiceRef } from '../../core/registry/state.ts'
 import { CheckCounts, type CheckDelayHistogram } from './check-metrics.ts'
 import { CheckTargets, type UnverifiedPredicate, type ProbeTarget } from './check-targets.ts'
 import type { Registry } from '../registry.ts'
@@ -31,6 +31,12 @@ const SWEEP_MS = 50
 const MIN_INTERVAL_MS = 10
 /** The share of the rate and concurrency limits that role checks may claim before other checks. */
 const ROLE_SHARE = 0.75
+/** A check with a longer timeout than any default is slow. */
+const SLOW_MS = 1_500
+/** The share of the concurrency limit that the slow checks of one service may occupy. */
+const SLOW_SHARE = 0.25
+/** Maximum delay before a slow check that found no slot is tried again. */
+const SLOW_RETRY_MS = 1_000
 
 export interface ProbeOptions {
   /** Whether active health checks run. If false, health is left unchanged. */
@@ -106,6 +112,8 @@ export class ProbeDriver implements Disposable {
   readonly #counts = new CheckCounts()
   readonly #targets: CheckTargets
   readonly #running = new Map<ProbeTarget, RunningCheck>()
+  /** Number of running slow checks, by service ID. */
+  readonly #slowCounts = new Map<string, number>()
   /** Token-bucket balance of checks that may start, last refilled at `#allowedAt`. */
   #allowance = 0
   #allowedAt = 0
@@ -181,20 +189,20 @@ export class ProbeDriver implements Disposable {
   }
 
   /**
-   * Checks an instance outside its schedule, unless a check that started at or after `since` is
-   * running or a limit is reached. An older running check is abandoned without a result.
+   * Checks an instance outside its schedule, unless a check has started at or after `since` or
+   * a limit is reached. An older running check is abandoned without a result.
    */
   checkNow(ref: ServiceRef, key: InstanceKey, since: number): void {
     const target = this.#targets.find(ref, key)
     const running = target && this.#running.get(target)
-    if (target === undefined || (running !== undefined && running.startedAt >= since)) return
+    if (target === undefined || target.startedAt >= since) return
     const now = this.#deps.clock.now()
     this.#refill(now)
     const isFull = running === undefined && this.#running.size >= this.#options.concurrentMax
-    if (this.#allowance < 1 || isFull) return
+    if (this.#allowance < 1 || isFull || (running === undefined && !this.#hasSlot(target))) return
     this.#allowance--
     running?.attempt.abort()
-    this.#running.delete(target)
+    this.#release(target)
     this.#probe(target, now)
     this.#arm()
   }
@@ -257,10 +265,16 @@ export class ProbeDriver implements Disposable {
     let due: readonly ProbeTarget[]
     do {
       due = schedule.takeDue(now, budget)
-      const owned = due.filter((target) => this.#claim(target, now))
-      for (const target of owned) this.#start(target, now)
-      budget -= owned.length
-      this.#allowance -= owned.length
+      for (const target of due) {
+        if (!this.#claim(target, now)) continue
+        if (!this.#running.has(target) && !this.#hasSlot(target)) {
+          this.#scheduleAt(target, now + this.#deps.rng.f64() * SLOW_RETRY_MS)
+          continue
+        }
+        this.#start(target, now)
+        budget--
+        this.#allowance--
+      }
     } while (due.length > 0)
   }
 
@@ -276,6 +290,24 @@ export class ProbeDriver implements Disposable {
     target.streak.passed = target.streak.failed = target.started = 0
     this.#scheduleAt(target, now + takeoverPollMs(target.check))
     return false
+  }
+
+  /** Returns false if the check is slow and its service already occupies its share of the slots. */
+  #hasSlot({ ref, check }: ProbeTarget): boolean {
+    if (checkTimeoutMs(check) <= SLOW_MS) return true
+    return (this.#slowCounts.get(serviceId(ref)) ?? 0) < this.#options.concurrentMax * SLOW_SHARE
+  }
+
+  #countSlow({ ref, check }: ProbeTarget, change: 1 | -1): void {
+    if (checkTimeoutMs(check) <= SLOW_MS) return
+    const id = serviceId(ref)
+    const count = (this.#slowCounts.get(id) ?? 0) + change
+    if (count === 0) this.#slowCounts.delete(id)
+    else this.#slowCounts.set(id, count)
+  }
+
+  #release(target: ProbeTarget): void {
+    if (this.#running.delete(target)) this.#countSlow(target, -1)
   }
 
   #restoreReleased(): void {
@@ -313,7 +345,9 @@ export class ProbeDriver implements Disposable {
     const attempt = prober.probe(target.check, (result) => this.#onResult(run, result))
     const endsAt = startedAt + checkTimeoutMs(target.check)
     const run: RunningCheck = { target, attempt, startedAt, at: clock.wall(), endsAt }
+    target.startedAt = startedAt
     this.#running.set(target, run)
+    this.#countSlow(target, 1)
   }
 
   /**
@@ -329,7 +363,7 @@ export class ProbeDriver implements Disposable {
   }
 
   #onResult({ target, startedAt, at }: RunningCheck, result: ProbeResult): void {
-    this.#running.delete(target)
+    this.#release(target)
     const now = this.#deps.clock.now()
     this.#counts.add(target.check.checker.type, result)
     if (target.isCancelled) return

@@ -13,6 +13,7 @@ import {
 } from '../../core/registry/state.ts'
 import {
   decideRoles,
+  limitExpiry,
   observe,
   EXPIRY_INTERVALS,
   type Candidate,
@@ -37,8 +38,8 @@ const TICK_MS = millis(50)
 const BATCH_MS = millis(5)
 /** Roles are withdrawn this long before they expire, so that the DNS table is updated in time. */
 const MARGIN_MS = 100
-/** How long DNS may answer from roles without the main thread, whatever their intervals. */
-const DEADLINE_MAX_MS = 60_000
+/** A decision reads every instance, so results of a larger service wait for the next tick. */
+const IMMEDIATE_MAX = 32
 /** Interval between searches for primary records without a service. */
 const ORPHANS_MS = millis(60_000)
 
@@ -92,10 +93,6 @@ export class RoleDriver implements Disposable {
   #batchTimer: Disposable | undefined
   #orphanTimer: Disposable | undefined
   #isRunning = false
-  /** When the first published role of any service expires. */
-  #deadline = 0
-  /** The registry's revision after the last change of roles. */
-  #revision = 0
 
   constructor(deps: RoleDriverDeps) {
     this.#deps = deps
@@ -188,11 +185,11 @@ export class RoleDriver implements Disposable {
     const before = tenure.seen.get(key)
     const after = observe(before, result, { startedAt, now: this.#deps.clock.now(), intervalMs })
     tenure.seen.set(key, after)
-    const isUrgent = tenure.isWaiting || after.role !== before?.role
-    if (!isUrgent || !this.#isRunning) return
-    const changes = this.#update(state)
-    this.#publish(changes, Math.min(this.#deadline, state.expiresAt))
-    if (changes.length > 0) this.#tickSoon()
+    const isChanged = after.role !== before?.role || after.hasFailed !== before?.hasFailed
+    if (!(isChanged || tenure.isWaiting) || !this.#isRunning) return
+    if ((findService(this.#deps.registry.snapshot, ref)?.instances.size ?? 0) > IMMEDIATE_MAX) {
+      state.dueAt = 0
+    } else if (this.#publish([state])) this.#tickSoon()
   }
 
   #onView(id: string, view: RoleView, origin: ViewOrigin): void {
@@ -215,27 +212,23 @@ export class RoleDriver implements Disposable {
   #tick(): void {
     this.#refreshOwners()
     const now = this.#deps.clock.now()
-    const changes: RolesChange[] = []
-    let deadline = now + DEADLINE_MAX_MS
-    let isOwner = false
-    for (const state of this.#services.values()) {
-      if (state.dueAt <= now) changes.push(...this.#update(state))
-      deadline = Math.min(deadline, state.expiresAt)
-      isOwner ||= state.tenure !== undefined
-    }
-    this.#publish(changes, deadline)
-    this.#exchange?.flush(isOwner)
+    const states = [...this.#services.values()]
+    this.#publish(states.filter(({ dueAt }) => dueAt <= now))
+    this.#exchange?.flush(states.some(({ tenure }) => tenure !== undefined))
     if (this.#services.size > 0) return
     this.#ticker?.[Symbol.dispose]()
     this.#ticker = undefined
   }
 
-  #publish(changes: readonly RolesChange[], deadline: number): void {
+  /** Updates services and publishes their roles. Returns true if any role has changed. */
+  #publish(states: readonly RoleService[]): boolean {
     const { clock, registry, zones } = this.#deps
-    this.#deadline = deadline
+    const changes = states.flatMap((state) => this.#update(state))
     registry.commitRoles(changes)
-    if (changes.length > 0) this.#revision = registry.snapshot.revision
-    zones.confirmRoles?.(deadline - clock.now(), this.#revision)
+    for (const { ref, view, expiresAt } of states) {
+      zones.confirmRoles?.(ref, view === undefined ? 0 : expiresAt - clock.now())
+    }
+    return changes.length > 0
   }
 
   #refreshOwners(): void {
@@ -341,8 +334,11 @@ export class RoleDriver implements Disposable {
         seen.delete(key)
         continue
       }
-      shortestMs = Math.min(shortestMs ?? Infinity, check.intervalMs ?? ROLE_INTERVAL_MS)
-      candidates.push({ key, address: addressOf(instance), seen: seen.get(key) })
+      const { intervalMs = ROLE_INTERVAL_MS } = check
+      shortestMs = Math.min(shortestMs ?? Infinity, intervalMs)
+      const latest = seen.get(key)
+      const address = addressOf(instance)
+      candidates.push({ key, address, seen: latest && limitExpiry(latest, intervalMs) })
     }
     return { candidates, intervalMs: shortestMs ?? ROLE_INTERVAL_MS }
   }

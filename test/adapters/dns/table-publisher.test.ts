@@ -49,10 +49,10 @@ class Table {
     return true
   }
 
-  rolesUntil = 0
+  readonly rolesUntil: Record<string, number> = {}
 
-  setRolesUntil(until: number): void {
-    this.rolesUntil = until
+  setRolesUntil({ name }: ServiceRef, until: number): void {
+    this.rolesUntil[name] = until
   }
 
   finishRound(revision: number): void {
@@ -256,18 +256,14 @@ test('a change that does not affect DNS does not count as recovery of a full tab
   await until(() => publisher.backlog === 0)
 })
 
-test('the deadline of roles is shortened at once, and extended only after compilation', async () => {
+test("the deadline of a service's roles waits only for that service's compilation", async () => {
   const { table, publisher } = build()
+  publisher.confirmRoles(ref('hung'), 100)
+  publisher.publish([ref('hung')], at(1))
+  publisher.confirmRoles(ref('hung'), 3_000)
+  publisher.confirmRoles(ref('db'), 2_000)
+  expect(table.rolesUntil).toEqual({ hung: now + 100, db: now + 2_000 })
   const start = now
-  publisher.confirmRoles(2_000, 0)
-  expect(table.rolesUntil).toBe(start + 2_000)
-  publisher.publish([ref('heavy')], at(1))
-  publisher.confirmRoles(3_000, 1)
-  expect(table.rolesUntil).toBe(start + 2_000)
   await turn()
-  expect(table.rolesUntil).toBe(start + 3_000)
-  publisher.publish([ref('heavy')], at(2))
-  publisher.confirmRoles(500, 2)
-  expect(table.rolesUntil).toBe(now + 500)
-  await turn()
+  expect(table.rolesUntil).toEqual({ hung: start + 3_000, db: start + 2_000 })
 })

@@ -19,7 +19,7 @@ const RECORD: PrimaryRecord = { primary: 'db1', term: 4, superseded: [] }
 
 /** Returns instance `n` with a result from a check at `startedAt`, in a run that began at `since`. */
 function seen(n: number, role: Observation['role'], startedAt: number, since = 0): Candidate {
-  const observation = { role, startedAt, since, expiresAt: startedAt + 3_000 }
+  const observation = { role, hasFailed: !role, startedAt, since, expiresAt: startedAt + 3_000 }
   return { key: instance(n).key, address: `db${n}`, seen: observation }
 }
 

@@ -11,8 +11,8 @@ export const ROLE_MUTANTS: readonly Mutant[] = [
     name: 'a promotion is accepted on older results of the other instances',
     seed: 4,
     file: RULES,
-    find: 'isUnopposed && !isRecorded && outdated.length === 0 &&',
-    put: 'isUnopposed && !isRecorded &&',
+    find: 'isUsable && !isRecorded && outdated.length === 0 &&',
+    put: 'isUsable && !isRecorded &&',
   },
   {
     name: 'the previous primary is not marked as superseded',
@@ -25,8 +25,8 @@ export const ROLE_MUTANTS: readonly Mutant[] = [
     name: 'a primary is returned before it is stored',
     seed: 1,
     file: RULES,
-    find: 'else if (isRecorded && key === first.key)',
-    put: 'else if (isUnopposed && key === first.key)',
+    find: 'else if (isUsable && isRecorded && key === first.key)',
+    put: 'else if (isUsable && key === first.key)',
   },
   {
     name: 'a second claimant is ignored',
@@ -88,8 +88,8 @@ export const ROLE_MUTANTS: readonly Mutant[] = [
     name: 'DNS workers keep answering while the main thread is stalled',
     seed: 1,
     file: DRIVER,
-    find: 'zones.confirmRoles?.(deadline - clock.now(), this.#revision)',
-    put: 'zones.confirmRoles?.(Infinity, this.#revision)',
+    find: 'view === undefined ? 0 : expiresAt - clock.now()',
+    put: 'Infinity',
   },
   {
     name: 'a new owner decides before it has all results',

@@ -1,6 +1,6 @@
 import { EDE, RCODE, TYPE } from '../protocol.ts'
 import { FORWARD_LOOKUP, type ForwardedNames } from '../forward/forwarded-names.ts'
-import { BLOCK_FLAG, TABLE_HEADER } from '../table/layout.ts'
+import { BLOCK_FLAG, rolesUntilOffset } from '../table/layout.ts'
 import { AdditionalWriter } from './additional.ts'
 import { DenialWriter } from './denial.ts'
 import { LOOKUP_RESULT, type NameLookup } from './lookup.ts'
@@ -368,7 +368,7 @@ export class Resolver {
     if (this.#lookup.hasFlag(block, BLOCK_FLAG.ROLES_UNKNOWN)) return true
     if (this.#monotonicNow === undefined) return false
     // The 32-bit time wraps around after 49 days, so compare the difference.
-    const until = this.#table.getInt32(TABLE_HEADER.ROLES_UNTIL, true)
+    const until = this.#table.getInt32(rolesUntilOffset(this.#table, block), true)
     return ((until - (this.#monotonicNow() | 0)) | 0) <= 0
   }
 

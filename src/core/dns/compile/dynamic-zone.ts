@@ -241,8 +241,9 @@ export class DynamicZone {
       return this.#replaceBlock(published, service, label)
     } catch (error) {
       // The old block stays in use, and may hold an instance that no longer has the role.
-      if (published.block !== 0 && routeOf(service, label).isByRole) {
-        this.#writer.addFlags(published.block, BLOCK_FLAG.BY_ROLE | BLOCK_FLAG.ROLES_UNKNOWN)
+      const { block } = published
+      if (block !== 0 && (routeOf(service, label).isByRole || this.#writer.isByRole(block))) {
+        this.#writer.addFlags(block, BLOCK_FLAG.BY_ROLE | BLOCK_FLAG.ROLES_UNKNOWN)
       }
       throw error
     }
@@ -264,6 +265,7 @@ export class DynamicZone {
     const growth = growthOf(service.instances.size, published.instanceCount)
     published.instanceCount = service.instances.size
     const block = builder.copyTo(memory, arena, growth)
+    this.#writer.copyRolesUntil(published.block, block)
     const { hash } = published.keys
     try {
       if (published.hashEntry === 0 && hash) published.hashEntry = this.#writer.reserve(hash)

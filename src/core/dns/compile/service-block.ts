@@ -10,6 +10,7 @@ import {
   BLOCK_FLAG,
   BLOCK_KIND,
   LOCALITY,
+  ROLES_UNTIL_BYTES,
   SECTION,
   SECTION_FLAG,
   SERVICE,
@@ -86,7 +87,8 @@ export function buildServiceBlock(
   const all: readonly SectionInput[] = hasFailoverSplit
     ? [{ label: undefined, instances, includesFailover: true }]
     : []
-  builder.reset(SERVICE.SECTIONS + (selections.length + all.length) * SECTION.SIZE)
+  const sectionsEnd = SERVICE.SECTIONS + (selections.length + all.length) * SECTION.SIZE
+  builder.reset(sectionsEnd + (route.isByRole ? ROLES_UNTIL_BYTES : 0))
   builder.setInt32(BLOCK.KIND, BLOCK_KIND.SERVICE)
   builder.setInt32(BLOCK.FLAGS, BLOCK_FLAG.DYNAMIC | roleFlags(service, route))
   builder.setInt32(BLOCK.ZONE, options.zone)

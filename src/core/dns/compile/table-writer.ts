@@ -1,6 +1,14 @@
 import { lowerName } from '../name.ts'
 import { Arena, type BlockGrowth } from '../table/arena.ts'
-import { BLOCK, COMPLETENESS, TABLE_HEADER, ZONE_SLOTS, ZONES_MAX } from '../table/layout.ts'
+import {
+  BLOCK,
+  BLOCK_FLAG,
+  COMPLETENESS,
+  rolesUntilOffset,
+  TABLE_HEADER,
+  ZONE_SLOTS,
+  ZONES_MAX,
+} from '../table/layout.ts'
 import type { TableMemory } from '../table/memory.ts'
 import { NameIndex } from '../table/name-index.ts'
 import { CairnError } from '../../../kernel/errors.ts'
@@ -196,8 +204,24 @@ export class TableWriter {
     Atomics.store(this.memory.words, TABLE_HEADER.COMPLETE >> 2, COMPLETENESS[complete])
   }
 
-  setRolesUntil(until: number): void {
-    Atomics.store(this.memory.words, TABLE_HEADER.ROLES_UNTIL >> 2, until | 0)
+  isByRole(block: number): boolean {
+    return (this.memory.view.getInt32(block + BLOCK.FLAGS, true) & BLOCK_FLAG.BY_ROLE) !== 0
+  }
+
+  /** Sets the deadline of a block that selects by role. Ignores other blocks. */
+  setRolesUntil(block: number, until: number): void {
+    const { view, words } = this.memory
+    const flags = view.getInt32(block + BLOCK.FLAGS, true)
+    // A block that was flagged after it was published may have no space for a deadline.
+    if (!this.isByRole(block) || (flags & BLOCK_FLAG.ROLES_UNKNOWN) !== 0) return
+    Atomics.store(words, rolesUntilOffset(view, block) >> 2, until | 0)
+  }
+
+  /** Carries the deadline for roles over to a block's replacement. */
+  copyRolesUntil(from: number, to: number): void {
+    const { view } = this.memory
+    if (from === 0 || !this.isByRole(from)) return
+    this.setRolesUntil(to, view.getInt32(rolesUntilOffset(view, from), true))
   }
 
   setNsTaken(isTaken: boolean): void {

@@ -177,9 +177,13 @@ export class ZoneTable {
     this.#writer.setComplete(complete)
   }
 
-  /** Sets the monotonic time after which workers answer SERVFAIL for names that select by role. */
-  setRolesUntil(until: number): void {
-    this.#writer.setRolesUntil(until)
+  /** Sets the monotonic time after which a service's names that select by role answer SERVFAIL. */
+  setRolesUntil(ref: ServiceRef, until: number): void {
+    for (const own of this.#services.get(serviceId(ref))?.inZones ?? []) {
+      for (const { block } of own === undefined ? [] : [own, ...(own.extraNames?.values() ?? [])]) {
+        this.#writer.setRolesUntil(block, until)
+      }
+    }
   }
 
   /**

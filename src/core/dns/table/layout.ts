@@ -49,11 +49,6 @@ export const TABLE_HEADER = {
    */
   NS_TAKEN: 32,
   /**
-   * The time until which the compiled roles may be used, as the low 32 bits of the process's
-   * monotonic ms. Workers enforce it, because a stalled main thread cannot withdraw a role.
-   */
-  ROLES_UNTIL: 40,
-  /**
    * Start of the reader slots, one per worker, 64 bytes apart so that workers do not share a cache
    * line.
    */
@@ -126,8 +121,8 @@ export const BLOCK_FLAG = {
   /** The service name selects instances by database role, so negative answers have TTL 0. */
   BY_ROLE: 256,
   /**
-   * The name selects by role, but the roles are unknown, so queries get SERVFAIL. This flag is the
-   * only exception to immutability: it is set on a block whose replacement does not fit.
+   * The name selects by role, but the roles are unknown, so queries get SERVFAIL. This flag is also
+   * set on a published block whose replacement does not fit.
    */
   ROLES_UNKNOWN: 512,
   /** The service's first section has a `CNAME_SET`, which only the full path can answer from. */
@@ -219,6 +214,20 @@ export const SERVICE = {
   ALL: 44,
   SECTIONS: 48,
 } as const
+
+/** Size of the deadline that follows the sections of a `BY_ROLE` block, with its padding. */
+export const ROLES_UNTIL_BYTES = 8
+
+/**
+ * Returns the table offset of the time until which a `BY_ROLE` block may be used, which is held as
+ * the low 32 bits of the process's monotonic ms. Workers enforce it, because a stalled main thread
+ * cannot withdraw a role.
+ */
+export function rolesUntilOffset(table: DataView, block: number): number {
+  const regular = table.getInt32(block + SERVICE.SECTION_COUNT, true)
+  const sections = table.getInt32(block + SERVICE.ALL, true) === 0 ? regular : regular + 1
+  return block + SERVICE.SECTIONS + sections * SECTION.SIZE
+}
 
 export const LOCALITY = { OFF: 0, PREFER: 1, SPILL: 2, ONLY: 3 } as const
 

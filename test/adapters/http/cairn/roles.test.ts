@@ -1,10 +1,12 @@
 import { expect, test } from 'vitest'
+import { ANONYMOUS, parseAccountName, parseRoleName } from '../../../../src/core/auth/ids.ts'
 import { PASSED } from '../../../../src/core/health/check.ts'
 import { newWriteId } from '../../../../src/core/store/ids.ts'
 import { keysUnder } from '../../../../src/core/store/write.ts'
 import { internalGrant } from '../../../../src/engine/auth/authorizer.ts'
 import { asObjects } from '../../../../src/kernel/json.ts'
 import { SeededRng } from '../../../../src/kernel/rng.ts'
+import { ref } from '../../../core/registry/build.ts'
 import { MemoryStore } from '../../../engine/memory-store.ts'
 import { REFUSED } from '../../../sim/prober.ts'
 import { HttpFixture } from '../fixture.ts'
@@ -84,6 +86,42 @@ test('an operator clears a mark, which is audited and idempotent', async () => {
   expect(await fixture.checks()).toMatchObject({ superseded: ['10.0.0.2:5432'] })
   expect(await fixture.text(REINSTATE.replace('=db', '=other'))).toMatch(/^404 /)
   expect(await fixture.text(REINSTATE.replace('5432', 'x'))).toMatch(/^400 /)
+})
+
+test.each([
+  ['reader@public', [200, 403, 403, 403]],
+  ['writer@other', [403, 403, 403, 403]],
+  ['writer@public', [200, 200, 200, 200]],
+])('%s reads checks, clears a mark, sets and removes a check: %j', async (role, expected) => {
+  await using fixture = await afterFailover()
+  const { accountAdmin } = fixture.member
+  const admin = internalGrant({ action: 'admin' })
+  const [password, roles] = ['secret34', [parseRoleName(role)]]
+  await accountAdmin.create(admin, {
+    name: parseAccountName('ann'),
+    password,
+    roles,
+    isAdmin: false,
+  })
+  await accountAdmin.create(admin, {
+    name: parseAccountName('ops'),
+    password,
+    roles,
+    isAdmin: true,
+  })
+  await accountAdmin.setAdmin(admin, ANONYMOUS, false)
+  const statuses = []
+  for (const route of [
+    'GET /cairn/v1/service/checks?serviceName=db',
+    REINSTATE,
+    `PUT /cairn/v1/service/check?serviceName=db&dryRun=true&check=${encodeURIComponent('{"type":"tcp"}')}`,
+    'DELETE /cairn/v1/service/check?serviceName=db',
+  ]) {
+    statuses.push((await fixture.request(route, undefined, { username: 'ann', password })).status)
+  }
+  expect(statuses).toEqual(expected)
+  const marks = fixture.member.roles.records.find(ref('db'))?.record.superseded
+  expect(marks).toEqual(expected[1] === 200 ? [] : ['10.0.0.1:5432'])
 })
 
 test('a recorded primary that was deregistered is superseded by the next one', async () => {

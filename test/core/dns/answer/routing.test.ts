@@ -273,15 +273,21 @@ describe('role routes', () => {
       let now = start
       const dns = database(['primary', 'replica'], { responder: { monotonicNow: () => now } })
       dns.put(refOf('web'), [FIRST])
-      dns.table.setRolesUntil(start + 1_000)
-      expect(dns.lookup('db.nacos')).toBe('10.0.0.1')
+      dns.table.setRolesUntil(DB, start + 1_000)
+      dns.put(refOf('cache'), [FIRST], withMetadata({ 'dns.route': 'role=primary' }))
+      setRoles(dns, refOf('cache'), ['primary'])
+      dns.table.setRolesUntil(refOf('cache'), start + 2_000)
+      // A recompiled service keeps its deadline.
+      setRoles(dns, DB, ['primary', 'replica'])
+      expect([dns.lookup('db.nacos'), all(dns, 'db-read')]).toEqual(['10.0.0.1', '10.0.0.2'])
       now += 1_000
       expect(readMessage(respond(dns, 'db.nacos', 'A')).rcode).toBe(2)
-      expect(dns.lookup('web.nacos')).toBe('10.0.0.1')
+      expect(readMessage(respond(dns, 'db-read.nacos', 'A')).rcode).toBe(2)
+      expect([dns.lookup('web.nacos'), dns.lookup('cache.nacos')]).toEqual(['10.0.0.1', '10.0.0.1'])
     },
   )
 
-  test.each(['role=master', 'role:primary', 'role=primary;', 'Role'])(
+  test.each(['role=master', 'role:primary', 'role=primary;', 'Role', 'primary'])(
     'the invalid route %s returns nothing',
     (route) => {
       const dns = new DnsFixture()
@@ -306,6 +312,9 @@ describe('role routes', () => {
     }
     dns.put(DB, [FIRST, SECOND], settings)
     expect(dns.lookup('db.svc')).toBe('10.0.0.1')
+    const routeRemoved = withMetadata({ 'dns.name.db-read': 'role=replica' })
+    expect(() => dns.put(DB, [FIRST, SECOND, ...many], routeRemoved)).toThrow(/full/)
+    expect(readMessage(respond(dns, 'db.nacos', 'A')).rcode).toBe(2)
   })
 })
 

@@ -23,7 +23,8 @@ export interface PrimaryRecord {
 /** Returns `host:port` in canonical spelling, with an IPv6 address in brackets. */
 export function addressOf({ ip, port }: Pick<Instance, 'ip' | 'port'>): string {
   const v6 = ip.includes(':') ? parseIPv6(ip) : undefined
-  return `${v6 === undefined ? ip.toLowerCase() : `[${formatIPv6(v6)}]`}:${port}`
+  const host = v6 === undefined ? ip.toLowerCase().replace(/\.$/, '') : `[${formatIPv6(v6)}]`
+  return `${host}:${port}`
 }
 
 export function primaryRecordKey(ref: ServiceRef): string {

@@ -95,6 +95,7 @@ test('a check that could not run neither ends nor confirms a role', () => {
 
 test.each([
   ['DB.Example', 'db.example:5432'],
+  ['db.example.', 'db.example:5432'],
   ['2001:DB8:0::7', '[2001:db8::7]:5432'],
 ])('another spelling of %s has the same mark', (host, address) => {
   expect(addressOf({ ip: parseHost(host), port: parsePort('5432') })).toBe(address)

@@ -41,11 +41,11 @@ export class RoleScenario {
     const random = this.#random
     const primary = this.#find('primary')
     const replica = this.#find('replica')
-    const down = this.#find(random.pick(['stopped', 'lost']))
+    const down = this.#find(random.pick(['stopped', 'unreachable']))
     const any = random.pick(this.#sim.databases)
     const gapMs = random.between(0, 1_500)
     const failover = (): void => {
-      this.#set(primary, random.pick(['stopped', 'lost']), 0)
+      this.#set(primary, random.pick(['stopped', 'unreachable']), 0)
       this.#set(replica, 'primary', gapMs)
     }
     const switchover = (): void => {
@@ -67,7 +67,7 @@ export class RoleScenario {
       () => this.#set(down, 'primary', 0),
       () => this.#set(down, 'primary', 0),
       () => this.#set(down, 'replica', 0),
-      () => this.#set(any, random.pick(['primary', 'replica', 'stopped', 'lost']), 0),
+      () => this.#set(any, random.pick(['primary', 'replica', 'stopped', 'unreachable']), 0),
       () => this.#reregister(primary),
       () => this.#reinstate(primary),
     ])()

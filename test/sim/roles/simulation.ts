@@ -25,8 +25,8 @@ import type { SimRandom } from '../random.ts'
 import { SimStore } from '../store.ts'
 import { Timeline } from './timeline.ts'
 
-/** `stopped` refuses connections, and `lost` does not respond. */
-export type DatabaseState = 'primary' | 'replica' | 'stopped' | 'lost'
+/** `stopped` refuses connections, and `unreachable` does not respond. */
+export type DatabaseState = 'primary' | 'replica' | 'stopped' | 'unreachable'
 
 export interface Database {
   readonly instance: Instance
@@ -134,7 +134,7 @@ export class RoleSimulation {
   }
 
   #behaviorOf(state: DatabaseState): ProbeBehavior {
-    if (state === 'lost') return LOST
+    if (state === 'unreachable') return LOST
     if (state === 'stopped') return REFUSED
     const afterMs = this.#random.coin(0.5) ? 2 : this.#random.between(2, 400)
     return { afterMs, finding: { outcome: 'passed', error: '', role: state } }

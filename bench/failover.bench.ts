@@ -66,11 +66,17 @@ async function main(): Promise<void> {
   const clusterSteps = repeat(values['cluster-rounds'], 'crashWithOwner', 'rejoin')
   console.log(`${describeMachine()}, load average ${round(loadavg()[0] ?? 0, 1)}`)
   const standalone = databases.map((database) => measure({ database, isCluster: false, steps }))
-  const rows = (await Promise.all(standalone)).flat()
+  report((await Promise.all(standalone)).flat())
+  if (clusterSteps.length === 0) return
+  const rows: Row[] = []
   // Clusters run one at a time, because each has six server processes.
-  for (const database of clusterSteps.length === 0 ? [] : databases) {
+  for (const database of databases) {
     rows.push(...(await measure({ database, isCluster: true, steps: clusterSteps })))
   }
+  report(rows)
+}
+
+function report(rows: readonly Row[]): void {
   console.log(formatTable(rows))
   if (rows.some(({ target }) => target !== 'met')) process.exitCode = 1
 }

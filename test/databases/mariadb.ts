@@ -114,6 +114,8 @@ export class MariaDb implements AsyncDisposable {
 
   #baseFlags(): readonly string[] {
     const data = `--datadir=${join(this.#dir, 'data')}`
-    return ['--no-defaults', data, '--user=root', '--innodb-log-file-size=8M']
+    // A starting server deletes all temporary tables in its `tmpdir`, so none may share it.
+    const temporary = `--tmpdir=${this.#dir}`
+    return ['--no-defaults', data, temporary, '--user=root', '--innodb-log-file-size=8M']
   }
 }

@@ -57,12 +57,26 @@ export class NameServers {
     return eventually(() => send(this.#running[0], `${path}?${query}`, method))
   }
 
+  /**
+   * Waits until all running members agree which of them checks a service, and returns its name.
+   * They disagree for a moment after a member has returned.
+   */
+  waitForOwner(serviceName: string): Promise<string> {
+    const path = `/cairn/v1/service/checks?serviceName=${serviceName}`
+    return eventually(async () => {
+      const bodies = await Promise.all(this.#running.map((member) => send(member, path)))
+      const owners = new Set(bodies.map((body) => (JSON.parse(body) as { owner: string }).owner))
+      const [owner] = owners
+      if (owner === undefined || owners.size > 1) throw new Error(`owners: ${[...owners].join()}`)
+      return owner
+    })
+  }
+
   /** Kills the member that checks a service, together with its etcd, as a host failure does. */
   async killOwner(serviceName: string): Promise<void> {
-    const checks = await this.request('GET', '/cairn/v1/service/checks', { serviceName })
-    const { owner } = JSON.parse(checks) as { owner: string }
+    const owner = await this.waitForOwner(serviceName)
     const member = this.#running.find(({ name }) => name === owner)
-    if (member === undefined) throw new Error(`no running owner: ${checks}`)
+    if (member === undefined) throw new Error(`the owner ${owner} is not running`)
     await Promise.all([kill(member), member.etcd?.kill()])
   }
 

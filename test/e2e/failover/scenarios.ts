@@ -115,6 +115,7 @@ class Scenarios {
   }
 
   async #waitUntilStable(): Promise<void> {
+    await this.#servers.waitForOwner('db')
     await this.#servers.waitForRole('db', this.#other.host, 'replica')
     await this.#writer.waitForWrite(this.#primary.host)
   }

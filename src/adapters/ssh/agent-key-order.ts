@@ -58,9 +58,27 @@ export class OrderedKeyAgent extends ssh2.OpenSSHAgent {
   }
 }
 
-/** Returns the base64 public key of an identity file, read from the `.pub` file beside it. */
+/**
+ * Returns the base64 public key of an identity file. Like `ssh`, looks in the file itself, which
+ * may be a public key or a private key in OpenSSH's format, and in the `.pub` file beside it.
+ */
 async function readPublicKey(file: string): Promise<string | undefined> {
-  const path = file.endsWith('.pub') ? file : `${file}.pub`
-  const text = await readFile(path, 'utf8').catch(() => '')
-  return text.split(' ')[1]
+  const [own = '', beside = ''] = await Promise.all(
+    [file, `${file}.pub`].map((path) => readFile(path, 'utf8').catch(() => '')),
+  )
+  const line = /^\s*(?:ssh|ecdsa|sk)-\S+\s+(\S+)/
+  return line.exec(own)?.[1] ?? line.exec(beside)?.[1] ?? embeddedPublicKey(own)
+}
+
+const OPENSSH_MAGIC = 'openssh-key-v1\0'
+
+/** Returns the public key in a private key file of OpenSSH, where it is never encrypted. */
+function embeddedPublicKey(text: string): string | undefined {
+  const bytes = Buffer.from(text.replaceAll(/^-.*$/gm, ''), 'base64')
+  if (bytes.toString('latin1', 0, OPENSSH_MAGIC.length) !== OPENSSH_MAGIC) return undefined
+  const skipString = (at: number): number =>
+    at + 4 > bytes.length ? bytes.length : at + 4 + bytes.readUInt32BE(at)
+  // The cipher name, the KDF name, the KDF options and the number of keys precede the key.
+  const start = skipString(skipString(skipString(OPENSSH_MAGIC.length))) + 4
+  return bytes.toString('base64', start + 4, skipString(start))
 }

@@ -30,10 +30,11 @@ export class SshAuthenticator {
    * True if there are keys that ssh2 cannot use. The `ssh` program is then tried before prompting
    * for a password.
    */
-  needsOpenSsh = false
+  needsOpenSsh: boolean
   readonly #attempts: Iterator<AuthAttempt>
 
   constructor(config: HostConfig, keys: KeyFiles, promptSecret: SecretPrompt) {
+    this.needsOpenSsh = config.hasOtherKeys
     this.#attempts = this.#generateAttempts(config, keys, promptSecret)
   }
 
@@ -110,6 +111,8 @@ export class SshAuthenticator {
     const key = await keys.read(file)
     if (key === undefined) return undefined
     if (key instanceof Error) {
+      // `ssh` reads more formats than ssh2, such as PKCS#8.
+      if (!/passphrase/i.test(key.message)) this.needsOpenSsh = true
       this.#recordTried(`${file} (${key.message})`)
       return undefined
     }

@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process'
-import { homedir, userInfo } from 'node:os'
+import { userInfo } from 'node:os'
 import { isAbsolute } from 'node:path'
 import { promisify } from 'node:util'
 import { CairnError, systemErrorCode, errorMessage } from '../../kernel/errors.ts'
@@ -22,6 +22,11 @@ export interface HostConfig {
   readonly strict: 'ask' | 'accept-new' | 'refuse'
   readonly isHashed: boolean
   readonly keyFiles: readonly string[]
+  /**
+   * True if only the `ssh` program can find some of the keys: certificates, keys on a PKCS#11
+   * token, or key files whose paths Cairn cannot expand.
+   */
+  readonly hasOtherKeys: boolean
   /**
    * True if an agent's key may be used only if it is also a configured identity file
    * (`IdentitiesOnly`).
@@ -55,7 +60,7 @@ export async function readHostConfig(
   const file = configFile === undefined ? [] : ['-F', configFile]
   try {
     const { stdout } = await promisify(execFile)('ssh', [...file, '-G', '--', destination])
-    return parseHostConfig(stdout, process.env['SSH_AUTH_SOCK'])
+    return parseHostConfig(stdout, process.env)
   } catch (error) {
     if (systemErrorCode(error) === 'ENOENT') {
       throw new CairnError(
@@ -69,7 +74,7 @@ export async function readHostConfig(
 }
 
 /** Parses the output of `ssh -G`. */
-function parseHostConfig(text: string, agent: string | undefined): HostConfig {
+function parseHostConfig(text: string, env: NodeJS.ProcessEnv): HostConfig {
   const rows = text.split('\n').map((line): readonly [string, string] => {
     const [, name = '', value = ''] = /^(\S+) (.*)$/.exec(line) ?? []
     return [name, value]
@@ -89,6 +94,9 @@ function parseHostConfig(text: string, agent: string | undefined): HostConfig {
   const checking = first('stricthostkeychecking') ?? 'ask'
   const isLax = ['accept-new', 'no', 'false', 'off'].includes(checking)
   const socket = all('identityagent').at(-1) ?? 'SSH_AUTH_SOCK'
+  const keyFiles = all('identityfile')
+    .filter((path) => path !== 'none')
+    .map((path) => expandKeyPath(path, { h: host, p: `${port}`, r: user }, env))
   const userFiles = files('userknownhostsfile')
   const globalFiles = files('globalknownhostsfile')
   return {
@@ -102,11 +110,12 @@ function parseHostConfig(text: string, agent: string | undefined): HostConfig {
     unsupportedOption: findUnsupportedOption(first, userFiles, globalFiles),
     strict: isLax ? 'accept-new' : checking === 'ask' ? 'ask' : 'refuse',
     isHashed: first('hashknownhosts') === 'yes',
-    keyFiles: files('identityfile').map((path) =>
-      expandTokens(path, { h: host, p: `${port}`, r: user }),
-    ),
+    keyFiles: keyFiles.filter((path) => path !== undefined),
+    hasOtherKeys:
+      keyFiles.includes(undefined) ||
+      (first('certificatefile') ?? first('pkcs11provider')) !== undefined,
     isIdentitiesOnly: first('identitiesonly') === 'yes',
-    agent: socket === 'none' ? undefined : socket === 'SSH_AUTH_SOCK' ? agent : expandHome(socket),
+    agent: agentSocketOf(socket, env),
     jumps: (first('proxyjump') ?? '').split(',').filter((jump) => jump !== ''),
     proxyCommand: first('proxycommand'),
   }
@@ -126,20 +135,44 @@ function findUnsupportedOption(
   return enabled?.[0]
 }
 
+/** Resolves `IdentityAgent`, which is `none`, a path, `SSH_AUTH_SOCK` or `$VARIABLE`. */
+function agentSocketOf(option: string, env: NodeJS.ProcessEnv): string | undefined {
+  if (option === 'none') return undefined
+  const variable = option === 'SSH_AUTH_SOCK' ? option : /^\$\{?(\w+)\}?$/.exec(option)?.[1]
+  return variable === undefined ? expandHome(option) : env[variable] || undefined
+}
+
 /**
- * Expands `%` tokens in an `IdentityFile` path, such as `~/.ssh/%r@%h`. `ssh -G` expands tokens in
- * other paths, but not in this option.
+ * Expands `~`, `%` tokens and `${VARIABLE}` in an `IdentityFile` path, such as `~/.ssh/%r@%h`.
+ * `ssh -G` expands other paths, but not this option. Returns undefined for a path that only `ssh`
+ * can expand, such as one with `~user` or `%C`.
  */
-function expandTokens(path: string, tokens: Readonly<Record<string, string>>): string {
+function expandKeyPath(
+  path: string,
+  tokens: Readonly<Record<string, string>>,
+  env: NodeJS.ProcessEnv,
+): string | undefined {
+  if (/^~[^/]/.test(path)) return undefined
+  const { homedir, username, uid } = userInfo()
   const all: Readonly<Record<string, string>> = {
     ...tokens,
     '%': '%',
-    d: homedir(),
-    u: userInfo().username,
+    d: homedir,
+    u: username,
+    i: `${uid}`,
   }
-  return path.replaceAll(/%(.)/g, (text, token: string) => all[token] ?? text)
+  let isComplete = true
+  const expanded = path
+    .replace(/^~/, '%d')
+    .replaceAll(/%(.)|\$\{(\w+)\}/g, (_, token: string | undefined, variable: string) => {
+      const value = token === undefined ? env[variable] : all[token]
+      isComplete &&= value !== undefined
+      return value ?? ''
+    })
+  return isComplete ? expanded : undefined
 }
 
+/** Expands `~` as `ssh` does, from the user database and not from `$HOME`. */
 function expandHome(path: string): string {
-  return path.replace(/^~(?=\/)/, homedir())
+  return path.replace(/^~(?=\/)/, () => userInfo().homedir)
 }

@@ -49,6 +49,8 @@ export async function findConfigs(
     return isVisible(config) && matchesCriteria(config, criteria)
   })
   if (content === undefined) return pageByAge(matches, query)
+  const bytes = matches.reduce((sum, config) => sum + searchedBytesOf(config), 0)
+  if (bytes > contents.bytesMax) throw searchLimitError(contents.bytesMax)
   const contentMatches = await scans.enqueue(client, () =>
     filterByContent(contents, matches, content),
   )
@@ -56,7 +58,7 @@ export async function findConfigs(
 }
 
 async function filterByContent(
-  { scans, bytesMax, contentOf }: ContentSearchDeps,
+  { scans, contentOf }: ContentSearchDeps,
   heads: readonly Config[],
   pattern: Glob,
 ): Promise<readonly Config[]> {
@@ -65,8 +67,7 @@ async function filterByContent(
   let slices = 1
   for (const config of heads) {
     const text = (await contentOf(config)) ?? ''
-    bytes += text.length + ENTRY_BYTES
-    if (bytes > bytesMax) throw searchLimitError(bytesMax)
+    bytes += searchedBytesOf(config)
     if (matchesGlob(text, pattern)) matches.push(config)
     if (bytes > slices * SLICE_BYTES) {
       slices++
@@ -74,6 +75,10 @@ async function filterByContent(
     }
   }
   return matches
+}
+
+function searchedBytesOf({ formal }: Config): number {
+  return (formal?.bytes ?? 0) + ENTRY_BYTES
 }
 
 function searchLimitError(max: number): CairnError {

@@ -201,6 +201,9 @@ export class ConfigStore {
     grant: Grant<ReadConfigs | BrowseConfigs | CopyConfigs>,
     configs: readonly Config[],
   ): Promise<readonly ServedConfig[]> {
+    // A character has at most three UTF-8 bytes, so more than this can never fit.
+    const bytes = configs.reduce((sum, { formal }) => sum + (formal?.bytes ?? 0), 0)
+    if (bytes > 3 * RESPONSE_LENGTH_MAX) throw tooLong(RESPONSE_LENGTH_MAX)
     const read = this.#lastRead.then(() => this.#readAll(grant, configs))
     this.#lastRead = read.catch(() => undefined)
     return read

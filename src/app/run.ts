@@ -129,8 +129,9 @@ async function serve(command: Extract<Command, { kind: 'serve' }>, build: Build)
   const { level, format } = settings.log
   const isText = format === 'text' || (format === 'auto' && process.stderr.isTTY)
   const log = createLog({ level, isJournal: isJournal(), isText })
-  for (const { where, what: message } of command.warnings) {
-    log.event('warn', 'setting_retired', { where, message })
+  for (const { where, what: message, isSuspicious } of command.warnings) {
+    if (isSuspicious === true) log.event('warn', 'setting_suspicious', { where, message })
+    else log.event('warn', 'setting_retired', { where, message })
   }
   process.on('uncaughtException', (error) => exitWithError(log, error))
   process.on('unhandledRejection', (error) => exitWithError(log, error))

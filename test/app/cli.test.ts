@@ -267,7 +267,7 @@ test('file names are relative to the working directory', () => {
 })
 
 test('a --server value that is not a URL is a usage error', () => {
-  const command = run('config list --server 10.0.0.1:8848')
+  const command = run('config list --server ftp://10.0.0.1')
   expect(command).toMatchObject({ kind: 'fail', exitCode: 2 })
 })
 
@@ -275,4 +275,28 @@ test('the arguments of an unknown command are not reported as further commands',
   expect(run('namespace add prod')).toMatchObject({
     text: 'cairn: unknown command namespace\nTry cairn help.\n',
   })
+})
+
+test.each([
+  ['--dns.fail-open=No', false],
+  ['--dns.fail-open off', false],
+  ['server --dns.fail-open YES', true],
+])('%s sets a boolean setting', (line, expected) => {
+  const command = run(line)
+  const rows = command.kind === 'serve' ? command.rows : []
+  expect(rows.find(({ key }) => key === 'dns.fail_open')?.formatted).toBe(String(expected))
+})
+
+test.each([
+  ['override a 10.0.0.1:80 --enabled no -o YML', ['a'], { enabled: 'false', output: 'yaml' }],
+  ['override --enabled=OFF a 10.0.0.1:80', ['a'], { enabled: 'false' }],
+  ['drain --undo no 10.0.0.1:80', ['no'], { undo: 'true' }],
+])('the flags of "%s" get their canonical values', (line, names, options) => {
+  const parsed = parseCommandLine(line.split(' '), listSettings({ name: 'vm1', cores: 4 }))
+  expect(parsed.args).toEqual([...names, '10.0.0.1:80'])
+  expect(Object.fromEntries(parsed.options)).toEqual(options)
+})
+
+test('a server address needs no scheme', () => {
+  expect(run('services --server cairn.test')).toMatchObject({ url: 'http://cairn.test:8848' })
 })

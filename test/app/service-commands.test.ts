@@ -228,7 +228,7 @@ test('override replaces client values, why shows both, and --undo removes it', a
   expect(await cairn('services', { output: 'json' })).toContain('"overridden": 1')
   expect(await cairn(at, { undo: 'true' })).toBe(`${orders}: override removed\n`)
   expect(await cairn(at, { undo: 'true' })).toBe(`${orders} has no override; nothing changed\n`)
-  expect(await cairn(at, { enabled: 'no' })).toBe('--enabled must be one of true, false')
+  expect(await cairn(at, { enabled: 'maybe' })).toBe('--enabled must be one of true, false')
 })
 
 test.each([
@@ -264,7 +264,7 @@ test.each([
   [
     'history orders',
     { at: 'noon' },
-    '--at must be a time such as 14:03 (UTC), 2026-12-24T14:03+01:00 or 20m for 20 minutes ago; got noon',
+    '--at must be a time such as 14:03 (UTC), 2026-12-24T14:03+01:00 or "20m ago"; got noon',
   ],
 ] as const)('%s %j is rejected: %s', async (line, flags, text) => {
   expect(await cairn(line, flags)).toBe(text)

@@ -171,7 +171,7 @@ ttl = "4s"`
     'CAIRN_HTTP_PORT http.port: must be 0…65535, got 99999999',
     'cairn.toml:1:1 port: the key must be inside a [section], did you mean http.port or grpc.port or peer.port?',
     'cairn.toml:3:1 dns.lisen: unknown key, did you mean server.listen?',
-    'cairn.toml:4:7 dns.ttl: expected a duration such as 30s, got 5.5',
+    'cairn.toml:4:7 dns.ttl: must be a whole number of seconds, got 5.5',
     'cairn.toml:5:8 dns.zone: expected a DNS name such as nacos., got "b.."; expected a DNS name such as nacos., got 3',
     'cairn.toml:6:2 dsn: unknown section, did you mean dns?',
     'cairn.toml:9:9 log.level: expected debug or info or warn or error, got "loud"',
@@ -190,11 +190,11 @@ test.each<[Input, string]>([
   [{ flags: [['dns.workers', '1e1']] }, 'expected an integer 1…64, got "1e1"'],
   [{ toml: 'dns.workers = 1.5' }, 'cairn.toml:1:15 dns.workers: expected an integer 1…64, got 1.5'],
   [{ toml: 'dns.workers = inf' }, 'expected an integer 1…64, got Infinity'],
-  [{ toml: 'dns.fail_open = "true"' }, 'dns.fail_open: expected true or false, got "true"'],
+  [{ toml: 'dns.fail_open = "maybe"' }, 'dns.fail_open: expected true or false, got "maybe"'],
   [{ toml: 'dns = 5' }, 'cairn.toml:1:1 dns: the key must be inside a [section]'],
   [{ toml: '[[dns]]\nport = 5' }, 'cairn.toml:1:3 dns: expected one table, got an array'],
   [{ toml: 'server.listen = []' }, '1 or more entries'],
-  [{ toml: 'server.listen = "localhost"' }, 'an IPv4 or IPv6 address, got "localhost"'],
+  [{ toml: 'server.listen = "db.test"' }, 'an IPv4 or IPv6 address, got "db.test"'],
   [{ env: { CAIRN_DNS_ANSWERS: '65' } }, 'expected auto, all or 1…64, got "65"'],
   [{ toml: 'dns.answers = true' }, 'expected auto, all or 1…64, got true'],
   [{ toml: 'dns.reverse_zones = ["example.org"]' }, 'each a reverse zone'.slice(5)],
@@ -318,3 +318,55 @@ test('a syntax error does not repeat an unquoted secret', () => {
   const error = parseToml('cairn.toml', `[dns]\ncookie_secret = ${secret}\n`)
   expect(error).toHaveProperty('what', expect.not.stringContaining(secret))
 })
+
+test.each(['', '_DNS', '_HTTP', '_GRPC', '_SERVER', '_CLUSTER'])(
+  'the variables that Kubernetes injects for the Service CAIRN%s are ignored',
+  (suffix) => {
+    const links = {
+      SERVICE_HOST: '10.0.0.1',
+      SERVICE_PORT: '53',
+      SERVICE_PORT_DNS_TCP: '53',
+      PORT: 'udp://10.0.0.1:53',
+      PORT_53_UDP: 'udp://10.0.0.1:53',
+      PORT_53_UDP_ADDR: '10.0.0.1',
+      PORT_53_UDP_PORT: '53',
+      PORT_53_UDP_PROTO: 'udp',
+    }
+    const env = Object.fromEntries(
+      Object.entries(links).map(([name, value]) => [`CAIRN${suffix}_${name}`, value]),
+    )
+    const { mistakes, rows } = read({ env })
+    expect(mistakes).toEqual([])
+    expect(rows.filter(({ origin }) => origin !== 'default')).toEqual([])
+  },
+)
+
+test.each([
+  ['http.body_max = "1.5 MB"', '"1500KB"'],
+  ['http.bodies_max = "512Mi"', '"512MiB"'],
+  ['dns.ttl = "1min"', '"1m"'],
+  ['dns.fail_open = "No"', 'false'],
+  ['http.port = "8849"', '8849'],
+  ['log.level = "WARNING"', '"warn"'],
+  ['backup.time = "3:17"', '"03:17"'],
+  ['backup.time = 03:17:00', '"03:17"'],
+  ['backup.time = false', '"off"'],
+  ['server.listen = ["localhost", "[::0]"]', '["127.0.0.1", "::1", "::"]'],
+  ['http.proxies = ["localhost", "[fd00::]/8"]', '["127.0.0.1", "::1", "fd00::/8"]'],
+  ['http.hosts = ["https://A.test:8443/"]', '["a.test"]'],
+])('%s means %s', (toml, formatted) => {
+  const { mistakes, rows } = read({ toml })
+  expect(mistakes).toEqual([])
+  expect(rows.find(({ key }) => toml.startsWith(`${key} `))?.formatted).toBe(formatted)
+})
+
+test.each(['server.data_dir', 'backup.dir', 'dns.zones_dir', 'dns.resolv_conf', 'cluster.ca'])(
+  'a path that starts with ~ in %s causes a warning',
+  (key) => {
+    const what = `${key}: "~" is not expanded to a home directory; use an absolute path`
+    expect(read({ flags: [[key, '~/x']] }).warnings).toEqual([
+      { where: `--${key}`, what, isSuspicious: true },
+    ])
+    expect(read({ flags: [[key, './~/x']] }).warnings).toEqual([])
+  },
+)

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { parseTimeFlag } from '../../src/app/cli/services/parse-time.ts'
+import { parseTimeFlag } from '../../src/app/cli/services/flag-validation.ts'
 
 const NOW = Temporal.Instant.from('2026-12-24T14:30:00Z')
 

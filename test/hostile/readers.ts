@@ -95,7 +95,7 @@ export const READERS: readonly InputParser[] = [
   ['a form with files', (text) => readMultipartParts(MULTIPART, Buffer.from(`--x${text}`))],
   [
     'a field beside files',
-    (text) => [...readMultipartFields(MULTIPART, Buffer.from(fieldOf(text)))],
+    (text) => [...readMultipartFields({ 'content-type': MULTIPART }, Buffer.from(fieldOf(text)))],
   ],
   [
     'the type of a form with files',

@@ -1,6 +1,6 @@
 import { grpcFailure, grpcErrorResponse, grpcSuccess } from '../../core/nacos/grpc/response.ts'
 import { JsonBody } from '../../core/nacos/body.ts'
-import { CairnError } from '../../kernel/errors.ts'
+import { CairnError, invalid } from '../../kernel/errors.ts'
 import type { GrpcConnection } from './connection.ts'
 import type { AnyGrpcEndpoint } from './endpoint.ts'
 import { grpcConfigEndpoints } from './endpoints/config.ts'
@@ -89,7 +89,7 @@ export class GrpcDispatcher {
 
   #serve(
     endpoint: AnyGrpcEndpoint,
-    { body: text, headers, clientIp, sentAfter }: UnaryRequest,
+    { body: text, headers, clientIp, sentAfter, isGarbled }: UnaryRequest,
     connection: GrpcConnection,
   ): Response | Promise<Response> {
     const respond = (body: string): Response => ({ type: endpoint.response, body })
@@ -98,6 +98,7 @@ export class GrpcDispatcher {
         ? errorResponse(503, thrown.message)
         : respond(this.#errorBody(thrown, endpoint.type, connection))
     try {
+      if (isGarbled === true) throw invalid('the request body is not valid UTF-8')
       const body = endpoint.hasBody ? JsonBody.parse(text) : JsonBody.EMPTY
       if (body === undefined)
         return errorResponse(502, 'errCode: 101, errMsg: Nacos deserialize failed.  ')

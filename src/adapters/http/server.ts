@@ -100,7 +100,7 @@ function installFastPath(server: FastifyInstance, routes: HttpRouter, deps: Http
       const passToFastify = (): unknown => Reflect.apply(handle, server.server, [request, response])
       const route = routes.find(request)
       if (route === undefined || route.endpoint.admit !== undefined) return passToFastify()
-      const respond = (body?: string): void => {
+      const respond = (body?: string | Buffer): void => {
         handleFastPath(
           routes,
           deps,

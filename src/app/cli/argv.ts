@@ -6,6 +6,8 @@ import { envAndFlagOf, type SettingInfo } from '../settings/list.ts'
 import type { SettingFlag } from '../settings/read.ts'
 import { DEPRECATED_SETTINGS } from '../settings/deprecated.ts'
 import { didYouMean } from '../settings/suggest.ts'
+import { normalizeFlags } from './flags.ts'
+import { parseBoolean } from '../../kernel/keywords.ts'
 
 const SWITCHES = ['help', 'version', 'check-config', 'print-config'] as const
 type Switch = (typeof SWITCHES)[number]
@@ -154,7 +156,7 @@ class CommandLineParser {
       file: this.#file,
       server: this.#server,
       args: this.#args,
-      options: this.#options,
+      options: normalizeFlags(COMMAND_SPECS.get(command)?.flags ?? {}, this.#options),
       switches: this.#switches,
       config: this.#config,
       flags: this.#flags,
@@ -171,7 +173,7 @@ class CommandLineParser {
       const isBare = token.value === undefined && this.#switchFlags.has(token.name)
       this.#options.set(
         token.name,
-        isBare ? switchValue(token, next) : (this.#valueOf(token, 'a value') ?? ''),
+        isBare ? this.#switchValue(token, next) : (this.#valueOf(token, 'a value') ?? ''),
       )
     } else this.#setting(token, next)
   }
@@ -189,7 +191,7 @@ class CommandLineParser {
       ? this.#settings.get(token.name.slice(3))
       : undefined
     if (row?.arity === 'switch') {
-      this.#flags.push({ key: row.key, written, text: value ?? switchValue(token, next) })
+      this.#flags.push({ key: row.key, written, text: value ?? this.#switchValue(token, next) })
     } else if (row !== undefined && value !== undefined) {
       this.#flags.push({ key: row.key, written, text: value })
     } else if (row !== undefined) {
@@ -252,30 +254,42 @@ class CommandLineParser {
 
   /**
    * Returns true if `token` is the value of the preceding flag rather than a positional argument.
-   * This applies to `true` or `false` after a boolean flag, and to any word after an unknown flag.
+   * This applies to a boolean word after a boolean flag, and to any word after an unknown flag.
    */
   #isFlagValue(previous: OptionToken, token: Token): boolean {
     if (previous === this.#unknown) return true
     const isSwitch =
       this.#settings.get(previous.name)?.arity === 'switch' || this.#switchFlags.has(previous.name)
-    return isSwitch && isBooleanWord(previous, token)
+    return isSwitch && this.#isBooleanWord(previous, token)
   }
-}
 
-/**
- * Returns the value of a boolean flag written without `=`: the next argument in `--enabled false`,
- * and otherwise `true`.
- */
-function switchValue(option: OptionToken, next: Token | undefined): string {
-  return isBooleanWord(option, next) ? next.value : 'true'
-}
+  /**
+   * Returns the value of a boolean flag written without `=`: the next argument in
+   * `--enabled false`, and otherwise `true`.
+   */
+  #switchValue(option: OptionToken, next: Token | undefined): string {
+    return this.#isBooleanWord(option, next) ? next.value : 'true'
+  }
 
-function isBooleanWord(
-  option: OptionToken,
-  next: Token | undefined,
-): next is Extract<Token, { kind: 'positional' }> {
-  if (option.value !== undefined || next?.kind !== 'positional') return false
-  return next.value === 'true' || next.value === 'false'
+  /**
+   * Returns true if `next` is the value of a boolean flag. A word such as `no` may also name a
+   * service or a file, so it counts only where the command takes no further argument.
+   */
+  #isBooleanWord(
+    option: OptionToken,
+    next: Token | undefined,
+  ): next is Extract<Token, { kind: 'positional' }> {
+    if (option.value !== undefined || next?.kind !== 'positional') return false
+    if (next.value === 'true' || next.value === 'false') return true
+    return parseBoolean(next.value) !== undefined && !this.#takesArgument()
+  }
+
+  #takesArgument(): boolean {
+    const command = this.#command ?? 'server'
+    const usage = COMMAND_SPECS.get(command)?.usage
+    if (usage === undefined) return WITH_FILE.has(command) && this.#file === undefined
+    return usage.includes('...') || this.#args.length < usage.split(' ').length - 1
+  }
 }
 
 function tokenize(

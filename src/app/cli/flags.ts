@@ -1,4 +1,5 @@
 import { didYouMean } from '../settings/suggest.ts'
+import { parseBoolean, parseChoice } from '../../kernel/keywords.ts'
 
 /** The flags of a command, each with its allowed values, or undefined if any value is allowed. */
 export type Flags = Readonly<Record<string, readonly string[] | undefined>>
@@ -16,6 +17,23 @@ export function checkFlagValues(
     if (choices?.includes(value) === false) return `--${flag} must be one of ${choices.join(', ')}`
   }
   return undefined
+}
+
+/**
+ * Replaces each value of a flag with fixed choices by its canonical spelling, such as `yaml` for
+ * `YML` and `false` for `no`. Invalid values are left for `checkFlagValues` to report.
+ */
+export function normalizeFlags(
+  allowed: Flags,
+  flags: ReadonlyMap<string, string>,
+): ReadonlyMap<string, string> {
+  return new Map(
+    flags.entries().map(([flag, text]) => {
+      const choices = allowed[flag] ?? []
+      const value = choices.includes('true') ? parseBoolean(text) : parseChoice(text, choices)
+      return [flag, String(value ?? text)]
+    }),
+  )
 }
 
 /** The output formats that `--output` accepts. */

@@ -9,6 +9,8 @@ import {
   type EffectiveSetting,
   type Env,
   type SettingFlag,
+  type SettingsWarning,
+  TILDE_WARNING,
 } from '../settings/read.ts'
 import { addKeyFile } from '../settings/tsig-keys.ts'
 import {
@@ -21,6 +23,7 @@ import type { Settings } from '../settings/settings.ts'
 import type { HostFacts } from '../settings/define-setting.ts'
 import { COMMAND_SPECS } from './command-table.ts'
 import { errorMessage } from '../../kernel/errors.ts'
+import { parseServerUrl } from '../settings/urls.ts'
 
 /** The process inputs needed to parse the command line, injected by the caller. */
 export interface CliContext {
@@ -75,8 +78,7 @@ interface Runnable<Kind> {
   readonly kind: Kind
   readonly settings: Settings
   readonly rows: readonly EffectiveSetting[]
-  /** Warnings about configured settings that no longer have any effect. */
-  readonly warnings: readonly SettingsError[]
+  readonly warnings: readonly SettingsWarning[]
   /** The path of the settings file that was read, if any. */
   readonly file: string | undefined
 }
@@ -108,10 +110,11 @@ export function readCommand(context: CliContext): Command {
   const runnable = { settings, rows, warnings, file }
   const target = resolvePath(context, parsed.file) ?? ''
   if (command === 'restore') return { kind: command, ...runnable, target }
-  const url = parsed.server ?? (context.env['CAIRN_SERVER'] || undefined)
-  if (url !== undefined && !/^https?:\/\//.test(url)) {
+  const server = parsed.server ?? (context.env['CAIRN_SERVER'] || undefined)
+  const url = server === undefined ? undefined : parseServerUrl(server)
+  if (server !== undefined && url === undefined) {
     return usageError([
-      `--server (CAIRN_SERVER) must be a URL such as http://10.0.0.1:8848, not ${url}`,
+      `--server (CAIRN_SERVER) must be a URL such as http://10.0.0.1:8848, not ${server}`,
     ])
   }
   if (command === 'backup') return { kind: command, ...runnable, target, url }
@@ -185,7 +188,8 @@ function readSettingsFile(
   try {
     const text = context.readFile(path)
     if (text !== undefined) return parseToml(path, text)
-    return explicitPath === undefined ? undefined : { where: path, what: 'no such file' }
+    const hint = /(?:^|\/)~/.test(path) ? `: ${TILDE_WARNING}` : ''
+    return explicitPath === undefined ? undefined : { where: path, what: `no such file${hint}` }
   } catch (error) {
     return { where: path, what: `cannot be read: ${errorMessage(error)}` }
   }

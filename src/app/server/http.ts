@@ -419,5 +419,6 @@ function requestSettings(settings: Settings): Pick<HttpDeps, 'hosts' | 'proxies'
  */
 function allowedHosts({ server, http }: Settings): ReadonlySet<string> | undefined {
   if (!isLoopbackOnly(server.listen) && http.hosts.length === 0) return undefined
-  return new Set([server.name, ...http.hosts].map((name) => name.toLowerCase()))
+  if (http.hosts.includes('*')) return undefined
+  return new Set([server.name.toLowerCase().replace(/\.$/, ''), ...http.hosts])
 }

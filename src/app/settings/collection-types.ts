@@ -6,9 +6,11 @@ import {
   formatRaw,
   formatTomlString,
   stringType,
+  unwrapRaw,
   type SettingType,
   type RawSetting,
 } from './value-types.ts'
+import { parseChoice } from '../../kernel/keywords.ts'
 
 /** The maximum number of entries in a list or table setting. More is assumed to be an error. */
 const ENTRIES_MAX = 1_000
@@ -25,7 +27,9 @@ export function listType<T>(itemType: SettingType<T>, min: number): SettingType<
     arity: 'many',
     format: (values) => `[${values.map((value) => itemType.format(value)).join(', ')}]`,
     parse(raw) {
-      const items = splitItems(raw)
+      const items = splitItems(raw).flatMap((item) => {
+        return itemType.acceptsLocalhost === true ? expandLocalhost(item) : [item]
+      })
       if (items.length > ENTRIES_MAX) return problem(`more than ${ENTRIES_MAX} entries`)
       if (items.length < min) return problem(`expected ${expects}, with ${min} or more entries`)
       const values: T[] = []
@@ -37,6 +41,11 @@ export function listType<T>(itemType: SettingType<T>, min: number): SettingType<
       return problems.length === 0 ? ok(values) : problem(problems.join('; '))
     },
   }
+}
+
+function expandLocalhost(item: RawSetting): readonly RawSetting[] {
+  if (parseChoice(unwrapRaw(item), ['localhost']) === undefined) return [item]
+  return ['127.0.0.1', '::1'].map((text) => ({ form: 'text', text }))
 }
 
 function splitItems(raw: RawSetting): readonly RawSetting[] {

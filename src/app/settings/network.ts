@@ -6,17 +6,20 @@ export interface Network {
   /** The address bytes, 4 for IPv4 or 16 for IPv6. */
   readonly octets: readonly number[]
   readonly bits: number
-  /** The network as written in the settings. */
+  /** The network as written in the settings, without brackets. */
   readonly text: string
 }
 
-export const NETWORK: SettingType<Network> = stringType(
-  'an address or a network such as 192.0.2.0/24',
-  readNetwork,
-  ({ text }) => formatTomlString(text),
-)
+export const NETWORK: SettingType<Network> = {
+  ...stringType('an address or a network such as 192.0.2.0/24', readNetwork, ({ text }) =>
+    formatTomlString(text),
+  ),
+  acceptsLocalhost: true,
+}
 
-function readNetwork(text: string): Network | undefined {
+/** Parses an address or a network in CIDR form. Returns undefined if it is invalid. */
+export function readNetwork(written: string): Network | undefined {
+  const text = written.replace(/^\[([^\]]*)\](?=\/|$)/, '$1')
   const [address = '', length, ...rest] = text.split('/')
   const bytes = parseIpBytes(address)?.values().toArray()
   if (bytes === undefined || rest.length > 0) return undefined

@@ -11,6 +11,7 @@ import { describeSettings } from './settings.ts'
 import type { HostFacts, SettingOptions } from './define-setting.ts'
 import type { Settings } from './settings.ts'
 import type { SettingsError, TomlFile } from './toml.ts'
+import { isServiceLink } from './service-links.ts'
 
 /**
  * One command-line flag that sets a setting. `key` is the setting's key, such as `dns.port`;
@@ -53,8 +54,12 @@ export interface SettingsResult {
   readonly rows: readonly EffectiveSetting[]
   /** Validation errors. `settings` is usable only if there are none. */
   readonly mistakes: readonly SettingsError[]
-  /** Warnings about deprecated settings that are set but have no effect. */
-  readonly warnings: readonly SettingsError[]
+  readonly warnings: readonly SettingsWarning[]
+}
+
+/** A warning about a deprecated setting, or about a value that is probably not what was meant. */
+export interface SettingsWarning extends SettingsError {
+  readonly isSuspicious?: boolean
 }
 
 /**
@@ -62,14 +67,17 @@ export interface SettingsResult {
  * Overridden values are validated too.
  */
 export function resolveSettings(sources: SettingSources, host: HostFacts): SettingsResult {
-  const reader = new SettingsResolver(sources)
+  const variables = Object.entries(sources.env).filter(([name, value = '']) => {
+    return !isServiceLink(name, value)
+  })
+  const reader = new SettingsResolver({ ...sources, env: Object.fromEntries(variables) })
   const namesIn = (section: string): readonly string[] =>
     Object.keys(tableAt(sources.file?.tables, section) ?? {})
   const named = { bridge: namesIn('bridge'), notify: namesIn('notify') }
   const settings = describeSettings((...row) => reader.resolve(...row), host, named)
   const errors = [...reader.errors, ...reader.unknownKeys(), ...reader.unknownVariables()]
   if (errors.length === 0) errors.push(...crossValidate(settings, reader.rows))
-  const warnings = sortByLocation([...reader.deprecationWarnings()])
+  const warnings = sortByLocation([...reader.warnings, ...reader.deprecationWarnings()])
   return {
     settings: deepFreeze(settings),
     rows: reader.rows,
@@ -79,10 +87,12 @@ export function resolveSettings(sources: SettingSources, host: HostFacts): Setti
 }
 
 /** Sorts errors by location, comparing numbers numerically so that line 9 precedes line 10. */
-function sortByLocation(errors: readonly SettingsError[]): readonly SettingsError[] {
+function sortByLocation<T extends SettingsError>(errors: readonly T[]): readonly T[] {
   const { compare } = new Intl.Collator('en', { numeric: true })
   return errors.toSorted((a, b) => compare(a.where, b.where))
 }
+
+export const TILDE_WARNING = '"~" is not expanded to a home directory; use an absolute path'
 
 interface Candidate {
   /** The key under which the value was found: the setting's key or its former key. */
@@ -95,6 +105,7 @@ class SettingsResolver {
   readonly #sources: SettingSources
   readonly rows: EffectiveSetting[] = []
   readonly errors: SettingsError[] = []
+  readonly warnings: SettingsWarning[] = []
 
   constructor(sources: SettingSources) {
     this.#sources = sources
@@ -112,6 +123,9 @@ class SettingsResolver {
       const parsed = kind.parse(raw)
       if (parsed.ok) [value, origin] = [parsed.value, where]
       else this.errors.push({ where, what: `${written}: ${redact(parsed.problem, kind, options)}` })
+    }
+    if (kind.isPath === true && typeof value === 'string' && value.startsWith('~')) {
+      this.warnings.push({ where: origin, what: `${key}: ${TILDE_WARNING}`, isSuspicious: true })
     }
     const isSecret = options.secret ?? false
     const row = { key, formatted: kind.format(value), isSecret, origin }

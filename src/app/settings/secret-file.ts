@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import type { Telemetry } from '../../engine/ports.ts'
 import { errorMessage } from '../../kernel/errors.ts'
-import { hasInvalidUtf8 } from './utf8-check.ts'
+import { isGarbled } from './utf8-check.ts'
 
 /** The contents of a file whose path is given by a setting, such as a password or CA file. */
 export interface FileValue {
@@ -22,7 +22,7 @@ export function readSecretFile(path: string): FileValue {
   // `trim` also removes U+FEFF.
   const value = readFileSync(path, 'utf8').trim()
   if (value === '') return { value, defect: `${path} is empty` }
-  return { value, defect: hasInvalidUtf8(value) ? `${path} is not UTF-8 text` : undefined }
+  return { value, defect: isGarbled(value) ? `${path} is not UTF-8 text` : undefined }
 }
 
 /**

@@ -1,6 +1,9 @@
 import { parse, TomlError } from 'smol-toml'
 import { isOtherEncoding } from './utf8-check.ts'
 import { locateTomlKeys, type KeyPositions } from './toml-positions.ts'
+import { parseDuration } from '../../kernel/duration.ts'
+import { parseSize } from '../../kernel/size.ts'
+import { parseTimeOfDay } from '../../kernel/time.ts'
 
 /** A successfully parsed TOML file, with the position of each key. */
 export interface TomlFile {
@@ -79,11 +82,14 @@ function findLookalike(
 }
 
 /**
- * Matches values that TOML accepts only in quotes: IP addresses, networks, durations and sizes.
+ * Returns true for an address, duration, size, time or keyword, which TOML accepts only in quotes.
  * Other unquoted values may be secrets, which an error must not repeat.
  */
-const NEEDS_QUOTES =
-  /^(?:\d+(?:\.\d+){3}[\d/:]*|[\da-f:]*::[\da-f:/]*|(?:\d+(?:ms|[smhd]))+|\d+(?:[KMG]i)?B)$/
+function needsQuotes(value: string): boolean {
+  const isAddress = /^(?:\d+(?:\.\d+){3}[\d/:]*|[\da-f:]*::[\da-f:/]*)$/.test(value)
+  const quantity = parseDuration(value) ?? parseSize(value) ?? parseTimeOfDay(value)
+  return isAddress || quantity !== undefined || /^(?:yes|no|on|off|localhost)$/i.test(value)
+}
 
 const ADVICE_LINE_MAX = 200
 
@@ -93,7 +99,7 @@ function quotingAdvice(line: string): string | undefined {
   const [, key, value = ''] = /^\s*([\w.]+)\s*=([^#]*)/.exec(line) ?? []
   const list = /^\[(.*)\]$/.exec(value.trim())?.[1]
   const items = (list ?? value).split(',').map((item) => item.trim())
-  if (!items.every((item) => NEEDS_QUOTES.test(item))) return undefined
+  if (!items.every(needsQuotes)) return undefined
   const quoted = items.map((item) => `"${item}"`).join(', ')
   const isList = list !== undefined || items.length > 1
   return `quote the value: ${key} = ${isList ? `[${quoted}]` : quoted}`

@@ -12,3 +12,8 @@ export function hasInvalidUtf8(value: unknown): boolean {
 export function isOtherEncoding(text: string): boolean {
   return text.startsWith(REPLACEMENT) || text.includes('\0')
 }
+
+/** Returns true if a secret was not UTF-8. UTF-16 without a byte order mark shows only as NULs. */
+export function isGarbled(secret: string): boolean {
+  return hasInvalidUtf8(secret) || secret.includes('\0')
+}

@@ -1,5 +1,7 @@
 import { parseDuration } from '../../kernel/duration.ts'
-import { parseIPv4, parseIPv6 } from '../../kernel/ip.ts'
+import { parseIpAddress } from '../../kernel/address.ts'
+import { isOff, parseBoolean, parseChoice } from '../../kernel/keywords.ts'
+import { parseSize } from '../../kernel/size.ts'
 import { millis, type Millis } from '../../kernel/brand.ts'
 
 /** The unparsed value of a setting, either text from the environment or a flag, or a TOML value. */
@@ -20,6 +22,10 @@ export interface SettingType<T> {
    * none, and `many` may be repeated to build a list.
    */
   readonly arity: 'one' | 'switch' | 'many'
+  /** True if the value names a file or directory. */
+  readonly isPath?: boolean
+  /** True if the list item `localhost` stands for the IPv4 and IPv6 loopback addresses. */
+  readonly acceptsLocalhost?: boolean
   parse(raw: RawSetting): ParseResult<T>
   /** Formats a value in TOML syntax. */
   format(value: T): string
@@ -94,9 +100,8 @@ export const BOOLEAN: SettingType<boolean> = {
   arity: 'switch',
   format: String,
   parse(raw) {
-    const value = unwrapRaw(raw)
-    if (typeof value === 'boolean') return ok(value)
-    if (raw.form === 'text' && (value === 'true' || value === 'false')) return ok(value === 'true')
+    const value = parseBoolean(unwrapRaw(raw))
+    if (value !== undefined) return ok(value)
     return problem(`expected true or false, got ${formatRaw(raw)}`)
   },
 }
@@ -108,8 +113,8 @@ export function integer(min: number, max: number): SettingType<number> {
     arity: 'one',
     format: String,
     parse(raw) {
-      const value = raw.form === 'text' ? readInteger(raw.text.trim()) : raw.value
-      if (typeof value !== 'number' || !Number.isSafeInteger(value)) {
+      const value = readInteger(textOf(raw))
+      if (value === undefined || !Number.isSafeInteger(value)) {
         return problem(`expected ${expects}, got ${formatRaw(raw)}`)
       }
       return value >= min && value <= max
@@ -120,7 +125,7 @@ export function integer(min: number, max: number): SettingType<number> {
 }
 
 function readInteger(text: string): number | undefined {
-  return /^[+-]?\d{1,15}$/.test(text) ? Number(text) : undefined
+  return /^[+-]?\d+(?:_\d+)*$/.test(text) ? Number(text.replaceAll('_', '')) : undefined
 }
 
 export const MIB: number = 2 ** 20
@@ -133,8 +138,11 @@ const TIME_UNITS: readonly (readonly [string, number])[] = [
 ]
 const SIZE_UNITS: readonly (readonly [string, number])[] = [
   ['GiB', 2 ** 30],
+  ['GB', 1e9],
   ['MiB', 2 ** 20],
+  ['MB', 1e6],
   ['KiB', 2 ** 10],
+  ['KB', 1e3],
   ['B', 1],
 ]
 
@@ -168,11 +176,10 @@ export function wholeSeconds(min: string, max: string): SettingType<number> {
 }
 
 /**
- * Creates a size setting type whose value is in bytes, written like `512B`, `8KiB`, `64MiB` or
- * `1GiB`.
+ * Creates a size setting type whose value is in bytes, written like `512B`, `64MiB` or `1GB`.
  */
 export function size(min: string, max: string): SettingType<number> {
-  const amounts = { expects: 'a size such as 64MiB', units: SIZE_UNITS, read: readSize }
+  const amounts = { expects: 'a size such as 64MiB', units: SIZE_UNITS, read: parseSize }
   return bounded(amounts, { min, max }, (bytes) => bytes)
 }
 
@@ -199,8 +206,7 @@ function bounded<T extends number>(
       const text = textOf(raw)
       const value = read(text)
       if (value === undefined) {
-        const names = units.map(([unit]) => unit).toReversed()
-        const hint = /^\d+$/.test(text) ? ` (add a unit: ${names.join(', ')})` : ''
+        const hint = /^\d+$/.test(text) ? ' (add a unit: B, KiB, MiB, GiB)' : ''
         return problem(`expected ${expects}, got ${formatRaw(raw)}${hint}`)
       }
       return value >= lower && value <= upper
@@ -214,12 +220,6 @@ function bounded<T extends number>(
 function textOf(raw: RawSetting): string {
   const value = unwrapRaw(raw)
   return typeof value === 'string' || typeof value === 'number' ? String(value) : ''
-}
-
-function readSize(text: string): number | undefined {
-  const match = /^(\d{1,12})([A-Za-z]+)$/.exec(text)
-  const factor = SIZE_UNITS.find(([unit]) => unit === match?.[2])?.[1]
-  return factor === undefined ? undefined : Number(match?.[1]) * factor
 }
 
 function formatAmount(value: number, units: readonly (readonly [string, number])[]): string {
@@ -240,14 +240,23 @@ function hasControls(value: string): boolean {
 }
 
 export function choice<const T extends string>(names: readonly T[]): SettingType<T> {
-  const find = (value: string): T | undefined => names.find((name) => name === value)
-  return stringType(names.join(' or '), find)
+  const expects = names.join(' or ')
+  return {
+    expects,
+    arity: 'one',
+    format: formatTomlString,
+    parse(raw) {
+      const name = parseChoice(unwrapRaw(raw), names)
+      return name === undefined ? problem(`expected ${expects}, got ${formatRaw(raw)}`) : ok(name)
+    },
+  }
 }
 
-/** The setting type for an IPv4 or IPv6 listen address. */
-export const ADDRESS: SettingType<string> = stringType('an IPv4 or IPv6 address', (value) =>
-  parseIPv4(value) !== undefined || parseIPv6(value) !== undefined ? value : undefined,
-)
+/** The setting type for an IPv4 or IPv6 listen address in a list. */
+export const ADDRESS: SettingType<string> = {
+  ...stringType('an IPv4 or IPv6 address', parseIpAddress),
+  acceptsLocalhost: true,
+}
 
 /** The setting type for a port number, where 0 means any free port. */
 export const PORT: SettingType<number> = integer(0, 65_535)
@@ -257,16 +266,18 @@ export const PORT_OR_OFF: SettingType<number | 'off'> = {
   arity: 'one',
   format: (value) => (value === 'off' ? formatTomlString(value) : PORT.format(value)),
   parse(raw) {
-    const value = unwrapRaw(raw)
-    if (value === 'off') return ok(value)
+    if (isOff(unwrapRaw(raw))) return ok('off')
     const port = PORT.parse(raw)
     return port.ok ? port : problem(`expected off or a port 0…65535, got ${formatRaw(raw)}`)
   },
 }
 
-export const OPTIONAL_PATH: SettingType<string> = stringType('a path, or empty', (path) =>
-  path.length <= 4_096 ? path : undefined,
-)
+export const PATH: SettingType<string> = { ...textType('a path', 4_096), isPath: true }
+
+export const OPTIONAL_PATH: SettingType<string> = {
+  ...stringType('a path, or empty', (path) => (path.length <= 4_096 ? path : undefined)),
+  isPath: true,
+}
 
 export const OPTIONAL_NAME: SettingType<string> = stringType('a name, or empty', (name) =>
   name.length <= 255 && !hasControls(name) ? name : undefined,

@@ -26,6 +26,7 @@ import {
   type ServiceDefinition,
   type ValueForm,
 } from './definition.ts'
+import { parseBoolean } from '../../kernel/keywords.ts'
 
 /** Keys and list indexes that lead to a value of a definition. */
 export type KeyPath = readonly (string | number)[]
@@ -289,8 +290,9 @@ function toInstanceList(value: unknown): readonly unknown[] {
 }
 
 function toBoolean(value: unknown): boolean {
-  if (typeof value === 'boolean') return value
-  throw invalid('expected true or false, without quotes')
+  const flag = parseBoolean(value)
+  if (flag !== undefined) return flag
+  throw invalid('expected true or false')
 }
 
 function toCluster(value: unknown): ClusterName {

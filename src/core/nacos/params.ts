@@ -1,8 +1,9 @@
 import { CairnError } from '../../kernel/errors.ts'
 import { PARAM_LENGTH_MAX, paramNameOf, type ParamName } from './param-names.ts'
-import { decodeFormText, type Charset } from './percent-decode.ts'
+import { decodeFormText, UTF8_FORM, type FormEncoding } from './percent-decode.ts'
 import { MissingParamError } from './result.ts'
 import * as messages from './error-messages.ts'
+import { parseBoolean } from '../../kernel/keywords.ts'
 
 /**
  * A request's parameters by name. Values are trimmed, except for config content, and are within
@@ -21,16 +22,17 @@ const ESCAPED_MAX = 9
 
 /**
  * Parses a request's query string and then its form body into one map. The first occurrence of a
- * name wins.
+ * name wins. With `isStrict`, throws `invalid_argument` for a value that cannot be decoded.
  */
 export function parseParams(
   query: string,
   form: string,
-  charset: Charset = 'utf-8',
+  encoding: FormEncoding = UTF8_FORM,
+  isStrict = false,
 ): RequestParams {
   const params = new Map<ParamName, string>()
-  const pairs = readPairs(query, params, 0, 'utf-8')
-  if (form !== '') readPairs(form, params, pairs, charset)
+  const pairs = readPairs(query, params, 0, UTF8_FORM, isStrict)
+  if (form !== '') readPairs(form, params, pairs, encoding, isStrict)
   return params
 }
 
@@ -68,7 +70,18 @@ export function requiredParam(params: RequestParams, name: ParamName): string {
  * gives `fallback`, and anything else is false.
  */
 export function parseFlag(text: string, fallback: boolean): boolean {
-  return text === '' ? fallback : /^(?:true|on|yes|t|y|1)$/i.test(text)
+  return text === '' ? fallback : parseBoolean(text) === true
+}
+
+/**
+ * Returns a boolean parameter of Cairn's own API, or `fallback` if it is absent. Unlike
+ * `parseFlag`, throws `invalid_argument` for a value that is not a boolean.
+ */
+export function booleanParam(params: RequestParams, name: ParamName, fallback: boolean): boolean {
+  const text = optionalParam(params, name)
+  const value = text === '' ? fallback : parseBoolean(text)
+  if (value === undefined) throw new CairnError('invalid_argument', `${name} must be true or false`)
+  return value
 }
 
 /**
@@ -106,7 +119,8 @@ function readPairs(
   text: string,
   into: Map<ParamName, string>,
   seen: number,
-  charset: Charset,
+  encoding: FormEncoding,
+  isStrict: boolean,
 ): number {
   let pairs = seen
   for (let from = 0, end = 0; from < text.length; from = end + 1) {
@@ -115,24 +129,31 @@ function readPairs(
     if (++pairs > PAIRS_MAX)
       throw new CairnError('too_large', messages.tooManyParameters(PAIRS_MAX))
     if (end === from) continue
-    readPair(text.slice(from, end), into, charset)
+    readPair(text.slice(from, end), into, encoding, isStrict)
   }
   return pairs
 }
 
 /** Adds one `name=value` pair. Names are not decoded, since clients never escape them. */
-function readPair(pair: string, into: Map<ParamName, string>, charset: Charset): void {
+function readPair(
+  pair: string,
+  into: Map<ParamName, string>,
+  encoding: FormEncoding,
+  isStrict: boolean,
+): void {
   const equals = pair.indexOf('=')
   const name = paramNameOf(equals === -1 ? pair : pair.slice(0, equals))
   if (name === undefined || into.has(name)) return
-  into.set(name, equals === -1 ? '' : readValue(name, pair.slice(equals + 1), charset))
+  const raw = equals === -1 ? '' : pair.slice(equals + 1)
+  const onInvalid = isStrict ? () => rejectEncoding(`the parameter ${name}`) : undefined
+  const isTooLong = raw.length > ESCAPED_MAX * PARAM_LENGTH_MAX[name]
+  into.set(name, normalizeValue(name, isTooLong ? raw : decodeFormText(raw, encoding, onInvalid)))
 }
 
-function readValue(name: ParamName, raw: string, charset: Charset): string {
-  return normalizeValue(
-    name,
-    raw.length > ESCAPED_MAX * PARAM_LENGTH_MAX[name] ? raw : decodeFormText(raw, charset),
-  )
+/** Throws the error for a part of a request that is not valid in its charset. */
+export function rejectEncoding(part: string): never {
+  const advice = 'send UTF-8, or declare the charset of the body in Content-Type'
+  throw new CairnError('invalid_argument', `${part} is not valid text: ${advice}`)
 }
 
 /** Trims and copies a parameter value. Throws `invalid_argument` if it is too long. */

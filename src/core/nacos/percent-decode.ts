@@ -1,10 +1,16 @@
-/** Character set of a form body. Some config clients can be configured to use GBK. */
-export type Charset = 'utf-8' | 'gbk'
+import { decodeText } from '../../kernel/charsets.ts'
 
-const decoders = {
-  'utf-8': new TextDecoder('utf-8', { ignoreBOM: true }),
-  gbk: new TextDecoder('gbk'),
+/** How the text of a query or form is decoded. */
+export interface FormEncoding {
+  /** The charsets to try, in order. */
+  readonly charsets: readonly string[]
+  /** True if each character of the input stands for one byte of the body. */
+  readonly isBinary: boolean
 }
+
+export const UTF8_FORM: FormEncoding = { charsets: ['utf-8'], isBinary: false }
+
+const LOSSY_UTF8 = new TextDecoder('utf-8', { ignoreBOM: true })
 const encoder = new TextEncoder()
 
 /**
@@ -15,16 +21,32 @@ const NEEDS_MANUAL_DECODE = /\+|%(?![0-7][0-9a-fA-F])/
 
 /**
  * Decodes one query or form value. A stray `%` is kept, because Go 1.x clients send unencoded
- * forms.
+ * forms. Bytes that are valid in none of the charsets become U+FFFD, unless `onInvalid` throws.
  */
-export function decodeFormText(text: string, charset: Charset = 'utf-8'): string {
-  if (NEEDS_MANUAL_DECODE.test(text)) return decodeBytes(text, charset)
-  return text.includes('%') ? decodeURIComponent(text) : text
+export function decodeFormText(
+  text: string,
+  { charsets, isBinary }: FormEncoding = UTF8_FORM,
+  onInvalid?: () => void,
+): string {
+  if (!isBinary && !NEEDS_MANUAL_DECODE.test(text)) {
+    return text.includes('%') ? decodeURIComponent(text) : text
+  }
+  const bytes = unescapeBytes(isBinary ? bytesOfBinary(text) : encoder.encode(text))
+  // A failed attempt throws, which is slow, so make one only if its outcome matters.
+  const isChecked = onInvalid !== undefined || charsets.length > 1
+  const decoded = isChecked ? decodeText(bytes, charsets) : undefined
+  if (decoded === undefined) onInvalid?.()
+  return decoded ?? LOSSY_UTF8.decode(bytes)
 }
 
-/** Decodes in one pass over the bytes. A regular expression would recurse on megabytes of `%80`. */
-function decodeBytes(text: string, charset: Charset): string {
-  const bytes = encoder.encode(text)
+function bytesOfBinary(text: string): Uint8Array {
+  const bytes = new Uint8Array(text.length)
+  for (let i = 0; i < text.length; i++) bytes[i] = text.charCodeAt(i)
+  return bytes
+}
+
+/** Unescapes in place, in one pass. A regular expression would recurse on megabytes of `%80`. */
+function unescapeBytes(bytes: Uint8Array): Uint8Array {
   let to = 0
   for (let from = 0; from < bytes.length; from++) {
     const byte = bytes[from] ?? 0
@@ -32,7 +54,7 @@ function decodeBytes(text: string, charset: Charset): string {
     if (escaped >= 0) from += 2
     bytes[to++] = escaped >= 0 ? escaped : byte === PLUS ? SPACE : byte
   }
-  return decoders[charset].decode(bytes.subarray(0, to))
+  return bytes.subarray(0, to)
 }
 
 const SPACE = 0x20

@@ -6,6 +6,7 @@ import { DEFAULT_LEASE_TIMES } from '../registry/lease-times.ts'
 import { parseInteger, requiredParam, type RequestParams } from './params.ts'
 import { isServerStatus, type ServerStatus } from './status.ts'
 import * as messages from './error-messages.ts'
+import { parseBoolean } from '../../kernel/keywords.ts'
 
 /** Nacos' operator switches, which apply to all clients. */
 export interface Switches {
@@ -117,11 +118,11 @@ function inMs(value: string): string {
 export function switchEffect({ entry, value }: SwitchSetting): Partial<Switches> | undefined {
   switch (entry) {
     case 'check':
-      return { healthCheckEnabled: parseBoolean(entry, value) }
+      return { healthCheckEnabled: parseSwitchFlag(entry, value) }
     case 'lightBeatEnabled':
-      return { lightBeatEnabled: parseBoolean(entry, value) }
+      return { lightBeatEnabled: parseSwitchFlag(entry, value) }
     case 'defaultInstanceEphemeral':
-      return { defaultInstanceEphemeral: parseBoolean(entry, value) }
+      return { defaultInstanceEphemeral: parseSwitchFlag(entry, value) }
     case 'clientBeatInterval':
       return { clientBeatInterval: parseInterval(entry, value) }
     case 'defaultCacheMillis':
@@ -142,8 +143,9 @@ function checkFixed(entry: string, value: string): void {
     throw new CairnError('invalid_argument', messages.switchIsFixed(entry, current))
 }
 
-function parseBoolean(entry: string, value: string): boolean {
-  if (value === 'true' || value === 'false') return value === 'true'
+function parseSwitchFlag(entry: string, value: string): boolean {
+  const flag = parseBoolean(value)
+  if (flag !== undefined) return flag
   throw new CairnError('invalid_argument', messages.switchValueExpected(entry, 'true or false'))
 }
 

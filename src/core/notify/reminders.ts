@@ -1,5 +1,6 @@
 import { parseDuration } from '../../kernel/duration.ts'
 import type { EventNotification } from './notification.ts'
+import { isOff } from '../../kernel/keywords.ts'
 
 const REMIND_MIN_MS = 600_000
 const REMIND_MAX_MS = 30 * 86_400_000
@@ -9,9 +10,9 @@ const REMIND_MAX_MS = 30 * 86_400_000
  * input.
  */
 export function parseReminderInterval(text: string): number | undefined {
-  if (text === 'off') return 0
+  if (isOff(text)) return 0
   // A number without a unit is ambiguous.
-  const ms = /^\d+$/.test(text) ? undefined : parseDuration(text, 1)
+  const ms = parseDuration(text)
   return ms !== undefined && ms >= REMIND_MIN_MS && ms <= REMIND_MAX_MS ? ms : undefined
 }
 

@@ -1,4 +1,4 @@
-import { parseDuration } from '../../kernel/duration.ts'
+import { parseCompactDuration } from '../../kernel/duration.ts'
 import { invalid } from '../../kernel/errors.ts'
 import { millis, type Millis } from '../../kernel/brand.ts'
 import type { LeaseTimes, Metadata } from './instance.ts'
@@ -25,7 +25,7 @@ export function parseLeaseTimes(metadata: Metadata): LeaseTimes {
   const hasOverrides =
     metadata.has(HEARTBEAT_INTERVAL_KEY) || metadata.has(UNHEALTHY_KEY) || metadata.has(REMOVE_KEY)
   if (!hasOverrides) return DEFAULT_LEASE_TIMES
-  const times = readTimes(metadata, (text) => parseDuration(text, 1))
+  const times = readTimes(metadata, (text) => parseCompactDuration(text, 1))
   if (isConsistent(times)) return times
   const plain = readTimes(metadata, (text) => (/^\d+$/.test(text) ? Number(text) : undefined))
   if (isConsistent(plain)) return plain

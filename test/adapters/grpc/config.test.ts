@@ -6,6 +6,7 @@ import { ref } from '../../core/registry/build.ts'
 import type { GrpcClient } from './client.ts'
 import { withToken } from './with-token.ts'
 import { GrpcFixture } from './fixture.ts'
+import { decodePayload, encodePayloadFrame } from '../../../src/core/nacos/grpc/payload.ts'
 
 const of = (dataId: string, more: object = {}): object => {
   return { dataId, group: 'G', tenant: '', ...more }
@@ -134,4 +135,17 @@ test('a client that reports no address is identified by its connection', async (
   await publish(client, 'trial', { additionMap: { betaIps: '127.0.0.1' } })
   const { json } = await client.request('ConfigQueryRequest', of('a.txt'))
   expect(json).toMatchObject({ content: 'trial', beta: true })
+})
+
+function isFlagged(type: string, content: string): boolean | undefined {
+  const frame = encodePayloadFrame(Buffer, type, `{"content":"${content}"}`)
+  // Replace `??` by a character in GBK.
+  if (frame.includes('??')) frame.set([0xd6, 0xd0], frame.indexOf('??'))
+  return decodePayload(frame.subarray(5)).isGarbled
+}
+
+test('a body that is not UTF-8 is flagged only in requests that store text', () => {
+  expect(isFlagged('ConfigPublishRequest', '??')).toBe(true)
+  expect(isFlagged('ConfigPublishRequest', '中\uFFFD')).toBeUndefined()
+  expect(isFlagged('ConfigQueryRequest', '??')).toBeUndefined()
 })

@@ -4,7 +4,12 @@ import { exportDefinition } from '../../../core/definitions/export-definition.ts
 import { parseDefinition } from '../../../core/definitions/parse-definition.ts'
 import type { DefinitionRequest } from '../../../core/definitions/plan.ts'
 import { displayName } from '../../../core/dns/labels.ts'
-import { optionalParam, requiredParam, type RequestParams } from '../../../core/nacos/params.ts'
+import {
+  booleanParam,
+  optionalParam,
+  requiredParam,
+  type RequestParams,
+} from '../../../core/nacos/params.ts'
 import type { MetadataLimits } from '../../../core/nacos/parse-metadata.ts'
 import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
 import { countJsonValues } from '../../../core/nacos/json.ts'
@@ -46,7 +51,7 @@ function applyEndpoint(deps: HttpDeps, method: 'PUT' | 'DELETE'): AnyEndpoint {
     ...(isPut ? { bytesMax: Math.min(BODY_BYTES_MAX, limits.bodyBytesMax) } : {}),
     parse: ({ params }) => ({
       ref: parseServiceRef(params),
-      isDryRun: parseSwitch(params, 'dryRun'),
+      isDryRun: booleanParam(params, 'dryRun', false),
       ...(isPut ? parsePut(params) : parseDelete(params)),
     }),
     access: writesService,
@@ -84,8 +89,8 @@ function applyEndpoint(deps: HttpDeps, method: 'PUT' | 'DELETE'): AnyEndpoint {
 type ApplyParams = Omit<DefinitionRequest, 'definition'> & { readonly text: string | undefined }
 
 function parsePut(params: RequestParams): ApplyParams {
-  const [owner, isPrune] = [optionalOwner(params), parseSwitch(params, 'prune')]
-  const isForce = parseSwitch(params, 'force')
+  const [owner, isPrune] = [optionalOwner(params), booleanParam(params, 'prune', false)]
+  const isForce = booleanParam(params, 'force', false)
   const text = requiredParam(params, 'definition')
   if (isPrune && owner === undefined) throw invalid('prune requires an owner')
   return { text, owner, isPrune, isForce }
@@ -109,11 +114,4 @@ function readDefinition(text: string, limits: MetadataLimits): ServiceDefinition
 function optionalOwner(params: RequestParams): string | undefined {
   const text = optionalParam(params, 'owner')
   return text === '' ? undefined : parseOwner(text)
-}
-
-/** Rejects other values than true and false, because a mistyped `dryRun` must not cause a write. */
-function parseSwitch(params: RequestParams, name: 'dryRun' | 'prune' | 'force'): boolean {
-  const text = optionalParam(params, name)
-  if (!['', 'true', 'false'].includes(text)) throw invalid(`${name} must be true or false`)
-  return text === 'true'
 }

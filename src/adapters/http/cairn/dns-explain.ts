@@ -9,7 +9,7 @@ import { encodeLabel } from '../../../core/dns/labels.ts'
 import { NO_CNAME_TEXT, REASON_TEXT } from '../../../core/dns/why/reason-text.ts'
 import { parseQueryType } from '../../../core/dns/explain/query-type.ts'
 import { typeName } from '../../../core/dns/records/type-names.ts'
-import { optionalParam, parseFlag, requiredParam } from '../../../core/nacos/params.ts'
+import { optionalParam, booleanParam, requiredParam } from '../../../core/nacos/params.ts'
 import { withFailureText } from '../../../core/registry/check-failures.ts'
 import { parseNamespaceId, splitGroupedName } from '../../../core/registry/ids.ts'
 import type { ServiceRef } from '../../../core/registry/state.ts'
@@ -151,9 +151,9 @@ function parse({ params, address }: ApiRequest): ExplainRequest {
     name: requiredParam(params, 'name'),
     type: typeName(parseQueryType(optionalParam(params, 'type') || 'A')),
     client: optionalParam(params, 'client') || address,
-    isTcp: parseFlag(optionalParam(params, 'tcp'), false),
-    isOwnOnly: !parseFlag(optionalParam(params, 'forward'), true),
-    isTyped: parseFlag(optionalParam(params, 'typed'), false),
+    isTcp: booleanParam(params, 'tcp', false),
+    isOwnOnly: !booleanParam(params, 'forward', true),
+    isTyped: booleanParam(params, 'typed', false),
   }
   return { question, limit: parseListLimit(params, LIMIT_DEFAULT, LIMIT_MAX) }
 }

@@ -4,7 +4,12 @@ import type {
   ReinstateResponse,
   ServiceChecksResponse,
 } from '../../../api/services.ts'
-import { optionalParam, requiredParam, type RequestParams } from '../../../core/nacos/params.ts'
+import {
+  booleanParam,
+  optionalParam,
+  requiredParam,
+  type RequestParams,
+} from '../../../core/nacos/params.ts'
 import { parseInstanceAddress } from '../../../core/nacos/parse-instance.ts'
 import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
 import { checkToJson, parseCheck } from '../../../core/registry/checkers/check-json.ts'
@@ -17,7 +22,7 @@ import { groupedName, type ServiceRef, type ServiceSettings } from '../../../cor
 import { addressOf } from '../../../core/roles/primary-record.ts'
 import type { InstanceCheckStatus } from '../../../engine/health/probe-driver.ts'
 import type { CheckRequest } from '../../../engine/naming/naming.ts'
-import { CairnError, invalid } from '../../../kernel/errors.ts'
+import { CairnError } from '../../../kernel/errors.ts'
 import { parseJson } from '../../../kernel/json.ts'
 import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
@@ -142,12 +147,9 @@ function reinstateEndpoint({ roles }: HttpDeps): AnyEndpoint {
 
 function parseScope(params: RequestParams): Omit<CheckRequest, 'input'> {
   const cluster = optionalParam(params, 'clusterName')
-  const dryRun = optionalParam(params, 'dryRun')
-  // A mistyped value must not cause a write.
-  if (!['', 'true', 'false'].includes(dryRun)) throw invalid('dryRun must be true or false')
   return {
     cluster: cluster === '' ? undefined : parseClusterName(cluster),
-    isDryRun: dryRun === 'true',
+    isDryRun: booleanParam(params, 'dryRun', false),
   }
 }
 

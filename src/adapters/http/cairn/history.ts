@@ -22,6 +22,7 @@ import type { OverrideJson } from '../../../api/services.ts'
 import { readsService, seesChanges } from '../auth-actions.ts'
 import { changeEventToJson } from './changes.ts'
 import { stringifyRows, jsonReply, isoDate, listReply } from './json-replies.ts'
+import { parseTime } from '../../../kernel/time.ts'
 
 const LIMIT_DEFAULT = 100
 const LIMIT_MAX = 1_000
@@ -38,7 +39,7 @@ export function historyEndpoints({ clusterHistory, clock }: HttpDeps): readonly 
     parse: ({ params }) => ({
       ref: parseServiceRef(params),
       extraName: optionalParam(params, 'extraName').toLowerCase() || undefined,
-      ...parseHistoryParams(params),
+      ...parseHistoryParams(params, clock.wall()),
     }),
     access: readsService,
     async handle({ at, extraName, ...query }, grant) {
@@ -54,7 +55,7 @@ export function historyEndpoints({ clusterHistory, clock }: HttpDeps): readonly 
     route: 'GET /history',
     parse: ({ params }) => ({
       namespace: parseNamespaceId(optionalParam(params, 'namespaceId')),
-      ...parseHistoryParams(params),
+      ...parseHistoryParams(params, clock.wall()),
     }),
     access: seesChanges,
     async handle(query, grant) {
@@ -69,9 +70,9 @@ interface HistoryParams extends HistoryPageQuery {
   readonly at: number | undefined
 }
 
-function parseHistoryParams(params: RequestParams): HistoryParams {
+function parseHistoryParams(params: RequestParams, now: number): HistoryParams {
   const text = optionalParam(params, 'at')
-  const at = text === '' ? undefined : Date.parse(text)
+  const at = text === '' ? undefined : (parseTime(text, now) ?? parseMailDate(text))
   if (Number.isNaN(at)) {
     throw invalid(`"at" must be a time such as ${EXAMPLE_TIME}, got ${text}`)
   }
@@ -79,6 +80,13 @@ function parseHistoryParams(params: RequestParams): HistoryParams {
   const latest = { at: at ?? Number.MAX_SAFE_INTEGER, skip: 0 }
   const until = parseCursor(optionalParam(params, 'before')) ?? latest
   return { at, until, limit: parseHistoryLimit(params) }
+}
+
+/** Parses a date with a month name, such as `24 Dec 2026 14:03 GMT`. Returns NaN if invalid. */
+function parseMailDate(text: string): number {
+  if (!/\b(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)/i.test(text)) return Number.NaN
+  const hasZone = /\b(?:GMT|UTC?|[ECMP][SD]T)\b|\dZ|:\d\d ?[+-]\d/i.test(text)
+  return Date.parse(hasZone ? text : `${text} GMT`)
 }
 
 function parseHistoryLimit(params: RequestParams): number {

@@ -1,5 +1,5 @@
 import type { NamespaceJson } from '../../../api/administration.ts'
-import { optionalParam, parseFlag } from '../../../core/nacos/params.ts'
+import { optionalParam, booleanParam } from '../../../core/nacos/params.ts'
 import { parseTenant } from '../../../core/nacos/parse-config.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { endpoint, mapMaybePromise, type AnyEndpoint } from '../endpoint.ts'
@@ -34,7 +34,7 @@ export function strictModeEndpoint({ namespaces }: Pick<HttpDeps, 'namespaces'>)
     route: 'PUT /namespace/strict',
     parse: ({ params }) => ({
       id: parseTenant(optionalParam(params, 'namespaceId')),
-      isStrict: parseFlag(optionalParam(params, 'value'), true),
+      isStrict: booleanParam(params, 'value', true),
     }),
     access: admin,
     handle: ({ id, isStrict }, grant) =>

@@ -1,5 +1,5 @@
 import type { RegisterResponse } from '../../../api/services.ts'
-import { optionalParam, parseFlag } from '../../../core/nacos/params.ts'
+import { booleanParam } from '../../../core/nacos/params.ts'
 import { parseInstance } from '../../../core/nacos/parse-instance.ts'
 import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
 import { writesService } from '../auth-actions.ts'
@@ -15,7 +15,7 @@ export function persistentInstanceEndpoint({ naming, limits }: HttpDeps): AnyEnd
     parse: ({ params }) => ({
       ref: parseServiceRef(params),
       instance: parseInstance(params, limits.metadata, 'persistent'),
-      isPending: parseFlag(optionalParam(params, 'pending'), false),
+      isPending: booleanParam(params, 'pending', false),
     }),
     access: writesService,
     async handle({ ref, instance, isPending }, grant) {

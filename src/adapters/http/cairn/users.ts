@@ -4,7 +4,7 @@ import { ADMIN_ROLE } from '../../../core/auth/roles.ts'
 import type { Account } from '../../../core/auth/state.ts'
 import {
   optionalParam,
-  parseFlag,
+  booleanParam,
   parseInteger,
   requiredParam,
 } from '../../../core/nacos/params.ts'
@@ -61,7 +61,7 @@ function accountEndpoints({
             ? undefined
             : parseBcrypt(optionalParam(params, 'hash')),
         roles: roles.filter((role) => role !== ADMIN_ROLE),
-        isAdmin: parseFlag(optionalParam(params, 'admin'), false) || roles.includes(ADMIN_ROLE),
+        isAdmin: booleanParam(params, 'admin', false) || roles.includes(ADMIN_ROLE),
       }
     },
     access: admin,

@@ -8,7 +8,7 @@ import { optionalParam, parseFlag } from '../../../core/nacos/params.ts'
 import type { Grant } from '../../../engine/auth/authorizer.ts'
 import type { ListenConfigs } from '../../../engine/auth/actions.ts'
 import type { ConfigWatchList, ConfigListeners } from '../../../engine/config/listeners.ts'
-import { parseDuration } from '../../../kernel/duration.ts'
+import { parseCompactDuration } from '../../../kernel/duration.ts'
 import { millis, type Millis } from '../../../kernel/brand.ts'
 import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { ApiRequest } from '../messages/request.ts'
@@ -91,7 +91,7 @@ function parseHoldTime(request: ApiRequest): Millis | undefined {
   const timeout = request.header('long-pulling-timeout')
   if (timeout === '') return undefined
   if (parseFlag(request.header('long-pulling-timeout-no-hangup'), false)) return millis(0)
-  const ms = parseDuration(timeout, 1) ?? 0
+  const ms = parseCompactDuration(timeout, 1) ?? 0
   return millis(Math.min(Math.max(ms - TIMEOUT_MARGIN_MS, HOLD_MIN_MS), HOLD_MAX_MS))
 }
 

@@ -10,7 +10,8 @@ export interface HttpExchange {
   readonly request: IncomingMessage
   readonly response: ServerResponse
   /**
-   * The request body: a string, a Buffer for a multipart form, or undefined if there is no body.
+   * The request body: a string if it is UTF-8, a Buffer for a multipart form or another charset, or
+   * undefined if there is no body.
    */
   body: unknown
   /** The path template of the matched route, never the requested URL. */
@@ -51,7 +52,7 @@ export function fastPathExchange(
   response: ServerResponse,
   route: string,
   proxies: ReverseProxies,
-  body?: string,
+  body?: string | Buffer,
 ): HttpExchange {
   return {
     request,

@@ -1,14 +1,17 @@
+import { isUtf8 } from 'node:buffer'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import type { FastifyInstance } from 'fastify'
 import { CairnError } from '../../../kernel/errors.ts'
+import { acceptedCharset, candidateCharsets, declaredCharset, utf16CharsetOf } from './charsets.ts'
+import { decodeText } from '../../../kernel/charsets.ts'
+import { paramNameOf } from '../../../core/nacos/param-names.ts'
+import { rejectEncoding } from '../../../core/nacos/params.ts'
 
 /**
  * The content type of multipart forms. A request body of any other type is read as a URL-encoded
  * form.
  */
 const MULTIPART = 'multipart/form-data'
-const GBK = /gbk|gb2312/i
-export const GBK_FORM: string = 'application/x-www-form-urlencoded;charset=gbk'
 
 /**
  * Makes Fastify read every body as a form, regardless of Content-Type. Clients omit the header or
@@ -17,8 +20,8 @@ export const GBK_FORM: string = 'application/x-www-form-urlencoded;charset=gbk'
  */
 export function readFormsAsText(server: FastifyInstance): void {
   server.removeAllContentTypeParsers()
-  server.addContentTypeParser('*', { parseAs: 'string' }, (_request, body, done) => {
-    done(null, body)
+  server.addContentTypeParser<Buffer>('*', { parseAs: 'buffer' }, ({ raw }, body, done) => {
+    done(null, toBody(raw, body))
   })
   server.addContentTypeParser(MULTIPART, { parseAs: 'buffer' }, (_request, body, done) => {
     done(null, body)
@@ -30,15 +33,24 @@ export function readFormsAsText(server: FastifyInstance): void {
 }
 
 /**
- * Removes a request's Content-Type header, unless the body is multipart or GBK-encoded. Without the
- * header, Fastify passes the body straight to the catch-all parser, or skips parsing if there is no
- * body.
+ * Removes a request's Content-Type header, unless the body is multipart or in a charset other than
+ * UTF-8. Without the header, Fastify passes the body straight to the catch-all parser, or skips
+ * parsing if there is no body.
  */
 function normalizeContentType(request: IncomingMessage): void {
   const { headers } = request
   const type = headers['content-type']
   if (type === undefined || (hasBody(request) && isMultipart(type))) return
-  headers['content-type'] = hasBody(request) && isGbk(headers) ? GBK_FORM : undefined
+  const charset = hasBody(request) ? (declaredCharset(type) ?? 'utf-8') : 'utf-8'
+  headers['content-type'] = charset === 'utf-8' ? undefined : `text/plain;charset=${charset}`
+}
+
+/** Returns a UTF-8 body as a string without a byte order mark, and any other body as it is. */
+function toBody({ headers }: IncomingMessage, bytes: Buffer): string | Buffer {
+  const isOther = headers['content-type'] !== undefined || acceptedCharset(headers) !== undefined
+  if (isOther || !isUtf8(bytes)) return bytes
+  const hasMark = bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf
+  return bytes.toString('utf8', hasMark ? 3 : 0)
 }
 
 /**
@@ -55,19 +67,22 @@ export function isShortForm({ headers }: IncomingMessage, bytesMax: number): boo
  * Reads a short body into one buffer of Content-Length bytes, so memory use does not depend on the
  * chunk sizes.
  */
-export function readShortForm(request: IncomingMessage, onBody: (body: string) => void): void {
+export function readShortForm(
+  request: IncomingMessage,
+  onBody: (body: string | Buffer) => void,
+): void {
   normalizeContentType(request)
   const bytes = Buffer.allocUnsafe(Number(request.headers['content-length']))
   let length = 0
   request.on('data', (chunk: Buffer) => (length += chunk.copy(bytes, length)))
-  request.on('end', () => onBody(bytes.toString('utf8', 0, length)))
+  request.on('end', () => onBody(toBody(request, bytes.subarray(0, length))))
 }
 
 /**
  * Returns true for a multipart content type with a boundary. Some clients declare multipart without
  * a boundary and send a URL-encoded form.
  */
-function isMultipart(type: string): boolean {
+export function isMultipart(type: string): boolean {
   return type.startsWith(MULTIPART) && /boundary=/i.test(type)
 }
 
@@ -86,24 +101,45 @@ const PART_HEADERS_MAX = 1_024
 
 /** Yields the non-file fields of a multipart form, as sent by `curl -F` and Postman. */
 export function* readMultipartFields(
-  type: string,
+  headers: IncomingHttpHeaders,
   body: Buffer,
 ): Generator<readonly [string, string]> {
-  for (const [name, value] of readMultipartParts(type, body, 'fields')) yield [name, String(value)]
+  const type = headers['content-type'] ?? ''
+  for (const [name, { head, bytes }] of splitParts(type, body)) {
+    if (/[; ]filename\*?=/i.test(head) || paramNameOf(name) === undefined) continue
+    const declared = declaredCharset(head) ?? declaredCharset(type)
+    const utf16 = utf16CharsetOf(bytes, declared)
+    const text =
+      utf16 === undefined
+        ? decodeText(bytes, candidateCharsets(headers, false, declared))
+        : decodeText(bytes, [utf16])?.replace(/^\uFEFF/, '')
+    yield [name, text ?? rejectEncoding(`the parameter ${name}`)]
+  }
+}
+
+/** Returns the contents of the parts of a multipart form, by name. */
+export function readMultipartParts(type: string, body: Buffer): ReadonlyMap<string, Buffer> {
+  return new Map(
+    splitParts(type, body)
+      .entries()
+      .map(([name, { bytes }]) => [name, bytes]),
+  )
+}
+
+interface Part {
+  /** The header lines of the part. */
+  readonly head: string
+  readonly bytes: Buffer
 }
 
 /**
  * Parses a multipart form into its parts by name. Throws if it is malformed or has too many parts
  * or overlong part headers. Node's own parser takes a second for 10 MiB of empty parts.
  */
-export function readMultipartParts(
-  type: string,
-  body: Buffer,
-  select: 'all' | 'fields' = 'all',
-): ReadonlyMap<string, Buffer> {
+function splitParts(type: string, body: Buffer): ReadonlyMap<string, Part> {
   const [, boundary = ''] = /;\s*boundary="?([^";]{1,70})/i.exec(type) ?? []
   const delimiter = `\r\n--${boundary}`
-  const parts = new Map<string, Buffer>()
+  const parts = new Map<string, Part>()
   let count = 0
   let at = boundary === '' ? -1 : body.indexOf(delimiter.slice(2))
   while (at !== -1 && !isLast(body, at + boundary.length + 2)) {
@@ -114,8 +150,7 @@ export function readMultipartParts(
     const start = at + Buffer.byteLength(head.slice(0, headLength)) + 4
     const end = body.indexOf(delimiter, start)
     if (end === -1) throw invalidMultipart()
-    const isWanted = select === 'all' || !/[; ]filename\*?=/i.test(head.slice(0, headLength))
-    if (isWanted) parts.set(name, body.subarray(start, end))
+    parts.set(name, { head: head.slice(0, headLength), bytes: body.subarray(start, end) })
     at = end + 2
   }
   if (at === -1) throw invalidMultipart()
@@ -128,13 +163,4 @@ function isLast(body: Buffer, at: number): boolean {
 
 function invalidMultipart(): CairnError {
   return new CairnError('invalid_argument', 'the request must be a multipart form with a file')
-}
-
-/**
- * Returns true if the form is encoded in GBK. Java clients that send GBK still declare UTF-8 and
- * name GBK only in `Accept-Charset`. A list of several charsets, as browsers send, is ignored.
- */
-function isGbk(headers: IncomingHttpHeaders): boolean {
-  const accepted = String(headers['accept-charset'] ?? '')
-  return GBK.test(headers['content-type'] ?? '') || (GBK.test(accepted) && !accepted.includes(','))
 }

@@ -43,7 +43,8 @@ function isAllowedHost(host: string, hosts: ReadonlySet<string>): boolean {
     isIPv4(canonical) ||
     canonical === 'localhost' ||
     canonical.endsWith('.localhost') ||
-    hosts.has(canonical)
+    hosts.has(canonical) ||
+    hosts.values().some((entry) => entry.startsWith('*.') && canonical.endsWith(entry.slice(1)))
   )
 }
 

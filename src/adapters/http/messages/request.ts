@@ -1,16 +1,49 @@
+import { isAscii } from 'node:buffer'
+import type { IncomingMessage } from 'node:http'
 import { holdOpen, type HttpExchange } from './exchange.ts'
-import { GBK_FORM, readMultipartFields, readMultipartParts } from './forms.ts'
-import { parseParams, withMultipartFields, type RequestParams } from '../../../core/nacos/params.ts'
+import { isMultipart, readMultipartFields, readMultipartParts } from './forms.ts'
+import {
+  parseParams,
+  rejectEncoding,
+  withMultipartFields,
+  type RequestParams,
+} from '../../../core/nacos/params.ts'
+import { candidateCharsets, declaredCharset, utf16CharsetOf } from './charsets.ts'
+import { decodeText } from '../../../kernel/charsets.ts'
+import { UTF8_FORM } from '../../../core/nacos/percent-decode.ts'
+
+/**
+ * Matches the routes that store no text although they use POST or PUT. Go 1.x clients do not escape
+ * `%` in heartbeats, and rejecting those would remove live instances.
+ */
+const STORES_NO_TEXT = /\/(?:beat|listener|login)\/?$/
+
+/** Returns true if the request may store its parameters, which must therefore not be garbled. */
+function storesText({ method, url = '' }: IncomingMessage): boolean {
+  const isWrite = method === 'POST' || method === 'PUT' || method === 'PATCH'
+  return isWrite && !STORES_NO_TEXT.test(urlPathOf(url))
+}
 
 /** Merges the query and form parameters of a request. */
 function paramsOf({ request, body }: HttpExchange): RequestParams {
-  const type = request.headers['content-type'] ?? ''
-  const charset = type === GBK_FORM ? 'gbk' : 'utf-8'
-  const form = typeof body === 'string' ? body : ''
-  const params = parseParams(queryOf(request.url ?? ''), form, charset)
-  return body instanceof Buffer
-    ? withMultipartFields(params, readMultipartFields(type, body))
-    : params
+  const { headers, url = '' } = request
+  const parse = (form: string, encoding = UTF8_FORM): RequestParams =>
+    parseParams(queryOf(url), form, encoding, storesText(request))
+  if (!(body instanceof Buffer)) return parse(typeof body === 'string' ? body : '')
+  if (isMultipart(headers['content-type'] ?? '')) {
+    return withMultipartFields(parse(''), readMultipartFields(headers, body))
+  }
+  const utf16 = decodeUtf16(request, body)
+  if (utf16 !== undefined) return parse(utf16)
+  const charsets = candidateCharsets(headers, isAscii(body))
+  return parse(body.toString('latin1'), { charsets, isBinary: true })
+}
+
+/** Decodes a body in UTF-16. Returns undefined if the body has another charset. */
+function decodeUtf16({ headers }: IncomingMessage, body: Buffer): string | undefined {
+  const charset = utf16CharsetOf(body, declaredCharset(headers['content-type'] ?? ''))
+  if (charset === undefined) return undefined
+  return decodeText(body, [charset])?.replace(/^\uFEFF/, '') ?? rejectEncoding('the request body')
 }
 
 /** Returns the path of a URL, without the query and with repeated slashes collapsed. */
@@ -75,10 +108,19 @@ export class ApiRequest {
     return typeof value === 'string' ? value : ''
   }
 
-  /** Returns the raw request body, or an empty string for a multipart form. */
+  /**
+   * Returns the request body as text, or an empty string for a multipart form. Throws
+   * `invalid_argument` if the body is not valid in its charset.
+   */
   text(): string {
-    const { body } = this.#exchange
-    return typeof body === 'string' ? body : ''
+    const { request, body } = this.#exchange
+    if (!(body instanceof Buffer)) return typeof body === 'string' ? body : ''
+    if (isMultipart(this.header('content-type'))) return ''
+    return (
+      decodeUtf16(request, body) ??
+      decodeText(body, candidateCharsets(request.headers, false)) ??
+      rejectEncoding('the request body')
+    )
   }
 
   /** Returns the parts of a multipart form by name. */

@@ -3,6 +3,7 @@ import { createInterface } from 'node:readline/promises'
 import { Writable } from 'node:stream'
 import { newPassword } from '../../../core/auth/api-keys.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
+import { isGarbled } from '../../settings/utf8-check.ts'
 
 export function randomPassword(): string {
   return newPassword(randomBytes)
@@ -15,14 +16,20 @@ export function randomPassword(): string {
 export async function readPassword(prompt: string): Promise<string> {
   if (!process.stdin.isTTY) {
     using lines = createInterface({ input: process.stdin })
-    for await (const line of lines) return line
+    for await (const line of lines) return checkEncoding(line.replace(/^\uFEFF/, ''))
     return ''
   }
   const first = await promptHidden(`${prompt} (leave empty to generate one): `)
   if (first !== '' && (await promptHidden('Repeat the password: ')) !== first) {
     throw invalid('the passwords do not match')
   }
-  return first
+  return checkEncoding(first)
+}
+
+/** Rejects a password that would be stored garbled, so that nobody could sign in with it. */
+function checkEncoding(password: string): string {
+  if (!isGarbled(password)) return password
+  throw invalid('the password is not UTF-8 text: convert it, for example with `iconv -f UTF-16`')
 }
 
 export async function readOldPassword(name: string): Promise<string> {

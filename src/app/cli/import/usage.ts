@@ -3,6 +3,7 @@ import type { CommandUsage } from '../command-types.ts'
 import { hasInvalidUtf8 } from '../../settings/utf8-check.ts'
 import type { Env } from '../../settings/read.ts'
 import { toTenantId } from '../../remote/nacos-forms.ts'
+import { parseServerUrl } from '../../settings/urls.ts'
 
 export const IMPORT_USAGE: CommandUsage = {
   usage: 'import nacos',
@@ -70,7 +71,8 @@ export function parseImportCommand(
   if (url === '') {
     return { isJson, from: { kind: 'archive', file, namespace: toTenantId(namespace ?? '') } }
   }
-  if (!/^https?:\/\//.test(url) || !URL.canParse(url)) return `--url is not a URL: ${url}`
+  const serverUrl = parseServerUrl(url)
+  if (serverUrl === undefined) return `--url is not a URL: ${url}`
   const username = flags.get('username') ?? ''
   // The environment variable is offered because other users of the host can read command-line
   // flags.
@@ -80,6 +82,13 @@ export function parseImportCommand(
   const hasUsers = flags.get('users') === 'true'
   return {
     isJson,
-    from: { kind: 'server', url, username, password, namespaces, includesUsers: hasUsers },
+    from: {
+      kind: 'server',
+      url: serverUrl,
+      username,
+      password,
+      namespaces,
+      includesUsers: hasUsers,
+    },
   }
 }

@@ -6,7 +6,6 @@ import { readUtf8File } from '../config/files.ts'
 // A health check on the command line: `TYPE[:PATH][,OPTION=VALUE...]`, or the check's JSON form.
 
 const INTEGERS: ReadonlySet<string> = new Set(['rise', 'fall', 'port'])
-const BOOLEANS: ReadonlySet<string> = new Set(['tls', 'verify'])
 /** Maps each option that names a file to the option that takes the file's content. */
 const FILE_OPTIONS: ReadonlyMap<string, string> = new Map([
   ['password_file', 'password'],
@@ -58,7 +57,7 @@ function parseShortForm(text: string): JsonObject {
   const options = pairs.map((pair): [string, unknown] => {
     const [, name, value = ''] = /^(\w+)=(.*)$/s.exec(pair) ?? []
     if (name === undefined) throw invalid('a check must be TYPE[:PATH][,OPTION=VALUE...] or JSON')
-    if (INTEGERS.has(name) || BOOLEANS.has(name)) return [name, parseJson(value) ?? value]
+    if (INTEGERS.has(name)) return [name, parseJson(value) ?? value]
     return [name, value]
   })
   const named = type.toLowerCase() === 'grpc' ? 'service' : 'path'

@@ -2,7 +2,7 @@ import { parseOwner } from '../../../core/registry/owners.ts'
 import { parseDuration } from '../../../kernel/duration.ts'
 import { invalid, errorMessage, type CairnError } from '../../../kernel/errors.ts'
 import { validateCheckSpec } from './check-spec.ts'
-import { parseTimeFlag } from './parse-time.ts'
+import { parseTime } from '../../../kernel/time.ts'
 
 const WEIGHT_MAX = 10_000
 
@@ -41,6 +41,18 @@ export function validateServiceFlags(flags: ReadonlyMap<string, string>): string
     }
   }
   return undefined
+}
+
+/** Parses an `--at` value. Returns undefined if `text` is undefined. */
+export function parseTimeFlag(
+  text: string | undefined,
+  now: Temporal.Instant,
+): Temporal.Instant | undefined {
+  if (text === undefined) return undefined
+  const at = parseTime(text, now.epochMilliseconds)
+  if (at !== undefined) return Temporal.Instant.fromEpochMilliseconds(at)
+  const examples = '14:03 (UTC), 2026-12-24T14:03+01:00 or "20m ago"'
+  throw invalid(`--at must be a time such as ${examples}; got ${text}`)
 }
 
 /** Parses a `--metadata` value such as `version=2,zone=a`. */

@@ -1,6 +1,16 @@
 import type { TimeOfDay } from '../../../adapters/schedule/daily.ts'
-import { integer, stringType, textType, type SettingType } from '../value-types.ts'
+import {
+  formatRaw,
+  integer,
+  ok,
+  PATH,
+  problem,
+  unwrapRaw,
+  type SettingType,
+} from '../value-types.ts'
 import type { DefineSetting } from '../define-setting.ts'
+import { isOff } from '../../../kernel/keywords.ts'
+import { parseTimeOfDay } from '../../../kernel/time.ts'
 
 export interface BackupSettings {
   readonly time: TimeOfDay | 'off'
@@ -8,15 +18,21 @@ export interface BackupSettings {
   readonly keep: number
 }
 
-const TIME: SettingType<TimeOfDay | 'off'> = stringType(
-  'a time such as 03:17, or off',
-  (value) => {
-    if (value === 'off') return value
-    const [, hour, minute] = /^([01]\d|2[0-3]):([0-5]\d)$/.exec(value) ?? []
-    return hour === undefined ? undefined : { hour: Number(hour), minute: Number(minute) }
+const TIME: SettingType<TimeOfDay | 'off'> = {
+  expects: 'a time such as 03:17, or off',
+  arity: 'one',
+  format: (time) => `"${time === 'off' ? time : formatTimeOfDay(time)}"`,
+  parse(raw) {
+    const value = unwrapRaw(raw)
+    if (isOff(value)) return ok('off')
+    // The TOML parser returns a time without quotes as a Date that formats as `03:17:00.000`.
+    const text = value instanceof Date ? value.toISOString() : value
+    const minutes = (parseTimeOfDay(typeof text === 'string' ? text : '') ?? Number.NaN) / 60_000
+    return Number.isInteger(minutes)
+      ? ok({ hour: Math.floor(minutes / 60), minute: minutes % 60 })
+      : problem(`expected ${TIME.expects}, got ${formatRaw(raw)}`)
   },
-  (time) => `"${time === 'off' ? time : formatTimeOfDay(time)}"`,
-)
+}
 
 /** Declares the `[backup]` settings for automatic daily backups. */
 export function describeBackup(define: DefineSetting): BackupSettings {
@@ -24,7 +40,7 @@ export function describeBackup(define: DefineSetting): BackupSettings {
     time: define('backup.time', TIME, 'off', {
       doc: 'Local time of the daily backup, such as 03:17. off: no scheduled backups.',
     }),
-    dir: define('backup.dir', textType('a path', 4_096), 'backups', {
+    dir: define('backup.dir', PATH, 'backups', {
       doc: 'Directory for scheduled backups. A relative path is resolved from server.data_dir.',
     }),
     keep: define('backup.keep', integer(1, 10_000), 7, {

@@ -1,4 +1,4 @@
-import { parseIpBytes } from '../../../kernel/ip.ts'
+import { splitHostAndPort } from '../../../kernel/address.ts'
 import { parseMemberName, type MemberName } from '../../../core/cluster/ids.ts'
 import { tryParse } from '../../../kernel/try-parse.ts'
 import {
@@ -45,14 +45,12 @@ const MEMBER: SettingType<MemberSetting> = stringType(
 
 /** Parses a member such as `a=10.0.0.1:7848`. Returns undefined if the text is invalid. */
 export function parseMemberSetting(text: string): MemberSetting | undefined {
-  const match = /^([^=]*)=(?:\[([^\]]*)\]|([^:]*))(?::(\d{1,5}))?$/.exec(text)
-  const name = tryParse(() => parseMemberName(match?.[1] ?? ''))
-  const [literal, plain = ''] = [match?.[2], match?.[3]]
-  const isHost =
-    literal === undefined ? HOST_NAME.test(plain) : parseIpBytes(literal)?.length === 16
-  const port = Number(match?.[4] ?? PEER_PORT)
-  if (name === undefined || !isHost || port < 1 || port > 65_535) return undefined
-  return { name, host: literal ?? plain, port, text }
+  const [, written = '', address = ''] = /^([^=]*)=(.*)$/.exec(text) ?? []
+  const name = tryParse(() => parseMemberName(written))
+  const { host = '', port = PEER_PORT } = splitHostAndPort(address) ?? {}
+  // IPv6 needs brackets, because the end of `fd00::1:7848` could be a port.
+  const isHost = address.startsWith('[') ? host.includes(':') : HOST_NAME.test(host)
+  return name === undefined || !isHost ? undefined : { name, host, port, text }
 }
 
 /** Matches a host name, and also an IPv4 address, which has the same syntax. */

@@ -1,9 +1,10 @@
 import type { HttpAdmissionLimits } from '../../../adapters/http/admission/http-admission.ts'
-import { integer, MIB, OPTIONAL_PATH, PORT, size, stringType, textType } from '../value-types.ts'
+import { integer, MIB, OPTIONAL_PATH, PORT, size, stringType } from '../value-types.ts'
 import { listType } from '../collection-types.ts'
 import { NETWORK, type Network } from '../network.ts'
 import type { DefineSetting } from '../define-setting.ts'
 import { NACOS_CONTEXT_PATH, parseContextPath } from '../../../adapters/http/context-path.ts'
+import { parseHostPattern } from '../urls.ts'
 
 export interface HttpSettings extends HttpAdmissionLimits {
   /** The HTTP port. 0 means any free port. */
@@ -31,6 +32,8 @@ const CONTEXT_PATH = stringType(
   parseContextPath,
 )
 
+const HOST_PATTERN = stringType('a name such as cairn.example or *.example', parseHostPattern)
+
 export function describeHttp(define: DefineSetting): HttpSettings {
   return {
     port: define('http.port', PORT, 8848, {
@@ -42,7 +45,7 @@ export function describeHttp(define: DefineSetting): HttpSettings {
     tlsKey: define('http.tls_key', OPTIONAL_PATH, '', {
       doc: 'Private key file (PEM) for http.tls_cert.',
     }),
-    hosts: define('http.hosts', listType(textType('a name', 255), 0), [], {
+    hosts: define('http.hosts', listType(HOST_PATTERN, 0), [], {
       doc: 'Allowed Host header names. Empty: any name, or only localhost when on loopback.',
     }),
     proxies: define('http.proxies', listType(NETWORK, 0), [], {

@@ -1,5 +1,5 @@
 import { millis, type Millis } from '../../../kernel/brand.ts'
-import { ADDRESS, duration, BOOLEAN, textType } from '../value-types.ts'
+import { ADDRESS, duration, BOOLEAN, PATH, textType } from '../value-types.ts'
 import { listType } from '../collection-types.ts'
 import type { HostFacts, DefineSetting } from '../define-setting.ts'
 
@@ -17,7 +17,7 @@ export function describeServer(define: DefineSetting, host: HostFacts): ServerSe
     name: define('server.name', textType('a name', 255), firstLabel(host.name), {
       doc: 'Name of this server; in a cluster, one of cluster.members. Default: the host name.',
     }),
-    dataDir: define('server.data_dir', textType('a path', 4_096), './data', {
+    dataDir: define('server.data_dir', PATH, './data', {
       doc: 'Directory for all stored data.',
     }),
     listen: define('server.listen', listType(ADDRESS, 1), ['127.0.0.1', '::1'], {

@@ -2,6 +2,7 @@ import type { NamespaceId } from '../../registry/ids.ts'
 import { routingOf } from '../../registry/routing.ts'
 import type { RegistryService } from '../../registry/state.ts'
 import { parseSeconds } from '../records/seconds.ts'
+import { parseDuration } from '../../../kernel/duration.ts'
 
 /**
  * How strongly DNS answers favour instances in the client's own Nacos cluster. `prefer` uses that
@@ -52,7 +53,7 @@ export function configuredTtl({ ref, settings }: PolicySubject, policy: TtlPolic
 }
 
 export function parseTtlValue(text: string): number | undefined {
-  const seconds = parseSeconds(text)
+  const seconds = parseSeconds(text, parseDuration)
   return seconds !== undefined && seconds <= 3600 ? seconds : undefined
 }
 

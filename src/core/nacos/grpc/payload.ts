@@ -1,5 +1,6 @@
 import { CairnError } from '../../../kernel/errors.ts'
 import { GRPC_FRAME_HEADER_BYTES } from '../../../kernel/grpc-framing.ts'
+import { decodeText } from '../../../kernel/charsets.ts'
 
 /**
  * The single message type of Nacos' gRPC protocol. Protobuf field numbers: Payload { 2: Metadata {
@@ -13,6 +14,8 @@ export interface GrpcPayload {
   readonly clientIp: string
   /** The message body as JSON text. */
   readonly body: string
+  /** True if the request would store text, and its body is not valid UTF-8. */
+  readonly isGarbled?: boolean
 }
 
 /** A byte array that can write UTF-8 strings, like Node's `Buffer`. */
@@ -36,6 +39,8 @@ interface PayloadMetadata {
   readonly clientIp?: string
 }
 
+/** Matches the types of the requests whose text the server stores. */
+const STORED_TYPES = /^(?:ConfigPublish|(?:Batch|Persistent)?Instance)Request$/
 const HEADERS_MAX = 100
 const NO_HEADERS: ReadonlyMap<string, string> = new Map()
 /** UTF-8 decoder that preserves a leading byte order mark. */
@@ -85,11 +90,14 @@ export function encodePayloadFrame<Frame extends Writable>(
 /** Decodes a payload, skipping unknown fields. Throws `invalid_argument` for invalid protobuf. */
 export function decodePayload(bytes: Uint8Array): GrpcPayload {
   let [type, clientIp, body] = ['', '', '']
+  let isGarbled = false
   let headers: Map<string, string> | undefined
   eachField(bytes, (field, value) => {
     if (field === 3) {
       eachField(value, (inner, text) => {
-        if (inner === 2) body = UTF8.decode(text)
+        if (inner !== 2) return
+        body = UTF8.decode(text)
+        isGarbled = body.includes('\uFFFD') && decodeText(text, ['utf-8']) === undefined
       })
     } else if (field === 2) {
       eachField(value, (inner, text) => {
@@ -99,7 +107,8 @@ export function decodePayload(bytes: Uint8Array): GrpcPayload {
       })
     }
   })
-  return { type, headers: headers ?? NO_HEADERS, clientIp, body }
+  const payload = { type, headers: headers ?? NO_HEADERS, clientIp, body }
+  return isGarbled && STORED_TYPES.test(type) ? { ...payload, isGarbled } : payload
 }
 
 function putHeader(headers: Map<string, string>, entry: Uint8Array): void {

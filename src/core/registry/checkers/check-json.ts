@@ -3,6 +3,7 @@ import { invalid } from '../../../kernel/errors.ts'
 import { isObject, type JsonObject } from '../../../kernel/json.ts'
 import type { Checker, CheckerType } from './checker.ts'
 import { loadChecker } from './stored-checker.ts'
+import { parseBoolean } from '../../../kernel/keywords.ts'
 
 // Cairn's own JSON form of a health check, such as `{"type":"https","interval":"5s"}`.
 
@@ -192,7 +193,7 @@ function duration(field: string, min: number, max: number): CheckOption {
     field,
     expects: `a duration from "${formatMs(min)}" to "${formatMs(max)}"`,
     parse(value) {
-      const ms = typeof value === 'string' ? parseDuration(value, Number.NaN) : undefined
+      const ms = typeof value === 'string' ? parseDuration(value) : undefined
       return ms !== undefined && ms >= min && ms <= max ? ms : undefined
     },
     format: (ms) => formatMs(Number(ms)),
@@ -217,7 +218,7 @@ function flag(field: string): CheckOption {
   return {
     field,
     expects: 'true or false',
-    parse: (value) => (typeof value === 'boolean' ? value : undefined),
+    parse: parseBoolean,
   }
 }
 

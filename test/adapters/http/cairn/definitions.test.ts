@@ -273,7 +273,7 @@ test.each([
   [{ tll: 5 }, '', '400 tll: unknown key "tll", did you mean ttl?'],
   [[], '', '400 definition: expected a table'],
   [DB, 'prune=true', '400 prune requires an owner'],
-  [DB, 'dryRun=yes', '400 dryRun must be true or false'],
+  [DB, 'dryRun=ture', '400 dryRun must be true or false'],
   [DB, 'owner=a,b', '400 an owner must have'],
 ])('invalid request %# is rejected before any write', async (definition, params, error) => {
   await using http = new Fixture()

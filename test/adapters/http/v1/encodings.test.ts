@@ -149,3 +149,44 @@ test('an error message is truncated to a thousand characters', async () => {
   expect(status).toBe(400)
   expect(text).toHaveLength(1_000)
 })
+
+const CONFIGS = '/nacos/v1/cs/configs'
+const CONFIG = 'dataId=a&group=G'
+const FORM = 'application/x-www-form-urlencoded'
+const bytesOf = (content: string): Buffer => Buffer.from(`${CONFIG}&content=${content}`, 'latin1')
+const utf16 = (mark: string): Buffer => Buffer.from(`${mark}${CONFIG}&content=中`, 'utf16le')
+const multipart = (head: string): Buffer => {
+  const part = `--b\r\nContent-Disposition: form-data; name="content"${head}\r\n\r\n\xD6\xD0`
+  return Buffer.from(`${part}\r\n--b--\r\n`, 'latin1')
+}
+const MULTIPART = { 'content-type': 'multipart/form-data; boundary=b' }
+
+test.each<[string, Buffer, Record<string, string>, string | undefined]>([
+  ['raw GBK', bytesOf('\xD6\xD0'), { 'content-type': `${FORM};charset=GBK` }, '中'],
+  ['escaped Big5', bytesOf('%A4%A4'), { 'content-type': `${FORM};charset="Big5"` }, '中'],
+  ['Big5 from Java', bytesOf('%A4%A4'), { 'accept-charset': 'Big5' }, '中'],
+  ['Latin-1', bytesOf('\xFC%FC'), { 'content-type': `${FORM};charset=ISO-8859-1` }, 'üü'],
+  ['mislabelled UTF-8', bytesOf('%C3%BC'), { 'content-type': `${FORM};charset=latin1` }, 'ü'],
+  ['UTF-16 with a mark', utf16('\uFEFF'), {}, '中'],
+  ['declared UTF-16', utf16('').swap16(), { 'content-type': `${FORM};charset=utf-16` }, '中'],
+  ['a real U+FFFD', bytesOf('%EF%BF%BD'), {}, '\uFFFD'],
+  ['a declared part', multipart('\r\nContent-Type: text/plain;charset=gbk'), MULTIPART, '中'],
+  ['an undeclared part', multipart(''), MULTIPART, undefined],
+  ['undeclared raw GBK', bytesOf('\xD6\xD0'), {}, undefined],
+  ['undeclared escaped GBK', bytesOf('%D6%D0'), { 'content-type': FORM }, undefined],
+])('a body in %s is stored as written or rejected', async (_what, payload, headers, content) => {
+  await using fixture = new HttpFixture()
+  const url = `${CONFIGS}?${CONFIG}`
+  const response = await fixture.server.inject({ method: 'POST', url, headers, payload })
+  const stored = await fixture.request(`GET ${url}`)
+  expect([response.statusCode, stored.status === 200 ? stored.text : undefined]).toEqual([
+    content === undefined ? 400 : 200,
+    content,
+  ])
+})
+
+test('a heartbeat is accepted although its text is not UTF-8', async () => {
+  await using fixture = new HttpFixture()
+  const form = 'serviceName=x&beat={"ip":"1.1.1.1","port":80,"metadata":{"a":"5%ab"}}'
+  expect(await fixture.text(`PUT ${INSTANCE}/beat`, form)).toMatch(/"code":10200/)
+})

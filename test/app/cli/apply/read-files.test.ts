@@ -203,6 +203,7 @@ describe('the JSON Schema', () => {
   })
 
   const VALID = [
+    'ttl = "1 min"\nfail_open = "Yes"\ncheck = { type = "https", interval = "1.5 s", verify = "no" }',
     'ttl = 5\nanswers = 64\nlocality = "spill"\nfail_open = false\ncname = true\nipv6 = true',
     'protect_threshold = 1\nmetadata = { a = "b", c = true }\nanswers = "all"',
     'clusters.east.check = { type = "http", status = [200, "3xx"], rise = 10, headers.a = "b" }',
@@ -211,7 +212,7 @@ describe('the JSON Schema', () => {
   const INVALID = [
     'answers = 65',
     'locality = "near"',
-    'fail_open = "true"',
+    'fail_open = "maybe"',
     'protect_threshold = 1.1',
     'metadata.a = 1',
     'route = []',

@@ -10,6 +10,7 @@ import {
   duration,
   BOOLEAN,
   ok,
+  PATH,
   problem,
   wholeSeconds,
   formatRaw,
@@ -21,6 +22,7 @@ import {
 } from '../../value-types.ts'
 import { LABEL, listType, tableType, ZONE, ZONE_NAME } from '../../collection-types.ts'
 import type { DefineSetting } from '../../define-setting.ts'
+import { parseChoice } from '../../../../kernel/keywords.ts'
 
 /** The settings that determine the content of DNS answers. */
 export interface DnsAnswerSettings {
@@ -67,7 +69,8 @@ export const ANSWER_COUNT: SettingType<AnswersSetting> = {
   format: (value) => (typeof value === 'number' ? String(value) : formatTomlString(value)),
   parse(raw) {
     const value = unwrapRaw(raw)
-    if (value === 'auto' || value === 'all') return ok(value)
+    const keyword = parseChoice(value, ['auto', 'all'])
+    if (keyword !== undefined) return ok(keyword)
     const n = typeof value === 'string' && !/^\d{1,2}$/.test(value) ? Number.NaN : Number(value)
     const isCount = typeof value !== 'boolean' && Number.isInteger(n) && n >= 1 && n <= 64
     return isCount ? ok(n) : problem(`expected auto, all or 1…64, got ${formatRaw(raw)}`)
@@ -86,7 +89,7 @@ export function describeDnsAnswers(define: DefineSetting, name: string): DnsAnsw
     zone: define('dns.zone', listType(ZONE_NAME, 1), ['nacos.'], {
       doc: 'DNS zones for registered services.',
     }),
-    zonesDir: define('dns.zones_dir', textType('a path', 4_096), './zones', {
+    zonesDir: define('dns.zones_dir', PATH, './zones', {
       doc: 'Directory of zone files. The file example.test.zone defines the zone example.test.',
     }),
     ttlSeconds: define('dns.ttl', wholeSeconds('0s', '3600s'), 0, {

@@ -18,6 +18,8 @@ import {
 } from '../../value-types.ts'
 import { listType, tableType, ZONE } from '../../collection-types.ts'
 import type { DefineSetting } from '../../define-setting.ts'
+import { isOff, parseChoice } from '../../../../kernel/keywords.ts'
+import { readNetwork } from '../../network.ts'
 
 /** The settings for forwarding DNS queries outside the local zones. */
 export interface DnsForwardSettings {
@@ -55,7 +57,7 @@ export interface DnsForwardSettings {
 const UPSTREAM: SettingType<string> = stringType(
   'a name server such as 10.0.0.2, 10.0.0.2:5353 or [2001:db8::1]:53',
   (text) => {
-    const parsed = parseUpstream(text)
+    const parsed = parseUpstream(text.replace(/^localhost(?=:|$)/i, '127.0.0.1'))
     return parsed === undefined ? undefined : formatUpstream(parsed)
   },
 )
@@ -69,19 +71,23 @@ export function upstreamAddresses(texts: readonly string[]): readonly UpstreamAd
  * The setting type for a client network in CIDR notation, or `attached` for the networks of the
  * host's own addresses.
  */
-const CLIENTS: SettingType<string> = stringType(
-  'a network such as 10.0.0.0/8, or attached',
-  (text) => (text === 'attached' || isCidr(text) ? text : undefined),
-)
+const CLIENTS: SettingType<string> = {
+  ...stringType('a network such as 10.0.0.0/8, or attached', (text) => {
+    const network = readNetwork(text)?.text ?? text
+    return isCidr(network) ? network : parseChoice(text, ['attached'])
+  }),
+  acceptsLocalhost: true,
+}
 
 /** The setting type for an optional file path. The keyword `off` is parsed as undefined. */
 const PATH_OR_OFF: SettingType<string | undefined> = {
   expects: 'a path such as /etc/resolv.conf, or off',
   arity: 'one',
+  isPath: true,
   format: (path) => formatTomlString(path ?? 'off'),
   parse(raw) {
     const path = unwrapRaw(raw)
-    if (path === 'off') return ok(undefined)
+    if (isOff(path)) return ok(undefined)
     const isPath = typeof path === 'string' && path.includes('/') && path.length <= 4_096
     return isPath ? ok(path) : problem(`expected a path or off, got ${formatRaw(raw)}`)
   },

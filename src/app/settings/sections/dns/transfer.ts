@@ -11,6 +11,7 @@ import {
 import { LABEL, listType, tableType } from '../../collection-types.ts'
 import { NETWORK, type Network } from '../../network.ts'
 import type { DefineSetting } from '../../define-setting.ts'
+import { splitHostAndPort } from '../../../../kernel/address.ts'
 
 /** The settings that control DNS zone transfers. */
 export interface DnsTransferSettings {
@@ -51,10 +52,9 @@ function readSecondary(text: string): SecondarySetting | undefined {
   const [endpoint = '', name, ...rest] = text.trim().split(/ +/)
   const key = name === undefined ? undefined : readKeyName(name)
   if (rest.length > 0 || (name !== undefined && key === undefined)) return undefined
-  const match = /^(?:\[([^\]]*)\]|([^:]*))(?::(\d{1,5}))?$/.exec(endpoint)
-  const address = match === null ? endpoint : (match[1] ?? match[2] ?? '')
-  const port = Number(match?.[3] ?? DNS_PORT)
-  if (parseIpBytes(address) === undefined || port < 1 || port > 65_535) return undefined
+  const { host = '', port = DNS_PORT } = splitHostAndPort(endpoint) ?? {}
+  const address = host.toLowerCase() === 'localhost' ? '127.0.0.1' : host
+  if (parseIpBytes(address) === undefined) return undefined
   return { address, port, key, text: text.trim() }
 }
 

@@ -1,0 +1,40 @@
+import { domainToASCII } from 'node:url'
+import { splitHostAndPort } from '../../kernel/address.ts'
+import { isIPv4, parseIpBytes } from '../../kernel/ip.ts'
+
+const DEFAULT_PORT = 8848
+const SCHEME = /^https?:\/\//i
+
+/**
+ * Parses the address of a Cairn or Nacos server into an HTTP or HTTPS URL. An address without a
+ * scheme uses HTTP, on port 8848 by default. Returns undefined for invalid input.
+ */
+export function parseServerUrl(text: string): string | undefined {
+  if (SCHEME.test(text)) {
+    return URL.canParse(text) ? text.replace(SCHEME, (scheme) => scheme.toLowerCase()) : undefined
+  }
+  const [, userInfo = '', authority = '', path = ''] = /^([^/]*@)?([^/@]*)(\/.*)?$/.exec(text) ?? []
+  const { host, port = DEFAULT_PORT } = splitHostAndPort(authority) ?? {}
+  // The URL parser would read `8848` or `10.1` as an IPv4 address.
+  if (host === undefined || /[?#\\]/.test(host) || (/^[\d.]+$/.test(host) && !isIPv4(host))) {
+    return undefined
+  }
+  const url = `http://${userInfo}${host.includes(':') ? `[${host}]` : host}:${port}${path}`
+  return URL.canParse(url) ? url : undefined
+}
+
+/**
+ * Parses an entry of `http.hosts` into the form that a Host header is compared with: a lowercase
+ * ASCII name, `*.NAME` or `*`. A scheme, port, path and trailing dot are removed. Returns undefined
+ * for an entry that could never match.
+ */
+export function parseHostPattern(text: string): string | undefined {
+  const [authority = ''] = text.replace(SCHEME, '').split('/', 1)
+  const host = splitHostAndPort(authority)?.host.replace(/\.$/, '')
+  if (host === undefined || host === '*' || parseIpBytes(host) !== undefined) return host
+  const wildcard = /^\*?\./.exec(host)?.[0] ?? ''
+  const written = host.slice(wildcard.length)
+  const name = /^[\w.-]+$/.test(written) ? written.toLowerCase() : domainToASCII(written)
+  if (name.length > 253 || !/^[\w-]+(?:\.[\w-]+)*$/.test(name)) return undefined
+  return wildcard === '' ? name : `*.${name}`
+}

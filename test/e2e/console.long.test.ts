@@ -172,15 +172,17 @@ test.skipIf(!HAS_CHROMIUM)(
     const api = new NacosApi(server.url)
     for (const ip of ['10.0.1.1', '10.0.1.2']) await api.register('orders', ip, 80)
     const port = `--http.port=${server.http}`
-    const cairn = async (command: string): Promise<string> => {
+    const cairn = async (command: string, status = ''): Promise<string> => {
       const { code, stdout, stderr } = await runCairn([...command.split(' '), port], { folder })
-      expect([code, stderr]).toEqual([0, ''])
+      expect([code, stderr]).toEqual([0, status])
       return stdout
     }
-    const add = async (command: string): Promise<string> =>
-      /: (\S+)$/m.exec(await cairn(`user add ${command} --generate`))?.[1] ?? ''
-    const ops = await add('ops --admin')
-    const reader = await add('reader --role reader@public')
+    const add = async (name: string, flags: string): Promise<string> => {
+      const output = await cairn(`user add ${name} ${flags} --generate`, `added user ${name}\n`)
+      return /: (\S+)$/m.exec(output)?.[1] ?? ''
+    }
+    const ops = await add('ops', '--admin')
+    const reader = await add('reader', '--role reader@public')
     await cairn('access close --yes')
     await browser.visit(`${server.url}/#/services/DEFAULT_GROUP/orders`, async (page) => {
       await signIn(page, 'ops', 'wrong')

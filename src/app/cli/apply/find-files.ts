@@ -17,8 +17,8 @@ export function findFiles(paths: readonly string[], errors: SettingsError[]): re
   const visit = (path: string, isNamed: boolean): void => {
     try {
       const isToml = isNamed || /\.toml$/i.test(path)
-      const stats = statSync(path, { bigint: true, throwIfNoEntry: isToml })
-      if (stats === undefined) return
+      // A broken link with any name may stand for a directory of service files.
+      const stats = statSync(path, { bigint: true })
       if (!isToml && !stats.isDirectory()) {
         // Notepad and TextEdit append this extension without showing it.
         if (/\.toml\.txt$/i.test(path))

@@ -108,9 +108,11 @@ describe('files as editors save them', () => {
   test('a file that would be missed is an error, because pruning would remove its services', async () => {
     const directory = writeFiles({ 'a.toml': '', 'b.toml.txt': '' })
     symlinkSync('missing', join(directory, 'c.toml'))
+    symlinkSync('unmounted', join(directory, 'team'))
     expect((await read({}, directory)).errors).toEqual([
       'b.toml.txt: remove the .txt extension',
       'c.toml: no such file',
+      'team: no such file',
     ])
     expect((await read({})).errors).toEqual([expect.stringContaining('no .toml files')])
   })

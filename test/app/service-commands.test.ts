@@ -457,3 +457,13 @@ test.each([
 ] as const)('%s %j is a usage error: %s', async (line, flags, text) => {
   expect(await cairn(line, flags)).toContain(text)
 })
+
+test("an extra name cannot be used to register or to change its service's policy", async () => {
+  await cairn('policy db route=role=primary names.db-read=role=replica')
+  const error = 'db-read.nacos is an extra name of the service db'
+  await expect(cairn('policy db-read.nacos route=role=replica')).rejects.toThrow(error)
+  await expect(cairn('register db-read.nacos 10.0.0.7:80', { persistent: 'true' })).rejects.toThrow(
+    error,
+  )
+  expect(await cairn('policy db-read.nacos')).toMatch(/^route +role=primary$/m)
+})

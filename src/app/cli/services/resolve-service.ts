@@ -8,7 +8,8 @@ import { serviceParams } from './instance-params.ts'
 import { decodeServiceName } from './removed-service.ts'
 import type { ServiceArgs } from './usage.ts'
 
-type ServiceName = Pick<ServiceArgs, 'name' | 'flags'>
+type ServiceName = Pick<ServiceArgs, 'name' | 'flags'> &
+  Partial<Pick<ServiceArgs, 'verb' | 'policy'>>
 
 /**
  * Replaces a DNS name in the arguments with the name, group and namespace of its service. A DNS
@@ -30,18 +31,25 @@ export async function resolveService<Args extends ServiceName>(
   }
   if (owner.name !== undefined) {
     const [group = '', serviceName = ''] = asString(owner.name).split('@@')
-    // An instance registered under an extra name might not match that name's route.
     const isExtraName = asObject<DnsExplainResponse['route']>(route).name !== undefined
-    if (isExtraName && 'verb' in args && args.verb === 'register') {
-      throw invalid(
-        `${name} is an extra name of the service ${serviceName}; register in that service`,
-      )
-    }
+    if (isExtraName) rejectExtraName(args, serviceName)
     return withScope(asString(owner.namespace), group, serviceName)
   }
   const serverZone = asString(asObject<DnsExplainResponse['place']>(place).zone) || zone
   const ref = decodeServiceName(name, serverZone)
   return ref === undefined ? args : withScope(ref.namespace, ref.group, ref.name)
+}
+
+/**
+ * Throws if a command would not have the expected effect on an extra name. A new instance might not
+ * match the name's route, and a route meant for the name would replace the route of the service.
+ */
+function rejectExtraName({ name, verb, policy }: ServiceName, service: string): void {
+  const problem = `${name} is an extra name of the service ${service}`
+  if (verb === 'register') throw invalid(`${problem}; register in that service`)
+  if (policy !== undefined && policy.size > 0) {
+    throw invalid(`${problem}; change that service's policy, where names.LABEL sets this route`)
+  }
 }
 
 /** Fetches a service. Returns undefined if it does not exist or the caller may not read it. */

@@ -27,8 +27,8 @@ export interface ServiceDefinition {
 
 /** Maximum number of instances in one definition. */
 export const DEFINITION_INSTANCES_MAX = 10_000
-
-export const DRAIN_METADATA_KEY = 'dns.drain'
+/** Maximum number of clusters in one definition. Planning copies all clusters for each check. */
+export const DEFINITION_CLUSTERS_MAX = 1_000
 
 /** How a key of a definition is written, given the text of the metadata value. */
 export type ValueForm = 'scalar' | 'boolean' | 'route' | 'split'

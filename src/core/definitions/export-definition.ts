@@ -5,17 +5,11 @@ import { checkToJson, parseCheck } from '../registry/checkers/check-json.ts'
 import { passwordOf, type Checker } from '../registry/checkers/checker.ts'
 import { ownCheckerOf } from '../registry/clusters.ts'
 import { DEFAULT_CLUSTER } from '../registry/ids.ts'
-import type { Instance, Metadata } from '../registry/instance.ts'
+import { DRAIN_KEY, type Instance, type Metadata } from '../registry/instance.ts'
 import { OWNER_KEY } from '../registry/owners.ts'
 import { isStandby, NAME_PREFIX, STANDBY_KEY } from '../registry/routing.ts'
 import type { RegistryService } from '../registry/state.ts'
-import {
-  DRAIN_METADATA_KEY,
-  formatAddress,
-  METADATA_KEYS,
-  omitKeys,
-  type ValueForm,
-} from './definition.ts'
+import { formatAddress, METADATA_KEYS, omitKeys, type ValueForm } from './definition.ts'
 import { parseAddress, TO_TEXT } from './parse-definition.ts'
 import { checkPolicyKey, policyName } from './policy.ts'
 
@@ -119,7 +113,7 @@ export function instanceOptions(
     weight: weight === 1 ? undefined : weight,
     standby: isStandby(instance) || undefined,
     enabled: enabled ? undefined : false,
-    metadata: tableOf([...omitKeys(metadata, OWNER_KEY, DRAIN_METADATA_KEY, ...standby)]),
+    metadata: tableOf([...omitKeys(metadata, OWNER_KEY, DRAIN_KEY, ...standby)]),
   })
 }
 

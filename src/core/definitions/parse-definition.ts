@@ -12,12 +12,13 @@ import {
   parseWeight,
   type ClusterName,
 } from '../registry/ids.ts'
+import { DRAIN_KEY } from '../registry/instance.ts'
 import { parseLeaseTimes } from '../registry/lease-times.ts'
 import { OWNER_KEY } from '../registry/owners.ts'
 import { NAME_PREFIX, STANDBY_KEY } from '../registry/routing.ts'
 import {
+  DEFINITION_CLUSTERS_MAX,
   DEFINITION_INSTANCES_MAX,
-  DRAIN_METADATA_KEY,
   formatAddress,
   METADATA_KEYS,
   pathOfMetadata,
@@ -100,7 +101,11 @@ class DefinitionParser {
   parse(json: unknown): ServiceDefinition {
     const table = this.#table([], json, SERVICE_KEYS)
     const policy: PolicyEntry[] = this.#check(['check'], table['check'])
-    for (const [name, value] of Object.entries(this.#table(['clusters'], table['clusters']))) {
+    const clusters = Object.entries(this.#table(['clusters'], table['clusters']))
+    if (clusters.length > DEFINITION_CLUSTERS_MAX) {
+      this.#fail(['clusters'], `at most ${DEFINITION_CLUSTERS_MAX} clusters are allowed`)
+    }
+    for (const [name, value] of clusters.slice(0, DEFINITION_CLUSTERS_MAX)) {
       const path = ['clusters', name]
       const { check } = this.#table(path, value, ['check'])
       const cluster = this.#read(path, name, toCluster)
@@ -127,12 +132,17 @@ class DefinitionParser {
     for (const { key, message } of findMetadataErrors(named, 'service')) {
       this.#fail(pathOfMetadata(key), message.replace('with ";"', 'as items of a list'))
     }
+    const errorCount = this.errors.length
     // The server validates the `dns.*` keys in this table, because it tolerates stored errors.
     const raw = this.#metadata(['metadata'], table['metadata'])
     for (const key of raw.keys().filter((each) => named.has(each))) {
       this.#fail(['metadata', key], `${pathOfMetadata(key).join('.')} already sets this key`)
     }
-    return new Map([...named, ...raw])
+    const all = new Map([...named, ...raw])
+    if (this.errors.length === errorCount) {
+      this.#read([], all, () => validateMetadata(all, this.#limits))
+    }
+    return all
   }
 
   #metadata(path: KeyPath, value: unknown): Map<string, string> {
@@ -243,7 +253,7 @@ class DefinitionParser {
 
 const RESERVED_KEYS = [
   [OWNER_KEY, 'use --owner'],
-  [DRAIN_METADATA_KEY, 'use cairn drain'],
+  [DRAIN_KEY, 'use cairn drain'],
 ] as const
 
 /** Converts each form of value to the text that is stored in metadata. */

@@ -1,12 +1,12 @@
 import { CairnError, invalid } from '../../kernel/errors.ts'
 import { findRejectedMetadata } from '../dns/compile/metadata-errors.ts'
+import { validateMetadata, type MetadataLimits } from '../nacos/parse-metadata.ts'
 import { DEFAULT_CLUSTER, instanceKey, type InstanceKey } from '../registry/ids.ts'
-import { NO_METADATA, type Instance, type Metadata } from '../registry/instance.ts'
+import { DRAIN_KEY, NO_METADATA, type Instance, type Metadata } from '../registry/instance.ts'
 import { lengthOfOwners, OWNER_KEY, type ServiceOwner } from '../registry/owners.ts'
 import { usesRoles } from '../registry/routing.ts'
 import { DEFAULT_SETTINGS, type RegistryService, type ServiceSettings } from '../registry/state.ts'
 import {
-  DRAIN_METADATA_KEY,
   formatAddress,
   type InstanceDefinition,
   type PolicyEntry,
@@ -37,6 +37,8 @@ export interface DefinitionRequest {
   readonly isPrune: boolean
   /** Whether to take over conflicting instances and policy from other owners. */
   readonly isForce: boolean
+  /** The limits of the service's metadata, which includes the keys that the definition omits. */
+  readonly limits: MetadataLimits
 }
 
 /** One difference between a service and its definition. `from` and `to` never hold a password. */
@@ -94,13 +96,14 @@ class Planner {
   }
 
   plan(): Plan {
-    const { definition, owner } = this.#request
+    const { definition, owner, limits } = this.#request
     const before = this.#service?.settings ?? DEFAULT_SETTINGS
     const declared = this.#declare(before)
     const puts = (definition?.instances ?? []).flatMap((instance) => this.#put(instance))
     if (this.#conflicts.length > 0) throw conflictError(this.#conflicts)
     const removals = this.#pruneInstances()
     const pruned = this.#prunePolicy(declared, removals.length)
+    if (declared.metadata !== before.metadata) validateMetadata(pruned.metadata, limits)
     if (this.#differences.length === 0 && pruned !== before) {
       const action = definition === undefined ? 'remove' : 'change'
       this.#differences.push({ action, kind: 'owner', name: owner ?? '' })
@@ -166,8 +169,8 @@ class Planner {
     }
     const previousOwner = before?.metadata.get(OWNER_KEY)
     const metadata = new Map(instance.metadata)
-    const drain = before?.metadata.get(DRAIN_METADATA_KEY)
-    if (drain !== undefined) metadata.set(DRAIN_METADATA_KEY, drain)
+    const drain = before?.metadata.get(DRAIN_KEY)
+    if (drain !== undefined) metadata.set(DRAIN_KEY, drain)
     const label = owner ?? previousOwner
     if (label !== undefined) metadata.set(OWNER_KEY, label)
     const to = { ...instance, metadata, enabled: instance.enabled ?? before?.enabled ?? true }

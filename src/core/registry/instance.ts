@@ -28,6 +28,9 @@ export interface LeaseTimes {
   readonly removeMs: Millis
 }
 
+/** Metadata key with which a client drains its own instance from DNS answers. */
+export const DRAIN_KEY = 'dns.drain'
+
 /**
  * The schedule for draining an instance, which removes it from DNS responses. The instance stays
  * registered and listed. Times are wall-clock.

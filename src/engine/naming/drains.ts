@@ -7,6 +7,7 @@ import {
 import type { AppliedChange } from '../../core/registry/changes.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import {
+  DRAIN_KEY,
   withInstanceFields,
   type Drain,
   type Instance,
@@ -22,8 +23,6 @@ import type { Registry } from '../registry.ts'
 import type { EnginePorts } from '../ports.ts'
 import { InstanceTimers } from './instance-timers.ts'
 
-/** Metadata key with which a client drains its own instance from DNS answers. */
-export const DRAIN_KEY = 'dns.drain'
 /**
  * Time allowed for a change to take effect in DNS, including answers that are still on their way to
  * a resolver's cache.

@@ -17,6 +17,7 @@ import {
   type InstanceKind,
 } from '../../core/registry/ids.ts'
 import {
+  DRAIN_KEY,
   withInstanceFields,
   isSameInstance,
   keepsDrain,
@@ -39,7 +40,7 @@ import type { ReadService, ReadServices, WriteService } from '../auth/actions.ts
 import type { Registry } from '../registry.ts'
 import type { Millis } from '../../kernel/brand.ts'
 import type { ClientConnections } from './connections.ts'
-import { DRAIN_KEY, type Drains } from './drains.ts'
+import type { Drains } from './drains.ts'
 import { authorOf, type StoreClient, type MaybePromise } from '../store-client.ts'
 import type { LeaseExpiry } from '../health/lease-expiry.ts'
 import { keyOfSpec, type InstanceSpec, type InstanceBuilder } from './instance-builder.ts'

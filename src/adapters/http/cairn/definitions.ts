@@ -58,7 +58,7 @@ function applyEndpoint(deps: HttpDeps, method: 'PUT' | 'DELETE'): AnyEndpoint {
     async handle({ ref, isDryRun, text, ...options }, grant) {
       // Parse only after authorization, because a large definition takes milliseconds.
       const definition = text === undefined ? undefined : readDefinition(text, limits.metadata)
-      const request = { ...options, definition }
+      const request = { ...options, definition, limits: limits.metadata }
       const { differences, notes } = await definitions[isDryRun ? 'preview' : 'apply'](
         grant,
         request,
@@ -86,7 +86,9 @@ function applyEndpoint(deps: HttpDeps, method: 'PUT' | 'DELETE'): AnyEndpoint {
   })
 }
 
-type ApplyParams = Omit<DefinitionRequest, 'definition'> & { readonly text: string | undefined }
+type ApplyParams = Omit<DefinitionRequest, 'definition' | 'limits'> & {
+  readonly text: string | undefined
+}
 
 function parsePut(params: RequestParams): ApplyParams {
   const [owner, isPrune] = [optionalOwner(params), booleanParam(params, 'prune', false)]

@@ -13,6 +13,7 @@ import { serviceId, type ServiceRef } from '../../../core/registry/state.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import type { JsonObject } from '../../../kernel/json.ts'
 import { parseToml, type SettingsError, type TomlFile } from '../../settings/toml.ts'
+import { FILE_OPTIONS } from '../services/check-spec.ts'
 import { findFiles, readText } from './find-files.ts'
 
 /** A service as a file declares it. */
@@ -34,12 +35,6 @@ export interface ServiceFiles {
 }
 
 export const FILE_KEYS: readonly string[] = ['namespace', 'group', 'service']
-
-/** The check options that can be read from a file, by the key that names the file. */
-export const FILE_OPTIONS: ReadonlyMap<string, string> = new Map([
-  ['password_file', 'password'],
-  ['ca_file', 'ca'],
-])
 
 /** The server applies its own, configured limits. */
 const LIMITS = { keysMax: METADATA_KEYS_MAX, bytesMax: METADATA_BYTES_MAX }

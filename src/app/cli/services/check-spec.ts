@@ -7,7 +7,7 @@ import { readUtf8File } from '../config/files.ts'
 
 const INTEGERS: ReadonlySet<string> = new Set(['rise', 'fall', 'port'])
 /** Maps each option that names a file to the option that takes the file's content. */
-const FILE_OPTIONS: ReadonlyMap<string, string> = new Map([
+export const FILE_OPTIONS: ReadonlyMap<string, string> = new Map([
   ['password_file', 'password'],
   ['ca_file', 'ca'],
 ])

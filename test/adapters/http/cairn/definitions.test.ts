@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { DEFAULT_HTTP_LIMITS } from '../../../../src/adapters/http/dependencies.ts'
 import { passwordOf } from '../../../../src/core/registry/checkers/checker.ts'
 import { parseBridgeName, parseHost, instanceKey } from '../../../../src/core/registry/ids.ts'
 import type { Instance } from '../../../../src/core/registry/instance.ts'
@@ -279,4 +280,42 @@ test.each([
   await using http = new Fixture()
   expect(await http.apply(definition, params)).toEqual([expect.stringContaining(error)])
   expect(http.store.writes).toBe(0)
+})
+
+function numbered(prefix: string, count: number, value: unknown): JsonObject {
+  return Object.fromEntries(Array.from({ length: count }, (_, n) => [`${prefix}${n}`, value]))
+}
+
+describe('limits', () => {
+  const { keysMax, bytesMax } = DEFAULT_HTTP_LIMITS.metadata
+
+  test('named keys count towards the metadata limits', async () => {
+    await using http = new Fixture()
+    const names = numbered('n', 2, 'a=b')
+    for (const metadata of [numbered('k', keysMax - 1, 'v'), { k: 'v'.repeat(bytesMax - 1) }]) {
+      expect(await http.apply({ names, metadata })).toEqual([
+        expect.stringMatching(/^400 .*metadata/),
+      ])
+    }
+    expect(http.store.writes).toBe(0)
+  })
+
+  test('several requests cannot exceed the metadata limits, but can replace all keys', async () => {
+    await using http = new Fixture()
+    await http.apply({ metadata: numbered('a', keysMax, 'v') }, 'owner=a')
+    const metadata = numbered('b', keysMax, 'v')
+    expect(await http.apply({ metadata }, 'owner=a')).toEqual([
+      expect.stringMatching(/^400 .*metadata/),
+    ])
+    await http.apply({ metadata }, 'owner=a&prune=true')
+    expect([...(http.service?.settings.metadata.keys() ?? [])]).toEqual(Object.keys(metadata))
+  })
+
+  test('too many clusters are rejected before planning, whose cost is quadratic', async () => {
+    await using http = new Fixture()
+    const clusters = numbered('c', 1_001, { check: { type: 'tcp' } })
+    expect(await http.apply({ clusters })).toEqual([
+      '400 clusters: at most 1000 clusters are allowed',
+    ])
+  })
 })

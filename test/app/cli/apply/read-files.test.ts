@@ -4,11 +4,8 @@ import { dirname, join } from 'node:path'
 import Fastify from 'fastify'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { formatDefinition } from '../../../../src/app/cli/apply/format-toml.ts'
-import {
-  FILE_KEYS,
-  FILE_OPTIONS,
-  readServiceFiles,
-} from '../../../../src/app/cli/apply/read-files.ts'
+import { FILE_KEYS, readServiceFiles } from '../../../../src/app/cli/apply/read-files.ts'
+import { FILE_OPTIONS } from '../../../../src/app/cli/services/check-spec.ts'
 import { parseToml } from '../../../../src/app/settings/toml.ts'
 import { INSTANCE_KEYS, SERVICE_KEYS } from '../../../../src/core/definitions/parse-definition.ts'
 import { CHECK_OPTIONS } from '../../../../src/core/registry/checkers/check-json.ts'

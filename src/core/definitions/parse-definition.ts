@@ -32,7 +32,7 @@ import { parseBoolean } from '../../kernel/keywords.ts'
 /** Keys and list indexes that lead to a value of a definition. */
 export type KeyPath = readonly (string | number)[]
 
-export interface DefinitionError {
+interface DefinitionError {
   readonly path: KeyPath
   readonly message: string
 }

@@ -42,7 +42,7 @@ export interface DefinitionRequest {
 }
 
 /** One difference between a service and its definition. `from` and `to` never hold a password. */
-export interface Difference {
+interface Difference {
   readonly action: 'add' | 'change' | 'remove'
   readonly kind: 'instance' | 'policy' | 'owner'
   readonly name: string
@@ -52,7 +52,7 @@ export interface Difference {
 }
 
 /** The fields that a definition sets on an instance. */
-export type InstanceFields = Omit<InstanceDefinition, 'enabled'> & Pick<Instance, 'enabled'>
+type InstanceFields = Omit<InstanceDefinition, 'enabled'> & Pick<Instance, 'enabled'>
 
 /**
  * The writes that bring a service to its definition, in the order of these properties. Policy is

@@ -11,7 +11,7 @@ import { usesRoles } from '../registry/routing.ts'
 import type { ServiceSettings } from '../registry/state.ts'
 
 /** The checker types that perform a health check. */
-export type CheckedType = Exclude<CheckerType, 'NONE'>
+type CheckedType = Exclude<CheckerType, 'NONE'>
 
 /** An active health check: the checker to run and its target address. */
 export interface HealthCheck {

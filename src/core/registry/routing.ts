@@ -10,7 +10,7 @@ export const NAME_PREFIX = 'dns.name.'
 export const STANDBY_KEY = 'dns.standby'
 
 /** Every change to a service compiles all of its names, so their number and size are limited. */
-export const ROUTING_LIMITS = { names: 16, steps: 4, pairs: 8, parts: 8, bytes: 240 } as const
+const ROUTING_LIMITS = { names: 16, steps: 4, pairs: 8, parts: 8, bytes: 240 } as const
 
 /** Pairs that must all match. An empty selector, written `*`, matches every instance. */
 export type Selector = readonly (readonly [key: string, value: string])[]

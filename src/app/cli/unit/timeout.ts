@@ -1,7 +1,7 @@
 import { CairnError } from '../../../kernel/errors.ts'
 
 /** The time allowed for one attempt to register or to drain, including name resolution. */
-export const ATTEMPT_TIMEOUT_MS = 5_000
+const ATTEMPT_TIMEOUT_MS = 5_000
 
 /** Rejects with `unavailable` if `work` takes too long. The work itself is not cancelled. */
 export async function withTimeout<T>(

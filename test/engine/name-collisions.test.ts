@@ -82,7 +82,7 @@ test('only an administrator can create a namespace whose name is a DNS alias', a
     const why = `in DNS, "${id}" is an alias of another namespace: an administrator must create the namespace first`
     expect(() => member.naming.register(grant, ONE)).toThrow(why)
     await member.namespaces.create(ADMIN, { id: namespace, name: id, description: '' })
-    expect(member.naming.register(grant, ONE)).toBeUndefined()
+    expect(member.naming.register(grant, ONE)).toBe('registered')
   }
 })
 
@@ -96,7 +96,7 @@ test('registering in a group whose name is an alias needs permission for both', 
     'in DNS, "shop" is an alias of another group',
   )
   const both = await buildWithAuth(['public:*:*'], { aliases })
-  expect(both.naming.register(await byAnn(both, { ...PLAIN, group }), ONE)).toBeUndefined()
+  expect(both.naming.register(await byAnn(both, { ...PLAIN, group }), ONE)).toBe('registered')
 })
 
 const WEB = ref('web')

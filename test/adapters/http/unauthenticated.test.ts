@@ -94,6 +94,8 @@ const PARAMS = new URLSearchParams({
   useInstancePort4Check: 'true',
   healthChecker: '{"type":"TCP"}',
   check: '{"type":"tcp"}',
+  definition: '{}',
+  owner: 'a',
   selector: '{"type":"none"}',
   entry: 'pushEnabled',
   value: 'true',

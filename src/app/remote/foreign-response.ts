@@ -16,6 +16,13 @@ const ADVICE_BY_STATUS: Readonly<Record<number, string>> = {
 /** Routes that always describe a missing resource in JSON. */
 const JSON_ROUTES = /\/cairn\/v1\/|\/nacos\/v3\/admin\//
 
+/** The server is Cairn, but its version predates the requested route. */
+export class MissingRouteError extends CairnError {
+  constructor(path: string) {
+    super('not_found', `the server is too old for this command (it has no ${path}); upgrade it`)
+  }
+}
+
 /** Returns the error for a response that came from a proxy or another site instead of Cairn. */
 export function foreignResponseError(status: number, url: string | URL): CairnError {
   const advice = ADVICE_BY_STATUS[status] ?? CHECK_URL
@@ -42,6 +49,7 @@ export async function rejectForeignResponse(response: Response, url: string | UR
   if (code !== undefined) return
   if (path === undefined) throw foreignResponseError(status, url)
   // Cairn reports the path of an unknown route. An older version may lack a valid route.
-  if (/^\/(?:cairn\/v1|nacos\/v3)\//.test(asString(path))) return
+  if (asString(path).startsWith('/cairn/v1/')) throw new MissingRouteError(asString(path))
+  if (asString(path).startsWith('/nacos/v3/')) return
   throw new CairnError('unavailable', `${displayUrl(url)} does not exist. ${CHECK_URL}`)
 }

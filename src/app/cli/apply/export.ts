@@ -8,7 +8,7 @@ import { forEachConcurrent } from '../for-each-concurrent.ts'
 import { sanitizeForTerminal } from '../format-output.ts'
 import { fetchServices, type ServiceRow } from '../services/list.ts'
 import { formatDefinition, formatKey, formatPair } from './format-toml.ts'
-import { CONCURRENCY, requireDefinitions } from './run.ts'
+import { CONCURRENCY } from './run.ts'
 import type { ExportArgs } from './usage.ts'
 
 interface ExportedService extends Pick<ServiceRow, 'namespace' | 'group' | 'service'> {
@@ -28,7 +28,7 @@ export async function runExport(args: ExportArgs, context: ClientCommandContext)
     const response = await getCairnApi(url, 'service/definition', query).catch((error: unknown) => {
       // The service was removed after it was listed.
       if (error instanceof CairnError && error.message === 'no such service') return {}
-      throw requireDefinitions(error)
+      throw error
     })
     const { definition, omitted } = asObject<DefinitionResponse>(response)
     const fields = { definition: asObject(definition), omitted: asStrings(omitted) }

@@ -160,15 +160,9 @@ function explainFailure(error: unknown, { namespace, name }: ServiceRef): unknow
   if (!(error instanceof CairnError) || error.code === 'internal') {
     return new CairnError('unavailable', `service ${name}: ${errorMessage(error)}`)
   }
-  if (error.code !== 'permission_denied') return requireDefinitions(error)
+  if (error.code !== 'permission_denied') return error
   const need = `service ${name} requires write permission, such as the role client@${namespace}`
   return new CairnError(error.code, `${need}: ${error.message}`)
-}
-
-/** Explains the 404 response of a server that predates service files. */
-export function requireDefinitions(error: unknown): unknown {
-  if (!(error instanceof CairnError && error.code === 'not_found')) return error
-  return new CairnError(error.code, 'the server does not support service files; update it first')
 }
 
 function reportErrors(

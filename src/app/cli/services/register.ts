@@ -14,7 +14,14 @@ import { CHECK_KEY, PENDING_KEY } from '../../../core/registry/clusters.ts'
 import { parseGroupName, parseNamespaceId, parseServiceName } from '../../../core/registry/ids.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { withSameKey, isLocalServerUrl } from '../../server/operator-key.ts'
-import { callCairnApi, errorWithAdvice, requestOrThrow } from '../../remote/api-client.ts'
+import {
+  callCairnApi,
+  errorWithAdvice,
+  requestData,
+  requestOrThrow,
+  type Form,
+} from '../../remote/api-client.ts'
+import { MissingRouteError } from '../../remote/foreign-response.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { asObject, asObjects, asString } from '../../../kernel/json.ts'
 import { formatRows, sanitizeForTerminal } from '../format-output.ts'
@@ -45,11 +52,8 @@ export async function runRegister(
   const report = (outcome: string): Promise<void> =>
     printResult(args, context, outcome, change !== undefined)
   if (flags.get('persistent') === 'true') {
-    const fields = { weight, metadata: JSON.stringify(pairs), pending: String(check !== undefined) }
-    const form = { ...instanceParams(args), ...fields }
-    const signal = AbortSignal.timeout(RESPONSE_MS)
-    const response = await callCairnApi(context.url, 'PUT', 'instance', form, signal)
-    await report(asString(asObject<RegisterResponse>(response).outcome))
+    const form = { ...instanceParams(args), weight, metadata: JSON.stringify(pairs) }
+    await report(await registerPersistent(context.url, form, check !== undefined))
     return 0
   }
   const instance = {
@@ -63,6 +67,24 @@ export async function runRegister(
   const namespace = flags.get('namespace') ?? ''
   await keepRegistered({ namespace, service: name, instance }, context, () => report('registered'))
   return 0
+}
+
+/**
+ * Registers a persistent instance and returns the outcome. A server of version 0.2.0 has only the
+ * Nacos route, which does not report whether the instance changed.
+ */
+async function registerPersistent(url: string, form: Form, isPending: boolean): Promise<string> {
+  const signal = AbortSignal.timeout(RESPONSE_MS)
+  try {
+    const fields = { ...form, pending: String(isPending) }
+    const response = await callCairnApi(url, 'PUT', 'instance', fields, signal)
+    return asString(asObject<RegisterResponse>(response).outcome)
+  } catch (error) {
+    if (isPending || !(error instanceof MissingRouteError)) throw error
+  }
+  const body = new URLSearchParams({ ...form, ephemeral: 'false' })
+  await requestData(routeUrl(url, '/nacos/v3/client/ns/instance'), { method: 'POST', body, signal })
+  return 'registered'
 }
 
 /** Prints the outcome of a registration, the DNS name, and what keeps the instance out of DNS. */

@@ -107,6 +107,10 @@ test('owners prune only their own instances, and a conflict stops the whole run'
   write('a.toml', '')
   const empty = await cairn('apply a.toml --owner a --prune')
   expect([empty.code, storeRevision()]).toEqual([78, before])
+  write('more.toml', '[service.more]\nttl = 1')
+  const oneEmpty = await cairn('apply a.toml more.toml --owner a --prune')
+  expect([oneEmpty.code, storeRevision()]).toEqual([78, before])
+  expect(oneEmpty.stderr).toMatch(/^a\.toml: no services/)
 
   write('b.toml', hostFile(2, 5))
   await cairn('apply b.toml --owner b --prune')

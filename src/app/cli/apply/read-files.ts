@@ -30,8 +30,8 @@ export interface ServiceFiles {
   /** Usable only if there are no errors. */
   readonly services: readonly FileService[]
   readonly errors: readonly SettingsError[]
-  /** True if a file has a `service` table, even an empty one. */
-  readonly hasServiceTable: boolean
+  /** The files that have no `service` table, not even an empty one. */
+  readonly emptyFiles: readonly string[]
 }
 
 export const FILE_KEYS: readonly string[] = ['namespace', 'group', 'service']
@@ -54,7 +54,7 @@ export async function readServiceFiles(
   }
   let localAddress: Promise<string> | undefined
   const services = new Map<string, FileService>()
-  let hasServiceTable = false
+  const emptyFiles: string[] = []
   for (const path of files) {
     const text = readText(path)
     const toml = typeof text === 'string' ? parseToml(path, text, 'data') : text
@@ -62,12 +62,12 @@ export async function readServiceFiles(
       errors.push(toml)
       continue
     }
-    hasServiceTable ||= toml.tables['service'] !== undefined
+    if (toml.tables['service'] === undefined) emptyFiles.push(path)
     const file = new ServiceFile(toml, () => (localAddress ??= findLocalAddress()))
     await file.readInto(services)
     for (const error of file.errors) errors.push(error)
   }
-  return { services: [...services.values()], errors, hasServiceTable }
+  return { services: [...services.values()], errors, emptyFiles }
 }
 
 class ServiceFile {

@@ -42,12 +42,10 @@ export async function runApply(
 ): Promise<number> {
   const files = await readServiceFiles(args.paths, () => findLocalAddress(context))
   const errors = [...files.errors]
-  if (errors.length === 0 && args.isPrune && !files.hasServiceTable) {
-    const advice = 'to remove everything of this owner, apply a file with the line [service]'
-    errors.push({
-      where: args.paths.join(', '),
-      what: `no services, so nothing is pruned; ${advice}`,
-    })
+  if (errors.length === 0 && args.isPrune) {
+    // A failed `cairn export > db.toml` leaves an empty file.
+    const what = 'no services, so nothing is pruned; if that is intended, add the line [service]'
+    for (const where of files.emptyFiles) errors.push({ where, what })
   }
   if (errors.length > 0) return reportErrors(errors, [], args, context)
   const { url } = context

@@ -77,7 +77,9 @@ export function planRoute<Item extends Routable>(
     const { protectThreshold, failOpen } = input
     return { route, protectThreshold, failOpen, statusOf, roleOf, step: 0, excluded: NONE_EXCLUDED }
   }
-  const eligible = instances.filter((item) => !isReadOnly(item) && !isInConflict(roleOf(item)))
+  const eligible = instances.filter(
+    (item) => !isReadOnly(item) && isRoleEligible(route, roleOf(item)),
+  )
   const tiers = route.steps.flatMap((selector) => {
     const matches = eligible.filter((item) => matchesSelector(selector, item, roleOf(item)))
     return [matches.filter((item) => !isStandby(item)), matches.filter(isStandby)]
@@ -117,8 +119,9 @@ function isReadOnly({ failure }: Routable): boolean {
   return failure === 'read_only'
 }
 
-function isInConflict(role: InstanceRole | undefined): boolean {
-  return role === 'superseded' || role === 'contested'
+/** An instance without a role may be a superseded primary whose last check failed. */
+function isRoleEligible({ isByRole }: Route, role: InstanceRole | undefined): boolean {
+  return role === undefined ? !isByRole : role === 'primary' || role === 'replica'
 }
 
 function exclusionStatus<Item extends Routable>(
@@ -131,11 +134,9 @@ function exclusionStatus<Item extends Routable>(
   if (!isHealthy(status)) return status
   if (role === 'superseded') return INSTANCE_STATUS.SUPERSEDED
   if (role === 'contested') return INSTANCE_STATUS.CONTESTED
+  if (route.isByRole && route.steps.length > 0 && role === undefined) return INSTANCE_STATUS.NO_ROLE
   const first = route.steps.findIndex((selector) => matchesSelector(selector, item, role))
-  if (first < 0) {
-    const lacksRole = route.isByRole && route.steps.length > 0 && role === undefined
-    return lacksRole ? INSTANCE_STATUS.NO_ROLE : INSTANCE_STATUS.NOT_SELECTED
-  }
+  if (first < 0) return INSTANCE_STATUS.NOT_SELECTED
   if (first > step) return INSTANCE_STATUS.LATER_STEP
   const isInTier = member !== undefined && isStandby(member) === isStandby(item)
   return isInTier ? INSTANCE_STATUS.ZERO_SHARE : INSTANCE_STATUS.STANDBY

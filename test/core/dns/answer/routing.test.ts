@@ -257,6 +257,14 @@ describe('role routes', () => {
     expect(why(dns, 'db')).toContain(`why=${role}`)
   })
 
+  test('a healthy instance without a role does not match the step *', () => {
+    const dns = database(['primary'])
+    expect(all(dns, 'db-read')).toBe('10.0.0.1')
+    expect(why(dns, 'db-read')).toContain('why=no_role')
+    setRoles(dns, DB, [])
+    expect(all(dns, 'db-read')).toBe('-')
+  })
+
   test('unknown roles give SERVFAIL, and a check without roles gives NODATA', () => {
     const dns = database(undefined)
     expect(readMessage(respond(dns, 'db.nacos', 'A')).rcode).toBe(2)

@@ -4,7 +4,7 @@ import { validateMetadata, type MetadataLimits } from '../nacos/parse-metadata.t
 import { DEFAULT_CLUSTER, instanceKey, type InstanceKey } from '../registry/ids.ts'
 import { DRAIN_KEY, NO_METADATA, type Instance, type Metadata } from '../registry/instance.ts'
 import { lengthOfOwners, OWNER_KEY, type ServiceOwner } from '../registry/owners.ts'
-import { usesRoles } from '../registry/routing.ts'
+import { routingOf, usesRoles } from '../registry/routing.ts'
 import { DEFAULT_SETTINGS, type RegistryService, type ServiceSettings } from '../registry/state.ts'
 import {
   formatAddress,
@@ -15,11 +15,13 @@ import {
 import { instanceOptions } from './export-definition.ts'
 import {
   digestOf,
+  isCheckPolicyKey,
   policyKeyOf,
   policyName,
   policyPassword,
   policyValue,
   removePolicy,
+  ROUTE_POLICY_KEY,
   setPolicy,
 } from './policy.ts'
 
@@ -207,9 +209,15 @@ class Planner {
     if (owner === undefined || own === undefined) return declared
     const listed = new Set(definition?.policy.map(policyKeyOf))
     const unlisted = [...own.keys()].filter((key) => !listed.has(key))
-    if (isPrune) for (const key of unlisted) own.delete(key)
     const others = [...this.#claims].filter(([name]) => name !== owner && name !== DEPARTED)
     let keys = unlisted.filter((key) => !others.some(([, claims]) => claims.has(key)))
+    // The owner keeps its claim on these keys, so that a later run can prune them.
+    const kept = definition === undefined ? [] : this.#findKeysInUse(declared, keys)
+    if (kept.length > 0) {
+      this.#notes.push(`${kept.map(policyName).join(', ')} kept: the service has other instances`)
+      keys = keys.filter((key) => !kept.includes(key))
+    }
+    if (isPrune) for (const key of unlisted) if (!kept.includes(key)) own.delete(key)
     if (!isPrune) {
       for (const key of keys)
         this.#notes.push(`${policyName(key)} is no longer listed; --prune removes it`)
@@ -236,6 +244,18 @@ class Planner {
       this.#differences.push({ action: 'remove', kind: 'policy', name: policyName(key), from })
     }
     return this.#withOwners(settings)
+  }
+
+  /**
+   * Returns the role route and the checks among `keys` if the route is among them and the service
+   * has instances of others. Without the route, DNS would return those replicas as primaries.
+   */
+  #findKeysInUse(settings: ServiceSettings, keys: readonly string[]): readonly string[] {
+    if (!keys.includes(ROUTE_POLICY_KEY) || !routingOf(settings).route.isByRole) return []
+    const instances = this.#service?.instances.list ?? []
+    if (instances.every(({ metadata }) => metadata.get(OWNER_KEY) === this.#request.owner))
+      return []
+    return keys.filter((key) => key === ROUTE_POLICY_KEY || isCheckPolicyKey(key))
   }
 
   /** Returns the settings with the current claims. They are the same object if nothing changed. */

@@ -4,6 +4,7 @@ import { setCheck } from '../registry/checkers/check-updates.ts'
 import { passwordOf, type Checker } from '../registry/checkers/checker.ts'
 import { ownCheckerOf } from '../registry/clusters.ts'
 import { parseClusterName, type ClusterName } from '../registry/ids.ts'
+import { ROUTE_KEY } from '../registry/routing.ts'
 import type { ServiceSettings } from '../registry/state.ts'
 import { omitKeys, pathOfMetadata, type PolicyEntry } from './definition.ts'
 
@@ -13,6 +14,8 @@ import { omitKeys, pathOfMetadata, type PolicyEntry } from './definition.ts'
 const METADATA = 'metadata/'
 const CHECK = 'check/'
 
+export const ROUTE_POLICY_KEY: string = METADATA + ROUTE_KEY
+
 export function policyKeyOf(entry: PolicyEntry): string {
   if (entry.kind === 'check') return checkPolicyKey(entry.cluster)
   return entry.kind === 'metadata' ? METADATA + entry.key : 'threshold'
@@ -20,6 +23,10 @@ export function policyKeyOf(entry: PolicyEntry): string {
 
 export function checkPolicyKey(cluster: ClusterName | undefined): string {
   return CHECK + (cluster ?? '')
+}
+
+export function isCheckPolicyKey(key: string): boolean {
+  return key.startsWith(CHECK)
 }
 
 /** Returns the dotted name under which a service file sets a policy key. */

@@ -193,6 +193,20 @@ describe('owners', () => {
     expect(http.ttl).toBeUndefined()
   })
 
+  test("a dropped role route stays until the other owners' instances are gone", async () => {
+    await using http = new Fixture()
+    await http.apply({ ...DB, ttl: 5 }, 'owner=a')
+    await http.apply({ instances: ['10.0.0.2:5432'] }, 'owner=b')
+    const prune = (): Promise<readonly string[]> =>
+      http.apply({ instances: DB.instances }, 'owner=a&prune=true')
+    const note = 'check, route kept: the service has other instances'
+    expect(await prune()).toEqual(['remove ttl', note])
+    expect(await prune()).toEqual([note])
+    expect(http.service && usesRoles(http.service.settings)).toBe(true)
+    await http.apply(undefined, 'owner=b')
+    expect(await prune()).toEqual(['remove check', 'remove route'])
+  })
+
   test('a role route stays while an instance without an owner remains', async () => {
     await using http = new Fixture()
     await http.apply(DB, 'owner=a')

@@ -493,3 +493,18 @@ test('an older server accepts a persistent registration and is too old for check
   await expect(cairn('checks web')).rejects.toThrow(error)
   expect(forms).toMatchObject([{ serviceName: 'web', port: '80', weight: '2', ephemeral: 'false' }])
 })
+
+test.each([{}, { group: 'shop', namespace: 'prod' }] as Record<string, string>[])(
+  'no command creates a service that shadows an extra name, with %j',
+  async (scope) => {
+    await cairn('policy db names.db-read=role=replica', scope)
+    const error = 'db-read is an extra name of the service db'
+    await expect(cairn('policy db-read ttl=5s', scope)).rejects.toThrow(error)
+    for (const flags of [PERSISTENT, { check: 'tcp' }]) {
+      await expect(cairn('register db-read :80', { ...scope, ...flags })).rejects.toThrow(error)
+    }
+    expect(await cairn('services')).not.toContain('db-read')
+    await cairn('policy db names.db-read=', scope)
+    expect(await cairn('policy db-read ttl=5s', scope)).toContain('created the service db-read')
+  },
+)

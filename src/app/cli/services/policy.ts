@@ -8,6 +8,7 @@ import { readCheckSpec } from './check-spec.ts'
 import { checkSettingsOf, updateCheck } from './checks.ts'
 import { serviceParams } from './instance-params.ts'
 import { metadataKeyOf, policyKeyOf } from './policy-settings.ts'
+import { rejectShadowing } from './resolve-service.ts'
 import type { ServiceArgs } from './usage.ts'
 import { routeUrl } from '../../remote/server-url.ts'
 
@@ -68,6 +69,7 @@ async function fetchOrCreate(
     const isMissing = error instanceof CairnError && error.code === 'not_found'
     if (!isMissing || args.policy.values().every((value) => value === '')) throw error
   }
+  await rejectShadowing(args, url)
   const body = new URLSearchParams(serviceParams(args))
   await requestData(routeUrl(url, '/nacos/v3/admin/ns/service'), { method: 'POST', body })
   report(`created the service ${args.name}`)

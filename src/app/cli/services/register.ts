@@ -9,9 +9,7 @@ import { Nacos, type RegisterOptions } from '../../../client/index.ts'
 import { NODE_RUNTIME } from '../../../client/node-runtime.ts'
 import type { Transport } from '../../../client/transport.ts'
 import type { ClientRuntime } from '../../../client/runtime.ts'
-import { displayName } from '../../../core/dns/labels.ts'
 import { CHECK_KEY, PENDING_KEY } from '../../../core/registry/clusters.ts'
-import { parseGroupName, parseNamespaceId, parseServiceName } from '../../../core/registry/ids.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { withSameKey, isLocalServerUrl } from '../../server/operator-key.ts'
 import {
@@ -29,7 +27,7 @@ import { readCheckSpec } from './check-spec.ts'
 import { updateCheck } from './checks.ts'
 import { parseMetadataFlag } from './flag-validation.ts'
 import { formatAddress, instanceParams, serviceParams } from './instance-params.ts'
-import { findService } from './resolve-service.ts'
+import { findService, rejectShadowing, relativeDnsName } from './resolve-service.ts'
 import type { ServiceArgs } from './usage.ts'
 import { routeUrl } from '../../remote/server-url.ts'
 
@@ -46,6 +44,7 @@ export async function runRegister(
   const { name, address, flags } = args
   const { weight = '1', metadata = '', check } = Object.fromEntries(flags)
   const pairs = parseMetadataFlag(metadata)
+  await rejectShadowing(args, context.url)
   // The check goes first, or the default TCP check would end the pending state.
   const change = check && (await updateCheck(args, context.url, readCheckSpec(check)))
   if (change && args.output === 'table') context.write(`${sanitizeForTerminal(change)}\n`)
@@ -98,7 +97,7 @@ async function printResult(
   const address = formatAddress(ip, port)
   // The registration has succeeded, so a failure of this lookup is not an error.
   const service = await findService(url, serviceParams(args)).catch(() => undefined)
-  const dns = (asString(service?.dns) || expectedDnsName(args, zone)).replace(/\.$/, '')
+  const dns = (asString(service?.dns) || `${relativeDnsName(args)}.${zone}`).replace(/\.$/, '')
   if (args.output !== 'table') {
     const changed = isCheckChanged || outcome !== 'unchanged'
     write(formatRows([{ changed, outcome, address, dns }], args.output))
@@ -125,14 +124,6 @@ async function printResult(
       `the dot is part of the service name; to select a group, use --group or ${example}\n`,
     )
   }
-}
-
-/** Returns the DNS name that a service has unless another service claims the same name. */
-function expectedDnsName({ name, flags }: ServiceArgs, zone: string): string {
-  const [service = '', group = flags.get('group') ?? ''] = name.split('@@').toReversed()
-  const namespace = parseNamespaceId(flags.get('namespace') ?? '')
-  const ref = { namespace, group: parseGroupName(group), name: parseServiceName(service) }
-  return `${displayName(ref)}.${zone}`
 }
 
 interface InstanceToRegister {

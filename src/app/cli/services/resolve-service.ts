@@ -1,12 +1,16 @@
 import type { DnsExplainResponse } from '../../../api/dns.ts'
 import type { ServiceResponse } from '../../../api/services.ts'
+import { displayName } from '../../../core/dns/labels.ts'
+import { parseGroupName, parseNamespaceId, parseServiceName } from '../../../core/registry/ids.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { asObject, asString, type Unvalidated } from '../../../kernel/json.ts'
-import { getCairnApi, type Form } from '../../remote/api-client.ts'
+import { callCairnApi, getCairnApi, type Form } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { serviceParams } from './instance-params.ts'
 import { decodeServiceName } from './removed-service.ts'
 import type { ServiceArgs } from './usage.ts'
+
+const LOOKUP_MS = 2_000
 
 type ServiceName = Pick<ServiceArgs, 'name' | 'flags'> &
   Partial<Pick<ServiceArgs, 'verb' | 'policy'>>
@@ -50,6 +54,36 @@ function rejectExtraName({ name, verb, policy }: ServiceName, service: string): 
   if (policy !== undefined && policy.size > 0) {
     throw invalid(`${problem}; change that service's policy, where names.LABEL sets this route`)
   }
+}
+
+/**
+ * Throws if a command would create a service that takes the DNS name of another service's extra
+ * name. A failed lookup is ignored, because registering must not depend on these routes.
+ */
+export async function rejectShadowing(args: ServiceArgs, url: string): Promise<void> {
+  const signal = AbortSignal.timeout(LOOKUP_MS)
+  const get = (path: string, query: Form): Promise<unknown> =>
+    callCairnApi(url, 'GET', path, { ...query, limit: '1' }, signal)
+  // An explanation is rate-limited, so it is requested only for a new service.
+  const isNew = await get('service', serviceParams(args)).then(
+    () => false,
+    (error: unknown) => hasCode(error, 'not_found'),
+  )
+  if (!isNew) return
+  const query = { name: relativeDnsName(args), typed: 'true', type: 'SRV', forward: 'false' }
+  const { service, route } = asObject<DnsExplainResponse>(
+    await get('dns/explain', query).catch(() => undefined),
+  )
+  if (asObject<DnsExplainResponse['route']>(route).name === undefined) return
+  const owner = asString(asObject<DnsExplainResponse['service']>(service).name)
+  rejectExtraName(args, owner.replace(/^.*?@@/, ''))
+}
+
+/** Returns a service's DNS name without the zone, unless another service claims the same name. */
+export function relativeDnsName({ name, flags }: ServiceName): string {
+  const [service = '', group = flags.get('group') ?? ''] = name.split('@@').toReversed()
+  const namespace = parseNamespaceId(flags.get('namespace') ?? '')
+  return displayName({ namespace, group: parseGroupName(group), name: parseServiceName(service) })
 }
 
 /** Fetches a service. Returns undefined if it does not exist or the caller may not read it. */

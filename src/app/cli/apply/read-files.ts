@@ -13,7 +13,7 @@ import { serviceId, type ServiceRef } from '../../../core/registry/state.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import type { JsonObject } from '../../../kernel/json.ts'
 import { parseToml, type SettingsError, type TomlFile } from '../../settings/toml.ts'
-import { FILE_OPTIONS } from '../services/check-spec.ts'
+import { FILE_OPTIONS, readOptionFile } from '../services/check-spec.ts'
 import { findFiles, readText } from './find-files.ts'
 
 /** A service as a file declares it. */
@@ -165,11 +165,10 @@ class ServiceFile {
   #readReferencedFile(path: KeyPath, name: unknown): string | undefined {
     const isName = typeof name === 'string' && name !== ''
     const file = isName ? resolve(dirname(this.#toml.path), name) : ''
-    const text = isName ? readText(file) : undefined
+    const text = isName ? readOptionFile(file) : undefined
     if (text === undefined) this.#fail(path, 'expected a file name')
     else if (typeof text !== 'string') this.#fail(path, `${text.where}: ${text.what}`)
-    else if (text.trim() === '') this.#fail(path, `${file} is empty`)
-    else return text.trim()
+    else return text
     return undefined
   }
 

@@ -1,7 +1,8 @@
 import { parseCheck } from '../../../core/registry/checkers/check-json.ts'
 import { invalid } from '../../../kernel/errors.ts'
 import { isObject, parseJson, type JsonObject } from '../../../kernel/json.ts'
-import { readUtf8File } from '../config/files.ts'
+import type { SettingsError } from '../../settings/toml.ts'
+import { readText } from '../apply/find-files.ts'
 
 // A health check on the command line: `TYPE[:PATH][,OPTION=VALUE...]`, or the check's JSON form.
 
@@ -23,11 +24,20 @@ export function readCheckSpec(text: string): JsonObject {
   const options = Object.entries(parseSpec(text)).map(([name, value]) => {
     const option = FILE_OPTIONS.get(name)
     if (option === undefined) return [name, value]
-    return [option, readUtf8File(String(value)).replace(/^\uFEFF|\r?\n$/g, '')]
+    const content = readOptionFile(String(value))
+    if (typeof content !== 'string') throw invalid(`${content.where}: ${content.what}`)
+    return [option, content]
   })
   const check: JsonObject = Object.fromEntries(options)
   parseCheck(check)
   return check
+}
+
+/** Reads the file of one of the `FILE_OPTIONS`, without the white space around its content. */
+export function readOptionFile(path: string): string | SettingsError {
+  const text = readText(path)
+  if (typeof text !== 'string') return text
+  return text.trim() || { where: path, what: 'the file is empty' }
 }
 
 /** Formats a check for display. */

@@ -5,7 +5,7 @@ import Fastify from 'fastify'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { formatDefinition } from '../../../../src/app/cli/apply/format-toml.ts'
 import { FILE_KEYS, readServiceFiles } from '../../../../src/app/cli/apply/read-files.ts'
-import { FILE_OPTIONS } from '../../../../src/app/cli/services/check-spec.ts'
+import { FILE_OPTIONS, readCheckSpec } from '../../../../src/app/cli/services/check-spec.ts'
 import { parseToml } from '../../../../src/app/settings/toml.ts'
 import { INSTANCE_KEYS, SERVICE_KEYS } from '../../../../src/core/definitions/parse-definition.ts'
 import { CHECK_OPTIONS } from '../../../../src/core/registry/checkers/check-json.ts'
@@ -247,4 +247,13 @@ describe('the JSON Schema', () => {
       expect(await judge(text)).toEqual([text, false, false])
     }
   })
+})
+
+test('a service file and --check read a password file in the same way', async () => {
+  const table = '[service.db]\ncheck = { type = "redis", password_file = "password" }'
+  const directory = writeFiles({ 'db.toml': table, password: utf16(' p w \r\n\r\n'), blank: '\n' })
+  const check = { type: 'redis', password: 'p w' }
+  expect(Object.values((await read({}, directory)).tables)).toEqual([{ check }])
+  expect(readCheckSpec(`redis,password_file=${directory}/password`)).toEqual(check)
+  expect(() => readCheckSpec(`redis,password_file=${directory}/blank`)).toThrow('is empty')
 })

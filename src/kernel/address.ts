@@ -28,3 +28,8 @@ export function parseIpAddress(text: string): string | undefined {
   const bytes = parseIPv6(text.replace(/^\[(.*)\]$/, '$1'))
   return bytes === undefined ? undefined : formatIPv6(bytes)
 }
+
+/** Formats an address as `host:port`, with brackets around an IPv6 address. */
+export function formatAddress(host: string, port: string | number): string {
+  return `${host.includes(':') ? `[${host}]` : host}:${port}`
+}

@@ -52,10 +52,6 @@ export function pathOfMetadata(key: string): readonly string[] {
   return named === undefined ? ['metadata', key] : [named[0]]
 }
 
-export function formatAddress({ ip, port }: Pick<Instance, 'ip' | 'port'>): string {
-  return ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`
-}
-
 /** Returns a copy of the metadata without the given keys. */
 export function omitKeys(metadata: Metadata, ...keys: readonly string[]): Metadata {
   return new Map([...metadata].filter(([key]) => !keys.includes(key)))

@@ -1,3 +1,4 @@
+import { formatAddress } from '../../kernel/address.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { JsonObject } from '../../kernel/json.ts'
 import { findMetadataErrors } from '../dns/compile/metadata-errors.ts'
@@ -9,7 +10,7 @@ import { DRAIN_KEY, type Instance, type Metadata } from '../registry/instance.ts
 import { OWNER_KEY } from '../registry/owners.ts'
 import { isStandby, NAME_PREFIX, STANDBY_KEY } from '../registry/routing.ts'
 import type { RegistryService } from '../registry/state.ts'
-import { formatAddress, METADATA_KEYS, omitKeys, type ValueForm } from './definition.ts'
+import { METADATA_KEYS, omitKeys, type ValueForm } from './definition.ts'
 import { parseAddress, TO_TEXT } from './parse-definition.ts'
 import { checkPolicyKey, policyName } from './policy.ts'
 
@@ -44,7 +45,7 @@ export function exportDefinition(
   const listed = instances.list.filter((instance) => {
     if (instance.kind !== 'persistent' || instance.copiedFrom !== undefined) return false
     if (owner !== undefined && instance.metadata.get(OWNER_KEY) !== owner) return false
-    const address = formatAddress(instance)
+    const address = formatAddress(instance.ip, instance.port)
     if (isSameJson(instance.ip, () => parseAddress(address).ip)) return true
     omitted.push(`instance ${address}, whose address is invalid`)
     return false
@@ -97,7 +98,7 @@ const FROM_TEXT: Readonly<Record<ValueForm, (text: string) => unknown>> = {
 }
 
 function exportInstance(instance: Instance): string | JsonObject {
-  const address = formatAddress(instance)
+  const address = formatAddress(instance.ip, instance.port)
   const options = instanceOptions(instance)
   return Object.keys(options).length === 0 ? address : { address, ...options }
 }

@@ -1,3 +1,4 @@
+import { formatAddress } from '../../kernel/address.ts'
 import { closestName } from '../../kernel/edit-distance.ts'
 import { CairnError, invalid } from '../../kernel/errors.ts'
 import { parseIpBytes } from '../../kernel/ip.ts'
@@ -19,7 +20,6 @@ import { NAME_PREFIX, STANDBY_KEY } from '../registry/routing.ts'
 import {
   DEFINITION_CLUSTERS_MAX,
   DEFINITION_INSTANCES_MAX,
-  formatAddress,
   METADATA_KEYS,
   pathOfMetadata,
   type InstanceDefinition,
@@ -183,9 +183,12 @@ class DefinitionParser {
     for (const [index, item] of items.entries()) {
       const instance = this.#instance(['instances', index], item)
       if (instance === undefined) continue
-      const id = `${formatAddress(instance)} ${instance.cluster}`
+      const id = `${formatAddress(instance.ip, instance.port)} ${instance.cluster}`
       if (instances.has(id)) {
-        this.#fail(['instances', index], `${formatAddress(instance)} is listed twice`)
+        this.#fail(
+          ['instances', index],
+          `${formatAddress(instance.ip, instance.port)} is listed twice`,
+        )
       }
       instances.set(id, instance)
     }

@@ -1,3 +1,4 @@
+import { formatAddress } from '../../kernel/address.ts'
 import { CairnError, invalid } from '../../kernel/errors.ts'
 import { findRejectedMetadata } from '../dns/compile/metadata-errors.ts'
 import { validateMetadata, type MetadataLimits } from '../nacos/parse-metadata.ts'
@@ -6,12 +7,7 @@ import { DRAIN_KEY, NO_METADATA, type Instance, type Metadata } from '../registr
 import { lengthOfOwners, OWNER_KEY, type ServiceOwner } from '../registry/owners.ts'
 import { routingOf, usesRoles } from '../registry/routing.ts'
 import { DEFAULT_SETTINGS, type RegistryService, type ServiceSettings } from '../registry/state.ts'
-import {
-  formatAddress,
-  type InstanceDefinition,
-  type PolicyEntry,
-  type ServiceDefinition,
-} from './definition.ts'
+import { type InstanceDefinition, type PolicyEntry, type ServiceDefinition } from './definition.ts'
 import { instanceOptions } from './export-definition.ts'
 import {
   digestOf,
@@ -281,7 +277,10 @@ function keyOf({ ip, port, cluster }: InstanceDefinition): InstanceKey {
 
 function nameOf(instance: Pick<Instance, 'ip' | 'port' | 'cluster'>): string {
   const { cluster } = instance
-  return formatAddress(instance) + (cluster === DEFAULT_CLUSTER ? '' : ` in cluster ${cluster}`)
+  return (
+    formatAddress(instance.ip, instance.port) +
+    (cluster === DEFAULT_CLUSTER ? '' : ` in cluster ${cluster}`)
+  )
 }
 
 function describe(instance: InstanceFields): unknown {

@@ -6,7 +6,7 @@ import { getCairnApi } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { forEachConcurrent } from '../for-each-concurrent.ts'
 import { sanitizeForTerminal } from '../format-output.ts'
-import { fetchServices, type ServiceRow } from '../services/list.ts'
+import { fetchByDnsName, fetchServices, type ServiceRow } from '../services/list.ts'
 import { formatDefinition, formatKey, formatPair } from './format-toml.ts'
 import { CONCURRENCY } from './run.ts'
 import type { ExportArgs } from './usage.ts'
@@ -20,7 +20,8 @@ interface ExportedService extends Pick<ServiceRow, 'namespace' | 'group' | 'serv
 export async function runExport(args: ExportArgs, context: ClientCommandContext): Promise<number> {
   const { url } = context
   const owner = args.flags.get('owner') ?? ''
-  const rows = await findServices(args, context, owner)
+  const matches = await fetchServices(args, url, owner)
+  const rows = matches.length > 0 ? matches : await fetchByDnsName(args, context, owner)
   const exported = new Map<ServiceRow, ExportedService>()
   await forEachConcurrent(rows, CONCURRENCY, async (row) => {
     const { namespace, group, service } = row
@@ -43,18 +44,6 @@ export async function runExport(args: ExportArgs, context: ClientCommandContext)
   }
   context.write(formatFile(services))
   return 0
-}
-
-async function findServices(
-  args: ExportArgs,
-  context: ClientCommandContext,
-  owner: string,
-): Promise<readonly ServiceRow[]> {
-  const rows = await fetchServices(args, context.url, owner)
-  if (rows.length > 0 || !args.name.includes('.')) return rows
-  const dns = args.name.toLowerCase().replace(/\.?$/, '.')
-  const all = await fetchServices({ ...args, name: '' }, context.url, owner)
-  return all.filter((row) => row.dns === dns)
 }
 
 function formatFile(services: readonly ExportedService[]): string {

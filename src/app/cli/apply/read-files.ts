@@ -10,6 +10,7 @@ import { serviceRefOf } from '../../../core/nacos/parse-service.ts'
 import { parseGroupName, parseNamespaceId } from '../../../core/registry/ids.ts'
 import { METADATA_BYTES_MAX, METADATA_KEYS_MAX } from '../../../core/registry/records.ts'
 import { serviceId, type ServiceRef } from '../../../core/registry/state.ts'
+import { formatAddress } from '../../../kernel/address.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import type { JsonObject } from '../../../kernel/json.ts'
 import { parseToml, type SettingsError, type TomlFile } from '../../settings/toml.ts'
@@ -143,8 +144,7 @@ class ServiceFile {
   async #withAddress(item: unknown): Promise<unknown> {
     const text = isTable(item) ? item['address'] : item
     if (typeof text !== 'string' || !/^:\d+$/.test(text)) return item
-    const host = await this.#localAddress()
-    const address = (host.includes(':') ? `[${host}]` : host) + text
+    const address = formatAddress(await this.#localAddress(), text.slice(1))
     return isTable(item) ? { ...item, address } : address
   }
 

@@ -1,3 +1,4 @@
+import { formatAddress } from '../../../kernel/address.ts'
 import type {
   ChecksResponse,
   CheckUpdateResponse,
@@ -16,7 +17,7 @@ import { callCairnApi, getCairnApi } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { formatJson, formatRows, sanitizeForTerminal, type OutputRow } from '../format-output.ts'
 import { formatCheck } from './check-spec.ts'
-import { formatAddress, serviceParams } from './instance-params.ts'
+import { serviceParams } from './instance-params.ts'
 import type { ServiceArgs } from './usage.ts'
 
 type RawChecks = Unvalidated<ServiceChecksResponse>

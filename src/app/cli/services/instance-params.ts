@@ -15,8 +15,3 @@ export function instanceParams(args: ServiceArgs): Form {
   const { ip = '', port = '' } = args.address ?? {}
   return { ...serviceParams(args), ip, port, clusterName: args.flags.get('cluster') ?? '' }
 }
-
-/** Formats an address as `host:port`, with brackets around an IPv6 address. */
-export function formatAddress(ip: string, port: string | number): string {
-  return `${ip.includes(':') ? `[${ip}]` : ip}:${port}`
-}

@@ -61,13 +61,15 @@ function withoutColumns(row: ServiceRow, columns: readonly string[]): OutputRow 
   return Object.fromEntries(Object.entries(row).filter(([name]) => !columns.includes(name)))
 }
 
-async function fetchByDnsName(
-  args: ServiceArgs,
+/** Returns the row of the service that has the DNS name in `args.name`, if there is one. */
+export async function fetchByDnsName(
+  args: ServiceFilter,
   context: ClientCommandContext,
+  owner?: string,
 ): Promise<readonly ServiceRow[]> {
   const resolved = args.name.includes('*') ? args : await resolveService(args, context)
   if (resolved === args) return []
-  const rows = await fetchServices(resolved, context.url)
+  const rows = await fetchServices(resolved, context.url, owner)
   const { name, flags } = resolved
   return rows.filter(({ service, group }) => service === name && group === flags.get('group'))
 }

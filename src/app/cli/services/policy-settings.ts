@@ -1,3 +1,4 @@
+import { METADATA_KEYS } from '../../../core/definitions/definition.ts'
 import { findMetadataErrors } from '../../../core/dns/compile/metadata-errors.ts'
 import { NAME_PREFIX } from '../../../core/registry/routing.ts'
 import { invalid } from '../../../kernel/errors.ts'
@@ -5,7 +6,7 @@ import { didYouMean } from '../../settings/suggest.ts'
 import { validateCheckSpec } from './check-spec.ts'
 
 /** The policy keys that are stored as service metadata, with the prefix `dns.`. */
-const DNS_KEYS = ['ttl', 'route', 'split', 'fail_open', 'answers', 'locality', 'cname', 'ipv6']
+const DNS_KEYS = METADATA_KEYS.map(([name]) => name)
 const NAMES = 'names.'
 
 /** Parses the `KEY=VALUE` arguments of `cairn policy`. An empty value stands for removal. */

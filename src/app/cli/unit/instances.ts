@@ -3,6 +3,7 @@ import { readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { groupedName } from '../../../core/registry/state.ts'
+import { formatAddress } from '../../../kernel/address.ts'
 import { CairnError, systemErrorCode } from '../../../kernel/errors.ts'
 import { asObjects, asString, parseJson } from '../../../kernel/json.ts'
 import type { FileService } from '../apply/read-files.ts'
@@ -43,7 +44,7 @@ export function listInstances(services: readonly FileService[]): readonly UnitIn
 }
 
 export function describeInstance({ serviceName, ip, port }: UnitInstance): string {
-  return `${serviceName.replace(/^.*?@@/, '')} ${ip.includes(':') ? `[${ip}]` : ip}:${port}`
+  return `${serviceName.replace(/^.*?@@/, '')} ${formatAddress(ip, port)}`
 }
 
 /**

@@ -75,7 +75,7 @@ function decodeZoneText(bytes: Buffer): string {
   if (bytes.length + 3 * beyondAscii > FILE_BYTES_MAX) {
     throw new CairnError(
       'too_large',
-      'the file is too large for a non-UTF-8 file: convert it to UTF-8',
+      'the file is too large once its non-UTF-8 bytes are escaped: convert it to UTF-8',
     )
   }
   return bytes

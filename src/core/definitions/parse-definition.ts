@@ -136,7 +136,7 @@ class DefinitionParser {
     // The server validates the `dns.*` keys in this table, because it tolerates stored errors.
     const raw = this.#metadata(['metadata'], table['metadata'])
     for (const key of raw.keys().filter((each) => named.has(each))) {
-      this.#fail(['metadata', key], `${pathOfMetadata(key).join('.')} already sets this key`)
+      this.#fail(['metadata', key], `conflicts with ${pathOfMetadata(key).join('.')}; remove one`)
     }
     const all = new Map([...named, ...raw])
     if (this.errors.length === errorCount) {
@@ -210,7 +210,7 @@ class DefinitionParser {
     this.#read([...path, 'metadata'], metadata, () => parseLeaseTimes(metadata))
     const isStandby = read('standby', toBoolean)
     if (isStandby !== undefined && metadata.has(STANDBY_KEY)) {
-      this.#fail([...path, 'metadata', STANDBY_KEY], 'standby already sets this key')
+      this.#fail([...path, 'metadata', STANDBY_KEY], 'conflicts with standby; remove one')
     }
     if (isStandby === true) metadata.set(STANDBY_KEY, 'true')
     const fields = {

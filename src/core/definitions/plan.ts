@@ -228,7 +228,8 @@ class Planner {
       if (keys.length > 0 && (others.length > 0 || isInUse)) {
         this.#claims.set(DEPARTED, new Map(keys.map((key) => [key, ''])))
         const reason = others.length > 0 ? 'other owners' : 'other instances'
-        this.#notes.push(`${keys.map(policyName).join(', ')} kept: the service has ${reason}`)
+        const names = keys.map(policyName).join(', ')
+        this.#notes.push(`did not prune ${names}: the service has ${reason}`)
         keys = []
       }
     }
@@ -264,7 +265,9 @@ class Planner {
     }
     if (JSON.stringify(owners) === JSON.stringify(settings.owners ?? [])) return settings
     if (lengthOfOwners(owners) > OWNERS_LENGTH_MAX) {
-      const problem = `the owners of a service must not exceed ${OWNERS_LENGTH_MAX} characters`
+      const problem =
+        `the service's list of owners and what they applied exceeds ${OWNERS_LENGTH_MAX} ` +
+        'characters: use fewer --owner labels for this service'
       throw new CairnError('too_large', problem)
     }
     return { ...settings, owners: owners.length === 0 ? undefined : owners }

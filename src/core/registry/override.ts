@@ -322,7 +322,7 @@ export function readOverridableFields(value: unknown): OverridableFields {
 
 function tooManyRules(): CairnError {
   const message =
-    `the address overrides of a service exceed ${RULES_LENGTH_MAX} characters: ` +
-    'remove some of them'
+    `the service's per-address overrides would exceed ${RULES_LENGTH_MAX} characters in total: ` +
+    'remove some with cairn override --undo'
   return new CairnError('too_large', message)
 }

@@ -169,7 +169,7 @@ function parseLabel(text: string, existing: ReadonlyMap<string, Route>): string 
     throw new RoutingSyntaxError('a name must be up to 63 letters, digits and single inner hyphens')
   }
   if (RESERVED_LABEL.test(label)) {
-    throw new RoutingSyntaxError('the name is reserved for name servers and addresses')
+    throw new RoutingSyntaxError('names such as ns1 and 10-0-0-7 are reserved; use another name')
   }
   if (existing.has(label)) throw new RoutingSyntaxError('the name is declared twice')
   checkCount(existing.size + 1, ROUTING_LIMITS.names, 'names')

@@ -99,7 +99,8 @@ export class NameCollisions {
       const owner = this.#otherOwnerOf(ref) ?? this.#extraNameAt(ref) ?? ref
       const denied = [ref, owner].find((each) => !mayWrite(grant, each))
       if (denied === undefined) continue
-      const reason = denied === ref ? `the service name ${label}` : 'the current owner of the name'
+      const reason =
+        denied === ref ? `the service name ${label}` : 'the service that uses this name'
       throw new CairnError(
         'permission_denied',
         `${NAME_PREFIX}${label} requires write permission for ${reason}`,

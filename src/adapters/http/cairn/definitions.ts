@@ -94,7 +94,7 @@ function parsePut(params: RequestParams): ApplyParams {
   const [owner, isPrune] = [optionalOwner(params), booleanParam(params, 'prune', false)]
   const isForce = booleanParam(params, 'force', false)
   const text = requiredParam(params, 'definition')
-  if (isPrune && owner === undefined) throw invalid('prune requires an owner')
+  if (isPrune && owner === undefined) throw invalid('prune=true requires the "owner" parameter')
   return { text, owner, isPrune, isForce }
 }
 

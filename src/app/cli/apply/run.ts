@@ -78,8 +78,9 @@ export async function runApply(
 async function findLocalAddress(context: ClientCommandContext): Promise<string> {
   const address = await localAddressFor(context.url)
   if (address.startsWith('127.') || address === '::1') {
-    const advice = "for other hosts, write this host's address or connect to it with --server"
-    context.writeStderr(`cairn: :PORT means ${address}, as the server is on loopback; ${advice}\n`)
+    const advice = "write this host's network address in the file, or use it in --server"
+    const problem = `:PORT means ${address}, which other hosts cannot reach`
+    context.writeStderr(`cairn: ${problem}; ${advice}\n`)
   }
   return address
 }

@@ -95,7 +95,8 @@ async function updateFile(
   { writeStderr }: WatchContext,
   signal: AbortSignal,
 ): Promise<void> {
-  if (asString(encryptedDataKey) !== '') throw invalid('the config is encrypted by its clients')
+  if (asString(encryptedDataKey) !== '')
+    throw invalid('the config is encrypted, and config watch --to cannot decrypt it')
   if (!replaceFile(file, asString(content))) return
   writeStderr(`wrote ${file}\n`)
   if (command === undefined) return

@@ -91,7 +91,7 @@ function summaryLines(response: RawChecks, shown: number): readonly string[] {
     typeof recordedPrimary === 'string' && `recorded primary: ${recordedPrimary}`,
     typeof recordedPrimary === 'string' &&
       response.rolesKnown === false &&
-      'this member does not know the current roles',
+      'this member does not know which instances are currently primary or replica',
     superseded !== '' && `superseded: ${superseded} (see cairn help reinstate)`,
     shown === 0 && 'the service has no instances',
     shown < Number(total) && `showing ${shown} of ${Number(total)} instances, unhealthy first`,

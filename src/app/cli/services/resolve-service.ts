@@ -50,9 +50,9 @@ export async function resolveService<Args extends ServiceName>(
  */
 function rejectExtraName({ name, verb, policy }: ServiceName, service: string): void {
   const problem = `${name} is an extra name of the service ${service}`
-  if (verb === 'register') throw invalid(`${problem}; register in that service`)
+  if (verb === 'register') throw invalid(`${problem}; register the instance in ${service}`)
   if (policy !== undefined && policy.size > 0) {
-    throw invalid(`${problem}; change that service's policy, where names.LABEL sets this route`)
+    throw invalid(`${problem}; to change its route, set names.LABEL in the policy of ${service}`)
   }
 }
 

@@ -13,7 +13,8 @@ export function routeLines(value: unknown): readonly string[] {
           typeof step === 'number' ? `step ${step + 1} answers` : 'no step has a healthy instance'
         })`
   const title = name === undefined ? 'Route' : `Route of ${asString(name)}`
-  const note = isByRole === true ? '; selects by role, so TTL 0 and no fail-open' : ''
+  const note =
+    isByRole === true ? '; selects by database role, so the TTL is 0 and fail-open is off' : ''
   const parts = asObjects<RouteJson['split'][number]>(split).map((part) => {
     const now = part.current === part.percent ? '' : ` (now ${Number(part.current)}%)`
     return `${asString(part.selector) || 'other instances'} ${Number(part.percent)}%${now}`

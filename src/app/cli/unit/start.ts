@@ -97,7 +97,9 @@ async function register(
   }
   // An error in the file must not keep a running application out of DNS.
   await endDrains(withSavedInstances(listed, args), owner, context).catch((error: unknown) => {
-    context.writeStderr(`cairn: cannot end the unit's drains: ${errorMessage(error)}\n`)
+    context.writeStderr(
+      `cairn: cannot return the unit's drained instances to DNS: ${errorMessage(error)}\n`,
+    )
   })
   return exitCode
 }

@@ -58,7 +58,7 @@ export function describeConfigSection(define: DefineSetting): ConfigSettings {
       doc: 'Disk space for old versions of all configs. The longest histories are pruned first.',
     }),
     searchedBytes: define('config.searched_bytes', size('1MiB', '64GiB'), 64 * MIB, {
-      doc: 'Maximum content size that one search may read. Each config counts 1 KiB extra.',
+      doc: 'Maximum content size that one search may read. Each config adds 1 KiB.',
     }),
   }
 }

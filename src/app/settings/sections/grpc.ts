@@ -43,7 +43,7 @@ export function describeGrpc(define: DefineSetting, port: number): GrpcSettings 
       doc: 'Memory for incoming gRPC messages. When full, large messages are rejected.',
     }),
     unreadBytesMax: define('grpc.unread_max', size('1MiB', '16GiB'), 256 * MIB, {
-      doc: 'Memory for unread responses. When full, the client with the most is disconnected.',
+      doc: 'Memory for unread responses. When full, the client using the most is disconnected.',
     }),
     watchesMax: define('grpc.watches_max', integer(1, 100_000_000), 500_000, {
       doc: 'Maximum subscriptions in total. Beyond it, the client with the most is disconnected.',

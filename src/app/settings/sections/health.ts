@@ -30,7 +30,7 @@ export function describeHealth(define: DefineSetting): HealthSettings {
       doc: 'Maximum concurrent health checks. Further checks are queued.',
     }),
     checksPerSecondMax: define('health.checks_per_second', integer(1, 100_000), 4_000, {
-      doc: 'Maximum health checks per second. By default, intervals grow above 18,000 instances.',
+      doc: 'Maximum health checks per second. At the limit, instances are checked less often.',
     }),
     checksPerHostMax: define('health.checks_per_host', integer(1, 100_000), 500, {
       doc: 'Maximum health checks per second to one address. Further checks are skipped.',

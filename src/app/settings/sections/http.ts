@@ -61,7 +61,7 @@ export function describeHttp(define: DefineSetting): HttpSettings {
       doc: 'Context path that Nacos clients use, such as "/" or "/registry". /nacos always works.',
     }),
     bodyMaxBytes: define('http.body_max', size('1KiB', '64MiB'), 10 * MIB, {
-      doc: 'Maximum request body size. naming.metadata_bytes_max sets a lower one for services.',
+      doc: 'Maximum request body size. naming.metadata_bytes_max also limits naming requests.',
     }),
     bodiesBytesMax: define('http.bodies_max', size('1MiB', '16GiB'), 128 * MIB, {
       doc: 'Memory for incoming request bodies. When full, large requests receive a 503.',

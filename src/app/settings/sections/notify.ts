@@ -105,7 +105,7 @@ export function describeNotify(
         secret: true,
       }),
       proxyResolves: define(`${section}.proxy_resolves`, BOOLEAN, false, {
-        doc: 'Pass a host name that this server cannot resolve to the proxy, unchecked.',
+        doc: 'Let the proxy resolve names that this server cannot. Skips the networks check.',
       }),
     }
   })

@@ -28,7 +28,7 @@ export function describeServer(define: DefineSetting, host: HostFacts): ServerSe
       doc: 'Shutdown delay after a stop signal. Requests are still served, but /readyz fails.',
     }),
     startEmpty: define('server.start_empty', BOOLEAN, false, {
-      doc: 'Allow an empty start if durable.db was lost from data_dir. Use for one start only.',
+      doc: 'Start without data if durable.db is missing from data_dir. Use for one start only.',
       short: 'start-empty',
     }),
   }

@@ -175,7 +175,7 @@ describe('owners', () => {
     expect((await http.json(`GET ${PATH}&owner=b`))['definition']).toEqual(ofB)
     expect(await http.apply(undefined, 'owner=a')).toEqual([
       'remove 10.0.0.1:5432',
-      'check, route kept: the service has other owners',
+      'did not prune check, route: the service has other owners',
     ])
     expect(await http.apply(ofB, 'owner=b&prune=true')).toEqual([])
     expect(await http.apply(undefined, 'owner=b')).toHaveLength(4)
@@ -212,7 +212,7 @@ describe('owners', () => {
     await http.apply(DB, 'owner=a')
     await http.apply({ instances: ['10.0.0.2:5432'] })
     expect(await http.apply(undefined, 'owner=a')).toContain(
-      'check, route kept: the service has other instances',
+      'did not prune check, route: the service has other instances',
     )
     expect(http.service && usesRoles(http.service.settings)).toBe(true)
   })
@@ -287,7 +287,7 @@ test.each([
   [{ metadata: { 'dns.route': 'role=boss' } }, '', '400 dns.route: role must be'],
   [{ tll: 5 }, '', '400 tll: unknown key "tll", did you mean ttl?'],
   [[], '', '400 definition: expected a table'],
-  [DB, 'prune=true', '400 prune requires an owner'],
+  [DB, 'prune=true', '400 prune=true requires the "owner" parameter'],
   [DB, 'dryRun=ture', '400 dryRun must be true or false'],
   [DB, 'owner=a,b', '400 an owner must have'],
 ])('invalid request %# is rejected before any write', async (definition, params, error) => {

@@ -117,7 +117,7 @@ export function describeDnsAnswers(define: DefineSetting, name: string): DnsAnsw
       doc: 'DNS labels for groups: shop = "SHOP_GROUP".',
     }),
     strictSrv: define('dns.strict_srv', BOOLEAN, false, {
-      doc: 'If no instance has protocol=NAME, _NAME._tcp returns no instances. false: all.',
+      doc: 'Return nothing for SRV _NAME._tcp if no instance declares a protocol. false: all.',
     }),
     nsid: define('dns.nsid', textType('a name', 255), name, {
       doc: 'Server identifier returned for NSID queries (RFC 5001). Default: server.name.',

@@ -152,7 +152,7 @@ export function describeDnsForward(define: DefineSetting): DnsForwardSettings {
       doc: 'Forward PTR queries for private addresses. false: return NXDOMAIN.',
     }),
     forwardInFlightMax: define('dns.forward_in_flight_max', integer(1, 65_535), 1_000, {
-      doc: 'Maximum concurrent forwarded queries. As many again can be queued.',
+      doc: 'Maximum concurrent forwarded queries. The same number can wait in a queue.',
     }),
     forwardPerClientMax: define('dns.forward_per_client_max', integer(1, 65_535), 20, {
       doc: 'Maximum concurrent forwarded queries per client and DNS thread. The rest are queued.',

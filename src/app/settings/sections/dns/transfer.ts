@@ -110,7 +110,7 @@ export function describeDnsTransfer(define: DefineSetting): DnsTransferSettings 
       doc: 'Maximum concurrent zone transfers. One client may use half of the limit.',
     }),
     transfersPerSecond: define('dns.transfers_per_second', integer(1, 100_000), 100, {
-      doc: 'Maximum zone transfers per second, half of it per client. The rest get SERVFAIL.',
+      doc: 'Maximum zone transfers per second; one client may use half. The rest get SERVFAIL.',
     }),
   }
 }

@@ -210,7 +210,8 @@ class Planner {
     // The owner keeps its claim on these keys, so that a later run can prune them.
     const kept = definition === undefined ? [] : this.#findKeysInUse(declared, keys)
     if (kept.length > 0) {
-      this.#notes.push(`${kept.map(policyName).join(', ')} kept: the service has other instances`)
+      const names = kept.map(policyName).join(', ')
+      this.#notes.push(`did not prune ${names}: the service has other instances`)
       keys = keys.filter((key) => !kept.includes(key))
     }
     if (isPrune) for (const key of unlisted) if (!kept.includes(key)) own.delete(key)

@@ -199,7 +199,7 @@ describe('owners', () => {
     await http.apply({ instances: ['10.0.0.2:5432'] }, 'owner=b')
     const prune = (): Promise<readonly string[]> =>
       http.apply({ instances: DB.instances }, 'owner=a&prune=true')
-    const note = 'check, route kept: the service has other instances'
+    const note = 'did not prune check, route: the service has other instances'
     expect(await prune()).toEqual(['remove ttl', note])
     expect(await prune()).toEqual([note])
     expect(http.service && usesRoles(http.service.settings)).toBe(true)

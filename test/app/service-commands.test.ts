@@ -417,7 +417,7 @@ test('policy creates the service, changes single keys and reports what changed',
   )
   expect(await cairn(line)).toBe('no changes\n')
   expect(await cairn('policy db.nacos ttl= check= fail_open=false')).toBe(
-    'removed the check of db\nremoved ttl (was 5s)\nset fail_open to false\n',
+    'removed the check of db (was postgres,user=m)\nremoved ttl (was 5s)\nset fail_open to false\n',
   )
   expect(JSON.parse(await cairn('policy db', { output: 'json' }))).toEqual([
     { key: 'names.db-read', value: 'role=replica;role=primary' },
@@ -506,5 +506,15 @@ test.each([{}, { group: 'shop', namespace: 'prod' }] as Record<string, string>[]
     expect(await cairn('services')).not.toContain('db-read')
     await cairn('policy db names.db-read=', scope)
     expect(await cairn('policy db-read ttl=5s', scope)).toContain('created the service db-read')
+  },
+)
+
+test.each([{}, { cluster: 'east' }] as Record<string, string>[])(
+  'register --check prints the check that it replaces, with %j',
+  async (scope) => {
+    await cairn('policy web check=http:/up', scope)
+    expect(await cairn('register web :80', { ...PERSISTENT, ...scope, check: 'tcp' })).toMatch(
+      /^set the check of .* to tcp \(was http:\/up,status=200\)\n/,
+    )
   },
 )

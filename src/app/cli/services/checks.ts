@@ -10,6 +10,7 @@ import {
   asObjects,
   asString,
   asStrings,
+  isObject,
   type JsonObject,
   type Unvalidated,
 } from '../../../kernel/json.ts'
@@ -57,14 +58,33 @@ export async function updateCheck(
     clusterName,
     ...(check && { check: JSON.stringify(check) }),
   }
+  const before = await fetchCheck(args, url, clusterName)
   const response = asObject<CheckUpdateResponse>(
     await callCairnApi(url, check === undefined ? 'DELETE' : 'PUT', 'service/check', form),
   )
   if (response.changed !== true) return undefined
   const subject = `the check of ${clusterName === '' ? args.name : `cluster ${clusterName}`}`
-  if (check === undefined) return `removed ${subject}`
+  const previous = before === undefined ? '' : ` (was ${before})`
+  if (check === undefined) return `removed ${subject}${previous}`
   const password = response.passwordChanged === true ? ' (password changed)' : ''
-  return `set ${subject} to ${formatCheck(asObject(response.check))}${password}`
+  return `set ${subject} to ${formatCheck(asObject(response.check))}${password}${previous}`
+}
+
+/** Describes the check of a service or cluster. Returns undefined if it is unset or unreadable. */
+async function fetchCheck(
+  args: ServiceArgs,
+  url: string,
+  cluster: string,
+): Promise<string | undefined> {
+  const query = { ...serviceParams(args), limit: '1' }
+  const response = asObject<ServiceChecksResponse>(
+    await getCairnApi(url, 'service/checks', query).catch(() => undefined),
+  )
+  const setting: JsonObject | undefined =
+    cluster === ''
+      ? response
+      : asObjects(response.clusters).find((each) => each['cluster'] === cluster)
+  return setting !== undefined && isObject(setting['check']) ? describeCheck(setting) : undefined
 }
 
 /** Returns the check of the service and the checks of single clusters, by display name. */

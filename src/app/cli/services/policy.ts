@@ -1,6 +1,6 @@
-import type { ServiceChecksResponse, ServiceResponse } from '../../../api/services.ts'
+import type { RouteJson, ServiceChecksResponse, ServiceResponse } from '../../../api/services.ts'
 import { CairnError } from '../../../kernel/errors.ts'
-import { asObject, asString, type JsonObject } from '../../../kernel/json.ts'
+import { asObject, asObjects, asString, type JsonObject } from '../../../kernel/json.ts'
 import { getCairnApi, requestData, requestOrThrow } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { formatRows, sanitizeForTerminal } from '../format-output.ts'
@@ -8,7 +8,7 @@ import { readCheckSpec } from './check-spec.ts'
 import { checkSettingsOf, updateCheck } from './checks.ts'
 import { serviceParams } from './instance-params.ts'
 import { metadataKeyOf, policyKeyOf } from './policy-settings.ts'
-import { rejectShadowing } from './resolve-service.ts'
+import { findService, rejectShadowing } from './resolve-service.ts'
 import type { ServiceArgs } from './usage.ts'
 import { routeUrl } from '../../remote/server-url.ts'
 
@@ -32,7 +32,22 @@ export async function runPolicy(args: ServiceArgs, context: ClientCommandContext
   if (args.output !== 'table')
     write(formatRows([{ changed: changes.length > 0, changes }], args.output))
   else if (changes.length === 0) write('no changes\n')
+  if (args.policy.get('split')) await warnOfUnusedShares(args, context)
   return 0
+}
+
+/** Reports the parts of a split that get no traffic, as happens with a mistyped selector. */
+async function warnOfUnusedShares(
+  args: ServiceArgs,
+  { url, writeStderr }: ClientCommandContext,
+): Promise<void> {
+  const service = await findService(url, { ...serviceParams(args), limit: '1' })
+  const parts = asObjects<RouteJson['split'][number]>(asObject<RouteJson>(service?.route).split)
+  for (const { selector, percent, current } of parts) {
+    if (typeof selector !== 'string' || percent === 0 || current !== 0) continue
+    const warning = `no instance in DNS matches ${selector}, so the other instances get its share`
+    writeStderr(`${sanitizeForTerminal(warning)}\n`)
+  }
 }
 
 async function showPolicy(

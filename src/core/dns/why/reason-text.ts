@@ -34,7 +34,7 @@ export const REASON_TEXT: Readonly<Record<InstanceReason, string>> = {
   later_step: 'fallback: an earlier step of the route has a healthy instance',
   standby: 'standby: used only if no other instance is healthy',
   zero_share: 'its part of the split has 0% of the traffic',
-  no_role: 'no role is confirmed; roles come from mysql, postgres and redis checks',
+  no_role: 'no role is confirmed; a mysql, postgres or redis check must log in to read it',
   superseded: 'claims to be primary, but another instance has replaced it',
   contested: 'claims to be primary, and so does another instance',
 }

@@ -73,6 +73,17 @@ test('a dry run and a repeated request write nothing, and a new instance is pend
   expect(http.store.writes).toBe(2)
 })
 
+test('a role route without a database check is applied with a note', async () => {
+  await using http = new Fixture()
+  expect(await http.apply({ route: DB.route })).toEqual([
+    'add route',
+    'routing by role returns nothing without a postgres, mysql or redis check',
+  ])
+  expect(await http.apply({ clusters: { east: { check: POSTGRES } } })).toEqual([
+    'add clusters.east.check',
+  ])
+})
+
 test('a password is compared by the server, and an omitted password is kept', async () => {
   await using http = new Fixture()
   await http.apply(DB)

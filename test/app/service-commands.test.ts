@@ -183,7 +183,7 @@ test('why shows which instances DNS returns, and drain removes one', async () =>
   expect(why).toMatch(/^orders\.nacos\. SRV: NOERROR, service DEFAULT_GROUP@@orders in public\n/)
   expect(why).toMatch(/ A: NOERROR, 10\.0\.0\.7\n.*\nyes +10\.0/)
   expect(await cairn('drain orders 10.0.0.7:8080')).toMatch(
-    /^DEFAULT_GROUP@@orders 10\.0\.0\.7:8080 is drained; .* DNS caches by \d{4}-.*Z\n$/,
+    /^DEFAULT_GROUP@@orders 10\.0\.0\.7:8080 is drained; .* DNS caches by \d{4}-.*Z\nnote: .*\n$/,
   )
   expect(await cairn('drain orders 10.0.0.7:8080', { undo: 'true' })).toBe(
     'DEFAULT_GROUP@@orders 10.0.0.7:8080 is no longer drained\n',
@@ -525,4 +525,10 @@ test('policy warns about a split selector that matches no instance', async () =>
   expect(await cairn('policy api split=version=v3:5')).toContain(
     'note: no instance in DNS matches version=v3',
   )
+})
+
+test('drain warns only when no instance remains', async () => {
+  for (const port of [80, 81]) await cairn(`register web :${port}`, PERSISTENT)
+  expect(await cairn('drain web :80')).not.toContain('note:')
+  expect(await cairn('drain web :81')).toContain('note: every instance of the service is drained')
 })

@@ -11,6 +11,8 @@ import type { ServiceArgs } from './usage.ts'
 
 type RawDrain = Unvalidated<DrainResponse>
 
+const LISTED_MAX = 100
+
 /** Runs `cairn drain`, which removes an instance from DNS answers without deregistering it. */
 export async function runDrain(args: ServiceArgs, context: ClientCommandContext): Promise<number> {
   const { flags, output } = args
@@ -25,6 +27,9 @@ export async function runDrain(args: ServiceArgs, context: ClientCommandContext)
   if (output !== 'table') context.write(formatRows([stringifyFields(fields)], output))
   if (output === 'table' || response.changed === false)
     writeText(`${instance} ${describeDrain(response)}\n`)
+  if (method === 'POST' && (await isFullyDrained(args, context.url))) {
+    context.writeStderr('every instance of the service is drained, so DNS will return none\n')
+  }
   if (flags.get('wait') !== 'true') return 0
   if (await waitForCaches(args, context, response)) {
     writeText(`${instance} has expired from DNS caches\n`)
@@ -32,6 +37,15 @@ export async function runDrain(args: ServiceArgs, context: ClientCommandContext)
   }
   context.writeStderr(`cairn: the drain of ${instance} was ended; DNS may return the instance\n`)
   return 1
+}
+
+/** Returns false if the service has too many instances to list, or cannot be fetched. */
+async function isFullyDrained(args: ServiceArgs, url: string): Promise<boolean> {
+  const query = { ...serviceParams(args), limit: String(LISTED_MAX) }
+  const service = await findService(url, query).catch(() => undefined)
+  const instances = asObjects<InstanceJson>(service?.instances)
+  const isComplete = instances.length > 0 && instances.length < LISTED_MAX
+  return isComplete && instances.every(({ drain }) => drain !== null)
 }
 
 function describeDrain({ drain, changed, clearOfCachesAt }: RawDrain): string {

@@ -237,8 +237,8 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'the revision does not advance',
     seed: 1,
     file: STEP,
-    find: 'revision: before.revision + 1',
-    put: 'revision: before.revision',
+    find: 'revision: before.revision + 1 }, applied',
+    put: 'revision: before.revision }, applied',
   },
   {
     name: 'a removed service is still listed',
@@ -356,7 +356,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'a recovered instance stays unhealthy',
     seed: 9,
     file: STRIKES,
-    find: 'passed >= STREAK_THRESHOLD && mayRestore',
+    find: 'passed >= rise && mayRestore',
     put: 'false',
   },
   {

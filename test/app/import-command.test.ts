@@ -191,7 +191,7 @@ test.each([false, true])('imports an archive (Nacos 1 format: %j)', async (isOld
 test.each([
   ['neither', {}],
   ['both', { url: 'http://a', zip: 'b' }],
-  ['no URL', { url: 'nacos:8848' }],
+  ['no HTTP URL', { url: 'ftp://nacos:8848' }],
   ['no such format', { url: 'http://a', output: 'xml' }],
 ])('%s is a usage error', (_what, flags) => {
   expect(parseImportCommand(['nacos'], new Map(Object.entries(flags)), {})).toEqual(

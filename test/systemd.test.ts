@@ -8,6 +8,7 @@ import { listSettings } from '../src/app/settings/list.ts'
 import { resolveSettings } from '../src/app/settings/read.ts'
 import { parseToml } from '../src/app/settings/toml.ts'
 import { flagsOf, NODE_FLAGS } from './node-flags.ts'
+import { IS_LONG } from './long.ts'
 
 const SYSTEMD = new URL('../systemd/', import.meta.url)
 const UNIT = new URL('cairn.service', SYSTEMD)
@@ -96,36 +97,39 @@ function filesIn(folder: string): readonly string[] {
   return files.map((entry) => relative(folder, join(entry.parentPath, entry.name)))
 }
 
-test('the install and uninstall scripts handle the program, command, unit and settings', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'cairn-install-'))
-  const install = new URL('install.sh', SYSTEMD).pathname
-  // Simulates root, with a restrictive umask, installing from a user's checkout.
-  const TAR_OPTIONS = '--owner=someone:65534 --group=some:65534'
-  const env = { ...process.env, DESTDIR: folder, TAR_OPTIONS }
-  const script = ['-c', 'umask 077; exec sh "$0"', install]
-  const { status, stderr } = spawnSync('sh', script, { env, encoding: 'utf8' })
-  expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
-  const lib = join(folder, 'usr/lib/cairn')
-  for (const path of ['.', 'cairn', 'main.js', 'node', 'package.json']) {
-    const { uid, mode } = statSync(join(lib, path))
-    const readable = path.includes('.') && path !== '.' ? 0o644 : 0o755
-    expect([path, uid, mode & 0o777]).toEqual([path, process.getuid?.(), readable])
-  }
-  const command = join(folder, 'usr/bin/cairn')
-  const options = { cwd: folder, encoding: 'utf8' } as const
-  const checked = spawnSync(command, ['--check-config'], options)
-  expect(checked.stdout, checked.stderr).toMatch(/^settings ok/)
-  expect(flagsOf(readFileSync(command, 'utf8'))).toEqual(NODE_FLAGS)
-  expect(readFileSync(join(folder, 'etc/cairn/cairn.toml'), 'utf8')).toBe(packaged)
-  expect(filesIn(folder)).toContain('usr/lib/systemd/system/cairn-register@.service')
-  const uninstall = (...flags: readonly string[]) =>
-    spawnSync('sh', [new URL('uninstall.sh', SYSTEMD).pathname, ...flags], { env }).status
-  expect(uninstall()).toBe(0)
-  expect(filesIn(folder)).toEqual(['etc/cairn/cairn.toml'])
-  expect(uninstall('--purge')).toBe(0)
-  expect(filesIn(folder)).toEqual([])
-  rmSync(folder, { recursive: true })
-})
+test.runIf(IS_LONG)(
+  'the install and uninstall scripts handle the program, command, unit and settings',
+  () => {
+    const folder = mkdtempSync(join(tmpdir(), 'cairn-install-'))
+    const install = new URL('install.sh', SYSTEMD).pathname
+    // Simulates root, with a restrictive umask, installing from a user's checkout.
+    const TAR_OPTIONS = '--owner=someone:65534 --group=some:65534'
+    const env = { ...process.env, DESTDIR: folder, TAR_OPTIONS }
+    const script = ['-c', 'umask 077; exec sh "$0"', install]
+    const { status, stderr } = spawnSync('sh', script, { env, encoding: 'utf8' })
+    expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
+    const lib = join(folder, 'usr/lib/cairn')
+    for (const path of ['.', 'cairn', 'main.js', 'node', 'package.json']) {
+      const { uid, mode } = statSync(join(lib, path))
+      const readable = path.includes('.') && path !== '.' ? 0o644 : 0o755
+      expect([path, uid, mode & 0o777]).toEqual([path, process.getuid?.(), readable])
+    }
+    const command = join(folder, 'usr/bin/cairn')
+    const options = { cwd: folder, encoding: 'utf8' } as const
+    const checked = spawnSync(command, ['--check-config'], options)
+    expect(checked.stdout, checked.stderr).toMatch(/^settings ok/)
+    expect(flagsOf(readFileSync(command, 'utf8'))).toEqual(NODE_FLAGS)
+    expect(readFileSync(join(folder, 'etc/cairn/cairn.toml'), 'utf8')).toBe(packaged)
+    expect(filesIn(folder)).toContain('usr/lib/systemd/system/cairn-register@.service')
+    const uninstall = (...flags: readonly string[]) =>
+      spawnSync('sh', [new URL('uninstall.sh', SYSTEMD).pathname, ...flags], { env }).status
+    expect(uninstall()).toBe(0)
+    expect(filesIn(folder)).toEqual(['etc/cairn/cairn.toml'])
+    expect(uninstall('--purge')).toBe(0)
+    expect(filesIn(folder)).toEqual([])
+    rmSync(folder, { recursive: true })
+  },
+)
 
 const hasSystemd = spawnSync('systemd-analyze', ['--version']).error === undefined
 const NOTICE = '(skipped without systemd-analyze: apt-get install systemd)'

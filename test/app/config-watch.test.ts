@@ -17,6 +17,7 @@ import { runConfig } from '../../src/app/cli/config/commands.ts'
 import { replaceFile } from '../../src/app/cli/config/files.ts'
 import { parseConfigCommand } from '../../src/app/cli/config/usage.ts'
 import { HttpFixture } from '../adapters/http/fixture.ts'
+import { IS_LONG } from '../long.ts'
 
 const CONFIG = '/nacos/v1/cs/configs?dataId=app&group=DEFAULT_GROUP'
 const POLL = { timeout: 10_000 }
@@ -116,20 +117,23 @@ test.each([
   await expect.poll(() => read('app.conf'), POLL).toBe('2')
 })
 
-test('the file stays while the config is deleted or the server is unreachable', async () => {
-  await publish('1')
-  watch()
-  await expect.poll(() => read('app.conf'), POLL).toBe('1')
-  await fixture.text(`DELETE ${CONFIG}`)
-  await expect.poll(() => printed, POLL).toContain('the config does not exist')
-  await fixture[Symbol.asyncDispose]()
-  await expect.poll(() => printed, POLL).toContain('and retrying')
-  expect(read('app.conf')).toBe('1')
-  fixture = new HttpFixture()
-  await publish('2')
-  url = await fixture.server.listen({ host: '127.0.0.1', port: 0 })
-  await expect.poll(() => read('app.conf'), POLL).toBe('2')
-})
+test.runIf(IS_LONG)(
+  'the file stays while the config is deleted or the server is unreachable',
+  async () => {
+    await publish('1')
+    watch()
+    await expect.poll(() => read('app.conf'), POLL).toBe('1')
+    await fixture.text(`DELETE ${CONFIG}`)
+    await expect.poll(() => printed, POLL).toContain('the config does not exist')
+    await fixture[Symbol.asyncDispose]()
+    await expect.poll(() => printed, POLL).toContain('and retrying')
+    expect(read('app.conf')).toBe('1')
+    fixture = new HttpFixture()
+    await publish('2')
+    url = await fixture.server.listen({ host: '127.0.0.1', port: 0 })
+    await expect.poll(() => read('app.conf'), POLL).toBe('2')
+  },
+)
 
 test('a file that cannot be written at the start ends the command', async () => {
   await publish('1')

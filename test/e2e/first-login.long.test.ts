@@ -4,7 +4,6 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
 import { freeHttpPort } from '../free-port.ts'
-import { IS_LONG } from '../long.ts'
 import { eventually, makeDirectory, runCairn, TestServer } from './server.ts'
 
 /** Flags with which an operator would start a server for a network. */
@@ -46,22 +45,19 @@ test('data that predates logins keeps authentication disabled, with a warning', 
   expect(await (await fetch(`${server.url}/metrics`)).text()).toContain('\ncairn_open 1\n')
 })
 
-test.runIf(IS_LONG)(
-  'a localhost-only server is not exposed without authentication by accident',
-  async () => {
-    const folder = makeDirectory()
-    const ports = ['--http.port=0', '--dns.port=0']
-    const first = await TestServer.start({ flags: ['--access.open=false'] }, folder)
-    await first.stop()
-    const refused = await runCairn([...ports, ...NETWORK_FLAGS], { folder })
-    expect(refused.code).toBe(78)
-    expect(refused.stderr).toMatch(/`cairn auth enable`.*access\.allow_unauthenticated = true/)
-    const here = [`--http.port=${await freeHttpPort()}`, ...NETWORK_FLAGS]
-    expect((await runCairn(['access', 'close', ...here], { folder })).code).toBe(0)
-    await using server = await TestServer.start({ flags: NETWORK_FLAGS }, folder)
-    expect(await statusOf(server)).toBe(403)
-  },
-)
+test('a localhost-only server is not exposed without authentication by accident', async () => {
+  const folder = makeDirectory()
+  const ports = ['--http.port=0', '--dns.port=0']
+  const first = await TestServer.start({ flags: ['--access.open=false'] }, folder)
+  await first.stop()
+  const refused = await runCairn([...ports, ...NETWORK_FLAGS], { folder })
+  expect(refused.code).toBe(78)
+  expect(refused.stderr).toMatch(/`cairn auth enable`.*access\.allow_unauthenticated = true/)
+  const here = [`--http.port=${await freeHttpPort()}`, ...NETWORK_FLAGS]
+  expect((await runCairn(['access', 'close', ...here], { folder })).code).toBe(0)
+  await using server = await TestServer.start({ flags: NETWORK_FLAGS }, folder)
+  expect(await statusOf(server)).toBe(403)
+})
 
 test('the first administrator may come from a file', async () => {
   const folder = makeDirectory()

@@ -8,7 +8,6 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { readGitCommit } from '../../src/app/git-commit.ts'
-import { IS_LONG } from '../long.ts'
 import { queryOverTcp, DnsClient, rcodeOf } from './dns-client.ts'
 import { NacosApi } from './nacos-api.ts'
 import { eventually, makeDirectory, runCairn, TestServer } from './server.ts'
@@ -110,7 +109,7 @@ describe('a server with a list of addresses', () => {
   test('exits with 0 on SIGINT', async () => await expectEnd(running(), 'SIGINT'))
 })
 
-test.runIf(IS_LONG)('reports a DNS port that is in use for TCP only', async () => {
+test('reports a DNS port that is in use for TCP only', async () => {
   await using holder = createServer().listen(0, '127.0.0.1')
   await once(holder, 'listening')
   const address = holder.address()
@@ -121,7 +120,7 @@ test.runIf(IS_LONG)('reports a DNS port that is in use for TCP only', async () =
   expect(stderr).toContain(`(pid ${process.pid}); choose another port with --dns.port`)
 })
 
-test.runIf(IS_LONG)('a non-local listen address is a settings error', async () => {
+test('a non-local listen address is a settings error', async () => {
   const { code, stderr } = await runCairn(['--listen=192.0.2.1', '--http.port=0', '--dns.port=0'])
   expect(code).toBe(78)
   // On a busy host the server may also have logged a stall.
@@ -177,7 +176,7 @@ test('while draining, the server is not ready but still serves', async () => {
   expect(await server.ended()).toBe(0)
 })
 
-test.runIf(IS_LONG)('a second signal aborts a graceful shutdown', async () => {
+test('a second signal aborts a graceful shutdown', async () => {
   await using server = await TestServer.start({ flags: ['--server.drain=15s'] })
   server.signal('SIGINT')
   await server.logged('stopping')
@@ -335,16 +334,13 @@ describe('SIGHUP', () => {
   })
 })
 
-test.runIf(IS_LONG)(
-  '0.0.0.0 listens on every IPv4 address, even if one is also listed',
-  async () => {
-    await using server = await TestServer.start({ flags: ['--listen=0.0.0.0,127.0.0.1'] })
-    expect(server.banner).toContain('0.0.0.0:')
-    using dns = new DnsClient(server.dns)
-    expect(rcodeOf(await dns.query('nacos', 'SOA'))).toBe('NOERROR')
-    expect((await fetch(`http://127.0.0.1:${server.http}/livez`)).status).toBe(200)
-  },
-)
+test('0.0.0.0 listens on every IPv4 address, even if one is also listed', async () => {
+  await using server = await TestServer.start({ flags: ['--listen=0.0.0.0,127.0.0.1'] })
+  expect(server.banner).toContain('0.0.0.0:')
+  using dns = new DnsClient(server.dns)
+  expect(rcodeOf(await dns.query('nacos', 'SOA'))).toBe('NOERROR')
+  expect((await fetch(`http://127.0.0.1:${server.http}/livez`)).status).toBe(200)
+})
 
 function readIfInet6(): string {
   try {

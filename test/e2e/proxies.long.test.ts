@@ -75,9 +75,12 @@ test('the console, commands and import work below a path', async () => {
   const page = await fetch(`${onlyNacos}/index.html`, { headers: { accept: 'text/html' } })
   const [, script = ''] = /<script[^>]* src="([^"]+)"/.exec(await page.text()) ?? []
   expect(script).toMatch(/^assets\//)
-  for (const path of [script, 'cairn/v1/me', 'nacos/v3/admin/core/namespace/list']) {
+  for (const path of [script, 'cairn/v1/me', 'v3/admin/core/namespace/list']) {
     expect((await fetch(new URL(path, page.url))).status, path).toBe(200)
   }
+  expect((await fetch(`${onlyNacos}/nacos/v1/cs/configs`, { method: 'POST', body })).status).toBe(
+    404,
+  )
 
   const prefixed = `${await startPathProxy(server.url, '/tools/', '/')}/tools/`
   for (const url of [onlyNacos, prefixed]) {

@@ -35,9 +35,16 @@ const NO_FILE = textReply('console file not found: reload the page\n', 404)
 /** Returns the endpoints that serve the web console's page and assets. */
 export function consoleEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
   const compressed = new WeakMap<Uint8Array, Promise<Buffer>>()
-  const serve = async (request: RequestHead, name: string, cache: string): Promise<HttpReply> => {
-    const file = (await deps.readConsole()).get(name)
-    if (file === undefined) return NO_FILE
+  const marked = new WeakMap<Uint8Array, Uint8Array>()
+  const serve = async (
+    request: RequestHead,
+    name: string,
+    cache: string,
+    isAtContextPath = false,
+  ): Promise<HttpReply> => {
+    const built = (await deps.readConsole()).get(name)
+    if (built === undefined) return NO_FILE
+    const file = isAtContextPath ? marked.getOrInsertComputed(built, markContextPath) : built
     const acceptsGzip = /\bgzip\b/.test(request.header('accept-encoding'))
     return {
       status: 200,
@@ -69,7 +76,7 @@ export function consoleEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
         // The page's relative links need the trailing slash.
         if (!request.path.endsWith('/'))
           return redirectTo(`${path.slice(path.lastIndexOf('/') + 1)}/`)
-        return serve(request, 'index.html', 'no-cache')
+        return serve(request, 'index.html', 'no-cache', true)
       }),
     ),
     ...NACOS_CONSOLE_PATHS.map((path) => simpleGet(path, redirectToConsole)),
@@ -77,6 +84,15 @@ export function consoleEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
 }
 
 const compress: (file: Uint8Array) => Promise<Buffer> = promisify(gzip)
+
+/**
+ * Marks the page as served at a context path, so that the console addresses the Nacos API as
+ * `v3/…`. The page's URL does not show this, because a proxy may add or remove a prefix.
+ */
+function markContextPath(page: Uint8Array): Uint8Array {
+  const html = Buffer.from(page).toString()
+  return Buffer.from(html.replace('<script', '<meta name="at-context-path" /><script'))
+}
 
 /** Redirects to the console at the context path, because a proxy may forward only that path. */
 function redirectToConsole({ path }: RequestHead): HttpReply {

@@ -22,12 +22,14 @@ export function parseContextPath(text: string): string | undefined {
 /**
  * Maps a request URL to the URL of its route. The Nacos API is served below `contextPath` as well
  * as `/nacos`. The routes at the root are also served below both paths, so that the console and the
- * CLI work through a proxy that forwards only the context path.
+ * CLI work through a proxy that forwards only the context path. `/nacos/nacos/…` is not a route,
+ * because it would bypass a proxy's deny rules for the Nacos API.
  */
 export function resolveContextPath(url: string, contextPath: string): string {
   // Nearly all requests are for the Nacos API at its usual path.
   if (url.startsWith('/nacos/v')) return url
   const path = urlPathOf(url)
+  if (/^\/nacos\/nacos(?:\/|$)/.test(path)) return url
   const queryAt = url.indexOf('?')
   const query = queryAt === -1 ? '' : url.slice(queryAt)
   const prefix = [NACOS_CONTEXT_PATH, contextPath].find((base) => path.startsWith(`${base}/`))

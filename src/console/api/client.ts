@@ -18,6 +18,12 @@ export const isSignedOut = signal(false)
 /** Request parameters. Undefined values are omitted. */
 export type ApiParams = Readonly<Record<string, string | number | boolean | undefined>>
 
+/** Returns the URL of a route relative to the page, which may be served at the context path. */
+export function relativeUrl(route: string): string {
+  const isAtContextPath = document.querySelector('meta[name="at-context-path"]') !== null
+  return isAtContextPath ? route.replace(/^nacos\//, '') : route
+}
+
 /** Builds a URL relative to the page, so that the console works under any proxy path. */
 export function buildApiUrl(path: string, params: ApiParams = {}): string {
   const text = formOf(params).toString()
@@ -135,7 +141,7 @@ async function call(url: string, init: Init, tries: number = TRIES_MAX): Promise
       ...CONSOLE_HEADER,
       'cairn-session': sessionSecret.peek() ?? '',
     }
-    response = await fetch(url, { credentials: 'same-origin', ...init, headers })
+    response = await fetch(relativeUrl(url), { credentials: 'same-origin', ...init, headers })
   } catch {
     throw new ApiRequestError(0, '')
   }

@@ -20,6 +20,15 @@ test('the console is served at the root, with immutable assets', async () => {
   })
 })
 
+test('the page at the context path is marked, and the page at the root is not', async () => {
+  await using fixture = new HttpFixture()
+  const headers = { accept: 'text/html' }
+  expect((await fixture.request('GET /nacos/', undefined, headers)).text).toBe(
+    '<meta name="at-context-path" /><script src="assets/main-1.js"></script>',
+  )
+  expect((await fixture.request('GET /', undefined, headers)).text).not.toContain('<meta')
+})
+
 test('the console is compressed for browsers', async () => {
   await using fixture = new HttpFixture()
   const headers = { 'accept-encoding': 'gzip, br' }

@@ -51,7 +51,10 @@ test.each([
 
 test.each([
   ['/nacos', '/nacos/cairn/v1/me?a=//b', '/cairn/v1/me?a=//b'],
-  ['/nacos', '/nacos/nacos/v3/admin/cs/config', '/nacos/v3/admin/cs/config'],
+  ['/nacos', '/nacos/nacos/v1/cs/configs', '/nacos/nacos/v1/cs/configs'],
+  ['/nacos', '//nacos//nacos/v1/cs/configs', '//nacos//nacos/v1/cs/configs'],
+  ['/', '/nacos/nacos/v1/cs/configs', '/nacos/nacos/v1/cs/configs'],
+  ['/a/b', '/a/b/nacos/v3/admin/cs/config', '/nacos/v3/admin/cs/config'],
   ['/nacos', '/nacos/login', '/login'],
   ['/nacos', '/nacos/', '/nacos/'],
   ['/nacos', '/v1/ns/instance', '/v1/ns/instance'],

@@ -1,4 +1,5 @@
 import { Fragment } from 'preact'
+import { relativeUrl } from '../../api/client.ts'
 import { mayWriteConfigs } from '../../api/me.ts'
 import { deferredGoTo } from '../../shell/router.ts'
 import { Button } from '../../components/button.tsx'
@@ -16,7 +17,8 @@ export function AboutTab({ editor }: { editor: ConfigEditor }) {
   const { namespaceId, groupName, dataId } = configId
   const query = new URLSearchParams({ namespaceId, groupName, dataId })
   if (namespaceId === '') query.delete('namespaceId')
-  const url = new URL(`nacos/v3/client/cs/config?${query}`, location.href.replace(/#.*/, ''))
+  const path = relativeUrl(`nacos/v3/client/cs/config?${query}`)
+  const url = new URL(path, location.href.replace(/#.*/, ''))
   const remove = async (): Promise<void> => {
     const navigate = deferredGoTo()
     if (await confirmAndDeleteConfig(configId)) navigate(['configs'])

@@ -42,6 +42,14 @@ test('a connection reset during a large form or file upload names the size limit
   await expect(api.upload('config/import', form)).rejects.toMatchObject(advice)
 })
 
+test.each([
+  ['{"code":"timeout","message":"the write timed out"}', 'the write timed out'],
+  ['upstream request timeout', 'A proxy timed out waiting for Cairn'],
+])('status 504 with the body %s is reported as "%s"', async (body, message) => {
+  const url = await serve((_, response) => void response.writeHead(504).end(body))
+  await expect(callCairnApi(url, 'POST', 'instance/drain')).rejects.toThrow(message)
+})
+
 test('an https URL for a plain HTTP port suggests http', async () => {
   const url = (await serve((_, response) => void response.end())).replace('http:', 'https:')
   await expect(getCairnApi(url, 'cluster')).rejects.toThrow(`${url} does not use TLS; try http://`)

@@ -40,7 +40,9 @@ export async function rejectForeignResponse(response: Response, url: string | UR
   // The Nacos v1 API returns a config of type `html` with that content type.
   const isPage =
     /^text\/html/i.test(headers.get('content-type') ?? '') && !headers.has('config-type')
-  if (isPage || [401, 407, 502, 504].includes(status)) {
+  // Cairn itself responds 504 if a write to its store times out.
+  const isProxyTimeout = status === 504 && !(await hasErrorCode(response))
+  if (isPage || isProxyTimeout || [401, 407, 502].includes(status)) {
     await response.body?.cancel()
     throw foreignResponseError(status, url)
   }
@@ -52,4 +54,9 @@ export async function rejectForeignResponse(response: Response, url: string | UR
   if (asString(path).startsWith('/cairn/v1/')) throw new MissingRouteError(asString(path))
   if (asString(path).startsWith('/nacos/v3/')) return
   throw new CairnError('unavailable', `${displayUrl(url)} does not exist. ${CHECK_URL}`)
+}
+
+/** Returns true if the body is JSON with a `code`, as in Cairn's errors. Leaves the body unread. */
+async function hasErrorCode(response: Response): Promise<boolean> {
+  return asObject(parseJson(await response.clone().text()))['code'] !== undefined
 }

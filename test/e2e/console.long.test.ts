@@ -110,6 +110,16 @@ describe.skipIf(!HAS_CHROMIUM)('the console (skipped without Chromium)', () => {
     }
   })
 
+  test.each(['/', '/nacos/'])('the page at %s calls the Nacos API at /nacos', async (path) => {
+    await browser.visit(`${server().url}${path}#/services`, async (page) => {
+      const listed = page.waitForResponse(/namespace\/list/)
+      await page.goto(`${server().url}${path}#/namespaces`)
+      const response = await listed
+      expect(new URL(response.url()).pathname).toBe('/nacos/v3/admin/core/namespace/list')
+      expect(response.status()).toBe(200)
+    })
+  })
+
   test('the first load is at most 300 KB', async () => {
     let bytes = 0
     await browser.visit(server().url, async (page) => {

@@ -59,7 +59,7 @@ test.each([
     for (const right of ['public:*:naming/orders', 'public:*:*']) {
       const member = await buildWithAuth([right])
       await member.naming.register(toWrite(CAPITAL), ONE)
-      await write(member, await byAnn(member, PLAIN))
+      await Promise.resolve(write(member, await byAnn(member, PLAIN)))
       const { yields } = findService(member.registry.snapshot, PLAIN) ?? {}
       expect(yields).toBe(right === 'public:*:*' ? undefined : true)
     }

@@ -1,5 +1,5 @@
 import { invalid } from '../../kernel/errors.ts'
-import { asString, objectsIn, readPairs } from '../../kernel/json.ts'
+import { asString, objectsIn, readPairs, type JsonObject } from '../../kernel/json.ts'
 
 /** The instance metadata key that holds the label given to `cairn apply --owner`. */
 export const OWNER_KEY = 'cairn.owner'
@@ -20,10 +20,13 @@ export function parseOwner(text: string): string {
 
 /** Decodes the stored owners of a service. Returns undefined if there are none. */
 export function readOwners(value: unknown): readonly ServiceOwner[] | undefined {
-  const owners = objectsIn(value).map((owner) => {
-    return { ...owner, name: asString(owner['name']), claims: readPairs(owner['claims']) }
-  })
+  const owners = objectsIn(value).map(readOwner)
   return owners.length === 0 ? undefined : owners
+}
+
+/** Decodes one owner, keeping the fields of newer versions. */
+function readOwner(owner: JsonObject): ServiceOwner {
+  return { ...owner, name: asString(owner['name']), claims: readPairs(owner['claims']) }
 }
 
 /** Returns the stored size of a service's owners in characters. */

@@ -1,35 +1,48 @@
-import { readFileSync } from 'node:fs'
-import { createRequire } from 'node:module'
-import type { AxeResults } from 'axe-core'
 import type { Page } from 'playwright-core'
 import { expect, test } from 'vitest'
 import { HAS_CHROMIUM, TestBrowser } from './browser.ts'
 import { OtherUser } from './config-page.ts'
 import { DnsClient } from './dns-client.ts'
 import { NacosApi } from './nacos-api.ts'
+import { auditPage, LOCALES } from './page-audit.ts'
+import {
+  DUBBO_SERVICE,
+  loadRealisticData,
+  LONG_CONFIG,
+  LONG_GROUP,
+  PRODUCTION,
+  routeOf,
+  SPRING_SERVICE,
+  STAGING,
+} from './realistic-data.ts'
 import { TestServer } from './server.ts'
 import { sharedServer } from './shared-server.ts'
 import { GONE, alivePeers, MEMBERS, showMembers } from './three-members.ts'
 
-const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
 /** The cluster page with three members, two of which are partitioned from each other. */
 const THREE = '#/cluster?members=3'
+const DUBBO = routeOf('services', 'DEFAULT_GROUP', DUBBO_SERVICE)
+const CONFIG = routeOf('configs', LONG_GROUP, LONG_CONFIG)
 const ROUTES = [
   '#/overview',
+  `#/overview?namespace=${PRODUCTION.id}`,
+  `#/overview?namespace=${STAGING.id}`,
   '#/services',
   '#/services?search=nothing-has-it',
   '#/services/DEFAULT_GROUP/orders',
-  '#/services/DEFAULT_GROUP/orders/clients',
-  '#/services/DEFAULT_GROUP/orders/names',
-  '#/services/DEFAULT_GROUP/orders/checks',
-  '#/services/DEFAULT_GROUP/orders/changes',
+  routeOf('services', 'DEFAULT_GROUP', SPRING_SERVICE),
+  DUBBO,
+  `${DUBBO}/clients`,
+  `${DUBBO}/names`,
+  `${DUBBO}/checks`,
+  `${DUBBO}/changes`,
   '#/configs',
-  '#/configs/shop/orders.yaml',
-  '#/configs/shop/orders.yaml/review',
-  '#/configs/shop/orders.yaml/clients',
-  '#/configs/shop/orders.yaml/history',
-  '#/configs/shop/orders.yaml/history?from=1&to=2',
-  '#/configs/shop/orders.yaml/about',
+  CONFIG,
+  `${CONFIG}/review`,
+  `${CONFIG}/clients`,
+  `${CONFIG}/history`,
+  `${CONFIG}/history?from=1&to=2`,
+  `${CONFIG}/about`,
   '#/configs/import',
   '#/configs/compare',
   '#/configs/compare?from=prod&config=shop/orders.yaml',
@@ -44,21 +57,13 @@ const ROUTES = [
   '#/people/ops',
   '#/settings',
 ]
-/** Locales and viewport widths. Each is checked in both themes. */
-const VARIANTS = [
-  { locale: 'en-GB', width: 1_440 },
-  { locale: 'en-GB', width: 390 },
-  { locale: 'zh-CN', width: 1_440 },
-  { locale: 'zh-CN', width: 390 },
-] as const
-/** A theme changes only colours, so the dark theme needs only the contrast rule. */
-const CONTRAST = JSON.stringify({ runOnly: ['color-contrast'] })
 
 const instance = (ip: string): string => `serviceName=orders&ip=${ip}&port=80&ephemeral=false`
 
 const browser = new TestBrowser()
 const server = sharedServer(async () => {
   const started = await TestServer.start()
+  await loadRealisticData(started.url)
   const api = new NacosApi(started.url)
   for (const ip of ['10.0.0.1', '10.0.0.2', '10.0.0.3']) await api.register('orders', ip, 80)
   await api.call('PUT', `/nacos/v3/admin/ns/instance/partial?${instance('10.0.0.1')}&healthy=false`)
@@ -84,32 +89,21 @@ async function showPartition(page: Page): Promise<void> {
   await page.locator('.hearings').waitFor()
 }
 
-test.skipIf(!HAS_CHROMIUM).each(VARIANTS)(
-  'axe finds nothing: $locale, $width px, light and dark (skipped without Chromium)',
-  async ({ locale, width }) => {
-    const viewport = { width, height: 900 }
-    const audit = async (route: string): Promise<readonly string[]> => {
-      let found: readonly string[] = []
-      await browser.visit(
-        `${server().url}/${route}`,
-        async (page) => {
-          await page.getByRole('heading', { level: 1 }).waitFor()
-          await page.locator('.panel').first().waitFor()
-          if (route === THREE) await showPartition(page)
-          await page.evaluate(AXE)
-          const light = await page.evaluate<AxeResults>('axe.run()')
-          await page.emulateMedia({ colorScheme: 'dark' })
-          const dark = await page.evaluate<AxeResults>(`axe.run(${CONTRAST})`)
-          found = [...light.violations, ...dark.violations].flatMap(({ id, nodes }) =>
-            nodes.map(({ html, failureSummary }) => `${route} ${id}: ${html} ${failureSummary}`),
-          )
-        },
-        { colorScheme: 'light', locale, viewport },
-      )
-      return found
-    }
-    const found: string[] = []
-    for (const route of ROUTES) found.push(...(await audit(route)))
-    expect(found).toEqual([])
+test
+  .skipIf(!HAS_CHROMIUM)
+  .for(LOCALES.flatMap((locale) => ROUTES.map((route) => ({ locale, route }))))(
+  'nothing overflows and axe finds nothing: $locale, $route (skipped without Chromium)',
+  async ({ locale, route }) => {
+    await browser.visit(
+      `${server().url}/${route}`,
+      async (page) => {
+        await page.getByRole('heading', { level: 1 }).waitFor()
+        await page.locator('.panel').first().waitFor()
+        await page.locator('.waiting').first().waitFor({ state: 'detached' })
+        if (route === THREE) await showPartition(page)
+        expect(await auditPage(page, route)).toEqual([])
+      },
+      { locale },
+    )
   },
 )

@@ -41,7 +41,28 @@ export interface ConfigClientsResponse {
   }[]
 }
 
-/** Response of `GET configs?search=&text=&groupName=&limit=`: the matching configs. */
+/**
+ * Response of `GET configs/listened?namespaceId=&ip=`: the configs that the clients at an address
+ * listen to. A config appears once per client.
+ */
+export interface ListenedConfigsResponse {
+  /** False if a cluster member did not respond or has more than 5,000 entries. */
+  readonly isWhole: boolean
+  readonly configs: readonly {
+    readonly group: string
+    readonly name: string
+    /** The MD5 of the content that the client holds, or '' if it holds none. */
+    readonly md5: string
+    readonly isCurrent: boolean
+    /** The time of the client's last request. */
+    readonly requestedAt: string
+  }[]
+}
+
+/**
+ * Response of `GET configs?search=&keyword=&text=&groupName=&appName=&configTags=&limit=`: the
+ * matching configs.
+ */
 export interface ConfigListResponse {
   readonly count: number
   readonly configs: readonly ConfigRow[]
@@ -65,6 +86,13 @@ export interface ConfigRow extends ReleaseInfo {
   readonly hasTrial: boolean
   /** True if a client encrypted the content, so equal plaintexts may have different ciphertexts. */
   readonly isEncrypted: boolean
+  /** Absent if empty, like `app` and `labels`. */
+  readonly description?: string | undefined
+  readonly app?: string | undefined
+  /** The config's tags. */
+  readonly labels?: readonly string[] | undefined
+  /** The first line that contains the searched `text`, shortened to 160 characters. */
+  readonly match?: { readonly line: number; readonly text: string } | undefined
 }
 
 /** Response of `POST configs/unpack`: the contents of an uploaded archive. Nothing is published. */

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import type { MemberName } from '../../src/core/cluster/ids.ts'
+import { internalGrant } from '../../src/engine/auth/authorizer.ts'
 import type { ClusterQueries } from '../../src/engine/distro/cluster-queries.ts'
 import { ConfigClientsView } from '../../src/engine/views/config-clients.ts'
 import { ServiceClientsView } from '../../src/engine/views/service-clients.ts'
@@ -30,7 +31,7 @@ function ofConfig(queries: ClusterQueries, addresses: readonly string[]): Listin
   const holders = addresses.map((address) => {
     return { address, program: '', md5: '', isCurrent: true, requestedAt: 1 }
   })
-  const configs = { watches: { listenersAt: () => holders } }
+  const configs = { watches: { listenersAt: () => holders, listenedFrom: () => [] } }
   const views = new ConfigClientsView({ configs, connections: { clients: new Map() }, queries })
   return { list: async () => await views.list(toReadConfig(refOf('a'))) }
 }
@@ -56,4 +57,27 @@ test.each([
   expect(await look(1, MAX)).toEqual([1 + MAX, true])
   expect(await look(1, MAX + 1)).toEqual([1 + MAX, false])
   expect(await look(MAX + 1, 1)).toEqual([MAX + 1, false])
+})
+
+test('the configs that an address listens to are collected from all members', async () => {
+  const wire = new InstantNetwork()
+  const join = (self: MemberName): ConfigClientsView => {
+    const { group, dataId } = refOf(self)
+    const listenedFrom = (namespace: string, address: string) => [
+      { group, dataId, md5: `${namespace} ${address}`, isCurrent: self === A, requestedAt: 1 },
+    ]
+    const configs = { watches: { listenersAt: () => [], listenedFrom } }
+    const connections = { clients: new Map() }
+    return new ConfigClientsView({ configs, connections, queries: wire.join(self) })
+  }
+  const a = join(A)
+  join(B)
+  join(C)
+  const { namespace } = refOf('a')
+  const grant = internalGrant({ action: 'see_configs', namespace })
+  const md5 = `${namespace} ::1`
+  expect(await wire.live(a.listenedFrom(grant, '::1'))).toMatchObject({
+    isWhole: true,
+    clients: [A, B, C].map((dataId) => ({ dataId, md5, isCurrent: dataId === A })),
+  })
 })

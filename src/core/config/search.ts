@@ -8,6 +8,11 @@ export interface ConfigCriteria {
   readonly dataId: Glob | undefined
   readonly group: Glob | undefined
   readonly app: Glob | undefined
+  /**
+   * Lowercase glob that the data ID, group, description, application or one of the labels must
+   * match, ignoring case.
+   */
+  readonly keyword?: Glob | undefined
   /** Matches configs that have any of these labels. */
   readonly labels: readonly string[]
   /** Matches configs that have any of these content types. */
@@ -29,7 +34,7 @@ export const ALL_CONFIGS: ConfigCriteria = {
 }
 
 export function matchesCriteria(config: Config, criteria: ConfigCriteria): boolean {
-  const { ids, dataId, group, app, labels, types } = criteria
+  const { ids, dataId, group, app, keyword, labels, types } = criteria
   const { formal, ref } = config
   return (
     formal !== undefined &&
@@ -38,8 +43,47 @@ export function matchesCriteria(config: Config, criteria: ConfigCriteria): boole
     matchesGlob(ref.group, group) &&
     matchesGlob(config.app, app) &&
     (types.length === 0 || types.includes(formal.type)) &&
-    (labels.length === 0 || labels.some((label) => config.labels.includes(label)))
+    (labels.length === 0 || labels.some((label) => config.labels.includes(label))) &&
+    (keyword === undefined || matchesKeyword(config, keyword))
   )
+}
+
+function matchesKeyword({ ref, description, app, labels }: Config, keyword: Glob): boolean {
+  const fields = [ref.dataId, ref.group, description, app, ...labels]
+  return fields.some((field) => matchesGlob(field.toLowerCase(), keyword))
+}
+
+/** A line of a config's content. */
+export interface ContentLine {
+  /** Line number, starting at 1. */
+  readonly line: number
+  readonly text: string
+}
+
+/** Maximum length of a matching line, in UTF-16 code units. */
+const EXCERPT_LENGTH = 160
+/** The number of code units kept before the match when a line is shortened. */
+const EXCERPT_LEAD = 40
+
+/**
+ * Returns the line of `content` in which `text` first occurs. A long line is shortened around the
+ * match. Returns undefined if `text` does not occur.
+ */
+export function findMatchingLine(content: string, text: string): ContentLine | undefined {
+  const at = content.indexOf(text)
+  if (at === -1) return undefined
+  let [line, start] = [1, 0]
+  let end = content.indexOf('\n')
+  for (; end !== -1 && end < at; end = content.indexOf('\n', start)) {
+    line++
+    start = end + 1
+  }
+  if (end === -1) end = content.length
+  const from = end - start > EXCERPT_LENGTH ? Math.max(start, at - EXCERPT_LEAD) : start
+  const to = Math.min(end, from + EXCERPT_LENGTH)
+  // Copy the characters, because a slice would keep the whole content in memory.
+  const excerpt = content.slice(from, to).split('').join('').toWellFormed().trim()
+  return { line, text: `${from > start ? '…' : ''}${excerpt}${to < end ? '…' : ''}` }
 }
 
 /** Selects one page of a list. */

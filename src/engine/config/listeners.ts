@@ -1,5 +1,6 @@
 import { configPath } from '../../core/config/keys.ts'
 import { md5For, type Config, type ConfigRef, type ConfigReader } from '../../core/config/state.ts'
+import type { NamespaceId } from '../../core/registry/ids.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import { millis, type Millis } from '../../kernel/brand.ts'
 import { mayReadConfig, mayStillReadConfig, type Grant } from '../auth/authorizer.ts'
@@ -34,6 +35,10 @@ interface ListenerInfo {
   /** Wall-clock time of the client's last listen request, in seconds. */
   readonly requestedAt: number
 }
+
+/** A config that a client listens to, and the version that the client holds. */
+export interface ListenedConfig
+  extends Omit<ConfigRef, 'namespace'>, Pick<ListenerInfo, 'md5' | 'isCurrent' | 'requestedAt'> {}
 
 /**
  * Long-poll memory counts as nearly full above this fraction of its limit. Listen requests larger
@@ -110,6 +115,23 @@ export class ConfigListeners {
       const { address, program } = reader
       const isCurrent = !this.#isOutdated(reader, watched)
       yield { address, program, md5: watched.md5, isCurrent, requestedAt }
+    }
+  }
+
+  /**
+   * Yields the configs of a namespace that clients at an address listen to. The caller is
+   * responsible for authorization.
+   */
+  *listenedFrom(namespace: NamespaceId, address: string): Iterable<ListenedConfig> {
+    for (const listeners of this.#byConfig.values()) {
+      for (const { reader, watched, requestedAt } of listeners) {
+        const { ref, md5 } = watched
+        // All listeners in a set have the same config.
+        if (ref.namespace !== namespace) break
+        if (reader.address !== address) continue
+        const isCurrent = !this.#isOutdated(reader, watched)
+        yield { group: ref.group, dataId: ref.dataId, md5, isCurrent, requestedAt }
+      }
     }
   }
 

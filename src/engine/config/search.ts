@@ -29,17 +29,21 @@ export interface ContentSearchDeps {
   readonly contentOf: (config: Config) => MaybePromise<string | undefined>
 }
 
+/** Receives each config that a content search matches, with its content. */
+export type ContentMatchListener = (config: Config, content: string) => void
+
 interface SearchScope {
   readonly heads: Iterable<Config>
   /** Returns true if the caller may see the config. */
   readonly isVisible: (config: Config) => boolean
+  readonly onMatch?: ContentMatchListener | undefined
 }
 
 /** Returns one page of the configs that match the criteria, oldest first. */
 export async function findConfigs(
   contents: ContentSearchDeps,
   client: string,
-  { heads, isVisible }: SearchScope,
+  { heads, isVisible, onMatch }: SearchScope,
   criteria: ConfigCriteria,
   query: PageQuery,
 ): Promise<ResultPage<Config>> {
@@ -52,7 +56,7 @@ export async function findConfigs(
   const bytes = matches.reduce((sum, config) => sum + searchedBytesOf(config), 0)
   if (bytes > contents.bytesMax) throw searchLimitError(contents.bytesMax)
   const contentMatches = await scans.enqueue(client, () =>
-    filterByContent(contents, matches, content),
+    filterByContent(contents, matches, content, onMatch),
   )
   return pageByAge(contentMatches, query)
 }
@@ -61,6 +65,7 @@ async function filterByContent(
   { scans, contentOf }: ContentSearchDeps,
   heads: readonly Config[],
   pattern: Glob,
+  onMatch: ContentMatchListener | undefined,
 ): Promise<readonly Config[]> {
   const matches: Config[] = []
   let bytes = 0
@@ -68,7 +73,10 @@ async function filterByContent(
   for (const config of heads) {
     const text = (await contentOf(config)) ?? ''
     bytes += searchedBytesOf(config)
-    if (matchesGlob(text, pattern)) matches.push(config)
+    if (matchesGlob(text, pattern)) {
+      matches.push(config)
+      onMatch?.(config, text)
+    }
     if (bytes > slices * SLICE_BYTES) {
       slices++
       await scans.pause()

@@ -59,7 +59,7 @@ import type { ContentValidator } from './content-validator.ts'
 import { ConfigQuota, type Capacity, type ConfigLimits } from './quota.ts'
 import type { Namespaces } from './namespaces.ts'
 import { ConfigListeners } from './listeners.ts'
-import { findConfigs, type ContentSearchDeps } from './search.ts'
+import { findConfigs, type ContentMatchListener, type ContentSearchDeps } from './search.ts'
 import type { Decision, StoreClient, MaybePromise } from '../store-client.ts'
 import type { Deliveries } from '../push-delivery.ts'
 import type { EngineClock } from '../ports.ts'
@@ -186,9 +186,10 @@ export class ConfigStore {
     grant: Grant<ReadConfigs | BrowseConfigs | WriteConfigs | CopyConfigs>,
     criteria: ConfigCriteria,
     query: PageQuery,
+    onMatch?: ContentMatchListener,
   ): Promise<ResultPage<Config>> {
     const isVisible = ({ ref }: Config): boolean => coversConfig(grant, ref)
-    const scope = { heads: this.#configs.values(), isVisible }
+    const scope = { heads: this.#configs.values(), isVisible, onMatch }
     return findConfigs(this.#searchDeps, grant.client, scope, criteria, query)
   }
 

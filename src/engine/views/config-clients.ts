@@ -1,8 +1,10 @@
+import { parseConfigGroup, parseDataId } from '../../core/config/ids.ts'
 import { configPath } from '../../core/config/keys.ts'
+import { parseNamespaceId, type NamespaceId } from '../../core/registry/ids.ts'
 import { objectsIn } from '../../kernel/json.ts'
-import type { Grant } from '../auth/authorizer.ts'
-import type { ReadConfig } from '../auth/actions.ts'
-import type { ConfigListeners } from '../config/listeners.ts'
+import { coversConfig, type Grant } from '../auth/authorizer.ts'
+import type { BrowseConfigs, ReadConfig } from '../auth/actions.ts'
+import type { ConfigListeners, ListenedConfig } from '../config/listeners.ts'
 import type { ClusterQueries } from '../distro/cluster-queries.ts'
 import type { ClientConnections } from '../naming/connections.ts'
 import { mergeClientLists, LISTED_MAX, type ClientList } from './client-lists.ts'
@@ -28,9 +30,11 @@ export interface ConfigClient {
 
 const PROGRAM_LENGTH_MAX = 60
 const TOPIC = 'config-clients'
+/** The topic of a query for one address' configs. The query is `NAMESPACE ADDRESS`. */
+const ADDRESS_TOPIC = 'client-configs'
 
 interface Deps {
-  readonly configs: { readonly watches: Pick<ConfigListeners, 'listenersAt'> }
+  readonly configs: { readonly watches: Pick<ConfigListeners, 'listenersAt' | 'listenedFrom'> }
   readonly connections: Pick<ClientConnections, 'clients'>
   /** Sends queries to the other members. Undefined in standalone mode. */
   readonly queries: ClusterQueries | undefined
@@ -44,6 +48,30 @@ export class ConfigClientsView {
     this.#deps = deps
     const { queries } = deps
     queries?.handle(TOPIC, (path) => JSON.stringify(this.#localClients(path)))
+    queries?.handle(ADDRESS_TOPIC, (query) => {
+      const [namespace = '', address = ''] = query.split(' ')
+      return JSON.stringify(this.#localConfigs(parseNamespaceId(namespace), address))
+    })
+  }
+
+  /** Lists the readable configs that clients at an address listen to, on any member. */
+  async listenedFrom(
+    grant: Grant<BrowseConfigs>,
+    address: string,
+  ): Promise<ClientList<ListenedConfig>> {
+    const { namespace } = grant.action
+    const others = await this.#deps.queries?.query(ADDRESS_TOPIC, `${namespace} ${address}`)
+    const local = this.#localConfigs(namespace, address)
+    const { clients, isWhole } = mergeClientLists(local, others, parseListenedConfigs)
+    const readable = clients.filter(({ group, dataId }) =>
+      coversConfig(grant, { namespace, group, dataId }),
+    )
+    return { clients: readable, isWhole }
+  }
+
+  #localConfigs(namespace: NamespaceId, address: string): readonly ListenedConfig[] {
+    const listened = this.#deps.configs.watches.listenedFrom(namespace, address)
+    return Iterator.from(listened).take(LISTED_MAX).toArray()
   }
 
   async list({ action }: Grant<ReadConfig>): Promise<ClientList<ConfigClient>> {
@@ -91,5 +119,16 @@ function parseClients(text: string): readonly ConfigClient[] {
     md5: String(md5),
     isCurrent: isCurrent === true,
     askedAt: typeof askedAt === 'number' ? askedAt : undefined,
+  }))
+}
+
+/** Parses the config list in a peer's reply. */
+function parseListenedConfigs(text: string): readonly ListenedConfig[] {
+  return objectsIn(JSON.parse(text)).map(({ group, dataId, md5, isCurrent, requestedAt }) => ({
+    group: parseConfigGroup(String(group)),
+    dataId: parseDataId(String(dataId)),
+    md5: String(md5),
+    isCurrent: isCurrent === true,
+    requestedAt: Number(requestedAt),
   }))
 }

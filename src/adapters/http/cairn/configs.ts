@@ -1,18 +1,24 @@
 import { typeFromExtension } from '../../../core/config/content-type.ts'
-import { ALL_CONFIGS } from '../../../core/config/search.ts'
+import { ALL_CONFIGS, findMatchingLine, type ContentLine } from '../../../core/config/search.ts'
 import type {
   ReleaseChannel,
   Config,
   Release,
   ConfigHistoryEntry,
 } from '../../../core/config/state.ts'
-import { optionalParam, parseInteger } from '../../../core/nacos/params.ts'
-import { parseConfigRef, V3_CONFIG_PARAMS } from '../../../core/nacos/parse-config.ts'
+import { optionalParam, parseInteger, requiredParam } from '../../../core/nacos/params.ts'
+import {
+  parseConfigRef,
+  parseDetails,
+  parseLabels,
+  V3_CONFIG_PARAMS,
+} from '../../../core/nacos/parse-config.ts'
 import { parseNamespaceId } from '../../../core/registry/ids.ts'
 import type { ServedConfig } from '../../../engine/config/store.ts'
-import { CairnError } from '../../../kernel/errors.ts'
-import { parseGlob } from '../../../kernel/glob.ts'
-import { endpoint, type AnyEndpoint } from '../endpoint.ts'
+import { parseIpAddress } from '../../../kernel/address.ts'
+import { CairnError, invalid } from '../../../kernel/errors.ts'
+import { parseGlob, type Glob } from '../../../kernel/glob.ts'
+import { endpoint, mapMaybePromise, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import type {
   SyntaxCheckResponse,
@@ -25,17 +31,37 @@ import type {
   ConfigVersions,
   ConfigVersion,
   ConfigVersionResponse,
+  ListenedConfigsResponse,
 } from '../../../api/configs.ts'
-import { readsConfig, seesConfigs, listsNamespaces } from '../auth-actions.ts'
+import { readsConfig, seesConfigs, listsNamespaces, writesConfig } from '../auth-actions.ts'
 import { parseListLimit } from './limit-param.ts'
-import { isoDateOrNull, stringifyRows, jsonReply, isoDate, listReply } from './json-replies.ts'
+import {
+  EMPTY_JSON_REPLY,
+  isoDateOrNull,
+  stringifyRows,
+  jsonReply,
+  isoDate,
+  listReply,
+} from './json-replies.ts'
+
+/** Maximum length of an application name, as in Nacos' database schema. */
+const APP_LENGTH_MAX = 128
 
 /**
  * Returns the config endpoints that the web console uses. Each response contains the data for one
  * console page.
  */
 export function consoleConfigEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
-  const factories = [listConfigs, getConfig, listVersions, getVersion, listClients, checkContent]
+  const factories = [
+    listConfigs,
+    getConfig,
+    listVersions,
+    getVersion,
+    listClients,
+    listListened,
+    checkContent,
+    updateDetails,
+  ]
   return factories.map((make) => make(deps))
 }
 
@@ -46,18 +72,29 @@ function listConfigs({ configs, clock }: HttpDeps): AnyEndpoint {
       namespace: parseNamespaceId(optionalParam(params, 'namespaceId')),
       criteria: {
         ...ALL_CONFIGS,
-        dataId: containsPattern(optionalParam(params, 'search')),
+        dataId: parseFilter(optionalParam(params, 'search')),
+        keyword: parseFilter(optionalParam(params, 'keyword').toLowerCase()),
+        app: parseGlob(optionalParam(params, 'appName')),
+        labels: parseLabels(optionalParam(params, 'configTags')),
         group: parseGlob(optionalParam(params, 'groupName')),
         content: containsPattern(optionalParam(params, 'text')),
       },
+      text: optionalParam(params, 'text'),
       limit: parseListLimit(params),
     }),
     access: seesConfigs,
-    async handle({ criteria, limit }, grant) {
+    async handle({ criteria, text, limit }, grant) {
       const page = { pageNo: 1, pageSize: Math.max(limit, 1) }
-      const { total, items } = await configs.search(grant, criteria, page)
+      const lines = new Map<Config, ContentLine | undefined>()
+      const { total, items } = await configs.search(grant, criteria, page, (config, content) => {
+        lines.set(config, findMatchingLine(content, text))
+      })
       const rows = await stringifyRows(clock, items.slice(0, limit), (config) => {
-        return configRowToJson(config, configs.watches.countOf(grant, config.ref))
+        return configRowToJson(
+          config,
+          configs.watches.countOf(grant, config.ref),
+          lines.get(config),
+        )
       })
       return listReply<ConfigListResponse>({ count: total }, 'configs', rows)
     },
@@ -72,11 +109,17 @@ function containsPattern(text: string): readonly string[] | undefined {
   return text === '' ? undefined : ['', text, '']
 }
 
+/** Parses a filter. Text with a `*` must match a whole value; other text matches any part. */
+function parseFilter(text: string): Glob | undefined {
+  return text.includes('*') ? parseGlob(text) : containsPattern(text)
+}
+
 function configRowToJson(
   config: Config,
   clients: number,
+  match: ContentLine | undefined,
 ): Partial<ReleaseInfo> & Omit<ConfigRow, keyof ReleaseInfo> {
-  const { id, ref, beta, formal } = config
+  const { id, ref, beta, formal, description, app, labels } = config
   return {
     // Nacos' batch routes for configs need this ID.
     id: String(id),
@@ -86,6 +129,10 @@ function configRowToJson(
     clients,
     hasTrial: beta !== undefined,
     isEncrypted: (formal?.encryptedDataKey ?? '') !== '',
+    description: description || undefined,
+    app: app || undefined,
+    labels: labels.length === 0 ? undefined : labels,
+    match,
   }
 }
 
@@ -122,6 +169,31 @@ function getConfig({ configs }: HttpDeps): AnyEndpoint {
       }
       return jsonReply(body)
     },
+  })
+}
+
+/**
+ * Returns the endpoint that updates a config's description, tags and application. The metadata
+ * route of the Nacos API cannot change the application.
+ */
+function updateDetails({ configs }: HttpDeps): AnyEndpoint {
+  return endpoint({
+    route: 'PUT /config/details',
+    parse({ params }) {
+      const config = parseConfigRef(params, V3_CONFIG_PARAMS)
+      const details = parseDetails(params, V3_CONFIG_PARAMS)
+      const app = params.get('appName')
+      if (app === undefined) return { config, details }
+      if (app.length > APP_LENGTH_MAX)
+        throw invalid(`appName must have at most ${APP_LENGTH_MAX} characters`)
+      return { config, details: { ...details, app } }
+    },
+    access: writesConfig,
+    handle: ({ config, details }, grant) =>
+      mapMaybePromise(configs.updateDetails(grant, details), (outcome) => {
+        if (outcome === 'described') return EMPTY_JSON_REPLY
+        throw new CairnError('not_found', `config ${config.group}/${config.dataId} does not exist`)
+      }),
   })
 }
 
@@ -242,6 +314,31 @@ function listClients({ configs, configClients }: HttpDeps): AnyEndpoint {
       return jsonReply({ md5, isWhole, clients: rows } satisfies ConfigClientsResponse)
     },
   })
+}
+
+/** Returns the endpoint that lists the configs that the clients at an address listen to. */
+function listListened({ configClients }: HttpDeps): AnyEndpoint {
+  return endpoint({
+    route: 'GET /configs/listened',
+    parse: ({ params }) => ({
+      namespace: parseNamespaceId(optionalParam(params, 'namespaceId')),
+      address: parseClientAddress(requiredParam(params, 'ip')),
+    }),
+    access: seesConfigs,
+    async handle({ address }, grant) {
+      const { clients, isWhole } = await configClients.listenedFrom(grant, address)
+      const configs = clients.map(({ group, dataId: name, md5, isCurrent, requestedAt }) => {
+        return { group, name, md5, isCurrent, requestedAt: isoDate(requestedAt * 1_000) }
+      })
+      return jsonReply({ isWhole, configs } satisfies ListenedConfigsResponse)
+    },
+  })
+}
+
+function parseClientAddress(text: string): string {
+  const address = parseIpAddress(text)
+  if (address === undefined) throw invalid('ip must be an IPv4 or IPv6 address')
+  return address
 }
 
 /**

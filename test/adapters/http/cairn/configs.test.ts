@@ -92,3 +92,41 @@ test('a change message that is too long is rejected', async () => {
     await fixture.text(`POST ${CONFIG}`, `${APP}&content=a&changeMessage=${'x'.repeat(513)}`),
   ).toContain('too long changeMessage, over 512')
 })
+
+test('description, tags and application change without a new version and are searchable', async () => {
+  await using fixture = new HttpFixture()
+  await publish(fixture, 'a: 1', '&desc=old&appName=Orders')
+  await fixture.text(`POST ${CONFIG}`, 'groupName=G&dataId=my-app&content=b')
+  const update = async (form: string): Promise<number> =>
+    (await fixture.request('PUT /cairn/v1/config/details', form)).status
+  expect(await update(`${APP}&desc=Connection+Pool&configTags=db,prod`)).toBe(200)
+  const row = { number: 1, description: 'Connection Pool', app: 'Orders', labels: ['db', 'prod'] }
+  const filters = ['keyword=pool', 'keyword=ORDERS', 'keyword=pr*d', 'keyword=sh*', 'search=app*']
+  for (const filter of [...filters, 'appName=Ord*', 'configTags=web,db']) {
+    expect(await fixture.json(`GET /cairn/v1/configs?${filter}`)).toMatchObject({ configs: [row] })
+  }
+  for (const filter of ['keyword=pool*', 'appName=Ord', 'configTags=d', 'text=a*']) {
+    expect(await fixture.json(`GET /cairn/v1/configs?${filter}`)).toMatchObject({ count: 0 })
+  }
+  expect(await update(`${APP}&appName=`)).toBe(200)
+  expect(await fixture.json(`GET /cairn/v1/config?${APP}`)).toMatchObject({
+    about: { app: '', description: 'Connection Pool' },
+  })
+  expect(await update(`${APP}&appName=${'a'.repeat(129)}`)).toBe(400)
+  expect(await update('groupName=G&dataId=missing&desc=a')).toBe(404)
+})
+
+test('a content search returns the first matching line, shortened around the match', async () => {
+  await using fixture = new HttpFixture()
+  const long = `${'x'.repeat(500)}needle${'y'.repeat(500)}`
+  await publish(fixture, encodeURIComponent(`a: 1\r\n  port: 80\r\nport: 81\n${long}`))
+  for (const [text, match] of [
+    ['a:', { line: 1, text: 'a: 1' }],
+    ['port', { line: 2, text: 'port: 80' }],
+    ['needle', { line: 4, text: `…${'x'.repeat(40)}needle${'y'.repeat(114)}…` }],
+  ] as const) {
+    expect(await fixture.json(`GET /cairn/v1/configs?text=${text}`)).toMatchObject({
+      configs: [{ match }],
+    })
+  }
+})

@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest'
+import { md5 } from '../../../../src/kernel/hash.ts'
+import { eventually } from '../../../eventually.ts'
 import { as, securedFixture } from '../secured-fixture.ts'
 import type { HttpFixture } from '../fixture.ts'
 
@@ -34,4 +36,30 @@ test('a caller who may read no config is denied', async () => {
   for (const who of [`namespaceId=shop&${as('ben')}`, `namespaceId=prod&${as('ann')}`]) {
     expect((await fixture.request(`GET /cairn/v1/configs?${who}`)).status).toBe(403)
   }
+})
+
+test('the configs that an address listens to are limited to the readable ones', async () => {
+  await using fixture = await withGroups()
+  const watched = ['a%02web', 'key%02pay'].map((name) => `${name}%02${md5('x')}%02shop%01`)
+  const poll = fixture.request(
+    `POST /nacos/v1/cs/configs/listener?${as('ops')}`,
+    `Listening-Configs=${watched.join('')}`,
+    { 'long-pulling-timeout': '30000' },
+  )
+  const route = 'GET /cairn/v1/configs/listened?namespaceId='
+  const list = (query: string): Promise<object> => fixture.json(route + query)
+  const row = { group: 'web', name: 'a', md5: md5('x'), isCurrent: true }
+  await eventually(async () => {
+    expect(await list(`shop&ip=127.0.0.1&${as('ops')}`)).toMatchObject({
+      isWhole: true,
+      configs: [row, { name: 'key' }],
+    })
+  })
+  expect(await list(`shop&ip=127.0.0.1&${as('ann')}`)).toMatchObject({ configs: [row] })
+  expect(await list(`shop&ip=127.0.0.2&${as('ops')}`)).toMatchObject({ configs: [] })
+  expect(await list(`public&ip=127.0.0.1&${as('ops')}`)).toMatchObject({ configs: [] })
+  expect((await fixture.request(`${route}shop&ip=host&${as('ops')}`)).status).toBe(400)
+  expect((await fixture.request(`${route}shop&ip=127.0.0.1&${as('ben')}`)).status).toBe(403)
+  fixture.clock.pass(40_000)
+  expect((await poll).status).toBe(200)
 })

@@ -23,6 +23,8 @@ const PROXY = 'src/adapters/proxy/'
 const HTTP2 = 'src/adapters/http2/'
 /** Threads for slow work. */
 const THREADS = 'src/adapters/threads/'
+/** The C library functions that Cairn calls through node:ffi. */
+const LIBC = 'src/adapters/libc/'
 /** Host name resolution for outgoing connections. */
 const RESOLVER = 'src/adapters/resolver/'
 /** Protocol servers may import the engine's types but not its implementation, which is injected. */
@@ -147,6 +149,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   },
   'src/engine/engine.ts': { imports: [KERNEL, 'src/core/', 'src/engine/'] },
   'src/adapters/threads/': ADAPTER,
+  [LIBC]: { imports: [] },
   'src/adapters/tls/': ADAPTER,
   [PROXY]: ADAPTER,
   'src/adapters/config-archive/': ADAPTER,
@@ -166,10 +169,10 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/adapters/probes/': { imports: [...ADAPTER.imports, RESOLVER] },
   'src/adapters/ssh/': ADAPTER,
   'src/adapters/webhooks/': { imports: [...ADAPTER.imports, RESOLVER] },
-  'src/adapters/dns/': PROTOCOL_SERVER,
+  'src/adapters/dns/': { ...PROTOCOL_SERVER, imports: [...PROTOCOL_SERVER.imports, LIBC] },
   // The data plane, which keeps answering from its own data even if the engine is down.
   'src/adapters/dns/worker.ts': {
-    imports: [KERNEL, REGISTRY, 'src/core/dns/', 'src/adapters/dns/', TLS],
+    imports: [KERNEL, REGISTRY, 'src/core/dns/', 'src/adapters/dns/', TLS, LIBC],
   },
   'src/adapters/http/messages/': http(),
   'src/adapters/http/admission/': http('messages/'),

@@ -1,6 +1,6 @@
 import { createServer, type AddressInfo } from 'node:net'
 import { parentPort, workerData } from 'node:worker_threads'
-import { openLibc } from '../../src/adapters/dns/udp-batch/libc.ts'
+import { openLibc } from '../../src/adapters/libc/libc.ts'
 import { at, DnsFixture } from '../core/dns/answer/fixture.ts'
 import { ref } from '../core/registry/build.ts'
 import { openBatchServer } from '../adapters/dns/udp-batch/fixture.ts'

@@ -2,7 +2,7 @@ import { RrlPolicy, type RrlSettings } from '../../src/core/dns/rrl/rrl-policy.t
 import { RATE_TABLE_BYTES } from '../../src/core/dns/rrl/rate-limiter.ts'
 import { Responder } from '../../src/core/dns/answer/responder.ts'
 import { ServerCookies } from '../../src/core/dns/cookie/cookies.ts'
-import { areBlocksIntact, openLibc } from '../../src/adapters/dns/udp-batch/libc.ts'
+import { areBlocksIntact, openLibc } from '../../src/adapters/libc/libc.ts'
 import { SeededRng, type Rng } from '../../src/kernel/rng.ts'
 import { openBatchServer, type TestBatchServer } from '../adapters/dns/udp-batch/fixture.ts'
 import { LibcProxy } from '../adapters/dns/udp-batch/libc-proxy.ts'

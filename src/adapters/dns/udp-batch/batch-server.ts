@@ -3,7 +3,7 @@ import type { DnsClient } from '../../../core/dns/message/client.ts'
 import { QueryHandler, DEFERRED, type SingleQuery } from '../query-handler.ts'
 import { isReflectionPort, type UdpEngine, type UdpEngineDeps } from '../udp-engine-interface.ts'
 import type { BatchSocket } from '../worker-data.ts'
-import { SYS, type Libc } from './libc.ts'
+import { SYS, type Libc } from '../../libc/libc.ts'
 import { LoopWait } from './loop-wait.ts'
 import {
   BATCH_DATAGRAMS,

@@ -1,4 +1,4 @@
-import { openLibc, SYS } from './libc.ts'
+import { openLibc, SYS } from '../../libc/libc.ts'
 
 /**
  * Size of a huge memory page (2 MiB) on x86-64, and on arm64 with 4 KiB base pages. On other

@@ -1,4 +1,4 @@
-import { POLLFD, SYS, type NativeBlock, type Libc } from './libc.ts'
+import { POLLFD, SYS, type NativeBlock, type Libc } from '../../libc/libc.ts'
 
 /** Maximum number of sockets in one poll. */
 const SOCKETS_MAX = 1024

@@ -1,4 +1,4 @@
-import { SYS, type Libc } from './libc.ts'
+import { SYS, type Libc } from '../../libc/libc.ts'
 import { SystemError } from './socket.ts'
 
 /** The lowest real-time scheduling priority (sched(7)). */

@@ -8,7 +8,7 @@ import {
   SYS,
   type NativeBlock,
   type Libc,
-} from './libc.ts'
+} from '../../libc/libc.ts'
 
 /** Maximum datagrams received or sent per system call. */
 export const BATCH_DATAGRAMS = 64

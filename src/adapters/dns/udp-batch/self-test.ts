@@ -1,5 +1,5 @@
 import type { BatchSocket } from '../worker-data.ts'
-import { areBlocksIntact, CMSG, openLibc, SOCKADDR, SYS, type Libc } from './libc.ts'
+import { areBlocksIntact, CMSG, openLibc, SOCKADDR, SYS, type Libc } from '../../libc/libc.ts'
 import { LoopWait } from './loop-wait.ts'
 import { BATCH_DATAGRAMS, ReceiveTable, STRIDE } from './receive-table.ts'
 import { SendTable } from './send-table.ts'

@@ -7,7 +7,7 @@ import {
   SYS,
   type NativeBlock,
   type Libc,
-} from './libc.ts'
+} from '../../libc/libc.ts'
 import type { NativeSockets } from './socket.ts'
 import { BATCH_DATAGRAMS, STRIDE, type ReceiveTable } from './receive-table.ts'
 

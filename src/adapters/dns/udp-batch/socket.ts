@@ -1,7 +1,7 @@
 import { getSystemErrorName } from 'node:util'
 import { parseIPv4, parseIPv6 } from '../../../kernel/ip.ts'
 import type { BatchSocket } from '../worker-data.ts'
-import { SOCKADDR, SYS, type NativeBlock, type Libc } from './libc.ts'
+import { SOCKADDR, SYS, type NativeBlock, type Libc } from '../../libc/libc.ts'
 
 /**
  * Size in bytes of the result of the `SO_MEMINFO` socket option. The result includes the socket's

@@ -1,7 +1,7 @@
 import { createSocket, type Socket } from 'node:dgram'
 import { once } from 'node:events'
 import { describe, expect, test } from 'vitest'
-import { areBlocksIntact, openLibc, SYS } from '../../../../src/adapters/dns/udp-batch/libc.ts'
+import { areBlocksIntact, openLibc, SYS } from '../../../../src/adapters/libc/libc.ts'
 import { readMessage, type ReadMessage } from '../../../core/dns/answer/message-reader.ts'
 import { at, DnsFixture, query, u16 } from '../../../core/dns/answer/fixture.ts'
 import { ref } from '../../../core/registry/build.ts'

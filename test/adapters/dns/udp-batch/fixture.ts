@@ -12,7 +12,7 @@ import type { ResolvedQuestion } from '../../../../src/core/dns/forward/forwarde
 import { RCODE } from '../../../../src/core/dns/protocol.ts'
 import { TableReadGuard } from '../../../../src/core/dns/table/memory.ts'
 import { BatchUdpServer } from '../../../../src/adapters/dns/udp-batch/batch-server.ts'
-import { openLibc, type Libc } from '../../../../src/adapters/dns/udp-batch/libc.ts'
+import { openLibc, type Libc } from '../../../../src/adapters/libc/libc.ts'
 import { AnswerCounters } from '../../../../src/adapters/dns/answer-counters.ts'
 import type { UdpEngineDeps } from '../../../../src/adapters/dns/udp-engine-interface.ts'
 import type { BatchSocket } from '../../../../src/adapters/dns/worker-data.ts'

@@ -3,7 +3,7 @@ import {
   SOCKADDR,
   type NativeBlock,
   type Libc,
-} from '../../../../src/adapters/dns/udp-batch/libc.ts'
+} from '../../../../src/adapters/libc/libc.ts'
 import {
   BATCH_DATAGRAMS,
   IN_PLACE_BYTES,

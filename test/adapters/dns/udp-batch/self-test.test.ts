@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { CMSG, MMSGHDR, openLibc, SYS } from '../../../../src/adapters/dns/udp-batch/libc.ts'
-import type { Libc } from '../../../../src/adapters/dns/udp-batch/libc.ts'
+import { CMSG, MMSGHDR, openLibc, SYS } from '../../../../src/adapters/libc/libc.ts'
+import type { Libc } from '../../../../src/adapters/libc/libc.ts'
 import { selfTestBatchEngine } from '../../../../src/adapters/dns/udp-batch/self-test.ts'
 import { LibcProxy } from './libc-proxy.ts'
 import { isBatchEngineAvailable } from './availability.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { openLibc } from '../../../../src/adapters/dns/udp-batch/libc.ts'
+import { openLibc } from '../../../../src/adapters/libc/libc.ts'
 import { SystemError, NativeSockets } from '../../../../src/adapters/dns/udp-batch/socket.ts'
 import type { BatchSocket } from '../../../../src/adapters/dns/worker-data.ts'
 import { isBatchEngineAvailable } from './availability.ts'

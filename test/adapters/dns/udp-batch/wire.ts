@@ -1,4 +1,4 @@
-import { SOCKADDR, SYS, type Libc } from '../../../../src/adapters/dns/udp-batch/libc.ts'
+import { SOCKADDR, SYS, type Libc } from '../../../../src/adapters/libc/libc.ts'
 import {
   BATCH_DATAGRAMS,
   ReceiveTable,

@@ -2,7 +2,7 @@ import type * as Ffi from 'node:ffi'
 
 /**
  * Signatures of all functions that Cairn calls through node:ffi. These and the ABI constants are
- * confined to this directory. They follow the manual pages (recvmmsg(2), sendmmsg(2), poll(2),
+ * confined to this file. They follow the manual pages (recvmmsg(2), sendmmsg(2), poll(2),
  * socket(7), udp(7), ip(7), ipv6(7)) and libuv's loop API; `dlopen(null)` finds libc and libuv in
  * the running process.
  *

@@ -66,8 +66,10 @@ export function requireNumber(value: unknown): number {
  * first.
  */
 export function readPairs(value: unknown): readonly (readonly [string, string])[] {
-  const pairs = Array.isArray(value) ? (value satisfies unknown[]) : []
-  return pairs.flatMap((pair) => {
-    return Array.isArray(pair) ? [[String(pair[0]), String(pair[1])] as const] : []
-  })
+  const pairs: (readonly [string, string])[] = []
+  // A loop, because `flatMap` is several times slower and this runs for every stored instance.
+  for (const pair of Array.isArray(value) ? (value satisfies unknown[]) : []) {
+    if (Array.isArray(pair)) pairs.push([String(pair[0]), String(pair[1])])
+  }
+  return pairs
 }

@@ -3,6 +3,7 @@ import { JsonBody } from '../../../src/core/nacos/body.ts'
 import { parseFuzzy } from '../../../src/core/nacos/grpc/fuzzy.ts'
 import { parseListen, parseReader } from '../../../src/core/nacos/grpc/parse-config.ts'
 import { parseSetup } from '../../../src/core/nacos/grpc/setup.ts'
+import { intern } from '../../../src/kernel/intern.ts'
 import { heapBytes } from '../../heap-bytes.ts'
 
 const MIB = 2 ** 20
@@ -25,4 +26,17 @@ test('per-client memory does not grow with the size of its requests', () => {
   ])
   expect(heapBytes() - before).toBeLessThan(3 * MIB)
   expect(kept).toHaveLength(4)
+})
+
+test('an interned substring does not retain the request from which it was cut', () => {
+  const before = heapBytes()
+  const kept = Array.from({ length: 20 }, (_, i) => intern(`${i}`.padEnd(MIB, 'x').slice(0, 40)))
+  expect(heapBytes() - before).toBeLessThan(3 * MIB)
+  expect(kept).toHaveLength(20)
+})
+
+test('the table of interned strings is bounded', () => {
+  const before = heapBytes()
+  for (let i = 0; i < 200_000; i++) intern(`${i}`.padEnd(64, 'x'))
+  expect(heapBytes() - before).toBeLessThan(2 * MIB)
 })

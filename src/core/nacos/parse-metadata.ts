@@ -1,4 +1,5 @@
 import { CairnError } from '../../kernel/errors.ts'
+import { intern } from '../../kernel/intern.ts'
 import { NO_METADATA, type Metadata } from '../registry/instance.ts'
 import { countJsonValues, parseJsonObjectAsText, scalarText } from './json.ts'
 import { ResultError } from './result.ts'
@@ -49,7 +50,7 @@ export function metadataFromJson(
     if (value === null || value === undefined) continue
     const text = scalarText(value)
     if (text === undefined) throw incorrect(key)
-    metadata.set(key, text)
+    metadata.set(intern(key), intern(text))
   }
   return validateMetadata(metadata, limits)
 }
@@ -66,7 +67,7 @@ function parsePairs(text: string, limits: MetadataLimits): Metadata {
   for (const piece of pieces) {
     const [key = '', value = '', extra] = piece.split('=', 3)
     if (value === '' || extra !== undefined) throw incorrect(text)
-    metadata.set(key.trim(), value.trim())
+    metadata.set(intern(key.trim()), intern(value.trim()))
   }
   return metadata
 }

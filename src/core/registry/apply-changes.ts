@@ -18,7 +18,11 @@ import {
 
 export interface ApplyResult {
   readonly snapshot: Snapshot
-  /** The changes that took effect. Those whose target did not exist are omitted. */
+  /**
+   * The changes that took effect. Those whose target did not exist are omitted. Each has the
+   * service's own `ServiceRef`, which is the same object for as long as the service exists. Commit
+   * listeners can use it as a map key, and keeping it retains nothing of the request.
+   */
   readonly applied: readonly AppliedChange[]
 }
 
@@ -88,24 +92,24 @@ class ServiceDraft {
         const service = existing ?? emptyService(this.ref)
         const yields = service.instances.size === 0 ? settings.yields : service.yields
         this.#service = { ...service, settings, declared, yields }
-        return { ...change, before: existing?.settings }
+        return { ...change, ref: service.ref, before: existing?.settings }
       }
       case 'service_removed': {
         const existing = this.#service
         this.#service = undefined
         this.#instances = undefined
-        return existing && change
+        return existing && { ...change, ref: existing.ref }
       }
       case 'instance_put': {
         this.#service ??= emptyService(this.ref)
         this.#instances ??= new InstancesDraft(this.#service.instances)
-        return { ...change, before: this.#instances.put(change.after) }
+        return { ...change, ref: this.#service.ref, before: this.#instances.put(change.after) }
       }
       case 'instance_removed': {
         if (this.#service === undefined) return undefined
         this.#instances ??= new InstancesDraft(this.#service.instances)
         const before = this.#instances.remove(change.key)
-        return before && { ...change, before }
+        return before && { ...change, ref: this.#service.ref, before }
       }
       default:
         return unreachable(change)

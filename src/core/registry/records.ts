@@ -1,5 +1,6 @@
 import { CairnError } from '../../kernel/errors.ts'
 import { millis } from '../../kernel/brand.ts'
+import { detach, intern } from '../../kernel/intern.ts'
 import { loadChecker, storedChecker } from './checkers/stored-checker.ts'
 import { NO_CLUSTERS, type Clusters, type ServiceClusterSettings } from './clusters.ts'
 import {
@@ -172,7 +173,7 @@ export interface ParsedInstanceKey {
  */
 export function readInstanceKey(record: string, before?: ParsedInstanceKey): ParsedInstanceKey {
   const end = record.lastIndexOf('/') + 1
-  const key = parseInstanceKey(unescapeName(record.slice(end)))
+  const key = parseInstanceKey(detach(unescapeName(record.slice(end))))
   if (before?.prefix.length === end && record.startsWith(before.prefix)) return { ...before, key }
   const prefix = record.slice(0, end)
   return { ref: readRef(prefix.slice(INSTANCE_PREFIX.length, -1)), key, prefix }
@@ -183,8 +184,7 @@ export function readInstanceRecord(key: InstanceKey, value: string): Instance {
   const { weight, enabled, healthy, down, healthSaid, since, drain, connection, copiedFrom } = json
   const pairs = readMetadata(json['metadata'])
   const { kind, ip, port, cluster } = splitInstanceKey(key)
-  return {
-    ...json,
+  const instance: Instance = {
     key,
     kind,
     ip,
@@ -202,12 +202,15 @@ export function readInstanceRecord(key: InstanceKey, value: string): Instance {
     // A release without this field keeps it after a check has passed.
     pending: (down === 'checks' && json['pending'] === true) || undefined,
     healthSaid: typeof healthSaid === 'number' ? healthSaid : undefined,
-    connection: typeof connection === 'string' ? connectionId(connection) : undefined,
+    connection: typeof connection === 'string' ? connectionId(intern(connection)) : undefined,
     override: readOverride(json['override']),
     yields: json['yields'] === true || undefined,
     copiedFrom: typeof copiedFrom === 'string' ? parseBridgeName(copiedFrom) : undefined,
     far: json['far'] === true || undefined,
   }
+  // A plain literal is built much faster than a spread, and V8 stores all its fields inline.
+  const hasNewerFields = Object.keys(json).some((field) => !Object.hasOwn(instance, field))
+  return hasNewerFields ? { ...json, ...instance } : instance
 }
 
 function readOverride(value: unknown): Override | undefined {
@@ -246,16 +249,19 @@ function readDrain(value: unknown): Drain {
 
 function readMetadata(value: unknown): Metadata {
   const pairs = readPairs(value)
-  return pairs.length === 0 ? NO_METADATA : new Map(pairs)
+  if (pairs.length === 0) return NO_METADATA
+  const metadata = new Map<string, string>()
+  for (const [key, text] of pairs) metadata.set(intern(key), intern(text))
+  return metadata
 }
 
 function readRef(path: string): ServiceRef {
   const [namespace = '', group = '', name = '', ...more] = path.split('/').map(unescapeName)
   if (more.length > 0) throw new CairnError('invalid_argument', 'invalid service key')
   return {
-    namespace: parseNamespaceId(namespace),
-    group: parseGroupName(group),
-    name: parseServiceName(name),
+    namespace: parseNamespaceId(intern(namespace)),
+    group: parseGroupName(intern(group)),
+    name: parseServiceName(detach(name)),
   }
 }
 

@@ -4,7 +4,7 @@ import type { NamingClient } from '../../core/registry/clients.ts'
 import type { ConnectionId, InstanceKey } from '../../core/registry/ids.ts'
 import { withInstanceFields, isSameInstance, type Instance } from '../../core/registry/instance.ts'
 import { withoutOverride } from '../../core/registry/override.ts'
-import { serviceId, findService, type ServiceRef } from '../../core/registry/state.ts'
+import { findService, type ServiceRef } from '../../core/registry/state.ts'
 import type { Millis } from '../../kernel/brand.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { WriteService } from '../auth/actions.ts'
@@ -13,13 +13,8 @@ import { keyOfSpec, type InstanceSpec, type InstanceBuilder } from './instance-b
 import type { NamingCluster } from './cluster-port.ts'
 import type { EngineClock } from '../ports.ts'
 import { unlessImported } from './write-errors.ts'
+import { HeldInstances } from './held-instances.ts'
 import { ShadowedRegistrations } from './shadowed-registrations.ts'
-
-/** The instances that one connection has registered in one service. */
-interface HeldInstances {
-  readonly ref: ServiceRef
-  readonly keys: Set<InstanceKey>
-}
 
 /** A client with an open connection, and the time of its last message. */
 interface ConnectedClient extends NamingClient {
@@ -46,14 +41,14 @@ export class ClientConnections {
   readonly #registry: Registry
   readonly #clock: Pick<EngineClock, 'now' | 'wall'>
   readonly #builder: InstanceBuilder
-  readonly #held = new Map<ConnectionId, Map<string, HeldInstances>>()
+  readonly #held = new HeldInstances()
   readonly #open = new Map<ConnectionId, ConnectedClient>()
   readonly #shadowed = new ShadowedRegistrations()
   /**
    * Instances that two connections registered and whose newer connection has closed, keyed by the
    * older connection. The older one takes them over at its next message.
    */
-  readonly #toReclaim = new Map<ConnectionId, HeldInstances[]>()
+  readonly #toReclaim = new Map<ConnectionId, (readonly [ServiceRef, InstanceKey])[]>()
   /** The cluster's replication layer. Undefined on a standalone server. */
   cluster: NamingCluster | undefined
 
@@ -99,9 +94,7 @@ export class ClientConnections {
     const reclaimable = this.#toReclaim.get(connection)
     if (reclaimable === undefined) return
     this.#toReclaim.delete(connection)
-    const changes = reclaimable.flatMap(({ ref, keys }) =>
-      [...keys].flatMap((key) => this.#reclaim(connection, ref, key)),
-    )
+    const changes = reclaimable.flatMap(([ref, key]) => this.#reclaim(connection, ref, key))
     this.#registry.commit(changes)
   }
 
@@ -126,7 +119,7 @@ export class ClientConnections {
     const ref = grant.action.service
     const requested = new Map(specs.map((spec) => [keyOfSpec(spec), spec]))
     this.#shadowed.retain(connection, ref, requested)
-    const removed = [...this.#heldBy(connection, ref)].filter((key) => !requested.has(key))
+    const removed = this.#heldBy(connection, ref).filter((key) => !requested.has(key))
     const changes: RegistryChange[] = removed.map((key) => removal(ref, key))
     const service = findService(this.#registry.snapshot, ref)
     for (const [key, spec] of requested) {
@@ -178,10 +171,9 @@ export class ClientConnections {
       this.#toReclaim.delete(connection)
     }
     for (const [connection, reason] of closed) {
-      for (const { ref, keys } of this.#held.get(connection)?.values() ?? []) {
-        for (const key of keys) changes.push(...this.#markDisconnected(ref, key, wall, reason))
+      for (const [ref, key] of this.#held.take(connection)) {
+        changes.push(...this.#markDisconnected(ref, key, wall, reason))
       }
-      this.#held.delete(connection)
       this.cluster?.close(connection)
     }
     this.#registry.commit(changes)
@@ -189,11 +181,16 @@ export class ClientConnections {
 
   /** Returns true if an open connection to this server holds the instance. */
   #holds(ref: ServiceRef, { connection, key }: Instance): boolean {
-    return connection !== undefined && this.#heldBy(connection, ref).has(key)
+    return connection !== undefined && this.#held.has(connection, this.#ownRef(ref), key)
   }
 
-  #heldBy(connection: ConnectionId, ref: ServiceRef): ReadonlySet<InstanceKey> {
-    return this.#held.get(connection)?.get(serviceId(ref))?.keys ?? NONE
+  #heldBy(connection: ConnectionId, ref: ServiceRef): readonly InstanceKey[] {
+    return this.#held.keysIn(connection, this.#ownRef(ref))
+  }
+
+  /** Returns the registry's own object for a request's service. */
+  #ownRef(ref: ServiceRef): ServiceRef {
+    return findService(this.#registry.snapshot, ref)?.ref ?? ref
   }
 
   #markDisconnected(
@@ -207,7 +204,7 @@ export class ClientConnections {
     const earlier = this.#shadowed.find(ref, key)?.connection
     if (earlier !== undefined && this.#open.has(earlier)) {
       const reclaimable = this.#toReclaim.get(earlier) ?? []
-      reclaimable.push({ ref, keys: new Set([key]) })
+      reclaimable.push([ref, key])
       this.#toReclaim.set(earlier, reclaimable)
     }
     const after = withInstanceFields(before, { healthy: false }, wall)
@@ -243,25 +240,10 @@ export class ClientConnections {
     if (owner !== undefined && owner === before?.connection) return
     if (before?.connection !== undefined && before.connection !== owner) {
       if (owner !== undefined && this.#holds(ref, before)) this.#shadowed.add(ref, before)
-      this.#untrack(before.connection, ref, before.key)
+      this.#held.delete(before.connection, ref, before.key)
     }
     if (after === undefined) this.#shadowed.remove(ref, key)
-    if (owner === undefined || after === undefined) return
-    const held = this.#held.get(owner) ?? new Map<string, HeldInstances>()
-    this.#held.set(owner, held)
-    const id = serviceId(ref)
-    const entry = held.get(id)
-    if (entry === undefined) held.set(id, { ref, keys: new Set([after.key]) })
-    else entry.keys.add(after.key)
-  }
-
-  #untrack(connection: ConnectionId, ref: ServiceRef, key: InstanceKey): void {
-    const held = this.#held.get(connection)
-    const id = serviceId(ref)
-    const keys = held?.get(id)?.keys
-    keys?.delete(key)
-    if (keys?.size === 0) held?.delete(id)
-    if (held?.size === 0) this.#held.delete(connection)
+    if (owner !== undefined) this.#held.add(owner, ref, key)
   }
 }
 

@@ -2,7 +2,7 @@ import { tableFullError } from '../../core/dns/table/tlsf-allocator.ts'
 import { PENDING_HEALTH, preservedHealth } from '../../core/health/health-precedence.ts'
 import { startsPending } from '../../core/registry/clusters.ts'
 import { instanceKey, type ConnectionId, type InstanceKey } from '../../core/registry/ids.ts'
-import { withInstanceFields, type Instance } from '../../core/registry/instance.ts'
+import { isSameMetadata, withInstanceFields, type Instance } from '../../core/registry/instance.ts'
 import { applyAddressOverride, keepOverride } from '../../core/registry/override.ts'
 import type { RegistryService, ServiceRef } from '../../core/registry/state.ts'
 import type { ApplyResult } from '../../core/registry/apply-changes.ts'
@@ -141,8 +141,13 @@ export class InstanceBuilder {
       ...overridden,
       pending: undefined,
       ...(before === undefined && startsPending(spec) ? PENDING_HEALTH : preservedHealth(before)),
-      key: keyOfSpec(spec),
+      key: before?.key ?? keyOfSpec(spec),
       connection,
+    }
+    // Indexes refer to the old strings, and a new equal map would make the old one garbage.
+    if (before !== undefined) draft.ip = before.ip
+    if (before !== undefined && isSameMetadata(before.metadata, draft.metadata)) {
+      draft.metadata = before.metadata
     }
     return this.build(ref, before, draft)
   }

@@ -1,14 +1,8 @@
 import type { AppliedChange } from '../../core/registry/changes.ts'
 import { clientIdOf, belongsToClient, type PublishedInstance } from '../../core/registry/clients.ts'
 import type { Instance } from '../../core/registry/instance.ts'
-import { serviceId, findService, type ServiceRef } from '../../core/registry/state.ts'
+import { findService, type ServiceRef } from '../../core/registry/state.ts'
 import type { Registry } from '../registry.ts'
-
-/** The number of instances that one client has registered in a service. */
-interface ServiceCount {
-  readonly ref: ServiceRef
-  count: number
-}
 
 /**
  * Incremental index of the services in which each client has registered instances, so that a client
@@ -17,12 +11,10 @@ interface ServiceCount {
 export class Publishers {
   readonly #registry: Registry
   /**
-   * Services by client id. A client with one instance, the common case, maps directly to its
-   * service.
+   * For each client id, the number of its instances in each service. A client with one instance,
+   * the common case, maps directly to its service.
    */
-  readonly #byClient = new Map<string, ServiceRef | Map<string, ServiceCount>>()
-
-  #last: { readonly given: ServiceRef; readonly canonical: ServiceRef } | undefined
+  readonly #byClient = new Map<string, ServiceRef | Map<ServiceRef, number>>()
 
   constructor(registry: Registry) {
     this.#registry = registry
@@ -38,7 +30,7 @@ export class Publishers {
   publicationsOf(clientId: string): readonly PublishedInstance[] {
     const entry = this.#byClient.get(clientId)
     if (entry === undefined) return []
-    const refs = entry instanceof Map ? Array.from(entry.values(), ({ ref }) => ref) : [entry]
+    const refs = entry instanceof Map ? [...entry.keys()] : [entry]
     const isOwn = belongsToClient(clientId)
     return refs.flatMap((ref) => {
       const all = findService(this.#registry.snapshot, ref)?.instances.list ?? []
@@ -57,40 +49,25 @@ export class Publishers {
     if (after !== undefined) this.#add(after, ref)
   }
 
-  #add(instance: Instance, given: ServiceRef): void {
+  #add(instance: Instance, ref: ServiceRef): void {
     const client = clientIdOf(instance)
-    const ref = this.#canonicalRef(given)
     const entry = this.#byClient.get(client)
     if (entry === undefined) {
       this.#byClient.set(client, ref)
       return
     }
-    const counts =
-      entry instanceof Map ? entry : new Map([[serviceId(entry), { ref: entry, count: 1 }]])
+    const counts = entry instanceof Map ? entry : new Map([[entry, 1]])
     if (counts !== entry) this.#byClient.set(client, counts)
-    const counter = counts.get(serviceId(ref))
-    if (counter === undefined) counts.set(serviceId(ref), { ref, count: 1 })
-    else counter.count++
-  }
-
-  /**
-   * Returns the registry's own `ServiceRef` object for the same service as `given`. Storing `given`
-   * itself would keep the strings of the original request in memory.
-   */
-  #canonicalRef(given: ServiceRef): ServiceRef {
-    // Changes to one service usually arrive consecutively.
-    if (this.#last?.given === given) return this.#last.canonical
-    const canonical = findService(this.#registry.snapshot, given)?.ref ?? given
-    this.#last = { given, canonical }
-    return canonical
+    counts.set(ref, (counts.get(ref) ?? 0) + 1)
   }
 
   #remove(instance: Instance, ref: ServiceRef): void {
     const client = clientIdOf(instance)
     const entry = this.#byClient.get(client)
     if (entry instanceof Map) {
-      const counter = entry.get(serviceId(ref))
-      if (counter !== undefined && --counter.count === 0) entry.delete(serviceId(ref))
+      const count = (entry.get(ref) ?? 0) - 1
+      if (count > 0) entry.set(ref, count)
+      else entry.delete(ref)
       if (entry.size > 0) return
     }
     this.#byClient.delete(client)

@@ -370,7 +370,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'a late disconnect removes instances that the client has re-registered',
     seed: 2,
     file: CONNECTIONS,
-    find: '      this.#untrack(before.connection, ref, before.key)\n',
+    find: '      this.#held.delete(before.connection, ref, before.key)\n',
     put: '',
   },
   {

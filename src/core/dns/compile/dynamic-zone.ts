@@ -5,16 +5,16 @@ import { BLOCK_FLAG } from '../table/layout.ts'
 import { EmptyNonTerminals } from './empty-non-terminals.ts'
 import { extraNameRef, insertClaim, removeClaim } from './name-claims.ts'
 import { buildServiceBlock, routeOf, type ServiceOptions } from './service-block.ts'
-import { serviceNames } from '../labels.ts'
+import { hashLabel, readableNames } from '../labels.ts'
 import { prefixName } from '../name.ts'
 import { ShardedMap } from './sharded-map.ts'
 import { tryEach, type TableWriter } from './table-writer.ts'
 
-/** The table keys for all names of one service in one zone. */
+/**
+ * The table keys for all names of one service in one zone. They are needed only to add and remove
+ * the service, so they are computed each time instead of stored.
+ */
 interface ServiceKeys {
-  /** Undefined for an extra name, because the hash name belongs to the service's own route. */
-  readonly hash: Uint8Array | undefined
-  readonly hashLabel: string
   /**
    * Keys of `service.group.namespace` and, where they exist, the short forms `service.group` and
    * `service`.
@@ -37,7 +37,9 @@ export interface PublishedService {
   readonly declaredBy: ServiceRef | undefined
   /** The service's extra names, by label. Undefined if it has never had one. */
   extraNames: Map<string, PublishedService> | undefined
-  readonly keys: ServiceKeys
+  /** The label of the service's fallback name. An extra name has no fallback name of its own. */
+  readonly hashLabel: string
+  readonly folded: ServiceKeys['folded']
   block: number
   /**
    * Entry in the zone table's name index for the service's fallback name, `h--` followed by a hash.
@@ -67,16 +69,7 @@ export interface PublishedService {
   unpublishedCount: number
 }
 
-const INITIAL_STATE = {
-  extraNames: undefined,
-  block: 0,
-  hashEntry: 0,
-  nameEntries: [],
-  isLive: false,
-  yields: false,
-  instanceCount: -1,
-  unpublishedCount: 0,
-}
+const NO_ENTRIES: readonly number[] = []
 
 /**
  * A DNS zone generated from the service registry. Keeps the zone table in sync with the services.
@@ -158,25 +151,34 @@ export class DynamicZone {
     }
     tryEach(names.keys(), (label) => {
       const extra = extras.get(label)
-      if (extra === undefined) extras.set(label, this.#add(service, label, published.keys))
+      if (extra === undefined) extras.set(label, this.#add(service, label, published))
       else this.#rebuild(extra, service)
     })
   }
 
-  /** Adds a service, or its extra name `label` if that and the service's `ownKeys` are given. */
-  #add(service: RegistryService, label?: string, ownKeys?: ServiceKeys): PublishedService {
+  /** Adds a service, or its extra name `label` if that and the service's `own` entry are given. */
+  #add(service: RegistryService, label?: string, own?: PublishedService): PublishedService {
     const ref = label === undefined ? service.ref : extraNameRef(service.ref, label)
-    const all = serviceKeysOf(ref, this.#options.apex)
-    const keys =
-      ownKeys === undefined ? all : { ...all, hash: undefined, hashLabel: ownKeys.hashLabel }
-    const declaredBy = label === undefined ? undefined : service.ref
-    const yields = label === undefined && service.yields === true
-    const added: PublishedService = { ref, declaredBy, keys, ...INITIAL_STATE, yields }
+    const keys = serviceKeysOf(ref, this.#options.apex)
+    const added: PublishedService = {
+      ref,
+      declaredBy: label === undefined ? undefined : service.ref,
+      extraNames: undefined,
+      hashLabel: own?.hashLabel ?? hashLabel(ref),
+      folded: keys.folded,
+      block: 0,
+      hashEntry: 0,
+      nameEntries: NO_ENTRIES,
+      isLive: false,
+      yields: label === undefined && service.yields === true,
+      instanceCount: -1,
+      unpublishedCount: 0,
+    }
     added.isLive = this.#rebuild(added, service)
     if (keys.folded === undefined) return added
     const claims = this.#claimsOf(keys)
     if (claims.length === 0) {
-      this.#assignNames(added)
+      this.#assignNames(added, keys.forms)
       this.#claims.set(keys.folded, [added])
       return added
     }
@@ -189,7 +191,7 @@ export class DynamicZone {
     const isLive = this.#rebuild(published, service)
     const yields = service.yields === true
     if (isLive === published.isLive && yields === published.yields) return
-    const claims = this.#claimsOf(published.keys)
+    const claims = this.#claimsOf(published)
     this.#changeClaims(claims, () => {
       removeClaim(claims, published)
       published.isLive = isLive
@@ -200,8 +202,8 @@ export class DynamicZone {
 
   /** Removes a service. Allocates no table memory, so a full table can still be emptied. */
   #remove(published: PublishedService): void {
-    const { folded } = published.keys
-    const claims = this.#claimsOf(published.keys)
+    const { folded } = published
+    const claims = this.#claimsOf(published)
     if (claims.length > 1) {
       this.#changeClaims(claims, () => removeClaim(claims, published))
       this.#collisions--
@@ -212,7 +214,7 @@ export class DynamicZone {
     this.#drop(published)
   }
 
-  #claimsOf({ folded }: ServiceKeys): PublishedService[] {
+  #claimsOf({ folded }: Pick<ServiceKeys, 'folded'>): PublishedService[] {
     return (folded === undefined ? undefined : this.#claims.get(folded)) ?? []
   }
 
@@ -227,7 +229,7 @@ export class DynamicZone {
     const [first] = claims
     if (before === undefined || first === undefined || first === before) return
     first.nameEntries = before.nameEntries
-    before.nameEntries = []
+    before.nameEntries = NO_ENTRIES
     for (const name of first.nameEntries) this.#writer.exchange(name, first.block)
   }
 
@@ -259,21 +261,21 @@ export class DynamicZone {
       builder,
       service,
       this.#options,
-      published.keys.hashLabel,
+      published.hashLabel,
       label,
     )
     const growth = growthOf(service.instances.size, published.instanceCount)
     published.instanceCount = service.instances.size
     const block = builder.copyTo(memory, arena, growth)
     this.#writer.copyRolesUntil(published.block, block)
-    const { hash } = published.keys
     try {
-      if (published.hashEntry === 0 && hash) published.hashEntry = this.#writer.reserve(hash)
+      if (label === undefined)
+        published.hashEntry ||= this.#writer.reserve(this.#hashKey(published))
     } catch (error) {
       arena.retire(block)
       throw error
     }
-    if (hash !== undefined) this.#writer.exchange(published.hashEntry, block)
+    if (label === undefined) this.#writer.exchange(published.hashEntry, block)
     for (const name of published.nameEntries) this.#writer.exchange(name, block)
     this.#writer.retire(published.block)
     published.block = block
@@ -283,9 +285,13 @@ export class DynamicZone {
     return isLive
   }
 
+  #hashKey(published: PublishedService): Uint8Array {
+    return prefixName([published.hashLabel], this.#options.apex)
+  }
+
   /** Removes a service's hash-based name (`h--…`) and schedules its table memory to be freed. */
   #drop(published: PublishedService): void {
-    if (published.keys.hash !== undefined) this.#writer.unlink(published.keys.hash)
+    if (published.declaredBy === undefined) this.#writer.unlink(this.#hashKey(published))
     this.#writer.retire(published.block)
     this.#unpublished -= published.unpublishedCount
   }
@@ -294,29 +300,28 @@ export class DynamicZone {
    * Adds `service.group.namespace` and its shorter forms to the zone table, when no other service
    * has these names yet. On failure, removes the service from the table and rethrows.
    */
-  #assignNames(published: PublishedService): void {
+  #assignNames(published: PublishedService, keys: readonly Uint8Array[]): void {
     const addedKeys: Uint8Array[] = []
-    const names: number[] = []
     try {
-      for (const key of published.keys.forms) {
+      // `map` allocates the exact size, whereas a push would grow the array to 17 slots.
+      published.nameEntries = keys.map((key) => {
         this.#ancestors.add(key)
         addedKeys.push(key)
         const entry = this.#writer.reserve(key)
         // Any previous block under this name can only be an empty non-terminal.
         this.#writer.retire(this.#writer.exchange(entry, published.block))
-        names.push(entry)
-      }
+        return entry
+      })
     } catch (error) {
       for (const key of addedKeys) this.#dropName(key)
       this.#drop(published)
       throw error
     }
-    published.nameEntries = names
   }
 
   #dropNames(published: PublishedService): void {
-    published.nameEntries = []
-    for (const key of published.keys.forms) this.#dropName(key)
+    published.nameEntries = NO_ENTRIES
+    for (const key of serviceKeysOf(published.ref, this.#options.apex).forms) this.#dropName(key)
   }
 
   #dropName(key: Uint8Array): void {
@@ -331,14 +336,8 @@ function growthOf(size: number, before: number): BlockGrowth {
 }
 
 function serviceKeysOf(ref: ServiceRef, apex: Uint8Array): ServiceKeys {
-  const names = serviceNames(ref, apex.length)
-  // Keys must be lower-case. Both the labels from `serviceNames` and the apex already are.
-  const toKey = (labels: readonly string[]): Uint8Array => prefixName(labels, apex)
+  const names = readableNames(ref, apex.length)
   const lists = [names.full, names.group, names.short].filter((list) => list !== undefined)
-  return {
-    hash: toKey(names.hash),
-    hashLabel: names.hash[0] ?? '',
-    forms: lists.map(toKey),
-    folded: names.full?.join('.'),
-  }
+  // Keys must be lower-case. Both the labels from `readableNames` and the apex already are.
+  return { forms: lists.map((labels) => prefixName(labels, apex)), folded: names.full?.join('.') }
 }

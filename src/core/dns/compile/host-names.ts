@@ -9,7 +9,12 @@ import { addressIdOf, hostLabelOf, hostAddressOctets, type AddressId } from './a
 import { EmptyNonTerminals } from './empty-non-terminals.ts'
 import { INFRASTRUCTURE_TTL } from './apex.ts'
 import { buildHostNode, type ZoneId } from './host-node.ts'
-import { updateHostReferences, toHostReference, type HostReference } from './host-references.ts'
+import {
+  listHostReferences,
+  updateHostReferences,
+  toHostReference,
+  type HostReferences,
+} from './host-references.ts'
 import { reverseName } from './reverse-name.ts'
 import { ShardedMap } from './sharded-map.ts'
 import type { TableWriter } from './table-writer.ts'
@@ -24,15 +29,11 @@ export interface HostZone {
 }
 
 interface Host {
-  readonly id: AddressId
   /** The IP address as it was registered. */
   readonly ip: string
-  readonly references: HostReference[]
-  /**
-   * For each zone of service names, the entry of this host's name in the zone table's name index. 0
-   * if the name is not yet published there.
-   */
-  readonly nameEntries: number[]
+  references: HostReferences
+  /** The number of zones of service names, from the first, in which the host's name exists. */
+  zoneCount: number
   /** Whether the host's PTR record is published. */
   hasPtr: boolean
 }
@@ -102,20 +103,11 @@ export class HostNames {
     const id = addressIdOf(ip)
     const host = id === undefined ? undefined : this.#hosts.get(id)
     if (host !== undefined) {
-      updateHostReferences(host.references, ref, removed, added)
+      host.references = updateHostReferences(host.references, ref, removed, added)
       return host
     }
     if (id === undefined || added === undefined) return undefined
-    // An array literal is allocated at its exact size, whereas a push would grow the array to 17
-    // slots.
-    const names = this.#serviceZones.map(() => 0)
-    const created = {
-      id,
-      ip,
-      references: [toHostReference(ref, added)],
-      nameEntries: names,
-      hasPtr: false,
-    }
+    const created = { ip, references: toHostReference(ref, added), zoneCount: 0, hasPtr: false }
     this.#hosts.set(id, created)
     return created
   }
@@ -143,7 +135,7 @@ export class HostNames {
   }
 
   #publish(host: Host): void {
-    if (host.references.length === 0) {
+    if (listHostReferences(host.references).length === 0) {
       this.#remove(host)
       return
     }
@@ -157,12 +149,16 @@ export class HostNames {
   #putName(zoneIndex: number, host: Host): void {
     const id = this.#serviceZones[zoneIndex]?.id
     if (id === undefined) return
-    buildHostNode(this.#writer.builder, id, host.ip, host.references)
-    const entry = host.nameEntries[zoneIndex] ?? 0
-    // The TXT set shows only the first few instances, so a removal also rewrites the block and must
-    // be allowed to use the reserve.
-    if (entry === 0) host.nameEntries[zoneIndex] = this.#writer.putBuilt(hostKey(host, id.apex))
-    else this.#writer.replaceBuilt(entry, 'less')
+    buildHostNode(this.#writer.builder, id, host.ip, listHostReferences(host.references))
+    const key = hostKey(host, id.apex)
+    if (zoneIndex < host.zoneCount) {
+      // The TXT set shows only the first few instances, so a removal also rewrites the block and
+      // must be allowed to use the reserve.
+      this.#writer.replaceBuilt(this.#writer.entryOf(key), 'less')
+    } else {
+      this.#writer.putBuilt(key)
+      host.zoneCount++
+    }
   }
 
   #putPtr(host: Host): void {
@@ -184,8 +180,8 @@ export class HostNames {
 
   /** Removes a host's names. Allocates no table memory, so a full table can still be emptied. */
   #remove(host: Host): void {
-    this.#hosts.delete(host.id)
-    host.nameEntries.fill(0)
+    this.#hosts.delete(addressIdOf(host.ip) ?? '')
+    host.zoneCount = 0
     for (const { id, ancestors } of this.#serviceZones) {
       this.#writer.retire(ancestors.release(hostKey(host, id.apex)))
     }

@@ -18,18 +18,28 @@ export function toHostReference(ref: ServiceRef, instance: Instance): HostRefere
 }
 
 /**
- * Updates `references`, the list of instances at one IP address. Pass `added` to add an instance,
- * `removed` to remove one, or both to replace one. The list stays sorted by service, then by
- * instance key.
+ * The instances at one IP address, sorted by service, then by instance key. Most addresses have one
+ * instance, which is stored without an array.
+ */
+export type HostReferences = HostReference | HostReference[]
+
+export function listHostReferences(references: HostReferences): HostReference[] {
+  return Array.isArray(references) ? references : [references]
+}
+
+/**
+ * Returns the instances at one IP address after a change, and may modify `before`. Pass `added` to
+ * add an instance, `removed` to remove one, or both to replace one.
  */
 export function updateHostReferences(
-  references: HostReference[],
+  before: HostReferences,
   ref: ServiceRef,
   removed: Instance | undefined,
   added: Instance | undefined,
-): void {
+): HostReferences {
   const instance = added ?? removed
-  if (instance === undefined) return
+  if (instance === undefined) return before
+  const references = listHostReferences(before)
   const reference = toHostReference(ref, instance)
   const at = findPosition(references, reference)
   const existing = references[at]
@@ -37,6 +47,7 @@ export function updateHostReferences(
   if (added === undefined) references.splice(at, exists ? 1 : 0)
   else if (exists) references[at] = reference
   else references.splice(at, 0, reference)
+  return (references.length === 1 ? references[0] : undefined) ?? references
 }
 
 /**

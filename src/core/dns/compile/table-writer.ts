@@ -82,17 +82,14 @@ export class TableWriter {
     return block
   }
 
-  /**
-   * Stores the current contents of `builder` as the records of the name `key`. Returns the name's
-   * entry in the name index.
-   */
-  putBuilt(key: Uint8Array): number {
-    return this.#put(key, this.builder.copyTo(this.memory, this.arena))
+  /** Stores the current contents of `builder` as the records of the name `key`. */
+  putBuilt(key: Uint8Array): void {
+    this.#put(key, this.builder.copyTo(this.memory, this.arena))
   }
 
   /**
    * Replaces a name's records with the current contents of `builder`. `entry` is the name's entry
-   * in the name index, as returned by `putBuilt`.
+   * in the name index, as returned by `entryOf`.
    */
   replaceBuilt(entry: number, growth: BlockGrowth): void {
     const block = this.builder.copyTo(this.memory, this.arena, growth)
@@ -240,11 +237,9 @@ export class TableWriter {
     return this.#viewId === 0 ? key : key.with(key.length - 1, this.#viewId)
   }
 
-  #put(key: Uint8Array, block: number): number {
+  #put(key: Uint8Array, block: number): void {
     try {
-      const entry = this.reserve(key)
-      this.retire(this.#index.exchange(entry, block))
-      return entry
+      this.retire(this.#index.exchange(this.reserve(key), block))
     } catch (error) {
       this.arena.retire(block)
       throw error

@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { readGitCommit } from '../../src/app/git-commit.ts'
+import { freePort } from '../free-port.ts'
 import { queryOverTcp, DnsClient, rcodeOf } from './dns-client.ts'
 import { NacosApi } from './nacos-api.ts'
 import { eventually, makeDirectory, runCairn, TestServer } from './server.ts'
@@ -374,3 +375,26 @@ test.skipIf(!mayUnshare)(
     expect(alone.stderr).toContain('::1 is not an address of this host')
   },
 )
+
+test('no status route reports UP before the gRPC port accepts connections', async () => {
+  const [http, grpc] = [await freePort(), await freePort()]
+  const starting = TestServer.start({ flags: [`--http.port=${http}`, `--grpc.port=${grpc}`] })
+  onTestFinished(async () => await (await starting)[Symbol.asyncDispose]())
+  const checks = [
+    'v1/ns/operator/metrics',
+    'v2/ns/operator/metrics',
+    'v3/admin/ns/ops/metrics',
+    'v1/core/cluster/health',
+    'v2/core/cluster/node/self/health',
+    'v1/cs/health',
+    'actuator/health',
+  ].map(async (path) => {
+    await eventually(async () => {
+      expect(await (await fetch(`http://127.0.0.1:${http}/nacos/${path}`)).text()).toContain('UP')
+    })
+    const socket = connect(grpc, '127.0.0.1')
+    await once(socket, 'connect')
+    socket.destroy()
+  })
+  await Promise.all(checks)
+})

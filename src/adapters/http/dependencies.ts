@@ -251,9 +251,8 @@ export interface HttpDeps extends Pick<Engine, UseCase>, Omit<Views, 'notifier'>
    */
   readiness(): Readiness
   /**
-   * Returns the server status as Nacos reports it, such as `UP`. Called for every naming request.
-   * During shutdown the status stays `UP` although readiness checks fail, so that heartbeats are
-   * still accepted.
+   * Returns the server status as Nacos reports it: `STARTING` until every port listens, and then
+   * `UP`, also during shutdown.
    */
   status(): ServerStatus
   /**
@@ -293,7 +292,8 @@ export interface HttpDeps extends Pick<Engine, UseCase>, Omit<Views, 'notifier'>
   onError(error: unknown, route: string): void
 }
 
-/** Returns the server status. An operator's override takes precedence over the actual status. */
+/** Returns the status to report. An operator's override applies once the server has started. */
 export function effectiveStatusOf(deps: HttpDeps): ServerStatus {
-  return deps.switches.current.overriddenServerStatus ?? deps.status()
+  const status = deps.status()
+  return status === 'STARTING' ? status : (deps.switches.current.overriddenServerStatus ?? status)
 }

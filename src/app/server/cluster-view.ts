@@ -16,6 +16,7 @@ const PEER_PORT_OFFSET = 1_000
 export interface ClusterViewDeps {
   /** Returns the `host:port` at which clients reach this member. */
   readonly selfAddress: () => string
+  readonly selfState: () => 'STARTING' | 'UP'
   readonly peerPort: number
   readonly version: string
   readonly commit: string | undefined
@@ -69,7 +70,7 @@ function selfOf(deps: ClusterViewDeps): ListedMember {
     name,
     address: selfAddress(),
     peerPort,
-    state: 'UP',
+    state: deps.selfState(),
     lastSeenAt: clock.wall(),
     version,
     commit,

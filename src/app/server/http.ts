@@ -30,7 +30,6 @@ import type { Log } from '../../adapters/telemetry/log.ts'
 import type { Metrics } from '../../adapters/telemetry/metrics.ts'
 import type { Explainer } from '../../core/dns/explain/explainer.ts'
 import { tableFullError } from '../../core/dns/table/tlsf-allocator.ts'
-import type { ServerStatus } from '../../core/nacos/status.ts'
 import { switchWarnings } from '../../core/nacos/switches.ts'
 import type { Engine } from '../../engine/engine.ts'
 import { OPEN_TO_NETWORK } from '../../engine/auth/anonymous-access.ts'
@@ -130,6 +129,7 @@ export class HttpListeners {
     this.#dnsStats = createDnsStats(options)
     this.cluster = createClusterView({
       selfAddress: () => this.#selfAddress(),
+      selfState: () => this.#status(),
       peerPort: settings.peer.port,
       version: build.version,
       commit: build.commit,
@@ -308,7 +308,7 @@ export class HttpListeners {
       ...requestSettings(settings),
       livez: () => true,
       readiness: () => this.#readiness(),
-      status,
+      status: () => this.#status(),
       isDraining: () => this.#state === 'draining',
       counts: () => ({ ...readOperatorCounts(engine), isHttpOnly: settings.grpc.port === 'off' }),
       owned: async () => engine.cluster?.owned.read(),
@@ -376,6 +376,11 @@ export class HttpListeners {
     })
   }
 
+  /** Returns `STARTING` until every port listens: some clients try the gRPC port only once. */
+  #status(): 'STARTING' | 'UP' {
+    return this.#state === 'starting' ? 'STARTING' : 'UP'
+  }
+
   #readiness(): Readiness {
     const nowMs = performance.timeOrigin + performance.now()
     const reasons = [
@@ -397,11 +402,6 @@ export class HttpListeners {
 }
 
 const CATCHING_UP = 'this member is loading data from the cluster'
-
-/** Always returns `UP`, because the HTTP port opens only after the stored data has been loaded. */
-function status(): ServerStatus {
-  return 'UP'
-}
 
 function requestSettings(settings: Settings): Pick<HttpDeps, 'hosts' | 'proxies' | 'contextPath'> {
   const { proxies, clientHeader, contextPath } = settings.http

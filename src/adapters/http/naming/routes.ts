@@ -47,7 +47,10 @@ export function namingRoutes(routes: HttpRouter, deps: HttpDeps): void {
 
 function rejectWhileDown(deps: HttpDeps, { failure }: NamingApiVersion) {
   return (method: string, route: string): HttpReply | undefined => {
-    const status = effectiveStatusOf(deps)
+    // A starting server has loaded its data, so only the route that reports the status fails.
+    const status = route.endsWith('/metrics')
+      ? effectiveStatusOf(deps)
+      : (deps.switches.current.overriddenServerStatus ?? 'UP')
     // Switches stay reachable, so that an operator can re-enable a disabled server.
     if (statusAllows(status, method) || route.endsWith('/switches')) return undefined
     return failure(30000, texts.serverNotReady(status), 503)

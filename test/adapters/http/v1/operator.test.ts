@@ -150,16 +150,18 @@ test('health/server returns the Nacos greeting', async () => {
   )
 })
 
-test('a starting server rejects only naming requests', async () => {
+test('a starting server rejects only requests for its status', async () => {
   await using fixture = new HttpFixture()
   fixture.status = 'STARTING'
   for (const request of [
     'GET /nacos/v1/ns/instance/list?serviceName=x',
     'POST /nacos/v1/ns/instance?serviceName=x&ip=1.1.1.1&port=1',
-    'GET /nacos/v1/ns/operator/metrics',
   ]) {
-    expect(await fixture.text(request)).toBe('503 server is STARTINGnow, please try again later!')
+    expect((await fixture.request(request)).status).toBe(200)
   }
+  expect(await fixture.text('GET /nacos/v1/ns/operator/metrics')).toBe(
+    '503 server is STARTINGnow, please try again later!',
+  )
   expect((await fixture.request('POST /nacos/v1/auth/login')).status).toBe(200)
   expect((await fixture.request('GET /livez')).status).toBe(200)
 })

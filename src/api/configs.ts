@@ -32,6 +32,13 @@ export interface ConfigClientsResponse {
     readonly program: string | null
     readonly isCurrent: boolean
     readonly md5: string
+    /** The client's `Vipserver-Tag`, from a connection label or a header. */
+    readonly tag: string | null
+    /**
+     * The release that applies to the client, named as in `ConfigVersion.of`. Null if the server
+     * that handles the client does not report it.
+     */
+    readonly release: string | null
     /**
      * The time of the client's last request, or null if the server that handles the client does not
      * report it.
@@ -67,6 +74,12 @@ export interface ConfigListResponse {
   readonly count: number
   readonly configs: readonly ConfigRow[]
 }
+
+/** Response of `POST config/promote`: the MD5 of the new formal release. */
+export interface PromotionResponse {
+  readonly md5: string
+}
+
 export interface ReleaseInfo {
   readonly type: string
   readonly md5: string
@@ -84,6 +97,8 @@ export interface ConfigRow extends ReleaseInfo {
   readonly name: string
   readonly clients: number
   readonly hasTrial: boolean
+  /** The tags of the config's tagged releases, sorted. */
+  readonly tags: readonly string[]
   /** True if a client encrypted the content, so equal plaintexts may have different ciphertexts. */
   readonly isEncrypted: boolean
   /** Absent if empty, like `app` and `labels`. */
@@ -123,6 +138,8 @@ export interface ConfigResponse {
   } | null
   readonly published: ConfigText | null
   readonly trial: (ConfigText & { readonly addresses: readonly string[] }) | null
+  /** The tagged releases, sorted by tag. `GET config/tagged?tag=` returns one as a `ConfigText`. */
+  readonly tagged: readonly (ReleaseInfo & { readonly tag: string })[]
 }
 export interface ConfigText extends ReleaseInfo {
   readonly content: string

@@ -185,7 +185,7 @@ test.each([
   [
     'config delete',
     'unknown subcommand config delete; use one of get, set, list, diff, history, ' +
-      'rollback, export, import, watch',
+      'rollback, export, import, watch, gray',
   ],
   ['server settings', 'expected one command, but got server and settings'],
   ['--dns.tttl 4s', 'unknown flag --dns.tttl, did you mean --dns.ttl?'],

@@ -236,3 +236,40 @@ test('an import warns about cipher- configs', async () => {
     'warning: the archive has cipher- configs (1, such as SECRETS/cipher-aes-db)',
   )
 })
+
+test('a gray release is started, shown, stopped and promoted', async () => {
+  await cairn(`set gray.json ${fileOf('formal', '{}')}`, { type: 'json' })
+  const [tagged, beta] = [fileOf('tagged', '{"a":1}'), fileOf('beta', '{')]
+  expect(await cairn(`gray start gray.json ${tagged}`, { tag: 'blue' })).toContain(
+    'started the release for tag blue of gray.json',
+  )
+  expect(await cairn(`gray start gray.json ${beta}`, { ips: '10.0.0.7, ::1' })).toContain(
+    'not valid json',
+  )
+  expect(JSON.parse(await cairn('gray show gray.json', { output: 'json' }))).toMatchObject([
+    { rule: 'beta', match: ['10.0.0.7', '::1'], listeners: 0, version: 3 },
+    { rule: 'tag', match: ['blue'], listeners: 0, version: 2 },
+  ])
+  expect(await cairn('gray show gray.json', { tag: 'blue' })).toBe('{"a":1}')
+  expect(await cairn('gray show gray.json', { beta: 'true' })).toBe('{')
+  await cairn('gray stop gray.json', { beta: 'true' })
+  await cairn(`gray start gray.json ${beta}`, { tag: 'red' })
+  await cairn('gray stop gray.json', { tag: 'red' })
+  await expect(cairn('gray stop gray.json', { tag: 'red' })).rejects.toThrow('does not exist')
+  expect(await cairn('get gray.json')).toBe('{}')
+  await cairn('gray promote gray.json', { tag: 'blue' })
+  expect(await cairn('get gray.json')).toBe('{"a":1}')
+  expect(await cairn('gray show gray.json')).toBe('gray.json has no gray release\n')
+  await expect(cairn(`gray start typo ${tagged}`, { tag: 'blue' })).rejects.toThrow('not found')
+})
+
+test.each([
+  ['set a file', { tag: 'blue' }, '--tag applies only to config gray'],
+  ['gray stop a', {}, 'config gray stop needs either --tag TAG or --beta'],
+  ['gray stop a', { tag: ' ' }, '--tag cannot be empty'],
+  ['gray stop a', { tag: 'blue', beta: 'true' }, 'needs either'],
+  ['gray start a file', { beta: 'true' }, 'needs either --tag TAG or --ips'],
+  ['gray start a file', { ips: '' }, '--ips must list IP addresses'],
+])('config %s with %j cannot reach the formal release', async (line, flags, message) => {
+  expect(await cairn(line, flags)).toContain(message)
+})

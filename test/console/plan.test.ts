@@ -8,7 +8,17 @@ import {
 
 function row(name: string, md5: string, isEncrypted = false): ConfigRow {
   const published = { type: 'text', bytes: 1, number: 1, at: '', by: null, message: '' }
-  return { ...published, id: name, group: 'G', name, md5, clients: 0, hasTrial: false, isEncrypted }
+  return {
+    ...published,
+    id: name,
+    group: 'G',
+    name,
+    md5,
+    clients: 0,
+    hasTrial: false,
+    tags: [],
+    isEncrypted,
+  }
 }
 
 test('differing encrypted configs are marked as not comparable', () => {

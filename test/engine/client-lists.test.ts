@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { FORMAL } from '../../src/core/config/state.ts'
 import type { MemberName } from '../../src/core/cluster/ids.ts'
 import { internalGrant } from '../../src/engine/auth/authorizer.ts'
 import type { ClusterQueries } from '../../src/engine/distro/cluster-queries.ts'
@@ -29,7 +30,15 @@ function ofService(queries: ClusterQueries, addresses: readonly string[]): Listi
 
 function ofConfig(queries: ClusterQueries, addresses: readonly string[]): Listing {
   const holders = addresses.map((address) => {
-    return { address, program: '', md5: '', isCurrent: true, requestedAt: 1 }
+    return {
+      address,
+      program: '',
+      md5: '',
+      tag: '',
+      channel: FORMAL,
+      isCurrent: true,
+      requestedAt: 1,
+    }
   })
   const configs = { watches: { listenersAt: () => holders, listenedFrom: () => [] } }
   const views = new ConfigClientsView({ configs, connections: { clients: new Map() }, queries })

@@ -7,6 +7,7 @@ import { grpcConfigEndpoints } from './endpoints/config.ts'
 import { coreEndpoints } from './endpoints/health-check.ts'
 import { fuzzyEndpoints } from './endpoints/fuzzy.ts'
 import { namingEndpoints } from './endpoints/naming.ts'
+import { unsupportedEndpoints } from './endpoints/unsupported.ts'
 import type { GrpcDeps } from './dependencies.ts'
 import type { GrpcPayload } from '../../core/nacos/grpc/payload.ts'
 
@@ -60,6 +61,7 @@ export class GrpcDispatcher {
       ...namingEndpoints(deps),
       ...grpcConfigEndpoints(deps),
       ...fuzzyEndpoints(deps),
+      ...unsupportedEndpoints(),
     ]
     this.#endpoints = new Map(endpoints.map((endpoint) => [endpoint.type, endpoint]))
   }
@@ -104,7 +106,8 @@ export class GrpcDispatcher {
         return errorResponse(502, 'errCode: 101, errMsg: Nacos deserialize failed.  ')
       const isReported = clientIp !== '' && clientIp.length <= ADDRESS_LENGTH
       const address = isReported ? clientIp : connection.address
-      const request = { body, headers, address, sentAfter }
+      const connectionTag = connection.setup?.tag ?? ''
+      const request = { body, headers, address, connectionTag, sentAfter }
       const result = endpoint.serve(request, this.#deps.access, connection)
       return result instanceof Promise ? result.then(respond, fail) : respond(result)
     } catch (thrown) {

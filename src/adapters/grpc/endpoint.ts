@@ -17,6 +17,8 @@ export interface GrpcRequest {
    * the client gets the beta release of a config.
    */
   readonly address: string
+  /** The tag in the labels of the client's connection, or '' if they have none. */
+  readonly connectionTag: string
   /**
    * Identifies the latest server event-loop stall that is known to have ended before the client
    * sent this request. Used to reject requests that waited in a buffer during a later stall.

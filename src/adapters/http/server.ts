@@ -31,6 +31,8 @@ import { ENDPOINT_ROUTE_CONFIG, HttpRouter, sendRaw, type HttpRoute } from './ro
 const TIMEOUT_CHECK_MS = 2_000
 
 const NAMING_PREFIX = '/nacos/v1/ns/'
+const AI_PATH = /^(?:\/nacos)?\/v3\/(?:admin|client|console)\/ai\//
+const AI_UNSUPPORTED = 'Cairn does not support the AI registries (MCP, agents, prompts, skills)'
 /** Paths that receive heartbeats. The v3 path also handles registrations. */
 const HEARTBEAT_PATHS = new Set([
   `${NAMING_PREFIX}instance/beat`,
@@ -151,6 +153,7 @@ function dispatch(routes: HttpRouter, route: HttpRoute, exchange: HttpExchange):
 function unknownPath(deps: HttpDeps, request: IncomingMessage): HttpReply {
   const { method = '', url = '' } = request
   const path = urlPathOf(url)
+  if (AI_PATH.test(path)) return springError(deps, request, 501, AI_UNSUPPORTED)
   if (!path.startsWith(NAMING_PREFIX))
     return springError(deps, request, 404, 'No message available')
   return springError(deps, request, 501, texts.noSuchApi(method, path))

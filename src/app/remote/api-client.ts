@@ -76,11 +76,19 @@ export class ConfigApi {
     return dataOf(await this.fetch(`${CONFIGS}${path}?${this.#query(params)}`))
   }
 
-  /** Sends a GET request to a `/cairn/v1/config` route. */
+  /** Sends a GET request to a route under `/cairn/v1/config`, or to that route if `path` is ''. */
   async getCairn<Shape>(path: string, params: Form): Promise<Unvalidated<Shape>> {
-    return asObject<Shape>(
-      await getCairnApi(this.#url, `config/${path}`, { ...this.#scope, ...params }),
-    )
+    const route = path === '' ? 'config' : `config/${path}`
+    return asObject<Shape>(await getCairnApi(this.#url, route, { ...this.#scope, ...params }))
+  }
+
+  /** Sends a POST request to a route under `/cairn/v1/config`. */
+  async postCairn(path: string, params: Form): Promise<void> {
+    await callCairnApi(this.#url, 'POST', `config/${path}`, { ...this.#scope, ...params })
+  }
+
+  async delete(path: string, params: Form): Promise<void> {
+    await dataOf(await this.fetch(`${CONFIGS}${path}?${this.#query(params)}`, { method: 'DELETE' }))
   }
 
   async post(path: string, params: Form, headers: Form = {}): Promise<unknown> {

@@ -2,6 +2,8 @@ import type { Millis } from '../../kernel/brand.ts'
 import type { BridgeName } from '../registry/ids.ts'
 import type { VersionId } from './ids.ts'
 import {
+  channelToRemove,
+  FORMAL,
   releaseOf,
   type Author,
   type BetaRelease,
@@ -34,6 +36,40 @@ export interface ConfigPublication {
   readonly message: string
   /** The bridge that mirrors this config from a remote registry. Absent for a local publish. */
   readonly copiedFrom?: BridgeName
+  /**
+   * A beta or tagged release that the same write removes. The publication is stale if that release
+   * no longer has this version.
+   */
+  readonly promotes?: { readonly channel: ReleaseChannel; readonly version: VersionId }
+}
+
+/** A request to make a beta or tagged release the formal release. */
+export interface Promotion extends Pick<ConfigPublication, 'expectedMd5' | 'message'> {
+  readonly channel: ReleaseChannel
+  /** The MD5 that the promoted release must have. Undefined skips the check. */
+  readonly md5: string | undefined
+}
+
+/** Returns the publication that carries out a promotion. The config keeps its metadata. */
+export function promotedPublication(
+  gray: { readonly config: Config; readonly release: Release; readonly content: string },
+  { channel, expectedMd5, message }: Promotion,
+): ConfigPublication {
+  const { description, use, effect, schema } = gray.config
+  const { type, encryptedDataKey, version } = gray.release
+  return {
+    channel: FORMAL,
+    addresses: [],
+    content: gray.content,
+    type,
+    encryptedDataKey,
+    details: { description, use, effect, schema },
+    app: undefined,
+    labels: undefined,
+    expectedMd5,
+    message: message || gray.release.message,
+    promotes: { channel, version },
+  }
 }
 
 export interface VersionMeta {
@@ -75,9 +111,10 @@ export function publishRelease(
 
 export function removeRelease(
   current: Config,
-  channel: ReleaseChannel,
+  requested: ReleaseChannel,
   meta: VersionMeta,
 ): ConfigMutation | undefined {
+  const channel = channelToRemove(current, requested)
   const before = releaseOf(current, channel)
   if (before === undefined) return undefined
   const config = { ...withoutRelease(current, channel), number: meta.number }

@@ -47,6 +47,19 @@ export function configWrites(
 }
 
 /**
+ * Returns the store writes that publish a release and then remove another release of the config.
+ * The head entry is written once, so that no client sees the state between the two mutations.
+ */
+export function promotionWrites(
+  publication: ConfigMutation,
+  content: string,
+  removal: ConfigMutation,
+): readonly EntryChange[] {
+  const [, ...versionWrites] = configWrites(publication, content)
+  return [...versionWrites, ...configWrites(removal)]
+}
+
+/**
  * Returns the store write for a config's head entry, which holds its metadata and releases but no
  * content. An undefined config deletes the entry.
  */

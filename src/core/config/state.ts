@@ -69,7 +69,7 @@ export interface Config extends ConfigDetails {
   /** The default release, for clients that match no beta or tagged release. */
   readonly formal: Release | undefined
   readonly beta: BetaRelease | undefined
-  /** Releases by tag, for clients that request a tag. */
+  /** Releases by tag, for clients that request the tag or have it as a connection label. */
   readonly tagged: ReadonlyMap<string, Release>
   /** The bridge that this config is mirrored from. Cleared when the config is published locally. */
   readonly copiedFrom?: BridgeName | undefined
@@ -83,6 +83,15 @@ export type ReleaseChannel =
 
 export const FORMAL: ReleaseChannel = { kind: 'formal' }
 export const BETA: ReleaseChannel = { kind: 'beta' }
+
+/**
+ * Returns the API name of a release channel: `all` for the formal release, `trial` for the beta
+ * release, or `tag:NAME` for a tagged release.
+ */
+export function channelName(channel: ReleaseChannel): string {
+  if (channel.kind === 'tag') return `tag:${channel.tag}`
+  return channel.kind === 'beta' ? 'trial' : 'all'
+}
 
 /** An entry in a config's history, which records one change of a release. */
 export interface ConfigHistoryEntry {
@@ -135,6 +144,15 @@ export function versionAfter(config: Config | undefined, id: VersionId): Version
   const { formal, beta, tagged } = config
   const versions = [formal, beta, ...tagged.values()].map((release) => release?.version ?? 0)
   return versionId(Math.max(id, ...versions.map((version) => version + 1)))
+}
+
+/**
+ * Returns the channel that a delete request means. Nacos 3 reads the request's tag as a gray name,
+ * which is `tag_blue` for the tag `blue`. A release whose tag matches exactly takes precedence.
+ */
+export function channelToRemove(config: Config, channel: ReleaseChannel): ReleaseChannel {
+  if (channel.kind !== 'tag' || config.tagged.has(channel.tag)) return channel
+  return { kind: 'tag', tag: channel.tag.replace(/^tag_/, '') }
 }
 
 /** Selects the release for a client: beta, then tag, then formal, as in Nacos. */

@@ -87,6 +87,7 @@ type ConfigParam =
   | 'group'
   | 'tenant'
   | 'tag'
+  | 'md5'
   | 'content'
   | 'appName'
   | 'src_user'
@@ -263,6 +264,7 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   group: 128,
   tenant: 64,
   tag: DETAIL,
+  md5: DETAIL,
   content: BY_SETTING,
   appName: 128,
   src_user: 256,

@@ -1,5 +1,5 @@
 import { invalid, type CairnError } from '../../kernel/errors.ts'
-import type { ConfigPublication } from '../config/mutations.ts'
+import type { ConfigPublication, Promotion } from '../config/mutations.ts'
 import { parseConfigGroup, parseDataId } from '../config/ids.ts'
 import {
   BETA,
@@ -9,7 +9,7 @@ import {
   type ConfigDetails,
 } from '../config/state.ts'
 import { parseNamespaceId, PUBLIC_NAMESPACE, type NamespaceId } from '../registry/ids.ts'
-import { paramOrAlias, optionalParam, type RequestParams } from './params.ts'
+import { paramOrAlias, optionalParam, parseFlag, type RequestParams } from './params.ts'
 import type { ParamName } from './param-names.ts'
 import { ResultError } from './result.ts'
 import * as messages from './error-messages.ts'
@@ -127,6 +127,19 @@ export function parsePublication(
     app: params.get('appName'),
     labels: params.has(names.labels) ? parseLabels(optionalParam(params, names.labels)) : undefined,
     expectedMd5: headers.isNew === true ? '' : readMd5(headers.casMd5),
+    message: detail(params, 'changeMessage'),
+  }
+}
+
+/** Parses a request to promote the release that `tag` or `beta=true` selects. */
+export function parsePromotion(params: RequestParams, casMd5: string): Promotion {
+  const tagged = parseChannel(params)
+  const isBeta = parseFlag(optionalParam(params, 'beta'), false)
+  if (isBeta === (tagged.kind === 'tag')) throw invalid('specify either tag or beta=true')
+  return {
+    channel: isBeta ? BETA : tagged,
+    md5: optionalParam(params, 'md5') || undefined,
+    expectedMd5: readMd5(casMd5),
     message: detail(params, 'changeMessage'),
   }
 }

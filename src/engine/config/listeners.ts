@@ -1,5 +1,13 @@
 import { configPath } from '../../core/config/keys.ts'
-import { md5For, type Config, type ConfigRef, type ConfigReader } from '../../core/config/state.ts'
+import {
+  channelFor,
+  FORMAL,
+  md5For,
+  type ReleaseChannel,
+  type Config,
+  type ConfigRef,
+  type ConfigReader,
+} from '../../core/config/state.ts'
 import type { NamespaceId } from '../../core/registry/ids.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import { millis, type Millis } from '../../kernel/brand.ts'
@@ -30,6 +38,10 @@ interface ListenerInfo {
    */
   readonly program: string | undefined
   readonly md5: string
+  /** The client's tag, or '' if it has none. */
+  readonly tag: string
+  /** The release that the client would be served now. */
+  readonly channel: ReleaseChannel
   /** Whether the client holds the content that it would be served now. */
   readonly isCurrent: boolean
   /** Wall-clock time of the client's last listen request, in seconds. */
@@ -112,9 +124,11 @@ export class ConfigListeners {
    */
   *listenersAt(path: string): Iterable<ListenerInfo> {
     for (const { reader, watched, requestedAt } of this.#byConfig.get(path) ?? []) {
-      const { address, program } = reader
+      const { address, program, tag } = reader
+      const config = this.#deps.find(watched.ref)
+      const channel = config === undefined ? FORMAL : channelFor(config, reader)
       const isCurrent = !this.#isOutdated(reader, watched)
-      yield { address, program, md5: watched.md5, isCurrent, requestedAt }
+      yield { address, program, md5: watched.md5, tag, channel, isCurrent, requestedAt }
     }
   }
 

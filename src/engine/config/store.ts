@@ -1,8 +1,10 @@
 import {
+  promotedPublication,
   publishRelease,
   removeRelease,
   type VersionMeta,
   type ConfigPublication,
+  type Promotion,
 } from '../../core/config/mutations.ts'
 import { nextVersion, NO_VERSION, formatVersionId, type VersionId } from '../../core/config/ids.ts'
 import {
@@ -15,6 +17,7 @@ import {
 import {
   configWrites,
   headEntry,
+  promotionWrites,
   readConfigHead,
   readVersion,
   type ConfigHead,
@@ -307,6 +310,27 @@ export class ConfigStore {
     return this.#publish(grant, grant.action.config, publication, reportedUser)
   }
 
+  /**
+   * Publishes the content of a beta or tagged release as the formal release and removes the former,
+   * in one write. Returns the promoted release, or `stale` if a release is not the expected one.
+   */
+  async promote(
+    grant: Grant<WriteConfig>,
+    promotion: Promotion,
+    reportedUser: string,
+  ): Promise<Release | 'stale' | 'not_found'> {
+    await this.sync(grant)
+    const read = (): MaybePromise<ServedConfig | undefined> => {
+      const config = this.#configs.get(configPath(grant.action.config))
+      return config && this.#serve(config, promotion.channel, read)
+    }
+    const gray = await read()
+    if (gray === undefined) return 'not_found'
+    if ((promotion.md5 ?? gray.release.md5) !== gray.release.md5) return 'stale'
+    const outcome = await this.publish(grant, promotedPublication(gray, promotion), reportedUser)
+    return outcome === 'stale' ? outcome : gray.release
+  }
+
   /** Publishes a config into the grant's namespace. */
   async publishIn(
     grant: Grant<WriteConfigs | CopyConfigs>,
@@ -369,8 +393,17 @@ export class ConfigStore {
         this.#newVersion(author, existing, last),
       )
       if (step === 'stale') return { changes: [], outcome: 'stale' }
-      this.#quota.check(existing, step.config)
-      return { changes: configWrites(step, publication.content), outcome: 'published' }
+      const { content, promotes } = publication
+      if (promotes === undefined) {
+        this.#quota.check(existing, step.config)
+        return { changes: configWrites(step, content), outcome: 'published' }
+      }
+      const meta = this.#newVersion(author, step.config, last)
+      const removal = removeRelease(step.config, promotes.channel, meta)
+      if (removal?.config === undefined || removal.version.before?.version !== promotes.version)
+        return { changes: [], outcome: 'stale' }
+      this.#quota.check(existing, removal.config)
+      return { changes: promotionWrites(step, content, removal), outcome: 'published' }
     }
     const outcome = this.#deps.durable.afterSync(grant, (write) => {
       const before = this.#latestNumber(ref)

@@ -1,7 +1,8 @@
 import { parseConfigGroup, parseDataId } from '../../core/config/ids.ts'
 import { configPath } from '../../core/config/keys.ts'
+import { channelName } from '../../core/config/state.ts'
 import { parseNamespaceId, type NamespaceId } from '../../core/registry/ids.ts'
-import { objectsIn } from '../../kernel/json.ts'
+import { asString, objectsIn } from '../../kernel/json.ts'
 import { coversConfig, type Grant } from '../auth/authorizer.ts'
 import type { BrowseConfigs, ReadConfig } from '../auth/actions.ts'
 import type { ConfigListeners, ListenedConfig } from '../config/listeners.ts'
@@ -19,6 +20,13 @@ export interface ConfigClient {
   readonly program: string | undefined
   /** MD5 of the content that the client holds. Empty if it holds none. */
   readonly md5: string
+  /** The client's tag, or '' if it has none. */
+  readonly tag: string
+  /**
+   * The `channelName` of the release that the client would be served now. Undefined if the cluster
+   * member that serves the client does not report it.
+   */
+  readonly release: string | undefined
   /** True if the client holds the content that it would be served now. */
   readonly isCurrent: boolean
   /**
@@ -89,11 +97,13 @@ export class ConfigClientsView {
         address,
         program = programs?.get(address),
         md5,
+        tag,
+        channel,
         isCurrent,
         requestedAt: askedAt,
       } = holder
       const name = program?.slice(0, PROGRAM_LENGTH_MAX)
-      return { address, program: name, md5, isCurrent, askedAt }
+      return { address, program: name, md5, tag, release: channelName(channel), isCurrent, askedAt }
     })
   }
 
@@ -113,13 +123,17 @@ export class ConfigClientsView {
 
 /** Parses the client list in a peer's reply. */
 function parseClients(text: string): readonly ConfigClient[] {
-  return objectsIn(JSON.parse(text)).map(({ address, program, md5, isCurrent, askedAt }) => ({
-    address: String(address),
-    program: typeof program === 'string' ? program : undefined,
-    md5: String(md5),
-    isCurrent: isCurrent === true,
-    askedAt: typeof askedAt === 'number' ? askedAt : undefined,
-  }))
+  return objectsIn(JSON.parse(text)).map(
+    ({ address, program, md5, tag, release, isCurrent, askedAt }) => ({
+      address: String(address),
+      program: typeof program === 'string' ? program : undefined,
+      md5: String(md5),
+      tag: asString(tag),
+      release: typeof release === 'string' ? release : undefined,
+      isCurrent: isCurrent === true,
+      askedAt: typeof askedAt === 'number' ? askedAt : undefined,
+    }),
+  )
 }
 
 /** Parses the config list in a peer's reply. */

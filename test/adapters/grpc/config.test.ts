@@ -149,3 +149,46 @@ test('a body that is not UTF-8 is flagged only in requests that store text', () 
   expect(isFlagged('ConfigPublishRequest', '中\uFFFD')).toBeUndefined()
   expect(isFlagged('ConfigQueryRequest', '??')).toBeUndefined()
 })
+
+test('a connection label selects the tagged release, below the beta release', async () => {
+  await using fixture = await GrpcFixture.start()
+  const blue = await fixture.connect({ labels: { 'app_Vipserver-Tag': 'blue' } })
+  const green = await fixture.connect({ labels: { 'app_Vipserver-Tag': 'green' } })
+  // As in Nacos, only a label of the application counts.
+  const plain = await fixture.connect({ labels: { 'Vipserver-Tag': 'blue', app_zone: 'blue' } })
+  const clients = [blue, green, plain]
+  const readAll = (more = {}): Promise<unknown[]> => {
+    const reads = clients.map((client) => client.request('ConfigQueryRequest', of('a.txt', more)))
+    return Promise.all(reads.map(async (read) => (await read).json['content']))
+  }
+  await publish(plain, 'one')
+  for (const client of clients) await client.request('ConfigBatchListenRequest', listen(ONE))
+
+  await publish(plain, 'gray', { additionMap: { tag: 'blue' } })
+  expect((await blue.next()).type).toBe('ConfigChangeNotifyRequest')
+  expect(await readAll()).toEqual(['gray', 'one', 'one'])
+  expect([green.pushes, plain.pushes]).toEqual([[], []])
+  const { json } = await blue.request('ConfigBatchListenRequest', listen(ONE))
+  expect(json['changedConfigs']).toHaveLength(1)
+  expect(await readAll({ tag: 'blue' })).toEqual(['gray', 'gray', 'gray'])
+
+  await plain.request('ConfigRemoveRequest', of('a.txt', { tag: 'tag_blue' }))
+  expect(await readAll()).toEqual(['one', 'one', 'one'])
+  await publish(plain, 'gray', { additionMap: { tag: 'blue' } })
+  await publish(plain, 'beta', { additionMap: { betaIps: '127.0.0.1' } })
+  expect(await readAll()).toEqual(['beta', 'beta', 'beta'])
+})
+
+test('a request for an unsupported feature fails under its own response type', async () => {
+  await using fixture = await GrpcFixture.start()
+  const client = await fixture.connect()
+  for (const [request, type, feature] of [
+    ['ReleaseMcpServerRequest', 'ReleaseMcpServerResponse', 'the MCP registry'],
+    ['BatchAgentEndpointRequest', 'AgentEndpointResponse', 'the agent (A2A) registry'],
+    ['QueryPromptRequest', 'QueryPromptResponse', 'the prompt registry'],
+    ['LockOperationRequest', 'LockOperationResponse', 'distributed locks'],
+  ] as const) {
+    const json = { errorCode: 501, message: `Cairn does not support ${feature}` }
+    expect(await client.request(request, {})).toMatchObject({ type, json })
+  }
+})

@@ -105,6 +105,7 @@ const PARAMS = new URLSearchParams({
   customNamespaceId: 'a',
   namespaceDesc: 'a',
   dataId: 'a',
+  tag: 'blue',
   group: 'b',
   content: 'c',
   tenant: '',

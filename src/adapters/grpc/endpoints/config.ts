@@ -38,10 +38,10 @@ export function grpcConfigEndpoints(deps: GrpcDeps): readonly AnyGrpcEndpoint[] 
 
 /**
  * Extracts the client attributes, such as IP address and tag, that decide whether the client gets
- * the formal or a beta release of a config.
+ * the formal, beta or a tagged release of a config. A header overrides the connection's label.
  */
-function readerOf({ body, headers, address }: GrpcRequest): ConfigReader {
-  return parseReader(body, address, headers.get('vipserver-tag') ?? '')
+function readerOf({ body, headers, address, connectionTag }: GrpcRequest): ConfigReader {
+  return parseReader(body, address, headers.get('vipserver-tag') || connectionTag)
 }
 
 function query({ configs }: GrpcDeps): AnyGrpcEndpoint {

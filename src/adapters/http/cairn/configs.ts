@@ -1,16 +1,20 @@
 import { typeFromExtension } from '../../../core/config/content-type.ts'
 import { ALL_CONFIGS, findMatchingLine, type ContentLine } from '../../../core/config/search.ts'
-import type {
-  ReleaseChannel,
-  Config,
-  Release,
-  ConfigHistoryEntry,
+import {
+  channelName,
+  type ReleaseChannel,
+  type Config,
+  type Release,
+  type ConfigHistoryEntry,
 } from '../../../core/config/state.ts'
 import { optionalParam, parseInteger, requiredParam } from '../../../core/nacos/params.ts'
 import {
+  parseAuthor,
+  parseChannel,
   parseConfigRef,
   parseDetails,
   parseLabels,
+  parsePromotion,
   V3_CONFIG_PARAMS,
 } from '../../../core/nacos/parse-config.ts'
 import { parseNamespaceId } from '../../../core/registry/ids.ts'
@@ -24,6 +28,7 @@ import type {
   SyntaxCheckResponse,
   ConfigClientsResponse,
   ConfigListResponse,
+  PromotionResponse,
   ReleaseInfo,
   ConfigRow,
   ConfigResponse,
@@ -55,6 +60,8 @@ export function consoleConfigEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
   const factories = [
     listConfigs,
     getConfig,
+    getTagged,
+    promote,
     listVersions,
     getVersion,
     listClients,
@@ -128,6 +135,7 @@ function configRowToJson(
     ...(formal && releaseToJson(formal)),
     clients,
     hasTrial: beta !== undefined,
+    tags: [...config.tagged.keys()].toSorted(),
     isEncrypted: (formal?.encryptedDataKey ?? '') !== '',
     description: description || undefined,
     app: app || undefined,
@@ -160,12 +168,15 @@ function getConfig({ configs }: HttpDeps): AnyEndpoint {
         configs.readChannel(grant, { kind: 'beta' }),
       ])
       const addresses = beta?.config.beta?.addresses ?? []
+      const config = configs.find(grant)
+      const tagged = [...(config?.tagged ?? [])].toSorted(([a], [b]) => (a < b ? -1 : 1))
       const body: ConfigResponse = {
         group: ref.group,
         name: ref.dataId,
-        about: detailsToJson(formal?.config ?? beta?.config),
+        about: detailsToJson(config),
         published: formal === undefined ? null : contentToJson(formal),
         trial: beta === undefined ? null : { ...contentToJson(beta), addresses },
+        tagged: tagged.map(taggedToJson),
       }
       return jsonReply(body)
     },
@@ -195,6 +206,54 @@ function updateDetails({ configs }: HttpDeps): AnyEndpoint {
         throw new CairnError('not_found', `config ${config.group}/${config.dataId} does not exist`)
       }),
   })
+}
+
+function taggedToJson([tag, release]: readonly [string, Release]): ConfigResponse['tagged'][0] {
+  return { tag, ...releaseToJson(release) }
+}
+
+function getTagged({ configs }: HttpDeps): AnyEndpoint {
+  return endpoint({
+    route: 'GET /config/tagged',
+    parse({ params }) {
+      const config = parseConfigRef(params, V3_CONFIG_PARAMS)
+      const channel = parseChannel(params)
+      if (channel.kind !== 'tag') throw invalid('tag is required')
+      return { config, channel }
+    },
+    access: readsConfig,
+    async handle({ channel }, grant) {
+      const served = await configs.readChannel(grant, channel)
+      if (served === undefined) throw missingRelease(channel)
+      return jsonReply(contentToJson(served))
+    },
+  })
+}
+
+/** Returns the endpoint that makes a beta or tagged release the formal release. */
+function promote({ configs }: HttpDeps): AnyEndpoint {
+  return endpoint({
+    route: 'POST /config/promote',
+    parse: (request) => ({
+      config: parseConfigRef(request.params, V3_CONFIG_PARAMS),
+      promotion: parsePromotion(request.params, request.header('casmd5')),
+      author: parseAuthor(request.params),
+    }),
+    access: writesConfig,
+    async handle({ promotion, author }, grant) {
+      const outcome = await configs.promote(grant, promotion, author)
+      if (outcome === 'not_found') throw missingRelease(promotion.channel)
+      if (outcome === 'stale') {
+        throw new CairnError('conflict', 'the config has changed; nothing was promoted')
+      }
+      return jsonReply({ md5: outcome.md5 } satisfies PromotionResponse)
+    },
+  })
+}
+
+function missingRelease(channel: ReleaseChannel): CairnError {
+  const release = channel.kind === 'tag' ? `release with the tag ${channel.tag}` : 'beta release'
+  return new CairnError('not_found', `the config has no ${release}`)
 }
 
 /** Serializes a config's descriptive fields. Returns null if the config does not exist. */
@@ -250,15 +309,6 @@ function versionToJson({
   }
 }
 
-/**
- * Returns the API name of a config release channel: `all` for the formal release, `trial` for the
- * beta release, or `tag:NAME` for a tagged release.
- */
-function channelName(channel: ReleaseChannel): string {
-  if (channel.kind === 'tag') return `tag:${channel.tag}`
-  return channel.kind === 'beta' ? 'trial' : 'all'
-}
-
 function getVersion({ configs }: HttpDeps): AnyEndpoint {
   return endpoint({
     route: 'GET /config/version',
@@ -299,13 +349,15 @@ function listClients({ configs, configClients }: HttpDeps): AnyEndpoint {
     access: readsConfig,
     async handle(_input, grant) {
       const { clients, isWhole } = await configClients.list(grant)
-      const rows = clients.map(({ address, program, md5, isCurrent, askedAt }) => {
+      const rows = clients.map(({ address, program, md5, tag, release, isCurrent, askedAt }) => {
         const requestedAt = isoDateOrNull(askedAt === undefined ? undefined : askedAt * 1_000)
         return {
           address,
           program: program ?? null,
           isCurrent,
           md5,
+          tag: tag || null,
+          release: release ?? null,
           askedAt: requestedAt,
           since: null,
         }

@@ -7,11 +7,13 @@ import { ZipArchive } from '../../../adapters/config-archive/unzip.ts'
 import { ContentChecker } from '../../../adapters/config-syntax/content-checker.ts'
 import { typeFromExtension } from '../../../core/config/content-type.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
+import { assert } from '../../../kernel/assert.ts'
 import { isCipherId } from '../import/encrypted-configs.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { fetchAllPages, ConfigApi, type Form } from '../../remote/api-client.ts'
 import { readBytes, readUtf8File, writeBytes } from './files.ts'
 import { sanitizeForTerminal, formatRows, type OutputRow } from '../format-output.ts'
+import { runGray } from './gray.ts'
 import type { ConfigArgs } from './usage.ts'
 import { syncToFile, watchConfig } from './watch.ts'
 
@@ -53,10 +55,7 @@ const HANDLERS: Readonly<Record<ConfigArgs['verb'], VerbHandler>> = {
     const { type } = context.args
     const content = readUtf8File(file)
     const published = await publish(context, dataId, content, type === undefined ? {} : { type })
-    const syntaxError = await findSyntaxError(asString(published['type']), dataId, content)
-    const source = file === '-' ? '<stdin>' : file
-    if (syntaxError !== undefined)
-      context.writeStderr(`warning: ${source}:${syntaxError}; the config was published anyway\n`)
+    await warnOfSyntax(context, { dataId, file }, asString(published['type']), content)
     return 0
   },
   async list({ api, args, print, writeStderr }, pattern) {
@@ -109,6 +108,26 @@ const HANDLERS: Readonly<Record<ConfigArgs['verb'], VerbHandler>> = {
   },
   import: upload,
   watch: ({ api, args, print }) => watchConfig(api, args, (row) => print([row])),
+  async gray(context) {
+    const { gray } = context.args
+    assert(gray !== undefined, 'config gray has its own arguments')
+    const warn = (type: string, text: string): Promise<void> =>
+      warnOfSyntax(context, gray, type, text)
+    await runGray({ ...context, warnOfSyntax: warn }, gray)
+    return 0
+  },
+}
+
+async function warnOfSyntax(
+  { writeStderr }: VerbContext,
+  { dataId, file }: { readonly dataId: string; readonly file: string },
+  type: string,
+  content: string,
+): Promise<void> {
+  const syntaxError = await findSyntaxError(type, dataId, content)
+  const source = file === '-' ? '<stdin>' : file
+  if (syntaxError !== undefined)
+    writeStderr(`warning: ${source}:${syntaxError}; the config was published anyway\n`)
 }
 
 async function requireConfig(api: ConfigApi, dataId: string): Promise<JsonObject> {

@@ -1,7 +1,15 @@
-import { formatIn, FORMATS, checkArguments, unknownVerbMessage, type Format } from '../flags.ts'
+import {
+  BOOLEAN_VALUES,
+  formatIn,
+  FORMATS,
+  checkArguments,
+  unknownVerbMessage,
+  type Format,
+} from '../flags.ts'
 import { CONTENT_TYPES } from '../../../core/nacos/parse-config.ts'
 import { parseDuration } from '../../../kernel/duration.ts'
 import type { CommandUsage } from '../command-types.ts'
+import { GRAY_FLAGS, parseGrayCommand, type GrayArgs } from './gray-usage.ts'
 
 /** The positional arguments of each subcommand. Those in brackets are optional. */
 const ARGUMENTS = {
@@ -14,6 +22,7 @@ const ARGUMENTS = {
   export: 'FILE [PATTERN]',
   import: 'FILE',
   watch: 'DATAID',
+  gray: 'SUBCOMMAND DATAID [FILE]',
 } as const
 
 type Verb = keyof typeof ARGUMENTS
@@ -32,6 +41,9 @@ export const CONFIG_USAGE: CommandUsage = {
     to: undefined,
     run: undefined,
     timeout: undefined,
+    tag: undefined,
+    ips: undefined,
+    beta: BOOLEAN_VALUES,
   },
   details: `  get DATAID              print the content
   set DATAID FILE         publish a file; - is standard input
@@ -42,6 +54,10 @@ export const CONFIG_USAGE: CommandUsage = {
   export FILE [PATTERN]   export configs to a zip file that Nacos can also import
   import FILE             import configs from a zip file
   watch DATAID            print one line for each change until interrupted
+  gray start DATAID FILE  publish a file to some clients only; needs --tag or --ips
+  gray show DATAID        list gray releases; with --tag or --beta, print the content
+  gray stop DATAID        return the clients to the formal release; needs --tag or --beta
+  gray promote DATAID     publish a gray release to all clients; needs --tag or --beta
 
   --namespace ID, --group NAME     default: public and DEFAULT_GROUP
   --type TYPE                      for set: json, yaml, toml, properties, xml, html, text
@@ -49,6 +65,9 @@ export const CONFIG_USAGE: CommandUsage = {
   --to FILE                        for watch: keep the content in FILE
   --run COMMAND                    with --to: run COMMAND in sh after each change of FILE
   --timeout DURATION               time limit of COMMAND; default: 60s
+  --tag TAG                        for gray: clients with the label Vipserver-Tag=TAG
+  --ips ADDRESS,...                for gray start: clients at these addresses (beta release)
+  --beta                           for gray: the release that --ips started
   -o, --output table|json|yaml
 `,
 }
@@ -76,6 +95,7 @@ export interface ConfigArgs {
   readonly type: string | undefined
   readonly policy: string
   readonly sync: SyncOptions | undefined
+  readonly gray: GrayArgs | undefined
   readonly output: Format
 }
 
@@ -85,6 +105,12 @@ export function parseConfigCommand(
   flags: ReadonlyMap<string, string>,
 ): ConfigArgs | string {
   if (!isVerb(name)) return unknownVerbMessage('config', name, VERBS)
+  const gray =
+    name === 'gray' ? parseGrayCommand(positionals, CONFIG_USAGE.flags, flags) : undefined
+  if (typeof gray === 'string') return gray
+  // Ignoring such a flag would publish to all clients what was meant for a few.
+  const grayFlag = GRAY_FLAGS.find((flag) => gray === undefined && flags.has(flag))
+  if (grayFlag !== undefined) return `--${grayFlag} applies only to config gray`
   const error = checkArguments(
     `config ${name}`,
     ARGUMENTS[name],
@@ -104,6 +130,7 @@ export function parseConfigCommand(
     type: flags.get('type'),
     policy: flags.get('policy') ?? 'abort',
     sync,
+    gray,
     output: formatIn(flags),
   }
 }

@@ -54,13 +54,13 @@ export function parseTag(body: JsonBody): ReleaseChannel {
 
 /**
  * Returns the address and tag that determine which release of a config a client receives. A tag in
- * the request body takes precedence over `header`, the client-wide default tag.
+ * the request body takes precedence over `clientTag`, the client-wide default.
  */
-export function parseReader(body: JsonBody, address: string, header: string): ConfigReader {
+export function parseReader(body: JsonBody, address: string, clientTag: string): ConfigReader {
   const requestedTag = body.shortText('tag')
   return {
     address,
-    tag: requestedTag || truncateClientText(header),
+    tag: requestedTag || truncateClientText(clientTag),
     isTagRequired: requestedTag !== '',
   }
 }

@@ -8,6 +8,11 @@ export interface ConnectionSetup {
   /** The client's module, such as `naming` or `config`. Empty if not reported. */
   readonly module: string
   /**
+   * The connection label `Vipserver-Tag`, which selects the tagged release of a config. Empty if
+   * not reported. Clients send an application's labels with the prefix `app_`.
+   */
+  readonly tag: string
+  /**
    * True if the client waits for the server's ability table, as Java does since 2.3 and Python
    * since 3.
    */
@@ -21,11 +26,16 @@ export function parseSetup(body: JsonBody): ConnectionSetup {
     version: body.shortText('clientVersion'),
     app: label('AppName'),
     module: label('module'),
+    tag: label('app_Vipserver-Tag'),
     hasAbilities: body.object('abilityTable') !== undefined,
   }
 }
 
-/** The server's ability table. Java and Python use only the features that it lists. */
+/**
+ * The server's ability table. Java 3.2 tries the MCP and agent registries unless they are listed as
+ * false, and then retries a failed registration for as long as it runs.
+ */
 export const SETUP_ACK: string =
   '{"headers":{},"module":"internal",' +
-  '"abilityTable":{"supportPersistentInstanceByGrpc":true,"fuzzyWatch":true}}'
+  '"abilityTable":{"supportPersistentInstanceByGrpc":true,"fuzzyWatch":true,' +
+  '"mcp":false,"agent":false}}'

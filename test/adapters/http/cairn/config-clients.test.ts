@@ -41,7 +41,11 @@ test('the clients of a config are listed with the version they have', async () =
   const program = agent.slice(0, 60)
   const askedAt = '2026-11-20T00:00:00.000Z'
   const client = { address: '127.0.0.1', program, isCurrent: true, md5: md5('new'), askedAt }
-  const all = { md5: md5('new'), isWhole: true, clients: [{ ...client, since: null }] }
+  const all = {
+    md5: md5('new'),
+    isWhole: true,
+    clients: [{ ...client, tag: null, release: 'all', since: null }],
+  }
   await eventually(async () => expect(await shown()).toEqual(all), 10_000)
   fixture.clock.pass(40_000)
   expect((await poll).status).toBe(200)

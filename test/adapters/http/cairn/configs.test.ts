@@ -26,6 +26,7 @@ test('the config list shows the author, time and message of the last change', as
     message: 'more',
     clients: 0,
     hasTrial: false,
+    tags: [],
     isEncrypted: false,
   }
   const { count, configs } = await fixture.json('GET /cairn/v1/configs?search=app')
@@ -67,7 +68,7 @@ test('version numbers continue after a deletion, and each version can be read', 
 test('a config is returned with its metadata and its beta release', async () => {
   await using fixture = new HttpFixture()
   const none = { group: 'shop', name: 'app.yaml', about: null, published: null, trial: null }
-  expect(await fixture.json(`GET /cairn/v1/config?${APP}`)).toEqual(none)
+  expect(await fixture.json(`GET /cairn/v1/config?${APP}`)).toEqual({ ...none, tagged: [] })
   await publish(fixture, 'a: 1', '&desc=d&use=u&effect=e&schema=s&configTags=x,y&appName=z')
   await fixture.request(`POST ${CONFIG}`, `${APP}&type=yaml&content=a: 2`, { betaips: '10.0.0.7' })
   expect(await fixture.json(`GET /cairn/v1/config?${APP}`)).toMatchObject({

@@ -1,0 +1,72 @@
+import { parseIpAddress } from '../../../kernel/address.ts'
+import { checkArguments, unknownVerbMessage, type Flags } from '../flags.ts'
+
+/** The positional arguments of each subcommand of `cairn config gray`. */
+const ARGUMENTS = {
+  start: 'DATAID FILE',
+  show: 'DATAID',
+  stop: 'DATAID',
+  promote: 'DATAID',
+} as const
+
+type Action = keyof typeof ARGUMENTS
+
+/** The flags that select a gray release. */
+export const GRAY_FLAGS: readonly string[] = ['tag', 'ips', 'beta']
+
+/** Selects a tagged release, or the beta release if `tag` is undefined. */
+export interface GraySelector {
+  readonly tag: string | undefined
+  /** The client addresses of a beta release that is being started. */
+  readonly addresses: readonly string[]
+}
+
+/** The parsed arguments of `cairn config gray`. */
+export interface GrayArgs {
+  readonly action: Action
+  readonly dataId: string
+  readonly file: string
+  /** Undefined only for a `show` that lists all gray releases. */
+  readonly selector: GraySelector | undefined
+}
+
+/** Parses the arguments of `cairn config gray`. Returns an error message if they are invalid. */
+export function parseGrayCommand(
+  [action = '', ...positionals]: readonly string[],
+  allowed: Flags,
+  flags: ReadonlyMap<string, string>,
+): GrayArgs | string {
+  if (!isAction(action)) return unknownVerbMessage('config gray', action, Object.keys(ARGUMENTS))
+  const command = `config gray ${action}`
+  const error = checkArguments(command, ARGUMENTS[action], positionals, allowed, flags)
+  if (error !== undefined) return error
+  const selector = parseSelector(action, flags)
+  if (typeof selector === 'string') return selector
+  const [dataId = '', file = ''] = positionals
+  return { action, dataId, file, selector }
+}
+
+function parseSelector(
+  action: Action,
+  flags: ReadonlyMap<string, string>,
+): GraySelector | string | undefined {
+  const [tag, ips] = [flags.get('tag')?.trim(), flags.get('ips')]
+  const isBeta = ips !== undefined || flags.get('beta') === 'true'
+  // The server reads an empty tag as the formal release.
+  if (tag === '') return '--tag cannot be empty'
+  if (action !== 'start' && ips !== undefined) return '--ips applies only to config gray start'
+  if (tag !== undefined && !isBeta) return { tag, addresses: [] }
+  if (action === 'show' && !isBeta) return undefined
+  if (tag !== undefined || (action === 'start' ? ips === undefined : !isBeta)) {
+    const beta = action === 'start' ? '--ips ADDRESS,...' : '--beta'
+    return `config gray ${action} needs either --tag TAG or ${beta}`
+  }
+  const addresses = ips?.split(',').map((address) => address.trim().replace(/^\[(.*)\]$/, '$1'))
+  const wrong = addresses?.find((address) => parseIpAddress(address) === undefined)
+  if (wrong !== undefined) return `--ips must list IP addresses, but has "${wrong}"`
+  return { tag, addresses: addresses ?? [] }
+}
+
+function isAction(name: string): name is Action {
+  return Object.hasOwn(ARGUMENTS, name)
+}

@@ -1,0 +1,149 @@
+import type {
+  ConfigClientsResponse,
+  ConfigResponse,
+  ConfigText,
+  ReleaseInfo,
+} from '../../../api/configs.ts'
+import { CairnError, invalid } from '../../../kernel/errors.ts'
+import { asObject, asObjects, asString, asStrings, type Unvalidated } from '../../../kernel/json.ts'
+import type { ConfigApi, Form } from '../../remote/api-client.ts'
+import type { OutputRow } from '../format-output.ts'
+import { readUtf8File } from './files.ts'
+import type { GrayArgs, GraySelector } from './gray-usage.ts'
+import type { ConfigArgs } from './usage.ts'
+
+export interface GrayContext {
+  readonly api: ConfigApi
+  readonly args: Pick<ConfigArgs, 'type' | 'output'>
+  readonly print: (rows: readonly OutputRow[]) => void
+  readonly write: (text: string) => void
+  readonly writeStderr: (text: string) => void
+  /** Prints a warning if the content of a published file has a syntax error. */
+  readonly warnOfSyntax: (type: string, content: string) => Promise<void>
+}
+
+type Listener = ConfigClientsResponse['clients'][number]
+
+/** A beta or tagged release as the server lists it. */
+interface GrayRelease {
+  /** The tag, or undefined for the beta release. */
+  readonly tag: string | undefined
+  readonly addresses: readonly string[]
+  readonly info: Unvalidated<ReleaseInfo>
+}
+
+/** Runs `cairn config gray`. */
+export async function runGray(context: GrayContext, gray: GrayArgs): Promise<void> {
+  const { api, args, writeStderr } = context
+  const { action, dataId, selector } = gray
+  const config = await fetchConfig(api, dataId)
+  if (selector === undefined) return list(context, dataId, config)
+  const report = (text: string): void => {
+    if (args.output === 'table') writeStderr(`${text} ${labelOf(selector)} of ${dataId}\n`)
+  }
+  const existing = releasesOf(config).find(({ tag }) => tag === selector.tag)
+  if (action === 'start') {
+    await start(context, gray, selector, config)
+    return report(existing === undefined ? 'started' : 'updated')
+  }
+  if (existing === undefined) {
+    throw new CairnError('not_found', `${labelOf(selector)} of ${dataId} does not exist`)
+  }
+  if (action === 'show') return showContent(context, dataId, existing, config)
+  const params: Form = { dataId, ...(selector.tag === undefined ? {} : { tag: selector.tag }) }
+  if (action === 'stop') {
+    await api.delete(selector.tag === undefined ? 'config/beta' : 'config', params)
+    return report('stopped')
+  }
+  const beta = String(selector.tag === undefined)
+  await api.postCairn('promote', { ...params, beta, md5: asString(existing.info.md5) })
+  return report('promoted')
+}
+
+async function fetchConfig(api: ConfigApi, dataId: string): Promise<Unvalidated<ConfigResponse>> {
+  const config = await api.getCairn<ConfigResponse>('', { dataId })
+  if (config.about !== null) return config
+  await api.checkNamespace()
+  throw new CairnError('not_found', `config ${dataId} not found in ${api.scopeLabel}`)
+}
+
+/** Returns a config's gray releases in order of priority. */
+function releasesOf({ trial, tagged }: Unvalidated<ConfigResponse>): readonly GrayRelease[] {
+  const releases = asObjects<ConfigResponse['tagged'][number]>(tagged).map((info) => {
+    return { tag: asString(info.tag), addresses: [], info }
+  })
+  if (trial === null) return releases
+  const info = asObject<NonNullable<ConfigResponse['trial']>>(trial)
+  return [{ tag: undefined, addresses: asStrings(info.addresses), info }, ...releases]
+}
+
+function labelOf({ tag }: GraySelector): string {
+  return tag === undefined ? 'the beta release' : `the release for tag ${tag}`
+}
+
+async function start(
+  { api, args, print, warnOfSyntax }: GrayContext,
+  { dataId, file }: GrayArgs,
+  { tag, addresses }: GraySelector,
+  config: Unvalidated<ConfigResponse>,
+): Promise<void> {
+  const content = readUtf8File(file)
+  if (content.trim() === '') throw invalid('a config cannot be empty')
+  const previous = releasesOf(config).find((release) => release.tag === tag)?.info
+  const type = args.type ?? asString((previous ?? asObject<ConfigText>(config.published)).type)
+  const form = { dataId, content, type }
+  if (tag === undefined) await api.post('config', form, { betaIps: addresses.join(',') })
+  else await api.post('config', { ...form, tag })
+  const releases = releasesOf(await fetchConfig(api, dataId))
+  const started = releases.filter((release) => release.tag === tag)
+  print(await rowsOf(api, dataId, started))
+  await warnOfSyntax(type, content)
+}
+
+async function list(
+  { api, args, print, writeStderr }: GrayContext,
+  dataId: string,
+  config: Unvalidated<ConfigResponse>,
+): Promise<void> {
+  const rows = await rowsOf(api, dataId, releasesOf(config))
+  if (rows.length === 0 && args.output === 'table') writeStderr(`${dataId} has no gray release\n`)
+  print(rows)
+}
+
+async function showContent(
+  { api, args, print, write }: GrayContext,
+  dataId: string,
+  release: GrayRelease,
+  { trial }: Unvalidated<ConfigResponse>,
+): Promise<void> {
+  const { tag } = release
+  const text =
+    tag === undefined
+      ? asObject<ConfigText>(trial)
+      : await api.getCairn<ConfigText>('tagged', { dataId, tag })
+  const content = asString(text.content)
+  if (args.output === 'table') return write(content)
+  const [row] = await rowsOf(api, dataId, [{ ...release, info: text }])
+  return print([{ ...row, content }])
+}
+
+/** Describes each release, with the number of listening clients that it applies to. */
+async function rowsOf(
+  api: ConfigApi,
+  dataId: string,
+  releases: readonly GrayRelease[],
+): Promise<readonly OutputRow[]> {
+  const { clients } = await api.getCairn<ConfigClientsResponse>('clients', { dataId })
+  const listeners = asObjects<Listener>(clients)
+  return releases.map(({ tag, addresses, info }) => {
+    const name = tag === undefined ? 'trial' : `tag:${tag}`
+    return {
+      rule: tag === undefined ? 'beta' : 'tag',
+      match: tag === undefined ? addresses : [tag],
+      listeners: listeners.filter(({ release }) => release === name).length,
+      version: Number(info.number),
+      md5: asString(info.md5),
+      changed: asString(info.at),
+    }
+  })
+}

@@ -48,6 +48,13 @@ export interface Status {
   readonly watched: readonly string[]
 }
 
+/** Throws on a Node.js that lacks what the client uses. npm only warns about such a version. */
+function checkNodeVersion(): void {
+  if (typeof Promise.withResolvers === 'function') return
+  const message = `This client needs Node.js 22.12 or later, but runs on ${process.version}`
+  throw new NacosError('INVALID', message)
+}
+
 /** A client for a Nacos or Cairn registry. It connects lazily on the first call. */
 export class Nacos {
   readonly #settings: ClientSettings
@@ -68,6 +75,7 @@ export class Nacos {
     options?: NacosOptions,
     runtime: ClientRuntime = NODE_RUNTIME,
   ) {
+    checkNodeVersion()
     this.#settings = parseClientOptions(servers, options)
     this.#runtime = runtime
     this.#deps = assembleClient(this.#settings, runtime)
@@ -182,6 +190,18 @@ export class Nacos {
       const connection = await configs.link.get(signal)
       return connection.publish(key, { content, type, ifMd5 }, signal)
     })
+  }
+
+  /** Deletes a config. Also succeeds if the config does not exist. */
+  async removeConfig(dataId: string, options: CallOptions = {}): Promise<void> {
+    checkCall('removeConfig', dataId, options)
+    const { configs, configSnapshots } = this.#deps
+    const key = { group: this.#groupOf(options), dataId }
+    await this.#call(`remove ${dataId}`, configs, options.signal, async (signal) => {
+      const connection = await configs.link.get(signal)
+      await connection.remove(key, signal)
+    })
+    configSnapshots.save(key, undefined)
   }
 
   /**

@@ -132,6 +132,8 @@ export interface ConfigConnection extends TransportConnection {
   get(config: ConfigKey, signal: AbortSignal): Promise<string | undefined>
   /** Publishes a config. Returns false if the server's content does not match `ifMd5`. */
   publish(config: ConfigKey, publication: PublishParams, signal: AbortSignal): Promise<boolean>
+  /** Deletes a config. Also succeeds if the config does not exist. */
+  remove(config: ConfigKey, signal: AbortSignal): Promise<void>
   /**
    * Starts listening for changes to a batch of configs, of which there may be thousands. Each `md5`
    * is the MD5 of the content that the client has, or `''` if it has none. Listening to a config

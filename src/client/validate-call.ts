@@ -8,7 +8,15 @@ interface CallSpec {
   readonly example: string
 }
 
-type CallName = 'register' | 'pick' | 'watch' | 'config' | 'watchConfig' | 'publish' | 'remove'
+type CallName =
+  | 'register'
+  | 'pick'
+  | 'watch'
+  | 'config'
+  | 'watchConfig'
+  | 'publish'
+  | 'removeConfig'
+  | 'remove'
 
 const COMMON_OPTIONS: OptionTypes = { group: ['string'], signal: ['object'] }
 const LOOKUP_OPTIONS: OptionTypes = { ...COMMON_OPTIONS, cluster: ['string'] }
@@ -46,6 +54,11 @@ const CALLS: Readonly<Record<CallName, CallSpec>> = {
     name: 'config',
     options: { ...COMMON_OPTIONS, ifMd5: ['string'], type: ['string'] },
     example: "publish('app.yaml', 'color: blue', { group: 'shop' })",
+  },
+  removeConfig: {
+    name: 'config',
+    options: COMMON_OPTIONS,
+    example: "removeConfig('app.yaml', { group: 'shop' })",
   },
   remove: { name: 'service', options: { signal: ['object'] }, example: 'remove({ signal })' },
 }

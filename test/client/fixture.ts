@@ -202,6 +202,10 @@ export class TestServer {
         this.publish(config.dataId, content)
         return true
       },
+      remove: async (config) => {
+        this.#call('remove', config.dataId)
+        this.configs.delete(keyOf(config, config.dataId))
+      },
       listen: async (configs) => {
         this.#call('listen', String(configs.length))
         for (const { config, md5 } of configs) listened.set(keyOf(config, config.dataId), md5)

@@ -95,6 +95,21 @@ test('configs can be read, published with compare-and-swap, and watched', async 
   expect(await next(texts)).toBe('b')
   expect(await nacos.config('a.yaml')).toBe('b')
   await expect(nacos.publish('a b', 'c')).rejects.toMatchObject({ code: 'INVALID' })
+  await nacos.removeConfig('a.yaml', { group: 'other' })
+  expect(await nacos.config('a.yaml')).toBe('b')
+  await nacos.removeConfig('a.yaml')
+  expect(await next(texts)).toBeUndefined()
+  expect(await nacos.config('a.yaml')).toBeUndefined()
+})
+
+test('a Node.js that is too old is named when the client is created', () => {
+  const original = Object.getOwnPropertyDescriptor(Promise, 'withResolvers') ?? {}
+  Reflect.deleteProperty(Promise, 'withResolvers')
+  try {
+    expect(client).toThrow('needs Node.js 22.12 or later')
+  } finally {
+    Reflect.defineProperty(Promise, 'withResolvers', original)
+  }
 })
 
 test('pushes are acknowledged while the reader is slow', async () => {

@@ -177,6 +177,8 @@ test('a config can be published, read and watched', async () => {
   await configs.listen([{ config: CONFIG, md5: md5('a: 1 + 1\n') }], NEVER)
   expect(events).toEqual(['changed: app.yaml', 'changed: app.yaml'])
   await expect(publish('a: 3', md5('a: 2'))).rejects.toMatchObject({ code: 'INVALID' })
+  await configs.remove(CONFIG, NEVER)
+  expect(await configs.get(CONFIG, NEVER)).toBeUndefined()
   configs.close()
 })
 

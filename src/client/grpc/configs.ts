@@ -92,6 +92,10 @@ export class GrpcConfigs extends BaseConnection<GrpcClientConnection> implements
     }
   }
 
+  async remove(config: ConfigKey, signal: AbortSignal): Promise<void> {
+    await this.inner.request('ConfigRemoveRequest', this.#paramsOf(config), signal)
+  }
+
   async listen(
     configs: readonly { readonly config: ConfigKey; readonly md5: string }[],
     signal: AbortSignal,

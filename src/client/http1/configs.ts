@@ -70,6 +70,14 @@ export class HttpConfigs extends BaseConnection<HttpClientConnection> implements
     throw new NacosError('INVALID', `${server} did not publish ${config.dataId}`, { server })
   }
 
+  async remove(config: ConfigKey, signal: AbortSignal): Promise<void> {
+    const request = { method: 'DELETE', path: PATH, query: this.#paramsOf(config) } as const
+    const { text } = await this.inner.request(request, signal)
+    if (text.trim() === 'true') return
+    const server = formatServer(this.server)
+    throw new NacosError('INVALID', `${server} did not remove ${config.dataId}`, { server })
+  }
+
   /**
    * Starts listening for changes to the configs. The first poll tells the server to respond
    * immediately, so that the caller sees any rejection. Long polls then continue in the background.

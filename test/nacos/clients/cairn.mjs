@@ -36,7 +36,7 @@ const VERBS = {
     if (text !== undefined) writeFileSync(file, text)
     return text !== undefined
   },
-  remove: () => 'cannot',
+  remove: (dataId) => configs.removeConfig(dataId).then(() => true),
   listen: (dataId) => begin(listen(dataId)),
   subscribe: (service) => begin(subscribe(service)),
   async register(service, ip, port) {

@@ -6,16 +6,35 @@ export interface HostAndPort {
   readonly port: number | undefined
 }
 
+/** The parts of `HOST:PORT` as they are written. */
+export interface AddressParts {
+  /** The host without brackets. May be empty. */
+  readonly host: string
+  readonly isBracketed: boolean
+  readonly port: string | undefined
+}
+
+/**
+ * Splits `HOST`, `HOST:PORT`, `[HOST]` or `[HOST]:PORT` without validating the parts, for callers
+ * with their own rules. Returns undefined for any other form, such as a bare IPv6 address.
+ */
+export function splitAddress(text: string): AddressParts | undefined {
+  const [, literal, name, port] = /^(?:\[([^\]]+)\]|([^:[\]]*))(?::([^:]*))?$/.exec(text) ?? []
+  const host = literal ?? name
+  return host === undefined ? undefined : { host, isBracketed: literal !== undefined, port }
+}
+
 /**
  * Splits `HOST`, `HOST:PORT`, `[IPV6]` or `[IPV6]:PORT`. An IPv6 address without brackets has no
  * port. Returns undefined for invalid input, including a port outside 1…65535.
  */
 export function splitHostAndPort(text: string): HostAndPort | undefined {
   if (parseIPv6(text) !== undefined) return { host: text, port: undefined }
-  const [, literal, name, digits] = /^(?:\[([^\]]+)\]|([^:[\]]+))(?::(\d{1,5}))?$/.exec(text) ?? []
-  const host = literal !== undefined && parseIpBytes(literal) !== undefined ? literal : name
-  const port = digits === undefined ? undefined : Number(digits)
-  if (host === undefined || port === 0 || (port ?? 0) > 65_535) return undefined
+  const { host = '', isBracketed = false, port: digits } = splitAddress(text) ?? {}
+  if (host === '' || (isBracketed && parseIpBytes(host) === undefined)) return undefined
+  if (digits === undefined) return { host, port: undefined }
+  const port = Number(digits)
+  if (!/^\d{1,5}$/.test(digits) || port === 0 || port > 65_535) return undefined
   return { host, port }
 }
 

@@ -1,3 +1,4 @@
+import { splitAddress } from '../../kernel/address.ts'
 import { formatAddress } from '../../kernel/address.ts'
 import { closestName } from '../../kernel/edit-distance.ts'
 import { CairnError, invalid } from '../../kernel/errors.ts'
@@ -81,13 +82,14 @@ const HOST_NAME = /^[\w-]+(?:\.[\w-]+)*\.?$/
 export function parseAddress(value: unknown): Pick<InstanceDefinition, 'ip' | 'port'> {
   const text = typeof value === 'string' ? value : ''
   if (text.includes('://')) throw invalid('DNS cannot return a URL; use "ADDRESS:PORT"')
-  const [, ipv6, host = '', port = '0'] = /^(?:\[(.+)\]|([^:]+)):(\d{1,5})$/.exec(text) ?? []
+  const { host = '', isBracketed = false, port = '' } = splitAddress(text) ?? {}
   const isName = HOST_NAME.test(host) && !/^[\d.]+$/.test(host) && host.length <= 128
-  if (!isName && parseIpBytes(ipv6 ?? host) === undefined) {
+  const isHost = (isName && !isBracketed) || parseIpBytes(host) !== undefined
+  if (!isHost || !/^\d{1,5}$/.test(port)) {
     throw invalid('expected "ADDRESS:PORT", such as "10.0.0.7:80", "[fd00::7]:80" or "db.test:80"')
   }
   if (Number(port) < 1 || Number(port) > 65_535) throw invalid('the port must be from 1 to 65535')
-  return { ip: parseHost(ipv6 ?? host), port: parsePort(port) }
+  return { ip: parseHost(host), port: parsePort(port) }
 }
 
 class DefinitionParser {

@@ -1,4 +1,5 @@
 import { parseHost, parsePort } from '../../../core/registry/ids.ts'
+import { splitAddress } from '../../../kernel/address.ts'
 import { CairnError, errorMessage, invalid } from '../../../kernel/errors.ts'
 import type { CommandHelp } from '../local-command-help.ts'
 import {
@@ -275,13 +276,14 @@ function checkOverrideFlags(flags: ReadonlyMap<string, string>): string | undefi
  * Returns an error message if it is invalid.
  */
 function parseAddress(text: string): { readonly ip: string; readonly port: string } | string {
-  const colon = text.lastIndexOf(':')
-  const [host, port] = [text.slice(0, colon), text.slice(colon + 1)]
+  // The port is required, so it also ends an IPv6 address that has no brackets.
+  const bracketed = text.replace(/^(?!\[)(.*:.*):/, '[$1]:')
+  const { host = '', port } = splitAddress(bracketed) ?? {}
   try {
-    if (colon < 0) throw invalid('the port is missing')
+    if (port === undefined) throw invalid('the port is missing')
     parsePort(port)
     if (host === '') return { ip: '', port }
-    return { ip: parseHost(host.replace(/^\[(.*)\]$/, '$1')), port }
+    return { ip: parseHost(host), port }
   } catch (error) {
     const reason = error instanceof CairnError ? error.message : String(error)
     return `${text} is not ADDRESS:PORT: ${reason}`

@@ -1,4 +1,5 @@
-import { formatIPv6, parseIPv4, parseIPv6 } from '../../../kernel/ip.ts'
+import { formatAddress, splitHostAndPort } from '../../../kernel/address.ts'
+import { formatIPv6, isIPv4, parseIPv6 } from '../../../kernel/ip.ts'
 import type { UpstreamAddress } from './upstream.ts'
 
 const DNS_PORT = 53
@@ -12,13 +13,12 @@ const ZONE_ID = /^%[^\s%/[\]]{1,15}$/
  * address to the system's notation, because addresses are later compared as strings.
  */
 export function parseUpstream(text: string): UpstreamAddress | undefined {
-  const match = /^(?:\[([^\]]+)\]|([\d.]+))(?::(\d{1,5}))?$/.exec(text)
-  const literal = match === null ? text : (match[1] ?? match[2] ?? '')
-  const isV4 = match?.[1] === undefined && parseIPv4(literal) !== undefined
-  const v6 = match?.[2] === undefined ? normalizeIPv6(literal) : undefined
-  const port = Number(match?.[3] ?? DNS_PORT)
-  if ((!isV4 && v6 === undefined) || port < 1 || port > 65_535) return undefined
-  const address = v6 ?? literal
+  // The zone ID ends at the closing bracket, or else at the end of the text.
+  const [, start = '', zone = '', rest = ''] = /^([^%\]]*)(%[^\]]*)?(.*)$/s.exec(text) ?? []
+  const { host = '', port = DNS_PORT } = splitHostAndPort(start + rest) ?? {}
+  const isV4 = zone === '' && !text.startsWith('[') && isIPv4(host)
+  const address = isV4 ? host : normalizeIPv6(host, zone)
+  if (address === undefined) return undefined
   // The unspecified address is not a valid destination.
   return address === '0.0.0.0' || address === '::' ? undefined : { address, port }
 }
@@ -27,9 +27,7 @@ export function parseUpstream(text: string): UpstreamAddress | undefined {
  * Normalizes an IPv6 literal, or returns undefined if it is invalid. Only link-local addresses may
  * have a zone ID.
  */
-function normalizeIPv6(text: string): string | undefined {
-  const [literal = ''] = text.split('%', 1)
-  const zone = text.slice(literal.length)
+function normalizeIPv6(literal: string, zone: string): string | undefined {
   const octets = parseIPv6(literal)
   if (octets === undefined) return undefined
   const isLinkLocal = octets[0] === 0xfe && ((octets[1] ?? 0) & 0xc0) === 0x80
@@ -39,7 +37,7 @@ function normalizeIPv6(text: string): string | undefined {
 }
 
 export function formatUpstream({ address, port }: UpstreamAddress): string {
-  return address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`
+  return formatAddress(address, port)
 }
 
 /** Maximum number of name servers used from resolv.conf, as in glibc (resolv.conf(5)). */

@@ -32,7 +32,7 @@ export function shell(script: string): readonly string[] {
   return ['sh', '-ec', script]
 }
 
-function java(version: string): ClientProgram {
+export function java(version: string): ClientProgram {
   const jars = `${CACHE}java-${version}`
   const copy = `dependency:copy-dependencies -DoutputDirectory='${jars}'`
   return {

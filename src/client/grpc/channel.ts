@@ -81,14 +81,19 @@ export class GrpcChannel {
     signal: AbortSignal,
   ): Promise<GrpcChannel> {
     const name = formatServer({ ...server, port: server.port + PORT_OFFSET })
+    // Destroying a session does not interrupt a connection attempt that gets no response.
+    const attempt = new AbortController()
+    const socketOptions = { signal: attempt.signal }
+    const abort = (): void => attempt.abort()
     const session = connect(`${tls === undefined ? 'http' : 'https'}://${name}`, {
       ...(tls !== undefined && toNodeTlsOptions(tls)),
+      // Node passes this option on to the socket, although its types omit it.
+      ...socketOptions,
       settings: { initialWindowSize: WINDOW_BYTES, enablePush: false },
       maxSessionMemory: (4 * MESSAGE_MAX) / 1e6,
     })
     session.unref()
     return new Promise((resolve, reject) => {
-      const abort = (): void => session.destroy()
       let cause: Error | undefined
       session.on('error', (error: Error) => (cause ??= error))
       session.on('close', () => {

@@ -218,6 +218,7 @@ export const PACKAGES: Readonly<Record<string, string | readonly string[]>> = {
   '@tanstack/virtual-core': 'src/console/',
   bcryptjs: 'src/adapters/passwords/',
   'cli-progress': 'src/app/cli/progress.ts',
+  dns2: 'src/app/cli/doctor/dns-query.ts',
   esbuild: ['src/packaging/', 'src/adapters/bundler/'],
   fastify: 'src/adapters/http/',
   immutable: 'src/kernel/persistent-map.ts',

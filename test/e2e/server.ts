@@ -11,7 +11,7 @@ import { NODE_FLAGS } from '../node-flags.ts'
 export { eventually, HANG_MS }
 
 /** Cairn's entry point, either the source or a build. */
-const MAIN = resolve(
+export const MAIN: string = resolve(
   fileURLToPath(new URL('../..', import.meta.url)),
   process.env['CAIRN_MAIN'] ?? 'src/main.ts',
 )

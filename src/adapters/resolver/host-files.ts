@@ -47,6 +47,7 @@ export function expandName(name: string, { domains, ndots }: SearchRules): reado
   return name.split('.').length > ndots ? [name, ...expanded] : [...expanded, name]
 }
 
-function splitLines(text: string): readonly (readonly string[])[] {
+/** Splits a configuration file into the words of each line, without comments. */
+export function splitLines(text: string): readonly (readonly string[])[] {
   return text.split('\n').map((line) => line.split(/[#;]/, 1)[0]?.match(/\S+/g) ?? [])
 }

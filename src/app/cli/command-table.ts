@@ -16,6 +16,7 @@ import {
 import { CLUSTER_USAGE, parseClusterCommand } from './cluster/usage.ts'
 import { CONFIG_USAGE, parseConfigCommand } from './config/usage.ts'
 import { DEPLOY_USAGE, parseDeployCommand } from './deploy/usage.ts'
+import { DOCTOR_USAGE, parseDoctorCommand } from './doctor/usage.ts'
 import { IMPORT_USAGE, parseImportCommand } from './import/usage.ts'
 import type { CommandContext, CommandSpec, CommandUsage } from './command-types.ts'
 import { NOTIFY_USAGE, parseNotifyCommand } from './notify/usage.ts'
@@ -92,6 +93,10 @@ const BRIDGE = defineCommand(
 
 const DEPLOY = defineCommand(DEPLOY_USAGE, parseDeployCommand, async (args, context) =>
   (await import('./deploy/run.ts')).runDeploy(args, context),
+)
+
+const DOCTOR = defineCommand(DOCTOR_USAGE, parseDoctorCommand, async (args, context) =>
+  (await import('./doctor/run.ts')).runDoctor(args, context),
 )
 
 const NOTIFY = defineCommand(NOTIFY_USAGE, parseNotifyCommand, async (args, context) =>
@@ -176,6 +181,7 @@ export const COMMAND_SPECS: ReadonlyMap<string, CommandSpec> = new Map<string, C
   ['deploy', DEPLOY],
   ...ACCESS,
   ['notify', NOTIFY],
+  ['doctor', DOCTOR],
   ['health', HEALTH],
   ['completion', COMPLETION],
 ])

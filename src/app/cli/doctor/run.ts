@@ -1,0 +1,127 @@
+import { lookup } from 'node:dns/promises'
+import type { Me } from '../../../api/administration.ts'
+import type { ServiceListResponse, ServiceSummaryJson } from '../../../api/services.ts'
+import { asObject, asObjects, asString, type Unvalidated } from '../../../kernel/json.ts'
+import { localServerUrl } from '../backup.ts'
+import type { CommandContext } from '../command-types.ts'
+import { EXIT } from '../exit-codes.ts'
+import { formatRows, sanitizeForTerminal } from '../format-output.ts'
+import { checkDnsPort, checkName, probeName, type Probe } from './direct-checks.ts'
+import { hasRecords, type DnsAddress } from './dns-query.ts'
+import { fail, type Finding } from './finding.ts'
+import { readHostConfig } from './host-config.ts'
+import { checkCertificate, checkGrpc, type HttpAddress } from './port-checks.ts'
+import { checkHost, checkOutside, checkResolvers, type DnsSetup } from './resolver-checks.ts'
+import { checkServer, getJson } from './server-checks.ts'
+import type { DoctorArgs } from './usage.ts'
+
+/** The number of namespaces that are searched for a service to test the resolvers with. */
+const NAMESPACES_MAX = 5
+
+/** Runs `cairn doctor`. Returns 1 if a check fails, and 0 otherwise. */
+export async function runDoctor(args: DoctorArgs, context: CommandContext): Promise<number> {
+  const { url } = context
+  const http = httpAddressOf(url)
+  const [server, certificate, grpc] = await Promise.all([
+    checkServer(url, args.login),
+    http.isTls ? checkCertificate(http) : [],
+    checkGrpc(http),
+  ])
+  const dns = await checkDns(args, context, server.me)
+  const findings = [...server.findings, ...certificate, grpc, ...dns]
+  const rows = findings.map((finding) => ({ ...finding }))
+  context.write(args.output === 'table' ? formatReport(findings) : formatRows(rows, args.output))
+  return findings.some(({ status }) => status === 'fail') ? EXIT.FAILED : 0
+}
+
+function httpAddressOf(url: string): HttpAddress {
+  const { hostname, port, protocol } = new URL(url)
+  const isTls = protocol === 'https:'
+  return {
+    host: hostname.replace(/^\[(.*)\]$/, '$1'),
+    port: Number(port || (isTls ? 443 : 80)),
+    isTls,
+  }
+}
+
+async function checkDns(
+  args: DoctorArgs,
+  context: CommandContext,
+  me: Unvalidated<Me> | undefined,
+): Promise<readonly Finding[]> {
+  const zone = (asString(me?.zone) || context.zone).replace(/\.$/, '').toLowerCase()
+  const name = args.name?.includes('.') === false ? `${args.name}.${zone}` : args.name
+  const hostName = args.dnsServer?.host ?? httpAddressOf(context.url).host
+  const host = await lookup(hostName, { order: 'ipv4first' }).catch(() => undefined)
+  if (host === undefined) {
+    return [fail('dns-udp', `the host name ${hostName} does not resolve`, 'Use an IP address.')]
+  }
+  const server = { host: host.address, port: args.dnsServer?.port ?? dnsPortOf(args, context, me) }
+  const [udp, tcp] = await Promise.all([
+    checkDnsPort(server, zone, 'udp'),
+    checkDnsPort(server, zone, 'tcp'),
+  ])
+  const findings = [udp, tcp]
+  let probe: Probe | undefined
+  let members = [server]
+  if (udp.status === 'ok') {
+    const own = await probeName(server, `_members.${zone}`)
+    const others = own.response.records.map(({ data }) => ({ ...server, host: data }))
+    members = [server, ...others]
+    probe = name === undefined ? undefined : await probeName(server, name)
+    if (probe !== undefined) findings.push(checkName(probe, zone))
+    if (probe === undefined || !hasRecords(probe.response)) {
+      const candidates = [await probeService(context.url, me, server), own]
+      probe = candidates.find((candidate) => candidate && hasRecords(candidate.response))
+    }
+  }
+  const setup: DnsSetup = { zone, server, members, probe, host: await readHostConfig(zone) }
+  const [resolvers, outside] = await Promise.all([
+    checkResolvers(setup),
+    checkOutside(setup, args.outside),
+  ])
+  return [...findings, checkHost(setup, name), ...resolvers, outside]
+}
+
+/** Returns the DNS port that the server reports, or else the most likely one. */
+function dnsPortOf(args: DoctorArgs, context: CommandContext, me?: Unvalidated<Me>): number {
+  if (args.dnsServer !== undefined) return 53
+  const { port } = asObject<Me['dns']>(me?.dns)
+  if (typeof port === 'number') return port
+  const { settings } = context.local
+  const isLocal = new URL(context.url).host === new URL(localServerUrl(settings)).host
+  return isLocal ? settings.dns.port : 53
+}
+
+/** Queries a service with as many healthy instances as possible, because those reveal a cache. */
+async function probeService(
+  url: string,
+  me: Unvalidated<Me> | undefined,
+  server: DnsAddress,
+): Promise<Probe | undefined> {
+  const namespaces = asObjects(me?.namespaces).filter(({ services }) => Number(services) > 0)
+  const lists = await Promise.all(
+    namespaces.slice(0, NAMESPACES_MAX).map(async ({ id }) => {
+      const query = new URLSearchParams({ namespaceId: asString(id), limit: '200' }).toString()
+      const list = await getJson<ServiceListResponse>(url, `/cairn/v1/services?${query}`).catch(
+        () => undefined,
+      )
+      return asObjects<ServiceSummaryJson>(list?.services)
+    }),
+  )
+  const [best] = lists.flat().toSorted((a, b) => Number(b.well) - Number(a.well))
+  return best === undefined ? undefined : probeName(server, asString(best.dns).replace(/\.$/, ''))
+}
+
+function formatReport(findings: readonly Finding[]): string {
+  const width = Math.max(...findings.map(({ check }) => check.length))
+  const lines = findings.flatMap(({ check, status, message, advice }) => {
+    const label = status === 'ok' || status === 'skip' ? status : status.toUpperCase()
+    const line = `${label.padEnd(4)}  ${check.padEnd(width)}  ${message}`
+    return advice === '' ? [line] : [line, ' '.repeat(width + 8) + advice]
+  })
+  const failed = findings.filter(({ status }) => status === 'fail').length
+  const summary =
+    failed === 0 ? 'No check failed.' : `${failed} of ${findings.length} checks failed.`
+  return `${[...lines, '', summary].map(sanitizeForTerminal).join('\n')}\n`
+}

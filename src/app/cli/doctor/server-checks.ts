@@ -1,0 +1,171 @@
+/** Checks of the server's HTTP API, and of what the API reports. */
+import type { Me } from '../../../api/administration.ts'
+import type { ClusterResponse, MemberJson } from '../../../api/cluster.ts'
+import { errorMessage } from '../../../kernel/errors.ts'
+import { asObject, asObjects, asString, parseJson, type Unvalidated } from '../../../kernel/json.ts'
+import { fetchWithKey } from '../../remote/api-client.ts'
+import { foreignResponseError } from '../../remote/foreign-response.ts'
+import { displayUrl, routeUrl } from '../../remote/server-url.ts'
+import { isLocalServerUrl } from '../../server/operator-key.ts'
+import { describeCause, fail, failureCause, ok, skip, TIMEOUT_MS, warn } from './finding.ts'
+import type { Finding } from './finding.ts'
+import { checkExpiry } from './port-checks.ts'
+import type { DoctorArgs } from './usage.ts'
+
+/** The `Date` header has whole seconds, so smaller differences cannot be measured reliably. */
+const SKEW_WARN_SECONDS = 5
+const SKEW_FAIL_SECONDS = 60
+
+export interface ServerReport {
+  readonly findings: readonly Finding[]
+  /** The server's description of itself, or undefined if it did not respond as Cairn. */
+  readonly me: Unvalidated<Me> | undefined
+}
+
+interface Reply {
+  readonly status: number
+  readonly text: string
+  /** This host's clock minus the server's, or NaN if the response has no date. */
+  readonly skewSeconds: number
+}
+
+/** Checks the HTTP port, readiness, the clock, the credentials and the cluster members. */
+export async function checkServer(url: string, login: DoctorArgs['login']): Promise<ServerReport> {
+  let me: Unvalidated<Me> | undefined
+  const findings: Finding[] = []
+  try {
+    // The first request has no key, so that the key is sent only to a Cairn server.
+    const anonymous = displayUrl(url)
+    const reply = await request(anonymous, '/cairn/v1/me')
+    const json = asObject<Me>(parseJson(reply.text))
+    if (typeof json.zone !== 'string') return { findings: [notCairn(reply.status, url)], me }
+    const hasKey = new URL(url).password !== ''
+    const own = hasKey ? await getJson<Me>(url, '/cairn/v1/me') : json
+    me = { ...json, ...own }
+    const version = typeof me.version === 'string' ? ` ${me.version}` : ''
+    findings.push(ok('http', `${anonymous} is Cairn${version}`), checkClock(reply.skewSeconds))
+    findings.push(checkReadiness(await request(anonymous, '/readyz?verbose')))
+    if (login !== undefined) findings.push(await checkLogin(anonymous, login))
+    if (login === undefined || hasKey) findings.push(checkKey(url, me))
+    findings.push(...(await checkMembers(url, me)))
+  } catch (error) {
+    findings.push(unreachable(url, failureCause(error)))
+  }
+  return { findings, me }
+}
+
+/** Returns the JSON body of a route, or an empty object if the request is denied. */
+export async function getJson<Shape>(url: string, route: string): Promise<Unvalidated<Shape>> {
+  const { status, text } = await request(url, route)
+  return asObject<Shape>(status === 200 ? parseJson(text) : undefined)
+}
+
+async function request(url: string, route: string, init: RequestInit = {}): Promise<Reply> {
+  const signal = AbortSignal.timeout(TIMEOUT_MS)
+  // A redirect would lead to a host that the user did not name.
+  const response = await fetchWithKey(routeUrl(url, route), { ...init, signal, redirect: 'manual' })
+  const skewSeconds = (Date.now() - Date.parse(response.headers.get('date') ?? '')) / 1_000
+  return { status: response.status, text: await response.text(), skewSeconds }
+}
+
+function notCairn(status: number, url: string): Finding {
+  const [message = '', advice = ''] = errorMessage(foreignResponseError(status, url)).split('. ')
+  return fail('http', message, `${advice}.`)
+}
+
+function unreachable(url: string, cause: string): Finding {
+  const { hostname, port, protocol } = new URL(url)
+  const server = displayUrl(url)
+  if (/^(?:ENOTFOUND|EAI_AGAIN)$/.test(cause)) {
+    return fail('http', `the host name ${hostname} does not resolve`, "Use the server's address.")
+  }
+  if (/WRONG_VERSION|PACKET_LENGTH|ECONNRESET/.test(cause) && protocol === 'https:') {
+    return fail('http', `${server} does not use TLS`, 'Use http://, or set http.tls_cert.')
+  }
+  if (/CERT|SIGNATURE/.test(cause)) {
+    return skip('http', `no request was sent to ${server}, because its certificate is invalid`)
+  }
+  const advice =
+    'Check that Cairn runs (systemctl status cairn), that server.listen includes this address, ' +
+    `and that firewalls allow TCP port ${port || (protocol === 'https:' ? 443 : 80)}. ` +
+    'To check another server, use --server URL.'
+  return fail('http', `${server} ${describeCause(cause)}`, advice)
+}
+
+function checkClock(skewSeconds: number): Finding {
+  if (Number.isNaN(skewSeconds)) return skip('clock', 'the response has no Date header')
+  const seconds = Math.round(Math.abs(skewSeconds))
+  if (seconds < SKEW_WARN_SECONDS) return ok('clock', "this host's clock agrees with the server's")
+  const message = `this host is ${seconds} s ${skewSeconds > 0 ? 'ahead of' : 'behind'} the server`
+  const advice =
+    'Enable time synchronization on both hosts (timedatectl set-ntp true). ' +
+    'Certificate validation and the times in logs and history depend on the clock.'
+  return (seconds < SKEW_FAIL_SECONDS ? warn : fail)('clock', message, advice)
+}
+
+function checkReadiness({ status, text }: Reply): Finding {
+  const lines = text.split('\n')
+  const verdict = lines.pop()
+  if (verdict !== 'ok' && verdict !== 'not ready') {
+    return skip('ready', `/readyz is not available at this URL (HTTP ${status})`)
+  }
+  const advice = "See the server's log: journalctl -u cairn -p warning"
+  const problems = lines.map((line) => line.replace(/^\[.\] /, '')).join('; ')
+  if (verdict === 'not ready') return fail('ready', `the server is not ready: ${problems}`, advice)
+  return problems === '' ? ok('ready', 'the server is ready') : warn('ready', problems, advice)
+}
+
+function checkKey(url: string, { name, isOpen }: Unvalidated<Me>): Finding {
+  if (isOpen === true) return ok('credentials', 'authentication is disabled')
+  if (typeof name === 'string') return ok('credentials', `authenticated as ${name}`)
+  if (new URL(url).password === '') {
+    const advice = 'Clients need credentials. To check some, set CAIRN_KEY or use --username.'
+    return warn('credentials', 'authentication is enabled, and no credentials are set', advice)
+  }
+  if (isLocalServerUrl(url)) {
+    const advice = 'Check that server.data_dir matches the running server.'
+    return fail('credentials', 'the server rejects the key in the data directory', advice)
+  }
+  const advice = 'An administrator can create a new one: cairn user key USER'
+  return fail('credentials', 'the API key in CAIRN_KEY is invalid or has expired', advice)
+}
+
+async function checkLogin(url: string, login: NonNullable<DoctorArgs['login']>): Promise<Finding> {
+  const body = new URLSearchParams(login)
+  const { status } = await request(url, '/nacos/v1/auth/login', { method: 'POST', body })
+  if (status === 200) return ok('credentials', `${login.username} can log in`)
+  const advice = `Check NACOS_PASSWORD. An administrator sees the cause with: cairn auth status`
+  return fail('credentials', `${login.username} cannot log in (HTTP ${status})`, advice)
+}
+
+async function checkMembers(url: string, me: Unvalidated<Me>): Promise<readonly Finding[]> {
+  const status = 'Run cairn cluster status, and start the stopped members.'
+  const findings: Finding[] = []
+  if (me.canSave === false) findings.push(fail('members', 'the cluster has no quorum', status))
+  if (me.isAdmin !== true) {
+    return [...findings, skip('members', 'only an administrator can see the members')]
+  }
+  const cluster = await getJson<ClusterResponse>(url, '/cairn/v1/cluster')
+  const members = asObjects<MemberJson>(cluster.members).filter(({ server }) => server !== null)
+  for (const member of members) {
+    const [name, state] = [nameOf(member), asString(member.server)]
+    if (state !== 'UP') findings.push(fail('members', `member ${name} is ${state}`, status))
+    const endsAt = Date.parse(asString(member.certificateEndsAt))
+    const expiry = checkExpiry(`a certificate of ${name}`, endsAt)
+    if (expiry !== undefined) findings.push(expiry)
+  }
+  const versions = Map.groupBy(
+    members.filter(({ version }) => typeof version === 'string'),
+    ({ version }) => asString(version),
+  )
+  const list = [...versions].map(([version, all]) => `${version} on ${all.map(nameOf).join(', ')}`)
+  if (versions.size > 1) {
+    const advice = 'Finish the upgrade. New features work only when all members have them.'
+    findings.push(warn('members', `the members run different versions: ${list.join('; ')}`, advice))
+  }
+  return findings.length > 0 ? findings : [ok('members', `version ${list.join()}`)]
+}
+
+function nameOf({ name, address }: Unvalidated<MemberJson>): string {
+  return asString(name) || asString(address)
+}

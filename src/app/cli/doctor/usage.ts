@@ -1,0 +1,56 @@
+import { splitHostAndPort, type HostAndPort } from '../../../kernel/address.ts'
+import type { Env } from '../../settings/read.ts'
+import type { CommandUsage } from '../command-types.ts'
+import { checkArguments, formatIn, FORMATS, type Format } from '../flags.ts'
+
+export const DOCTOR_USAGE: CommandUsage = {
+  usage: 'doctor [NAME]',
+  summary: 'find out why a name does not resolve or a client cannot connect',
+  details: `  Checks the ports, credentials, certificate, clock and members, and then DNS:
+  directly, through this host's resolvers, and for caches on the way. NAME is a service
+  name to check, such as orders.nacos. Exits with code 1 if a check fails. Contacts
+  only the server and the resolvers in /etc/resolv.conf.
+  --dns-server HOST[:PORT]   the server's DNS address, if a proxy or port mapping changes it
+  --outside NAME             an outside name that must resolve (default: example.com), or off
+  --username NAME            also log in as this Nacos user; set NACOS_PASSWORD too
+  -o table|json|yaml
+`,
+  flags: { 'dns-server': undefined, outside: undefined, username: undefined, output: FORMATS },
+}
+
+/** The parsed arguments of `cairn doctor`. */
+export interface DoctorArgs {
+  /** The name to check, in lower case and without a trailing dot. */
+  readonly name: string | undefined
+  readonly dnsServer: HostAndPort | undefined
+  /** The outside name that the user chose, or `off`. */
+  readonly outside: string | undefined
+  readonly login: { readonly username: string; readonly password: string } | undefined
+  readonly output: Format
+}
+
+const DNS_NAME = /^(?=.{1,253}$)[\w-]{1,63}(?:\.[\w-]{1,63})*$/
+
+/** Parses the arguments of `cairn doctor`. Returns an error message if they are invalid. */
+export function parseDoctorCommand(
+  positionals: readonly string[],
+  flags: ReadonlyMap<string, string>,
+  env: Env,
+): DoctorArgs | string {
+  const error = checkArguments('doctor', '[NAME]', positionals, DOCTOR_USAGE.flags, flags)
+  if (error !== undefined) return error
+  const [name, outside] = [positionals[0], flags.get('outside')].map((text) => {
+    return text?.toLowerCase().replace(/\.$/, '')
+  })
+  const invalid = [name, outside].find((text) => text !== undefined && !DNS_NAME.test(text))
+  if (invalid !== undefined) {
+    return `${JSON.stringify(invalid)} is not a DNS name; cairn services lists each service's name`
+  }
+  const address = flags.get('dns-server')
+  const dnsServer = address === undefined ? undefined : splitHostAndPort(address)
+  if (address !== undefined && dnsServer === undefined) return '--dns-server must be HOST[:PORT]'
+  const [username, password] = [flags.get('username'), env['NACOS_PASSWORD']]
+  if (username !== undefined && !password) return '--username requires NACOS_PASSWORD'
+  const login = username === undefined || !password ? undefined : { username, password }
+  return { name, dnsServer, outside, login, output: formatIn(flags) }
+}

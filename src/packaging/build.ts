@@ -9,6 +9,7 @@ import { completionScript } from '../app/cli/completion.ts'
 import { COMMAND_SPECS } from '../app/cli/command-table.ts'
 import { listDocumentation } from './documentation.ts'
 import { readGitCommit } from '../app/git-commit.ts'
+import { leanBuiltins, omitUnused } from './lean-bundle.ts'
 import { licencesOf } from './licences.ts'
 import { renderManPage } from './manual.ts'
 
@@ -23,6 +24,7 @@ const COPIED_FILES = [
   'LICENSE',
   'src/launcher/libatomic.sh',
   'src/packaging/cairn',
+  'src/packaging/memory.sh',
   'src/packaging/node.sh',
   // Included so that a built tree can be installed locally or on another host.
   'systemd/cairn-etcd.service',
@@ -45,6 +47,7 @@ const THREADS = [
   'src/adapters/passwords/worker.ts',
   'src/adapters/probes/worker.ts',
   'src/adapters/sqlite/worker.ts',
+  'src/adapters/threads/shared-worker.ts',
 ]
 
 /**
@@ -70,8 +73,8 @@ const PACKAGE = {
  * Code that is prepended to each bundle. It defines `require` and `__dirname`, which the bundled
  * CommonJS packages expect.
  */
-const COMMON_JS = `import { createRequire } from 'node:module'
-const require = createRequire(import.meta.url)
+const COMMON_JS = `const require =
+  process.getBuiltinModule('node:module').createRequire(import.meta.url)
 const __dirname = import.meta.dirname`
 
 function bundleNameOf(file: string): string {
@@ -121,7 +124,11 @@ const { metafile, outputFiles } = await build({
   legalComments: 'none',
   metafile: true,
   banner: { js: COMMON_JS },
-  plugins: [rewriteUrls],
+  plugins: [rewriteUrls, leanBuiltins, omitUnused],
+  // Names are kept for stack traces. Lines are short, because Node prints the line that threw.
+  minifyWhitespace: true,
+  minifySyntax: true,
+  lineLimit: 200,
   logLevel: 'warning',
 })
 rmSync(OUT_DIR, { recursive: true, force: true })

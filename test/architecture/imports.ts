@@ -90,12 +90,15 @@ function importsOf(file: SourceFile): readonly Import[] {
   return found
 }
 
+/** Imports the modules that other files name with `new URL`, which counts as their import. */
+const THREAD_LOADER = 'src/adapters/threads/shared-worker.ts'
+
 function findViolation(
   path: string,
   layer: string,
   { from, isTypeOnly }: Import,
 ): string | undefined {
-  if (from === '(computed)') return 'has a computed import'
+  if (from === '(computed)') return path === THREAD_LOADER ? undefined : 'has a computed import'
   if (from.startsWith('node:')) return mayUseNode(path, from) ? undefined : `may not import ${from}`
   if (!from.startsWith('.')) {
     return mayUsePackage(path, packageOf(from)) ? undefined : `may not import ${from}`

@@ -1,7 +1,8 @@
-import { Worker } from 'node:worker_threads'
+import type { MessagePort } from 'node:worker_threads'
 import type { HistoryResult, HistoryQuery } from '../../core/history/query.ts'
 import type { HistoryStore } from '../../engine/ports.ts'
-import { CairnError, errorMessage } from '../../kernel/errors.ts'
+import { CairnError } from '../../kernel/errors.ts'
+import { SharedThread } from '../threads/shared-thread.ts'
 import type { OnHistoryLoss } from './history-loss.ts'
 import type { HistoryWorkerData, HistoryReply, HistoryRequest } from './worker-messages.ts'
 
@@ -34,12 +35,12 @@ export interface HistoryStats {
 export type HistoryErrorListener = (message: string | undefined) => void
 
 /**
- * Runs the history store in a worker thread. If the thread dies, the server continues without
- * history.
+ * Runs the history store in a worker thread. If the files cannot be written, the server continues
+ * without history.
  */
 export class HistoryThread implements HistoryStore, AsyncDisposable {
   readonly partBytes: number
-  readonly #worker: Worker
+  readonly #port: MessagePort
   readonly #onError: HistoryErrorListener
   readonly #onLoss: OnHistoryLoss
   readonly #now: () => number
@@ -55,14 +56,15 @@ export class HistoryThread implements HistoryStore, AsyncDisposable {
   #droppedLocally = 0
 
   /**
-   * Starts the worker thread. `now` returns the current Unix time in ms, which decides when old
-   * history files expire.
+   * Opens the history in `thread`. `now` returns the current Unix time in ms, which decides when
+   * old history files expire.
    */
   constructor(
     workerData: HistoryWorkerData,
     onError: HistoryErrorListener,
     onLoss: OnHistoryLoss = () => undefined,
     now: () => number = Date.now,
+    thread: SharedThread = new SharedThread('history'),
   ) {
     this.#onLoss = onLoss
     this.#now = now
@@ -70,10 +72,9 @@ export class HistoryThread implements HistoryStore, AsyncDisposable {
     // Compressed records take at most a third of their size, so more than one segment always fits.
     this.partBytes = Math.min(SEGMENT_BYTES, workerData.limits.bytesMax / 2)
     const file = new URL('./history-worker.ts', import.meta.url)
-    this.#worker = new Worker(file, { name: 'history', workerData })
-    this.#worker.on('message', (reply: HistoryReply) => this.#onReply(reply))
-    this.#worker.on('error', (error) => this.#end(errorMessage(error)))
-    this.#worker.on('exit', () => this.#end('the history thread exited'))
+    this.#port = thread.serve(file, workerData)
+    this.#port.on('message', (reply: HistoryReply) => this.#onReply(reply))
+    this.#port.on('close', () => this.#end('the history thread exited'))
   }
 
   get dropped(): number {
@@ -127,13 +128,14 @@ export class HistoryThread implements HistoryStore, AsyncDisposable {
     await this.#closed.promise
   }
 
-  #post(request: HistoryRequest, transferList: readonly ArrayBuffer[] = []): void {
-    if (this.#isRunning) this.#worker.postMessage(request, transferList)
+  #post(request: HistoryRequest, transferList: ArrayBuffer[] = []): void {
+    if (this.#isRunning) this.#port.postMessage(request, transferList)
   }
 
   #onReply(reply: HistoryReply): void {
     if (reply.kind === 'closed') this.#closed.resolve()
     else if (reply.kind === 'written') this.#onWritten(reply)
+    else if (reply.kind === 'unusable') this.#end(reply.message)
     else if (reply.kind === 'loss') this.#onLoss(reply.loss)
     else this.#pendingQueries.shift()?.(reply)
   }

@@ -1,9 +1,10 @@
-import { parentPort, workerData } from 'node:worker_threads'
+import type { MessagePort } from 'node:worker_threads'
 import { runHistoryQuery, type HistoryQuery } from '../../core/history/query.ts'
 import { RecordReader } from '../../core/history/record-reader.ts'
 import { unreachable } from '../../kernel/assert.ts'
 import { errorMessage } from '../../kernel/errors.ts'
 import { HistoryDirectory } from './history-directory.ts'
+import type { OnHistoryLoss } from './history-loss.ts'
 import type { HistoryWorkerData, HistoryReply, HistoryRequest } from './worker-messages.ts'
 
 /** Interval between fsync calls. Once per second is enough for history. */
@@ -11,7 +12,7 @@ const SYNC_MS = 1_000
 
 /**
  * Writes and queries the history in a worker thread, so that client requests never wait for the
- * disk.
+ * disk. Requests never throw, because an uncaught error would end the process.
  */
 class HistoryWorker {
   readonly #files: HistoryDirectory
@@ -19,10 +20,8 @@ class HistoryWorker {
   #dropped = 0
   #error: string | undefined
 
-  constructor({ folder, limits }: HistoryWorkerData) {
-    this.#files = new HistoryDirectory(folder, limits, {
-      onLoss: (loss) => parentPort?.postMessage({ kind: 'loss', loss } satisfies HistoryReply),
-    })
+  constructor({ folder, limits }: HistoryWorkerData, onLoss: OnHistoryLoss) {
+    this.#files = new HistoryDirectory(folder, limits, { onLoss })
   }
 
   handle(request: HistoryRequest): HistoryReply | undefined {
@@ -87,9 +86,30 @@ function countRecords(records: Uint8Array): number {
   return count
 }
 
-const worker = new HistoryWorker(workerData)
-parentPort?.on('message', (request: HistoryRequest) => {
-  const reply = worker.handle(request)
-  if (reply !== undefined) parentPort?.postMessage(reply)
-  if (request.kind === 'close') parentPort?.close()
-})
+/**
+ * Serves the history on a port of a `SharedThread`. Handles one request per event-loop iteration,
+ * so that a queue of queries does not delay the thread's other modules.
+ */
+export function serve(port: MessagePort, data: HistoryWorkerData): void {
+  const send = (reply: HistoryReply): void => port.postMessage(reply, [])
+  let worker: HistoryWorker
+  try {
+    worker = new HistoryWorker(data, (loss) => send({ kind: 'loss', loss }))
+  } catch (error) {
+    send({ kind: 'unusable', message: errorMessage(error) })
+    port.close()
+    return
+  }
+  const queue: HistoryRequest[] = []
+  const handleNext = (): void => {
+    const request = queue.shift()
+    if (request === undefined) return
+    const reply = worker.handle(request)
+    if (reply !== undefined) send(reply)
+    if (request.kind === 'close') port.close()
+    else if (queue.length > 0) setImmediate(handleNext)
+  }
+  port.on('message', (request: HistoryRequest) => {
+    if (queue.push(request) === 1) setImmediate(handleNext)
+  })
+}

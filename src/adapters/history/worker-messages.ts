@@ -31,5 +31,7 @@ export type HistoryReply =
     }
   | { readonly kind: 'answered'; readonly answer: HistoryResult }
   | { readonly kind: 'failed'; readonly message: string }
+  /** The history directory could not be opened. No further reply follows. */
+  | { readonly kind: 'unusable'; readonly message: string }
   | { readonly kind: 'closed' }
   | { readonly kind: 'loss'; readonly loss: HistoryLoss }

@@ -1,6 +1,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { evictOldest } from '../../kernel/evict-oldest.ts'
 import type { EphemeralStore } from '../../engine/ports.ts'
+import type { SharedThread } from '../threads/shared-thread.ts'
 import { StorageThread, type DiskFullListener } from './storage-thread.ts'
 import type { EntryChange } from '../../core/store/write.ts'
 import type { SqliteStats } from './stats.ts'
@@ -28,8 +29,8 @@ interface Batch {
 }
 
 /**
- * Persists ephemeral data so that it survives a restart. Writes lazily, using its own SQLite file
- * and thread. Killing the process loses at most the last 500 ms.
+ * Persists ephemeral data so that it survives a restart. Writes lazily, using its own SQLite file.
+ * Killing the process loses at most the last 500 ms.
  */
 export class SqliteEphemeralStore implements EphemeralStore, AsyncDisposable {
   readonly #thread: StorageThread
@@ -50,8 +51,9 @@ export class SqliteEphemeralStore implements EphemeralStore, AsyncDisposable {
     path: string,
     onFull: DiskFullListener = () => undefined,
     onLoss?: OnLoss,
+    sharedThread?: SharedThread,
   ): Promise<SqliteEphemeralStore> {
-    const thread = new StorageThread({ path, durability: 'copy' }, onFull, onLoss)
+    const thread = new StorageThread({ path, durability: 'copy' }, onFull, onLoss, sharedThread)
     await thread.opened()
     return new SqliteEphemeralStore(thread)
   }

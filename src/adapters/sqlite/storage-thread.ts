@@ -1,9 +1,10 @@
 import { statfsSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { Worker } from 'node:worker_threads'
+import type { MessagePort } from 'node:worker_threads'
 import { unreachable } from '../../kernel/assert.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { KeyRange } from '../../core/store/write.ts'
+import { SharedThread } from '../threads/shared-thread.ts'
 import { StorageCounts } from './stats.ts'
 import { encodeWriteColumns, type SqliteWrite } from './write-encoding.ts'
 import type {
@@ -36,7 +37,7 @@ export class StorageThread {
   readonly #path: string
   readonly #onFull: DiskFullListener
   readonly #onLoss: OnLoss
-  readonly #worker: Worker
+  readonly #port: MessagePort
   readonly #opened = Promise.withResolvers<StorageOpened>()
   readonly #closed = Promise.withResolvers<void>()
   readonly #writeCallbacks: Callback<readonly SqliteWriteResult[]>[] = []
@@ -49,14 +50,16 @@ export class StorageThread {
     workerData: StorageWorkerData,
     onFull: DiskFullListener,
     onLoss: OnLoss = () => undefined,
+    sharedThread?: SharedThread,
   ) {
     this.#onLoss = onLoss
     this.#path = workerData.path
     this.#onFull = onFull
     const name = workerData.durability === 'truth' ? 'store' : workerData.durability
-    this.#worker = new Worker(new URL('./worker.ts', import.meta.url), { name, workerData })
-    this.#worker.on('message', (reply: StorageReply) => this.#onReply(reply))
-    // No `error` listener, because the process must exit after a failed write or fsync.
+    // An uncaught error ends the process, as it must after a failed write or fsync.
+    const thread = sharedThread ?? new SharedThread(name)
+    this.#port = thread.serve(new URL('./worker.ts', import.meta.url), workerData)
+    this.#port.on('message', (reply: StorageReply) => this.#onReply(reply))
   }
 
   /** Resolves when the worker has opened the file. Rejects if the file is unusable. */
@@ -106,7 +109,7 @@ export class StorageThread {
   }
 
   #post(request: StorageRequest): void {
-    if (!this.#isClosed) this.#worker.postMessage(request)
+    if (!this.#isClosed) this.#port.postMessage(request, [])
   }
 
   #onReply(reply: StorageReply): void {

@@ -1,4 +1,4 @@
-import { parentPort, workerData } from 'node:worker_threads'
+import type { MessagePort } from 'node:worker_threads'
 import { unreachable } from '../../kernel/assert.ts'
 import { CairnError, errorMessage } from '../../kernel/errors.ts'
 import type { KeyRange } from '../../core/store/write.ts'
@@ -26,7 +26,8 @@ interface PrefetchedPage extends KeyRange {
  * Main function of the SQLite worker thread: opens the database file and handles requests from the
  * main thread. An uncaught error in a request ends the process.
  */
-function run({ path, durability }: StorageWorkerData): void {
+function run(port: MessagePort, { path, durability }: StorageWorkerData): void {
+  const reply = (message: StorageReply): void => port.postMessage(message, [])
   const file = new EntriesFile(path, durability, {
     onLoss: (message) => reply({ kind: 'loss', message }),
   })
@@ -34,7 +35,7 @@ function run({ path, durability }: StorageWorkerData): void {
   const { id, revision } = file
   reply({ kind: 'opened', id, revision, archiveNext: replica?.archiveNext })
   let prefetched: PrefetchedPage | undefined
-  parentPort?.on('message', (request: StorageRequest) => {
+  port.on('message', (request: StorageRequest) => {
     const response =
       request.kind === 'replicate'
         ? replicate(replica, request.step)
@@ -43,7 +44,7 @@ function run({ path, durability }: StorageWorkerData): void {
     // Any other request discards the prefetched page, which a write could make stale.
     prefetched = request.kind === 'page' ? readAhead(file, request.range, response) : undefined
     if (request.kind === 'write' || request.kind === 'replicate') file.checkpoint()
-    if (request.kind === 'close') parentPort?.close()
+    if (request.kind === 'close') port.close()
   })
 }
 
@@ -101,15 +102,16 @@ function readOnDemand(file: EntriesFile, range: KeyRange): SqliteReadResult {
   }
 }
 
-function reply(message: StorageReply): void {
-  parentPort?.postMessage(message)
-}
-
-try {
-  run(workerData)
-} catch (error) {
-  const code = error instanceof CairnError ? error.code : 'internal'
-  const message = errorMessage(error)
-  const { path }: StorageWorkerData = workerData
-  reply({ kind: 'failed', code, message: message.includes(path) ? message : `${path}: ${message}` })
+/** Serves one database file on a port of a `SharedThread`. */
+export function serve(port: MessagePort, data: StorageWorkerData): void {
+  try {
+    run(port, data)
+  } catch (error) {
+    const code = error instanceof CairnError ? error.code : 'internal'
+    const { path } = data
+    const text = errorMessage(error)
+    const message = text.includes(path) ? text : `${path}: ${text}`
+    port.postMessage({ kind: 'failed', code, message } satisfies StorageReply, [])
+    port.close()
+  }
 }

@@ -9,6 +9,7 @@ import { SqliteEphemeralStore } from '../../adapters/sqlite/ephemeral-store.ts'
 import { SqliteStore } from '../../adapters/sqlite/sqlite-store.ts'
 import type { SqliteStats } from '../../adapters/sqlite/stats.ts'
 import type { Log } from '../../adapters/telemetry/log.ts'
+import { SharedThread } from '../../adapters/threads/shared-thread.ts'
 import type { DurableStore, ExpiryClock } from '../../engine/ports.ts'
 import { CairnError, systemErrorCode } from '../../kernel/errors.ts'
 import { hasOperatorKey, saveOperatorKey } from './operator-key.ts'
@@ -76,11 +77,14 @@ export async function openStorage(settings: Settings, log: Pick<Log, 'event'>): 
           lossLogger(log, dataDir, DURABLE_DB_FILE),
         )
       : openShared(settings, log, onFull(REPLICA_DB_FILE))
+  // No client's write waits for `copy.db` or the history, so they share a thread.
+  const background = new SharedThread('background')
   const openCopy = (): Promise<SqliteEphemeralStore> =>
     SqliteEphemeralStore.open(
       join(dataDir, EPHEMERAL_DB_FILE),
       onFull(EPHEMERAL_DB_FILE),
       lossLogger(log, dataDir, EPHEMERAL_DB_FILE),
+      background,
     )
   // `copy.db` marks the directory as used, so the first start creates it last. After a crash, it
   // would mean data loss without a store, and an upgrade of an open server without a key file.
@@ -94,7 +98,7 @@ export async function openStorage(settings: Settings, log: Pick<Log, 'event'>): 
     const [durable, copy] = await Promise.all(opening)
     const clockFile = openClockFile(join(dataDir, CLOCK), clockState, new SystemClock(), log)
     const expiryClock = clockFile.clock
-    const history = openHistory(settings, log, expiryClock)
+    const history = openHistory(settings, log, expiryClock, background)
     const stop = async (): Promise<void> => {
       const files = [durable, copy, clockFile, ...(history === undefined ? [] : [history])]
       await Promise.all(files.map((file) => file[Symbol.asyncDispose]()))
@@ -148,6 +152,7 @@ function openHistory(
   { server, history }: Settings,
   log: Pick<Log, 'event'>,
   expiryClock: ExpiryClock,
+  thread: SharedThread,
 ): HistoryThread | undefined {
   const { bytesMax, ageMs } = history
   if (bytesMax === 0) return undefined
@@ -161,7 +166,7 @@ function openHistory(
     else log.event('error', 'stored_data_lost', { file: resolve(file), message })
   }
   const data = { folder: dir, limits: { bytesMax, ageMs } }
-  return new HistoryThread(data, onFault, onLoss, () => expiryClock.now())
+  return new HistoryThread(data, onFault, onLoss, () => expiryClock.now(), thread)
 }
 
 async function openStandalone(

@@ -1,0 +1,20 @@
+# shellcheck shell=sh disable=SC2034
+# Tunes the memory use of the server, and sets `$memory` to its Node options. Other commands keep
+# the defaults, because the programs that they start would inherit the environment.
+memory=
+case "${1:-server}" in
+server | -*)
+  # glibc keeps freed memory in one pool per thread, and raises its mmap threshold to the largest
+  # freed block. With one pool and a fixed threshold, large buffers go back to the kernel.
+  export MALLOC_ARENA_MAX="${MALLOC_ARENA_MAX:-1}"
+  export MALLOC_MMAP_THRESHOLD_="${MALLOC_MMAP_THRESHOLD_:-131072}"
+  export MALLOC_TRIM_THRESHOLD_="${MALLOC_TRIM_THRESHOLD_:-4194304}"
+  # Short builtin calls map a second copy of V8's built-in code.
+  memory=--no-short-builtin-calls
+  # V8's own heap limit is at most 4 GiB, however much memory the host or cgroup has.
+  case "${NODE_OPTIONS:-}" in
+  *--max[-_]old[-_]space[-_]size* | *--max[-_]heap[-_]size*) ;;
+  *) memory="$memory --max-old-space-size-percentage=75" ;;
+  esac
+  ;;
+esac

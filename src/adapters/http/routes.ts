@@ -13,6 +13,7 @@ import { fastifyExchange, respondAfter, type HttpExchange } from './messages/exc
 import { urlPathOf, ApiRequest } from './messages/request.ts'
 import type { DescribedRoute } from './openapi.ts'
 import { sendReply, SHORT_RESPONSE_BYTES, type HttpReply } from './messages/send.ts'
+import { SharedText } from './messages/shared-text.ts'
 
 /** Options shared by all routes under one path prefix. */
 interface RouteScope {
@@ -131,7 +132,7 @@ export class HttpRouter {
     const fail = (error: unknown): void => this.#sendError(route, exchange, error)
     const finish = (reply: HttpReply): void => {
       try {
-        if (typeof reply.body === 'string')
+        if (typeof reply.body === 'string' || reply.body instanceof SharedText)
           admission.trackResponse(request, response, reply.body.length)
         sendReply(response, reply, fail)
       } catch (error) {

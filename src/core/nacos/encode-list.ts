@@ -23,9 +23,19 @@ export function encodeInstanceList(
   at: Millis,
   cacheMs: Millis,
 ): string {
+  return encodeInstanceListParts(service, query, at, cacheMs).join('')
+}
+
+/** Returns the text of `encodeInstanceList` in parts, so that the cached hosts are not copied. */
+export function encodeInstanceListParts(
+  service: RegistryService | undefined,
+  query: InstanceListQuery,
+  at: Millis,
+  cacheMs: Millis,
+): readonly string[] {
   const { head: hosts, tail } =
     service === undefined ? encode([], '{}', query, false) : cachedList(service, query)
-  return `{"hosts":${hosts},"cacheMillis":${cacheMs},"lastRefTime":${at}${tail}`
+  return ['{"hosts":', hosts, `,"cacheMillis":${cacheMs},"lastRefTime":${at}${tail}`]
 }
 
 /** Encodes only the hosts array of an instance list, as v3 returns it. */

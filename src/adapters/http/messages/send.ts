@@ -1,8 +1,10 @@
+import { assert } from '../../../kernel/assert.ts'
 import { ignore } from '../../../kernel/errors.ts'
 import type { ServerResponse } from 'node:http'
 import { finished, Readable } from 'node:stream'
 import { jsonString } from '../../../core/nacos/json.ts'
 import { resultJson, type ResultCode } from '../../../core/nacos/result.ts'
+import { SharedText, SLICE_LENGTH } from './shared-text.ts'
 
 const TEXT_TYPE = 'text/plain;charset=UTF-8'
 const JSON_TYPE = 'application/json;charset=UTF-8'
@@ -12,7 +14,7 @@ export interface HttpReply {
   readonly status: number
   readonly type: string
   /** The response body. A file that is served to many clients is passed as a Buffer. */
-  readonly body: string | Buffer | Readable
+  readonly body: string | Buffer | SharedText | Readable
   readonly headers?: Readonly<Record<string, string>>
 }
 
@@ -35,6 +37,26 @@ export function rawJsonReply(body: string, status: number = 200): HttpReply {
  */
 export function resultReply(data: string): HttpReply {
   return rawJsonReply(resultJson(0, data))
+}
+
+/** Marks the place of the data in an envelope. JSON never contains this character unescaped. */
+const DATA_MARK = '\0'
+
+/**
+ * Returns the reply that `wrap` builds from JSON data, without copying the data if it is long.
+ * `parts` is the data in pieces, of which the long ones are cached.
+ */
+export function sharedReply(
+  wrap: (data: string) => HttpReply,
+  parts: readonly string[],
+): HttpReply {
+  if (parts.every(({ length }) => length <= SLICE_LENGTH)) {
+    return wrap(parts.reduce((text, part) => text + part))
+  }
+  const envelope = wrap(DATA_MARK)
+  assert(typeof envelope.body === 'string', 'an envelope must be text')
+  const [before = '', after = ''] = envelope.body.split(DATA_MARK)
+  return { ...envelope, body: new SharedText([before, ...parts, after]) }
 }
 
 /** Maximum length of an error message in the result envelope, because it may quote client input. */
@@ -69,6 +91,11 @@ export function sendReply(
     ...SECURITY_HEADERS,
     'content-type': type,
     ...headers,
+  }
+  if (body instanceof SharedText) {
+    head['content-length'] = body.byteLength
+    body.sendTo(response.writeHead(status, head))
+    return
   }
   if (!(body instanceof Readable)) {
     head['content-length'] = typeof body === 'string' ? Buffer.byteLength(body) : body.length

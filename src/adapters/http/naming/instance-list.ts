@@ -1,4 +1,4 @@
-import { encodeHosts, encodeInstanceList } from '../../../core/nacos/encode-list.ts'
+import { encodeHosts, encodeInstanceListParts } from '../../../core/nacos/encode-list.ts'
 import { parseListQuery, parseUdpPort } from '../../../core/nacos/parse-service.ts'
 import { PUSHED_CACHE_MS } from '../../../core/nacos/push-packet.ts'
 import * as texts from '../../../core/nacos/error-messages.ts'
@@ -9,7 +9,7 @@ import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { ApiRequest } from '../messages/request.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { createNondecreasingClock } from '../udp-push/nondecreasing-clock.ts'
-import { errorResultReply, resultReply } from '../messages/send.ts'
+import { errorResultReply, resultReply, sharedReply } from '../messages/send.ts'
 import { readsService } from '../auth-actions.ts'
 import type { NamingApiVersion } from './api-version.ts'
 
@@ -31,7 +31,7 @@ export function instanceListEndpoint(
       const service = deps.naming.find(grant)
       const isPushed = listener !== undefined && deps.pushes.subscribe(grant, query, listener)
       const cacheMs = isPushed ? PUSHED_CACHE_MS : deps.switches.current.defaultCacheMillis
-      return wrap(encodeInstanceList(service, query, orderedWall(), cacheMs))
+      return sharedReply(wrap, encodeInstanceListParts(service, query, orderedWall(), cacheMs))
     },
   })
 }
@@ -64,7 +64,7 @@ export function instanceListEndpointV3(
     handle(query, grant) {
       const service = naming.find(grant)
       if (service !== undefined || caller === 'client')
-        return resultReply(encodeHosts(service, query))
+        return sharedReply(resultReply, [encodeHosts(service, query)])
       return errorResultReply(404, 30000, texts.serviceIsNotFound(groupedName(query.ref)))
     },
   })

@@ -187,7 +187,7 @@ test('HTTP is reported by route, method and code, with unknown methods as "other
   )
 })
 
-const rest = (): Promise<void> => new Promise((resolve) => void setTimeout(resolve, 30))
+const rest = (): Promise<void> => new Promise((resolve) => void setTimeout(resolve, 120))
 
 test('a scrape counts open files and lists no connections', async () => {
   const lines = await scrape()
@@ -200,7 +200,7 @@ test('a blocked event loop shows in the delay metric', async () => {
   // On a busy machine Node's own timer may miss a block.
   await eventually(async () => {
     await rest()
-    spawnSync('sleep', ['0.12'])
+    spawnSync('sleep', ['0.22'])
     await rest()
     const { body } = await metrics.render()
     const [, delay] = /cairn_eventloop_delay_seconds\{quantile="1"\} (.+)/.exec(body) ?? []

@@ -76,9 +76,9 @@ function isReplaced(name: string): boolean {
 
 /**
  * Interval at which Node samples the event-loop delay. Node's samples include this interval, so it
- * is subtracted from them.
+ * is subtracted from them. Each sample wakes the process.
  */
-const RESOLUTION_MS = 10
+const RESOLUTION_MS = 100
 const DELAY = {
   name: 'cairn_eventloop_delay_seconds',
   help: 'Event loop delay of the main thread. Quantiles cover the time since the last scrape.',

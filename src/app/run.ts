@@ -1,8 +1,8 @@
 import { fstatSync, readFileSync } from 'node:fs'
 import { flushCompileCache } from 'node:module'
-import { availableParallelism, hostname } from 'node:os'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { setFlagsFromString } from 'node:v8'
 import { createLog, type Log } from '../adapters/telemetry/log.ts'
 import { parseRecordJson } from '../kernel/json.ts'
 import { systemErrorCode } from '../kernel/errors.ts'
@@ -11,6 +11,7 @@ import { readCommand, type Build, type Command } from './cli/parse-command.ts'
 import { describeCommandFailure, describeStartFailure, EXIT } from './cli/exit-codes.ts'
 import { ignoreBrokenPipe } from './cli/broken-pipe.ts'
 import { readGitCommit } from './git-commit.ts'
+import { readHostFacts } from './host-facts.ts'
 import { openStorage } from './server/storage.ts'
 import { Reloader } from './server/reload.ts'
 import type { RunningServer } from './server/server.ts'
@@ -90,7 +91,7 @@ function parseInvocation(build: Build): Command {
   return readCommand({
     argv: process.argv.slice(2),
     env: process.env,
-    host: { name: hostname(), cores: availableParallelism() },
+    host: readHostFacts(),
     build,
     baseDir: callerDirectory(),
     readFile,
@@ -125,6 +126,7 @@ async function check(command: Extract<Command, { kind: 'check' }>): Promise<void
 }
 
 async function serve(command: Extract<Command, { kind: 'serve' }>, build: Build): Promise<void> {
+  restoreThreadHeapLimits()
   const { settings, rows } = command
   const { level, format } = settings.log
   const isText = format === 'text' || (format === 'auto' && process.stderr.isTTY)
@@ -188,6 +190,16 @@ async function serve(command: Extract<Command, { kind: 'serve' }>, build: Build)
   log.event('info', 'stopped', {})
   log.flush()
   process.exit(0)
+}
+
+/**
+ * Confines the heap limit that `memory.sh` sets to the main thread. V8 would also apply it to every
+ * new thread, in place of the thread's `resourceLimits`.
+ */
+function restoreThreadHeapLimits(): void {
+  if (process.execArgv.some((flag) => flag.startsWith('--max-old-space-size-percentage'))) {
+    setFlagsFromString('--max-old-space-size=0')
+  }
 }
 
 /**

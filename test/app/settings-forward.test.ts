@@ -63,9 +63,9 @@ test('forwarding is off unless upstream servers are configured', () => {
   expect(forwardData(read('').settings)).toBeUndefined()
   const data = forwardData(read(TABLE).settings)
   expect(data?.upstreams).toHaveLength(3)
-  // The limits are divided among three workers.
-  expect(data?.cacheBytes).toBe(Math.floor(2 ** 26 / 3))
-  expect(data?.inFlightMax).toBe(334)
+  // The limits are divided among two workers.
+  expect(data?.cacheBytes).toBe(2 ** 25)
+  expect(data?.inFlightMax).toBe(500)
   expect(data?.allow).toContain('127.0.0.0/8')
   expect(data?.allow).not.toContain('attached')
   expect(data?.loop.label).toMatch(/^[0-9a-f]{32}$/)

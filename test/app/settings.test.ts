@@ -63,7 +63,7 @@ test('the defaults are valid and unchanged', () => {
       requestsMax: 100,
     },
     peer: { port: 7848 },
-    dns: { port: 5300, zone: ['nacos.'], workers: 3, ttlSeconds: 0, negativeTtlSeconds: 5 },
+    dns: { port: 5300, zone: ['nacos.'], workers: 2, ttlSeconds: 0, negativeTtlSeconds: 5 },
     naming: { emptyServiceMs: 60_000, metadataBytesMax: 8_192 },
     log: { level: 'info', format: 'auto' },
   })
@@ -73,8 +73,8 @@ test('the defaults are valid and unchanged', () => {
 test.each([
   [1, 1],
   [2, 1],
-  [8, 7],
-  [200, 64],
+  [3, 2],
+  [200, 2],
 ])('%i cores give %i DNS workers', (cores, workers) => {
   const { settings } = resolveSettings(
     { file: undefined, env: {}, flags: [] },

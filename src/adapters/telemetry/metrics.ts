@@ -54,6 +54,8 @@ interface Exposition {
  */
 export interface MetricSources {
   readonly build: BuildVersions
+  /** The value of `server.memory`. */
+  readonly memoryBytes: number
   readonly engine: () => Engine | undefined
   readonly isOpenToNetwork: () => boolean | undefined
   readonly dns: () => DnsStats | undefined
@@ -106,6 +108,11 @@ export function createMetrics(sources: MetricSources): Metrics {
   declareBridgeMetrics(from(() => engine()?.bridges.read()))
   declareConfigMetrics(registry, engine)
   declareProcessMetrics(registry, build, sources.log)
+  from(() => sources.memoryBytes).gauge(
+    'cairn_memory_limit_bytes',
+    'Memory from which the default limits derive (server.memory).',
+    Number,
+  )
   declareDeprecatedMetrics(registry)
   return {
     count,

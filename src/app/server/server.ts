@@ -1,10 +1,10 @@
 import { setTimeout } from 'node:timers/promises'
-import { getHeapStatistics } from 'node:v8'
 import { readAccessMode, saveAccessMode } from './access-mode.ts'
 import { addFirstAdmin } from './first-admin.ts'
 import { saveOperatorKey } from './operator-key.ts'
 import { errorMessage } from '../../kernel/errors.ts'
 import { FairScheduler } from '../../kernel/fair-scheduler.ts'
+import { limitListCache } from '../../core/nacos/list-cache.ts'
 import { createEngine, type Engine, type EngineSettings } from '../../engine/engine.ts'
 import { StallDetector } from '../../engine/stall-detector.ts'
 import { HttpAdmission } from '../../adapters/http/admission/http-admission.ts'
@@ -95,6 +95,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   const backups = new BackupManager(settings, storage.store, options.log, clock)
   const raft = new RaftStatusReader(settings, clock, () => storage.shared?.access())
   const secrets = new LastGoodFiles(options.log)
+  limitListCache(settings.naming.memoryMax / 8)
   const subsystems = createSubsystems(options, backups, raft)
   const { engine, dns, http, grpc, cluster } = subsystems
   const stop = async (): Promise<void> => {
@@ -202,7 +203,12 @@ function createSubsystems(
   const stallDetector = new StallDetector(clock)
   const onHeartbeatLost = (): void => subsystems.engine?.health.recordDroppedHeartbeat()
   const admission = new HttpAdmission(settings.http, scheduler, stallDetector, onHeartbeatLost)
-  const metrics = createServerMetrics({ build, log, storage }, backups, admission, subsystems)
+  const metrics = createServerMetrics(
+    { settings, build, log, storage },
+    backups,
+    admission,
+    subsystems,
+  )
   const telemetry = createTelemetry(log, metrics)
   const { observePublishDelay: observeDelay } = metrics
   const dns = (subsystems.dns = new DnsSubsystem({
@@ -279,13 +285,14 @@ type PartialSubsystems = { -readonly [K in keyof Subsystems]?: Subsystems[K] }
  * `subsystems` is filled in later and read only at scrape time.
  */
 function createServerMetrics(
-  { build, log, storage }: Pick<ServerOptions, 'build' | 'log' | 'storage'>,
+  { settings, build, log, storage }: Pick<ServerOptions, 'settings' | 'build' | 'log' | 'storage'>,
   backups: BackupManager,
   admission: HttpAdmission,
   subsystems: Readonly<PartialSubsystems>,
 ): Metrics {
   return createMetrics({
     build: { version: build.version, node: build.node },
+    memoryBytes: settings.server.memoryBytes,
     engine: () => subsystems.engine,
     isOpenToNetwork: () => subsystems.http?.isOpenToNetwork,
     dns: () => subsystems.dns?.read(),
@@ -314,17 +321,9 @@ function certificateExpiries(
   }
 }
 
-/**
- * The fraction of the V8 heap limit that the service registry may use. The rest is left for
- * requests and configs. The heap limit itself scales with the host's memory.
- */
-const REGISTRY_SHARE = 0.5
-
 function engineSettings(settings: Settings): EngineSettings {
-  const { naming, config } = settings
-  const heapShare = REGISTRY_SHARE * getHeapStatistics().heap_size_limit
-  const limits = { ...naming, memoryMax: Math.min(naming.memoryMax, heapShare) }
-  const { expireInstances, emptyServiceMs } = naming
+  const { naming: limits, config } = settings
+  const { expireInstances, emptyServiceMs } = limits
   const { checks: isEnabled, checksAtOnceMax: concurrentMax, checksPerSecondMax } = settings.health
   const checkRate = { concurrentMax, perSecondMax: checksPerSecondMax }
   const isCalm = settings.health.keepWhenCutOff

@@ -34,4 +34,8 @@ export interface HostFacts {
   readonly name: string
   /** The number of CPU cores available to this process. */
   readonly cores: number
+  /** The memory of the host or cgroup. If omitted, no default is lowered for lack of memory. */
+  readonly memoryBytes?: number
+  /** V8's heap limit, if known. */
+  readonly heapBytes?: number
 }

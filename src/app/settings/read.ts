@@ -88,6 +88,8 @@ export function resolveSettings(sources: SettingSources, host: HostFacts): Setti
 
 /** Sorts errors by location, comparing numbers numerically so that line 9 precedes line 10. */
 function sortByLocation<T extends SettingsError>(errors: readonly T[]): readonly T[] {
+  // A collator loads 1 MB of locale data.
+  if (errors.length < 2) return errors
   const { compare } = new Intl.Collator('en', { numeric: true })
   return errors.toSorted((a, b) => compare(a.where, b.where))
 }

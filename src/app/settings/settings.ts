@@ -13,6 +13,7 @@ import { describeLog, type LogSettings } from './sections/log.ts'
 import { describeNaming, type NamingSettings } from './sections/naming.ts'
 import { describeNotify, type NotifySettings } from './sections/notify.ts'
 import { describeServer, type ServerSettings } from './sections/server.ts'
+import { deriveMemoryDefaults } from './memory-defaults.ts'
 import type { SectionNames } from './named-sections.ts'
 import type { HostFacts, DefineSetting } from './define-setting.ts'
 
@@ -47,18 +48,19 @@ export function describeSettings(
   named: SectionNames = NO_TABLES,
 ): Settings {
   const server = describeServer(define, host)
-  const http = describeHttp(define)
-  const grpc = describeGrpc(define, derivePort(http.port, 1_000, 9848))
+  const memory = deriveMemoryDefaults(server.memoryBytes, host.heapBytes ?? Infinity)
+  const http = describeHttp(define, memory)
+  const grpc = describeGrpc(define, derivePort(http.port, 1_000, 9848), memory)
   const peer = {
     port: define('peer.port', PORT, derivePort(http.port, -1_000, 7848), {
       doc: 'Port for traffic between cluster members; http.port - 1000. Unused when standalone.',
     }),
   }
   const cluster = describeCluster(define)
-  const dns = describeDns(define, host, server.name)
-  const naming = describeNaming(define)
+  const dns = describeDns(define, host, server.name, memory)
+  const naming = describeNaming(define, memory)
   const health = describeHealth(define)
-  const config = describeConfigSection(define)
+  const config = describeConfigSection(define, memory)
   const history = describeHistory(define)
   const access = describeAccess(define)
   const backup = describeBackup(define)

@@ -15,8 +15,9 @@ const VARIANTS_MAX = 6
 /** Lists with at most this many instances are not cached, because encoding them is cheaper. */
 const UNCACHED_MAX = 16
 
-/** The whole cache is dropped after this many characters have been added. */
 const CACHE_LENGTH_MAX: number = 128 * 1_024 * 1_024
+/** The whole cache is dropped after this many characters have been added. */
+let lengthMax = CACHE_LENGTH_MAX
 
 /**
  * Encoded instance lists, by service and query options. Entries never go stale, because a changed
@@ -24,6 +25,11 @@ const CACHE_LENGTH_MAX: number = 128 * 1_024 * 1_024
  */
 let cache = new WeakMap<RegistryService, Map<string, EncodedList>>()
 let cacheLength = 0
+
+/** Limits the cache to `length` characters, or to `CACHE_LENGTH_MAX` if that is less. */
+export function limitListCache(length: number): void {
+  lengthMax = Math.min(length, CACHE_LENGTH_MAX)
+}
 
 /**
  * Returns the cached encoding of a service's list for a query `variant`, calling `encode` on a
@@ -41,7 +47,7 @@ export function memoizeList(
   const fresh = encode()
   if (cached !== undefined && cached.size >= VARIANTS_MAX) return fresh
   cacheLength += fresh.head.length
-  if (cacheLength > CACHE_LENGTH_MAX) {
+  if (cacheLength > lengthMax) {
     cache = new WeakMap()
     cacheLength = fresh.head.length
   }

@@ -3,6 +3,7 @@ import type { ConfigLimits } from '../../../engine/config/quota.ts'
 import { millis } from '../../../kernel/brand.ts'
 import { integer, MIB, size } from '../value-types.ts'
 import type { DefineSetting } from '../define-setting.ts'
+import type { MemoryDefaults } from '../memory-defaults.ts'
 
 const DAY_MS = 86_400_000
 
@@ -14,9 +15,12 @@ export interface ConfigSettings extends ConfigLimits, ConfigHistoryLimits {
  * Declares the `[config]` settings, which limit the disk space and memory used by Nacos configs,
  * their history and their listeners.
  */
-export function describeConfigSection(define: DefineSetting): ConfigSettings {
+export function describeConfigSection(
+  define: DefineSetting,
+  memory: MemoryDefaults,
+): ConfigSettings {
   return {
-    configsMax: define('config.configs_max', integer(1, 10_000_000), 200_000, {
+    configsMax: define('config.configs_max', integer(1, 10_000_000), memory.count(200_000), {
       doc: 'Maximum number of configs in all namespaces.',
     }),
     configsPerNamespaceMax: define(
@@ -32,16 +36,16 @@ export function describeConfigSection(define: DefineSetting): ConfigSettings {
     contentsBytesMax: define('config.contents_max', size('1MiB', '1024GiB'), 4096 * MIB, {
       doc: 'Disk space for the current contents of all configs.',
     }),
-    detailsBytesMax: define('config.details_bytes', size('1MiB', '64GiB'), 256 * MIB, {
+    detailsBytesMax: define('config.details_bytes', size('1MiB', '64GiB'), memory.size(256 * MIB), {
       doc: 'Memory for schemas, descriptions, tags and beta addresses of all configs.',
     }),
     checkedLengthMax: define('config.checked_max', size('0B', '1MiB'), 100 * 1024, {
       doc: 'Maximum content size for syntax checks (JSON, YAML, TOML, XML, properties).',
     }),
-    cacheBytes: define('config.cache_bytes', size('0B', '64GiB'), 64 * MIB, {
+    cacheBytes: define('config.cache_bytes', size('0B', '64GiB'), memory.size(64 * MIB), {
       doc: 'Memory for the cache of config contents.',
     }),
-    watchedBytes: define('config.watched_bytes', size('1MiB', '64GiB'), 256 * MIB, {
+    watchedBytes: define('config.watched_bytes', size('1MiB', '64GiB'), memory.size(256 * MIB), {
       doc: 'Memory for config long polls. When full, the largest poll returns early.',
     }),
     historyMs: millis(

@@ -1,5 +1,6 @@
 import { PORT } from '../value-types.ts'
 import type { HostFacts, DefineSetting } from '../define-setting.ts'
+import type { MemoryDefaults } from '../memory-defaults.ts'
 import { describeDnsAbuse, type DnsAbuseSettings } from './dns/rrl.ts'
 import { describeDnsAnswers, type DnsAnswerSettings } from './dns/answers.ts'
 import { describeDnsForward, type DnsForwardSettings } from './dns/forward.ts'
@@ -16,15 +17,20 @@ export type DnsSettings = DnsAnswerSettings &
   DnsLocalitySettings &
   DnsForwardSettings
 
-export function describeDns(define: DefineSetting, host: HostFacts, name: string): DnsSettings {
+export function describeDns(
+  define: DefineSetting,
+  host: HostFacts,
+  name: string,
+  memory: MemoryDefaults,
+): DnsSettings {
   const port = define('dns.port', PORT, 5300, {
     doc: 'Port for DNS over UDP and TCP. 0: any free port.',
   })
   return {
     ...describeDnsAnswers(define, name),
-    ...describeDnsTransport(define, host, port),
+    ...describeDnsTransport(define, host, port, memory),
     ...describeDnsTransfer(define),
-    ...describeDnsForward(define),
+    ...describeDnsForward(define, memory),
     ...describeDnsAbuse(define),
     ...describeDnsTls(define),
     ...describeDnsLocality(define),

@@ -3,6 +3,7 @@ import { integer, MIB, OPTIONAL_PATH, PORT, size, stringType } from '../value-ty
 import { listType } from '../collection-types.ts'
 import { NETWORK, type Network } from '../network.ts'
 import type { DefineSetting } from '../define-setting.ts'
+import type { MemoryDefaults } from '../memory-defaults.ts'
 import { NACOS_CONTEXT_PATH, parseContextPath } from '../../../adapters/http/context-path.ts'
 import { parseHostPattern } from '../urls.ts'
 
@@ -34,7 +35,7 @@ const CONTEXT_PATH = stringType(
 
 const HOST_PATTERN = stringType('a name such as cairn.example or *.example', parseHostPattern)
 
-export function describeHttp(define: DefineSetting): HttpSettings {
+export function describeHttp(define: DefineSetting, memory: MemoryDefaults): HttpSettings {
   return {
     port: define('http.port', PORT, 8848, {
       doc: 'Port for the HTTP API, console, /metrics, /livez and /readyz. 0: any free port.',
@@ -60,26 +61,21 @@ export function describeHttp(define: DefineSetting): HttpSettings {
     contextPath: define('http.context_path', CONTEXT_PATH, NACOS_CONTEXT_PATH, {
       doc: 'Context path that Nacos clients use, such as "/" or "/registry". /nacos always works.',
     }),
-    bodyMaxBytes: define('http.body_max', size('1KiB', '64MiB'), 10 * MIB, {
-      doc: 'Maximum request body size. naming.metadata_bytes_max also limits naming requests.',
-    }),
-    bodiesBytesMax: define('http.bodies_max', size('1MiB', '16GiB'), 128 * MIB, {
-      doc: 'Memory for incoming request bodies. When full, large requests receive a 503.',
-    }),
-    answersBytesMax: define('http.responses_max', size('1MiB', '16GiB'), 256 * MIB, {
+    ...describeBodies(define, memory),
+    answersBytesMax: define('http.responses_max', size('1MiB', '16GiB'), memory.size(256 * MIB), {
       doc: 'Memory for responses that clients have not read. When full, the oldest is aborted.',
       formerKey: 'http.answers_max',
     }),
     pipelinedMax: define('http.pipelined_max', integer(1, 1_000), 8, {
       doc: 'Maximum pipelined requests per connection. A connection with more is closed.',
     }),
-    connectionsMax: define('http.connections_max', integer(1, 1_000_000), 10_000, {
+    connectionsMax: define('http.connections_max', integer(1, 1_000_000), memory.count(10_000), {
       doc: 'Maximum HTTP connections. At the limit, a new connection replaces an idle one.',
     }),
     connectionsPerClientMax: define(
       'http.connections_per_client_max',
       integer(1, 1_000_000),
-      2_000,
+      memory.count(2_000),
       {
         doc: 'Maximum HTTP connections from one IPv4 address or IPv6 /64.',
       },
@@ -87,14 +83,33 @@ export function describeHttp(define: DefineSetting): HttpSettings {
     eventStreamsMax: define('http.event_streams_max', integer(0, 100_000), 500, {
       doc: 'Maximum live-update connections from the console. Each uses a few KB.',
     }),
-    subscriptionsMax: define('http.subscriptions_max', integer(0, 10_000_000), 100_000, {
-      doc: 'Maximum UDP push subscriptions (Nacos 1.x), 1.4 KB each. Further clients poll.',
-    }),
+    subscriptionsMax: define(
+      'http.subscriptions_max',
+      integer(0, 10_000_000),
+      memory.count(100_000),
+      {
+        doc: 'Maximum UDP push subscriptions (Nacos 1.x), 1.4 KB each. Further clients poll.',
+      },
+    ),
     subscriptionsPerClientMax: define(
       'http.subscriptions_per_client_max',
       integer(0, 10_000_000),
-      10_000,
+      memory.count(10_000),
       { doc: 'Maximum UDP push subscriptions from one IPv4 address or IPv6 /64.' },
     ),
   }
+}
+
+function describeBodies(
+  define: DefineSetting,
+  memory: MemoryDefaults,
+): Pick<HttpSettings, 'bodyMaxBytes' | 'bodiesBytesMax'> {
+  const bodyMaxBytes = define('http.body_max', size('1KiB', '64MiB'), 10 * MIB, {
+    doc: 'Maximum request body size. naming.metadata_bytes_max also limits naming requests.',
+  })
+  const totalBytes = Math.max(memory.size(128 * MIB), 2 * bodyMaxBytes)
+  const bodiesBytesMax = define('http.bodies_max', size('1MiB', '16GiB'), totalBytes, {
+    doc: 'Memory for incoming request bodies. When full, large requests receive a 503.',
+  })
+  return { bodyMaxBytes, bodiesBytesMax }
 }

@@ -3,6 +3,7 @@ import type { NamingLimits } from '../../../engine/naming/quota.ts'
 import { millis, type Millis } from '../../../kernel/brand.ts'
 import { duration, BOOLEAN, integer, MIB, size } from '../value-types.ts'
 import type { DefineSetting } from '../define-setting.ts'
+import type { MemoryDefaults } from '../memory-defaults.ts'
 
 export interface NamingSettings extends NamingLimits {
   readonly metadataKeysMax: number
@@ -11,7 +12,7 @@ export interface NamingSettings extends NamingLimits {
   readonly emptyServiceMs: Millis
 }
 
-export function describeNaming(define: DefineSetting): NamingSettings {
+export function describeNaming(define: DefineSetting, memory: MemoryDefaults): NamingSettings {
   return {
     instancesPerServiceMax: define(
       'naming.instances_per_service_max',
@@ -54,8 +55,8 @@ export function describeNaming(define: DefineSetting): NamingSettings {
     metadataTotalMax: define('naming.metadata_total_max', size('1KiB', '64GiB'), 256 * MIB, {
       doc: 'Maximum total metadata size of all services and instances.',
     }),
-    memoryMax: define('naming.memory_max', size('1MiB', '64GiB'), 65_536 * MIB, {
-      doc: 'Memory for services and instances, capped at half of the Node.js heap limit.',
+    memoryMax: define('naming.memory_max', size('1MiB', '64GiB'), memory.registryBytes, {
+      doc: 'Memory for services and instances. Default: a quarter of server.memory.',
     }),
     expireInstances: define('naming.expire_instances', BOOLEAN, true, {
       doc: 'Remove ephemeral instances whose heartbeats stop. false: only mark them unhealthy.',

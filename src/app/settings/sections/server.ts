@@ -1,7 +1,8 @@
 import { millis, type Millis } from '../../../kernel/brand.ts'
-import { ADDRESS, duration, BOOLEAN, PATH, textType } from '../value-types.ts'
+import { ADDRESS, duration, BOOLEAN, MIB, PATH, size, textType } from '../value-types.ts'
 import { listType } from '../collection-types.ts'
 import type { HostFacts, DefineSetting } from '../define-setting.ts'
+import { FULL_MEMORY_BYTES } from '../memory-defaults.ts'
 
 export interface ServerSettings {
   readonly name: string
@@ -10,9 +11,12 @@ export interface ServerSettings {
   readonly listen: readonly string[]
   readonly drainMs: Millis
   readonly startEmpty: boolean
+  /** The memory from which the defaults of other limits derive. */
+  readonly memoryBytes: number
 }
 
 export function describeServer(define: DefineSetting, host: HostFacts): ServerSettings {
+  const memoryBytes = Math.floor((host.memoryBytes ?? FULL_MEMORY_BYTES) / MIB) * MIB
   return {
     name: define('server.name', textType('a name', 255), firstLabel(host.name), {
       doc: 'Name of this server; in a cluster, one of cluster.members. Default: the host name.',
@@ -30,6 +34,9 @@ export function describeServer(define: DefineSetting, host: HostFacts): ServerSe
     startEmpty: define('server.start_empty', BOOLEAN, false, {
       doc: 'Start without data if durable.db is missing from data_dir. Use for one start only.',
       short: 'start-empty',
+    }),
+    memoryBytes: define('server.memory', size('64MiB', '65536GiB'), memoryBytes, {
+      doc: "Memory from which default limits derive. Default: the host's or cgroup's memory.",
     }),
   }
 }

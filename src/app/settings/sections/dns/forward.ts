@@ -18,6 +18,7 @@ import {
 } from '../../value-types.ts'
 import { listType, tableType, ZONE } from '../../collection-types.ts'
 import type { DefineSetting } from '../../define-setting.ts'
+import type { MemoryDefaults } from '../../memory-defaults.ts'
 import { isOff, parseChoice } from '../../../../kernel/keywords.ts'
 import { readNetwork } from '../../network.ts'
 
@@ -125,7 +126,10 @@ const DEFAULT_RECURSION_ALLOW: readonly string[] = [
 ]
 
 /** Declares the DNS forwarding settings: upstream servers, allowed clients and caching. */
-export function describeDnsForward(define: DefineSetting): DnsForwardSettings {
+export function describeDnsForward(
+  define: DefineSetting,
+  memory: MemoryDefaults,
+): DnsForwardSettings {
   return {
     forward: define('dns.forward', listType(UPSTREAM, 0), [], {
       doc: 'Upstream servers for names outside the local zones. Empty: refuse such queries.',
@@ -157,7 +161,7 @@ export function describeDnsForward(define: DefineSetting): DnsForwardSettings {
     forwardPerClientMax: define('dns.forward_per_client_max', integer(1, 65_535), 20, {
       doc: 'Maximum concurrent forwarded queries per client and DNS thread. The rest are queued.',
     }),
-    cacheBytes: define('dns.cache_bytes', size('64KiB', '16GiB'), 64 * 2 ** 20, {
+    cacheBytes: define('dns.cache_bytes', size('64KiB', '16GiB'), memory.size(64 * 2 ** 20), {
       doc: 'Memory for the cache of forwarded answers.',
     }),
     cacheTtlMax: define('dns.cache_ttl_max', wholeSeconds('0s', '168h'), 86_400, {

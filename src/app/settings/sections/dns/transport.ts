@@ -1,6 +1,7 @@
 import { millis, type Millis } from '../../../../kernel/brand.ts'
 import { choice, duration, BOOLEAN, integer, MIB, size } from '../../value-types.ts'
 import type { HostFacts, DefineSetting } from '../../define-setting.ts'
+import type { MemoryDefaults } from '../../memory-defaults.ts'
 
 /** The settings for the DNS server's sockets and worker threads. */
 export interface DnsTransportSettings {
@@ -24,11 +25,12 @@ export function describeDnsTransport(
   define: DefineSetting,
   host: HostFacts,
   port: number,
+  memory: MemoryDefaults,
 ): DnsTransportSettings {
   return {
     port,
     workers: define('dns.workers', integer(1, 64), defaultWorkers(host), {
-      doc: 'Number of DNS worker threads. Default: the number of CPU cores minus one.',
+      doc: 'Number of DNS worker threads. Default: 2, or 1 with fewer than three CPU cores.',
     }),
     ednsUdpSize: define('dns.edns_udp_size', integer(512, 4_096), 1_232, {
       doc: 'Maximum UDP response size in bytes. Larger ones are truncated; clients then use TCP.',
@@ -45,7 +47,7 @@ export function describeDnsTransport(
     receiveBufferBytes: define('dns.receive_buffer', size('64KiB', '1GiB'), 4 * MIB, {
       doc: 'UDP receive buffer per socket; the kernel caps it at net.core.rmem_max.',
     }),
-    tcpConnectionsMax: define('dns.tcp_connections_max', integer(1, 100_000), 1_000, {
+    tcpConnectionsMax: define('dns.tcp_connections_max', integer(1, 100_000), memory.count(1_000), {
       doc: 'Maximum DNS connections over TCP. At the limit, idle connections are closed.',
     }),
     tcpConnectionsPerClientMax: define(
@@ -65,7 +67,10 @@ export function describeDnsTransport(
   }
 }
 
-/** Returns the default number of DNS workers, leaving one core for the main thread. */
+/**
+ * Returns the default number of DNS workers, leaving one core for the main thread. Two workers
+ * answer several hundred thousand queries per second, and each takes about 14 MB.
+ */
 function defaultWorkers({ cores }: HostFacts): number {
-  return Math.min(Math.max(cores - 1, 1), 64)
+  return cores < 3 ? 1 : 2
 }

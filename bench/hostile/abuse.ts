@@ -13,6 +13,8 @@ export interface AbuseOptions {
   /** Number of well-behaved clients that send heartbeats. */
   readonly beating: number
   readonly seconds: number
+  /** If true, all connections come from one client and pipeline lists that it never reads. */
+  readonly isUnreadLists?: boolean
 }
 
 export interface Outcome {
@@ -41,10 +43,10 @@ export async function measureUnderAbuse(
   server: TestServer,
   options: AbuseOptions,
 ): Promise<Outcome> {
-  const { connections, beating, seconds } = options
+  const { connections, beating, seconds, isUnreadLists = false } = options
   const honest = new WellBehavedClients(server.http)
   for (let i = 0; i < beating; i++) await honest.call('POST', i)
-  const workerData: Attack = { http: server.http, dns: server.dns, connections }
+  const workerData: Attack = { http: server.http, dns: server.dns, connections, isUnreadLists }
   const attackers = new Worker(new URL('./attackers.ts', import.meta.url), { workerData })
   const until = performance.now() + seconds * 1_000
   const all = Array.from({ length: beating }, (_, i) => honest.beatOn(i, until, i / beating))

@@ -8,6 +8,7 @@ export interface Attack {
   readonly http: number
   readonly dns: number
   readonly connections: number
+  readonly isUnreadLists: boolean
 }
 
 /**
@@ -88,7 +89,10 @@ const NICE = 19
 if (parentPort !== null) {
   setPriority(NICE)
   const attack = workerData as Attack
-  const all = Array.from({ length: attack.connections }, (_, i) => new Attacker(i, attack))
+  const all = Array.from(
+    { length: attack.connections },
+    (_, i) => new Attacker(attack.isUnreadLists ? 0 : i, attack),
+  )
   setInterval(() => {
     for (const attacker of all) attacker.drip()
   }, DRIP_MS)

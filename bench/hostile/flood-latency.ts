@@ -14,6 +14,16 @@ interface FloodSize {
   readonly seconds: number
 }
 
+export const FLOOD_KINDS: readonly FloodKind[] = [
+  'polls',
+  'lists',
+  'short requests',
+  'connections',
+  'calls',
+  'listens',
+  'acks',
+]
+
 /** Time for the flood to start, in ms. */
 const BEGIN_MS = 1_000
 

@@ -2,13 +2,13 @@ import { once } from 'node:events'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
-import { makeDirectory, TestServer } from '../../test/e2e/server.ts'
+import { makeDirectory, TestServer, type StartOptions } from '../../test/e2e/server.ts'
 import type { Target } from './send.ts'
 
 /** Instances of each large service. */
 const SIZE = 3_000
 /** Metadata with long timeouts, because these instances send no heartbeats. */
-const NO_BEATS = 'preserved.heart.beat.timeout=86400000,preserved.ip.delete.timeout=86400000'
+export const NO_BEATS = 'preserved.heart.beat.timeout=86400000,preserved.ip.delete.timeout=86400000'
 const NAMESPACE = 'far'
 
 /** Large in many ways: instances, clusters, ports, services that differ in case alone. */
@@ -74,13 +74,13 @@ ${['@', 'ns1', 'www', '*.w']
 /** Starts a server with a large registry and a signed zone. */
 export async function startLarge(
   size: number = SIZE,
-  ...flags: readonly string[]
+  options: StartOptions = {},
 ): Promise<TestServer> {
   const folder = makeDirectory()
   mkdirSync(join(folder, 'zones'))
   writeFileSync(join(folder, 'zones', 'signed.test.zone'), ZONE)
-  const usual = ['--listen=127.0.0.1', '--dns.workers=1']
-  const server = await TestServer.start({ flags: [...usual, ...flags] }, folder)
+  const flags = ['--listen=127.0.0.1', '--dns.workers=1', ...(options.flags ?? [])]
+  const server = await TestServer.start({ ...options, flags }, folder)
   await fillRegistry(server.http, size)
   return server
 }

@@ -23,10 +23,9 @@ const { values } = parseArgs({
 })
 console.log(`seed ${values.seed}`)
 const { forward } = values
-await using server = await startLarge(
-  Number(values.size),
-  ...(forward === undefined ? [] : [`--dns.forward=${forward}`]),
-)
+await using server = await startLarge(Number(values.size), {
+  flags: forward === undefined ? [] : [`--dns.forward=${forward}`],
+})
 const target = targetOf(server)
 const rng = new SeededRng(Number(values.seed))
 const requests = new HttpRequests(rng)

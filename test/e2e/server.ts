@@ -24,6 +24,8 @@ export interface StartOptions {
   readonly env?: Readonly<Record<string, string>>
   /** A command that wraps `node`, such as `unshare`. */
   readonly wrapper?: readonly string[]
+  /** The `cairn` command of a build, to run instead of `node` with the entry point. */
+  readonly command?: string
 }
 
 export interface LogLine {
@@ -170,10 +172,10 @@ export function makeDirectory(): string {
 
 function spawnCairn(
   flags: readonly string[],
-  { wrapper = [], env = {}, folder }: StartOptions & { readonly folder: string },
+  { wrapper = [], env = {}, folder, command: built }: StartOptions & { readonly folder: string },
 ): ChildProcess {
-  const command = [process.execPath, ...NODE_FLAGS, MAIN, ...flags]
-  const [file = '', ...args] = [...wrapper, ...command]
+  const command = built === undefined ? [process.execPath, ...NODE_FLAGS, MAIN] : [built]
+  const [file = '', ...args] = [...wrapper, ...command, ...flags]
   const child = spawn(file, args, {
     cwd: folder,
     env: { ...ownEnvironment(), ...COMPILED, ...env },

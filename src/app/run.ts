@@ -180,9 +180,8 @@ async function serve(command: Extract<Command, { kind: 'serve' }>, build: Build)
   const read = (): Command => parseInvocation(build)
   const { loadZones, reload: apply } = server
   const atRunTime = cluster === undefined ? [] : ['cluster.members', 'cluster.etcd']
-  started.resolve(
-    new Reloader({ rows: command.rows, log, read, loadZones, apply, extraReloadable: atRunTime }),
-  )
+  const reloader = new Reloader({ rows, log, read, loadZones, apply, extraReloadable: atRunTime })
+  started.resolve(server.loaded.then(() => reloader))
   const signal = await stopping.promise
   log.event('info', 'stopping', { signal })
   setTimeout(() => process.exit(EXIT.INTERNAL), settings.server.drainMs + STOP_MAX_MS).unref()

@@ -121,7 +121,10 @@ export interface Engine extends Disposable, Views {
   readonly cluster: Cluster | undefined
   /** Rejects writes that older members would ignore. Undefined for a standalone server. */
   readonly featureGate: FeatureGate | undefined
-  /** Resolves once persisted state is loaded and the engine can serve clients. */
+  /**
+   * Resolves once persisted state is loaded and the engine can serve clients. To serve them
+   * earlier, call `registry.load.begin` first and wait for `registry.load.whenLarge`.
+   */
   start(): Promise<void>
 }
 
@@ -237,7 +240,7 @@ export function createEngine(
   const catalog = new Catalog({ registry, connections, subscriptions, clock })
   const auth = createAuth(
     ports,
-    { durable, audit, stalls, failedLogins, queries: cluster?.queries },
+    { durable, audit, stalls, failedLogins, queries: cluster?.queries, load: registry.load },
     settings,
   )
   const views = createViews(
@@ -264,7 +267,11 @@ export function createEngine(
 
   async function start(): Promise<void> {
     await durable.start()
-    await restoreInstances(ports.copy, registry, distro, (page) => views.notifier?.restore(page))
+    const onPage = (page: ReadonlyMap<string, string>): void => views.notifier?.restore(page)
+    await restoreInstances({ ...ports, registry, distro, onPage })
+    // Clients of instances that were not loaded yet were told to use the default interval.
+    if (registry.load.isLarge) health.pauseFor(switches.current.clientBeatInterval)
+    registry.load.finish(registry.snapshot)
     await distro?.start()
     roles.start()
     views.recentChanges.start(cluster?.membership)
@@ -347,6 +354,7 @@ interface AuthDeps {
   readonly stalls: StallDetector
   readonly failedLogins: FailedLogins
   readonly queries: ClusterQueries | undefined
+  readonly load: Registry['load']
 }
 
 function createAuth(

@@ -119,7 +119,10 @@ export interface DurableStore {
  * never wait.
  */
 export interface EphemeralStore {
-  /** Loads the previous process's entries in pages. Call it once, before the first `put`. */
+  /**
+   * Loads the previous process's entries in pages, in key order. Other work runs between the pages.
+   * Call it once.
+   */
   load(onPage: (page: ReadonlyMap<string, string>) => void): Promise<void>
   /**
    * Sets an entry, replacing any pending write. `encode` is called at write time. Undefined deletes

@@ -12,6 +12,7 @@ import {
 import { applyChanges, applyRoles, type ApplyResult } from '../core/registry/apply-changes.ts'
 import type { WriteContext } from './store-client.ts'
 import type { ZonePublisher } from './ports.ts'
+import { RegistryLoad } from './registry-load.ts'
 
 /** Called for every registry commit, after the snapshot and DNS are updated. */
 export type CommitListener = (applied: readonly AppliedChange[]) => void
@@ -20,6 +21,7 @@ type RolesListener = (change: RolesChange) => void
 
 /** Holds the current registry snapshot. All changes go through `commit` or `commitRoles`. */
 export class Registry {
+  readonly load: RegistryLoad
   readonly #zones: ZonePublisher
   readonly #listeners: CommitListener[] = []
   readonly #roleListeners: RolesListener[] = []
@@ -28,6 +30,7 @@ export class Registry {
 
   constructor(zones: ZonePublisher) {
     this.#zones = zones
+    this.load = new RegistryLoad(zones)
   }
 
   get snapshot(): Snapshot {
@@ -71,7 +74,7 @@ export class Registry {
     if (applied.length === 0) return
     check?.(step)
     this.#snapshot = snapshot
-    this.#zones.publish(touchedBy(applied), snapshot)
+    this.load.publish(touchedBy(applied), snapshot)
     this.#context = context
     for (const listener of this.#listeners) listener(applied)
     this.#context = undefined
@@ -86,7 +89,7 @@ export class Registry {
   commitRoles(changes: readonly RolesChange[]): void {
     if (changes.length === 0) return
     this.#snapshot = applyRoles(this.#snapshot, changes)
-    this.#zones.publish(
+    this.load.publish(
       changes.map(({ ref }) => ref),
       this.#snapshot,
     )

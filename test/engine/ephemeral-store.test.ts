@@ -26,6 +26,6 @@ test('an unreadable entry does not prevent restoring the others', async () => {
       if (change.kind === 'instance_put') restored.push(change.after.key)
     }
   })
-  await restoreInstances(copy, registry)
+  await restoreInstances({ copy, registry, clock: new SimClock() })
   expect(restored).toEqual([instance(1).key])
 })

@@ -98,6 +98,7 @@ test('a stale request may read but not write', () => {
     anonymousLog: uses,
     deniedLog: uses,
     deniedHeartbeats: refusedSigns,
+    load: { checkAction: () => undefined },
   })
   const sentAfter = stalls.sentAfter(0)
   clock.stall(10_000)

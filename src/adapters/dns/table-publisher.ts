@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { CairnError } from '../../kernel/errors.ts'
 import type { ZoneTable } from '../../core/dns/compile/zone-table.ts'
 import {
@@ -37,6 +38,8 @@ const SWEEP_TIMES = 8
  * wait for the next round.
  */
 const ROUND_MS = 5
+/** Time budget at startup, enough to compile one page of saved instances per round. */
+const LOADING_ROUND_MS = 50
 
 export interface PublisherOptions {
   readonly table: ZoneTable
@@ -76,6 +79,7 @@ export class TablePublisher implements ZonePublisher {
   #heavyNotBefore = 0
   #snapshot: Snapshot | undefined
   #isScheduled = false
+  #isLoading = false
   #timer: NodeJS.Timeout | undefined
   #sweepTimer: NodeJS.Timeout | undefined
   #isFull = false
@@ -104,14 +108,16 @@ export class TablePublisher implements ZonePublisher {
   }
 
   /**
-   * Runs `load` with compilation suspended. Then compiles each service that changed during the load
-   * once, without throttling. Used at startup, before the first query.
+   * Runs `load`, and resolves when every service that it changed is compiled. Meanwhile the rounds
+   * are longer, no service is throttled, and no delay is recorded. Used at startup.
    */
-  async compileAfter(load: () => Promise<void>): Promise<void> {
-    // Marking a round as scheduled prevents rounds during the load.
-    this.#isScheduled = true
+  async compileDuring(load: () => Promise<void>): Promise<void> {
+    this.#isLoading = true
     await load()
-    this.#runRound(true)
+    // Later changes do not count, because under constant traffic some are always pending.
+    const loaded = this.#snapshot?.revision ?? 0
+    while (this.#compiledRevision(loaded) < loaded) await nextTurn()
+    this.#isLoading = false
   }
 
   publish(touched: readonly ServiceRef[], snapshot: Snapshot): void {
@@ -156,14 +162,16 @@ export class TablePublisher implements ZonePublisher {
     setImmediate(() => this.#runRound())
   }
 
-  #runRound(isLoading = false): void {
+  #runRound(): void {
+    const isLoading = this.#isLoading
+    const budgetMs = isLoading ? LOADING_ROUND_MS : ROUND_MS
     this.#isScheduled = false
     const snapshot = this.#snapshot
     if (snapshot === undefined) return
     const started = performance.now()
     let now = started
     for (const [id, dirty] of this.#dirty) {
-      if (isLoading ? dirty.hasFailed : this.#earliestStart(id, dirty) > now) continue
+      if (this.#earliestStart(id, dirty) > now) continue
       this.#dirty.delete(id)
       const outcome = this.#compile(dirty.ref, snapshot)
       this.#writeRolesUntil(id, dirty.ref)
@@ -176,10 +184,10 @@ export class TablePublisher implements ZonePublisher {
         this.#dirty.set(id, { ...dirty, hasFailed: true, notBefore: done + RETRY_MS })
       else if (!isLoading) this.#options.observeDelay((done - dirty.since) / 1000)
       now = done
-      if (now - started > ROUND_MS && !isLoading) break
+      if (now - started > budgetMs) break
     }
     this.#options.table.finishRound(this.#compiledRevision(snapshot.revision))
-    if (this.#dirty.size > 0) this.#schedule(now - started > ROUND_MS ? 0 : this.#nextDelayMs(now))
+    if (this.#dirty.size > 0) this.#schedule(now - started > budgetMs ? 0 : this.#nextDelayMs(now))
     this.#scheduleSweep()
   }
 
@@ -226,7 +234,8 @@ export class TablePublisher implements ZonePublisher {
 
   /** Returns the earliest time at which a pending service may be compiled. */
   #earliestStart(id: string, { notBefore }: Dirty): number {
-    return this.#heavy.has(id) ? Math.max(notBefore, this.#heavyNotBefore) : notBefore
+    const isThrottled = !this.#isLoading && this.#heavy.has(id)
+    return isThrottled ? Math.max(notBefore, this.#heavyNotBefore) : notBefore
   }
 
   #recordCost(id: string, done: number, costMs: number): void {

@@ -25,6 +25,7 @@ const TICK_MS = millis(1_000)
 /** The Nacos gRPC server. Each TCP connection is one client. */
 export class GrpcServer {
   readonly #limits: GrpcLimits
+  readonly #naming: GrpcDeps['naming']
   readonly #clients: GrpcClients
   readonly #calls: UnaryCallHandler
   readonly #bidi: BidiStreamHandler
@@ -35,6 +36,7 @@ export class GrpcServer {
 
   constructor(deps: GrpcDeps) {
     this.#limits = deps.limits
+    this.#naming = deps.naming
     this.#proxyProtocol = deps.proxyProtocol
     this.#clients = new GrpcClients(deps)
     this.#calls = new UnaryCallHandler(deps, this.#clients)
@@ -101,7 +103,9 @@ export class GrpcServer {
   }
 
   #accept(socket: Socket): void {
-    if (this.#clients.admits(socket.remoteAddress ?? '')) this.#http2.accept(socket)
+    // A client retries a connection indefinitely, but may repeat its registrations only once.
+    const isAdmitted = !this.#naming.isLoading && this.#clients.admits(socket.remoteAddress ?? '')
+    if (isAdmitted) this.#http2.accept(socket)
     else socket.destroy()
   }
 

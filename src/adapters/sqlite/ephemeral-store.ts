@@ -65,6 +65,8 @@ export class SqliteEphemeralStore implements EphemeralStore, AsyncDisposable {
       // Read the next page while this one is processed.
       reading = next === undefined ? undefined : this.#page(next)
       onPage(new Map(keys.map((key, i) => [key, values[i] ?? ''])))
+      // Node delivers a thread's messages without returning to the event loop while more arrive.
+      if (reading !== undefined) await setImmediate()
     }
   }
 

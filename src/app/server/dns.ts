@@ -60,6 +60,7 @@ export class DnsSubsystem {
   readonly #resolvConf: Disposable | undefined
   readonly #secrets: CookieSecrets
   readonly #warmUpMs: Millis
+  #isLoaded = false
   #isWarm = false
   #complete: keyof typeof COMPLETENESS = 'always'
 
@@ -122,6 +123,17 @@ export class DnsSubsystem {
     await this.#zones.watch()
     this.#transfers?.start()
     this.#tls?.start()
+  }
+
+  /**
+   * Runs `load`, which restores the registry, and resolves when all its services are in the DNS
+   * table. Until then, a name without records gets SERVFAIL.
+   */
+  async loadRegistry(load: () => Promise<void>): Promise<void> {
+    this.#table.setComplete('loading')
+    await this.publisher.compileDuring(load)
+    this.#isLoaded = true
+    this.#setComplete(this.#complete)
     void this.#warmUp()
   }
 
@@ -200,7 +212,7 @@ export class DnsSubsystem {
 
   #setComplete(complete: keyof typeof COMPLETENESS): void {
     this.#complete = complete
-    this.#table.setComplete(this.#isWarm ? complete : 'no')
+    if (this.#isLoaded) this.#table.setComplete(this.#isWarm ? complete : 'no')
   }
 
   /**

@@ -388,6 +388,7 @@ export class HttpListeners {
       ...(this.#options.dns.isAlive(nowMs, WORKER_STALL_MS)
         ? []
         : ['a DNS thread is not responding']),
+      ...(this.#options.engine.naming.isLoading ? ['the saved instances are being loaded'] : []),
       ...(this.#options.engine.cluster?.distro.isReady === false ? [CATCHING_UP] : []),
       ...(this.#options.table.isFull ? [tableFullError().message] : []),
     ]

@@ -63,6 +63,8 @@ export interface RunningServer {
     readonly dot: number | undefined
     readonly doh: number | undefined
   }
+  /** Resolves when the saved registry is loaded. Do not call `reload` before then. */
+  readonly loaded: Promise<void>
   /** Reloads the zone files. */
   readonly loadZones: () => Promise<void>
   /** Applies the reloadable settings and re-reads certificates and secrets. */
@@ -103,13 +105,14 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     await stopSubsystems(subsystems)
     await storage.stop()
   }
+  let loading: Promise<void>
   try {
     await cluster?.start()
     dns.preload()
-    // Load the stored data first, so that even the first DNS query is answered from it.
-    await dns.publisher.compileAfter(() => engine.start())
-    // Configure the webhooks before any client can cause an event.
-    engine.notifier?.setStatic(loadWebhooks(settings, options.log, secrets))
+    loading = loadRegistry(subsystems, options, secrets)
+    // Load the stored data first, so that even the first DNS query is answered from it. The rest of
+    // a large registry loads while the server runs.
+    await Promise.race([loading, engine.registry.load.whenLarge])
     await initAuth(engine, settings, storage)
     engine.featureGate?.start()
     await http.start()
@@ -121,8 +124,12 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     throw error
   }
   const bridges = new BridgeSubsystem(engine.bridges, options.log)
-  bridges.reload(settings)
-  http.setReady()
+  let isStopping = false
+  const loaded = loading.then(() => {
+    if (isStopping) return
+    bridges.reload(settings)
+    http.setReady()
+  })
   cluster?.announce(http.listening)
   const memberPublisher = publishMembersToDns(
     http.cluster,
@@ -139,6 +146,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     grpc: grpc.listening,
     cluster: cluster?.listening,
     dns: { addresses, port, dot: ports.dot, doh: ports.doh },
+    loaded,
     loadZones: () => dns.loadZones(),
     reload: (next) => {
       dns.reload(next)
@@ -151,6 +159,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       engine.notifier?.setStatic(loadWebhooks(next, options.log, secrets))
     },
     stop: async () => {
+      isStopping = true
       http.drain()
       grpc.drain()
       dns.drain()
@@ -167,6 +176,23 @@ async function stopSubsystems(subsystems: Subsystems): Promise<void> {
   grpc.stop()
   await Promise.allSettled([http.stop(), dns.stop()])
   for (const resource of [pushes, engine, cluster, checks, passwords]) resource?.[Symbol.dispose]()
+}
+
+/** Starts the engine. Resolves when the stored data is in memory and in the DNS table. */
+async function loadRegistry(
+  { engine, dns }: Subsystems,
+  { settings, log }: ServerOptions,
+  secrets: LastGoodFiles,
+): Promise<void> {
+  const { load } = engine.registry
+  load.begin()
+  void load.whenLarge.then(() => log.event('info', 'registry_loading', {}))
+  await dns.loadRegistry(async () => {
+    await engine.start()
+    // Configure the webhooks before any client can cause an event.
+    engine.notifier?.setStatic(loadWebhooks(settings, log, secrets))
+  })
+  if (load.isLarge) log.event('info', 'registry_loaded', {})
 }
 
 /**

@@ -68,7 +68,12 @@ export function serviceRecordKey(ref: ServiceRef): string {
 }
 
 export function instanceRecordKey(ref: ServiceRef, key: InstanceKey): string {
-  return `${INSTANCE_PREFIX}${pathOf(ref)}/${escapeName(key)}`
+  return instanceRecordPrefix(ref) + escapeName(key)
+}
+
+/** Returns the key prefix shared by all instance records of a service. */
+export function instanceRecordPrefix(ref: ServiceRef): string {
+  return `${INSTANCE_PREFIX}${pathOf(ref)}/`
 }
 
 export function encodeServiceSettings(settings: ServiceSettings): string {

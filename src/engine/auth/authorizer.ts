@@ -18,6 +18,7 @@ import type { AccessLog } from './access-log.ts'
 import type { MaybePromise } from '../store-client.ts'
 import { TokenBucket } from './token-bucket.ts'
 import type { EngineClock } from '../ports.ts'
+import type { RegistryLoad } from '../registry-load.ts'
 import {
   NO_CREDENTIALS,
   type Credentials,
@@ -241,6 +242,7 @@ export interface AuthorizerDeps {
   readonly logins: Pick<Authenticator, 'identify'>
   readonly clock: Pick<EngineClock, 'now' | 'wall' | 'after'>
   readonly stalls: StallDetector
+  readonly load: Pick<RegistryLoad, 'checkAction'>
   /** Log of requests that were allowed only through the permissions of `anonymous`. */
   readonly anonymousLog: Pick<AccessLog, 'record' | 'onBeforeList'>
   /** Log of denied requests. */
@@ -301,7 +303,8 @@ export class Authorizer {
    * Authorizes a request. Returns a promise only if a password must be verified. Fails with
    * `permission_denied`, or with `overloaded` if no decision is possible now. A write fails with
    * `late` if this server process was paused after the request was sent. `sentAfter` is the number
-   * of such pauses before the request was sent.
+   * of such pauses before the request was sent. Fails with `unavailable` if the action needs saved
+   * instances that are not loaded yet.
    */
   authorize<W extends Action>(
     action: W,
@@ -309,7 +312,8 @@ export class Authorizer {
     credentials: Credentials = NO_CREDENTIALS,
     sentAfter: number = Infinity,
   ): MaybePromise<Grant<W>> {
-    const { stalls } = this.#deps
+    const { stalls, load } = this.#deps
+    load.checkAction(action)
     const origin = { address, credentials, sentAfter, stalls }
     const identity = this.#deps.logins.identify(credentials, clientNetworkOf(address))
     if (!(identity instanceof Promise)) return this.#decide(action, origin, identity)

@@ -118,11 +118,6 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     })
   }
 
-  /** Restores instances and their versions from disk. */
-  restore(...stored: Parameters<DistroRecords['restore']>): void {
-    this.#deps.registry.commit(this.records.restore(...stored))
-  }
-
   /** Starts replication. Resolves when the initial load from peers has finished. */
   start(): Promise<void> {
     const { clock, peers } = this.#deps

@@ -218,20 +218,13 @@ export class DistroRecords {
   }
 
   /**
-   * Restores record versions from disk. Returns `changes` with `ageMs`, the time since last seen
-   * alive, set for each ephemeral instance. Heartbeats are not stored, so the age counts from the
-   * instance's last stored version. Peers correct the age later; without peers, the heartbeat
-   * timeouts restart.
+   * Returns `changes` from disk with `ageMs`, the time since last seen alive, set for each
+   * ephemeral instance. Heartbeats are not stored, so the age counts from the instance's last
+   * stored version, which must be restored first. Peers correct the age later; without peers, the
+   * heartbeat timeouts restart.
    */
-  restore(
-    changes: readonly RegistryChange[],
-    versions: ReadonlyMap<string, string>,
-    lastAlive: string | undefined,
-  ): readonly RegistryChange[] {
+  restore(changes: readonly RegistryChange[]): readonly RegistryChange[] {
     const { clock } = this.#deps
-    for (const [key, value] of versions)
-      this.#restoreVersion(key.slice(RECORD_VERSION_PREFIX.length), value)
-    this.stale.restore(lastAlive)
     return changes.map((change) => {
       if (change.kind !== 'instance_put' || change.after.kind === 'persistent') return change
       const { ref, after } = change
@@ -241,8 +234,9 @@ export class DistroRecords {
     })
   }
 
-  #restoreVersion(path: string, value: string): void {
-    const replica = readReplica(path, value, this.#deps.clock)
+  /** Restores a record's version from its entry on disk. */
+  restoreVersion(key: string, value: string): void {
+    const replica = readReplica(key.slice(RECORD_VERSION_PREFIX.length), value, this.#deps.clock)
     if (replica === undefined || this.#isFarFuture(replica.at)) return
     this.catchUp(replica.at)
     this.replicas.put(replica)

@@ -11,37 +11,61 @@ import {
 } from '../../core/registry/records.ts'
 import type { Registry } from '../registry.ts'
 import type { Distro } from './distro.ts'
-import type { EphemeralStore } from '../ports.ts'
+import type { EngineClock, EphemeralStore } from '../ports.ts'
 import { withCurrentHealth } from '../registry-entries.ts'
+import { yieldToEventLoop } from '../time-slicer.ts'
+
+/** Number of changes that a cluster member commits per event-loop tick. */
+const SLICE = 1_000
+
+interface RestoreDeps {
+  readonly copy: EphemeralStore
+  readonly registry: Registry
+  readonly clock: Pick<EngineClock, 'after'>
+  readonly distro?: Distro | undefined
+  /** Receives each page read from disk, so that the caller can pick out its own keys. */
+  readonly onPage?: (page: ReadonlyMap<string, string>) => void
+}
 
 /**
  * Restores ephemeral instances from disk, so that a restart does not empty instance lists and DNS
  * answers. Also restores the check results of persistent instances, and saves later changes.
- * Heartbeat timeouts restart, so dead instances expire as usual. `onPage` receives each page read
- * from disk, so that the caller can pick out its own keys.
+ * Heartbeat timeouts restart, so dead instances expire as usual.
  */
-export async function restoreInstances(
-  store: EphemeralStore,
-  registry: Registry,
-  distro?: Distro,
-  onPage?: (page: ReadonlyMap<string, string>) => void,
-): Promise<void> {
-  const versions = new Map<string, string>()
+export async function restoreInstances(deps: RestoreDeps): Promise<void> {
+  const { copy, registry, distro, onPage } = deps
+  registry.onCommit((applied) => {
+    for (const change of applied) {
+      const isFromDisk = 'reason' in change && change.reason === 'restored'
+      if (!isFromDisk) persistChange(copy, change)
+    }
+  })
+  if (distro !== undefined) return restoreReplicas(deps, distro)
+  await copy.load((page) => {
+    registry.commit(changesOf(page, registry))
+    onPage?.(page)
+    registry.load.advance([...page.keys()].at(-1) ?? '', page.size, registry.snapshot)
+  })
+}
+
+/** Restores a cluster member's instances. They need their versions, whose keys come later. */
+async function restoreReplicas(deps: RestoreDeps, { records }: Distro): Promise<void> {
+  const { copy, registry, clock, onPage } = deps
   const changes: RegistryChange[] = []
   let lastAlive: string | undefined
-  await store.load((page) => {
-    const restored = changesOf(page, registry)
-    if (distro === undefined) registry.commit(restored)
-    else for (const change of restored) changes.push(change)
+  await copy.load((page) => {
+    for (const change of changesOf(page, registry)) changes.push(change)
     onPage?.(page)
     lastAlive = page.get(LAST_ALIVE_KEY) ?? lastAlive
-    for (const [key, value] of page)
-      if (key.startsWith(RECORD_VERSION_PREFIX)) versions.set(key, value)
+    for (const [key, value] of page) {
+      if (key.startsWith(RECORD_VERSION_PREFIX)) records.restoreVersion(key, value)
+    }
   })
-  distro?.restore(changes, versions, lastAlive)
-  registry.onCommit((applied) => {
-    for (const change of applied) persistChange(store, change)
-  })
+  records.stale.restore(lastAlive)
+  for (let from = 0; from < changes.length; from += SLICE) {
+    if (from > 0) await yieldToEventLoop(clock)
+    registry.commit(records.restore(changes.slice(from, from + SLICE)))
+  }
 }
 
 function persistChange(store: EphemeralStore, change: AppliedChange): void {

@@ -147,6 +147,8 @@ export class LeaseExpiry {
    * without an extension.
    */
   #streakMs = 0
+  /** Monotonic time until which the lease clock stands still. */
+  #pausedUntil = Number.NEGATIVE_INFINITY
   /** The cluster's expiry policy. Undefined on a standalone server. */
   clusterPolicy: ClusterExpiryPolicy | undefined
 
@@ -246,6 +248,11 @@ export class LeaseExpiry {
    */
   countStall(ms: number): void {
     this.#clock.countStall(this.#ports.clock.now(), ms)
+  }
+
+  /** Stops all heartbeat timeouts for the next `ms`. */
+  pauseFor(ms: number): void {
+    this.#pausedUntil = this.#ports.clock.now() + ms
   }
 
   /**
@@ -430,11 +437,13 @@ export class LeaseExpiry {
 
   /**
    * Returns the current time on the lease clock. That clock stops while an operator has disabled
-   * health checking.
+   * health checking, and while the saved instances are being loaded.
    */
   #now(): Millis {
     const now = this.#ports.clock.now()
-    return this.#switches.current.healthCheckEnabled ? this.#clock.at(now) : this.#clock.hold(now)
+    const isPaused = this.#registry.load.isLoading || now < this.#pausedUntil
+    const isRunning = this.#switches.current.healthCheckEnabled && !isPaused
+    return isRunning ? this.#clock.at(now) : this.#clock.hold(now)
   }
 }
 

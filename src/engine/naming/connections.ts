@@ -115,6 +115,7 @@ export class ClientConnections {
     connection: ConnectionId,
     specs: readonly InstanceSpec[],
   ): void {
+    this.#registry.load.checkFinished()
     this.cluster?.checkReady()
     const ref = grant.action.service
     const requested = new Map(specs.map((spec) => [keyOfSpec(spec), spec]))

@@ -91,6 +91,11 @@ export class Naming {
     this.#deps = deps
   }
 
+  /** True while the saved instances are being loaded, so that an unknown instance may exist. */
+  get isLoading(): boolean {
+    return this.#deps.registry.load.isLoading
+  }
+
   /**
    * Returns a service, or undefined if it does not exist. Throws `unavailable` instead of returning
    * an empty result while this member is still loading.
@@ -457,6 +462,7 @@ export class Naming {
     kind: InstanceKind,
     decide: () => NamingDecision<Outcome>,
   ): MaybePromise<Outcome> {
+    this.#deps.registry.load.checkFinished()
     const check = (step: ApplyResult): void => this.#deps.builder.check(grant.action.service, step)
     if (kind === 'persistent') {
       return this.#deps.durable.write(grant, () => {

@@ -214,31 +214,43 @@ test('a full table is logged once, and again only after a recovery', async () =>
   expect(table.did.filter((call) => call.startsWith('settle'))).toHaveLength(4)
 })
 
-test('at startup each service is compiled once, after loading, without throttling', async () => {
+test('at startup services are compiled in bounded rounds, without throttling', async () => {
   const { table, publisher, delays } = build()
-  table.costMs = 2
-  const names = Array.from({ length: 9 }, (_, i) => `heavy-${i}`)
-  await publisher.compileAfter(async () => {
-    for (const revision of [1, 2]) {
-      publisher.publish(
-        names.map((name) => ref(name)),
-        at(revision),
-      )
-      await turn()
-    }
-    expect(table.did).toEqual([])
+  table.costMs = 20
+  const names = ['a', 'b', 'c', 'd']
+  await publisher.compileDuring(async () => {
+    publisher.publish([ref('a')], at(1))
+    await turn()
+    publisher.publish(
+      names.map((name) => ref(name)),
+      at(2),
+    )
   })
-  expect(table.did).toEqual([...names, 'settle 2'])
+  expect(table.did).toEqual(['a', 'settle 1', 'a', 'b', 'c', 'settle 1', 'd', 'settle 2'])
   expect(delays).toEqual([])
   publisher.publish([ref('late')], at(3))
   await turn()
   expect(table.did).toContain('late')
 })
 
+test('startup ends although services keep changing', async () => {
+  const { table, publisher } = build()
+  let revision = 1
+  const change = (): void => publisher.publish([ref(`s${revision}`)], at(revision++))
+  const compile = table.publish.bind(table)
+  table.costMs = 60
+  table.publish = (service) => {
+    if (revision < 50) change()
+    return compile(service)
+  }
+  await publisher.compileDuring(async () => change())
+  expect([table.did[0], publisher.backlog]).toEqual(['s1', 1])
+})
+
 test('a service that does not fit at startup is retried later', async () => {
   const { table, publisher, events } = build()
   table.isFull = true
-  await publisher.compileAfter(async () => publisher.publish([ref('a')], at(1)))
+  await publisher.compileDuring(async () => publisher.publish([ref('a')], at(1)))
   expect([table.did, events]).toEqual([['a', 'settle 1'], ['table_full']])
   expect(publisher.backlog).toBe(1)
 })

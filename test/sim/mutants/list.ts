@@ -230,8 +230,8 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'the zone is published before the change',
     seed: 1,
     file: COMMIT,
-    find: '    this.#snapshot = snapshot\n    this.#zones.publish(touchedBy(applied), snapshot)',
-    put: '    this.#zones.publish(touchedBy(applied), this.#snapshot)\n    this.#snapshot = snapshot',
+    find: '    this.#snapshot = snapshot\n    this.load.publish(touchedBy(applied), snapshot)',
+    put: '    this.load.publish(touchedBy(applied), this.#snapshot)\n    this.#snapshot = snapshot',
   },
   {
     name: 'the revision does not advance',

@@ -8,6 +8,8 @@ import {
 } from '../../../core/nacos/parse-beat.ts'
 import { parseInstanceAddress } from '../../../core/nacos/parse-instance.ts'
 import { resultJson } from '../../../core/nacos/result.ts'
+import { NO_METADATA } from '../../../core/registry/instance.ts'
+import { DEFAULT_LEASE_TIMES } from '../../../core/registry/lease-times.ts'
 import type { Grant } from '../../../engine/auth/authorizer.ts'
 import type { WriteService } from '../../../engine/auth/actions.ts'
 import { endpoint, mapMaybePromise, type HttpResult, type AnyEndpoint } from '../endpoint.ts'
@@ -15,6 +17,8 @@ import type { HttpDeps } from '../dependencies.ts'
 import { rawJsonReply } from '../messages/send.ts'
 import { keepsAlive } from '../auth-actions.ts'
 import { NAMING_V3 } from './api-version.ts'
+
+const NOT_LOADED = { metadata: NO_METADATA, times: DEFAULT_LEASE_TIMES }
 
 /**
  * Returns the heartbeat endpoint of the Nacos v1 and v2 APIs. A heartbeat renews the lease of a
@@ -43,6 +47,8 @@ function handleHeartbeat(
     naming.lightBeat(grant, existing)
     return rawJsonReply(encodeBeat(existing, switches.current))
   }
+  // The instance may not be loaded yet. Its timeouts start when the load ends.
+  if (naming.isLoading) return rawJsonReply(encodeBeat(NOT_LOADED, switches.current))
   if (!isFullBeat(heartbeat)) return rawJsonReply(encodeBeat(undefined, switches.current))
   const instance = instanceOfBeat(heartbeat, cluster, limits.metadata)
   return mapMaybePromise(naming.fullBeat(grant, instance), () =>
@@ -68,7 +74,7 @@ export function lightBeatEndpoint({ naming }: HttpDeps): AnyEndpoint {
     handle(address, grant) {
       const service = naming.find(grant)
       const existing = findInstance(service, address, resolveCluster(service, address))
-      if (existing === undefined) return REGISTER_AGAIN
+      if (existing === undefined) return naming.isLoading ? NAMING_V3.success : REGISTER_AGAIN
       naming.lightBeat(grant, existing)
       return NAMING_V3.success
     },

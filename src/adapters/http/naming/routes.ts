@@ -47,7 +47,7 @@ export function namingRoutes(routes: HttpRouter, deps: HttpDeps): void {
 
 function rejectWhileDown(deps: HttpDeps, { failure }: NamingApiVersion) {
   return (method: string, route: string): HttpReply | undefined => {
-    // A starting server has loaded its data, so only the route that reports the status fails.
+    // A starting server serves what it has loaded, so only the route that reports the status fails.
     const status = route.endsWith('/metrics')
       ? effectiveStatusOf(deps)
       : (deps.switches.current.overriddenServerStatus ?? 'UP')

@@ -212,7 +212,7 @@ export class FastPath {
    */
   #isComplete(flags: number): boolean {
     return (
-      (flags & BLOCK_FLAG.DYNAMIC) === 0 || this.#table.getInt32(TABLE_HEADER.COMPLETE, true) !== 0
+      (flags & BLOCK_FLAG.DYNAMIC) === 0 || this.#table.getInt32(TABLE_HEADER.COMPLETE, true) > 0
     )
   }
 

@@ -3,6 +3,7 @@ import {
   BLOCK_FLAG,
   TABLE_HEADER,
   BLOCK_KIND,
+  COMPLETENESS,
   KEY_MARK,
   NODE,
   ZONE_SLOTS,
@@ -130,8 +131,16 @@ export class NameLookup {
     ) {
       this.#climbToCut(view, length, labelAt, labelCount, 0)
     }
-    if (this.result === LOOKUP_RESULT.NO_SUCH_NAME && this.isIncomplete)
-      this.result = LOOKUP_RESULT.NOT_READY
+    if (this.isIncomplete && this.#mayAppear()) this.result = LOOKUP_RESULT.NOT_READY
+  }
+
+  /** Returns true if the last name looked up has no records, but may get some from the registry. */
+  #mayAppear(): boolean {
+    const { result, block } = this
+    if (result === LOOKUP_RESULT.NO_SUCH_NAME) return true
+    if (this.#table.getInt32(TABLE_HEADER.COMPLETE, true) !== COMPLETENESS.loading) return false
+    if (result !== LOOKUP_RESULT.NAME) return result === LOOKUP_RESULT.EMPTY
+    return this.isNode(block) && this.#table.getInt32(block + NODE.RRSET_COUNT, true) === 0
   }
 
   /**
@@ -139,8 +148,8 @@ export class NameLookup {
    * registry is still loading, so missing names may yet appear.
    */
   get isIncomplete(): boolean {
-    if (!this.hasFlag(this.block, BLOCK_FLAG.DYNAMIC)) return false
-    return this.#table.getInt32(TABLE_HEADER.COMPLETE, true) === 0
+    const isComplete = this.#table.getInt32(TABLE_HEADER.COMPLETE, true) > COMPLETENESS.no
+    return !isComplete && this.hasFlag(this.block, BLOCK_FLAG.DYNAMIC)
   }
 
   /**

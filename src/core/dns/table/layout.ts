@@ -16,6 +16,8 @@ export const MAGIC = 0x63_61_69_72
  * SERVFAIL instead of NXDOMAIN.
  */
 export const COMPLETENESS = {
+  /** Saved services are missing, so empty non-terminals get SERVFAIL too: they may be services. */
+  loading: -1,
   no: 0,
   /**
    * Fully loaded, but reverts to `no` if this process is suspended, because other members may then

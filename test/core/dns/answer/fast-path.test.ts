@@ -165,9 +165,9 @@ describe('the fast path', () => {
     expect(new PathComparator(memory, SETTINGS).compare(query(name, type, how))).toBe(0)
   })
 
-  test('defers to the full path while the registry is incomplete', () => {
+  test.each(['no', 'loading'] as const)('defers to the full path at completeness %s', (state) => {
     const fixture = createFixture()
-    fixture.table.setComplete('no')
+    fixture.table.setComplete(state)
     const twin = new PathComparator(fixture.memory, SETTINGS)
     for (const name of ['order.nacos', 'nope.nacos']) expect(twin.compare(query(name, 'A'))).toBe(0)
     fixture.table.setComplete('always')

@@ -338,6 +338,12 @@ describe('while the registry is not complete', () => {
     expect(fixture.query(name, type)).toMatchObject({ isAuthoritative: true, authorities: [{}] })
   })
 
+  test('while saved services load, a name without records is SERVFAIL, never NODATA', () => {
+    fixture.table.setComplete('loading')
+    const names = ['nope.nacos', 'public.nacos', 'default.ns.nacos', 'a.nacos', 'nope.z.test']
+    expect(names.map((name) => fixture.query(name, 'A').rcode)).toEqual([2, 2, 2, 0, 3])
+  })
+
   test('after a process pause, NXDOMAIN becomes SERVFAIL if peers may have newer data', () => {
     const rcodes = (['untilPause', 'always'] as const).map((complete) => {
       fixture.table.setComplete(complete)

@@ -1,0 +1,108 @@
+import { expect, test } from 'vitest'
+import { PUBLIC_NAMESPACE } from '../../src/core/registry/ids.ts'
+import type { Instance } from '../../src/core/registry/instance.ts'
+import { encodeInstanceRecord, instanceRecordKey } from '../../src/core/registry/records.ts'
+import type { Action } from '../../src/engine/auth/actions.ts'
+import { internalGrant } from '../../src/engine/auth/authorizer.ts'
+import { instance, ref } from '../core/registry/build.ts'
+import { build, find, type EngineFixture } from './build.ts'
+import { MemoryEphemeralStore } from './memory-ephemeral-store.ts'
+
+/** A store whose pages arrive when the test delivers them. */
+class PagedStore extends MemoryEphemeralStore {
+  readonly started = Promise.withResolvers<(page: ReadonlyMap<string, string>) => void>()
+  readonly ended = Promise.withResolvers<void>()
+
+  override load(onPage: (page: ReadonlyMap<string, string>) => void): Promise<void> {
+    this.started.resolve(onPage)
+    return this.ended.promise
+  }
+}
+
+interface Loading extends EngineFixture {
+  readonly deliver: (...saved: readonly (readonly [service: string, Instance])[]) => void
+  readonly finish: () => Promise<void>
+  /** Returns each service in DNS with its number of instances. */
+  readonly inDns: () => readonly string[]
+}
+
+async function startLoading(): Promise<Loading> {
+  const copy = new PagedStore()
+  const fixture = build({}, copy)
+  const { load } = fixture.member.registry
+  load.begin()
+  const onPage = await copy.started.promise
+  return {
+    ...fixture,
+    deliver: (...saved) => {
+      const records = saved.map(([name, saving]): [string, string] => [
+        instanceRecordKey(ref(name), saving.key),
+        encodeInstanceRecord(saving),
+      ])
+      onPage(new Map(records))
+    },
+    finish: async () => {
+      copy.ended.resolve()
+      await expect.poll(() => load.isLoading, { interval: 1 }).toBe(false)
+    },
+    inDns: () =>
+      Array.from(fixture.zones.published.values(), (s) => `${s.ref.name} ${s.instances.size}`),
+  }
+}
+
+const LOADING = /still loading/
+
+test('a service reaches DNS only with all its saved instances', async () => {
+  const { deliver, finish, inDns } = await startLoading()
+  deliver(['a', instance(1)], ['b', instance(1)])
+  expect(inDns()).toEqual(['a 1'])
+  deliver(['b', instance(2)], ['c', instance(1)])
+  expect(inDns()).toEqual(['a 1', 'b 2'])
+  await finish()
+  expect(inDns()).toEqual(['a 1', 'b 2', 'c 1'])
+})
+
+test('a service that yields its DNS name waits for the end of the load', async () => {
+  const { deliver, finish, inDns } = await startLoading()
+  deliver(['Orders', instance(1, { yields: true })], ['a', instance(1)])
+  expect(inDns()).toEqual([])
+  await finish()
+  expect(inDns()).toEqual(['Orders 1', 'a 1'])
+})
+
+test('only complete services can be read during the load', async () => {
+  const { member, deliver, finish } = await startLoading()
+  deliver(['a', instance(1)], ['b', instance(1)])
+  const checks = (action: Action) => (): void => member.registry.load.checkAction(action)
+  expect(checks({ action: 'read', service: ref('a') })).not.toThrow()
+  const waiting: readonly Action[] = [
+    { action: 'read', service: ref('b') },
+    { action: 'read', service: ref('c') },
+    { action: 'list', namespace: PUBLIC_NAMESPACE, group: undefined },
+    { action: 'write', service: ref('a') },
+  ]
+  for (const action of waiting) expect(() => member.access.authorize(action, '')).toThrow(LOADING)
+  await finish()
+  for (const action of waiting) expect(checks(action)).not.toThrow()
+})
+
+test('a write that the saved copy would overwrite is rejected', async () => {
+  const { member, deliver, finish } = await startLoading()
+  const grant = internalGrant({ action: 'write', service: ref('a') } as const)
+  expect(() => member.naming.register(grant, instance(1, { enabled: false }))).toThrow(LOADING)
+  expect(() => member.naming.deregister(grant, instance(1).key)).toThrow(LOADING)
+  deliver(['a', instance(1)])
+  await finish()
+  expect(member.naming.deregister(grant, instance(1).key)).toBe(true)
+})
+
+test('heartbeat timeouts start when the load ends', async () => {
+  const { member, clock, deliver, finish } = await startLoading()
+  deliver(['a', instance(1)], ['b', instance(1)])
+  clock.pass(60_000)
+  await finish()
+  clock.pass(14_000)
+  expect(find(member, ref('a'), instance(1))?.healthy).toBe(true)
+  clock.pass(2_000)
+  expect(find(member, ref('a'), instance(1))?.healthy).toBe(false)
+})

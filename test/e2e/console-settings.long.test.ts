@@ -132,13 +132,14 @@ test.skipIf(!HAS_CHROMIUM)(
       await page.getByRole('button', { name: 'Change password' }).press('Enter')
       await dialog.getByLabel('Current password').fill('wrong')
       await dialog.getByLabel('New password').fill('another secret')
+      await dialog.getByLabel('Repeat password').fill('another secret')
       await page.keyboard.press('Enter')
       await dialog.getByText('The current password is incorrect.').waitFor()
       await dialog.getByLabel('Current password').fill(password)
       await page.keyboard.press('Enter')
       await page.getByText('Password changed').waitFor()
 
-      // Only removing the user's own administrator role requires confirmation.
+      // A role can be granted again, so only losing one's own administrator role is confirmed.
       await page.getByRole('link', { name: 'ops' }).press('Enter')
       await page.getByRole('button', { name: 'Revoke admin' }).press('Enter')
       await dialog.getByText('Revoke your own administrator role?').waitFor()

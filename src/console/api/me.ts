@@ -117,7 +117,15 @@ export const namespace = computed(() =>
   ),
 )
 
-export const namespaceName = computed(() => namespace.value?.name || namespaceId.value || 'public')
+/** Returns a namespace's display name, followed by its ID if another namespace has that name. */
+export function namespaceLabel(id: string): string {
+  const all = me.value?.namespaces ?? []
+  const name = all.find((entry) => entry.id === id)?.name || id
+  const isShared = all.some((other) => other.id !== id && (other.name || other.id) === name)
+  return isShared ? `${name} (${id})` : name
+}
+
+export const namespaceName = computed(() => namespaceLabel(namespaceId.value || 'public'))
 
 /** The other namespaces whose configs the current user may read. */
 export const otherNamespaces = computed(() =>

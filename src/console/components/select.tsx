@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import type { Me } from '../../api/administration.ts'
+import { namespaceLabel } from '../api/me.ts'
 
 interface Props<Value> {
   /** The control's accessible name. */
@@ -52,9 +53,9 @@ export function Select(props: Props<string> & { none?: string; disabled?: boolea
 
 /** Returns the `option` elements for a namespace dropdown. */
 export function namespaceOptions(namespaces: Me['namespaces']) {
-  return namespaces.map(({ id, name }) => (
+  return namespaces.map(({ id }) => (
     <option key={id} value={id}>
-      {name || id}
+      {namespaceLabel(id)}
     </option>
   ))
 }

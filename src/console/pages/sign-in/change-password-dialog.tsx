@@ -2,6 +2,7 @@ import { ApiRequestError, apiSend } from '../../api/client.ts'
 import { signIn } from '../../api/me.ts'
 import { toast } from '../../shell/toast.tsx'
 import { FormField, FormDialog, type FormValues } from '../../components/form-dialog.tsx'
+import { NewPasswordFields } from './password-fields.tsx'
 import { signInTexts } from './texts.ts'
 
 /**
@@ -32,15 +33,7 @@ export function ChangePasswordDialog({ name, onClose }: { name: string; onClose:
         required
         autocomplete="current-password"
       />
-      <FormField
-        label={texts.newPassword}
-        name="next"
-        type="password"
-        required
-        minLength={8}
-        maxLength={256}
-        autocomplete="new-password"
-      />
+      <NewPasswordFields />
     </FormDialog>
   )
 }

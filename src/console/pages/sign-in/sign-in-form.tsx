@@ -1,9 +1,9 @@
-import type { ComponentChildren, TargetedInputEvent } from 'preact'
+import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { ApiRequestError } from '../../api/client.ts'
 import { signIn } from '../../api/me.ts'
 import { userErrorMessage } from '../../shell/error-toast.ts'
-import { Icon } from '../../components/icon.tsx'
+import { PasswordInput } from './password-fields.tsx'
 import { signInTexts } from './texts.ts'
 import { fillText } from '../../components/fill-text.ts'
 
@@ -53,7 +53,13 @@ export function SignInForm({ children }: { children: ComponentChildren }) {
       </div>
       <div class="field">
         <label for="password">{texts.password}</label>
-        <PasswordField value={password} onType={setPassword} />
+        <PasswordInput
+          id="password"
+          name="password"
+          autocomplete="current-password"
+          value={password}
+          onType={setPassword}
+        />
       </div>
       {errorText !== '' && (
         <p class="note bad" role="alert">
@@ -63,39 +69,23 @@ export function SignInForm({ children }: { children: ComponentChildren }) {
       <button type="submit" class="button main" disabled={isBusy}>
         {isBusy ? texts.signingIn : texts.signIn}
       </button>
+      <RecoveryHints name={name} />
+    </form>
+  )
+}
+
+function RecoveryHints({ name }: { name: string }) {
+  const texts = signInTexts()
+  return (
+    <>
       <p class="faint">
         {fillText(texts.forgotPassword, {
           command: <code>cairn user password {name === '' ? 'NAME' : name}</code>,
         })}
       </p>
-    </form>
-  )
-}
-
-function PasswordField({ value, onType }: { value: string; onType: (text: string) => void }) {
-  const [isShown, setShown] = useState(false)
-  const field = {
-    id: 'password',
-    name: 'password',
-    autocomplete: 'current-password',
-    required: true,
-    value,
-    onInput: ({ currentTarget }: TargetedInputEvent<HTMLInputElement>) => {
-      onType(currentTarget.value)
-    },
-  } as const
-  return (
-    <div class="with">
-      {isShown ? <input type="text" {...field} /> : <input type="password" {...field} />}
-      <button
-        type="button"
-        class="icon"
-        aria-label={signInTexts().show}
-        aria-pressed={isShown}
-        onClick={() => setShown(!isShown)}
-      >
-        <Icon name="eye" />
-      </button>
-    </div>
+      <p class="faint">
+        {fillText(texts.noAccount, { command: <code>cairn user add NAME --admin</code> })}
+      </p>
+    </>
   )
 }

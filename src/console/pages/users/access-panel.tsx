@@ -6,13 +6,16 @@ import type {
   User,
 } from '../../../api/administration.ts'
 import { apiSend } from '../../api/client.ts'
-import { loadMe, me } from '../../api/me.ts'
+import { loadMe, me, namespaceLabel, signIn } from '../../api/me.ts'
 import { toast } from '../../shell/toast.tsx'
 import { Button } from '../../components/button.tsx'
-import { FormDialog } from '../../components/form-dialog.tsx'
+import { FormDialog, type FormValues } from '../../components/form-dialog.tsx'
+import { namespaceOptions } from '../../components/select.tsx'
 import { Panel } from '../../components/panel.tsx'
-import { ADMIN_ROLE_NAME } from './actions.ts'
+import { NewPasswordFields } from '../sign-in/password-fields.tsx'
+import { ADMIN_ROLE_NAME, createUser } from './actions.ts'
 import { RolePermissions } from './user-page.tsx'
+import { UsernameField } from './username-field.tsx'
 import { accessTexts } from './texts.ts'
 import { recentAccesses, AccessRecordList } from './access-log.tsx'
 
@@ -49,7 +52,7 @@ export function AccessPanel({ access, users, roles, refetch }: Props) {
           {isOpen
             ? texts.disabled
             : closedNamespaces
-              ? texts.partly(closedNamespaces)
+              ? texts.partly(closedNamespaces.map(namespaceLabel))
               : texts.enabled}
         </p>
         {!isOpen && extraRoles.length > 0 && (
@@ -87,14 +90,27 @@ interface ChangeProps extends Omit<Props, 'roles'> {
 
 /**
  * A dialog that enables or disables authentication and previews the effect for the chosen scope.
+ * If no administrator could sign in afterwards, it creates one and signs in as that user.
  */
 function AuthModeDialog({ access, users, what, refetch, onClose }: ChangeProps) {
   const texts = accessTexts()
   const [scope, setScope] = useState('')
   const isEnabling = what === 'close'
-  const save = async (): Promise<void> => {
+  // Fixed while the dialog is open, so that a reloaded user list does not remove the fields.
+  const [needsAdmin] = useState(isEnabling && !users.some(canAdminister))
+  const [created, setCreated] = useState<FormValues>()
+  const save = async (values: FormValues): Promise<void> => {
+    // A retry after a failure must not create the administrator again.
+    const { name = '', next: password = '' } = created ?? values
+    if (needsAdmin && created === undefined) {
+      await createUser(name, password, ADMIN_ROLE_NAME)
+      setCreated(values)
+    }
     await apiSend('POST', `cairn/v1/access/${what}`, { namespaceId: scope })
-    toast(isEnabling ? texts.isEnabled : texts.isDisabled)
+    // If this fails, the console shows the sign-in form.
+    if (needsAdmin) await signIn(name, password).catch(() => undefined)
+    const label = scope === '' ? '' : namespaceLabel(scope)
+    toast(isEnabling ? texts.isEnabled(label) : texts.isDisabled(label))
     await loadMe()
     // An anonymous user now gets the sign-in page, so only administrators refetch.
     if (me.value?.isAdmin === true) refetch()
@@ -110,40 +126,46 @@ function AuthModeDialog({ access, users, what, refetch, onClose }: ChangeProps) 
         {texts.scope}
         <select value={scope} onChange={({ currentTarget }) => setScope(currentTarget.value)}>
           <option value="">{texts.everywhere}</option>
-          {me.value?.namespaces.map(({ id }) => (
-            <option key={id} value={id}>
-              {id}
-            </option>
-          ))}
+          {namespaceOptions(me.value?.namespaces ?? [])}
         </select>
       </label>
       <div class="effect">
         {isEnabling ? (
-          <LockoutPreview access={access} users={users} place={scope} />
+          <LockoutPreview access={access} scope={scope} />
         ) : (
-          <p>{scope === '' ? texts.disableAllWarning : texts.disableOneWarning(scope)}</p>
+          <p>
+            {scope === ''
+              ? texts.disableAllWarning
+              : texts.disableOneWarning(namespaceLabel(scope))}
+          </p>
         )}
+        {needsAdmin && <p class="note">{texts.firstAdmin}</p>}
+        {isEnabling && !needsAdmin && me.value?.name === null && <p>{texts.signInRequired}</p>}
       </div>
+      {needsAdmin && created === undefined && (
+        <>
+          <UsernameField defaultValue={users.some(({ name }) => name === 'admin') ? '' : 'admin'} />
+          <NewPasswordFields />
+        </>
+      )}
     </FormDialog>
   )
 }
 
-function LockoutPreview({
-  access,
-  users,
-  place: scope,
-}: Pick<Props, 'access' | 'users'> & { place: string }) {
+/** Returns true for an administrator who has a password or is the signed-in user. */
+function canAdminister({ name, roles, password }: User): boolean {
+  return roles.includes(ADMIN_ROLE_NAME) && (password || name === me.value?.name)
+}
+
+function LockoutPreview({ access, scope }: { access: AccessResponse; scope: string }) {
   const texts = accessTexts()
   const lockedOut = lockedOutClients(access, scope)
-  const hasAdmin = users.some(
-    ({ roles, password, keys }) => roles.includes(ADMIN_ROLE_NAME) && (password || keys.length > 0),
-  )
+  const { silentMembers } = access
   return (
     <>
       <p>{lockedOut.length === 0 ? texts.noneLockedOut : texts.lockedOut(lockedOut.length)}</p>
       <AccessRecordList uses={lockedOut} />
-      {!hasAdmin && <p class="note warn">{texts.noAdmin}</p>}
-      {hasAdmin && me.value?.name === null && <p>{texts.signInRequired}</p>}
+      {silentMembers.length > 0 && <p class="note warn">{texts.incomplete(silentMembers)}</p>}
     </>
   )
 }

@@ -34,16 +34,30 @@ export async function submitNewKey(name: string, note: string, days: string): Pr
   return (await apiSend<{ readonly key: string }>('POST', `${USERS_API}/keys`, params)).key
 }
 
-export async function removeKey(name: string, id: string): Promise<void> {
+/** Revokes an API key after confirmation. `label` names the key in the dialog. */
+export async function removeKey(name: string, id: string, label: string): Promise<void> {
+  const texts = usersTexts()
+  const isConfirmed = await confirmDialog({
+    title: texts.removeKeyTitle(label),
+    text: texts.removeKeyText,
+    confirmText: texts.removeKey,
+  })
+  if (!isConfirmed) return
   const removing = apiSend('DELETE', `${USERS_API}/keys`, { username: name, id })
-  if (await toastOnError(removing)) toast(usersTexts().keyRemoved)
+  if (await toastOnError(removing)) toast(texts.keyRemoved)
 }
 
-/** Deletes a user. Returns true if the user was deleted. */
-export async function removeUser(name: string, roles: readonly string[]): Promise<boolean> {
-  if (roles.includes(ADMIN_ROLE_NAME) && !(await confirmLosingAdmin(name))) return false
+/** Deletes a user after confirmation. Returns true if the user was deleted. */
+export async function removeUser(name: string): Promise<boolean> {
+  const texts = usersTexts()
+  const isConfirmed = await confirmDialog({
+    title: texts.removeTitle(name),
+    text: name === me.value?.name ? texts.removeOwnText : texts.removeText,
+    confirmText: texts.remove,
+  })
+  if (!isConfirmed) return false
   if (!(await toastOnError(apiSend('DELETE', USERS_API, { username: name })))) return false
-  toast(usersTexts().removed(name))
+  toast(texts.removed(name))
   if (name === me.value?.name) await loadMe()
   return true
 }
@@ -62,8 +76,9 @@ export async function submitRoleRevoke(
   if (role === ADMIN_ROLE_NAME && !(await confirmLosingAdmin(name))) return
   if (!(await toastOnError(apiSend('DELETE', ROLES_API, { username: name, role })))) return
   const undo = (): void => void toastOnError(submitRoleGrant(name, role)).then(refetch)
-  toast(usersTexts().revoked(name, role), undo)
   if (name === me.value?.name) await loadMe()
+  // Only an administrator can grant the role again.
+  toast(usersTexts().revoked(name, role), me.value?.isAdmin === true ? undo : undefined)
   refetch()
 }
 

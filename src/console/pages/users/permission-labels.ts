@@ -1,4 +1,5 @@
 import type { PermissionJson } from '../../../api/administration.ts'
+import { namespaceLabel } from '../../api/me.ts'
 import { defineTexts } from '../../i18n.ts'
 
 /**
@@ -53,7 +54,8 @@ export function permissionLabel({ resource, action, except }: PermissionJson): s
   const pattern = parseResource(resource)
   if (pattern === undefined) return `${resource} ${action}`
   const texts = permissionTexts()
-  return texts.label(action, pattern) + (except?.length ? texts.except(except) : '')
+  const label = texts.label(action, { ...pattern, namespace: namespaceLabel(pattern.namespace) })
+  return except?.length ? label + texts.except(except.map(namespaceLabel)) : label
 }
 
 function parseResource(resource: string): ResourcePattern | undefined {

@@ -47,10 +47,10 @@ function Row({ role: { role, rights, users }, refetch }: { role: RoleJson; refet
   const texts = usersTexts()
   return (
     <tr>
-      <td>
+      <td class="long">
         <b>{role}</b>
       </td>
-      <td class="lines">
+      <td class="lines long">
         {rights.length === 0 && <span class="faint">{texts.noPermissions}</span>}
         {rights.map((permission) => (
           <div key={permission.resource + permission.action}>
@@ -64,7 +64,7 @@ function Row({ role: { role, rights, users }, refetch }: { role: RoleJson; refet
           </div>
         ))}
       </td>
-      <td class="narrow quiet">{users.join(', ') || texts.noUsers}</td>
+      <td class="narrow quiet long">{users.join(', ') || texts.noUsers}</td>
     </tr>
   )
 }

@@ -46,7 +46,7 @@ export function UserPage({ name }: { name: string }) {
   }
   const remove = async (): Promise<void> => {
     const navigate = deferredGoTo()
-    if (await removeUser(name, user?.roles ?? [])) navigate(['people'])
+    if (await removeUser(name)) navigate(['people'])
   }
   return (
     <>
@@ -117,11 +117,11 @@ function PermissionsPanel({ user, roles, everybody, refetch, onGrant }: Permissi
         <DataTable heads={[texts.permission, texts.source, [texts.revoke, 'hidden']]}>
           {user.roles.map((role) => (
             <tr key={role}>
-              <td class="lines">
+              <td class="lines long">
                 <RolePermissions role={role} roles={roles} />
               </td>
               <td>
-                <span class="tag">{role}</span>
+                <span class="tag long">{role}</span>
               </td>
               <td class="num">
                 <Button
@@ -135,7 +135,7 @@ function PermissionsPanel({ user, roles, everybody, refetch, onGrant }: Permissi
           ))}
           {everybody.map((role) => (
             <tr key={`everybody ${role}`}>
-              <td class="lines">
+              <td class="lines long">
                 <RolePermissions role={role} roles={roles} />
               </td>
               <td class="quiet" colSpan={2}>
@@ -192,7 +192,7 @@ function CredentialsPanel({ user, refetch, setOpen }: CredentialsProps) {
         {keys.map(({ id, note, ends }) => (
           <tr key={id}>
             <td>
-              <span class="mono">cairn_{id}…</span> <span class="quiet">{note}</span>
+              <span class="mono">cairn_{id}…</span> <span class="quiet long">{note}</span>
             </td>
             <td class="quiet narrow">
               {ends === null ? (
@@ -208,7 +208,7 @@ function CredentialsPanel({ user, refetch, setOpen }: CredentialsProps) {
                 variant="small plain"
                 text={texts.removeKey}
                 label={texts.removeKeyOf(note || id)}
-                onClick={() => removeKey(name, id).then(refetch)}
+                onClick={() => removeKey(name, id, note || id).then(refetch)}
               />
             </td>
           </tr>

@@ -4,13 +4,14 @@ import { me } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { linkTo } from '../../shell/router.ts'
 import { Button } from '../../components/button.tsx'
-import { FormField, FormDialog } from '../../components/form-dialog.tsx'
+import { FormDialog } from '../../components/form-dialog.tsx'
 import { PageHeader } from '../../components/page-header.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
 import { DataTable } from '../../components/table.tsx'
 import { AccessPanel } from './access-panel.tsx'
 import { createUser } from './actions.ts'
 import { GeneratedPasswordField } from './password-field.tsx'
+import { UsernameField } from './username-field.tsx'
 import { UserPage } from './user-page.tsx'
 import { RoleFields, roleFromForm } from './role-fields.tsx'
 import { RolesPanel } from './roles-panel.tsx'
@@ -66,14 +67,16 @@ function UsersOverview() {
           {(all) => <RolesPanel roles={all} refetch={refetch} />}
         </QueryResult>
         <QueryResult query={access}>
-          {(now) => (
-            <AccessPanel
-              access={now}
-              users={accounts}
-              roles={roles.value ?? []}
-              refetch={refetch}
-            />
-          )}
+          {(now) =>
+            users.value !== undefined && (
+              <AccessPanel
+                access={now}
+                users={accounts}
+                roles={roles.value ?? []}
+                refetch={refetch}
+              />
+            )
+          }
         </QueryResult>
       </div>
       {isNew && (
@@ -101,7 +104,7 @@ function Accounts({ accounts }: { accounts: readonly User[] }) {
             </td>
             <td>
               {roles.map((role) => (
-                <span key={role} class={`tag${role === 'admin' ? ' good' : ''}`}>
+                <span key={role} class={`tag long${role === 'admin' ? ' good' : ''}`}>
                   {role}
                 </span>
               ))}
@@ -140,16 +143,7 @@ function NewAccount({ roles, refetch, onClose }: NewAccountProps) {
       }
       onClose={onClose}
     >
-      <FormField
-        label={texts.name}
-        name="name"
-        required
-        pattern="[\w.@\-]+"
-        maxLength={64}
-        title={texts.nameRule}
-        autocapitalize="none"
-        spellcheck={false}
-      />
+      <UsernameField />
       <RoleFields roles={roles} mayBeNone />
       <GeneratedPasswordField />
     </FormDialog>

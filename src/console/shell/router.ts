@@ -18,7 +18,10 @@ addEventListener('hashchange', () => {
 export const currentRoute = computed(() => parseRoute(hash.value))
 
 /** The ID of the selected namespace; '' means `public`. */
-export const namespaceId = computed(() => currentRoute.value.query.get('namespace') ?? '')
+export const namespaceId = computed(() => {
+  const id = currentRoute.value.query.get('namespace') ?? ''
+  return id === 'public' ? '' : id
+})
 
 function parseRoute(text: string): HashRoute {
   const [path = '', query = ''] = text.replace(/^#\/?/, '').split('?')

@@ -1,5 +1,5 @@
 import { apiSend } from '../../api/client.ts'
-import { loadMe } from '../../api/me.ts'
+import { loadMe, me } from '../../api/me.ts'
 import { toastOnError } from '../../shell/error-toast.ts'
 import { toast } from '../../shell/toast.tsx'
 import type { FormValues } from '../../components/form-dialog.tsx'
@@ -31,13 +31,16 @@ export async function submitNamespaceRename(
   const about = { namespaceName: name, namespaceDesc: description }
   await apiSend(isCreated ? 'PUT' : 'POST', NAMESPACE_API, { ...idParams, ...about })
   await loadMe()
-  toast(namespacesTexts().renamed(name))
+  toast(namespacesTexts().saved(name))
 }
 
 export async function submitNamespaceDelete({ id, name }: NamespaceListItem): Promise<void> {
   await apiSend('DELETE', NAMESPACE_API, { namespaceId: id })
   await loadMe()
-  toast(namespacesTexts().removed(name))
+  const texts = namespacesTexts()
+  // A namespace exists implicitly for as long as it has services or configs.
+  const isListed = me.value?.namespaces.some((entry) => entry.id === id) === true
+  toast(isListed ? texts.stillListed(name, id) : texts.removed(name))
 }
 
 export async function setStrict({ id, name }: NamespaceListItem, value: boolean): Promise<void> {

@@ -56,8 +56,8 @@ function RenameDialog({ space, onClose, refetch }: CommonProps & { space: Namesp
   const texts = namespacesTexts()
   return (
     <FormDialog
-      title={texts.renameTitle(space.name)}
-      confirmText={texts.rename}
+      title={texts.editTitle(space.name)}
+      confirmText={texts.save}
       save={(values) => submitNamespaceRename(space, values).then(refetch)}
       onClose={onClose}
     >
@@ -87,7 +87,7 @@ function NameFields({ name, description }: Pick<NamespaceListItem, 'name' | 'des
 function DeleteDialog({ space, onClose, refetch }: CommonProps & { space: NamespaceListItem }) {
   const texts = namespacesTexts()
   const [typed, setTyped] = useState('')
-  const { name, services, configs } = space
+  const { id, name, services, configs } = space
   return (
     <FormDialog
       title={texts.removeTitle(name)}
@@ -96,9 +96,12 @@ function DeleteDialog({ space, onClose, refetch }: CommonProps & { space: Namesp
       save={() => submitNamespaceDelete(space).then(refetch)}
       onClose={onClose}
     >
-      <p class="quiet">
-        {services + configs === 0 ? texts.removeEmpty : texts.removeText(services, configs)}
-      </p>
+      <p class="quiet mono">{id}</p>
+      {services + configs === 0 ? (
+        <p class="quiet">{texts.removeEmpty}</p>
+      ) : (
+        <p class="note warn">{texts.removeText(services, configs)}</p>
+      )}
       <FormField
         label={texts.typeName(name)}
         spellcheck={false}

@@ -125,7 +125,7 @@ function Row({ space, isAdmin, setOpen }: CommonProps & { space: NamespaceListIt
             <Menu label={texts.more(name)}>
               <Button
                 variant="small plain"
-                text={isCreated ? texts.rename : texts.setName}
+                text={isCreated ? texts.edit : texts.setName}
                 onClick={() => setOpen({ what: 'rename', space })}
               />
               {isCreated && (

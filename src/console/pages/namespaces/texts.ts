@@ -23,20 +23,23 @@ export const namespacesTexts = defineTexts(
     idRule: 'Use only letters, digits, - and _.',
     idHint: 'Clients use this ID. Leave blank to generate one.',
     description: 'Description',
-    rename: 'Rename',
-    renameTitle: (name: string) => `Rename ${name}`,
+    edit: 'Edit',
+    save: 'Save',
+    editTitle: (name: string) => `Edit ${name}`,
     idStays: 'The ID does not change, so clients are not affected.',
     setName: 'Set name',
-    renamed: (name: string) => `Namespace renamed to ${name}`,
+    saved: (name: string) => `Namespace ${name} saved`,
     remove: 'Delete',
     removeTitle: (name: string) => `Delete ${name}?`,
     removeEmpty: 'This namespace has no services or configs.',
     removeText: (services: number, configs: number) =>
       `This namespace has ${plural(services, 'service', 'services')} and ` +
-      `${plural(configs, 'config', 'configs')}. They remain available to clients. ` +
-      'Only the name, description and settings of the namespace are deleted.',
+      `${plural(configs, 'config', 'configs')}. They remain available to clients, and the ` +
+      'namespace stays listed under its ID. Only its name, description and settings are deleted.',
     typeName: (name: string) => `Type ${name} to confirm`,
     removed: (name: string) => `Namespace ${name} deleted`,
+    stillListed: (name: string, id: string) =>
+      `Name and settings of ${name} deleted. It stays listed as ${id} while it is in use.`,
   },
   {
     title: '命名空间',
@@ -60,18 +63,20 @@ export const namespacesTexts = defineTexts(
     idRule: '只能包含字母、数字、- 和 _。',
     idHint: '供客户端使用；留空则自动生成。',
     description: '描述',
-    rename: '重命名',
-    renameTitle: (name) => `重命名 ${name}`,
+    edit: '编辑',
+    save: '保存',
+    editTitle: (name) => `编辑 ${name}`,
     idStays: 'ID 不变，客户端无需修改。',
     setName: '设置名称',
-    renamed: (name) => `已重命名为 ${name}`,
+    saved: (name) => `已保存命名空间 ${name}`,
     remove: '删除',
     removeTitle: (name) => `删除 ${name}？`,
     removeEmpty: '此命名空间没有服务和配置。',
     removeText: (services, configs) =>
       `其中有 ${number(services)} 个服务和 ${number(configs)} 个配置。它们会保留，客户端仍可访问；` +
-      '仅删除命名空间的名称、描述和设置。',
+      '命名空间仍会以 ID 显示在列表中，仅删除其名称、描述和设置。',
     typeName: (name) => `请输入 ${name} 以确认删除`,
     removed: (name) => `已删除命名空间 ${name}`,
+    stillListed: (name, id) => `已删除 ${name} 的名称和设置。它仍在使用中，因此继续显示为 ${id}。`,
   },
 )

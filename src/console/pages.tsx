@@ -24,8 +24,13 @@ const CopyingPage = lazyPage(() =>
   import('./pages/config-import/import-page.tsx').then((all) => all.ConfigImportPage),
 )
 
+const ListenersPage = lazyPage(() =>
+  import('./pages/config-listeners/listeners-page.tsx').then((all) => all.ListenersByAddressPage),
+)
+
 function ConfigsRouter({ path }: { path: readonly string[] }) {
   if (path.length > 1) return <ConfigPage path={path} />
+  if (path[0] === 'listeners') return <ListenersPage />
   return path.length === 0 ? <ConfigsPage /> : <CopyingPage path={path} />
 }
 

@@ -51,7 +51,7 @@ describe.skipIf(!HAS_CHROMIUM)('configs in the console (skipped without Chromium
       await write(page, `c: '${evil}'\n`)
       for (const path of routes) {
         await page.goto(`${server.url}/${path}`)
-        await page.locator('main').getByText(evil).first().waitFor()
+        await page.locator('main').getByText(evil).filter({ visible: true }).first().waitFor()
         expect(await page.locator('img').count()).toBe(0)
         expect(await page.title()).not.toBe('broken')
       }
@@ -65,13 +65,14 @@ describe.skipIf(!HAS_CHROMIUM)('configs in the console (skipped without Chromium
     await browser.visit(`${server.url}/${PAGE}`, async (page) => {
       await write(page, 'a: 2\n')
       await page.getByRole('button', { name: 'Review 1 change' }).click()
-      await page.getByRole('button', { name: 'Beta release…' }).click()
+      await page.getByRole('button', { name: 'Gray release…' }).click()
       await page.getByLabel('Client IP addresses').fill('10.0.0.7')
-      await page.getByRole('button', { name: 'Start beta' }).click()
+      await page.getByRole('button', { name: 'Start gray release' }).click()
       await page.getByText('Version 2 is in beta on 10.0.0.7.').waitFor()
       expect(await other.read()).toBe('a: 1\n')
       await page.getByRole('button', { name: 'Publish to all' }).click()
-      await publishFromReview(page, 3)
+      await page.getByRole('dialog').getByRole('button', { name: 'Publish to all' }).click()
+      await page.getByText('Version 3 published').waitFor()
       expect(await other.read()).toBe('a: 2\n')
       await page.getByText('Version 2 is in beta on 10.0.0.7.').waitFor({ state: 'detached' })
     })

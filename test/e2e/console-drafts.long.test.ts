@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { HAS_CHROMIUM, TestBrowser } from './browser.ts'
-import { OtherUser, publishFromReview, write } from './config-page.ts'
+import { OtherUser, write } from './config-page.ts'
 import { NacosApi } from './nacos-api.ts'
 import { eventually, TestServer } from './server.ts'
 import { sharedServer } from './shared-server.ts'
@@ -23,16 +23,17 @@ describe.skipIf(!HAS_CHROMIUM)('drafts of configs (skipped without Chromium)', (
     await other.publish('two', { type: 'text', encryptedDataKey: 'k2' })
     await browser.visit(urlOf('/history'), async (page) => {
       await page.getByRole('button', { name: 'Roll back to version 1' }).click()
-      await page.getByRole('button', { name: 'Beta release…' }).click()
+      await page.getByRole('button', { name: 'Gray release…' }).click()
       await page.getByLabel('Client IP addresses').fill('127.0.0.2')
       // The page below the dialog would publish to all.
       await page.keyboard.press('Control+Enter')
-      await page.getByRole('button', { name: 'Start beta' }).click()
+      await page.getByRole('button', { name: 'Start gray release' }).click()
       await page.getByText('Version 3 is in beta on 127.0.0.2.').waitFor()
       expect(await published()).toMatchObject({ content: 'two', encryptedDataKey: 'k2' })
       await page.getByRole('button', { name: 'Discard' }).click()
       await page.getByRole('button', { name: 'Publish to all' }).click()
-      await publishFromReview(page, 4)
+      await page.getByRole('dialog').getByRole('button', { name: 'Publish to all' }).click()
+      await page.getByText('Version 4 published').waitFor()
       expect(await published()).toMatchObject({ content: 'one', encryptedDataKey: 'k1' })
     })
   })

@@ -42,9 +42,9 @@ test.skipIf(!HAS_CHROMIUM)(
         .getByRole('button', { name: 'Export' })
         .click()
       const archive = await (await download).path()
-      await page.getByRole('button', { name: 'Clone to…' }).press('Enter')
+      await page.getByRole('button', { name: 'Clone…' }).press('Enter')
       await page.getByLabel('Target namespace').selectOption('prod')
-      await page.getByRole('dialog').getByRole('button', { name: 'Compare' }).press('Enter')
+      await page.getByRole('dialog').getByRole('button', { name: 'Preview' }).press('Enter')
       await page.getByRole('button', { name: `Clone 2 configs to ${EVIL}` }).press('Enter')
       await page.getByText('Cloned 1 of 2 configs').waitFor()
       // The strict namespace rejects invalid content.

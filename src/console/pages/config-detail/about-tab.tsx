@@ -1,11 +1,14 @@
 import { Fragment } from 'preact'
+import { useState } from 'preact/hooks'
 import { relativeUrl } from '../../api/client.ts'
 import { mayWriteConfigs } from '../../api/me.ts'
 import { deferredGoTo } from '../../shell/router.ts'
 import { Button } from '../../components/button.tsx'
 import { Copyable } from '../../components/copyable.tsx'
 import { confirmAndDeleteConfig } from '../config-list/delete-config.ts'
+import { grayReleasesOf } from '../config-list/gray-releases.ts'
 import { configsTexts } from '../config-list/texts.ts'
+import { DetailsDialog } from './details-dialog.tsx'
 import { configTexts } from './texts.ts'
 import type { ConfigEditor } from './use-config-editor.ts'
 
@@ -14,6 +17,7 @@ export function AboutTab({ editor }: { editor: ConfigEditor }) {
   const texts = configTexts()
   const { configId, config } = editor
   const { about, published } = config
+  const [isEditing, setEditing] = useState(false)
   const { namespaceId, groupName, dataId } = configId
   const query = new URLSearchParams({ namespaceId, groupName, dataId })
   if (namespaceId === '') query.delete('namespaceId')
@@ -21,12 +25,13 @@ export function AboutTab({ editor }: { editor: ConfigEditor }) {
   const url = new URL(path, location.href.replace(/#.*/, ''))
   const remove = async (): Promise<void> => {
     const navigate = deferredGoTo()
-    if (await confirmAndDeleteConfig(configId)) navigate(['configs'])
+    const hasGray = grayReleasesOf(config).length > 0
+    if (await confirmAndDeleteConfig(configId, hasGray)) navigate(['configs'])
   }
   const details = [
-    [texts.description, about?.description],
-    [texts.app, about?.app],
-    [texts.labels, about?.labels.join(', ')],
+    [texts.description, about?.description || texts.notSet],
+    [texts.app, about?.app || texts.notSet],
+    [texts.labels, about?.labels.join(', ') || texts.notSet],
     [texts.use, about?.use],
     [texts.effect, about?.effect],
     [texts.type, published?.type],
@@ -56,10 +61,20 @@ export function AboutTab({ editor }: { editor: ConfigEditor }) {
           <Copyable text={`curl '${url.href}'`} isShown />
         </dd>
       </dl>
-      {published !== null && mayWriteConfigs.value && (
+      {mayWriteConfigs.value && (
         <div class="foot">
-          <Button variant="small" text={texts.remove} onClick={remove} />
+          {about === null ? (
+            texts.publishFirst
+          ) : (
+            <>
+              <Button variant="small" text={texts.editDetails} onClick={() => setEditing(true)} />
+              <Button variant="small" text={texts.remove} onClick={remove} />
+            </>
+          )}
         </div>
+      )}
+      {isEditing && about !== null && (
+        <DetailsDialog editor={editor} about={about} onClose={() => setEditing(false)} />
       )}
     </section>
   )

@@ -1,6 +1,7 @@
 import { useLayoutEffect, useMemo, useState } from 'preact/hooks'
 import { mayWriteConfigs } from '../../api/me.ts'
 import { deferredGoTo, goTo, linkTo, namespaceId } from '../../shell/router.ts'
+import { toastOnError } from '../../shell/error-toast.ts'
 import { isTyping } from '../../shell/is-typing.ts'
 import { shellTexts } from '../../shell/texts.ts'
 import { toast } from '../../shell/toast.tsx'
@@ -9,6 +10,7 @@ import { PageHeader, Breadcrumbs } from '../../components/page-header.tsx'
 import { Icon } from '../../components/icon.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
 import { number } from '../../i18n.ts'
+import { grayReleasesOf, type GrayRelease } from '../config-list/gray-releases.ts'
 import type { ConfigIdParams } from '../config-list/publish.ts'
 import { AboutTab } from './about-tab.tsx'
 import { ConfigClientsTab } from './clients-tab.tsx'
@@ -17,7 +19,9 @@ import { EditTab } from './edit-tab.tsx'
 import { HistoryTab } from './history-tab.tsx'
 import { ReviewTab } from './review-tab.tsx'
 import { configTexts, TABS, type Tab } from './texts.ts'
-import { BetaBanner, BetaReleaseButton } from './beta-release.tsx'
+import { GrayBanners } from './gray-banners.tsx'
+import { PublishDuringGrayDialog, publishLabel, StartGrayDialog } from './gray-dialogs.tsx'
+import { grayTexts } from './gray-texts.ts'
 import { confirmSyntax } from './use-syntax-check.ts'
 import { isEditorFocusRequested } from './focus-request.ts'
 import { ChangeMessageField } from './change-message.tsx'
@@ -65,7 +69,7 @@ function ConfigView({ configId, tab }: { configId: ConfigIdParams; tab: Tab }) {
           editor !== undefined && (
             <>
               {!mayWriteConfigs.value && <p class="note above">{shellTexts().readOnly}</p>}
-              <BetaBanner editor={editor} />
+              <GrayBanners editor={editor} />
               <RemoteChangeBanner editor={editor} />
               {isEditing && editor.conflict !== undefined ? (
                 <ConflictResolver key={editor.now.md5} editor={editor} parts={editor.conflict} />
@@ -80,8 +84,10 @@ function ConfigView({ configId, tab }: { configId: ConfigIdParams; tab: Tab }) {
   )
 }
 
-function summaryOf({ config: { published }, versions, clients }: ConfigEditor): string {
+function summaryOf({ config, versions, clients }: ConfigEditor): string {
   const texts = configTexts()
+  const { published } = config
+  if (published === null && grayReleasesOf(config).length > 0) return grayTexts().onlyGray
   if (published === null) return versions.length === 0 ? texts.isNew : texts.isDeleted
   const version = texts.version(versionNumberOf(published.md5, versions, published))
   const count = clients.value?.clients.length
@@ -142,23 +148,20 @@ function Tabs({
 
 function Actions({ editor, tab }: { editor: ConfigEditor; tab: Tab }) {
   const texts = configTexts()
-  const { configId, draft, setDraft, write, conflict, clients, changes } = editor
-  const [phase, setPhase] = useState<'asking' | 'publishing'>()
+  const { configId, draft, setDraft, write, conflict, changes } = editor
+  const { phase, start, publish, close } = usePublishing(editor)
   const isReview = tab === 'review'
   const mayWrite = mayWriteConfigs.value
   const isReady = mayWrite && changes > 0 && conflict === undefined && phase === undefined
   const isEmpty = draft?.content.trim() === ''
   const advance = async (): Promise<void> => {
     if (!isReady || (isReview && isEmpty)) return
-    const path = ['configs', configId.groupName, configId.dataId]
-    if (!isReview) return goTo([...path, 'review'])
-    const navigate = deferredGoTo()
-    setPhase('asking')
-    const isDone = await confirmAndPublish(editor, () => setPhase('publishing'))
-    setPhase(undefined)
-    if (isDone) navigate([...path, clients.value?.clients.length ? 'clients' : 'history'])
+    if (isReview) await start('formal')
+    else goTo(['configs', configId.groupName, configId.dataId, 'review'])
   }
   useShortcuts(advance, configId)
+  // Close a dialog when the user leaves the tab with the browser's Back button.
+  useLayoutEffect(close, [tab])
   if (tab !== '' && tab !== 'review') return null
   const discard = (): void => {
     setDraft(undefined)
@@ -174,7 +177,9 @@ function Actions({ editor, tab }: { editor: ConfigEditor; tab: Tab }) {
         <ChangeMessageField value={draft.message} write={(message) => write({ message })} />
       )}
       {draft !== undefined && <Button variant="plain" text={texts.discard} onClick={discard} />}
-      {isReady && isReview && !isEmpty && <BetaReleaseButton editor={editor} />}
+      {mayWrite && changes > 0 && conflict === undefined && isReview && !isEmpty && (
+        <Button text={grayTexts().button} onClick={() => isReady && start('gray')} />
+      )}
       <button
         key={tab}
         type="button"
@@ -187,23 +192,49 @@ function Actions({ editor, tab }: { editor: ConfigEditor; tab: Tab }) {
         {phase === 'publishing'
           ? texts.publishing
           : isReview
-            ? texts.publish(clients.value?.clients.length ?? 0)
+            ? publishLabel(editor, [])
             : texts.review(changes)}
       </button>
+      {phase === 'startingGray' && <StartGrayDialog editor={editor} onClose={close} />}
+      {phase === 'confirmingGray' && (
+        <PublishDuringGrayDialog editor={editor} publish={publish} onClose={close} />
+      )}
     </div>
   )
 }
 
-/**
- * Checks the draft's syntax, requests confirmation if there are errors, then calls `onStart` and
- * publishes. Returns true if the draft was published.
- */
-async function confirmAndPublish(editor: ConfigEditor, onStart: () => void): Promise<boolean> {
-  const { configId, draft } = editor
-  if (draft === undefined) return false
-  if (!(await confirmSyntax(configId.dataId, draft.type, draft.content))) return false
-  onStart()
-  return publishDraft(editor)
+interface Publishing {
+  readonly phase: 'checking' | 'startingGray' | 'confirmingGray' | 'publishing' | undefined
+  /** Checks the draft's syntax, then publishes it or opens the dialog that does. */
+  readonly start: (kind: 'formal' | 'gray') => Promise<void>
+  /** Publishes the draft as the formal release and stops the given gray releases. */
+  readonly publish: (stop: readonly GrayRelease[]) => Promise<void>
+  readonly close: () => void
+}
+
+function usePublishing(editor: ConfigEditor): Publishing {
+  const { configId, config, draft, clients } = editor
+  const [phase, setPhase] = useState<Publishing['phase']>()
+  const close = (): void => setPhase(undefined)
+  const publish: Publishing['publish'] = async (stop) => {
+    const navigate = deferredGoTo()
+    if (!(await publishDraft(editor, stop))) return
+    const tab = clients.value?.clients.length ? 'clients' : 'history'
+    navigate(['configs', configId.groupName, configId.dataId, tab])
+  }
+  const run: Publishing['start'] = async (kind) => {
+    setPhase('checking')
+    if (draft === undefined || !(await confirmSyntax(configId.dataId, draft))) return close()
+    if (kind === 'gray') return setPhase('startingGray')
+    if (grayReleasesOf(config).length > 0) return setPhase('confirmingGray')
+    setPhase('publishing')
+    await publish([])
+    return close()
+  }
+  const start: Publishing['start'] = async (kind) => {
+    if (!(await toastOnError(run(kind)))) close()
+  }
+  return { phase, start, publish, close }
 }
 
 function disabledReason(mayWrite: boolean, changes: number, isEmpty: boolean): string | undefined {

@@ -15,7 +15,7 @@ export function EditTab({ editor }: { editor: ConfigEditor }) {
   const texts = configTexts()
   const { configId, now, draft, write, isSaved } = editor
   const { content, type } = draft ?? now
-  const check = useSyntaxCheck(configId.dataId, type, content)
+  const check = useSyntaxCheck(configId.dataId, draft ?? now)
   // Show no errors for empty content.
   const errors = (content.trim() !== '' && check?.mistakes) || NONE
   return (

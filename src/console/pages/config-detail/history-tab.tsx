@@ -12,8 +12,9 @@ import { Time } from '../../components/time.tsx'
 import { CONFIG_API } from '../config-list/publish.ts'
 import { configsTexts } from '../config-list/texts.ts'
 import { VersionDiff, type TitledText } from './version-diff.tsx'
+import { grayTexts } from './gray-texts.ts'
 import { configTexts } from './texts.ts'
-import { formalVersionOf } from './version-labels.ts'
+import { channelLabel, formalVersionOf } from './version-labels.ts'
 import type { ConfigEditor } from './use-config-editor.ts'
 
 const NOW = 'now'
@@ -36,9 +37,10 @@ function Versions({ editor }: { editor: ConfigEditor }) {
   const { versions, configId } = editor
   const { groupName, dataId } = configId
   const { query } = currentRoute.value
-  const from = Number(query.get('from') ?? versions[1]?.number)
-  const to = Number(query.get('to') ?? versions[0]?.number)
-  const readable = versions.filter(({ what }) => what === 'published').length
+  const releases = versions.filter(({ what }) => what === 'published')
+  const from = Number(query.get('from') ?? releases[1]?.number)
+  const to = Number(query.get('to') ?? releases[0]?.number)
+  const readable = releases.length
   const picks = [texts.from, texts.to].map((text) => [text, 'narrow pick'] as const)
   const last = (
     <th class="num">
@@ -118,17 +120,17 @@ function VersionCells({ version, editor }: { version: ConfigVersion; editor: Con
   const texts = configTexts()
   const { number, by, address: from, at, message, what, of } = version
   const isCurrent = number === formalVersionOf(editor.versions, editor.now.md5)
+  const isGrayEnd = what === 'deleted' && of !== 'all'
   return (
     <>
-      <td class="nowrap">
+      <td>
         <b>{number}</b>
         {isCurrent && <span class="tag good after">{texts.current}</span>}
-        {what === 'deleted' && <span class="tag bad after">{texts.deleted}</span>}
+        {what === 'deleted' && of === 'all' && <span class="tag bad after">{texts.deleted}</span>}
         {of !== 'all' && (
-          <span class="tag warn after">
-            {of === 'trial' ? texts.betaTag : texts.forTag(of.replace('tag:', ''))}
-          </span>
+          <span class={`tag long after ${isGrayEnd ? '' : 'warn'}`}>{channelLabel(of)}</span>
         )}
+        {isGrayEnd && <span class="tag long">{grayTexts().ended}</span>}
       </td>
       <td title={from}>{by ?? <span class="faint">{from}</span>}</td>
       <td class="quiet nowrap">
@@ -188,7 +190,7 @@ function VersionComparison({
         <a class="button small" href={back}>
           {texts.backToList}
         </a>
-        {mayWriteConfigs.value && (
+        {mayWriteConfigs.value && number !== latest && (
           <Button
             variant="small"
             text={texts.rollBackTo(number)}

@@ -17,7 +17,7 @@ export function ReviewTab({ editor }: { editor: ConfigEditor }) {
   const texts = configTexts()
   const { configId, now, draft, versions, config } = editor
   const { content, type } = draft ?? now
-  const check = useSyntaxCheck(configId.dataId, type, content)
+  const check = useSyntaxCheck(configId.dataId, draft ?? now)
   const [layout, onSelect] = useDiffLayout()
   const comparison = useMemo(() => diffTexts(now.content, content), [now.content, content])
   const { added, removed, changed } = comparison
@@ -31,6 +31,7 @@ export function ReviewTab({ editor }: { editor: ConfigEditor }) {
           <span class="faint narrow">{texts.counts(added, removed, changed)}</span>
           <LayoutToggle layout={layout} onSelect={onSelect} />
         </header>
+        {check?.isRejected === true && <p class="note bad within">{texts.strictNote}</p>}
         {check?.mistakes.map(({ line, message }) => (
           <p key={line} class="note bad within">
             {texts.line(line, message)}

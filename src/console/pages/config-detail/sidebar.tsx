@@ -4,8 +4,9 @@ import { Panel } from '../../components/panel.tsx'
 import { StatusBadge } from '../../components/state.tsx'
 import { DataTable } from '../../components/table.tsx'
 import { Time } from '../../components/time.tsx'
+import { grayTexts } from './gray-texts.ts'
 import { configTexts } from './texts.ts'
-import { formalVersionOf, versionNumberOf } from './version-labels.ts'
+import { channelLabel, formalVersionOf, versionNumberOf } from './version-labels.ts'
 import type { ConfigEditor } from './use-config-editor.ts'
 
 /** The number of recent versions listed in the sidebar. */
@@ -59,7 +60,7 @@ export function ReviewSidebar({ editor }: { editor: ConfigEditor }) {
 }
 
 function HistoryItem({
-  version: { number, by, at: time, message, what },
+  version: { number, by, at: time, message, what, of },
   at,
   isNow,
 }: {
@@ -68,11 +69,13 @@ function HistoryItem({
   isNow: boolean
 }) {
   const texts = configTexts()
+  const removal = of === 'all' ? texts.deleted : grayTexts().ended
   const query = { from: String(number), to: 'now' }
   return (
     <li class={isNow ? 'now' : ''}>
       <div class="line">
         <b>{number}</b>
+        {of !== 'all' && <span class="tag">{channelLabel(of)}</span>}
         <span>{by}</span>
         <span class="end faint">
           {isNow || what === 'deleted' ? (
@@ -94,7 +97,7 @@ function HistoryItem({
             {(message !== '' || what === 'deleted') && ', '}
           </>
         )}
-        {what === 'deleted' ? texts.deleted : message !== '' && `“${message}”`}
+        {what === 'deleted' ? removal : message !== '' && `“${message}”`}
       </small>
     </li>
   )

@@ -1,6 +1,6 @@
-import type { SyntaxCheckResponse } from '../../../api/configs.ts'
 import { StatusBadge } from '../../components/state.tsx'
 import { configTexts } from './texts.ts'
+import type { SyntaxResult } from './use-syntax-check.ts'
 
 const NAMES: Readonly<Record<string, string>> = {
   yaml: 'YAML',
@@ -9,13 +9,13 @@ const NAMES: Readonly<Record<string, string>> = {
   toml: 'TOML',
 }
 
-/** Shows whether content is valid for its type. Renders nothing if the content was not checked. */
+/** Shows whether content is valid for its type. Renders nothing if the type has no syntax rules. */
 export function SyntaxStatus({
   result,
   type,
   content,
 }: {
-  result: SyntaxCheckResponse | undefined
+  result: SyntaxResult | undefined
   type: string
   content: string
 }) {
@@ -26,6 +26,8 @@ export function SyntaxStatus({
       <StatusBadge icon="bad" text={texts.syntaxErrors(result.mistakes.length)} role="status" />
     )
   }
+  if (result?.isTooLarge === true)
+    return <StatusBadge icon="warn" text={texts.tooLarge} role="status" />
   const name = NAMES[type]
   if (result?.isChecked !== true || name === undefined) return null
   return <StatusBadge icon="well" text={texts.valid(name)} />

@@ -5,17 +5,17 @@ import type {
   ConfigVersion,
   ConfigVersions,
 } from '../../../api/configs.ts'
-import { apiGet } from '../../api/client.ts'
 import { useQuery, type QueryState } from '../../api/use-query.ts'
-import { toastOnError, userErrorMessage } from '../../shell/error-toast.ts'
+import { toastOnError } from '../../shell/error-toast.ts'
 import { toast } from '../../shell/toast.tsx'
+import { CONFIG_API, fetchConfig, postConfig, type ConfigIdParams } from '../config-list/publish.ts'
 import {
-  CONFIG_API,
-  endBetaRelease,
-  postConfig,
-  type ConfigIdParams,
-} from '../config-list/publish.ts'
-import { revertConfig } from '../config-list/revert.ts'
+  grayReleasesOf,
+  stopGrayReleases,
+  type GrayRelease,
+  type SavedGrayRelease,
+} from '../config-list/gray-releases.ts'
+import { restartGrayReleases, revertConfig } from '../config-list/revert.ts'
 import { typeFromFileName } from './syntax-highlight.ts'
 import {
   baseOf,
@@ -28,9 +28,9 @@ import {
 } from './draft.ts'
 import { diffLineHunks, splitTextLines } from './line-diff.ts'
 import type { MergeSection } from './merge.ts'
+import { grayTexts } from './gray-texts.ts'
 import { configTexts } from './texts.ts'
 import { useConfigClients } from './use-clients.ts'
-import { versionNumberOf } from './version-labels.ts'
 
 const VERSIONS_MAX = 1_000
 
@@ -135,52 +135,61 @@ function countChanges(draft: ConfigDraft | undefined): number {
 }
 
 /**
- * Publishes the draft and returns true on success. On failure the draft is kept and reconciled with
- * any concurrent change.
+ * Publishes the draft, then stops the gray releases in `stop`. Returns false if another user has
+ * published in the meantime; the page then reconciles the draft with that change. Rejects on other
+ * errors. The draft is kept unless it was published.
  */
-export async function publishDraft(editor: ConfigEditor): Promise<boolean> {
-  const { configId, config, draft, setConfig, setDraft } = editor
+export async function publishDraft(
+  editor: ConfigEditor,
+  stop: readonly GrayRelease[],
+): Promise<boolean> {
+  const { configId, now, draft, setConfig, setDraft } = editor
   if (draft === undefined) return false
-  const texts = configTexts()
-  const { about, published, trial } = config
+  // A publish overwrites the description, which may have changed without a new version.
+  const { about } = await fetchConfig(configId)
   try {
     await postConfig(configId, {
-      content: draft.content,
-      type: draft.type,
-      encryptedDataKey: draft.encryptedDataKey ?? published?.encryptedDataKey ?? '',
+      ...draft,
+      encryptedDataKey: draft.encryptedDataKey ?? now.encryptedDataKey ?? '',
       about: about ?? undefined,
-      message: draft.message,
       expectedMd5: draft.base.md5,
     })
   } catch (error) {
-    const fresh = await apiGet<ConfigResponse>(CONFIG_API, { ...configId }).catch(() => undefined)
-    const wasChanged = fresh !== undefined && (fresh.published?.md5 ?? '') !== draft.base.md5
-    // The page then reports the concurrent change and its effect on the draft.
-    if (wasChanged) setConfig(fresh)
-    else toast(userErrorMessage(error))
+    const fresh = await fetchConfig(configId).catch(() => undefined)
+    if (fresh === undefined || (fresh.published?.md5 ?? '') === draft.base.md5) throw error
+    setConfig(fresh)
     return false
   }
-  const fresh = await apiGet<ConfigResponse>(CONFIG_API, { ...configId }).catch(() => undefined)
+  // If stopping fails, the message reports that gray releases remain.
+  const stopped = await stopGrayReleases(configId, stop).catch(() => [])
+  await announcePublish(editor, draft.content, stopped)
   setDraft(undefined)
-  if (fresh === undefined) return true
-  // The beta content is now the formal release, so end the beta.
-  if (trial !== null && trial.content === draft.content)
-    await toastOnError(endBetaRelease(configId))
-  setConfig(fresh)
-  const version = texts.version(versionNumberOf('', [], fresh.published))
-  toast(texts.isPublished(version), () => void undo(editor, fresh))
   return true
 }
 
-async function undo(
+/**
+ * Reloads the config after `content` was published, and shows the outcome. The undo restores the
+ * config as `editor` holds it and restarts the `stopped` gray releases.
+ */
+export async function announcePublish(
   { configId, config, setConfig }: ConfigEditor,
-  done: ConfigResponse,
+  content: string | undefined,
+  stopped: readonly SavedGrayRelease[],
 ): Promise<void> {
   const texts = configTexts()
-  const version = texts.version(done.published?.number ?? null)
-  const undoing = async (): Promise<void> => {
-    await revertConfig(configId, config, done.published?.md5 ?? '', texts.undoOf(version))
-    setConfig(await apiGet<ConfigResponse>(CONFIG_API, { ...configId }))
+  const fresh = await fetchConfig(configId).catch(() => undefined)
+  if (fresh !== undefined) setConfig(fresh)
+  const published = fresh?.published
+  // Without the resulting version, an undo could revert another user's change.
+  if (!fresh || !published || published.content !== content) return toast(texts.wasPublished)
+  const version = texts.version(published.number)
+  const undo = async (): Promise<void> => {
+    await revertConfig(configId, config, published.md5, texts.undoOf(version))
+    await restartGrayReleases(configId, config, stopped)
+    setConfig(await fetchConfig(configId))
+    toast(texts.isUndone(version))
   }
-  if (await toastOnError(undoing())) toast(texts.isUndone(version))
+  const hasGray = grayReleasesOf(fresh).length > 0
+  const text = hasGray ? grayTexts().publishedToSome(version) : texts.isPublished(version)
+  toast(text, () => void toastOnError(undo()))
 }

@@ -1,13 +1,25 @@
 import { useEffect, useState } from 'preact/hooks'
 import type { SyntaxCheckResponse } from '../../../api/configs.ts'
 import { apiSend } from '../../api/client.ts'
+import { namespace } from '../../api/me.ts'
 import { confirmDialog } from '../../shell/confirm-dialog.tsx'
 import { language } from '../../i18n.ts'
+import type { ConfigDraft, DraftBase } from './draft.ts'
 import { localizeSyntaxErrors } from './syntax-error-texts.ts'
+import { typeFromFileName } from './syntax-highlight.ts'
 import { configTexts } from './texts.ts'
 
 /** Typing pause before a syntax check, to avoid a request per keystroke. */
 const DEBOUNCE_MS = 300
+/** The config types whose syntax the server can check. */
+const CHECKED_TYPES: ReadonlySet<string> = new Set(['json', 'yaml', 'toml', 'xml', 'properties'])
+
+export interface SyntaxResult extends SyntaxCheckResponse {
+  /** True if the type has syntax rules, but the content is too large or complex to check. */
+  readonly isTooLarge: boolean
+  /** True if the namespace would reject the content. */
+  readonly isRejected: boolean
+}
 
 /**
  * Requests a syntax check from the server whenever the user pauses typing, and returns the latest
@@ -15,14 +27,13 @@ const DEBOUNCE_MS = 300
  */
 export function useSyntaxCheck(
   dataId: string,
-  type: string,
-  content: string,
-): SyntaxCheckResponse | undefined {
-  const [result, setResult] = useState<SyntaxCheckResponse>()
+  text: ConfigDraft | DraftBase,
+): SyntaxResult | undefined {
+  const [result, setResult] = useState<SyntaxResult>()
   useEffect(() => {
     let isCancelled = false
     const run = async (): Promise<void> => {
-      const response = await check(dataId, type, content)
+      const response = await check(dataId, text).catch(() => undefined)
       if (!isCancelled) setResult(response)
     }
     const timer = setTimeout(() => void run(), result === undefined ? 0 : DEBOUNCE_MS)
@@ -30,36 +41,35 @@ export function useSyntaxCheck(
       isCancelled = true
       clearTimeout(timer)
     }
-  }, [dataId, type, content, language.value])
+  }, [dataId, text.type, text.content, namespace.value?.isStrict, language.value])
   return result
 }
 
-/** Asks for confirmation if the content has syntax errors. Returns false if the user cancels. */
-export async function confirmSyntax(
-  dataId: string,
-  type: string,
-  content: string,
-): Promise<boolean> {
-  const { mistakes = [] } = (await check(dataId, type, content)) ?? {}
-  const [first] = mistakes
-  if (first === undefined) return true
+/**
+ * Requests confirmation if the content has syntax errors or cannot be checked. Returns false if the
+ * user cancels. Rejects if the namespace would not accept the content, or if the request fails.
+ */
+export async function confirmSyntax(dataId: string, draft: ConfigDraft): Promise<boolean> {
   const texts = configTexts()
-  return confirmDialog({
-    title: texts.confirmErrors(mistakes.length),
-    text: texts.line(first.line, first.message),
-    confirmText: texts.publishAnyway,
-  })
+  const { mistakes, isTooLarge, isRejected } = await check(dataId, draft)
+  const [first] = mistakes
+  if (first === undefined && !isTooLarge) return true
+  const text = first === undefined ? texts.tooLargeReason : texts.line(first.line, first.message)
+  if (isRejected) throw new Error(texts.rejected(text))
+  const title = isTooLarge ? texts.confirmUnchecked : texts.confirmErrors(mistakes.length)
+  return confirmDialog({ title, text, confirmText: texts.publishAnyway })
 }
 
-/** Requests a syntax check. Returns undefined if the request fails. */
-function check(
-  dataId: string,
-  type: string,
-  content: string,
-): Promise<SyntaxCheckResponse | undefined> {
-  const params = { dataId, type, content }
-  return apiSend<SyntaxCheckResponse>('POST', 'cairn/v1/config/check', params).then(
-    localizeSyntaxErrors,
-    () => undefined,
-  )
+/** Checks content by the rules that the server applies on publish. */
+async function check(dataId: string, text: ConfigDraft | DraftBase): Promise<SyntaxResult> {
+  const isStrict = namespace.value?.isStrict === true
+  const type = isStrict && !CHECKED_TYPES.has(text.type) ? typeFromFileName(dataId) : text.type
+  const dataKey = text.encryptedDataKey ?? ('base' in text ? text.base.encryptedDataKey : '')
+  if (!CHECKED_TYPES.has(type) || dataKey)
+    return { isChecked: false, mistakes: [], isTooLarge: false, isRejected: false }
+  const params = { dataId, type, content: text.content }
+  const response = await apiSend<SyntaxCheckResponse>('POST', 'cairn/v1/config/check', params)
+  const isTooLarge = !response.isChecked
+  const isRejected = isStrict && (isTooLarge || response.mistakes.length > 0)
+  return { ...localizeSyntaxErrors(response), isTooLarge, isRejected }
 }

@@ -1,5 +1,6 @@
 import type { ConfigVersion, ReleaseInfo } from '../../../api/configs.ts'
 import { clockTime, dateText } from '../../i18n.ts'
+import { grayTexts } from './gray-texts.ts'
 import { configTexts } from './texts.ts'
 
 /** Formats a publish time as `today at 13:48` or `on 18 Dec`. */
@@ -8,6 +9,12 @@ export function formatPublishTime(at: string): string {
   const time = clockTime(at)
   if (new Date(at).toDateString() === new Date().toDateString()) return texts.today(time)
   return texts.onDay(dateText(at, { day: 'numeric', month: 'short' }))
+}
+
+/** Returns the label of a gray release from its name in the API, `trial` or `tag:NAME`. */
+export function channelLabel(channel: string): string {
+  const texts = grayTexts()
+  return channel === 'trial' ? texts.betaChannel : texts.tagChannel(channel.replace('tag:', ''))
 }
 
 /** Returns the version number of the formal (non-beta) release with this MD5, or undefined. */

@@ -1,23 +1,28 @@
 import { useMemo } from 'preact/hooks'
 import type { Me } from '../../../api/administration.ts'
 import type { ConfigListResponse } from '../../../api/configs.ts'
-import { otherNamespaces } from '../../api/me.ts'
+import { me, namespaceLabel, otherNamespaces } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { currentRoute, linkTo, namespaceId, updateRouteQuery } from '../../shell/router.ts'
 import { namespaceOptions } from '../../components/select.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
-import { selectedConfigsIn } from '../config-list/selection.ts'
+import { cloneRequest, hasRenames, type CloneRequest } from '../config-list/clone-request.ts'
 import { ImportFlow, ImportHeader } from './import-flow.tsx'
 import { namespaceReader } from './copy.ts'
-import type { ImportSource } from './plan.ts'
+import { renameSource, type ImportSource } from './plan.ts'
 import { importTexts } from './texts.ts'
 
 /** Compares the configs of this namespace with those of another. */
 export function FromNamespace() {
   const texts = importTexts()
   const namespaces = otherNamespaces.value
-  const requestedId = currentRoute.value.query.get('from')
-  const from = namespaces.find(({ id }) => id === requestedId) ?? namespaces[0]
+  const { query } = currentRoute.value
+  const requestedId = query.get('from')
+  const isCloning = query.has('chosen') && cloneRequest.value?.from === requestedId
+  const names = isCloning ? cloneRequest.value?.names : undefined
+  // Only clones, which may be renamed, can come from the current namespace.
+  const sources = isCloning ? me.value?.namespaces : namespaces
+  const from = sources?.find(({ id }) => id === requestedId) ?? namespaces[0]
   if (from === undefined) {
     return (
       <>
@@ -26,33 +31,39 @@ export function FromNamespace() {
       </>
     )
   }
-  return <NamespaceComparison key={from.id} {...from} />
+  return <NamespaceComparison key={from.id} from={from} names={names} />
 }
 
-function NamespaceComparison({ id, name, mayWriteConfigs }: Me['namespaces'][number]) {
+interface ComparisonProps {
+  readonly from: Me['namespaces'][number]
+  /** The configs to clone. If undefined, the whole namespace is compared. */
+  readonly names: CloneRequest['names'] | undefined
+}
+
+function NamespaceComparison({ from: { id, mayWriteConfigs }, names }: ComparisonProps) {
+  const name = namespaceLabel(id)
+  const isRenamed = names !== undefined && hasRenames(names)
   const texts = importTexts()
   const sourceQuery = useQuery<ConfigListResponse>('cairn/v1/configs', { namespaceId: id })
-  const selected = selectedConfigsIn(id)
-  const isSelectionOnly = selected.size > 0 && currentRoute.value.query.get('chosen') !== null
   const { path, query } = currentRoute.value
   const reversed = { namespace: id, from: namespaceId.value || 'public', chosen: '' }
   const href = linkTo(path, { ...Object.fromEntries(query), ...reversed })
   const source = useMemo((): ImportSource | undefined => {
     if (sourceQuery.value === undefined) return undefined
     const { count, configs: offers } = sourceQuery.value
-    const only = isSelectionOnly ? selected : undefined
+    const only = names && new Set(names.keys())
     const other = { id, mayWrite: mayWriteConfigs, href, refetch: sourceQuery.refetch }
-    return {
+    const whole = {
       name,
       isArchive: false,
       offers,
       isCut: count > offers.length,
       only,
       read: namespaceReader(id),
-      other,
     }
-  }, [sourceQuery.value, selected, isSelectionOnly, mayWriteConfigs, href])
-  const choice = (
+    return isRenamed ? renameSource(whole, names) : { ...whole, other }
+  }, [sourceQuery.value, names, name, mayWriteConfigs, href])
+  const choice = !isRenamed && (
     <label class="from">
       {texts.with}
       <select
@@ -68,7 +79,10 @@ function NamespaceComparison({ id, name, mayWriteConfigs }: Me['namespaces'][num
   )
   if (source !== undefined) {
     return (
-      <ImportFlow title={texts.compare} source={source}>
+      <ImportFlow
+        title={names === undefined ? texts.compare : texts.cloneFrom(name)}
+        source={source}
+      >
         {choice}
       </ImportFlow>
     )

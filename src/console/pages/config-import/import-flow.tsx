@@ -167,15 +167,17 @@ function useSelection({ only }: ImportSource): StepSelection {
   }
 }
 
-function SelectionNotice({ only }: ImportSource) {
+function SelectionNotice({ only, other }: ImportSource) {
   const texts = importTexts()
   if (only === undefined) return null
   return (
     <>
       <span class="quiet">{texts.onlySelected(only.size)}</span>
-      <button type="button" class="link" onClick={() => updateRouteQuery({ chosen: '' })}>
-        {texts.allDifferences}
-      </button>
+      {other !== undefined && (
+        <button type="button" class="link" onClick={() => updateRouteQuery({ chosen: '' })}>
+          {texts.allDifferences}
+        </button>
+      )}
     </>
   )
 }

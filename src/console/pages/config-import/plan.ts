@@ -3,7 +3,10 @@ import { configRowKey } from '../config-list/sort-and-filter.ts'
 
 /** A config available for copying from another namespace or an archive. */
 type SourceEntry = Pick<ConfigRow, 'group' | 'name' | 'md5'> &
-  Partial<Pick<ConfigRow, 'at' | 'by' | 'isEncrypted'>>
+  Partial<Pick<ConfigRow, 'at' | 'by' | 'isEncrypted'>> & {
+    /** The config's key (`group/name`) in the source, if the copy is renamed. */
+    readonly originalKey?: string | undefined
+  }
 
 /** The full content and metadata of a config in the import source. */
 interface SourceConfig {
@@ -42,6 +45,27 @@ interface SourceNamespace {
   readonly href: string
   /** Reloads the source namespace's configs after they have changed. */
   readonly refetch: () => void
+}
+
+/**
+ * Returns a source with only the configs in `names`, offered under their new names. `names` is
+ * indexed by the original key.
+ */
+export function renameSource(
+  source: Omit<ImportSource, 'other'>,
+  names: ReadonlyMap<string, Pick<ConfigRow, 'group' | 'name'>>,
+): ImportSource {
+  const originals = new Map<string, SourceEntry>()
+  const offers = source.offers.flatMap((offer) => {
+    const key = configRowKey(offer)
+    const name = names.get(key)
+    if (name === undefined) return []
+    originals.set(configRowKey(name), offer)
+    return { ...offer, ...name, originalKey: configRowKey(name) === key ? undefined : key }
+  })
+  const read: ImportSource['read'] = (offer) =>
+    source.read(originals.get(configRowKey(offer)) ?? offer)
+  return { ...source, offers, only: new Set(originals.keys()), read }
 }
 
 /** A config that differs between this namespace and the import source. */

@@ -53,6 +53,7 @@ export function ImportSteps({ plan, source, failed, choice }: Props) {
         ]}
         items={steps}
         keyOf={({ key }) => key}
+        isHigh={({ offer }) => offer?.originalKey !== undefined}
         row={(step) => (
           <Row step={step} error={failed.get(step.key)} isTicked={isTicked(step)} tick={tick} />
         )}
@@ -93,6 +94,9 @@ function Row({
           {name}
         </a>
         {group !== 'DEFAULT_GROUP' && <span class="tag after">{group}</span>}
+        {offer?.originalKey !== undefined && (
+          <p class="config-details quiet">{texts.renamedFrom(offer.originalKey)}</p>
+        )}
       </td>
       <td>
         {error === undefined ? (

@@ -4,6 +4,8 @@ export const importTexts = defineTexts(
   {
     compare: 'Compare with another namespace',
     import: 'Import configs',
+    cloneFrom: (name: string) => `Clone from ${name}`,
+    renamedFrom: (key: string) => `renamed from ${key}`,
     with: 'With',
     into: (name: string) => `Clone to ${name}…`,
     noOther: 'You have no read permission for configs in any other namespace.',
@@ -69,6 +71,8 @@ export const importTexts = defineTexts(
   {
     compare: '与其他命名空间对比',
     import: '导入配置',
+    cloneFrom: (name) => `从 ${name} 克隆`,
+    renamedFrom: (key) => `原名 ${key}`,
     with: '对比',
     into: (name) => `克隆到 ${name}…`,
     noOther: '没有其他可以读取配置的命名空间。',

@@ -5,6 +5,8 @@ import { isClustered } from '../../api/me.ts'
 import { namespaceId } from '../../shell/router.ts'
 import { toast } from '../../shell/toast.tsx'
 import { FormField, FormDialog } from '../../components/form-dialog.tsx'
+import { hasGrayReleases } from './gray-releases.ts'
+import { sendGrayStop } from './publish.ts'
 import { clearConfigSelection } from './selection.ts'
 import { configRowKey } from './sort-and-filter.ts'
 import { configsTexts } from './texts.ts'
@@ -31,6 +33,11 @@ export function BulkDeleteDialog({
   const clients = isClustered.value ? undefined : rows.reduce((sum, row) => sum + row.clients, 0)
   const remove = async (): Promise<void> => {
     const nsId = namespaceId.value
+    for (const { group, name, hasTrial, tags } of rows) {
+      const configId = { namespaceId: nsId, groupName: group, dataId: name }
+      if (hasTrial) await sendGrayStop(configId, { addresses: [] })
+      for (const tag of tags) await sendGrayStop(configId, { tag })
+    }
     for (let at = 0; at < rows.length; at += BATCH_SIZE) {
       const ids = rows.slice(at, at + BATCH_SIZE).map(({ id }) => id)
       const params = { namespaceId: nsId, ids: ids.join(',') }
@@ -47,7 +54,9 @@ export function BulkDeleteDialog({
       save={remove}
       onClose={onClose}
     >
-      <p class="quiet">{texts.removeMany(clients)}</p>
+      <p class="quiet">
+        {texts.removeMany(clients)} {rows.some(hasGrayReleases) && texts.stopsGray}
+      </p>
       <ul class="offered" tabIndex={0} aria-label={texts.count(rows.length)}>
         {rows.map((row) => (
           <li key={configRowKey(row)}>{row.name}</li>

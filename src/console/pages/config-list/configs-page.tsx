@@ -1,4 +1,4 @@
-import { useMemo } from 'preact/hooks'
+import { useMemo, useState } from 'preact/hooks'
 import type { ConfigRow, ConfigListResponse } from '../../../api/configs.ts'
 import { isClustered, mayWriteConfigs, namespace } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
@@ -15,9 +15,12 @@ import { Time } from '../../components/time.tsx'
 import { number } from '../../i18n.ts'
 import { ConfigSelectionBar, BulkActions } from './selection-bar.tsx'
 import { setConfigsSelected, selectedConfigsIn } from './selection.ts'
+import { CloneDialog } from './clone-dialog.tsx'
 import { NewConfig } from './new-config.tsx'
+import { hasGrayReleases } from './gray-releases.ts'
 import { confirmAndDeleteConfig } from './delete-config.ts'
 import {
+  configFiltersOf,
   filterConfigRows,
   configRowKey,
   sortConfigRows,
@@ -33,21 +36,19 @@ export function ConfigsPage() {
   const texts = configsTexts()
   const { query } = currentRoute.value
   const isLong = (namespace.value?.configs ?? 0) > LISTED_MAX
+  const { search, group, app, tag } = configFiltersOf(query)
   const result = useQuery<ConfigListResponse>(
     'cairn/v1/configs',
     {
       namespaceId: namespaceId.value,
       text: query.get('text') ?? '',
       // Filter complete lists in the browser, so that each keystroke takes effect immediately.
-      search: isLong ? (query.get('search') ?? '') : undefined,
+      ...(isLong && { keyword: search, groupName: group, appName: app, configTags: tag }),
     },
     ({ subject }) => subject === 'config',
   )
   const configs = result.value?.configs ?? []
-  const groups = useMemo(
-    () => [...new Set(configs.map(({ group }) => group))].toSorted(),
-    [configs],
-  )
+  const options = useMemo(() => filterOptionsOf(configs), [configs])
   return (
     <>
       <PageHeader
@@ -56,11 +57,11 @@ export function ConfigsPage() {
       >
         <div class="actions">
           <BulkActions hasSome={configs.length > 0} />
-          <NewConfig groups={groups} />
+          <NewConfig groups={options.group} />
         </div>
       </PageHeader>
       <section class="panel">
-        <Filters groups={groups} />
+        <Filters options={options} />
         <QueryResult query={result}>
           {(list) => <ConfigList {...list} refetch={result.refetch} />}
         </QueryResult>
@@ -69,20 +70,38 @@ export function ConfigsPage() {
   )
 }
 
-function Filters({ groups }: { groups: readonly string[] }) {
+type FilterOptions = Readonly<Record<'group' | 'app' | 'tag', readonly string[]>>
+
+function filterOptionsOf(configs: readonly ConfigRow[]): FilterOptions {
+  const distinct = (valuesOf: (row: ConfigRow) => string | readonly string[]): readonly string[] =>
+    [...new Set(configs.flatMap(valuesOf))].toSorted()
+  return {
+    group: distinct(({ group }) => group),
+    app: distinct(({ app }) => app ?? []),
+    tag: distinct(({ labels }) => labels ?? []),
+  }
+}
+
+function Filters({ options }: { options: FilterOptions }) {
   const texts = configsTexts()
-  const group = currentRoute.value.query.get('group') ?? ''
+  const filters = configFiltersOf(currentRoute.value.query)
+  const names = (['group', 'app', 'tag'] as const).filter(
+    (name) => name === 'group' || options[name].length > 0 || filters[name] !== '',
+  )
   return (
-    <div class="filters">
+    <div class="filters config-filters">
       <Filter label={texts.filter} hint={texts.hint} />
       <Filter name="text" label={texts.textFilter} hint={texts.textHint} />
-      <Select
-        label={texts.group}
-        none={texts.allGroups}
-        all={[...groups, group]}
-        value={group}
-        onSelect={(next) => updateRouteQuery({ group: next })}
-      />
+      {names.map((name) => (
+        <Select
+          key={name}
+          label={texts[name]}
+          none={texts.all[name]}
+          all={[...options[name], filters[name]]}
+          value={filters[name]}
+          onSelect={(next) => updateRouteQuery({ [name]: next })}
+        />
+      ))}
     </div>
   )
 }
@@ -90,10 +109,10 @@ function Filters({ groups }: { groups: readonly string[] }) {
 function ConfigList({ count, configs, refetch }: ConfigListResponse & { refetch: () => void }) {
   const texts = configsTexts()
   const { query } = currentRoute.value
-  const [search, group] = [query.get('search') ?? '', query.get('group') ?? '']
   const column = configSortColumn(query)
   const sorted = useMemo(() => sortConfigRows(configs, column), [configs, column])
-  const rows = useMemo(() => filterConfigRows(sorted, search, group), [sorted, search, group])
+  const rows = useMemo(() => filterConfigRows(sorted, configFiltersOf(query)), [sorted, query])
+  const [cloned, setCloned] = useState<ConfigRow>()
   const selected = selectedConfigsIn(namespaceId.value)
   const isSelected = (row: ConfigRow): boolean => selected.has(configRowKey(row))
   const clients = isClustered.value ? texts.localClients : texts.clients
@@ -124,13 +143,17 @@ function ConfigList({ count, configs, refetch }: ConfigListResponse & { refetch:
           ]}
           items={rows}
           keyOf={configRowKey}
-          row={(row) => <Row row={row} isChecked={isSelected(row)} refetch={refetch} />}
+          isHigh={(row) => hasDetails(row) || row.match !== undefined}
+          row={(row) => (
+            <Row row={row} isChecked={isSelected(row)} refetch={refetch} onClone={setCloned} />
+          )}
         />
       </div>
       <div class="foot">
         <span>{texts.shown(rows.length, count)}</span>
         {count > configs.length && <span>{texts.more(configs.length)}</span>}
       </div>
+      {cloned && <CloneDialog rows={[cloned]} onClose={() => setCloned(undefined)} />}
     </>
   )
 }
@@ -139,16 +162,18 @@ function Row({
   row,
   isChecked,
   refetch,
+  onClone,
 }: {
   row: ConfigRow
   isChecked: boolean
   refetch: () => void
+  onClone: (row: ConfigRow) => void
 }) {
   const texts = configsTexts()
-  const { group, name, type, bytes, number: version, by, at, message, clients, hasTrial } = row
+  const { group, name, type, bytes, number: version, by, at, message, clients } = row
   const configId = { namespaceId: namespaceId.value, groupName: group, dataId: name }
   const remove = async (): Promise<void> => {
-    if (await confirmAndDeleteConfig(configId)) refetch()
+    if (await confirmAndDeleteConfig(configId, hasGrayReleases(row))) refetch()
   }
   return (
     <tr>
@@ -167,7 +192,8 @@ function Row({
           {name}
         </a>
         {group !== 'DEFAULT_GROUP' && <span class="tag after">{group}</span>}
-        {hasTrial && <span class="tag warn after">{texts.beta}</span>}
+        {hasGrayReleases(row) && <span class="tag warn after">{texts.gray}</span>}
+        <RowDetails row={row} />
       </td>
       <td class="narrow quiet">{type}</td>
       <td class="num narrow quiet nowrap">{texts.bytes(bytes)}</td>
@@ -182,6 +208,7 @@ function Row({
       <td class="num">
         {mayWriteConfigs.value && (
           <Menu label={texts.menu(name)}>
+            <Button variant="small plain" text={texts.clone} onClick={() => onClone(row)} />
             <Button variant="small plain" text={texts.remove} onClick={remove} />
           </Menu>
         )}
@@ -190,14 +217,46 @@ function Row({
   )
 }
 
+function hasDetails({ description, app, labels }: ConfigRow): boolean {
+  return (description ?? app ?? labels) !== undefined
+}
+
+/** Shows a config's description, application and tags, and the line that a search matched. */
+function RowDetails({ row }: { row: ConfigRow }) {
+  const { description, app, labels = [], match } = row
+  const text = currentRoute.value.query.get('text') ?? ''
+  return (
+    <>
+      {hasDetails(row) && (
+        <p class="config-details quiet">
+          <span>{[description, app].filter(Boolean).join(' · ')}</span>
+          {labels.map((label) => (
+            <span key={label} class="tag long">
+              {label}
+            </span>
+          ))}
+        </p>
+      )}
+      {match !== undefined && (
+        <p class="config-details">
+          <span class="faint nowrap">{configsTexts().line(match.line)}</span>
+          <code>
+            {match.text.split(text).flatMap((piece, i) => [i > 0 && <mark>{text}</mark>, piece])}
+          </code>
+        </p>
+      )}
+    </>
+  )
+}
+
 function clear(): void {
-  updateRouteQuery({ search: '', text: '', group: '' })
+  updateRouteQuery({ search: '', text: '', group: '', app: '', tag: '' })
 }
 
 function EmptyState() {
   const texts = configsTexts()
   const { query } = currentRoute.value
-  const isFiltered = ['search', 'text', 'group'].some((name) => query.get(name))
+  const isFiltered = ['search', 'text', 'group', 'app', 'tag'].some((name) => query.get(name))
   if (!isFiltered) return <p class="empty-page">{texts.none}</p>
   return (
     <div class="empty-page">

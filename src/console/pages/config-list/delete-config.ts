@@ -3,28 +3,36 @@ import { apiGet } from '../../api/client.ts'
 import { toastOnError } from '../../shell/error-toast.ts'
 import { confirmDialog } from '../../shell/confirm-dialog.tsx'
 import { toast } from '../../shell/toast.tsx'
-import { CONFIG_API, sendConfigDelete, type ConfigIdParams } from './publish.ts'
-import { revertConfig } from './revert.ts'
+import { grayReleasesOf, stopGrayReleases, type SavedGrayRelease } from './gray-releases.ts'
+import { CONFIG_API, fetchConfig, sendConfigDelete, type ConfigIdParams } from './publish.ts'
+import { restartGrayReleases, revertConfig } from './revert.ts'
 import { configsTexts } from './texts.ts'
 
-/** Deletes a config after confirmation and offers an undo. Returns true if it was deleted. */
-export async function confirmAndDeleteConfig(configId: ConfigIdParams): Promise<boolean> {
+/**
+ * Deletes a config with its gray releases after confirmation, and offers an undo. Returns true if
+ * it was deleted.
+ */
+export async function confirmAndDeleteConfig(
+  configId: ConfigIdParams,
+  hasGray: boolean,
+): Promise<boolean> {
   const texts = configsTexts()
   const name = configId.dataId
+  const impact = texts.removeText(await countClients(configId))
   const isConfirmed = await confirmDialog({
     title: texts.removeTitle(name),
-    text: texts.removeText(await countClients(configId)),
+    text: hasGray ? `${impact} ${texts.stopsGray}` : impact,
     confirmText: texts.remove,
   })
   if (!isConfirmed) return false
-  let before: ConfigResponse | undefined
-  const removing = apiGet<ConfigResponse>(CONFIG_API, { ...configId }).then((config) => {
-    before = config
-    return sendConfigDelete(configId)
-  })
-  if (!(await toastOnError(removing))) return false
-  toast(texts.removed(name), () => void restore(configId, before))
-  return true
+  const remove = async (): Promise<void> => {
+    const before = await fetchConfig(configId)
+    // The server deletes only the formal release, and would keep serving the gray releases.
+    const stopped = await stopGrayReleases(configId, grayReleasesOf(before))
+    await sendConfigDelete(configId)
+    toast(texts.removed(name), () => void toastOnError(restore(configId, before, stopped)))
+  }
+  return toastOnError(remove())
 }
 
 /**
@@ -44,11 +52,11 @@ async function countClients(configId: ConfigIdParams): Promise<number | undefine
 
 async function restore(
   configId: ConfigIdParams,
-  before: ConfigResponse | undefined,
+  before: ConfigResponse,
+  stopped: readonly SavedGrayRelease[],
 ): Promise<void> {
-  if (before === undefined) return
   const texts = configsTexts()
-  if (await toastOnError(revertConfig(configId, before, '', texts.undone))) {
-    toast(texts.restored(configId.dataId))
-  }
+  await revertConfig(configId, before, '', texts.undone)
+  await restartGrayReleases(configId, before, stopped)
+  toast(texts.restored(configId.dataId))
 }

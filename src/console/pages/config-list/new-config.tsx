@@ -7,7 +7,7 @@ import { FormField, FormDialog, type FormValues } from '../../components/form-di
 import { isEditorFocusRequested } from '../config-detail/focus-request.ts'
 import { configsTexts } from './texts.ts'
 
-const NAME_PATTERN = String.raw`[\w\-.:]+`
+export const NAME_PATTERN = String.raw`[\w\-.:]+`
 const GROUP_LIST_ID = 'groups-of-configs'
 
 /** A button and dialog that ask for a new config's name, then open its editor. */

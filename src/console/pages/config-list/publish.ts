@@ -1,5 +1,5 @@
 import type { ConfigResponse } from '../../../api/configs.ts'
-import { apiSend } from '../../api/client.ts'
+import { apiGet, apiSend } from '../../api/client.ts'
 
 /** Identifies a config, in the form of request parameters. */
 export interface ConfigIdParams {
@@ -13,6 +13,11 @@ export const CONFIG_API = 'cairn/v1/config'
 const PUBLISH_API = 'nacos/v3/admin/cs/config'
 const BETA_API = 'nacos/v3/admin/cs/config/beta'
 
+/** The clients of a gray release: those at some addresses (beta), or those with a tag. */
+export type GrayTarget =
+  | { readonly addresses: readonly string[]; readonly tag?: undefined }
+  | { readonly addresses?: undefined; readonly tag: string }
+
 export interface ConfigPublishForm {
   readonly content: string
   readonly type: string
@@ -23,8 +28,12 @@ export interface ConfigPublishForm {
   readonly message: string
   /** The MD5 that the config must still have (compare-and-set), or '' if it must not exist. */
   readonly expectedMd5: string
-  /** The client addresses of a beta release. */
-  readonly addresses?: readonly string[]
+  /** The clients of a gray release. Absent for the formal release. */
+  readonly target?: GrayTarget
+}
+
+export function fetchConfig(configId: ConfigIdParams): Promise<ConfigResponse> {
+  return apiGet<ConfigResponse>(CONFIG_API, { ...configId })
 }
 
 /** Publishes a config. Rejects if another user has published in the meantime. */
@@ -32,9 +41,11 @@ export async function postConfig(
   configId: ConfigIdParams,
   input: ConfigPublishForm,
 ): Promise<void> {
-  const { content, type, encryptedDataKey, about, message, expectedMd5, addresses } = input
+  const { content, type, encryptedDataKey, about, message, expectedMd5, target } = input
+  const { addresses, tag } = target ?? {}
   const params = {
     ...configId,
+    tag,
     content,
     type,
     encryptedDataKey,
@@ -56,6 +67,6 @@ export async function sendConfigDelete(configId: ConfigIdParams): Promise<void> 
   await apiSend('DELETE', PUBLISH_API, { ...configId })
 }
 
-export async function endBetaRelease(configId: ConfigIdParams): Promise<void> {
-  await apiSend('DELETE', BETA_API, { ...configId })
+export async function sendGrayStop(configId: ConfigIdParams, { tag }: GrayTarget): Promise<void> {
+  await apiSend('DELETE', tag === undefined ? BETA_API : PUBLISH_API, { ...configId, tag })
 }

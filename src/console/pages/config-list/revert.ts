@@ -1,6 +1,7 @@
 import type { ConfigResponse } from '../../../api/configs.ts'
-import { apiGet, ApiRequestError } from '../../api/client.ts'
-import { CONFIG_API, postConfig, sendConfigDelete, type ConfigIdParams } from './publish.ts'
+import { ApiRequestError } from '../../api/client.ts'
+import type { SavedGrayRelease } from './gray-releases.ts'
+import { fetchConfig, postConfig, sendConfigDelete, type ConfigIdParams } from './publish.ts'
 import { configsTexts } from './texts.ts'
 
 /**
@@ -14,11 +15,22 @@ export async function revertConfig(
   md5: string,
   message: string,
 ): Promise<void> {
-  const current = await apiGet<ConfigResponse>(CONFIG_API, { ...configId })
+  const current = await fetchConfig(configId)
   if ((current.published?.md5 ?? '') !== md5)
     throw new ApiRequestError(409, configsTexts().changedSince)
   if (published === null) return sendConfigDelete(configId)
   const { content, type, encryptedDataKey } = published
-  const old = { content, type, encryptedDataKey, about: about ?? undefined }
+  const old = { content, type, encryptedDataKey, about: current.about ?? about ?? undefined }
   return postConfig(configId, { ...old, message, expectedMd5: md5 })
+}
+
+/** Starts stopped gray releases again. Throws if another release has taken the place of one. */
+export async function restartGrayReleases(
+  configId: ConfigIdParams,
+  { about }: ConfigResponse,
+  stopped: readonly SavedGrayRelease[],
+): Promise<void> {
+  for (const release of stopped) {
+    await postConfig(configId, { ...release, about: about ?? undefined, expectedMd5: '' })
+  }
 }

@@ -2,12 +2,11 @@ import { useState } from 'preact/hooks'
 import type { ConfigRow } from '../../../api/configs.ts'
 import { download } from '../../api/client.ts'
 import { mayWriteConfigs, otherNamespaces } from '../../api/me.ts'
-import { goTo, linkTo, namespaceId } from '../../shell/router.ts'
+import { linkTo, namespaceId } from '../../shell/router.ts'
 import { toastOnError } from '../../shell/error-toast.ts'
 import { toast } from '../../shell/toast.tsx'
 import { Button } from '../../components/button.tsx'
-import { namespaceOptions } from '../../components/select.tsx'
-import { FormDialog, type FormValues } from '../../components/form-dialog.tsx'
+import { CloneDialog, cloneTargets } from './clone-dialog.tsx'
 import { clearConfigSelection } from './selection.ts'
 import { BulkDeleteDialog } from './bulk-delete-dialog.tsx'
 import { configsTexts } from './texts.ts'
@@ -22,11 +21,14 @@ function exportConfigs(ids: readonly string[]): void {
   void toastOnError(download('cairn/v1/configs/export', params))
 }
 
-/** The compare, export and import buttons of the config list. */
+/** The listener, compare, export and import buttons of the config list. */
 export function BulkActions({ hasSome }: { hasSome: boolean }) {
   const texts = configsTexts()
   return (
     <>
+      <a class="button" href={linkTo(['configs', 'listeners'])}>
+        {texts.byAddress}
+      </a>
       {otherNamespaces.value.length > 0 && (
         <a class="button" href={linkTo(['configs', 'compare'])}>
           {texts.compare}
@@ -49,36 +51,12 @@ export function ConfigSelectionBar({ rows }: { rows: readonly ConfigRow[] }) {
   return (
     <div class="filters">
       <b>{texts.selected(rows.length)}</b>
-      {otherNamespaces.value.length > 0 && (
-        <Button text={texts.copyTo} onClick={() => setOpen('copy')} />
-      )}
+      {cloneTargets().length > 0 && <Button text={texts.clone} onClick={() => setOpen('copy')} />}
       <Button text={texts.export} onClick={() => exportConfigs(rows.map(({ id }) => id))} />
       {mayWriteConfigs.value && <Button text={texts.removeAll} onClick={() => setOpen('remove')} />}
       <Button variant="plain" text={texts.clearSelection} onClick={clearConfigSelection} />
-      {open === 'copy' && <CopyTargetDialog count={rows.length} onClose={close} />}
+      {open === 'copy' && <CloneDialog rows={rows} onClose={close} />}
       {open === 'remove' && <BulkDeleteDialog rows={rows} onClose={close} />}
     </div>
-  )
-}
-
-/** Asks for the target namespace, then opens the comparison that previews the copy. */
-function CopyTargetDialog({ count, onClose }: { count: number; onClose: () => void }) {
-  const texts = configsTexts()
-  const from = namespaceId.value || 'public'
-  const go = async ({ to }: FormValues): Promise<void> => {
-    goTo(['configs', 'compare'], { namespace: to, from, chosen: String(count) })
-  }
-  return (
-    <FormDialog
-      title={texts.copyMany(count)}
-      confirmText={texts.compare}
-      save={go}
-      onClose={onClose}
-    >
-      <label class="asked">
-        {texts.namespace}
-        <select name="to">{namespaceOptions(otherNamespaces.value)}</select>
-      </label>
-    </FormDialog>
   )
 }

@@ -2,7 +2,7 @@ import { signal } from '@preact/signals'
 import { namespaceId } from '../../shell/router.ts'
 
 /** The keys (`group/name`) of the selected configs. */
-export type ConfigSelection = ReadonlySet<string>
+type ConfigSelection = ReadonlySet<string>
 
 const NONE: ConfigSelection = new Set()
 const selection = signal({ space: '', names: NONE })

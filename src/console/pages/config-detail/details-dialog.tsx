@@ -1,0 +1,42 @@
+import type { ConfigResponse } from '../../../api/configs.ts'
+import { apiSend } from '../../api/client.ts'
+import { toastOnError } from '../../shell/error-toast.ts'
+import { toast } from '../../shell/toast.tsx'
+import { FormDialog, FormField, type FormValues } from '../../components/form-dialog.tsx'
+import { CONFIG_API, fetchConfig } from '../config-list/publish.ts'
+import { configTexts } from './texts.ts'
+import type { ConfigEditor } from './use-config-editor.ts'
+
+const TAGS_MAX = 5
+const TAG_LENGTH_MAX = 64
+
+interface Props {
+  readonly editor: ConfigEditor
+  readonly about: NonNullable<ConfigResponse['about']>
+  readonly onClose: () => void
+}
+
+/** A dialog that edits a config's description, application and tags. */
+export function DetailsDialog({ editor: { configId, setConfig }, about, onClose }: Props) {
+  const texts = configTexts()
+  const before = { desc: about.description, appName: about.app, configTags: about.labels.join(',') }
+  const send = async (details: typeof before): Promise<void> => {
+    await apiSend('PUT', `${CONFIG_API}/details`, { ...configId, ...details })
+    setConfig(await fetchConfig(configId))
+  }
+  const save = async ({ desc = '', app = '', tags = '' }: FormValues): Promise<void> => {
+    const labels = [...new Set(tags.split(/[,，]/).map((tag) => tag.trim()))].filter(Boolean)
+    if (labels.length > TAGS_MAX || labels.some(({ length }) => length > TAG_LENGTH_MAX))
+      throw new Error(texts.tagsRule(TAGS_MAX, TAG_LENGTH_MAX))
+    await send({ desc: desc.trim(), appName: app.trim(), configTags: labels.join(',') })
+    toast(texts.detailsSaved, () => void toastOnError(send(before)))
+  }
+  return (
+    <FormDialog title={texts.editDetails} confirmText={texts.save} save={save} onClose={onClose}>
+      <p class="quiet">{texts.detailsHint}</p>
+      <FormField label={texts.description} name="desc" maxLength={128} defaultValue={before.desc} />
+      <FormField label={texts.app} name="app" maxLength={128} defaultValue={before.appName} />
+      <FormField label={texts.tagsField} name="tags" defaultValue={about.labels.join(', ')} />
+    </FormDialog>
+  )
+}

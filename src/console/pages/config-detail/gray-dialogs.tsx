@@ -1,0 +1,224 @@
+import { useState } from 'preact/hooks'
+import { toastOnError } from '../../shell/error-toast.ts'
+import { toast } from '../../shell/toast.tsx'
+import { fillText } from '../../components/fill-text.ts'
+import { FormDialog, FormField } from '../../components/form-dialog.tsx'
+import { SegmentedControl } from '../../components/select.tsx'
+import { grayReleasesOf, type GrayRelease } from '../config-list/gray-releases.ts'
+import { isIpAddress } from '../config-list/is-ip-address.ts'
+import { NAME_PATTERN } from '../config-list/new-config.tsx'
+import { fetchConfig, postConfig, type GrayTarget } from '../config-list/publish.ts'
+import { grayTexts } from './gray-texts.ts'
+import { configTexts } from './texts.ts'
+import type { ConfigEditor } from './use-config-editor.ts'
+
+const MODES = ['addresses', 'tag'] as const
+/** The most client addresses that the dialog offers as checkboxes. Others must be typed. */
+const SUGGESTIONS_MAX = 100
+const TAG_LIST_ID = 'listener-tags'
+
+interface Props {
+  readonly editor: ConfigEditor
+  readonly onClose: () => void
+}
+
+/** A dialog that publishes the draft to the clients at some addresses or with a label. */
+export function StartGrayDialog({ editor, onClose }: Props) {
+  const texts = grayTexts()
+  const [mode, setMode] = useState<(typeof MODES)[number]>('addresses')
+  const [addressText, setAddressText] = useState('')
+  const [tag, setTag] = useState('')
+  const addresses = splitAddresses(addressText)
+  const target: GrayTarget = mode === 'tag' ? { tag } : { addresses }
+  const replaced = grayReleasesOf(editor.config).find((entry) => entry.target.tag === target.tag)
+  const clients = editor.clients.value?.clients ?? []
+  const matching = clients.filter((client) =>
+    mode === 'tag' ? client.tag === tag : addresses.includes(client.address),
+  )
+  return (
+    <FormDialog
+      title={texts.title}
+      confirmText={texts.start}
+      isReady={mode === 'tag' ? tag !== '' : addresses.length > 0}
+      save={() => startGrayRelease(editor, target, replaced?.md5 ?? '')}
+      onClose={onClose}
+    >
+      <p>{texts.text}</p>
+      <SegmentedControl
+        label={texts.selectBy}
+        variant="gray-mode"
+        all={MODES}
+        value={mode}
+        textOf={(option) => texts.modes[option]}
+        onSelect={setMode}
+      />
+      {mode === 'tag' ? (
+        <TagField
+          known={clients.flatMap((client) => client.tag ?? [])}
+          text={tag}
+          setText={setTag}
+        />
+      ) : (
+        <AddressFields
+          known={clients.map(({ address }) => address)}
+          text={addressText}
+          setText={setAddressText}
+        />
+      )}
+      <div class="effect">
+        <p>{texts.matching(matching.length)}</p>
+        {replaced && (
+          <p class="note warn">{texts.replaces(configTexts().version(replaced.number))}</p>
+        )}
+      </div>
+    </FormDialog>
+  )
+}
+
+interface FieldProps {
+  /** The values of the current listeners, with duplicates. */
+  readonly known: readonly string[]
+  readonly text: string
+  readonly setText: (text: string) => void
+}
+
+function splitAddresses(text: string): readonly string[] {
+  return [...new Set(text.split(/[\s,;，]+/).filter(Boolean))]
+}
+
+function AddressFields({ known, text, setText }: FieldProps) {
+  const addresses = splitAddresses(text)
+  const toggle = (ip: string): void => {
+    const rest = addresses.filter((address) => address !== ip)
+    setText((rest.length === addresses.length ? [...rest, ip] : rest).join(', '))
+  }
+  return (
+    <>
+      {known.length > 0 && (
+        <ul class="offered">
+          {[...new Set(known)].slice(0, SUGGESTIONS_MAX).map((ip) => (
+            <li key={ip}>
+              <label>
+                <input
+                  type="checkbox"
+                  checked={addresses.includes(ip)}
+                  onChange={() => toggle(ip)}
+                />
+                <span class="mono">{ip}</span>
+              </label>
+            </li>
+          ))}
+        </ul>
+      )}
+      <FormField
+        label={grayTexts().addresses}
+        value={text}
+        spellcheck={false}
+        onInput={({ currentTarget }) => setText(currentTarget.value)}
+      />
+    </>
+  )
+}
+
+function TagField({ known, text, setText }: FieldProps) {
+  const texts = grayTexts()
+  const option = <code>nacos.app.conn.labels=Vipserver-Tag={text || 'blue'}</code>
+  return (
+    <>
+      <FormField
+        label={texts.tag}
+        pattern={NAME_PATTERN}
+        maxLength={16}
+        title={texts.tagRule}
+        list={TAG_LIST_ID}
+        value={text}
+        spellcheck={false}
+        onInput={({ currentTarget }) => setText(currentTarget.value)}
+      />
+      <datalist id={TAG_LIST_ID}>
+        {[...new Set(known)].slice(0, SUGGESTIONS_MAX).map((tag) => (
+          <option key={tag} value={tag} />
+        ))}
+      </datalist>
+      <div class="effect">
+        <p>{fillText(texts.tagHint, { option })}</p>
+      </div>
+    </>
+  )
+}
+
+async function startGrayRelease(
+  { configId, config, now, draft, setConfig }: ConfigEditor,
+  target: GrayTarget,
+  expectedMd5: string,
+): Promise<void> {
+  if (draft === undefined) return
+  const texts = grayTexts()
+  const invalid = target.addresses?.find((address) => !isIpAddress(address))
+  if (invalid !== undefined) throw new Error(texts.notAnAddress(invalid))
+  const encryptedDataKey = draft.encryptedDataKey ?? now.encryptedDataKey ?? ''
+  const about = config.about ?? undefined
+  await postConfig(configId, { ...draft, encryptedDataKey, about, expectedMd5, target })
+  toast(texts.started)
+  await toastOnError(fetchConfig(configId).then(setConfig))
+}
+
+/** A dialog that confirms a publish during gray releases, and offers to stop each of them. */
+export function PublishDuringGrayDialog({
+  editor,
+  publish,
+  onClose,
+}: Props & { publish: (stop: readonly GrayRelease[]) => Promise<void> }) {
+  const texts = grayTexts()
+  const releases = grayReleasesOf(editor.config)
+  // A tagged release may be a permanent variant, so only the beta is stopped by default.
+  const [stopping, setStopping] = useState<readonly string[]>(['trial'])
+  const toggle = (channel: string, isOn: boolean): void => {
+    setStopping(isOn ? [...stopping, channel] : stopping.filter((other) => other !== channel))
+  }
+  const stop = releases.filter(({ channel }) => stopping.includes(channel))
+  return (
+    <FormDialog
+      title={texts.publishTitle}
+      confirmText={publishLabel(editor, stop)}
+      save={() => publish(stop)}
+      onClose={onClose}
+    >
+      <p>{texts.publishText}</p>
+      <ul class="offered">
+        {releases.map(({ channel, target: { addresses, tag } }) => (
+          <li key={channel}>
+            <label>
+              <input
+                type="checkbox"
+                checked={stopping.includes(channel)}
+                onChange={({ currentTarget }) => toggle(channel, currentTarget.checked)}
+              />
+              {tag === undefined ? texts.stopBeta(addresses.join(', ')) : texts.stopTagged(tag)}
+            </label>
+          </li>
+        ))}
+      </ul>
+    </FormDialog>
+  )
+}
+
+/**
+ * Returns the label of a publish button, with the number of listeners that the formal release
+ * reaches once the gray releases in `stop` have ended.
+ */
+export function publishLabel(
+  { config, clients }: ConfigEditor,
+  stop: readonly GrayRelease[],
+): string {
+  const all = clients.value?.clients ?? []
+  const kept = grayReleasesOf(config)
+    .filter(({ channel }) => !stop.some((release) => release.channel === channel))
+    .map(({ target }) => target)
+  const count = all.filter((client) =>
+    kept.every(({ addresses, tag }) => tag !== client.tag && !addresses?.includes(client.address)),
+  ).length
+  return count === all.length
+    ? configTexts().publish(count)
+    : grayTexts().publishToSome(count, all.length)
+}

@@ -48,6 +48,11 @@ chmod -R u=rwX,go=rX "$lib.new"
   echo 'cairn: Node needs libatomic1; as root: apt-get install libatomic1' >&2
   exit 69
 }
+if [ -z "$to" ] && ! sh "$lib.new/check-settings.sh"; then
+  rm -rf "$lib.new"
+  echo 'cairn: nothing was installed; correct the settings and run this script again' >&2
+  exit 78
+fi
 sh "$root/systemd/swap.sh" "$lib.new"
 rm -rf "$lib.new"
 

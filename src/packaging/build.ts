@@ -31,6 +31,7 @@ const COPIED_FILES = [
   'systemd/cairn-register@.service',
   'systemd/cairn.service',
   'systemd/cairn.toml',
+  'systemd/check-settings.sh',
   'systemd/deploy.sh',
   'systemd/swap.sh',
   'systemd/uninstall.sh',

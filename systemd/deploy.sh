@@ -228,7 +228,7 @@ save() {
   emit 'warning: the backup failed; continuing without one'
 }
 
-restarts() { systemctl show -P NRestarts cairn; }
+restarts() { systemctl show -p NRestarts --value cairn; }
 
 restart() {
   systemctl daemon-reload

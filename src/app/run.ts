@@ -15,6 +15,8 @@ import { readHostFacts } from './host-facts.ts'
 import { openStorage } from './server/storage.ts'
 import { Reloader } from './server/reload.ts'
 import type { RunningServer } from './server/server.ts'
+import { connectSystemd } from './server/systemd.ts'
+import type { Settings } from './settings/settings.ts'
 import { formatSettingsErrors } from './settings/show.ts'
 
 const PACKAGE_JSON = new URL('../../package.json', import.meta.url)
@@ -148,19 +150,47 @@ async function serve(command: Extract<Command, { kind: 'serve' }>, build: Build)
   void stopping.promise.then(() => {
     if (!isStorageOpen) process.exit(0)
   })
-  let server: RunningServer
+  let server: RunningServer | undefined
+  const systemd = connectSystemd({
+    settings,
+    log,
+    isStorageOpen: () => isStorageOpen,
+    isResponsive: () => server?.isResponsive() ?? true,
+  })
   try {
     // The storage threads start and read while the main thread loads the remaining modules.
     const opening = openStorage(settings, log)
     const [{ startServer }, storage] = await Promise.all([import('./server/server.ts'), opening])
     isStorageOpen = true
     const onFatalError = (error: unknown): void => exitWithError(log, error)
-    server = await startServer({ settings, rows, build, log, storage, onFatalError })
+    server = await startServer({ settings, rows, build, log, storage, systemd, onFatalError })
   } catch (error) {
     const { text, exitCode } = describeStartFailure(error, settings)
     printError(text)
+    // Reject queries instead of queueing them while systemd retries the start.
+    systemd?.sockets.retain(() => false)
     process.exit(exitCode)
   }
+  printBanner(server, settings, build)
+  const status = systemd?.status
+  // Node writes the cache only on a clean exit, but the next start may follow a power failure.
+  flushCompileCache()
+  const read = (): Command => parseInvocation(build)
+  const { loadZones, reload: apply } = server
+  const extraReloadable = server.cluster === undefined ? [] : ['cluster.members', 'cluster.etcd']
+  const reloader = new Reloader({ rows, log, read, loadZones, apply, status, extraReloadable })
+  started.resolve(server.loaded.then(() => status?.ready('Serving')).then(() => reloader))
+  const signal = await stopping.promise
+  log.event('info', 'stopping', { signal })
+  status?.stopping()
+  setTimeout(() => process.exit(EXIT.INTERNAL), settings.server.drainMs + STOP_MAX_MS).unref()
+  await server.stop()
+  log.event('info', 'stopped', {})
+  log.flush()
+  process.exit(0)
+}
+
+function printBanner(server: RunningServer, settings: Settings, build: Build): void {
   const { http, grpc, cluster, dns } = server
   const members = settings.cluster.members.map(({ name }) => name)
   const info = {
@@ -175,20 +205,6 @@ async function serve(command: Extract<Command, { kind: 'serve' }>, build: Build)
     dns: { ...dns, zones: settings.dns.zone },
   }
   process.stdout.write(formatBanner(info, process.stdout.isTTY))
-  // Node writes the cache only on a clean exit, but the next start may follow a power failure.
-  flushCompileCache()
-  const read = (): Command => parseInvocation(build)
-  const { loadZones, reload: apply } = server
-  const atRunTime = cluster === undefined ? [] : ['cluster.members', 'cluster.etcd']
-  const reloader = new Reloader({ rows, log, read, loadZones, apply, extraReloadable: atRunTime })
-  started.resolve(server.loaded.then(() => reloader))
-  const signal = await stopping.promise
-  log.event('info', 'stopping', { signal })
-  setTimeout(() => process.exit(EXIT.INTERNAL), settings.server.drainMs + STOP_MAX_MS).unref()
-  await server.stop()
-  log.event('info', 'stopped', {})
-  log.flush()
-  process.exit(0)
 }
 
 /**

@@ -25,6 +25,8 @@ const HTTP2 = 'src/adapters/http2/'
 const THREADS = 'src/adapters/threads/'
 /** The C library functions that Cairn calls through node:ffi. */
 const LIBC = 'src/adapters/libc/'
+/** The notification protocol and file descriptor store of systemd. */
+const SYSTEMD = 'src/adapters/systemd/'
 /** Host name resolution for outgoing connections. */
 const RESOLVER = 'src/adapters/resolver/'
 /** Protocol servers may import the engine's types but not its implementation, which is injected. */
@@ -150,6 +152,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/engine/engine.ts': { imports: [KERNEL, 'src/core/', 'src/engine/'] },
   'src/adapters/threads/': ADAPTER,
   [LIBC]: { imports: [] },
+  [SYSTEMD]: { imports: [...ADAPTER.imports, LIBC] },
   'src/adapters/tls/': ADAPTER,
   [PROXY]: ADAPTER,
   'src/adapters/config-archive/': ADAPTER,
@@ -169,10 +172,10 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/adapters/probes/': { imports: [...ADAPTER.imports, RESOLVER] },
   'src/adapters/ssh/': ADAPTER,
   'src/adapters/webhooks/': { imports: [...ADAPTER.imports, RESOLVER] },
-  'src/adapters/dns/': { ...PROTOCOL_SERVER, imports: [...PROTOCOL_SERVER.imports, LIBC] },
+  'src/adapters/dns/': { ...PROTOCOL_SERVER, imports: [...PROTOCOL_SERVER.imports, LIBC, SYSTEMD] },
   // The data plane, which keeps answering from its own data even if the engine is down.
   'src/adapters/dns/worker.ts': {
-    imports: [KERNEL, REGISTRY, 'src/core/dns/', 'src/adapters/dns/', TLS, LIBC],
+    imports: [KERNEL, REGISTRY, 'src/core/dns/', 'src/adapters/dns/', TLS, LIBC, SYSTEMD],
   },
   'src/adapters/http/messages/': http(),
   'src/adapters/http/admission/': http('messages/'),

@@ -26,6 +26,8 @@ export interface StartOptions {
   readonly wrapper?: readonly string[]
   /** The `cairn` command of a build, to run instead of `node` with the entry point. */
   readonly command?: string
+  /** Descriptors that the server inherits, from number 3 on. */
+  readonly descriptors?: readonly number[]
 }
 
 export interface LogLine {
@@ -52,6 +54,11 @@ export class TestServer implements AsyncDisposable {
     this.#exited = once(this.#child, 'exit')
     this.#child.stdout?.on('data', (chunk: Buffer) => (this.#stdout += chunk.toString()))
     this.#child.stderr?.on('data', (chunk: Buffer) => (this.#stderr += chunk.toString()))
+  }
+
+  /** Starts a server without waiting for it. */
+  static spawn(options: StartOptions): TestServer {
+    return new TestServer(makeDirectory(), options)
   }
 
   /** Starts a server and waits for its banner. Throws with the output if the server exits first. */
@@ -172,12 +179,14 @@ export function makeDirectory(): string {
 
 function spawnCairn(
   flags: readonly string[],
-  { wrapper = [], env = {}, folder, command: built }: StartOptions & { readonly folder: string },
+  options: StartOptions & { readonly folder: string },
 ): ChildProcess {
+  const { wrapper = [], env = {}, descriptors = [], folder, command: built } = options
   const command = built === undefined ? [process.execPath, ...NODE_FLAGS, MAIN] : [built]
   const [file = '', ...args] = [...wrapper, ...command, ...flags]
   const child = spawn(file, args, {
     cwd: folder,
+    stdio: ['pipe', 'pipe', 'pipe', ...descriptors],
     env: { ...ownEnvironment(), ...COMPILED, ...env },
   })
   // Kill the server when the test process exits.
@@ -188,7 +197,7 @@ function spawnCairn(
 }
 
 /** Variables that are not inherited. npm's would resolve paths against the `npm test` directory. */
-const EXCLUDED_ENV = /^(?:CAIRN_|npm_|JOURNAL_STREAM$)/
+const EXCLUDED_ENV = /^(?:CAIRN_|npm_|(?:JOURNAL_STREAM|NOTIFY_SOCKET)$)/
 
 /** Variables that select the engines, which differ between test runs. */
 const ENGINES = new Set(['CAIRN_DNS_ENGINE', 'CAIRN_GRPC_ENGINE'])

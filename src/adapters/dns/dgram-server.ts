@@ -4,6 +4,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { QueryHandler, type SingleQuery } from './query-handler.ts'
 import { Backlog } from './backlog.ts'
 import { setClient } from './client-address.ts'
+import { pauseUdp, udpDescriptor } from './node-handles.ts'
 import { isReflectionPort, type UdpEngine, type UdpEngineDeps } from './udp-engine-interface.ts'
 
 /**
@@ -62,10 +63,14 @@ export class DgramServer implements UdpEngine {
       // response.
       lookup: (host, _options, done) => done(null, host, type === 'udp6' ? 6 : 4),
     })
-    const bound = once(socket, 'listening')
-    socket.bind(port, address)
+    const endpoint = { kind: 'dgram', address, port } as const
+    const { keeper } = this.#deps
     try {
+      const fd = keeper?.reopen(endpoint)
+      const bound = once(socket, 'listening')
+      socket.bind(fd === undefined ? { port, address } : { fd })
       await bound
+      if (fd === undefined) keeper?.keep(endpoint, udpDescriptor(socket))
     } catch (error) {
       socket.close()
       throw error
@@ -95,6 +100,10 @@ export class DgramServer implements UdpEngine {
       await nextTurn()
       await nextTurn()
     }
+  }
+
+  pause(): void {
+    for (const socket of this.#sockets.values()) pauseUdp(socket)
   }
 
   close(address: string): void {

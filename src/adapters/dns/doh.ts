@@ -20,6 +20,7 @@ import {
   serverTlsOptions,
   type TlsIdentity,
 } from '../tls/server-options.ts'
+import type { SocketKeeper } from './socket-keeper.ts'
 import type { TcpSettings } from './worker-data.ts'
 
 const PATH = '/dns-query'
@@ -54,6 +55,7 @@ export interface DohDeps extends Omit<QueryHandlerDeps, 'proto'> {
   readonly counters: AnswerCounters
   /** The responder's output buffer, large enough for any one message. */
   readonly output: Uint8Array
+  readonly keeper?: SocketKeeper
 }
 
 /** The client and HTTP response to which a DNS answer is sent. */
@@ -106,7 +108,7 @@ export class DohServer {
     server.on('tlsClientError', (_error, socket) => socket.destroy())
     server.on('session', limitStreamResets)
     server.on('request', (request, response) => this.#receive(request, response))
-    const bound = await listenOn(server, address, port)
+    const bound = await listenOn(server, address, port, this.#deps.keeper)
     server.on('error', () => this.#limits.countRefused())
     this.#servers.set(address, server)
     return bound
@@ -118,9 +120,13 @@ export class DohServer {
     this.#servers.delete(address)
   }
 
+  closeListeners(): void {
+    for (const address of this.addresses) this.close(address)
+  }
+
   stop(): void {
     clearInterval(this.#sweeper)
-    for (const address of this.addresses) this.close(address)
+    this.closeListeners()
     this.#connections.destroyAll()
   }
 

@@ -1,13 +1,23 @@
 import { once } from 'node:events'
 import type { Server } from 'node:net'
+import { tcpDescriptor } from './node-handles.ts'
+import type { SocketKeeper } from './socket-keeper.ts'
 
 /**
  * Listens on a port shared with the other DNS workers (SO_REUSEPORT) and returns the bound port
- * number. Rejects with the system error.
+ * number. Reuses a kept socket if there is one. Rejects with the system error.
  */
-export async function listenOn(server: Server, address: string, port: number): Promise<number> {
-  const ipv6Only = address.includes(':')
-  await once(server.listen({ host: address, port, reusePort: true, ipv6Only }), 'listening')
+export async function listenOn(
+  server: Server,
+  address: string,
+  port: number,
+  keeper: SocketKeeper | undefined,
+): Promise<number> {
+  const endpoint = { kind: 'tcp', address, port } as const
+  const fd = keeper?.reopen(endpoint)
+  const options = { host: address, port, reusePort: true, ipv6Only: address.includes(':') }
+  await once(server.listen(fd === undefined ? options : { fd }), 'listening')
+  if (fd === undefined) keeper?.keep(endpoint, tcpDescriptor(server))
   const at = server.address()
   return typeof at === 'object' && at !== null ? at.port : port
 }

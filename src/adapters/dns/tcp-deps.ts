@@ -3,6 +3,7 @@ import type { DnsClient } from '../../core/dns/message/client.ts'
 import type { TableReadGuard } from '../../core/dns/table/memory.ts'
 import type { QueryHandler } from './query-handler.ts'
 import type { AnswerCounters } from './answer-counters.ts'
+import type { SocketKeeper } from './socket-keeper.ts'
 import type { TransferProxy } from './transfer/transfer-proxy.ts'
 import type { TcpSettings } from './worker-data.ts'
 
@@ -41,4 +42,5 @@ export interface DnsTcpDeps {
   readonly fast: FastPath
   /** Requests zone transfers from the transfer thread. */
   readonly transfers: TransferProxy
+  readonly keeper?: SocketKeeper
 }

@@ -1,4 +1,5 @@
 import { createServer, type Server, type Socket } from 'node:net'
+import { setTimeout } from 'node:timers/promises'
 import { PROTOS } from '../../core/dns/counters.ts'
 import { ConnectionLimits } from './connection-limits.ts'
 import { listenOn } from './listen.ts'
@@ -6,6 +7,8 @@ import { TcpConnection } from './tcp-connection.ts'
 import type { DnsTcpDeps } from './tcp-deps.ts'
 
 const SWEEP_MS = 500
+/** Time that a new connection gets to send its first query when the server stops. */
+const FIRST_QUERY_MS = 200
 
 /**
  * Listener callbacks: `admit` for every new connection, and `serve` once it is ready for messages.
@@ -25,6 +28,7 @@ export class DnsTcpServer {
   readonly #servers = new Map<string, Server>()
   readonly #connections = new Set<TcpConnection>()
   readonly #sweeper: NodeJS.Timeout
+  #acceptedAt = Number.NEGATIVE_INFINITY
 
   constructor(deps: DnsTcpDeps) {
     this.#deps = deps
@@ -35,10 +39,13 @@ export class DnsTcpServer {
   /** Opens a listener and returns its port. Rejects with the system error. */
   async listen(address: string, port: number): Promise<number> {
     const server = this.open({
-      admit: (socket) => this.#limits.admit(socket),
+      admit: (socket) => {
+        this.#acceptedAt = performance.now()
+        this.#limits.admit(socket)
+      },
       serve: (socket) => this.#serve(socket),
     })
-    const bound = await listenOn(server, address, port)
+    const bound = await listenOn(server, address, port, this.#deps.keeper)
     server.on('error', () => this.#limits.countRefused())
     this.#servers.set(address, server)
     return bound
@@ -52,6 +59,13 @@ export class DnsTcpServer {
   close(address: string): void {
     this.#servers.get(address)?.close()
     this.#servers.delete(address)
+  }
+
+  /** Closes all listeners, then waits briefly for the queries of connections that are new. */
+  async drain(): Promise<void> {
+    for (const address of this.addresses) this.close(address)
+    const remainingMs = this.#acceptedAt + FIRST_QUERY_MS - performance.now()
+    if (remainingMs > 0) await setTimeout(remainingMs)
   }
 
   /** Closes all listeners immediately, and all connections after their responses are flushed. */

@@ -5,6 +5,7 @@ import type { Responder } from '../../core/dns/answer/responder.ts'
 import type { TableReadGuard } from '../../core/dns/table/memory.ts'
 import type { QueryHandlerDeps } from './query-handler.ts'
 import type { AnswerCounters } from './answer-counters.ts'
+import type { SocketKeeper } from './socket-keeper.ts'
 import type { UdpSettings } from './worker-data.ts'
 
 /** One worker's DNS-over-UDP implementation. */
@@ -23,6 +24,8 @@ export interface UdpEngine {
   reportLosses(): void
   /** Answers the queries queued in the sockets, within a short time limit. */
   drain(): Promise<void>
+  /** Stops receiving queries. Responses to forwarded queries are still sent. */
+  pause(): void
 }
 
 /** Dependencies that a worker passes to its UDP engine. */
@@ -36,6 +39,7 @@ export interface UdpEngineDeps {
   readonly openFastPath: (client: DnsClient) => FastPath
   readonly gate: RrlPolicy
   readonly forwarding?: QueryHandlerDeps['forwarding']
+  readonly keeper?: SocketKeeper
   readonly names?: QueryHandlerDeps['names']
 }
 

@@ -38,8 +38,8 @@ export interface DnsWorkerData {
   /** Certificate for DoT and DoH. Undefined if both are disabled. */
   readonly tls: TlsIdentity | undefined
   readonly udp: UdpSettings
-  /** Sockets inherited from a worker that died. Queries queued in them are answered. */
-  readonly inherited: readonly BatchSocket[]
+  /** The value of `NOTIFY_SOCKET` if systemd keeps the sockets open across restarts. */
+  readonly notifySocket: string | undefined
   readonly tcp: TcpSettings
   /** Forwarding settings. If absent, non-authoritative queries are refused. */
   readonly forward?: WorkerForwardSettings | undefined
@@ -96,6 +96,18 @@ export interface BatchSocket {
   readonly hasInfo: boolean
 }
 
+/** A listening socket that outlives its worker and, under systemd, the process. */
+export interface KeptSocket {
+  readonly fd: number
+  /** The index of the worker that serves the socket. */
+  readonly worker: number
+  /** For UDP, the engine that opened the socket, because the engines set different options. */
+  readonly kind: UdpEngineName | 'tcp'
+  /** The bind address, possibly a wildcard. */
+  readonly address: string
+  readonly port: number
+}
+
 /** Messages from the main thread to a DNS worker. */
 export type ToWorker =
   | {
@@ -106,10 +118,12 @@ export type ToWorker =
        */
       readonly wildcards: readonly string[]
       readonly ports: DnsPorts
+      /** Sockets of a dead worker or the previous process. Queries in them are answered. */
+      readonly inherited: readonly KeptSocket[]
     }
   | { readonly kind: 'tls'; readonly identity: TlsIdentity }
   | { readonly kind: 'cookies'; readonly secrets: readonly Uint8Array[] }
-  | { readonly kind: 'stop' }
+  | { readonly kind: 'stop'; readonly leaveStored: boolean }
   | ForwardStatusRequest
   | ToTransferProxy
 
@@ -132,10 +146,10 @@ export type FromWorker =
   /** Real-time priority was denied, so the worker runs at normal priority. */
   | { readonly kind: 'realtime_refused'; readonly code: string }
   /**
-   * Reports the worker's UDP sockets, so that a replacement worker can inherit them. Sent before a
+   * Reports the worker's kept sockets, so that a replacement worker can inherit them. Sent before a
    * socket is closed and after one is opened.
    */
-  | { readonly kind: 'sockets'; readonly sockets: readonly BatchSocket[] }
+  | { readonly kind: 'sockets'; readonly sockets: readonly KeptSocket[] }
   | UpstreamLoopEvent
   | ForwardStatusReply
   | FromTransferProxy

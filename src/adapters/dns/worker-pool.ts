@@ -18,12 +18,13 @@ import { probePort, probeTcpPort } from './port-check.ts'
 import type { TlsIdentity } from '../tls/server-options.ts'
 import type { FromTransferProxy } from './transfer/worker-messages.ts'
 import type { TransferThread } from './transfer/transfer-thread.ts'
+import type { StoredSockets } from './stored-sockets.ts'
 import { UnboundAddresses } from './unbound-addresses.ts'
 import type {
-  BatchSocket,
   BindFailure,
   FromWorker,
   DnsPorts,
+  KeptSocket,
   ToWorker,
   DnsWorkerData,
 } from './worker-data.ts'
@@ -47,7 +48,7 @@ export interface DnsWorkerPoolOptions {
   /** Startup data common to all workers. The pool adds the per-worker fields. */
   readonly shared: Omit<
     DnsWorkerData,
-    'worker' | 'table' | 'counters' | 'names' | 'seed' | 'queryLog' | 'inherited'
+    'worker' | 'table' | 'counters' | 'names' | 'seed' | 'queryLog' | 'notifySocket'
   >
   /**
    * Sampling interval of the query log: with 100, one response in 100 is logged. 0 disables the
@@ -56,6 +57,8 @@ export interface DnsWorkerPoolOptions {
   readonly logSample: number
   /** Handles zone transfers. Absent if no client is allowed to request them. */
   readonly transfers?: Pick<TransferThread, 'handle' | 'dropWorker'>
+  /** Undefined unless systemd keeps the sockets open across restarts. */
+  readonly systemd?: { readonly notifySocket: string; readonly sockets: StoredSockets } | undefined
   /** Returns a new random seed for each worker start. */
   readonly seed: () => number
 }
@@ -85,8 +88,8 @@ export class DnsWorkerPool {
   readonly #forwardRequests = new ForwardStatusRequests()
   #rescan: NodeJS.Timeout | undefined
   readonly #queryLog: QueryLog | undefined
-  /** Each worker's UDP sockets, which outlive the worker. */
-  readonly #sockets = new Map<number, readonly BatchSocket[]>()
+  /** Each worker's kept sockets, which outlive the worker. */
+  readonly #sockets = new Map<number, readonly KeptSocket[]>()
   #isStarted = false
   #isStopping = false
 
@@ -104,6 +107,7 @@ export class DnsWorkerPool {
     this.#names = this.#counters.map(() => new SharedArrayBuffer(TOP_NAMES_BYTES))
     const { logSample, telemetry } = options
     this.#queryLog = logSample > 0 ? new QueryLog(this.#counters.length, telemetry) : undefined
+    options.systemd?.sockets.retain((socket) => this.#isConfigured(socket))
   }
 
   /**
@@ -119,6 +123,9 @@ export class DnsWorkerPool {
     this.#isStarted = true
     await this.#dropAbsentLoopback()
     for (const address of this.#addresses) await this.#probe(address)
+    for (const index of this.#counters.keys()) {
+      this.#sockets.set(index, this.#options.systemd?.sockets.take(index) ?? [])
+    }
     // If the port is 0, the first worker chooses it for the others.
     for (const index of this.#counters.keys()) await this.#startWorker(index)
     if (!hasWildcard(this.#listen)) return
@@ -196,15 +203,32 @@ export class DnsWorkerPool {
     return readScalar(this.counters, 'alive_ms').every((aliveMs) => nowMs - aliveMs < ms)
   }
 
-  /** Stops the workers after they answer the queries already received, then closes the sockets. */
-  async stop(): Promise<void> {
+  /**
+   * Stops the workers after they answer the queries already received, then closes the sockets. With
+   * `leaveStored`, systemd keeps them open for the next process.
+   */
+  async stop(leaveStored: boolean): Promise<void> {
     this.#isStopping = true
     clearInterval(this.#rescan)
-    await Promise.all([...this.#running.values()].map((running) => this.#stopWorker(running)))
+    const workers = [...this.#running.values()]
+    await Promise.all(workers.map((running) => this.#stopWorker(running, leaveStored)))
     this.#queryLog?.[Symbol.dispose]()
     // Close sockets left behind by dead workers.
-    for (const sockets of this.#sockets.values()) for (const { fd } of sockets) closeSync(fd)
+    const store = leaveStored ? undefined : this.#options.systemd?.sockets
+    for (const socket of [...this.#sockets.values()].flat()) {
+      if (store === undefined) closeSync(socket.fd)
+      else store.discard(socket)
+    }
     this.#sockets.clear()
+  }
+
+  /** Returns whether a socket of the previous process matches the current settings. */
+  #isConfigured({ worker, kind, address, port }: KeptSocket): boolean {
+    const { dns, dot, doh } = this.#ports
+    const isPortUsed =
+      kind === 'tcp' ? [dns, dot, doh].includes(port) : kind === this.engine && port === dns
+    const isAddressUsed = this.#addresses.includes(address) || this.#listen.includes(address)
+    return worker < this.#counters.length && isPortUsed && isAddressUsed
   }
 
   /**
@@ -225,7 +249,7 @@ export class DnsWorkerPool {
     const counters = this.#counters[index]
     if (counters === undefined) return
     const { worker, listening } = this.#running.get(index) ?? this.#spawnWorker(index, counters)
-    this.#send(worker, this.#listenMessage())
+    this.#send(worker, this.#listenMessage(this.#sockets.get(index)))
     this.#ports = await listening.promise
   }
 
@@ -239,7 +263,7 @@ export class DnsWorkerPool {
       names,
       seed: this.#options.seed(),
       queryLog: this.#queryLogOf(index),
-      inherited: this.#sockets.get(index) ?? [],
+      notifySocket: this.#options.systemd?.notifySocket,
     }
     // This also names the OS thread, as shown by `top -H` and `perf`.
     const name = `dns-${index}`
@@ -263,9 +287,9 @@ export class DnsWorkerPool {
     return running
   }
 
-  #listenMessage(): ToWorker {
+  #listenMessage(inherited: readonly KeptSocket[] = []): ToWorker {
     const wildcards = this.#listen.filter((address) => hasWildcard([address]))
-    return { kind: 'listen', addresses: this.#addresses, wildcards, ports: this.#ports }
+    return { kind: 'listen', addresses: this.#addresses, wildcards, ports: this.#ports, inherited }
   }
 
   #queryLogOf(index: number): DnsWorkerData['queryLog'] {
@@ -285,7 +309,8 @@ export class DnsWorkerPool {
       ['dns.doh_port', doh, probeTcpPort],
     ] as const
     for (const [setting, port, probe] of listeners) {
-      if (port === undefined) continue
+      if (port === undefined || this.#options.systemd?.sockets.covers(address, port) === true)
+        continue
       try {
         await probe(address, port)
       } catch (error) {
@@ -375,14 +400,14 @@ export class DnsWorkerPool {
     this.#sendAll(this.#listenMessage())
   }
 
-  async #stopWorker({ worker }: RunningWorker): Promise<void> {
+  async #stopWorker({ worker }: RunningWorker, leaveStored: boolean): Promise<void> {
     const stopped = Promise.withResolvers<void>()
     worker.on('message', (message: FromWorker) => {
       if (message.kind === 'stopped') stopped.resolve()
     })
     worker.on('exit', () => stopped.resolve())
     const deadline = setTimeout(stopped.resolve, STOP_MS)
-    this.#send(worker, { kind: 'stop' })
+    this.#send(worker, { kind: 'stop', leaveStored })
     await stopped.promise
     clearTimeout(deadline)
     await worker.terminate()

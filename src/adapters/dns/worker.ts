@@ -27,18 +27,13 @@ import { AnswerCounters } from './answer-counters.ts'
 import { TransferProxy } from './transfer/transfer-proxy.ts'
 import { BatchUdpServer } from './udp-batch/batch-server.ts'
 import { openLibc } from '../libc/libc.ts'
+import { openNotifySocket } from '../systemd/notify-socket.ts'
+import { SocketKeeper, type SocketKeeperOptions } from './socket-keeper.ts'
 import { setRealtimePriority } from './udp-batch/realtime.ts'
 import { DgramServer } from './dgram-server.ts'
 import type { UdpEngine } from './udp-engine-interface.ts'
 import type { UpstreamLoopEvent } from './forward/worker-settings.ts'
-import type {
-  BatchSocket,
-  BindFailure,
-  FromWorker,
-  DnsPorts,
-  ToWorker,
-  DnsWorkerData,
-} from './worker-data.ts'
+import type { BindFailure, FromWorker, DnsPorts, ToWorker, DnsWorkerData } from './worker-data.ts'
 
 /** Interval at which the worker reports liveness and the zone serial that it sees. */
 const ALIVE_MS = 250
@@ -59,6 +54,7 @@ interface TlsServerFactories {
  */
 class DnsWorker {
   readonly #udp: UdpEngine
+  readonly #keeper: SocketKeeper
   /** Addresses that are open on all transports. */
   readonly #open = new Set<string>()
   readonly #tcp: DnsTcpServer
@@ -99,15 +95,13 @@ class DnsWorker {
     const openFastPath = (client: DnsClient): FastPath =>
       new FastPath({ memory: table, settings, rng, client, cache: foreign })
     const names = new NameCounter(data.names, rng)
-    const shared = { reader, counters, forwarding, names }
+    const keeper = (this.#keeper = openKeeper(data))
+    const shared = { reader, counters, forwarding, names, keeper }
     const udp = { ...shared, createResponder, openFastPath, gate, settings: data.udp }
     if (data.udp.isRealtime) becomeRealtime()
     this.#udp =
       data.udp.engine === 'batch'
-        ? new BatchUdpServer(udp, openLibc(), {
-            inherited: data.inherited,
-            onChange: reportSockets,
-          })
+        ? new BatchUdpServer(udp, openLibc(), (sockets) => keeper.setBatchSockets(sockets))
         : new DgramServer(udp)
     // Stream transports handle one query at a time, so they share the responder and its output
     // buffer.
@@ -146,7 +140,10 @@ class DnsWorker {
    * Opens and closes sockets to match `addresses`. A failure to bind one address does not affect
    * the others.
    */
-  async listen({ addresses, wildcards, ports }: ListenMessage): Promise<void> {
+  async listen({ addresses, wildcards, ports, inherited }: ListenMessage): Promise<void> {
+    const batch = this.#udp instanceof BatchUdpServer ? this.#udp : undefined
+    this.#keeper.adopt(inherited)
+    batch?.adopt(inherited.filter(({ kind }) => kind === 'batch'))
     const desired = new Set(addresses)
     let bound = ports
     for (const wildcard of this.#usableWildcards(wildcards, ports)) {
@@ -169,6 +166,9 @@ class DnsWorker {
         failed.push({ address, port: portOf(error) ?? bound.dns, code: systemErrorCode(error) })
       }
     }
+    // The kernel would keep delivering queries to a socket that is open but not served.
+    batch?.closeUnclaimed()
+    this.#keeper.retain(this.#open)
     this.#forwarding?.setListenAddresses({ addresses, port: bound.dns })
     post({ kind: 'listening', ports: bound, failed })
   }
@@ -202,11 +202,22 @@ class DnsWorker {
     }
   }
 
-  /** Answers the queries already received, then closes the sockets. */
-  async stop(): Promise<void> {
+  /**
+   * Answers the queries already received, then closes the sockets. With `leaveStored`, systemd
+   * keeps the sockets open, and later queries wait in them for the next process.
+   */
+  async stop(leaveStored: boolean): Promise<void> {
     clearInterval(this.#alive)
+    if (leaveStored) this.#keeper.leaveStored()
+    // The first tick may already be past its poll phase; the second accepts pending connections.
+    await setImmediate()
+    await setImmediate()
+    this.#doh?.closeListeners()
+    await Promise.all([this.#tcp.drain(), this.#dot?.drain()])
     await this.#udp.drain()
-    // Pending connections are accepted in one event-loop tick and read in the next.
+    // A query that is received from now on might be forwarded too late to be answered.
+    this.#udp.pause()
+    // Read the queries that have arrived on open connections.
     await setImmediate()
     await setImmediate()
     await this.#forwarding?.drain(UPSTREAM_DRAIN_MS)
@@ -214,6 +225,7 @@ class DnsWorker {
     this.#tcp.stop()
     this.#dot?.stop()
     this.#doh?.stop()
+    this.#keeper.retain(new Set())
     this.#forwarding?.close()
     post({ kind: 'stopped' })
   }
@@ -323,8 +335,17 @@ function becomeRealtime(): void {
   }
 }
 
-function reportSockets(sockets: readonly BatchSocket[]): void {
-  post({ kind: 'sockets', sockets })
+function connectSystemd(notifySocket: string): SocketKeeperOptions['systemd'] {
+  const libc = openLibc()
+  return { libc, notify: openNotifySocket(libc, notifySocket) }
+}
+
+function openKeeper({ worker, notifySocket }: DnsWorkerData): SocketKeeper {
+  return new SocketKeeper({
+    worker,
+    systemd: notifySocket === undefined ? undefined : connectSystemd(notifySocket),
+    onChange: (sockets) => post({ kind: 'sockets', sockets }),
+  })
 }
 
 function portOf(error: unknown): number | undefined {
@@ -349,7 +370,7 @@ async function loadTlsServers(identity: TlsIdentity): Promise<TlsServerFactories
 const data: DnsWorkerData = workerData
 const worker = new DnsWorker(data, data.tls && (await loadTlsServers(data.tls)))
 parentPort?.on('message', (message: ToWorker) => {
-  if (message.kind === 'stop') void worker.stop()
+  if (message.kind === 'stop') void worker.stop(message.leaveStored)
   else if (message.kind === 'listen') void worker.listen(message)
   else if (message.kind === 'tls') worker.setIdentity(message.identity)
   else if (message.kind === 'cookies') worker.setSecrets(message.secrets)

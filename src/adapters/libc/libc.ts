@@ -20,6 +20,7 @@ const SIGNATURES = {
   setsockopt: { return: 'int32', arguments: ['int32', 'int32', 'int32', 'pointer', 'uint32'] },
   getsockopt: { return: 'int32', arguments: ['int32', 'int32', 'int32', 'pointer', 'pointer'] },
   close: { return: 'int32', arguments: ['int32'] },
+  fcntl: { return: 'int32', arguments: ['int32', 'int32', 'int32'] },
   poll: { return: 'int32', arguments: ['pointer', 'uint64', 'int32'] },
   madvise: { return: 'int32', arguments: ['pointer', 'uint64', 'int32'] },
   sched_setscheduler: { return: 'int32', arguments: ['int32', 'int32', 'pointer'] },
@@ -35,6 +36,7 @@ const SIGNATURES = {
  * Linux constants for x86-64 and arm64 (include/uapi, asm-generic), both LP64 and little-endian.
  */
 export const SYS = {
+  AF_UNIX: 1,
   AF_INET: 2,
   AF_INET6: 10,
   SOCK_DGRAM: 2,
@@ -44,9 +46,12 @@ export const SYS = {
   SO_SNDBUF: 7,
   SO_RCVBUF: 8,
   SO_REUSEPORT: 15,
+  SO_SNDTIMEO: 21,
   SO_SNDBUFFORCE: 32,
   SO_RCVBUFFORCE: 33,
   SO_MEMINFO: 55,
+  SCM_RIGHTS: 1,
+  F_DUPFD_CLOEXEC: 1030,
   IPPROTO_IP: 0,
   IP_PKTINFO: 8,
   IP_MTU_DISCOVER: 10,
@@ -95,8 +100,8 @@ export const MMSGHDR = {
 export const IOVEC = { BASE: 0, LENGTH: 8, SIZE: 16 } as const
 
 /**
- * Field offsets of struct sockaddr_in and sockaddr_in6. Ports and addresses are in network byte
- * order.
+ * Field offsets of struct sockaddr_in, sockaddr_in6 and sockaddr_un. Ports and IP addresses are in
+ * network byte order.
  */
 export const SOCKADDR = {
   FAMILY: 0,
@@ -106,7 +111,12 @@ export const SOCKADDR = {
   V6_ADDRESS: 8,
   V6_SCOPE: 24,
   V6_SIZE: 28,
+  UNIX_PATH: 2,
+  UNIX_PATH_MAX: 108,
 } as const
+
+/** Size of struct timeval, which begins with the seconds. */
+export const TIMEVAL_BYTES = 16
 
 /**
  * Field offsets of struct cmsghdr. The length includes the header, and the data is padded to 8
@@ -146,6 +156,7 @@ interface LibcFunctions {
   readonly setsockopt: SocketOptionCall<number>
   readonly getsockopt: SocketOptionCall<bigint>
   readonly close: (fd: number) => number
+  readonly fcntl: (fd: number, command: number, argument: number) => number
   readonly poll: (fds: bigint, count: bigint, ms: number) => number
   readonly madvise: (address: bigint, length: bigint, advice: number) => number
   readonly sched_setscheduler: (thread: number, policy: number, parameter: bigint) => number

@@ -29,6 +29,7 @@ import { createTransfers } from './dns/transfer.ts'
 import { readDnsStats } from './dns/metrics-source.ts'
 import type { Settings } from '../settings/settings.ts'
 import { DnsTimeSeries } from './dns-time-series.ts'
+import type { Systemd } from './systemd.ts'
 
 /**
  * How often to check that the other cluster members are reachable. While one is unreachable, this
@@ -42,6 +43,7 @@ export interface DnsSubsystemOptions {
   readonly clock: EngineClock
   readonly telemetry: Telemetry
   readonly observeDelay: (seconds: number) => void
+  readonly systemd: Systemd | undefined
 }
 
 /**
@@ -64,7 +66,7 @@ export class DnsSubsystem {
   #isWarm = false
   #complete: keyof typeof COMPLETENESS = 'always'
 
-  constructor({ settings, build, clock, telemetry, observeDelay }: DnsSubsystemOptions) {
+  constructor({ settings, build, clock, telemetry, observeDelay, systemd }: DnsSubsystemOptions) {
     const memory = makeTable(settings)
     const table = new ZoneTable(memory, zoneTableSettings(settings))
     this.#table = table
@@ -101,6 +103,7 @@ export class DnsSubsystem {
       memory,
       telemetry,
       shared,
+      systemd,
       logSample: settings.log.dnsSample,
       ...(transfers === undefined ? {} : { transfers }),
       seed: () => randomBytes(4).readInt32LE(0),
@@ -167,10 +170,11 @@ export class DnsSubsystem {
     this.#zones[Symbol.dispose]()
   }
 
-  async stop(): Promise<void> {
+  /** Stops answering. With `leaveStored`, systemd keeps the sockets open for the next process. */
+  async stop(leaveStored: boolean): Promise<void> {
     this.drain()
     this.history[Symbol.dispose]()
-    await this.workers.stop()
+    await this.workers.stop(leaveStored)
     await this.#transfers?.stop()
   }
 

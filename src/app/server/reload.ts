@@ -1,3 +1,4 @@
+import type { ServiceStatus } from '../../adapters/systemd/service-status.ts'
 import type { Log } from '../../adapters/telemetry/log.ts'
 import type { Command } from '../cli/parse-command.ts'
 import { NAMED_SECTIONS } from '../settings/named-sections.ts'
@@ -21,6 +22,8 @@ export interface ReloaderOptions {
   readonly loadZones: () => Promise<void>
   /** Applies the reloaded settings, including certificates and secrets. */
   readonly apply: (settings: Settings) => void
+  /** Receives the beginning and the result of each reload. */
+  readonly status?: Pick<ServiceStatus, 'reloading' | 'ready'> | undefined
 }
 
 /**
@@ -55,19 +58,23 @@ export class Reloader {
   }
 
   async #reload(): Promise<void> {
-    const { read, log, loadZones, apply } = this.#options
+    const { read, log, loadZones, apply, status } = this.#options
+    status?.reloading()
     const command = read()
     if (command.kind === 'fail') {
       for (const message of command.text.trimEnd().split('\n')) {
         log.event('error', 'reload_refused', { message })
       }
+    }
+    if (command.kind !== 'serve') {
+      status?.ready('Serving; the last reload failed because the settings are invalid')
       return
     }
-    if (command.kind !== 'serve') return
     this.#applyChanges(command.settings, command.rows)
     apply(command.settings)
     await loadZones()
     log.event('info', 'reloaded', {})
+    status?.ready('Serving')
   }
 
   #applyChanges(settings: Settings, rows: readonly EffectiveSetting[]): void {

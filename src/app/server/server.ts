@@ -32,12 +32,16 @@ import { GrpcSubsystem } from './grpc.ts'
 import { promoteLearner } from './promote-etcd-learner.ts'
 import { RaftStatusReader } from './raft-status.ts'
 import type { Storage } from './storage.ts'
+import type { Systemd } from './systemd.ts'
 import { createWebhookClient, loadWebhooks } from './webhooks.ts'
 import { scheduleHistoryTrim } from './config-history.ts'
 import { LastGoodFiles } from '../settings/secret-file.ts'
 import type { EffectiveSetting } from '../settings/read.ts'
 import type { Settings } from '../settings/settings.ts'
 import { CryptoRng } from '../../adapters/dns/forward/crypto-rng.ts'
+
+/** Time without a report after which a DNS worker counts as hung for the watchdog. */
+const WORKER_HUNG_MS = 10_000
 
 export interface ServerOptions {
   readonly settings: Settings
@@ -47,6 +51,7 @@ export interface ServerOptions {
   readonly log: Log
   /** The opened data files, which the server closes when it stops. */
   readonly storage: Storage
+  readonly systemd: Systemd | undefined
   /** Called when an invariant is violated. The process must then exit. */
   readonly onFatalError: (error: unknown) => void
 }
@@ -65,6 +70,8 @@ export interface RunningServer {
   }
   /** Resolves when the saved registry is loaded. Do not call `reload` before then. */
   readonly loaded: Promise<void>
+  /** Returns false if a DNS worker hangs. */
+  readonly isResponsive: () => boolean
   /** Reloads the zone files. */
   readonly loadZones: () => Promise<void>
   /** Applies the reloadable settings and re-reads certificates and secrets. */
@@ -100,10 +107,14 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   limitListCache(settings.naming.memoryMax / 8)
   const subsystems = createSubsystems(options, backups, raft)
   const { engine, dns, http, grpc, cluster } = subsystems
-  const stop = async (): Promise<void> => {
+  let memberPublisher: Disposable | undefined
+  const stop = async (hasStarted: boolean): Promise<void> => {
     backups.stop()
+    memberPublisher?.[Symbol.dispose]()
     await stopSubsystems(subsystems)
     await storage.stop()
+    // DNS stops last, which shortens the time that queries wait during a restart.
+    await dns.stop(hasStarted)
   }
   let loading: Promise<void>
   try {
@@ -116,11 +127,12 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     await initAuth(engine, settings, storage)
     engine.featureGate?.start()
     await http.start()
+    memberPublisher = publishMembersToDns(http.cluster, (all) => dns.publishMembers(all), clock)
     await dns.start()
     await grpc.start(http.listening)
     await backups.start()
   } catch (error) {
-    await stop()
+    await stop(false)
     throw error
   }
   const bridges = new BridgeSubsystem(engine.bridges, options.log)
@@ -131,11 +143,6 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     http.setReady()
   })
   cluster?.announce(http.listening)
-  const memberPublisher = publishMembersToDns(
-    http.cluster,
-    (members) => dns.publishMembers(members),
-    clock,
-  )
   const completenessCheck = dns.trackCompleteness(engine, clock)
   const historyTrim = scheduleHistoryTrim(engine.history, clock)
   const promotion = promoteLearner({ settings, raft, clock, telemetry: options.log })
@@ -147,6 +154,8 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     cluster: cluster?.listening,
     dns: { addresses, port, dot: ports.dot, doh: ports.doh },
     loaded,
+    isResponsive: () =>
+      dns.workers.isAlive(performance.timeOrigin + performance.now(), WORKER_HUNG_MS),
     loadZones: () => dns.loadZones(),
     reload: (next) => {
       dns.reload(next)
@@ -163,18 +172,18 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       http.drain()
       grpc.drain()
       dns.drain()
-      for (const resource of [historyTrim, memberPublisher, promotion, completenessCheck])
-        resource[Symbol.dispose]()
+      for (const resource of [historyTrim, promotion, completenessCheck]) resource[Symbol.dispose]()
       await Promise.all([setTimeout(settings.server.drainMs), engine.bridges.handOver()])
-      await stop()
+      await stop(true)
     },
   }
 }
 
+/** Stops everything except DNS, whose workers do not depend on the engine. */
 async function stopSubsystems(subsystems: Subsystems): Promise<void> {
-  const { engine, dns, http, grpc, cluster, checks, passwords, pushes } = subsystems
+  const { engine, http, grpc, cluster, checks, passwords, pushes } = subsystems
   grpc.stop()
-  await Promise.allSettled([http.stop(), dns.stop()])
+  await Promise.allSettled([http.stop()])
   for (const resource of [pushes, engine, cluster, checks, passwords]) resource?.[Symbol.dispose]()
 }
 
@@ -219,7 +228,7 @@ async function initAuth(
 }
 
 function createSubsystems(
-  { settings, rows, build, log, storage, onFatalError }: ServerOptions,
+  { settings, rows, build, log, storage, systemd, onFatalError }: ServerOptions,
   backups: BackupManager,
   raft: RaftStatusReader,
 ): Subsystems {
@@ -243,6 +252,7 @@ function createSubsystems(
     clock,
     telemetry,
     observeDelay,
+    systemd,
   }))
   const rng = new CryptoRng()
   const prober = new NetworkProber(egressSettings(settings), clock)

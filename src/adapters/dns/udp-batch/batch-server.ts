@@ -13,7 +13,7 @@ import {
   type SavedDatagram,
 } from './receive-table.ts'
 import { SendTable } from './send-table.ts'
-import { NativeSockets } from './socket.ts'
+import { isWildcard, NativeSockets } from './socket.ts'
 
 /**
  * Batches served from one socket before checking other sockets and the event loop. About 1 ms of
@@ -51,11 +51,8 @@ const UDP = 0
 /** Byte offset of the ARCOUNT field (number of additional records) in the DNS header. */
 const ARCOUNT = 10
 
-/** Passes UDP sockets from a dead worker to its replacement. */
-interface SocketHandover {
-  readonly inherited: readonly BatchSocket[]
-  readonly onChange: (sockets: readonly BatchSocket[]) => void
-}
+/** Receives all of an engine's sockets, after one is opened and before one is closed. */
+type SocketListener = (sockets: readonly BatchSocket[]) => void
 
 /**
  * DNS-over-UDP server that works in batches: one system call receives up to 64 queries, and another
@@ -64,9 +61,9 @@ interface SocketHandover {
  */
 export class BatchUdpServer implements UdpEngine {
   readonly canAnswerFromAny = true
-  readonly #handover: SocketHandover
-  /** Sockets inherited from the previous worker that `listen` has not claimed yet. */
-  #adopted: readonly BatchSocket[]
+  readonly #onChange: SocketListener
+  /** Sockets inherited from a previous worker or process that `listen` has not claimed yet. */
+  #adopted: readonly BatchSocket[] = []
   readonly #libc: Libc
   readonly #deps: UdpEngineDeps
   readonly #handler: QueryHandler
@@ -85,9 +82,8 @@ export class BatchUdpServer implements UdpEngine {
   /** Total number of datagrams that the kernel dropped on sockets that are now closed. */
   #closedDrops = 0
 
-  constructor(shared: UdpEngineDeps, libc: Libc, handover: SocketHandover) {
-    this.#handover = handover
-    this.#adopted = [...handover.inherited]
+  constructor(shared: UdpEngineDeps, libc: Libc, onChange: SocketListener) {
+    this.#onChange = onChange
     this.#libc = libc
     this.#send = new SendTable(libc, true)
     this.#deps = shared
@@ -99,6 +95,20 @@ export class BatchUdpServer implements UdpEngine {
     this.#wait = new LoopWait(libc)
     this.#v4 = new ReceiveTable(libc, false)
     this.#v6 = new ReceiveTable(libc, true)
+  }
+
+  /** Takes over open sockets, which `listen` uses instead of opening new ones. */
+  adopt(sockets: readonly Pick<BatchSocket, 'fd' | 'address' | 'port'>[]): void {
+    for (const { fd, address, port } of sockets) {
+      this.#sockets.setBufferSizes(fd, this.#deps.settings.receiveBufferBytes)
+      const socket = { fd, address, port, isV6: address.includes(':') }
+      this.#adopted = [...this.#adopted, { ...socket, hasInfo: isWildcard(address) }]
+    }
+  }
+
+  /** Closes the adopted sockets that `listen` has not claimed. */
+  closeUnclaimed(): void {
+    for (const { address } of this.#adopted) this.close(address)
   }
 
   async listen(address: string, port: number): Promise<number> {
@@ -136,6 +146,11 @@ export class BatchUdpServer implements UdpEngine {
     }
   }
 
+  pause(): void {
+    clearImmediate(this.#immediate)
+    this.#immediate = undefined
+  }
+
   reportLosses(): void {
     let drops = this.#closedDrops
     for (const { fd } of this.#open) drops += this.#sockets.dropsOf(fd)
@@ -144,7 +159,7 @@ export class BatchUdpServer implements UdpEngine {
 
   #setOpen(sockets: readonly BatchSocket[]): void {
     this.#open = sockets
-    this.#handover.onChange([...sockets, ...this.#adopted])
+    this.#onChange([...sockets, ...this.#adopted])
     this.#wait.watch(sockets.map(({ fd }) => fd))
     if (this.#immediate !== undefined) clearImmediate(this.#immediate)
     this.#wokeAt = performance.now()

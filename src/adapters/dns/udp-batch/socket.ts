@@ -58,7 +58,7 @@ export class NativeSockets {
     if (fd < 0) throw this.#error('socket')
     try {
       this.#setOptions(fd, isV6, hasInfo)
-      this.#setBufferSizes(fd, receiveBufferBytes)
+      this.setBufferSizes(fd, receiveBufferBytes)
       if (port !== 0) this.#reusePort(fd)
       const size = this.#putAddress(address, port)
       if (functions.bind(fd, this.#block.address, size) !== 0) throw this.#error('bind')
@@ -120,7 +120,7 @@ export class NativeSockets {
    * Enlarges the socket buffers to absorb bursts. Without CAP_NET_ADMIN, they are limited by
    * net.core.rmem_max and net.core.wmem_max.
    */
-  #setBufferSizes(fd: number, receiveBytes: number): void {
+  setBufferSizes(fd: number, receiveBytes: number): void {
     if (!this.#trySet(fd, SYS.SOL_SOCKET, SYS.SO_RCVBUFFORCE, receiveBytes)) {
       this.#trySet(fd, SYS.SOL_SOCKET, SYS.SO_RCVBUF, receiveBytes)
     }
@@ -168,6 +168,6 @@ export class NativeSockets {
   }
 }
 
-function isWildcard(address: string): boolean {
+export function isWildcard(address: string): boolean {
   return address === '0.0.0.0' || address === '::'
 }

@@ -99,7 +99,8 @@ export function openBatchServer(
     names: new NameCounter(names, new SeededRng(5)),
   }
   const onChange = (open: readonly BatchSocket[]): void => void (sockets = open)
-  const front = new BatchUdpServer(shared, libc, { inherited, onChange })
+  const front = new BatchUdpServer(shared, libc, onChange)
+  front.adopt(inherited)
   if (responder === undefined) throw new Error('the engine has no responder')
   if (forwarding !== undefined) forwarding.responder = responder
   return {

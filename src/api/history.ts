@@ -2,6 +2,7 @@ import type { ExplainedInstance } from './dns.ts'
 import type { RouteJson } from './services.ts'
 import type { InstanceReason } from '../core/dns/why/reasons.ts'
 import type { ChangeType, ChangeSubject } from '../core/history/change-types.ts'
+import type { FieldEdit } from '../core/history/field-edits.ts'
 
 /**
  * Response of `GET service/history?groupName=&serviceName=&at=&limit=`: the state of a service at
@@ -53,6 +54,8 @@ export interface ChangeJson {
   readonly instance: string | null
   readonly count: number
   readonly by: string | null
+  /** The fields that an update of an instance or service changed. */
+  readonly edits?: readonly FieldEdit[] | undefined
   /** The error code of the last failed check of an unhealthy instance. Only in the history. */
   readonly error?: string | undefined
 }

@@ -1,6 +1,6 @@
 import { readFailure } from '../registry/check-failures.ts'
 import { DEFAULT_CLUSTER } from '../registry/ids.ts'
-import type { Metadata } from '../registry/instance.ts'
+import type { FieldEdit } from './field-edits.ts'
 import type { NameFilter } from './name-filter.ts'
 import {
   RECORD_OFFSET,
@@ -159,13 +159,24 @@ export class RecordReader {
       instance && failure !== undefined ? { ...instance.after, failure } : instance?.after
     const rest = { instance: after, weightBefore, protectThreshold, by }
     const record = { at, kind, subject, what, ...names, ...rest }
-    return this.#at < this.#next ? { ...record, routing: this.#routingFields() } : record
+    return this.#at < this.#next ? { ...record, ...this.#routingAndEdits() } : record
   }
 
-  #routingFields(): Metadata {
-    const fields = new Map<string, string>()
-    while (this.#at < this.#next) fields.set(this.#text(), this.#text())
-    return fields
+  #routingAndEdits(): Pick<HistoryRecord, 'routing' | 'edits'> {
+    const routing = new Map<string, string>()
+    while (this.#at < this.#next) {
+      const key = this.#text()
+      if (key === '') break
+      routing.set(key, this.#text())
+    }
+    const edits: FieldEdit[] = []
+    while (this.#at < this.#next) {
+      edits.push({ field: this.#text(), from: this.#text(), to: this.#text() })
+    }
+    return {
+      routing: routing.size === 0 ? undefined : routing,
+      edits: edits.length === 0 ? undefined : edits,
+    }
   }
 
   #has(flag: number): boolean {

@@ -18,6 +18,7 @@ import {
   type ChangeSubject,
   type ChangeType,
 } from './change-types.ts'
+import type { FieldEdit } from './field-edits.ts'
 
 /** Size at which a batch of history records is full. */
 export const BATCH_BYTES = 65_536
@@ -37,7 +38,7 @@ const KIND_FLAGS: Readonly<Record<RecordKind, number>> = {
   base: RECORD_FLAG.BASE,
 }
 
-/** The fields that every history record has. */
+/** The fields that history records of all subjects share. */
 export interface RecordHeader {
   readonly at: number
   readonly kind: RecordKind
@@ -45,6 +46,8 @@ export interface RecordHeader {
   readonly namespace: string
   readonly group: string
   readonly name: string
+  /** The changed fields of an instance or service. The weight has its own place in the record. */
+  readonly edits?: readonly FieldEdit[] | undefined
 }
 
 /** Encodes history records into a reusable buffer without allocating. */
@@ -94,7 +97,7 @@ export class RecordWriter {
     if (isOlder) this.#time(after.since)
     if (hasNewWeight) this.#u32(Math.round(before.weight * WEIGHT_UNIT))
     if (hasMore) this.#extraFields(after)
-    this.#end(start, by, after.failure, routing)
+    this.#end(start, by, after.failure, routing, head.edits)
   }
 
   #extraFields({ copiedFrom, far, override }: Instance): void {
@@ -108,7 +111,7 @@ export class RecordWriter {
   service(head: RecordHeader, protectThreshold: number, by?: string, routing?: Metadata): void {
     const start = this.#begin(head, 'service')
     this.#u32(Math.round(protectThreshold * THRESHOLD_UNIT))
-    this.#end(start, by, undefined, routing)
+    this.#end(start, by, undefined, routing, head.edits)
   }
 
   /** Writes a config or member record. */
@@ -136,10 +139,15 @@ export class RecordWriter {
     return start
   }
 
-  #end(start: number, by = '', failure?: string, routing?: Metadata): void {
+  #end(start: number, by = '', failure?: string, routing?: Metadata, edits?: readonly FieldEdit[]): void {
     this.#text(truncate(by))
-    if (failure !== undefined || routing !== undefined) this.#text(failure ?? '')
+    const hasEdits = edits?.some(isNotWeight) === true
+    if (failure !== undefined || routing !== undefined || hasEdits) this.#text(failure ?? '')
     if (routing !== undefined) for (const text of [...routing].flat()) this.#text(text)
+    if (hasEdits) {
+      const texts = edits.filter(isNotWeight).flatMap(({ field, from, to }) => [field, from, to])
+      for (const text of ['', ...texts]) this.#text(text)
+    }
     this.#lengthAt(start, this.#size - start)
   }
 
@@ -194,6 +202,10 @@ export class RecordWriter {
     this.#buffer[at] = length
     this.#buffer[at + 1] = length >>> 8
   }
+}
+
+function isNotWeight({ field }: FieldEdit): boolean {
+  return field !== 'weight'
 }
 
 function truncate(text: string): string {

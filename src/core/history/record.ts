@@ -1,5 +1,6 @@
 import type { Metadata } from '../registry/instance.ts'
 import type { ChangeSubject, ChangeType } from './change-types.ts'
+import type { FieldEdit } from './field-edits.ts'
 
 /** An instance's state after a change, or just before its removal. */
 export interface PastInstance {
@@ -59,6 +60,8 @@ export interface HistoryRecord {
   readonly protectThreshold: number
   /** The routing fields of the service or the instance (`routing-fields.ts`), if it had any. */
   readonly routing?: Metadata | undefined
+  /** The changed fields other than the weight, if there were any. */
+  readonly edits?: readonly FieldEdit[] | undefined
   /**
    * The account behind the change, or an anonymous caller's address. Undefined if the change was
    * automatic or the author is unknown.
@@ -83,7 +86,8 @@ export interface HistoryRecord {
 // Service: u32 protect threshold. Weights are in thousandths, thresholds in millionths.
 //
 // Both may end with routing fields: alternating key and value strings after the failure string,
-// which is empty if there is no failure.
+// which is empty if there is no failure. An empty key ends the routing fields. The changed fields
+// follow it, each as three strings: name, previous value and new value.
 
 export const RECORD_OFFSET = { LENGTH: 0, FLAGS: 2, WORD: 3, TIME: 4, NAMES: 10 } as const
 /** Bits of a history record's flags byte. The lowest two hold the subject's index. */

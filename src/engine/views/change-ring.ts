@@ -19,6 +19,7 @@ export class ChangeRing {
   readonly #hosts = columnOf<string>('')
   readonly #ports = new Uint16Array(CAPACITY)
   readonly #authors = columnOf<string | undefined>(undefined)
+  readonly #edits = columnOf<RecentChange['edits']>(undefined)
   #next = 0
 
   /** The sequence number of the next change. */
@@ -32,7 +33,7 @@ export class ChangeRing {
   }
 
   add(
-    kind: Pick<RecentChange, 'subject' | 'what' | 'at'>,
+    kind: Pick<RecentChange, 'subject' | 'what' | 'at' | 'edits'>,
     names: Names,
     instance: Instance,
     by: string | undefined,
@@ -45,6 +46,7 @@ export class ChangeRing {
     this.#hosts[slot] = instance?.ip ?? ''
     this.#ports[slot] = instance?.port ?? 0
     this.#authors[slot] = by
+    this.#edits[slot] = kind.edits
   }
 
   /** Returns the change with this sequence number, or undefined if it is not in the buffer. */
@@ -61,7 +63,8 @@ export class ChangeRing {
     const { namespace, group, name } = names
     const [at = 0, ip = '', port = 0] = [this.#at[slot], this.#hosts[slot], this.#ports[slot]]
     const instance = ip === '' ? undefined : { ip, port }
-    return { at, subject, what, namespace, group, name, instance, by: this.#authors[slot] }
+    const [by, edits] = [this.#authors[slot], this.#edits[slot]]
+    return { at, subject, what, namespace, group, name, instance, by, edits }
   }
 }
 

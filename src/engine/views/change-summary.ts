@@ -48,7 +48,8 @@ function groupChanges(
     const isFirst = summary === undefined
     const instance = isFirst ? change.instance : undefined
     const by = isFirst || summary.change.by === change.by ? change.by : undefined
-    const shared = { ...change, what, group, name, instance, by }
+    const edits = isFirst ? change.edits : undefined
+    const shared = { ...change, what, group, name, instance, by, edits }
     summaries.set(key, { change: shared, count: 1 + (summary?.count ?? 0) })
   }
   return [...summaries.values()]

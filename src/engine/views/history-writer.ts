@@ -1,12 +1,13 @@
 import { FAIL_OPEN } from '../../core/history/block.ts'
 import { IDLE_RECORD_MS } from '../../core/history/segment.ts'
+import type { FieldEdit } from '../../core/history/field-edits.ts'
 import type { RecordKind } from '../../core/history/record.ts'
 import {
   hasSameHistoryFields,
   RecordWriter,
   type RecordHeader,
 } from '../../core/history/record-writer.ts'
-import { instanceRoutingFields, serviceRoutingFields } from '../../core/history/routing-fields.ts'
+import { instanceRoutingFields, ROLE_FIELD, serviceRoutingFields } from '../../core/history/routing-fields.ts'
 import type { ChangeType } from '../../core/history/change-types.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
 import { isSameMetadata, NO_METADATA, type Metadata } from '../../core/registry/instance.ts'
@@ -101,11 +102,12 @@ export class HistoryWriter implements Disposable {
    * Records a registry change. `action` is the event type to list in the history. If it is
    * undefined, the change only updates the recorded state and is not listed.
    */
-  onChange(change: AppliedChange, action: ChangeType | undefined, by: string | undefined): void {
+  onChange(change: AppliedChange, action: ChangeType | undefined, by: string | undefined, edits?: readonly FieldEdit[]): void {
     const head = this.#headOf(
       action === undefined ? 'state' : 'news',
       action ?? 'changed',
       change.ref,
+      edits,
     )
     switch (change.kind) {
       case 'service_put':
@@ -145,7 +147,8 @@ export class HistoryWriter implements Disposable {
     for (const instance of service.instances.list) {
       const role = roles?.get(instance.key)
       if (before && roles && before.get(instance.key) === role) continue
-      const head = this.#headOf(role === undefined ? 'state' : 'news', 'changed', ref)
+      const edit = { field: ROLE_FIELD, from: before?.get(instance.key) ?? '', to: role ?? '' }
+      const head = role === undefined ? this.#headOf('state', 'changed', ref) : this.#headOf('news', 'changed', ref, [edit])
       const routing = instanceRoutingFields(service, instance)
       this.#writer.instance(head, instance, undefined, undefined, routing)
       this.#scheduleFlush()
@@ -162,7 +165,7 @@ export class HistoryWriter implements Disposable {
     this.#writer.service(head, settings.protectThreshold, by, routing)
     if (isSameFields(routing, before && serviceRoutingFields(before))) return
     const service = findService(this.#deps.registry.snapshot, ref)
-    const stateHead: RecordHeader = { ...head, kind: 'state', what: 'changed' }
+    const stateHead: RecordHeader = { ...head, kind: 'state', what: 'changed', edits: undefined }
     for (const instance of service?.instances.list ?? []) {
       if (this.#writer.isFull) this.flush()
       const fields = instanceRoutingFields(service, instance)
@@ -197,13 +200,13 @@ export class HistoryWriter implements Disposable {
     this.#base = undefined
   }
 
-  #headOf(kind: RecordKind, action: ChangeType, { namespace, group, name }: Names): RecordHeader {
+  #headOf(kind: RecordKind, action: ChangeType, { namespace, group, name }: Names, edits?: readonly FieldEdit[]): RecordHeader {
     const at = this.#deps.now()
     const hasJumped = Math.abs(at - this.#lastAt) > CLOCK_JUMP_MS
     this.#lastAt = at
     // Timestamps within a segment must be continuous.
     if (hasJumped && kind !== 'base' && this.#pulse !== undefined) this.#beginSegment()
-    return { at, kind, what: action, namespace, group, name }
+    return { at, kind, what: action, namespace, group, name, edits }
   }
 
   #scheduleFlush(): void {

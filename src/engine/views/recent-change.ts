@@ -1,5 +1,6 @@
 import { REQUESTED_REASONS, type AppliedChange } from '../../core/registry/changes.ts'
 import type { ChangeSubject, ChangeType } from '../../core/history/change-types.ts'
+import type { FieldEdit } from '../../core/history/field-edits.ts'
 import { hasSameStatus, type Instance } from '../../core/registry/instance.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { BrowseChanges } from '../auth/actions.ts'
@@ -22,6 +23,8 @@ export interface RecentChange {
    * the instance made the change itself.
    */
   readonly by: string | undefined
+  /** The fields that an update changed. */
+  readonly edits?: readonly FieldEdit[] | undefined
 }
 
 /**

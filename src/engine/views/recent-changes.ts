@@ -1,5 +1,6 @@
 import { CONFIG_PREFIX, configPath } from '../../core/config/keys.ts'
 import type { Config, ConfigRef } from '../../core/config/state.ts'
+import { editsOf } from '../../core/history/field-edits.ts'
 import { REQUESTED_REASONS, type AppliedChange } from '../../core/registry/changes.ts'
 import type { Instance } from '../../core/registry/instance.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
@@ -26,6 +27,8 @@ export interface RecentChangesQuery {
   readonly limit: number
   readonly matches: (change: RecentChange) => boolean
 }
+
+const ROLES_EDIT = [{ field: 'roles', from: '', to: '' }]
 
 interface Deps {
   readonly registry: Registry
@@ -116,7 +119,7 @@ export class RecentChangeLog {
   #onRoles(ref: ServiceRef): void {
     if (!this.#hasStarted) return
     this.#deps.historyWriter?.onRoles(ref)
-    this.#add('service', 'changed', ref)
+    this.#add({ subject: 'service', what: 'changed', edits: ROLES_EDIT }, ref)
   }
 
   #onCommit(changes: readonly AppliedChange[]): void {
@@ -135,9 +138,10 @@ export class RecentChangeLog {
       const by = this.#authorOf(change, instance)
       this.emptied.onChange(change, by)
       const actor = by ?? (instance && bridgeOf(change, instance))
-      this.#deps.historyWriter?.onChange(change, action, actor)
+      const edits = editsOf(change)
+      this.#deps.historyWriter?.onChange(change, action, actor, edits)
       this.#deps.notifier?.onRegistryChange(change, by)
-      this.#add(subject, action, ref, instance, actor)
+      this.#add({ subject, what: action, edits }, ref, instance, actor)
     }
   }
 
@@ -161,7 +165,7 @@ export class RecentChangeLog {
   ): void {
     this.#deps.historyWriter?.recordEvent(subject, action, names, by)
     this.#deps.notifier?.recordEvent(subject, action, names, { by, version })
-    this.#add(subject, action, names, undefined, by)
+    this.#add({ subject, what: action }, names, undefined, by)
   }
 
   /**
@@ -177,13 +181,12 @@ export class RecentChangeLog {
   }
 
   #add(
-    subject: RecentChange['subject'],
-    action: RecentChange['what'],
+    { subject, what, edits }: Pick<RecentChange, 'subject' | 'what' | 'edits'>,
     names: Pick<RecentChange, 'namespace' | 'group' | 'name'>,
     instance?: RecentChange['instance'],
     by?: string,
   ): void {
-    this.#ring.add({ subject, what: action, at: this.#deps.clock.wall() }, names, instance, by)
+    this.#ring.add({ subject, what, edits, at: this.#deps.clock.wall() }, names, instance, by)
     this.onAdded()
   }
 }

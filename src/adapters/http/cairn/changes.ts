@@ -44,7 +44,7 @@ function parseServiceFilter({ params }: ApiRequest): (change: RecentChange) => b
  * is the pagination cursor for fetching earlier changes.
  */
 export function changeEventToJson(change: RecentChange, count: number, id?: string): ChangeJson {
-  const { at, subject, what, namespace, group, name, instance, by } = change
+  const { at, subject, what, namespace, group, name, instance, by, edits } = change
   return {
     id,
     at: new Date(at).toISOString(),
@@ -56,6 +56,7 @@ export function changeEventToJson(change: RecentChange, count: number, id?: stri
     instance: instance === undefined ? null : instanceHostPort(instance),
     count,
     by: by ?? null,
+    edits,
   }
 }
 

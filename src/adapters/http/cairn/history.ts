@@ -119,6 +119,7 @@ function recordToJson(record: HistoryRecord): PastChangeJson {
   const healthyText = bridgeChangeText(record) ?? roleText(record)
   return {
     ...changeEventToJson(record, 1),
+    edits: allEdits(record),
     weight: instance?.weight ?? null,
     weightBefore: weightBefore ?? null,
     reason,
@@ -130,6 +131,11 @@ function recordToJson(record: HistoryRecord): PastChangeJson {
           ? healthyText
           : withFailureText(REASON_TEXT[reason], instance?.failure),
   }
+}
+
+function allEdits({ instance, weightBefore, edits }: HistoryRecord): PastChangeJson['edits'] {
+  if (instance === undefined || weightBefore === undefined) return edits
+  return [{ field: 'weight', from: `${weightBefore}`, to: `${instance.weight}` }, ...(edits ?? [])]
 }
 
 /**

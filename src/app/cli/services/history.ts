@@ -7,6 +7,8 @@ import type {
 } from '../../../api/history.ts'
 import type { Unvalidated } from '../../../kernel/json.ts'
 import { asObjects, asObject, asString, asStrings } from '../../../kernel/json.ts'
+import type { FieldEdit } from '../../../core/history/field-edits.ts'
+import { ROLE_FIELD } from '../../../core/history/routing-fields.ts'
 import { groupedName } from '../../../core/registry/state.ts'
 import { getCairnApi } from '../../remote/api-client.ts'
 import { formatJson, formatRows, type OutputRow } from '../format-output.ts'
@@ -138,23 +140,32 @@ function answerRows({ instances }: RawHistory): readonly OutputRow[] {
 }
 
 /** Formats one change as a table row, without the columns that identify the service. */
-function rowOf({
-  at,
-  instance,
-  what,
-  weight,
-  weightBefore,
-  text,
-  by,
-}: Unvalidated<PastChangeJson>): OutputRow {
-  const isWeight = typeof weightBefore === 'number'
+function rowOf(change: Unvalidated<PastChangeJson>): OutputRow {
+  const { at, instance, text, by } = change
   return {
     time: asString(at),
     instance: asString(instance),
-    what: isWeight ? `weight ${weightBefore} to ${Number(weight)}` : asString(what),
+    what: describeEvent(change),
     why: asString(text),
     by: asString(by),
   }
+}
+
+/** Returns the changed fields of an update, such as `weight 2 to 5`, or else the event's type. */
+function describeEvent({ what, weight, weightBefore, edits }: Unvalidated<PastChangeJson>): string {
+  const isWeight = typeof weightBefore === 'number'
+  if (!isWeight && what !== 'changed') return asString(what)
+  // Older servers report only the weight. The reason column shows the role.
+  const others = asObjects<FieldEdit>(edits).filter(({ field }) => field !== 'weight' && field !== ROLE_FIELD)
+  const all = isWeight ? [{ field: 'weight', from: `${weightBefore}`, to: `${Number(weight)}` }, ...others] : others
+  return all.map(describeEdit).join(', ') || 'changed'
+}
+
+function describeEdit(edit: Unvalidated<FieldEdit>): string {
+  const [field, from, to] = [asString(edit.field), asString(edit.from), asString(edit.to)]
+  if (field === 'more') return `${to} more`
+  if (from === '') return to === '' ? `${field} changed` : `${field} set to ${to}`
+  return to === '' ? `${field} removed (was ${from})` : `${field} ${from} to ${to}`
 }
 
 function fullRowOf(change: Unvalidated<PastChangeJson>): OutputRow {

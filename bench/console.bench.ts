@@ -5,9 +5,10 @@ import { formatTable, type Row } from './dns/report.ts'
 import { cpuSince, describeMachine, pinSelf, readCpu, SERVER_CORE, sleep } from './process.ts'
 
 // `node bench/console.bench.ts` opens 10,000 services, and a service with 10,000 instances, in a
-// real browser. It measures the time to the first rows and the longest task while scrolling. It
-// then measures the server cost of 50 open windows during 20 instance changes per second, and the
-// DNS and heartbeat latency meanwhile. Requires chromium.
+// real browser. It measures the compressed size of the first load, the time to the first rows, and
+// the longest task while scrolling. Unless `--pages-only` is given, it then measures the server
+// cost of 50 open windows during 20 instance changes per second, and the DNS and heartbeat latency
+// meanwhile. Requires chromium.
 
 const COUNT = 10_000
 const TOGETHER = 50
@@ -15,6 +16,10 @@ const WINDOWS = 50
 const CHANGES_A_SECOND = 20
 const SECONDS = 20
 const OPENS_WITHIN_MS = 300_000
+/** Browser code that sums the transferred bytes of the page and its assets, without API data. */
+const LOADED_BYTES = `performance.getEntries()
+  .filter(({ entryType, name }) => entryType === 'navigation' || name.includes('/assets/'))
+  .reduce((sum, { encodedBodySize }) => sum + encodedBodySize, 0)`
 
 async function register(url: string, service: string, number: number): Promise<void> {
   const ip = `10.${number >> 16}.${(number >> 8) & 255}.${number & 255}`
@@ -30,7 +35,10 @@ async function fill(url: string, nameOf: (number: number) => string): Promise<vo
   }
 }
 
-/** Measures the time to the first rows and the longest task during 100 wheel events. */
+/**
+ * Opens a page with an empty cache. Measures its size, the time from the start of the navigation to
+ * the first rows, and the longest task during 100 wheel events.
+ */
 async function measurePage(browser: Browser, url: string, name: string): Promise<Row> {
   const page = await browser.newPage({ viewport: { width: 1_440, height: 900 } })
   await page.addInitScript(`
@@ -38,12 +46,18 @@ async function measurePage(browser: Browser, url: string, name: string): Promise
     new PerformanceObserver((list) => {
       tasks.push(...list.getEntries().map(({ duration }) => duration))
     }).observe({ type: 'longtask', buffered: true })
+    new MutationObserver((_, observer) => {
+      if (document.querySelector('tbody .name, tbody .mono') === null) return
+      observer.disconnect()
+      // The timer runs after the frame has been painted.
+      requestAnimationFrame(() => setTimeout(() => (globalThis.firstRowsMs = performance.now())))
+    }).observe(document, { childList: true, subtree: true })
   `)
-  const began = performance.now()
   await page.goto(url)
-  await page.getByRole('row').nth(2).waitFor()
-  const rowsMs = performance.now() - began
+  await page.waitForFunction('globalThis.firstRowsMs')
+  const rowsMs = Number(await page.evaluate('firstRowsMs'))
   await sleep(2_000)
+  const bytes = Number(await page.evaluate(LOADED_BYTES))
   await longestTask(page)
   await page.mouse.move(700, 500)
   for (let i = 0; i < 100; i++) {
@@ -54,6 +68,7 @@ async function measurePage(browser: Browser, url: string, name: string): Promise
   await page.close()
   return {
     page: name,
+    'first load, compressed': `${Math.ceil(bytes / 1_000)} KB`,
     'first rows': `${Math.round(rowsMs)} ms`,
     'longest task while scrolling': longest === 0 ? 'below 50 ms' : `${longest} ms`,
   }
@@ -106,6 +121,8 @@ async function withBrowser<Found>(job: (browser: Browser) => Promise<Found>): Pr
 await fill(url, (number) => `service-${number}`)
 await fill(url, () => 'large')
 await registerProbed(httpPort)
+// A server that runs from source bundles the console on the first request.
+await (await fetch(url)).text()
 console.log(describeMachine())
 const rows = await withBrowser(async (browser) => [
   await measurePage(browser, `${url}/#/services`, `${COUNT} services`),
@@ -113,10 +130,12 @@ const rows = await withBrowser(async (browser) => [
 ])
 console.log(formatTable(rows))
 
-await pinSelf()
-const costs = await withBrowser(async (browser) => {
-  // The first round only warms up.
-  await costOf(browser, 0)
-  return [await costOf(browser, 0), await costOf(browser, WINDOWS)]
-})
-console.log(formatTable(costs))
+if (!process.argv.includes('--pages-only')) {
+  await pinSelf()
+  const costs = await withBrowser(async (browser) => {
+    // The first round only warms up.
+    await costOf(browser, 0)
+    return [await costOf(browser, 0), await costOf(browser, WINDOWS)]
+  })
+  console.log(formatTable(costs))
+}

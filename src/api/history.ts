@@ -1,8 +1,7 @@
 import type { ExplainedInstance } from './dns.ts'
 import type { RouteJson } from './services.ts'
 import type { InstanceReason } from '../core/dns/why/reasons.ts'
-import type { ChangeType, ChangeSubject } from '../core/history/change-types.ts'
-import type { FieldEdit } from '../core/history/field-edits.ts'
+import type { ChangeType, ChangeSubject, FieldEdit } from '../core/history/change-types.ts'
 
 /**
  * Response of `GET service/history?groupName=&serviceName=&at=&limit=`: the state of a service at

@@ -8,10 +8,18 @@ export interface OverviewResponse {
   readonly services: number
   /** The number of services that are resolvable and not degraded. */
   readonly well: number
+  /** The number of services that have no instances and are not listed as a problem. */
+  readonly empty: number
+  /** The number of services that are listed as a problem but no longer exist. */
+  readonly removed: number
+  /** The number of namespaces that contain the counted services. */
+  readonly namespaces: number
   readonly configs: number
   readonly instances: number
   /** The number of problems, including those beyond the limit. */
   readonly count: number
+  /** `count`, split by the code of the problem. */
+  readonly counts: Readonly<Partial<Record<ProblemJson['code'], number>>>
   readonly needs: readonly ProblemJson[]
 }
 export interface ProblemJson {

@@ -29,6 +29,11 @@ export interface ServiceSummaryJson {
   readonly copiedFrom?: readonly string[] | undefined
 }
 
+/** Response of `GET services/search?search=&exceptNamespaceId=&limit=`. */
+export interface ServiceSearchResponse {
+  readonly services: readonly Readonly<Record<'namespace' | 'group' | 'name', string>>[]
+}
+
 /**
  * Response of `GET service?namespaceId=&groupName=&serviceName=&limit=`: one service with its DNS
  * names and instances.

@@ -7,6 +7,7 @@ import { loadMe, me, namespace, renewSession } from './api/me.ts'
 import { isSessionExpired } from './api/session.ts'
 import { currentRoute, updateRouteQuery } from './shell/router.ts'
 import { installFocusRecovery } from './shell/focus.ts'
+import { installScrollRestoration } from './shell/scroll-position.ts'
 import { installShortcuts } from './shell/shortcuts.ts'
 import { ConsoleApp } from './shell/app.tsx'
 import { applyTheme } from './shell/theme.ts'
@@ -53,4 +54,5 @@ for (const type of ['pointerdown', 'keydown', 'wheel']) {
 }
 installShortcuts()
 installFocusRecovery()
+installScrollRestoration()
 render(<ConsoleApp />, document.body)

@@ -28,6 +28,10 @@ const ListenersPage = lazyPage(() =>
   import('./pages/config-listeners/listeners-page.tsx').then((all) => all.ListenersByAddressPage),
 )
 
+const IntegrationsPage = lazyPage(() =>
+  import('./pages/integrations/integrations-page.tsx').then((all) => all.IntegrationsPage),
+)
+
 function ConfigsRouter({ path }: { path: readonly string[] }) {
   if (path.length > 1) return <ConfigPage path={path} />
   if (path[0] === 'listeners') return <ListenersPage />
@@ -45,8 +49,8 @@ export interface ConsolePage {
   readonly name: () => string
   /** The keyboard shortcut that opens the page when pressed after `g`. */
   readonly key: string
-  /** False if the page is reached only through links on other pages. */
-  readonly isInMenu?: false
+  /** Set if the page is left out of the bottom bar on phones, which has room for seven links. */
+  readonly isSidebarOnly?: true
   /** Set if the page is listed under "Settings" in the menu. */
   readonly isSetting?: true
   /** Returns the count shown beside the page's name in the menu. */
@@ -91,7 +95,7 @@ export const PAGES: readonly ConsolePage[] = [
   {
     at: 'changes',
     key: 'h',
-    isInMenu: false,
+    isSidebarOnly: true,
     icon: 'clock',
     name: () => shellTexts().changes,
     component: ChangesPage,
@@ -111,6 +115,14 @@ export const PAGES: readonly ConsolePage[] = [
     icon: 'people',
     name: () => shellTexts().accessControl,
     component: UsersPage,
+  },
+  {
+    at: 'integrations',
+    key: 'i',
+    isSetting: true,
+    icon: 'link',
+    name: () => shellTexts().integrations,
+    component: () => <IntegrationsPage />,
   },
   {
     at: 'settings',

@@ -55,6 +55,7 @@ import type { NamingLimits } from './naming/quota.ts'
 import { StallFencing } from './distro/stall-fencing.ts'
 import { SwitchStore } from './health/switches.ts'
 import { RegistryCounts } from './registry-counts.ts'
+import { BridgeStatuses } from './views/bridge-statuses.ts'
 import { createViews, type Views, type ViewSettings } from './views/views.ts'
 import { BackgroundIterator } from './push/background-iterator.ts'
 
@@ -109,6 +110,7 @@ export interface Engine extends Disposable, Views {
   readonly probes: ProbeDriver
   readonly roles: RoleDriver
   readonly bridges: Bridges
+  readonly bridgeStatuses: BridgeStatuses
   readonly connections: ClientConnections
   readonly deliveries: Deliveries
   readonly subscriptions: ServiceSubscriptions
@@ -306,6 +308,7 @@ export function createEngine(
     ...views,
     naming,
     bridges,
+    bridgeStatuses: new BridgeStatuses({ bridges, queries: cluster?.queries }),
     overrides,
     metadataEdits,
     definitions: new Definitions({ registry, durable, builder, collisions }),

@@ -1,6 +1,7 @@
 import { afterEach, expect, test } from 'vitest'
-import { headlineOf } from '../../src/console/pages/overview/headline.ts'
+import { describeServiceStates, headlineOf } from '../../src/console/pages/overview/headline.ts'
 import { overviewTexts } from '../../src/console/pages/overview/texts.ts'
+import { describeEdits } from '../../src/console/components/edit-texts.ts'
 import { instanceTexts } from '../../src/console/components/feed-texts.ts'
 import { setLanguage } from '../../src/console/i18n.ts'
 
@@ -69,4 +70,32 @@ test('the removal text mentions missed heartbeats, and the address if there is o
   expect(removed(4, null)).toBe('4 instances removed after heartbeat timeout')
   setLanguage('zh')
   expect(instanceTexts().removed(1, '10.0.0.7:8080')).toBe('10.0.0.7:8080 心跳超时，已移除')
+})
+
+test('the headline counts problems beyond the limit of the list', () => {
+  expect(headlineOf([DEAD], { no_healthy: 600, no_instance: 2 })).toBe(
+    '602 services have no healthy instance',
+  )
+})
+
+test('the states of the services add up to their number', () => {
+  expect(describeServiceStates({ services: 5, well: 5, empty: 0, removed: 0 })).toBe('')
+  expect(describeServiceStates({ services: 16, well: 5, empty: 8, removed: 1 })).toMatch(
+    /^5 resolve normally, 3 need attention,? and 8 have no instances\. 1 more was removed/,
+  )
+})
+
+test('an update is described by its fields', () => {
+  const edits = [
+    { field: 'weight', from: '2', to: '5' },
+    { field: 'metadata.dns.split', from: '', to: 'version=v2:5' },
+    { field: 'clusters.HZ.check.password', from: '', to: '' },
+    { field: 'more', from: '', to: '3' },
+  ]
+  expect(describeEdits(edits)).toBe(
+    'weight 2 → 5, metadata dns.split none → version=v2:5, ' +
+      'health check password in cluster HZ changed, 3 more',
+  )
+  setLanguage('zh')
+  expect(describeEdits(edits.slice(0, 1))).toBe('权重 2 → 5')
 })

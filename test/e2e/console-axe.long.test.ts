@@ -49,12 +49,14 @@ const ROUTES = [
   '#/dns',
   '#/dns?name=orders.nacos&client=10.1.2.3',
   '#/dns?name=nothing.nacos&type=SRV',
+  `#/dns?name=${DUBBO_SERVICE}&type=SRV`,
   '#/cluster',
   THREE,
   '#/changes',
   '#/namespaces',
   '#/people',
   '#/people/ops',
+  '#/integrations',
   '#/settings',
 ]
 

@@ -171,6 +171,7 @@ type UseCase =
   | 'probes'
   | 'roles'
   | 'bridges'
+  | 'bridgeStatuses'
   | 'catalog'
   | 'switches'
   | 'access'

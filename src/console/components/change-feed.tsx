@@ -1,6 +1,7 @@
 import type { ChangeJson } from '../../api/history.ts'
 import { linkTo } from '../shell/router.ts'
 import { describeCheckError } from './check-error-texts.ts'
+import { describeEdits } from './edit-texts.ts'
 import { feedTexts, instanceTexts, subjectTexts } from './feed-texts.ts'
 import { Time } from './time.tsx'
 
@@ -33,7 +34,7 @@ export function ChangeFeed({
               {change.count === 1 && change.error !== undefined && (
                 <small>{describeCheckError(change.error)}</small>
               )}
-              {change.by !== null && <small>{change.by}</small>}
+              {change.by !== null && <small>{feedTexts().by(change.by)}</small>}
             </div>
           </li>
         ))}
@@ -43,10 +44,9 @@ export function ChangeFeed({
 
 /** Describes one change. `isNamed` adds the subject's name and a link to its page. */
 export function ChangeSentence({ change, isNamed }: { change: ChangeJson; isNamed: boolean }) {
-  const { subject, what, namespace, group, name, instance, count } = change
+  const { subject, namespace, group, name } = change
   if (name === '') return describeBulkChange(change)
-  const text =
-    subject === 'instance' ? instanceTexts()[what](count, instance) : subjectTexts()[what]
+  const text = describeChange(change)
   if (!isNamed) return text
   if (subject === 'member') {
     return (
@@ -61,6 +61,12 @@ export function ChangeSentence({ change, isNamed }: { change: ChangeJson; isName
       <a href={linkTo([page, group, name], { namespace })}>{name}</a> {text}
     </>
   )
+}
+
+function describeChange({ subject, what, instance, count, edits }: ChangeJson): string {
+  const text =
+    subject === 'instance' ? instanceTexts()[what](count, instance) : subjectTexts()[what]
+  return edits === undefined ? text : feedTexts().withEdits(text, describeEdits(edits))
 }
 
 function describeBulkChange({ subject, what, count }: ChangeJson): string {
@@ -112,5 +118,8 @@ function isNear(a: ChangeJson, b: ChangeJson): boolean {
 
 function isSame(a: ChangeJson, b: ChangeJson): boolean {
   const fields = ['subject', 'what', 'namespace', 'group', 'name', 'by'] as const
+  // Two updates of one instance are not an update of two instances.
+  if (a.what === 'changed' && a.instance === b.instance) return false
+  if (JSON.stringify(a.edits) !== JSON.stringify(b.edits)) return false
   return isNear(a, b) && a.subject === 'instance' && fields.every((field) => a[field] === b[field])
 }

@@ -11,3 +11,9 @@ export function cliCommand(text: string): string {
   const server = me.value?.server ?? ''
   return server === '' || DEFAULT_PORT.test(server) ? text : `${text} --server http://${server}`
 }
+
+/** Returns a `dig` command that sends a query, such as `orders.nacos A`, to this server. */
+export function digCommand(query: string): string {
+  const { address = '127.0.0.1', port = 53 } = me.value?.dns ?? {}
+  return `dig @${address}${port === 53 ? '' : ` -p ${port}`} ${query}`
+}

@@ -100,6 +100,9 @@ export const subjectTexts = defineTexts<Readonly<Record<ChangeKind, string>>>(
 export const feedTexts = defineTexts(
   {
     recent: 'Recent changes',
+    recentIn: (namespace: string) => `Recent changes in ${namespace}`,
+    by: (author: string) => `by ${author}`,
+    withEdits: (event: string, edits: string) => `${event}: ${edits}`,
     all: 'All changes',
     empty: 'No changes since this server started.',
     many: (count: number) => `${number(count)} changes at once`,
@@ -107,6 +110,9 @@ export const feedTexts = defineTexts(
   },
   {
     recent: '最近变更',
+    recentIn: (namespace) => `${namespace} 的最近变更`,
+    by: (author) => `操作人：${author}`,
+    withEdits: (event, edits) => `${event}：${edits}`,
     all: '全部变更',
     empty: '服务器启动以来没有变更。',
     many: (count) => `同时发生了 ${number(count)} 项变更`,

@@ -14,7 +14,7 @@ export function QueryResult<Data>({
   query,
   children,
 }: {
-  query: QueryState<Data>
+  query: Pick<QueryState<Data>, 'value' | 'refusal' | 'refetch'>
   children: (data: Data) => ComponentChildren
 }) {
   const { value, refusal, refetch } = query

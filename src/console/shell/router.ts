@@ -69,6 +69,6 @@ export function deferredGoTo(): typeof goTo {
 /** Updates the view's query parameters without adding a browser history entry. */
 export function updateRouteQuery(query: RouteQuery): void {
   const { path, query: now } = currentRoute.value
-  history.replaceState(null, '', linkTo(path, { ...Object.fromEntries(now), ...query }))
+  history.replaceState(history.state, '', linkTo(path, { ...Object.fromEntries(now), ...query }))
   hash.value = location.hash
 }

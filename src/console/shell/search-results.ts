@@ -1,13 +1,14 @@
 import type { ConfigListResponse } from '../../api/configs.ts'
 import type { DnsExplainResponse } from '../../api/dns.ts'
-import type { ServiceListResponse } from '../../api/services.ts'
-import { me, namespace } from '../api/me.ts'
+import type { ServiceListResponse, ServiceSearchResponse } from '../../api/services.ts'
+import { me, namespace, namespaceName, namespaceNameOf } from '../api/me.ts'
 import { useQuery } from '../api/use-query.ts'
 import type { IconName } from '../components/icon.tsx'
 import { linkTo, namespaceId } from './router.ts'
 import { shellTexts } from './texts.ts'
 
 const SERVICES_MAX = 7
+const OTHER_SERVICES_MAX = 5
 const CONFIGS_MAX = 3
 /** The number of addresses shown for a DNS result. */
 const ANSWERS_MAX = 3
@@ -37,16 +38,21 @@ function serviceSearchLink(text: string): string {
   return linkTo(['services'], { search: text })
 }
 
-/** Searches DNS names, services and configs for a text, best matches first. */
+/**
+ * Searches DNS names, the services and configs of the selected namespace, and then the services of
+ * other namespaces.
+ */
 export function useSearchHits(text: string): readonly SearchHit[] {
   const { answered, unanswered } = useDnsLookup(text)
   const services = useServices(text)
   const configs = useConfigs(text)
+  const elsewhere = useOtherServices(text)
   if (text === '') return []
-  const hits = [...answered, ...services, ...configs]
+  const hits = [...answered, ...services, ...configs, ...elsewhere]
   if (hits.length > 0) return hits
   if (unanswered.length > 0) return unanswered
-  const { noMatches, services: what } = shellTexts()
+  const { noMatches, searchScope } = shellTexts()
+  const what = searchScope(namespaceName.value)
   return [{ href: serviceSearchLink(text), icon: 'search', name: noMatches, what }]
 }
 
@@ -85,11 +91,28 @@ function useServices(text: string): readonly SearchHit[] {
   const { count, services } = value ?? { count: 0, services: [] }
   const hits = services.map(({ group, name, dns }) => {
     const href = linkTo(['services', group, name])
-    return { href, icon: 'boxes', name, what: dns, isEarlier } as const
+    return { href, icon: 'boxes', name: serviceLabel(group, name), what: dns, isEarlier } as const
   })
   if (count === hits.length) return hits
   const all = { name: texts.allMatches(count), what: texts.services }
   return [...hits, { href: serviceSearchLink(text), icon: 'search', ...all }]
+}
+
+function serviceLabel(group: string, name: string): string {
+  return group === 'DEFAULT_GROUP' ? name : `${name} (${group})`
+}
+
+function useOtherServices(text: string): readonly SearchHit[] {
+  const isEnabled = text !== '' && (me.value?.namespaces.length ?? 0) > 1
+  const { value, isEarlier } = useQuery<ServiceSearchResponse>(
+    isEnabled ? 'cairn/v1/services/search' : undefined,
+    { search: text, exceptNamespaceId: namespaceId.value || 'public', limit: OTHER_SERVICES_MAX },
+  )
+  return (value?.services ?? []).map(({ namespace: id, group, name }) => {
+    const href = linkTo(['services', group, name], { namespace: id })
+    const what = shellTexts().inNamespace(namespaceNameOf(id))
+    return { href, icon: 'boxes', name: serviceLabel(group, name), what, isEarlier }
+  })
 }
 
 function useConfigs(text: string): readonly SearchHit[] {

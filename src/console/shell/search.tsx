@@ -76,6 +76,13 @@ interface ListProps {
   readonly onChoose: () => void
 }
 
+function reveal(option: HTMLElement | null): void {
+  const list = option?.parentElement
+  if (option === null || !list) return
+  const bottom = option.offsetTop + option.offsetHeight - list.clientHeight
+  list.scrollTop = Math.min(option.offsetTop, Math.max(list.scrollTop, bottom))
+}
+
 function List({ id, hits, activeIndex, onChoose }: ListProps) {
   return (
     <ul id={id} class="find-out" role="listbox" aria-label={shellTexts().search}>
@@ -83,6 +90,7 @@ function List({ id, hits, activeIndex, onChoose }: ListProps) {
         <li
           key={href + icon}
           id={`${id}${i}`}
+          ref={i === activeIndex ? reveal : null}
           role="option"
           aria-selected={i === activeIndex}
           // Use `mousedown`, which fires before the input blurs and the list closes.

@@ -33,9 +33,8 @@ const NACOS_PAGES: Readonly<Record<string, string>> = {
   welcome: 'overview',
 }
 
-const MAIN_PAGES = PAGES.filter(
-  ({ isInMenu, isSetting }) => isInMenu !== false && isSetting !== true,
-)
+const MAIN_PAGES = PAGES.filter(({ isSetting }) => isSetting !== true)
+const PHONE_PAGES = MAIN_PAGES.filter(({ isSidebarOnly }) => isSidebarOnly !== true)
 const SETTINGS_PAGES = PAGES.filter(({ isSetting }) => isSetting === true)
 
 /** The console layout: navigation, top bar and the page for the current route. */
@@ -74,7 +73,7 @@ export function Shell() {
           </main>
         </div>
         <nav class="pill-nav" aria-label={texts.pages}>
-          {MAIN_PAGES.map((entry) => (
+          {PHONE_PAGES.map((entry) => (
             <PageLink key={entry.at} page={entry} isActive={entry === page} size={20} />
           ))}
           <SettingsLink isActive={page?.isSetting === true} />

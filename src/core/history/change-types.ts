@@ -23,3 +23,13 @@ export const CHANGE_TYPES = [
   'reverted',
 ] as const
 export type ChangeType = (typeof CHANGE_TYPES)[number]
+
+/**
+ * A changed field of an instance or service, such as `weight` or `metadata.dns.split`. An empty
+ * value means "not set". Both values are empty if they may hold a secret.
+ */
+export interface FieldEdit {
+  readonly field: string
+  readonly from: string
+  readonly to: string
+}

@@ -3,16 +3,7 @@ import { isSameChecker, type Checker } from '../registry/checkers/checker.ts'
 import { ownCheckerOf } from '../registry/clusters.ts'
 import { NO_METADATA, type Instance, type Metadata } from '../registry/instance.ts'
 import type { ServiceSettings } from '../registry/state.ts'
-
-/**
- * A changed field of an instance or service, such as `weight` or `metadata.dns.split`. An empty
- * value means "not set". Both values are empty if they may hold a secret.
- */
-export interface FieldEdit {
-  readonly field: string
-  readonly from: string
-  readonly to: string
-}
+import type { FieldEdit } from './change-types.ts'
 
 /** Edits beyond this number are replaced by one with the field `more` and their count in `to`. */
 const EDITS_MAX = 6
@@ -47,10 +38,8 @@ function serviceEdits(before: ServiceSettings, after: ServiceSettings): readonly
     ...metadataEdits('metadata', before.metadata, after.metadata),
     ...[...clusters].flatMap((name) => {
       const [from, to] = [before.clusters.get(name), after.clusters.get(name)]
-      return [
-        ...checkEdits(`clusters.${name}.check`, ownCheckerOf(from), ownCheckerOf(to)),
-        ...metadataEdits(`clusters.${name}.metadata`, from?.metadata, to?.metadata),
-      ]
+      const check = checkEdits(`clusters.${name}.check`, ownCheckerOf(from), ownCheckerOf(to))
+      return check.concat(metadataEdits(`clusters.${name}.metadata`, from?.metadata, to?.metadata))
     }),
     ...valueEdit('owners', ownerNames(before), ownerNames(after)),
     ...secretEdit('selector', before.selector, after.selector),

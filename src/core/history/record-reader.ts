@@ -1,6 +1,5 @@
 import { readFailure } from '../registry/check-failures.ts'
 import { DEFAULT_CLUSTER } from '../registry/ids.ts'
-import type { FieldEdit } from './field-edits.ts'
 import type { NameFilter } from './name-filter.ts'
 import {
   RECORD_OFFSET,
@@ -20,6 +19,7 @@ import {
   CHANGE_SUBJECTS,
   type ChangeSubject,
   type ChangeType,
+  type FieldEdit,
 } from './change-types.ts'
 
 const UTF8 = new TextDecoder()

@@ -17,8 +17,8 @@ import {
   CHANGE_SUBJECTS,
   type ChangeSubject,
   type ChangeType,
+  type FieldEdit,
 } from './change-types.ts'
-import type { FieldEdit } from './field-edits.ts'
 
 /** Size at which a batch of history records is full. */
 export const BATCH_BYTES = 65_536
@@ -139,7 +139,13 @@ export class RecordWriter {
     return start
   }
 
-  #end(start: number, by = '', failure?: string, routing?: Metadata, edits?: readonly FieldEdit[]): void {
+  #end(
+    start: number,
+    by = '',
+    failure?: string,
+    routing?: Metadata,
+    edits?: readonly FieldEdit[],
+  ): void {
     this.#text(truncate(by))
     const hasEdits = edits?.some(isNotWeight) === true
     if (failure !== undefined || routing !== undefined || hasEdits) this.#text(failure ?? '')

@@ -1,6 +1,5 @@
 import type { Metadata } from '../registry/instance.ts'
-import type { ChangeSubject, ChangeType } from './change-types.ts'
-import type { FieldEdit } from './field-edits.ts'
+import type { ChangeSubject, ChangeType, FieldEdit } from './change-types.ts'
 
 /** An instance's state after a change, or just before its removal. */
 export interface PastInstance {

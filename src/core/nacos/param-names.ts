@@ -134,6 +134,8 @@ type ExplainParam =
   | 'before'
   | 'at'
   | 'extraName'
+  | 'exceptNamespaceId'
+  | 'queryHolders'
   | 'minutes'
 
 /** Parameters that select cluster members, by address, address prefix or state. */
@@ -310,6 +312,8 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   before: SHORT,
   at: SHORT,
   extraName: 63,
+  exceptNamespaceId: 64,
+  queryHolders: SHORT,
   minutes: SHORT,
   keyword: 270,
   address: 270,

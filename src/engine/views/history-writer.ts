@@ -1,14 +1,17 @@
 import { FAIL_OPEN } from '../../core/history/block.ts'
 import { IDLE_RECORD_MS } from '../../core/history/segment.ts'
-import type { FieldEdit } from '../../core/history/field-edits.ts'
 import type { RecordKind } from '../../core/history/record.ts'
 import {
   hasSameHistoryFields,
   RecordWriter,
   type RecordHeader,
 } from '../../core/history/record-writer.ts'
-import { instanceRoutingFields, ROLE_FIELD, serviceRoutingFields } from '../../core/history/routing-fields.ts'
-import type { ChangeType } from '../../core/history/change-types.ts'
+import {
+  instanceRoutingFields,
+  ROLE_FIELD,
+  serviceRoutingFields,
+} from '../../core/history/routing-fields.ts'
+import type { ChangeType, FieldEdit } from '../../core/history/change-types.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
 import { isSameMetadata, NO_METADATA, type Metadata } from '../../core/registry/instance.ts'
 import { rolesOf } from '../../core/registry/roles.ts'
@@ -102,7 +105,12 @@ export class HistoryWriter implements Disposable {
    * Records a registry change. `action` is the event type to list in the history. If it is
    * undefined, the change only updates the recorded state and is not listed.
    */
-  onChange(change: AppliedChange, action: ChangeType | undefined, by: string | undefined, edits?: readonly FieldEdit[]): void {
+  onChange(
+    change: AppliedChange,
+    action: ChangeType | undefined,
+    by: string | undefined,
+    edits?: readonly FieldEdit[],
+  ): void {
     const head = this.#headOf(
       action === undefined ? 'state' : 'news',
       action ?? 'changed',
@@ -148,7 +156,10 @@ export class HistoryWriter implements Disposable {
       const role = roles?.get(instance.key)
       if (before && roles && before.get(instance.key) === role) continue
       const edit = { field: ROLE_FIELD, from: before?.get(instance.key) ?? '', to: role ?? '' }
-      const head = role === undefined ? this.#headOf('state', 'changed', ref) : this.#headOf('news', 'changed', ref, [edit])
+      const head =
+        role === undefined
+          ? this.#headOf('state', 'changed', ref)
+          : this.#headOf('news', 'changed', ref, [edit])
       const routing = instanceRoutingFields(service, instance)
       this.#writer.instance(head, instance, undefined, undefined, routing)
       this.#scheduleFlush()
@@ -200,7 +211,12 @@ export class HistoryWriter implements Disposable {
     this.#base = undefined
   }
 
-  #headOf(kind: RecordKind, action: ChangeType, { namespace, group, name }: Names, edits?: readonly FieldEdit[]): RecordHeader {
+  #headOf(
+    kind: RecordKind,
+    action: ChangeType,
+    { namespace, group, name }: Names,
+    edits?: readonly FieldEdit[],
+  ): RecordHeader {
     const at = this.#deps.now()
     const hasJumped = Math.abs(at - this.#lastAt) > CLOCK_JUMP_MS
     this.#lastAt = at

@@ -1,5 +1,5 @@
 import type { DenialReason } from '../../core/auth/denial-reason.ts'
-import { emptyService, type ServiceRef } from '../../core/registry/state.ts'
+import { emptyService, findService, type ServiceRef } from '../../core/registry/state.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { DeniedHeartbeats } from '../auth/denied-heartbeats.ts'
 import type { ListNamespaces } from '../auth/actions.ts'
@@ -42,6 +42,12 @@ export interface RegistryOverview {
   readonly services: number
   /** Number of services that have a healthy instance and no problem. */
   readonly well: number
+  /** Number of services without instances that are not in `troubled`. */
+  readonly empty: number
+  /** Number of services in `troubled` that no longer exist, and so are not in `services`. */
+  readonly removed: number
+  /** Number of namespaces in which `services` counts at least one service. */
+  readonly namespaces: number
   readonly configs: number
   readonly instances: number
   /** All degraded services, most severe first. */
@@ -93,7 +99,15 @@ export class Overviews {
     // Some emptied services are no longer in the registry, and their namespaces may be gone too.
     const emptied = Map.groupBy(recentChanges.emptied.list(), ({ ref }) => ref.namespace)
     const empty: DegradedService[] = []
-    const sums = { services: 0, well: 0, configs: 0, instances: 0 }
+    const sums = {
+      services: 0,
+      well: 0,
+      empty: 0,
+      removed: 0,
+      namespaces: 0,
+      configs: 0,
+      instances: 0,
+    }
     const declared = new Set(namespaces.list(grant).map(({ id }) => id))
     for (const id of declared.union(new Set(snapshot.namespaces.keys())).union(emptied)) {
       if (grant.maySome({ verb: 'read', subject: 'config', namespace: id })) {
@@ -104,20 +118,25 @@ export class Overviews {
       const isVisible = createVisibilityFilter(grant, id)
       for (const entry of emptied.get(id) ?? []) {
         if (isVisible?.(entry.ref) === false) continue
+        if (findService(snapshot, entry.ref) === undefined) sums.removed++
+        else sums.empty--
         empty.push({
           ...describeEmptied(entry),
           refused: deniedHeartbeats.find(entry.ref, entry.last),
         })
       }
+      const servicesBefore = sums.services
       await visitServices(this.#scans, namespace, isVisible, ({ ref, instances }) => {
         sums.services++
         sums.instances += instances.size
+        if (instances.size === 0) sums.empty++
         const counts = countStates({ instances })
         const rank = severityRankOf(counts)
         const code = PROBLEMS[rank]
         if (code === undefined && counts.well > 0) sums.well++
         if (code !== undefined) degraded[rank]?.push({ ref, code, ...counts })
       })
+      if (sums.services > servicesBefore) sums.namespaces++
     }
     return { ...sums, troubled: [...empty, ...degraded.flat()] }
   }

@@ -1,6 +1,5 @@
 import { REQUESTED_REASONS, type AppliedChange } from '../../core/registry/changes.ts'
-import type { ChangeSubject, ChangeType } from '../../core/history/change-types.ts'
-import type { FieldEdit } from '../../core/history/field-edits.ts'
+import type { ChangeSubject, ChangeType, FieldEdit } from '../../core/history/change-types.ts'
 import { hasSameStatus, type Instance } from '../../core/registry/instance.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { BrowseChanges } from '../auth/actions.ts'

@@ -2,7 +2,7 @@ import { hashLabel, displayName } from '../../core/dns/labels.ts'
 import type { NamespaceId } from '../../core/registry/ids.ts'
 import { groupedName, type RegistryService, type ServiceRef } from '../../core/registry/state.ts'
 import type { Grant } from '../auth/authorizer.ts'
-import type { BrowseServices } from '../auth/actions.ts'
+import type { BrowseServices, ListNamespaces } from '../auth/actions.ts'
 import type { Registry } from '../registry.ts'
 import type { EngineClock, ZonePublisher } from '../ports.ts'
 import type { ServiceSubscriptions } from '../push/subscriptions.ts'
@@ -30,6 +30,12 @@ export interface ServiceListQuery {
   readonly owner?: string
   /** Number of matching services to skip, for pagination. */
   readonly skip?: number
+  readonly limit: number
+}
+
+interface ServiceSearchQuery {
+  readonly search: string
+  readonly except: NamespaceId | undefined
   readonly limit: number
 }
 
@@ -78,6 +84,27 @@ export class ServiceViews {
         if (services.length % ROWS_PER_TICK === 0) await this.#scans.pause()
       }
       return { count: matches.length, services }
+    })
+  }
+
+  /** Returns the first services that match a search text, from all namespaces but `except`. */
+  search(
+    grant: Grant<ListNamespaces>,
+    { search, except, limit }: ServiceSearchQuery,
+  ): Promise<readonly ServiceRef[]> {
+    return this.#scans.enqueue(grant.client, async () => {
+      const matches = createServiceMatcher(search)
+      const found: ServiceRef[] = []
+      for (const [id, namespace] of this.#deps.registry.snapshot.namespaces) {
+        if (found.length >= limit) break
+        const mayRead = grant.maySome({ verb: 'read', subject: 'naming', namespace: id })
+        if (id === except || !mayRead) continue
+        const isVisible = createVisibilityFilter(grant, id)
+        await visitServices(this.#scans, namespace, isVisible, (service) => {
+          if (found.length < limit && matches(service)) found.push(service.ref)
+        })
+      }
+      return found
     })
   }
 

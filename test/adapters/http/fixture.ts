@@ -215,6 +215,7 @@ export class HttpFixture implements AsyncDisposable {
       namespaceList: this.member.namespaceList,
       serviceViews: this.member.serviceViews,
       serviceDetails: this.member.serviceDetails,
+      bridgeStatuses: this.member.bridgeStatuses,
       overviews: this.member.overviews,
       targets: this.member.targets,
       metadataEdits: this.member.metadataEdits,

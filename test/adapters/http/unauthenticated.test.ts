@@ -65,6 +65,9 @@ function isConstant(route: string): boolean {
   return route.startsWith('GET ') && CONSTANT.some((end) => route.endsWith(`/${end}`))
 }
 
+/** Routes whose response is filtered to the namespaces that the caller can read. */
+const ACROSS_NAMESPACES = /namespace|overview|busiest|targets|prometheus|services\/search/
+
 /** Routes that parse the body before authorizing, and so return 400 without a valid one. */
 const WITH_BODY = new Set([
   'POST /cairn/v1/configs/unpack',
@@ -186,7 +189,7 @@ test.each(CALLERS)(
       fixture.clock.pass(2_000)
       const target = `${method} ${path.replaceAll(':name', 'public')}?${query.toString()}`
       const { status, text } = await fixture.request(target, undefined, sent)
-      const isGet = method === 'GET' && /namespace|overview|busiest|targets|prometheus/.test(path)
+      const isGet = method === 'GET' && ACROSS_NAMESPACES.test(path)
       // Checking a draft needs no permission on a config.
       const isNames = who === 'ann' && (isGet || path.endsWith('/config/check'))
       if (status === 400 && WITH_BODY.has(route)) continue

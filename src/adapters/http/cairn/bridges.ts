@@ -1,22 +1,25 @@
-import type { BridgeJson, BridgeSubscribersJson, SubscriberJson } from '../../../api/bridges.ts'
+import type { BridgeSubscribersJson, SubscriberJson } from '../../../api/bridges.ts'
+import { booleanParam } from '../../../core/nacos/params.ts'
 import { groupedName } from '../../../core/registry/state.ts'
-import type { BridgeStatus } from '../../../engine/bridge/bridge.ts'
 import type { RemoteSubscriber } from '../../../engine/bridge/remote-subscribers.ts'
-import { simpleGet, type AnyEndpoint } from '../endpoint.ts'
+import { endpoint, simpleGet, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import type { HttpReply } from '../messages/send.ts'
 import { admin } from '../auth-actions.ts'
-import { isoDateOrNull, jsonReply } from './json-replies.ts'
-
-/** Maximum number of errors reported per bridge. */
-const ERRORS_MAX = 100
+import { jsonReply } from './json-replies.ts'
 
 /**
  * Returns the endpoint for `cairn bridge status`, which reports the state of each bridge (a
  * synchronization link to a remote Nacos registry).
  */
 export function bridgesEndpoint(deps: HttpDeps): AnyEndpoint {
-  return simpleGet('/bridges', () => jsonReply(deps.bridges.read().map(encodeBridge)), admin)
+  return endpoint({
+    route: 'GET /bridges',
+    parse: ({ params }) => booleanParam(params, 'queryHolders', false),
+    access: admin,
+    handle: async (queryHolders, grant) =>
+      jsonReply(await deps.bridgeStatuses.list(grant, queryHolders)),
+  })
 }
 
 /**
@@ -49,35 +52,4 @@ export function bridgeSubscribersEndpoint(deps: HttpDeps): AnyEndpoint {
 function encodeSubscriber({ address, agent, services }: RemoteSubscriber): SubscriberJson {
   const names = services.slice(0, SERVICES_MAX).map(groupedName)
   return { address, agent, count: services.length, services: names }
-}
-
-function encodeBridge(bridge: BridgeStatus): BridgeJson {
-  const { name, holder, services, instances, exported: given, configs, connections } = bridge
-  const { namesError, unreachableSince, leftOut } = bridge
-  const faults = Array.from(
-    Iterator.from(bridge.serviceErrors()).take(ERRORS_MAX),
-    ({ ref, reason }) => {
-      return { namespace: ref.namespace, service: groupedName(ref), reason }
-    },
-  )
-  return {
-    name,
-    holder: holder ?? null,
-    services,
-    instances,
-    given,
-    configs,
-    cutSince: isoDateOrNull(unreachableSince),
-    namesFault: namesError ?? null,
-    connections: connections.map(({ namespace, isOpen, since, server, reason }) => ({
-      namespace,
-      isOpen,
-      since: isoDateOrNull(since),
-      server: server ?? null,
-      reason: reason ?? null,
-    })),
-    faults,
-    configFaults: [...Iterator.from(bridge.configErrors()).take(ERRORS_MAX)],
-    leftOut,
-  }
 }

@@ -48,7 +48,9 @@ export function overviewEndpoint(deps: HttpDeps): AnyEndpoint {
         .toSorted((a, b) => ORDER.indexOf(a.code) - ORDER.indexOf(b.code))
         .slice(0, limit)
       const count = concerns.length + troubled.length
-      return jsonReply({ ...totals, count, needs } satisfies OverviewResponse)
+      const counts: Partial<Record<ProblemCode, number>> = {}
+      for (const { code } of [...concerns, ...troubled]) counts[code] = (counts[code] ?? 0) + 1
+      return jsonReply({ ...totals, count, counts, needs } satisfies OverviewResponse)
     },
   })
 }

@@ -24,7 +24,7 @@ import {
   serviceEndpoint,
   weightsEndpoint,
 } from './service-details.ts'
-import { servicesEndpoint } from './service-list.ts'
+import { serviceSearchEndpoint, servicesEndpoint } from './service-list.ts'
 import { settingsEndpoint } from './settings.ts'
 import { meEndpoint, signInEndpoints } from './sign-in.ts'
 import { cairnUserEndpoints } from './users.ts'
@@ -42,6 +42,7 @@ export function cairnRoutes(routes: HttpRouter, deps: HttpDeps): void {
   routes.add({ prefix: '/cairn/v1', errors }, [
     meEndpoint(deps),
     servicesEndpoint(deps),
+    serviceSearchEndpoint(deps),
     serviceEndpoint(deps),
     serviceClientsEndpoint(deps),
     weightsEndpoint(deps),

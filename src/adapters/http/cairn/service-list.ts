@@ -4,10 +4,14 @@ import type { ServiceListQuery, ServiceListRow } from '../../../engine/views/ser
 import { invalid } from '../../../kernel/errors.ts'
 import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
-import type { ServiceListResponse, ServiceSummaryJson } from '../../../api/services.ts'
-import { seesServices } from '../auth-actions.ts'
+import type {
+  ServiceListResponse,
+  ServiceSearchResponse,
+  ServiceSummaryJson,
+} from '../../../api/services.ts'
+import { listsNamespaces, seesServices } from '../auth-actions.ts'
 import { parseListLimit } from './limit-param.ts'
-import { isoDateOrNull, stringifyRows, listReply } from './json-replies.ts'
+import { isoDateOrNull, jsonReply, stringifyRows, listReply } from './json-replies.ts'
 
 /** Returns the endpoint that lists a namespace's services, degraded services first. */
 export function servicesEndpoint(deps: HttpDeps): AnyEndpoint {
@@ -28,6 +32,30 @@ export function servicesEndpoint(deps: HttpDeps): AnyEndpoint {
       const { zone } = deps.dns()
       const rows = await stringifyRows(deps.clock, services, (row) => serviceRowToJson(row, zone))
       return listReply<ServiceListResponse>({ count }, 'services', rows)
+    },
+  })
+}
+
+const SEARCH_LIMIT_DEFAULT = 20
+const SEARCH_LIMIT_MAX = 100
+
+/** Returns the endpoint that searches for services in all namespaces that the caller can read. */
+export function serviceSearchEndpoint({ serviceViews }: HttpDeps): AnyEndpoint {
+  return endpoint({
+    route: 'GET /services/search',
+    parse({ params }) {
+      const except = optionalParam(params, 'exceptNamespaceId')
+      return {
+        search: optionalParam(params, 'search'),
+        except: except === '' ? undefined : parseNamespaceId(except),
+        limit: parseListLimit(params, SEARCH_LIMIT_DEFAULT, SEARCH_LIMIT_MAX),
+      }
+    },
+    access: listsNamespaces,
+    async handle(query, grant) {
+      const refs = await serviceViews.search(grant, query)
+      const services = refs.map(({ namespace, group, name }) => ({ namespace, group, name }))
+      return jsonReply({ services } satisfies ServiceSearchResponse)
     },
   })
 }

@@ -7,7 +7,7 @@ import type {
 } from '../../../api/history.ts'
 import type { Unvalidated } from '../../../kernel/json.ts'
 import { asObjects, asObject, asString, asStrings } from '../../../kernel/json.ts'
-import type { FieldEdit } from '../../../core/history/field-edits.ts'
+import type { FieldEdit } from '../../../core/history/change-types.ts'
 import { ROLE_FIELD } from '../../../core/history/routing-fields.ts'
 import { groupedName } from '../../../core/registry/state.ts'
 import { getCairnApi } from '../../remote/api-client.ts'
@@ -156,8 +156,12 @@ function describeEvent({ what, weight, weightBefore, edits }: Unvalidated<PastCh
   const isWeight = typeof weightBefore === 'number'
   if (!isWeight && what !== 'changed') return asString(what)
   // Older servers report only the weight. The reason column shows the role.
-  const others = asObjects<FieldEdit>(edits).filter(({ field }) => field !== 'weight' && field !== ROLE_FIELD)
-  const all = isWeight ? [{ field: 'weight', from: `${weightBefore}`, to: `${Number(weight)}` }, ...others] : others
+  const others = asObjects<FieldEdit>(edits).filter(
+    ({ field }) => field !== 'weight' && field !== ROLE_FIELD,
+  )
+  const all = isWeight
+    ? [{ field: 'weight', from: `${weightBefore}`, to: `${Number(weight)}` }, ...others]
+    : others
   return all.map(describeEdit).join(', ') || 'changed'
 }
 

@@ -1,7 +1,8 @@
-import { useMemo, useState } from 'preact/hooks'
+import { useMemo } from 'preact/hooks'
 import type { ChangeJson, ChangesResponse } from '../../../api/history.ts'
-import { useQuery } from '../../api/use-query.ts'
-import { currentRoute, namespaceId, updateRouteQuery } from '../../shell/router.ts'
+import { namespaceName } from '../../api/me.ts'
+import { toastOnError } from '../../shell/error-toast.ts'
+import { currentRoute, updateRouteQuery } from '../../shell/router.ts'
 import { Button } from '../../components/button.tsx'
 import { SegmentedControl } from '../../components/select.tsx'
 import { ChangeSentence, mergeInstanceChanges } from '../../components/change-feed.tsx'
@@ -12,51 +13,48 @@ import { TimePicker, selectedTime } from '../../components/time-picker.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
 import { Time } from '../../components/time.tsx'
 import { changesTexts } from './texts.ts'
+import { useChanges } from './use-changes.ts'
 
-/**
- * The number of changes loaded when the page opens. A button then loads up to `FULL_LIMIT`, the
- * maximum that the server retains.
- */
-const INITIAL_LIMIT = 500
-const FULL_LIMIT = 10_000
-/** The number of changes loaded when the user views the history up to a past time. */
-const HISTORY_LIMIT = 1_000
 const SUBJECTS = ['', 'instance', 'service', 'config', 'member'] as const
 
 /** Lists the changes in a namespace and who made them. */
 export function ChangesPage() {
   const texts = changesTexts()
-  const [limit, setLimit] = useState(INITIAL_LIMIT)
   const at = selectedTime()
-  const query = useQuery<ChangesResponse>(
-    at === '' ? 'cairn/v1/changes' : 'cairn/v1/history',
-    { namespaceId: namespaceId.value, ...(at === '' ? { limit } : { limit: HISTORY_LIMIT, at }) },
-    () => at === '',
-  )
+  const note = at === '' ? texts.all : texts.upToThen
   return (
     <>
-      <PageHeader title={texts.title} note={at === '' ? texts.since : texts.upToThen} />
+      <PageHeader title={texts.title} note={note(namespaceName.value)} />
       <section class="panel">
         <Filters />
-        <QueryResult query={query}>
-          {({ changes }) => (
-            <>
-              <ChangeList changes={changes} />
-              {at === '' && changes.length === INITIAL_LIMIT && limit === INITIAL_LIMIT && (
-                <p class="foot">
-                  {texts.onlyLast(INITIAL_LIMIT)}
-                  <Button
-                    variant="small"
-                    text={texts.loadOlder}
-                    onClick={() => setLimit(FULL_LIMIT)}
-                  />
-                </p>
-              )}
-            </>
-          )}
-        </QueryResult>
+        <LoadedChanges key={at} at={at} />
       </section>
     </>
+  )
+}
+
+function LoadedChanges({ at }: { at: string }) {
+  const texts = changesTexts()
+  const { query, changes, isStored, loadOlder } = useChanges(at)
+  return (
+    <QueryResult query={query}>
+      {() => (
+        <>
+          <ChangeList changes={changes} />
+          {!isStored && <p class="foot">{texts.sinceStart}</p>}
+          {loadOlder !== undefined && (
+            <p class="foot">
+              {texts.onlyLast(changes.length)}
+              <Button
+                variant="small"
+                text={texts.loadOlder}
+                onClick={() => toastOnError(loadOlder())}
+              />
+            </p>
+          )}
+        </>
+      )}
+    </QueryResult>
   )
 }
 
@@ -104,6 +102,7 @@ function ChangeList({ changes }: ChangesResponse) {
       heads={[texts.time, texts.change, texts.changedBy]}
       items={rows}
       keyOf={keyOf}
+      isHigh={() => true}
       row={(change) => (
         <tr>
           <td class="quiet nowrap">
@@ -127,6 +126,6 @@ function isAddress(by: string | null): boolean {
   return by !== null && /^[\d.]+$/.test(by)
 }
 
-function keyOf({ id, at, name, what, instance }: ChangeJson): string {
-  return id ?? `${at} ${name} ${what} ${instance}`
+function keyOf({ id, at, group, name, what, instance }: ChangeJson): string {
+  return id ?? `${at} ${group} ${name} ${what} ${instance}`
 }

@@ -3,8 +3,10 @@ import { defineTexts, number } from '../../i18n.ts'
 export const changesTexts = defineTexts(
   {
     title: 'All changes',
-    since: 'Changes since this server started, newest first.',
-    upToThen: 'Changes up to the selected time, newest first.',
+    all: (namespace: string) => `Changes in namespace ${namespace}, newest first.`,
+    upToThen: (namespace: string) =>
+      `Changes in namespace ${namespace} up to the selected time, newest first.`,
+    sinceStart: 'History is disabled, so only changes since this server started are listed.',
     upTo: 'Up to',
     time: 'Time',
     change: 'Change',
@@ -18,7 +20,7 @@ export const changesTexts = defineTexts(
       config: 'Configs',
       member: 'Members',
     },
-    empty: 'No changes since this server started.',
+    empty: 'No changes recorded.',
     emptyBefore: 'No changes recorded before this time.',
     noMatches: 'No matching changes.',
     onlyLast: (count: number) => `Only the last ${number(count)} changes were searched.`,
@@ -26,8 +28,9 @@ export const changesTexts = defineTexts(
   },
   {
     title: '全部变更',
-    since: '服务器启动以来的变更，按时间倒序。',
-    upToThen: '截至所选时间的变更，按时间倒序。',
+    all: (namespace) => `命名空间 ${namespace} 的变更，按时间倒序。`,
+    upToThen: (namespace) => `命名空间 ${namespace} 截至所选时间的变更，按时间倒序。`,
+    sinceStart: '历史记录已关闭，仅列出服务器启动以来的变更。',
     upTo: '截至',
     time: '时间',
     change: '变更内容',
@@ -35,7 +38,7 @@ export const changesTexts = defineTexts(
     name: '服务或配置',
     changedByHint: '操作人：用户名或 IP',
     subjects: { '': '全部', instance: '实例', service: '服务', config: '配置', member: '节点' },
-    empty: '服务器启动以来没有变更。',
+    empty: '没有变更记录。',
     emptyBefore: '没有此时间之前的记录。',
     noMatches: '没有匹配的变更。',
     onlyLast: (count) => `仅查询了最近 ${number(count)} 项变更。`,

@@ -1,5 +1,6 @@
 import type { DnsExplainResponse } from '../../../api/dns.ts'
 import { me } from '../../api/me.ts'
+import { digCommand } from '../../components/cli-command.ts'
 import { Copyable } from '../../components/copyable.tsx'
 import { explanationSteps, withoutDot } from './explanation-steps.tsx'
 import { dnsTexts } from './texts.tsx'
@@ -13,12 +14,12 @@ export function DnsAnswerPanel({ explanation }: { explanation: DnsExplainRespons
   const { name, type, rcode, answer, hidden } = explanation
   const { address = '127.0.0.1', port = 53 } = me.value?.dns ?? {}
   const bareName = withoutDot(name)
-  const at = port === 53 ? address : `${address} -p ${port}`
+  const server = `${address.includes(':') ? `[${address}]` : address}:${port}`
   return (
     <section class="panel" aria-label={texts.answer}>
       <header>
         <h2>{texts.answer}</h2>
-        <span class="end">{texts.from(rcode, me.value?.server ?? '')}</span>
+        <span class="end">{texts.from(rcode, server)}</span>
       </header>
       <pre class="screen" tabIndex={0}>
         {answer.length === 0 && (
@@ -42,7 +43,7 @@ export function DnsAnswerPanel({ explanation }: { explanation: DnsExplainRespons
         ))}
       </ol>
       <p class="foot">
-        <Copyable text={`dig @${at} ${bareName} ${type}`} isShown />
+        <Copyable text={digCommand(`${bareName} ${type}`)} isShown />
       </p>
     </section>
   )

@@ -1,6 +1,6 @@
 import type { DnsExplainResponse } from '../../../api/dns.ts'
-import type { ServiceListResponse } from '../../../api/services.ts'
-import { me } from '../../api/me.ts'
+import type { ServiceListResponse, ServiceSummaryJson } from '../../../api/services.ts'
+import { me, namespaceName, namespaceNameOf } from '../../api/me.ts'
 import { useQuery, type QueryState } from '../../api/use-query.ts'
 import { currentRoute, linkTo, namespaceId } from '../../shell/router.ts'
 import { PageHeader } from '../../components/page-header.tsx'
@@ -9,6 +9,7 @@ import { DnsAnswerPanel } from './answer.tsx'
 import { ForwardingPanel } from './forwarding.tsx'
 import { DnsQueryForm } from './query-form.tsx'
 import { InstanceReasons } from './instance-reasons.tsx'
+import { useServiceMatch } from './service-match.ts'
 import { dnsTexts } from './texts.tsx'
 import { ZonesPanel } from './zones.tsx'
 
@@ -22,7 +23,7 @@ export function DnsPage() {
   const name = query.get('name') ?? ''
   return (
     <>
-      <PageHeader title={texts.title} note={texts.intro} />
+      <PageHeader title={texts.title} note={texts.intro(namespaceName.value)} />
       {name === '' ? (
         <>
           <DnsQueryForm key="" refetch={() => undefined} />
@@ -54,9 +55,10 @@ interface LookupProps {
 }
 
 function Lookup({ name, type, client }: LookupProps) {
+  const { isLoading, services } = useServiceMatch(name)
   const query: QueryState<DnsExplainResponse> = useQuery<DnsExplainResponse>(
-    'cairn/v1/dns/explain',
-    { name, type, client, typed: true },
+    isLoading ? undefined : 'cairn/v1/dns/explain',
+    { name: services[0]?.dns ?? name, type, client, typed: true },
     ({ subject, group, name: changed }) =>
       changed === '' ||
       (subject !== 'config' && `${group}@@${changed}` === query.value?.service?.name),
@@ -72,14 +74,46 @@ function Lookup({ name, type, client }: LookupProps) {
       ) : (
         <QueryResult query={query}>
           {(explanation) => (
-            <div class="columns answered">
-              <DnsAnswerPanel explanation={explanation} />
-              {explanation.service !== undefined && <InstanceReasons explanation={explanation} />}
-            </div>
+            <>
+              <ScopeNote explanation={explanation} otherGroups={services.slice(1)} />
+              <div class="columns answered">
+                <DnsAnswerPanel explanation={explanation} />
+                {explanation.service !== undefined && <InstanceReasons explanation={explanation} />}
+              </div>
+            </>
           )}
         </QueryResult>
       )}
     </>
+  )
+}
+
+/** Points out a service of another namespace, or services of the same name in other groups. */
+function ScopeNote({
+  explanation: { service },
+  otherGroups,
+}: {
+  explanation: DnsExplainResponse
+  otherGroups: readonly ServiceSummaryJson[]
+}) {
+  const texts = dnsTexts()
+  if (service !== undefined && service.namespace !== (namespaceId.value || 'public')) {
+    return (
+      <p class="note warn above">
+        {texts.otherNamespace(namespaceNameOf(service.namespace), namespaceName.value)}
+      </p>
+    )
+  }
+  if (otherGroups.length === 0) return null
+  return (
+    <p class="note above offers">
+      {texts.otherGroups}
+      {otherGroups.map(({ group, name }) => (
+        <a key={group} class="link" href={linkTo(['dns'], { name: `${group}@@${name}` })}>
+          {group}
+        </a>
+      ))}
+    </p>
   )
 }
 

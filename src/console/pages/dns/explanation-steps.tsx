@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import type { DnsExplainResponse } from '../../../api/dns.ts'
-import { me } from '../../api/me.ts'
+import { me, namespaceNameOf } from '../../api/me.ts'
 import { describeInvalidMetadata, describeRoute } from '../../components/route-texts.ts'
 import { currentRoute, linkTo } from '../../shell/router.ts'
 import { dnsTexts } from './texts.tsx'
@@ -36,7 +36,10 @@ function serviceStep({
   const texts = dnsTexts()
   const [group = '', name = ''] = grouped.split('@@')
   const link = <a href={linkTo(['services', group, name], { namespace })}>{name}</a>
-  return { title: texts.isService, detail: texts.serviceIs(link, group, namespace) }
+  return {
+    title: texts.isService,
+    detail: texts.serviceIs(link, group, namespaceNameOf(namespace)),
+  }
 }
 
 function routingSteps({

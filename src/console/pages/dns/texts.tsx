@@ -50,8 +50,12 @@ const NAME_KINDS_ZH: NameKindTexts = {
 export const dnsTexts = defineTexts(
   {
     title: 'DNS lookup',
-    intro:
-      'See what DNS returns to a client, and why. Enter a service, domain name, URL or IP address.',
+    intro: (namespace: string) =>
+      'See what DNS returns to a client, and why. ' +
+      `Enter a service in namespace ${namespace}, or any domain name, URL or IP address.`,
+    otherNamespace: (actual: string, selected: string) =>
+      `This name belongs to namespace ${actual}, not to the selected namespace ${selected}.`,
+    otherGroups: 'Other groups with a service of this name:',
     name: 'Name',
     type: 'Type',
     clientIp: 'Client IP',
@@ -138,7 +142,11 @@ export const dnsTexts = defineTexts(
   },
   {
     title: 'DNS 查询',
-    intro: '查看客户端的解析结果及原因。可输入服务名、域名、URL 或 IP。',
+    intro: (namespace) =>
+      `查看 DNS 向客户端返回的结果及原因。可输入命名空间 ${namespace} 中的服务名，或任意域名、URL、IP 地址。`,
+    otherNamespace: (actual, selected) =>
+      `该域名属于命名空间 ${actual}，而不是当前的 ${selected}。`,
+    otherGroups: '以下分组也有同名服务：',
     name: '域名',
     type: '类型',
     clientIp: '客户端 IP',

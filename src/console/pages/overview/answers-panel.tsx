@@ -25,11 +25,19 @@ const STEPS_MIN = 60
  * Charts the DNS responses per second of all cluster members over the last hour, with markers for
  * config changes, member events and drains.
  */
-export function DnsAnswersPanel({ changes }: { changes: readonly ChangeJson[] }) {
+export function DnsAnswersPanel({
+  changes,
+  isHiddenIfIdle,
+}: {
+  changes: readonly ChangeJson[]
+  /** Hides the panel until a query has arrived. */
+  isHiddenIfIdle: boolean
+}) {
   const texts = overviewTexts()
   const query = useQuery<SeriesResponse>('cairn/v1/series', { minutes: 60 })
   usePolling(query.refetch, STEP_MS)
   const { value } = query
+  if (isHiddenIfIdle && (value?.total.answers ?? 0) === 0) return null
   return (
     <Panel
       title={texts.perSecond}

@@ -1,20 +1,41 @@
 import type { OverviewResponse } from '../../../api/overview.ts'
+import { countProblems, totalOf, type Problem, type ProblemCounts } from './problems.ts'
 import { overviewTexts } from './texts.ts'
 
-type Problem = OverviewResponse['needs'][number]
-
 /** Returns the overview's one-sentence status. `problems` must be sorted most severe first. */
-export function headlineOf(problems: readonly Problem[]): string {
+export function headlineOf(
+  problems: readonly Problem[],
+  counts: ProblemCounts = countProblems(problems),
+): string {
   const texts = overviewTexts()
   const [worst] = problems
   if (worst === undefined) return texts.allHealthy
+  const { no_instance: emptied = 0, no_healthy: down = 0, unhealthy = 0 } = counts
   if (worst.code === 'no_majority') return texts.problems.no_majority.summary(worst)
-  if (isDown(worst)) return texts.noHealthy(problems.filter(isDown).length)
-  const { length } = problems.filter(({ code }) => code === worst.code)
-  return worst.code === 'unhealthy' ? texts.unhealthy(length) : texts.issueCount(problems.length)
+  if (emptied + down > 0) return texts.noHealthy(emptied + down)
+  if (worst.code === 'unhealthy') return texts.unhealthy(unhealthy)
+  if (worst.code === 'member_silent' && counts.member_silent === 1) {
+    return texts.problems.member_silent.summary(worst).replace('{name}', () => worst.name ?? '')
+  }
+  return texts.issueCount(totalOf(counts))
 }
 
-/** Returns true if the problem is a service without a healthy instance. */
-function isDown({ code }: Problem): boolean {
-  return code === 'no_instance' || code === 'no_healthy'
+/** Returns a sentence that splits the number of services by state, or '' if all are healthy. */
+export function describeServiceStates({
+  services,
+  well,
+  empty,
+  removed,
+}: Pick<OverviewResponse, 'services' | 'well' | 'empty' | 'removed'>): string {
+  const texts = overviewTexts()
+  const degraded = services - well - empty
+  const parts = [
+    well > 0 && texts.healthyCount(well),
+    degraded > 0 && texts.degradedCount(degraded),
+    empty > 0 && texts.emptyCount(empty),
+  ].filter((part) => part !== false)
+  return [
+    ...(well === services ? [] : [texts.sentence(parts)]),
+    ...(removed > 0 ? [texts.removedCount(removed)] : []),
+  ].join(' ')
 }

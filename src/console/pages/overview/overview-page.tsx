@@ -1,34 +1,43 @@
 import { useState } from 'preact/hooks'
 import type { ChangesResponse } from '../../../api/history.ts'
 import type { OverviewResponse } from '../../../api/overview.ts'
-import { isClustered, me } from '../../api/me.ts'
+import { isClustered, me, namespace as selected, namespaceName } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { usePolling } from '../../api/use-polling.ts'
 import { linkTo, namespaceId } from '../../shell/router.ts'
 import { Button } from '../../components/button.tsx'
-import { cliCommand } from '../../components/cli-command.ts'
-import { Copyable } from '../../components/copyable.tsx'
 import { ChangeFeed } from '../../components/change-feed.tsx'
 import { feedTexts } from '../../components/feed-texts.ts'
 import { Icon } from '../../components/icon.tsx'
+import { NamespaceTag } from '../../components/namespace-tag.tsx'
 import { Panel } from '../../components/panel.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
 import { shortTime } from '../../components/time.tsx'
 import { DnsAnswersPanel } from './answers-panel.tsx'
 import { TopNamesPanel } from './top-names.tsx'
-import { headlineOf } from './headline.ts'
+import { useBridges, useWebhooks } from '../integrations/status.ts'
+import { ConnectPanel } from './connect-panel.tsx'
+import { describeServiceStates, headlineOf } from './headline.ts'
+import {
+  countProblems,
+  integrationProblems,
+  totalOf,
+  type Problem,
+  type ProblemCounts,
+} from './problems.ts'
 import { MembersPanel } from './members-panel.tsx'
 import { overviewTexts } from './texts.ts'
 import { fillText } from '../../components/fill-text.ts'
-
-type Problem = OverviewResponse['needs'][number]
 
 const POLL_MS = 10_000
 const RECENT_CHANGES = 10
 /** The number of problems listed before the user expands the list. */
 const PROBLEMS_MAX = 8
 
-/** The start page, with the overall status and the problems that need attention. */
+/**
+ * The start page, with the status and the problems of all namespaces. Only the recent changes are
+ * limited to the selected namespace.
+ */
 export function OverviewPage() {
   const query = useQuery<OverviewResponse>('cairn/v1/overview', { limit: 500 }, () => true)
   // Poll, because events cover only one namespace and neither disks nor zones.
@@ -38,22 +47,34 @@ export function OverviewPage() {
     { namespaceId: namespaceId.value, limit: 100 },
     () => true,
   )
+  const integrations = integrationProblems(
+    useBridges().value ?? [],
+    useWebhooks().value?.webhooks ?? [],
+  )
   const list = changes.value?.changes ?? []
   return (
     <QueryResult query={query}>
       {(overview) => {
         // Every page already has a banner for disabled authentication.
-        const problems = overview.needs.filter(({ code }) => code !== 'open')
+        const problems = [...overview.needs, ...integrations]
+          .filter(({ code }) => code !== 'open')
+          .toSorted((a, b) => Number(a.level === 'warn') - Number(b.level === 'warn'))
+        const counts = { ...overview.counts, ...countProblems(integrations), open: 0 }
+        const isEmpty = overview.services === 0
         return (
           <>
-            <StatusHeader overview={overview} problems={problems} />
+            <StatusHeader overview={overview} problems={problems} counts={counts} />
             <div class="columns with-side">
               <div class="stack">
-                {problems.length > 0 && <ProblemList problems={problems} />}
-                <DnsAnswersPanel changes={list} />
+                {problems.length > 0 && <ProblemList problems={problems} total={totalOf(counts)} />}
+                {isEmpty && <ConnectPanel />}
+                <DnsAnswersPanel changes={list} isHiddenIfIdle={isEmpty} />
               </div>
               <div class="stack">
-                <Panel title={feedTexts().recent} link={[feedTexts().all, linkTo(['changes'])]}>
+                <Panel
+                  title={feedTexts().recentIn(namespaceName.value)}
+                  link={[feedTexts().all, linkTo(['changes'])]}
+                >
                   <QueryResult query={changes}>
                     {() => <ChangeFeed changes={list} isNamed max={RECENT_CHANGES} />}
                   </QueryResult>
@@ -72,14 +93,15 @@ export function OverviewPage() {
 function StatusHeader({
   overview,
   problems,
+  counts,
 }: {
   overview: OverviewResponse
   problems: readonly Problem[]
+  counts: ProblemCounts
 }) {
   const texts = overviewTexts()
-  const { services, well, instances } = overview
   const [worst] = problems
-  if (services === 0 && worst === undefined) {
+  if (overview.services === 0 && worst === undefined) {
     return (
       <div class="mood">
         <span class="badge good">
@@ -87,44 +109,51 @@ function StatusHeader({
         </span>
         <div>
           <h1>{texts.none}</h1>
-          <p>
-            {texts.noneHint}{' '}
-            <Copyable text={cliCommand('cairn register orders 10.0.0.7:8080')} isShown />
-          </p>
+          <p>{texts.noneHint}</p>
         </div>
       </div>
     )
   }
   const variant = worst === undefined ? 'good' : worst.level
-  const isAboutServices = problems.some(({ group }) => group !== null)
   return (
     <div class="mood">
       <span class={`badge ${variant}`}>
         <Icon name={variant === 'good' ? 'well' : variant} size={22} />
       </span>
       <div>
-        <h1>{headlineOf(problems)}</h1>
+        <h1>{headlineOf(problems, counts)}</h1>
         <p>
-          {isAboutServices && well > 0 ? texts.others(well) : texts.counts(services, instances)}
-          {areAllUp(problems) && ` ${texts.allUp(me.value?.members ?? 0)}`}
+          {describeTotals(overview)} {describeServiceStates(overview)}
+          {areAllUp(counts) && ` ${texts.allUp(me.value?.members ?? 0)}`}
         </p>
       </div>
     </div>
   )
 }
 
+/** Returns the totals, and the menu's count of the selected namespace if that is not all. */
+function describeTotals({ services, instances, namespaces }: OverviewResponse): string {
+  const texts = overviewTexts()
+  if (!hasServicesElsewhere()) return texts.counts(services, instances)
+  const inSelected = texts.ofSelected(selected.value?.services ?? 0, namespaceName.value)
+  return texts.countsAcross(services, instances, namespaces) + inSelected
+}
+
+function hasServicesElsewhere(): boolean {
+  const all = me.value?.namespaces ?? []
+  return all.some((entry) => entry !== selected.value && entry.services > 0)
+}
+
 /**
  * Returns true if all cluster members are known to be up. Always false for non-administrators,
  * because the server does not report member problems to them.
  */
-function areAllUp(problems: readonly Problem[]): boolean {
-  const hasUnreachable = problems.some(
-    ({ code }) => code === 'member_silent' || code === 'no_majority',
-  )
+function areAllUp(counts: ProblemCounts): boolean {
+  const hasUnreachable = counts.member_silent !== undefined || counts.no_majority !== undefined
   return isClustered.value && me.value?.isAdmin === true && !hasUnreachable
 }
 
-function ProblemList({ problems }: { problems: readonly Problem[] }) {
+function ProblemList({ problems, total }: { problems: readonly Problem[]; total: number }) {
   const texts = overviewTexts()
   const [isExpanded, setExpanded] = useState(false)
   const visible = isExpanded ? problems : problems.slice(0, PROBLEMS_MAX)
@@ -132,7 +161,7 @@ function ProblemList({ problems }: { problems: readonly Problem[] }) {
     <section class="panel" aria-live="polite">
       <header>
         <h2>{texts.needsAttention}</h2>
-        <span class="end">{texts.bySeverity(problems.length)}</span>
+        <span class="end">{texts.bySeverity(total)}</span>
       </header>
       <ul class="todo">
         {visible.map((problem) => (
@@ -147,13 +176,16 @@ function ProblemList({ problems }: { problems: readonly Problem[] }) {
           <Button variant="small" text={texts.seeAll} onClick={() => setExpanded(true)} />
         </p>
       )}
+      {isExpanded && problems.length < total && (
+        <p class="foot">{texts.firstOnly(problems.length)}</p>
+      )}
     </section>
   )
 }
 
 function ProblemItem({ problem }: { problem: Problem }) {
   const texts = overviewTexts()
-  const { code, level, name, since } = problem
+  const { code, level, namespace, name, since } = problem
   const { summary, detail } = texts.problems[code]
   const isEmpty = code === 'no_instance'
   const link = detailsLinkOf(problem)
@@ -165,7 +197,8 @@ function ProblemItem({ problem }: { problem: Problem }) {
       <div>
         {fillText(summary(problem), {
           name: <b>{link === undefined ? name : <a href={link}>{name}</a>}</b>,
-        })}
+        })}{' '}
+        {namespace !== null && <NamespaceTag id={namespace} />}
       </div>
       <p>
         {since !== null && !isEmpty && texts.since(shortTime(since, true))} {detail(problem)}
@@ -180,8 +213,11 @@ function ProblemItem({ problem }: { problem: Problem }) {
   )
 }
 
-/** Returns a link to the details of a problem, or undefined if it does not concern a service. */
+/** Returns a link to the details of a problem, or undefined if no page has any. */
 function detailsLinkOf({ code, namespace, group, name }: Problem): string | undefined {
+  if (/^(?:bridge|webhook)_/.test(code)) return linkTo(['integrations'])
+  if (code === 'member_silent') return linkTo(['cluster'])
+  if (code === 'broken_zone') return linkTo(['dns'])
   if (namespace === null || group === null || name === null) return undefined
   // A service without instances is deleted soon, so link to its changes instead.
   if (code === 'no_instance') return linkTo(['changes'], { namespace, search: name })

@@ -1,8 +1,7 @@
-import type { OverviewResponse } from '../../../api/overview.ts'
 import { denialTexts } from '../../components/denial-texts.ts'
 import { clockTime, defineTexts, locale, number, plural } from '../../i18n.ts'
+import type { Problem } from './problems.ts'
 
-type Problem = OverviewResponse['needs'][number]
 type Code = Problem['code']
 
 /** The UI strings that describe one kind of problem. */
@@ -53,7 +52,7 @@ const PROBLEMS_EN: Readonly<Record<Code, ProblemTexts>> = {
     detail: () => 'DNS returns no addresses.',
   },
   member_silent: {
-    summary: () => '{name} is unreachable',
+    summary: () => 'Member {name} is unreachable',
     detail: () => 'The other members have taken over.',
   },
   broken_zone: {
@@ -64,6 +63,19 @@ const PROBLEMS_EN: Readonly<Record<Code, ProblemTexts>> = {
   disk_full: {
     summary: () => '{name} cannot be written: the disk is full',
     detail: () => 'DNS queries and heartbeats still work.',
+  },
+  bridge_disconnected: {
+    summary: () => 'Bridge {name} is disconnected',
+    detail: ({ error = '' }) => error,
+  },
+  bridge_incomplete: {
+    summary: () => 'Bridge {name} is not fully synchronized',
+    detail: ({ error = '' }) => error,
+  },
+  webhook_failing: {
+    summary: () => 'Webhook {name} is failing',
+    detail: ({ count, error }) =>
+      `${plural(count, 'notification', 'notifications')} queued. Last error: ${error}`,
   },
   open: {
     summary: () => 'Authentication is disabled',
@@ -95,7 +107,7 @@ const PROBLEMS_ZH: Readonly<Record<Code, ProblemTexts>> = {
     summary: ({ of }) => `{name} 全部 ${number(of)} 个实例已摘流或下线`,
     detail: () => 'DNS 不返回任何实例。',
   },
-  member_silent: { summary: () => '{name} 失联', detail: () => '已由其他节点接管。' },
+  member_silent: { summary: () => '节点 {name} 失联', detail: () => '已由其他节点接管。' },
   broken_zone: {
     summary: ({ count }) => `{name} 有 ${number(count)} 处错误`,
     detail: () => 'DNS 继续使用上一个版本，错误位置见日志。',
@@ -103,6 +115,12 @@ const PROBLEMS_ZH: Readonly<Record<Code, ProblemTexts>> = {
   disk_full: {
     summary: () => '{name} 无法写入：磁盘已满',
     detail: () => 'DNS 解析和心跳不受影响。',
+  },
+  bridge_disconnected: { summary: () => '桥接 {name} 连接中断', detail: ({ error = '' }) => error },
+  bridge_incomplete: { summary: () => '桥接 {name} 同步不完整', detail: ({ error = '' }) => error },
+  webhook_failing: {
+    summary: () => 'Webhook {name} 发送失败',
+    detail: ({ count, error }) => `${number(count)} 条通知排队中。最近的错误：${error}`,
   },
   open: { summary: () => '未开启鉴权', detail: () => '能访问此服务器的任何人都拥有全部修改权限。' },
 }
@@ -121,10 +139,17 @@ export const overviewTexts = defineTexts(
         ? 'One service has unhealthy instances'
         : `${number(count)} services have unhealthy instances`,
     issueCount: (count: number) => `${plural(count, 'issue needs', 'issues need')} attention`,
-    others: (count: number) =>
-      count === 1
-        ? 'The other service resolves normally.'
-        : `The other ${number(count)} services resolve normally.`,
+    countsAcross: (services: number, instances: number, namespaces: number) =>
+      `${plural(services, 'service', 'services')} with ${instanceCount(instances)} ` +
+      `in ${plural(namespaces, 'namespace', 'namespaces')}`,
+    ofSelected: (count: number, namespace: string) =>
+      ` (${plural(count, 'service', 'services')} in ${namespace}).`,
+    healthyCount: (count: number) => plural(count, 'resolves normally', 'resolve normally'),
+    degradedCount: (count: number) => plural(count, 'needs attention', 'need attention'),
+    emptyCount: (count: number) => plural(count, 'has no instances', 'have no instances'),
+    sentence: (parts: readonly string[]) => `${all(parts)}.`,
+    removedCount: (count: number) =>
+      `${plural(count, 'more was', 'more were')} removed after losing the last instance.`,
     allUp: (members: number) =>
       members === 2 ? 'Both members are up.' : `All ${number(members)} members are up.`,
     needsAttention: 'Needs attention',
@@ -132,6 +157,7 @@ export const overviewTexts = defineTexts(
     since: (time: string) => `Since ${time}.`,
     details: 'Details',
     seeAll: 'Show all',
+    firstOnly: (count: number) => `Only the first ${number(count)} issues are listed.`,
     problems: PROBLEMS_EN,
     perSecond: 'DNS queries per second',
     ofTime: (minutes: number, isCluster: boolean): string =>
@@ -155,8 +181,24 @@ export const overviewTexts = defineTexts(
     queryRateUnit: 'queries per second',
     noTopQueries: 'No queries in the last two minutes for names that you can view.',
     none: 'No services registered yet',
-    noneHint:
-      'Run this command to register an instance. It stays registered until you stop the command:',
+    noneHint: 'Services appear here as soon as they register.',
+    connect: 'Connect to this server',
+    ways: {
+      spring: [
+        'Spring Cloud, Dubbo and other Nacos clients',
+        'Use this server as the Nacos address.',
+      ],
+      register: ['Any other program', 'The instance stays registered until you stop the command.'],
+      apply: [
+        'Databases and fixed addresses',
+        'Declare services and their health checks in a file.',
+      ],
+      migrate: [
+        'An existing Nacos server',
+        'Copy its namespaces, configs and persistent instances.',
+      ],
+      dns: ['DNS clients', 'Every registered service resolves by name.'],
+    },
   },
   {
     allHealthy: '一切正常',
@@ -164,13 +206,21 @@ export const overviewTexts = defineTexts(
     noHealthy: (count) => `有 ${number(count)} 个服务没有健康实例`,
     unhealthy: (count) => `有 ${number(count)} 个服务存在不健康实例`,
     issueCount: (count) => `有 ${number(count)} 个问题待处理`,
-    others: (count) => `其余 ${number(count)} 个服务解析正常。`,
+    countsAcross: (services, instances, namespaces) =>
+      `${number(namespaces)} 个命名空间共 ${number(services)} 个服务，${number(instances)} 个实例`,
+    ofSelected: (count, namespace) => `（${namespace} 中有 ${number(count)} 个服务）。`,
+    healthyCount: (count) => `${number(count)} 个服务解析正常`,
+    degradedCount: (count) => `${number(count)} 个服务异常`,
+    emptyCount: (count) => `${number(count)} 个服务没有实例`,
+    sentence: (parts) => `${parts.join('，')}。`,
+    removedCount: (count) => `另有 ${number(count)} 个服务失去最后一个实例后已被移除。`,
     allUp: (members) => `${number(members)} 个节点全部在线。`,
     needsAttention: '待处理问题',
     bySeverity: (count) => `${number(count)} 项，按严重程度排序`,
     since: (time) => `${time} 起。`,
     details: '查看详情',
     seeAll: '查看全部',
+    firstOnly: (count) => `仅列出前 ${number(count)} 项。`,
     problems: PROBLEMS_ZH,
     perSecond: 'DNS 每秒查询数',
     ofTime: (minutes, isCluster) => `最近 ${timeZh(minutes)}${isCluster ? '，全部节点' : ''}`,
@@ -192,6 +242,14 @@ export const overviewTexts = defineTexts(
     queryRateUnit: '每秒查询数',
     noTopQueries: '最近两分钟内，你有权查看的域名没有收到查询。',
     none: '还没有注册任何服务',
-    noneHint: '运行以下命令注册第一个实例，命令停止后实例自动注销：',
+    noneHint: '服务注册后会立即显示在这里。',
+    connect: '接入此服务器',
+    ways: {
+      spring: ['Spring Cloud、Dubbo 等 Nacos 客户端', '将 Nacos 地址改为此服务器。'],
+      register: ['其他程序', '命令停止后实例自动注销。'],
+      apply: ['数据库和固定地址', '在文件中声明服务及其健康检查。'],
+      migrate: ['现有的 Nacos 服务器', '导入其命名空间、配置和持久化实例。'],
+      dns: ['DNS 客户端', '每个已注册的服务都可以通过域名解析。'],
+    },
   },
 )

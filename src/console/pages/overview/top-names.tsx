@@ -2,6 +2,7 @@ import type { TopNamesResponse } from '../../../api/overview.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { usePolling } from '../../api/use-polling.ts'
 import { linkTo } from '../../shell/router.ts'
+import { NamespaceTag } from '../../components/namespace-tag.tsx'
 import { Panel } from '../../components/panel.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
 import { DataTable } from '../../components/table.tsx'
@@ -48,6 +49,7 @@ function Row({ name, perSecond, service, most }: Name & { readonly most: number 
         <a href={linkOf(name, service)} title={name}>
           {name}
         </a>
+        {service !== null && <NamespaceTag id={service.namespace} />}
       </td>
       <td>
         <i style={{ '--part': `${(100 * perSecond) / most}%` }} />

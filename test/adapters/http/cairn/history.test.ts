@@ -108,3 +108,59 @@ test.each(['at=yesterday', 'before=x', 'before=1-99999', 'limit=0', 'limit=1001'
     expect((await fixture.request(`${PAST}&${query}`)).status).toBe(400)
   },
 )
+
+/** Returns the edits of the latest change, after checking that both change lists agree. */
+async function latestEdits(fixture: HttpFixture): Promise<readonly string[]> {
+  type Changes = readonly { readonly edits?: readonly Record<'field' | 'from' | 'to', string>[] }[]
+  const [stored] = (await fixture.json(`${PAST}&limit=1`))['changes'] as Changes
+  const [recent] = (await fixture.json('GET /cairn/v1/changes?limit=1'))['changes'] as Changes
+  expect(recent?.edits).toEqual(stored?.edits)
+  return (stored?.edits ?? []).map(({ field, from, to }) => `${field}|${from}|${to}`)
+}
+
+test('an instance update lists its fields, with values only for policy keys', async () => {
+  await using fixture = new HttpFixture()
+  const instance = `${INSTANCE}?${ORDERS}&ephemeral=false`
+  await fixture.text(`POST ${instance}&weight=2&metadata=token=old,zone=a`)
+  expect(await latestEdits(fixture)).toEqual([])
+  await fixture.text(`PUT ${instance}&weight=5&metadata=token=new,zone=a,dns.standby=true`)
+  expect(await latestEdits(fixture)).toEqual([
+    'weight|2|5',
+    'metadata.token||',
+    'metadata.dns.standby||true',
+  ])
+  const many = Array.from({ length: 9 }, (_, i) => `${'k'.repeat(100)}${i}=v`).join()
+  await fixture.text(`PUT ${instance}&weight=5&metadata=token=new,zone=a,dns.standby=true,${many}`)
+  const long = `metadata.${'k'.repeat(70)}…||`
+  expect(await latestEdits(fixture)).toEqual([...Array<string>(6).fill(long), 'more||3'])
+})
+
+test('a policy change lists its fields and its author, but no secret', async () => {
+  await using fixture = new HttpFixture()
+  await fixture.text(`POST ${INSTANCE}?${ORDERS}&ephemeral=false`)
+  const metadata = encodeURIComponent('{"dns.split":"version=v2:5"}')
+  await fixture.text(
+    `PUT /nacos/v1/ns/service?serviceName=orders&protectThreshold=0.3&metadata=${metadata}`,
+  )
+  expect(await latestEdits(fixture)).toEqual([
+    'protectThreshold|0|0.3',
+    'metadata.dns.split||version=v2:5',
+  ])
+  const setCheck = (check: object, more = ''): Promise<string> =>
+    fixture.text(
+      `PUT /cairn/v1/service/check?serviceName=orders${more}`,
+      `check=${encodeURIComponent(JSON.stringify(check))}`,
+    )
+  await setCheck({ type: 'redis', password: 'first' })
+  expect(await latestEdits(fixture)).toEqual(['check||REDIS'])
+  await setCheck({ type: 'redis', password: 'second', fall: 5 })
+  expect((await latestEdits(fixture)).toSorted()).toEqual(['check.fall||5', 'check.password||'])
+  await setCheck({ type: 'none' }, '&clusterName=HZ')
+  expect(await latestEdits(fixture)).toEqual(['clusters.HZ.check||NONE'])
+  const { changes, route } = await fixture.json(
+    `${PAST}&limit=1&at=${new Date(fixture.clock.wall()).toISOString()}`,
+  )
+  expect(changes).toMatchObject([{ by: expect.stringMatching(/./) as string }])
+  // The same record holds the edits and the routing.
+  expect(route).toMatchObject({ split: [{ selector: 'version=v2', percent: 5 }, { percent: 95 }] })
+})

@@ -27,6 +27,14 @@ async function withProblems(): Promise<HttpFixture> {
 
 const SINCE = '2026-11-20T00:00:01.000Z'
 const GROUP = 'DEFAULT_GROUP'
+const COUNTS = {
+  no_majority: 1,
+  no_healthy: 1,
+  member_silent: 1,
+  unhealthy: 1,
+  all_drained: 1,
+  open: 1,
+}
 
 test('problems that need attention are listed, most severe first', async () => {
   await using fixture = await withProblems()
@@ -39,9 +47,13 @@ test('problems that need attention are listed, most severe first', async () => {
   expect(await fixture.json('GET /cairn/v1/overview')).toEqual({
     services: 4,
     well: 1,
+    empty: 0,
+    removed: 0,
+    namespaces: 3,
     configs: 1,
     instances: 5,
     count: 6,
+    counts: COUNTS,
     needs: [
       { code: 'no_majority', level: 'bad', ...place, count: 2, of: 3, since: null },
       {
@@ -89,8 +101,8 @@ test('problems that need attention are listed, most severe first', async () => {
       { code: 'open', level: 'warn', ...place, count: 1, of: 1, since: null },
     ],
   })
-  const { count, needs } = await fixture.json('GET /cairn/v1/overview?limit=2')
-  expect(count).toBe(6)
+  const { count, counts, needs } = await fixture.json('GET /cairn/v1/overview?limit=2')
+  expect([count, counts]).toEqual([6, COUNTS])
   expect(needs).toMatchObject([{ code: 'no_majority' }, { code: 'no_healthy' }])
 })
 
@@ -135,10 +147,21 @@ test('a service whose last instance expired is reported, even after its removal'
     of: 0,
     since: expect.stringMatching(/^2026-11-20T00:00:30/) as string,
   }
-  const shown = { well: 1, configs: 0, instances: 1, count: 1, needs: [need] }
-  expect(await fixture.json('GET /cairn/v1/overview')).toEqual({ services: 2, ...shown })
+  const counts = { no_instance: 1 }
+  const shown = { well: 1, empty: 0, configs: 0, instances: 1, count: 1, counts, needs: [need] }
+  expect(await fixture.json('GET /cairn/v1/overview')).toEqual({
+    services: 2,
+    removed: 0,
+    namespaces: 2,
+    ...shown,
+  })
   fixture.clock.pass(61_000)
-  expect(await fixture.json('GET /cairn/v1/overview')).toEqual({ services: 1, ...shown })
+  expect(await fixture.json('GET /cairn/v1/overview')).toEqual({
+    services: 1,
+    removed: 1,
+    namespaces: 1,
+    ...shown,
+  })
 
   const { accountAdmin } = fixture.member
   for (const space of ['shop', 'prod']) {
@@ -183,4 +206,35 @@ test('the series covers at most one hour', async () => {
   for (const minutes of ['0', '61', 'x']) {
     expect((await fixture.request(`GET /cairn/v1/series?minutes=${minutes}`)).status).toBe(400)
   }
+})
+
+test('a service that never had an instance is counted as empty, not as a problem', async () => {
+  await using fixture = new HttpFixture()
+  await fixture.text('POST /nacos/v1/ns/service?serviceName=planned')
+  const overview = await fixture.json('GET /cairn/v1/overview')
+  expect(overview).toMatchObject({ services: 1, well: 0, empty: 1, removed: 0, count: 0 })
+})
+
+test('the search for services covers only the namespaces that the caller can read', async () => {
+  await using fixture = await withProblems()
+  const find = async (query: string): Promise<readonly string[]> => {
+    const { services } = await fixture.json(`GET /cairn/v1/services/search?${query}`)
+    const refs = services as { namespace: string; name: string }[]
+    return refs.map(({ namespace, name }) => `${namespace}/${name}`).toSorted()
+  }
+  expect(await find('search=ne')).toEqual(['public/fine', 'shop/gone'])
+  expect(await find('search=ne&exceptNamespaceId=public')).toEqual(['shop/gone'])
+  expect(await find('search=10.0.0.3')).toEqual(['prod/lost'])
+  expect(await find('limit=3')).toHaveLength(3)
+  const { accountAdmin } = fixture.member
+  for (const [name, role] of [
+    ['ann', 'reader@shop'],
+    ['ops', undefined],
+  ] as const) {
+    const roles = role === undefined ? [] : [parseRoleName(role)]
+    const account = { name: parseAccountName(name), password: 'secret34', roles }
+    await accountAdmin.create(ADMIN, { ...account, isAdmin: role === undefined })
+  }
+  await accountAdmin.setAdmin(ADMIN, ANONYMOUS, false)
+  expect(await find('username=ann&password=secret34')).toEqual(['shop/gone'])
 })

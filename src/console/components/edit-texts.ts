@@ -1,0 +1,65 @@
+import type { ChangeJson } from '../../api/history.ts'
+import { defineTexts } from '../i18n.ts'
+
+type FieldEdit = NonNullable<ChangeJson['edits']>[number]
+
+interface EditTexts {
+  /** Labels for the first part of a field's name. */
+  readonly fields: ReadonlyMap<string, string>
+  readonly cluster: (name: string, field: string) => string
+  readonly none: string
+  readonly changed: (field: string) => string
+  readonly more: (count: string) => string
+  readonly separator: string
+}
+
+const editTexts = defineTexts<EditTexts>(
+  {
+    fields: new Map([
+      ['protectThreshold', 'protection threshold'],
+      ['check', 'health check'],
+    ]),
+    cluster: (name, field) => `${field} in cluster ${name}`,
+    none: 'none',
+    changed: (field) => `${field} changed`,
+    more: (count) => `${count} more`,
+    separator: ', ',
+  },
+  {
+    fields: new Map([
+      ['weight', '权重'],
+      ['metadata', '元数据'],
+      ['protectThreshold', '保护阈值'],
+      ['check', '健康检查'],
+      ['role', '角色'],
+      ['roles', '角色'],
+      ['owners', '所有者'],
+      ['selector', '选择器'],
+      ['overrides', '覆盖设置'],
+    ]),
+    cluster: (name, field) => `集群 ${name} 的${field}`,
+    none: '无',
+    changed: (field) => `${field} 已修改`,
+    more: (count) => `另有 ${count} 项`,
+    separator: '，',
+  },
+)
+
+/** Describes the changed fields of an update, such as `weight 2 → 5`. */
+export function describeEdits(edits: readonly FieldEdit[]): string {
+  const texts = editTexts()
+  const describe = ({ field, from, to }: FieldEdit): string => {
+    if (field === 'more') return texts.more(to)
+    if (from === '' && to === '') return texts.changed(labelOf(field))
+    return `${labelOf(field)} ${from || texts.none} → ${to || texts.none}`
+  }
+  return edits.map(describe).join(texts.separator)
+}
+
+function labelOf(field: string): string {
+  const texts = editTexts()
+  const [, cluster, inner = ''] = /^clusters\.(.+?)\.((?:check|metadata)\b.*)$/s.exec(field) ?? []
+  if (cluster !== undefined) return texts.cluster(cluster, labelOf(inner))
+  const [first = '', ...rest] = field.split('.')
+  return `${texts.fields.get(first) ?? first} ${rest.join('.')}`.trim()
+}

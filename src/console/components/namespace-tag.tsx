@@ -1,0 +1,14 @@
+import { me, namespaceNameOf } from '../api/me.ts'
+import { namespaceId } from '../shell/router.ts'
+import { shellTexts } from '../shell/texts.ts'
+
+/** Labels a row of a list that spans namespaces. Shows nothing if only one namespace exists. */
+export function NamespaceTag({ id }: { id: string }) {
+  const isOnly = me.value?.namespaces.length === 1 && id === (namespaceId.value || 'public')
+  if (isOnly) return null
+  return (
+    <span class="tag long" title={`${shellTexts().namespace}: ${id}`}>
+      {namespaceNameOf(id)}
+    </span>
+  )
+}

@@ -11,7 +11,8 @@ units="$to/usr/lib/systemd/system"
 completions="$to/usr/share/bash-completion/completions"
 manuals="$to/usr/share/man/man1"
 doc="$to/usr/share/doc"
-mkdir -p "$to/etc/cairn/zones" "$to/etc/cairn/services" "$to/usr/bin" "$units" "$completions" "$manuals" "$doc"
+mkdir -p "$to/etc/cairn/conf.d" "$to/etc/cairn/zones" "$to/etc/cairn/services"
+mkdir -p "$to/usr/bin" "$units" "$completions" "$manuals" "$doc"
 
 if [ -e "$lib" ]; then
   # Trees of earlier versions lack the units, which a rollback needs.

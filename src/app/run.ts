@@ -14,6 +14,7 @@ import { readGitCommit } from './git-commit.ts'
 import { readHostFacts } from './host-facts.ts'
 import { openStorage } from './server/storage.ts'
 import { Reloader } from './server/reload.ts'
+import { listDirectory } from './settings/files.ts'
 import type { RunningServer } from './server/server.ts'
 import { connectSystemd } from './server/systemd.ts'
 import type { Settings } from './settings/settings.ts'
@@ -97,6 +98,7 @@ function parseInvocation(build: Build): Command {
     build,
     baseDir: callerDirectory(),
     readFile,
+    listDirectory,
   })
 }
 

@@ -86,7 +86,7 @@ build_deb() {
   else
     scripts="$root/src/packaging/debian-cli"
     # The copies in /usr/lib/cairn stay, because `cairn deploy` installs them on other hosts.
-    (cd "$stage" && rm -r etc/cairn/cairn.toml etc/cairn/zones \
+    (cd "$stage" && rm -r etc/cairn/cairn.toml etc/cairn/conf.d etc/cairn/zones \
       usr/lib/systemd/system/cairn.service usr/lib/systemd/system/cairn-etcd.service)
   fi
   copyright "$node" >"$doc/copyright"

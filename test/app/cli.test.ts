@@ -17,6 +17,7 @@ function run(line: string, overrides: Partial<CliContext> = {}): Command {
     baseDir: '',
     build: BUILD,
     readFile: () => undefined,
+    listDirectory: () => [],
     ...overrides,
   })
 }

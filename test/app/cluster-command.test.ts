@@ -1,5 +1,13 @@
 import { X509Certificate } from 'node:crypto'
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
 import { networkInterfaces, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
@@ -16,6 +24,7 @@ import { parseClusterCommand, type InitialMembers } from '../../src/app/cli/clus
 import { parseMemberSetting, type MemberSetting } from '../../src/app/settings/sections/cluster.ts'
 import { withSources } from '../../src/app/cli/cluster/plan.ts'
 import { checkSourceAddresses } from '../../src/app/cli/cluster/source-addresses.ts'
+import { listDirectory } from '../../src/app/settings/files.ts'
 import { parseCommandLine } from '../../src/app/cli/argv.ts'
 import { saveAuthority, readAuthority } from '../../src/app/cli/cluster/ca-files.ts'
 
@@ -104,10 +113,10 @@ describe('a host', () => {
 
   test('joins with its member file and keeps its other settings', async () => {
     const file = readMemberFile('b', formatMemberFile(await fileOf('b')), NOW)
-    expect(becomeMember(file, home)).toContain('server.name = "b"')
+    expect(becomeMember(file, home).changes).toContain('server.name = "b"')
     const settings = readFileSync(home.file, 'utf8')
     expect(settings).toMatch(/^# Mine\.\n\[dns\]\nport = 53\n/)
-    const context = { env: {}, host: { name: 'vm1', cores: 4 }, baseDir: '' }
+    const context = { env: {}, host: { name: 'vm1', cores: 4 }, baseDir: '', listDirectory }
     const build = { version: '0', node: '26', platform: 'x' }
     const argv = ['--config', home.file]
     expect(readCommand({ argv, build, ...context, readFile: () => settings })).toMatchObject({
@@ -119,13 +128,22 @@ describe('a host', () => {
     })
   })
 
+  test('writes its cluster settings to a drop-in that the server can read', async () => {
+    mkdirSync(join(dir, 'conf.d'))
+    const dropIn = join(dir, 'conf.d/cluster.toml')
+    expect(becomeMember(await fileOf('b'), home).files).toEqual([dropIn])
+    expect(readFileSync(dropIn, 'utf8')).toContain('\nname = "b"\n')
+    expect(statSync(dropIn).mode & 0o777).toBe(0o644)
+    expect(readFileSync(home.file, 'utf8')).toBe('# Mine.\n[dns]\nport = 53\n')
+  })
+
   test('can be one of three members on the same host', async () => {
     const members = membersOf(['a=127.0.0.1', 'b=127.0.0.2', 'c=127.0.0.3'])
     const files = await initCluster(members, home.file, NOW)
     const file = files.find(({ name }) => name === 'b')
     if (file === undefined) throw new Error('no b')
     // 127.0.0.1 belongs to another member.
-    expect(becomeMember(file, home)).toContain('server.listen = ["127.0.0.2"]')
+    expect(becomeMember(file, home).changes).toContain('server.listen = ["127.0.0.2"]')
   })
 
   test('stores private keys readable only by their owner', async () => {
@@ -173,7 +191,7 @@ describe('a host', () => {
     const files = await createFiles(membersOf(['a=10.0.0.1', 'b=10.0.0.3'], 'w=10.0.0.2'))
     const file = files.get('w')
     expect(file?.members.map(({ name }) => name)).toEqual(['a', 'b'])
-    expect(file && becomeMember(file, home)).toEqual([])
+    expect(file && becomeMember(file, home)).toEqual({ files: [], changes: [] })
     expect(readFileSync(join(dir, 'etcd.yaml'), 'utf8')).toContain('w=https://10.0.0.2:2380')
   })
 

@@ -17,6 +17,7 @@ function createSetup(line: string, file: string): Setup {
     baseDir: '',
     build: { version: '0.1.0', node: '26.10.0', platform: 'linux-x64' },
     readFile: () => file,
+    listDirectory: () => [],
   })
   if (command.kind !== 'job') throw new Error(`no job: ${JSON.stringify(command)}`)
   const notes: string[] = []

@@ -11,6 +11,7 @@ function read(toml: string): Command {
     baseDir: '',
     build: { version: '0', node: '26', platform: 'linux-x64' },
     readFile: () => toml,
+    listDirectory: () => [],
   })
 }
 

@@ -14,6 +14,7 @@ function settingsWith(...flags: readonly string[]): Settings {
     build: { version: '', node: '', platform: '' },
     baseDir: '',
     readFile: () => undefined,
+    listDirectory: () => [],
   })
   if (command.kind !== 'serve') throw new Error(command.kind)
   return command.settings

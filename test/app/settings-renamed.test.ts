@@ -14,6 +14,7 @@ function run(toml: string, argv: readonly string[] = [], env: Env = {}): Command
     baseDir: '',
     build: { version: '0.1.0', node: '26.0.0', platform: 'linux-x64' },
     readFile: () => toml,
+    listDirectory: () => [],
   })
 }
 

@@ -31,6 +31,7 @@ function run(argv: readonly string[], overrides: Partial<CliContext> = {}): Comm
     baseDir: '',
     build: { version: '0.1.0', node: '26.0.0', platform: 'linux-x64' },
     readFile: () => '',
+    listDirectory: () => [],
     ...overrides,
   })
 }

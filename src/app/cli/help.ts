@@ -127,7 +127,7 @@ function generalHelp(): string {
   return `Cairn: service discovery over DNS, compatible with Nacos.
 Usage: cairn COMMAND
 ${lines.join('')}  More commands: ${SECONDARY_COMMANDS.join(', ')}
-  -c, --config FILE    TOML settings file; default: /etc/cairn/cairn.toml, if it exists
+  -c, --config FILE    TOML settings file; default: /etc/cairn/cairn.toml and conf.d/*.toml
       --server URL     server to connect to (or CAIRN_SERVER); default: the local server
 `
 }

@@ -10,7 +10,6 @@ import {
   type Env,
   type SettingFlag,
   type SettingsWarning,
-  TILDE_WARNING,
 } from '../settings/read.ts'
 import { addKeyFile } from '../settings/tsig-keys.ts'
 import {
@@ -18,15 +17,15 @@ import {
   formatSettingsErrors,
   formatSettingsWarnings,
 } from '../settings/show.ts'
-import { parseToml, type SettingsError, type TomlFile } from '../settings/toml.ts'
+import { readSettingsFiles, type SettingsFileSystem } from '../settings/files.ts'
+import type { SettingsError } from '../settings/toml.ts'
 import type { Settings } from '../settings/settings.ts'
 import type { HostFacts } from '../settings/define-setting.ts'
 import { COMMAND_SPECS } from './command-table.ts'
-import { errorMessage } from '../../kernel/errors.ts'
 import { parseServerUrl } from '../settings/urls.ts'
 
 /** The process inputs needed to parse the command line, injected by the caller. */
-export interface CliContext {
+export interface CliContext extends SettingsFileSystem {
   /** Arguments without the interpreter and the script. */
   readonly argv: readonly string[]
   readonly env: Env
@@ -34,11 +33,6 @@ export interface CliContext {
   readonly build: Build
   /** The directory against which relative paths are resolved. Empty means the working directory. */
   readonly baseDir: string
-  /**
-   * Returns a file's contents, or undefined if the file does not exist. Throws if it cannot be
-   * read.
-   */
-  readFile(path: string): string | undefined
 }
 
 export interface Build {
@@ -83,8 +77,6 @@ interface Runnable<Kind> {
   readonly file: string | undefined
 }
 
-const DEFAULT_FILE = '/etc/cairn/cairn.toml'
-
 /** Parses the command line, the environment and the settings file into the command to run. */
 export function readCommand(context: CliContext): Command {
   const table = listSettings(context.host)
@@ -125,7 +117,8 @@ export function readCommand(context: CliContext): Command {
       : { kind: 'job', ...runnable, job, url, mistakes: errors }
   }
   if (!parsed.switches.has('check-config')) return { kind: 'serve', ...runnable }
-  return { kind: 'check', ...runnable, text: `settings ok (${file ?? 'no file'})\n` }
+  const files = [...(file === undefined ? [] : [file]), ...loaded.dropIns]
+  return { kind: 'check', ...runnable, text: `settings ok (${files.join(', ') || 'no file'})\n` }
 }
 
 /**
@@ -136,15 +129,17 @@ function loadSettings(
   context: CliContext,
   path: string | undefined,
   flags: readonly SettingFlag[],
-): Omit<Runnable<'serve'>, 'kind'> & { readonly mistakes: readonly SettingsError[] } {
-  const opened = readSettingsFile(context, path)
-  const fileError = opened !== undefined && 'what' in opened ? opened : undefined
-  const file = opened !== undefined && 'what' in opened ? undefined : opened
+): Omit<Runnable<'serve'>, 'kind'> & {
+  readonly dropIns: readonly string[]
+  readonly mistakes: readonly SettingsError[]
+} {
+  const { file, dropIns, errors } = readSettingsFiles(context, path)
   const loaded = {
-    ...resolveSettings({ file, env: context.env, flags }, context.host),
+    ...resolveSettings({ file, dropIns, env: context.env, flags }, context.host),
     file: file?.path,
+    dropIns: dropIns.map((dropIn) => dropIn.path),
   }
-  if (fileError !== undefined) return { ...loaded, mistakes: [fileError] }
+  if (errors.length > 0) return { ...loaded, mistakes: errors }
   if (loaded.mistakes.length > 0) return loaded
   return { ...loaded, ...addKeyFile(loaded.settings, (name) => context.readFile(name)) }
 }
@@ -174,23 +169,4 @@ function settingsError(errors: readonly SettingsError[]): Command {
 
 function resolvePath({ baseDir }: CliContext, name: string | undefined): string | undefined {
   return name === undefined || baseDir === '' || isAbsolute(name) ? name : join(baseDir, name)
-}
-
-/**
- * Reads and parses the settings file. A missing file is an error only if its path was specified
- * explicitly.
- */
-function readSettingsFile(
-  context: CliContext,
-  explicitPath: string | undefined,
-): TomlFile | SettingsError | undefined {
-  const path = explicitPath ?? DEFAULT_FILE
-  try {
-    const text = context.readFile(path)
-    if (text !== undefined) return parseToml(path, text)
-    const hint = /(?:^|\/)~/.test(path) ? `: ${TILDE_WARNING}` : ''
-    return explicitPath === undefined ? undefined : { where: path, what: `no such file${hint}` }
-  } catch (error) {
-    return { where: path, what: `cannot be read: ${errorMessage(error)}` }
-  }
 }

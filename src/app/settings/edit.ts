@@ -1,10 +1,46 @@
+import { existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { invalid } from '../../kernel/errors.ts'
+import { dropInDirectory, listDropIns } from './files.ts'
 import { locateValues } from './toml-positions.ts'
 import { parseToml } from './toml.ts'
 
 /** Maps a setting key such as `cluster.members` to its new value in TOML syntax. */
 export type SettingEdits = Readonly<Record<string, string>>
+
+/**
+ * Returns the new text of each file that `edits` change, by path, and writes nothing. A setting is
+ * edited in the last file that sets it, so that no other file overrides the edit. Other settings go
+ * to the drop-in `dropInName` if conf.d exists, and to the main file otherwise.
+ */
+export function planSettingEdits(
+  mainFile: string,
+  dropInName: string,
+  edits: SettingEdits,
+): ReadonlyMap<string, string> {
+  const paths = [mainFile, ...listDropIns(mainFile)]
+  const before = new Map(paths.map((path) => [path, readFileSync(path, 'utf8')]))
+  const directory = dropInDirectory(mainFile)
+  const hasDirectory = directory !== undefined && existsSync(directory)
+  const fallback = hasDirectory ? join(directory, dropInName) : mainFile
+  const targetOf = ([key]: readonly [string, string]): string =>
+    paths.findLast((path) => isSetIn(path, before.get(path) ?? '', key)) ?? fallback
+  const after = new Map<string, string>()
+  for (const [path, entries] of Map.groupBy(Object.entries(edits), targetOf)) {
+    const text = editSettings(path, before.get(path) ?? '', Object.fromEntries(entries))
+    if (text !== before.get(path)) after.set(path, text)
+  }
+  return after
+}
+
+function isSetIn(path: string, text: string, key: string): boolean {
+  const file = parseToml(path, text)
+  if ('what' in file) throw invalid(`${file.where} ${file.what}`)
+  const [section = '', name = ''] = key.split('.')
+  const table = file.tables[section]
+  return typeof table === 'object' && table !== null && Object.hasOwn(table, name)
+}
 
 /**
  * Returns the text of a settings file with the values in `edits` set. Everything else, including

@@ -28,6 +28,8 @@ export type Env = Readonly<Record<string, string | undefined>>
 /** The sources of setting values, in increasing order of precedence. */
 export interface SettingSources {
   readonly file: TomlFile | undefined
+  /** The files in conf.d. A later file overrides an earlier file, key by key. */
+  readonly dropIns?: readonly TomlFile[]
   readonly env: Env
   readonly flags: readonly SettingFlag[]
 }
@@ -63,16 +65,17 @@ export interface SettingsWarning extends SettingsError {
 }
 
 /**
- * Resolves the settings, with flags overriding the environment, then the file, then the defaults.
- * Overridden values are validated too.
+ * Resolves the settings, with flags overriding the environment, then the files, then the
+ * defaults. Overridden values are validated too.
  */
 export function resolveSettings(sources: SettingSources, host: HostFacts): SettingsResult {
   const variables = Object.entries(sources.env).filter(([name, value = '']) => {
     return !isServiceLink(name, value)
   })
   const reader = new SettingsResolver({ ...sources, env: Object.fromEntries(variables) })
-  const namesIn = (section: string): readonly string[] =>
-    Object.keys(tableAt(sources.file?.tables, section) ?? {})
+  const namesIn = (section: string): readonly string[] => [
+    ...new Set(reader.files.flatMap(({ tables }) => Object.keys(tableAt(tables, section) ?? {}))),
+  ]
   const named = { bridge: namesIn('bridge'), notify: namesIn('notify') }
   const settings = describeSettings((...row) => reader.resolve(...row), host, named)
   const errors = [...reader.errors, ...reader.unknownKeys(), ...reader.unknownVariables()]
@@ -105,12 +108,15 @@ interface Candidate {
 
 class SettingsResolver {
   readonly #sources: SettingSources
+  readonly files: readonly TomlFile[]
   readonly rows: EffectiveSetting[] = []
   readonly errors: SettingsError[] = []
   readonly warnings: SettingsWarning[] = []
 
   constructor(sources: SettingSources) {
+    const { file, dropIns = [] } = sources
     this.#sources = sources
+    this.files = file === undefined ? dropIns : [file, ...dropIns]
   }
 
   resolve<T>(key: string, kind: SettingType<T>, defaultValue: T, options: SettingOptions): T {
@@ -145,7 +151,8 @@ class SettingsResolver {
     kind: SettingType<T>,
   ): readonly Candidate[] {
     const lookUp = (name: string): readonly (Candidate | undefined)[] => {
-      return [this.#inFile(name), this.#inEnv(name), this.#inFlags(name, kind)]
+      const inFiles = this.files.map((file) => this.#inFile(file, name))
+      return [...inFiles, this.#inEnv(name), this.#inFlags(name, kind)]
     }
     const formerValues = formerKey === undefined ? [] : lookUp(formerKey)
     return lookUp(key).flatMap((current, i) => {
@@ -164,13 +171,12 @@ class SettingsResolver {
     return this.rows.flatMap(({ formerKey }) => formerKey ?? [])
   }
 
-  #inFile(key: string): Candidate | undefined {
-    const { file } = this.#sources
+  #inFile(file: TomlFile, key: string): Candidate | undefined {
     const sections = key.split('.')
     const leaf = sections.pop() ?? ''
-    const table = sections.reduce((tables, name) => tableAt(tables, name), file?.tables)
+    const table = sections.reduce<TomlFile['tables'] | undefined>(tableAt, file.tables)
     const value = table?.[leaf]
-    if (file === undefined || value === undefined) return undefined
+    if (value === undefined) return undefined
     return { key, where: locationOf(file, key, 'value'), raw: { form: 'toml', value } }
   }
 
@@ -199,10 +205,12 @@ class SettingsResolver {
   }
 
   *deprecationWarnings(): Iterable<SettingsError> {
-    const { file, env, flags } = this.#sources
+    const { env, flags } = this.#sources
     for (const key of DEPRECATED_SETTINGS.keys()) {
       const what = deprecationMessage(key)
-      if (file?.places.has(key) === true) yield { where: locationOf(file, key, 'key'), what }
+      for (const file of this.files) {
+        if (file.places.has(key)) yield { where: locationOf(file, key, 'key'), what }
+      }
       const variable = envAndFlagOf(key).env
       if ((env[variable] ?? '') !== '') yield { where: variable, what }
       const flag = flags.find((use) => use.key === key)
@@ -211,8 +219,10 @@ class SettingsResolver {
   }
 
   *unknownKeys(): Iterable<SettingsError> {
-    const { file } = this.#sources
-    if (file === undefined) return
+    for (const file of this.files) yield* this.#unknownKeysIn(file)
+  }
+
+  *#unknownKeysIn(file: TomlFile): Iterable<SettingsError> {
     const keys = this.rows.map(({ key }) => key)
     const formerKeys = this.#formerKeys
     const sections = new Set(

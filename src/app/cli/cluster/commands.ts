@@ -203,9 +203,9 @@ function reportMissingEtcd(print: PrintLine): number {
 function applyMemberFile(file: MemberFile, home: LocalInstall, print: PrintLine): void {
   const isSameCluster = installedCa(home) === file.ca
   const hadEtcd = existsSync(etcdFile(home))
-  const changes = becomeMember(file, home)
+  const { files, changes } = becomeMember(file, home)
   if (changes.length === 0) print(`This host is member ${file.name}.`)
-  else print(`This host is member ${file.name}. Changed in ${home.file}:`)
+  else print(`This host is member ${file.name}. Changed in ${files.join(' and ') || home.file}:`)
   for (const change of changes) print(`  ${change}`)
   // A standalone server has no peer port open yet, so it needs a restart instead of a reload.
   if (isSameCluster && home.memberCount > 1) print('To apply the change: systemctl reload cairn')

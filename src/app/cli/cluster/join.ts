@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { invalid } from '../../../kernel/errors.ts'
-import { editSettings, type SettingEdits } from '../../settings/edit.ts'
+import { planSettingEdits, type SettingEdits } from '../../settings/edit.ts'
 import type { EffectiveSetting } from '../../settings/read.ts'
 import type { MemberSetting } from '../../settings/sections/cluster.ts'
 import { clientUrl, etcdYaml, memberPaths, type MemberPaths } from './etcd-yaml.ts'
@@ -63,22 +63,30 @@ export function localMember(file: MemberFile, install: LocalInstall): MemberSett
 }
 
 /**
- * Writes the certificates, the etcd configuration and the server's cluster settings. Returns one
- * line for each setting that changed.
+ * Writes the certificates, the etcd configuration and the server's cluster settings. Returns the
+ * settings files that were edited, and one line for each setting that changed.
  */
-export function becomeMember(file: MemberFile, install: LocalInstall): readonly string[] {
+export function becomeMember(
+  file: MemberFile,
+  install: LocalInstall,
+): { readonly files: readonly string[]; readonly changes: readonly string[] } {
   const self = localMember(file, install)
   const paths = memberPaths(install.dataDir)
-  const before = readFileSync(install.file, 'utf8')
   const edits = isServer(file) ? editsFor(file, self, paths, install) : {}
-  const after = editSettings(install.file, before, edits)
+  const edited = planSettingEdits(install.file, 'cluster.toml', edits)
   writeOwnedFile(paths.key, file.key, PRIVATE_FILE_MODE)
   writeOwnedFile(paths.cert, file.cert, PUBLIC_FILE_MODE)
   writeOwnedFile(paths.ca, file.ca, PUBLIC_FILE_MODE)
   // An etcd that already has data ignores the initial member list.
   writeOwnedFile(etcdFile(install), etcdYaml(file, self, paths), PUBLIC_FILE_MODE)
-  if (after !== before) replaceFile(install.file, after)
-  return Object.entries(edits).flatMap(([key, value]) => describeChange(key, value, install.rows))
+  for (const [path, text] of edited) {
+    if (existsSync(path)) replaceFile(path, text)
+    else writeOwnedFile(path, text, PUBLIC_FILE_MODE)
+  }
+  const changes = Object.entries(edits).flatMap(([key, value]) => {
+    return describeChange(key, value, install.rows)
+  })
+  return { files: [...edited.keys()], changes }
 }
 
 /** Returns true if the member runs a Cairn server. A witness runs only etcd. */

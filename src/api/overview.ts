@@ -37,6 +37,8 @@ export interface ProblemJson {
   readonly namespace: string | null
   readonly group: string | null
   readonly name: string | null
+  /** The name of an unreachable member, whose address is in `name`. */
+  readonly member?: string | undefined
   /** The address of the last instance, if the service has none left. */
   readonly instance: string | null
   /**

@@ -6,7 +6,14 @@ import { millis } from '../../src/kernel/brand.ts'
 const GOOD = { canSave: true, members: [], zones: [], files: [], isOpenToNetwork: false }
 
 function member(address: string, state: ListedMember['state']): ListedMember {
-  return { name: '', address, state, peerPort: 7848, lastSeenAt: millis(17), version: '1' }
+  return {
+    name: address.slice(0, 1),
+    address,
+    state,
+    peerPort: 7848,
+    lastSeenAt: millis(17),
+    version: '1',
+  }
 }
 
 test('a healthy server has no warnings', () => {
@@ -23,8 +30,8 @@ test('each warning has a code and a subject', () => {
   expect(serverWarnings(bad)).toEqual([
     { code: 'no_majority', count: 2, of: 3 },
     { code: 'disk_full', name: 'durable', count: 1, of: 1 },
-    { code: 'member_silent', name: 'b:1', count: 1, of: 3, since: 17 },
-    { code: 'member_silent', name: 'c:1', count: 1, of: 3, since: 17 },
+    { code: 'member_silent', name: 'b:1', member: 'b', count: 1, of: 3, since: 17 },
+    { code: 'member_silent', name: 'c:1', member: 'c', count: 1, of: 3, since: 17 },
     { code: 'broken_zone', name: 'example.test.', count: 2, of: 2 },
     { code: 'open', count: 1, of: 1 },
   ])

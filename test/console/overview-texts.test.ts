@@ -78,6 +78,11 @@ test('the headline counts problems beyond the limit of the list', () => {
   )
 })
 
+test('the headline names an unreachable member', () => {
+  const silent = { ...DEAD, code: 'member_silent', name: '10.0.0.3:8848', member: 'c' } as const
+  expect(headlineOf([silent, HALF])).toBe('Member c is unreachable')
+})
+
 test('the states of the services add up to their number', () => {
   expect(describeServiceStates({ services: 5, well: 5, empty: 0, removed: 0 })).toBe('')
   expect(describeServiceStates({ services: 16, well: 5, empty: 8, removed: 1 })).toMatch(

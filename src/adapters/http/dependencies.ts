@@ -109,6 +109,8 @@ export interface ServerProblem {
   readonly code: 'no_majority' | 'member_silent' | 'broken_zone' | 'disk_full' | 'open'
   /** The affected member, zone or file. Undefined if the whole server is affected. */
   readonly name?: string
+  /** The name of an unreachable member, whose address is in `name`. */
+  readonly member?: string
   /**
    * Number of affected items, such as unreachable members. The field `of` holds the total number of
    * such items.

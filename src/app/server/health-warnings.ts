@@ -26,8 +26,8 @@ export function serverWarnings(health: ServerHealth): readonly ServerProblem[] {
     ...files.flatMap(([name, isFull]): readonly ServerProblem[] =>
       isFull ? [{ code: 'disk_full', name, ...single }] : [],
     ),
-    ...unreachable.map(({ address: name, lastSeenAt: since }): ServerProblem => {
-      return { code: 'member_silent', name, count: 1, of: members.length, since }
+    ...unreachable.map(({ address: name, name: member, lastSeenAt: since }): ServerProblem => {
+      return { code: 'member_silent', name, member, count: 1, of: members.length, since }
     }),
     ...zones.flatMap(({ zone, errors }): readonly ServerProblem[] =>
       errors === 0 ? [] : [{ code: 'broken_zone', name: zone, count: errors, of: errors }],

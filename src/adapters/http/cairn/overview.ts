@@ -55,8 +55,8 @@ export function overviewEndpoint(deps: HttpDeps): AnyEndpoint {
   })
 }
 
-function serverProblemToJson({ code, name, count, of, since }: ServerProblem): ProblemJson {
-  const subject = { namespace: null, group: null, name: name ?? null, instance: null }
+function serverProblemToJson({ code, name, member, count, of, since }: ServerProblem): ProblemJson {
+  const subject = { namespace: null, group: null, name: name ?? null, member, instance: null }
   return { code, level: LEVELS[code], ...subject, count, of, since: isoDateOrNull(since) }
 }
 

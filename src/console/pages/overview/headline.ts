@@ -15,7 +15,8 @@ export function headlineOf(
   if (emptied + down > 0) return texts.noHealthy(emptied + down)
   if (worst.code === 'unhealthy') return texts.unhealthy(unhealthy)
   if (worst.code === 'member_silent' && counts.member_silent === 1) {
-    return texts.problems.member_silent.summary(worst).replace('{name}', () => worst.name ?? '')
+    const name = worst.member ?? worst.name ?? ''
+    return texts.problems.member_silent.summary(worst).replace('{name}', () => name)
   }
   return texts.issueCount(totalOf(counts))
 }

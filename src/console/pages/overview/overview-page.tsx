@@ -185,7 +185,8 @@ function ProblemList({ problems, total }: { problems: readonly Problem[]; total:
 
 function ProblemItem({ problem }: { problem: Problem }) {
   const texts = overviewTexts()
-  const { code, level, namespace, name, since } = problem
+  const { code, level, namespace, since } = problem
+  const name = problem.member ?? problem.name
   const { summary, detail } = texts.problems[code]
   const isEmpty = code === 'no_instance'
   const link = detailsLinkOf(problem)

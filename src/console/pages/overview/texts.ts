@@ -53,7 +53,7 @@ const PROBLEMS_EN: Readonly<Record<Code, ProblemTexts>> = {
   },
   member_silent: {
     summary: () => 'Member {name} is unreachable',
-    detail: () => 'The other members have taken over.',
+    detail: ({ name }) => `Its address is ${name}. The other members have taken over.`,
   },
   broken_zone: {
     summary: ({ count }) => `{name} has ${plural(count, 'error', 'errors')}`,
@@ -107,7 +107,10 @@ const PROBLEMS_ZH: Readonly<Record<Code, ProblemTexts>> = {
     summary: ({ of }) => `{name} 全部 ${number(of)} 个实例已摘流或下线`,
     detail: () => 'DNS 不返回任何实例。',
   },
-  member_silent: { summary: () => '节点 {name} 失联', detail: () => '已由其他节点接管。' },
+  member_silent: {
+    summary: () => '节点 {name} 失联',
+    detail: ({ name }) => `地址为 ${name}，已由其他节点接管。`,
+  },
   broken_zone: {
     summary: ({ count }) => `{name} 有 ${number(count)} 处错误`,
     detail: () => 'DNS 继续使用上一个版本，错误位置见日志。',

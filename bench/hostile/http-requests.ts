@@ -16,6 +16,15 @@ const DEFAULT_PARAMS =
   'dataId=app.yaml&group=DEFAULT_GROUP&groupName=DEFAULT_GROUP&content=a&nid=1&id=1&metadata=a=b&' +
   'customNamespaceId=dev&namespaceName=dev&namespaceDesc=dev'
 
+const SKIPPED: ReadonlySet<string> = new Set([
+  // Scrapes are rate-limited instead; see `adapters/http/operations/metrics-throttle.ts`.
+  '/metrics',
+  // The response never ends.
+  '/cairn/v1/events',
+  // All later requests would be denied.
+  '/cairn/v1/access/close',
+])
+
 /** Every route of the server, with its example's parameters if it has one. */
 const ROUTES: readonly Example[] = await (async () => {
   await using fixture = new HttpFixture()
@@ -26,8 +35,7 @@ const ROUTES: readonly Example[] = await (async () => {
     const [method = '', path = ''] = route.split(' ')
     return { route, method, path: `${path}?${DEFAULT_PARAMS}`, form: undefined }
   })
-  // Metrics scrapes are rate-limited instead; see `adapters/http/operations/metrics-throttle.ts`.
-  return [...EXAMPLES, ...all].filter(({ path }) => path !== '/metrics')
+  return [...EXAMPLES, ...all].filter(({ path }) => !SKIPPED.has(path.split('?')[0] ?? ''))
 })()
 
 /** One valid request for every route. */

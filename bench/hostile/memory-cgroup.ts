@@ -22,7 +22,9 @@ export class MemoryCgroup implements Disposable {
     const v1 = /^\d+:memory:(.*)$/m.exec(own)?.[1]
     const parent = v1 === undefined ? (/^0::(.*)$/m.exec(own)?.[1] ?? '') : join('memory', v1)
     this.#files = v1 === undefined ? FILES.v2 : FILES.v1
-    this.#path = join(ROOT, parent, `cairn-bench-${process.pid}`)
+    this.#path = join(ROOT, parent, 'cairn-bench')
+    // An interrupted run leaves its cgroup behind.
+    if (existsSync(this.#path)) rmdirSync(this.#path)
     mkdirSync(this.#path)
     try {
       writeFileSync(join(this.#path, this.#files.limit), String(bytes))

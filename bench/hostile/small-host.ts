@@ -40,10 +40,12 @@ type Load = readonly [name: string, run: (server: TestServer) => Promise<string>
 function abuse(isUnreadLists: boolean): Load[1] {
   return async (server) => {
     const options = { connections: 2_000, beating: 500, seconds, isUnreadLists }
-    const { beats, lost, expired, unanswered } = await measureUnderAbuse(server, options)
-    const remark = `${lost} of ${beats} heartbeats lost, ${unanswered} DNS queries unanswered`
-    if (lost + expired + unanswered > 0) throw new Error(`${remark}, ${expired} instances expired`)
-    return remark
+    const { beats, lost, beatP50, expired, unanswered } = await measureUnderAbuse(server, options)
+    if (lost + expired + unanswered > 0) process.exitCode = 1
+    return (
+      `${lost} of ${beats} heartbeats lost (p50 ${beatP50.toFixed(0)} ms), ` +
+      `${expired} instances expired, ${unanswered} DNS queries unanswered`
+    )
   }
 }
 

@@ -40,6 +40,15 @@ export interface ServiceSearchResponse {
  */
 export interface ServiceResponse extends ServiceSummaryJson {
   readonly metadata: Readonly<Record<string, string>>
+  readonly protectThreshold: number
+  /** True if a route or the split selects instances by database role. */
+  readonly usesRoles: boolean
+  /** True if the service or one of its clusters has a check that can read database roles. */
+  readonly hasRoleCheck: boolean
+  /** The former primaries that DNS does not return as primary, as `host:port`. */
+  readonly superseded: readonly string[]
+  /** The labels given to `cairn apply --owner`, each with the keys that its service file sets. */
+  readonly owners: readonly { readonly name: string; readonly keys: readonly string[] }[]
   /** True if DNS returns unhealthy instances because no healthy ones exist. */
   readonly isFailOpen: boolean
   readonly names: readonly {
@@ -102,7 +111,13 @@ export interface InstanceJson {
    * The drain in progress, or null. New DNS answers omit the instance from the time `outAt`. At
    * `clearAt`, cached answers have expired and the instance can be stopped safely.
    */
-  readonly drain: { readonly by: string; readonly outAt: string; readonly clearAt: string } | null
+  readonly drain: {
+    readonly by: string
+    /** The label of the script that started the drain. */
+    readonly owner?: string | undefined
+    readonly outAt: string
+    readonly clearAt: string
+  } | null
   /**
    * The values that an operator has overridden (`set`) and those that the client registered
    * (`client`), or null without an override. Older servers omit this field.
@@ -114,6 +129,19 @@ export interface InstanceJson {
   readonly excluded?: InstanceReason | undefined
   /** Index of the instance's part in `route.split`. Absent without a split. */
   readonly part?: number | undefined
+  /** The confirmed database role. Absent unless the service routes by role. */
+  readonly role?: 'primary' | 'replica' | 'superseded' | 'contested' | undefined
+  /**
+   * The gRPC client that registered the instance. `app` and `agent` are absent if the client is
+   * connected to another member.
+   */
+  readonly client?:
+    | {
+        readonly ip: string
+        readonly app?: string | undefined
+        readonly agent?: string | undefined
+      }
+    | undefined
 }
 export interface OverrideJson {
   readonly by: string
@@ -149,6 +177,31 @@ export interface SaveWeightsBody {
     readonly from: number
     readonly to: number
   }[]
+}
+
+/** Response of `GET service/routing`: how each DNS name of a service divides its answers. */
+export interface RoutingResponse {
+  /** The service's own name, followed by its extra names. */
+  readonly names: readonly {
+    readonly name: string
+    /** Absent if the name has neither a route nor a split. */
+    readonly route?: RouteJson | undefined
+    /** The number of instances that have a share of the name's answers. */
+    readonly returned: number
+    /** True if the name selects by role and this member does not know the roles yet. */
+    readonly lacksRoles: boolean
+  }[]
+  /** The number of instances, including those beyond the limit. */
+  readonly total: number
+  readonly instances: readonly (Pick<InstanceJson, 'ip' | 'port' | 'cluster' | 'isEphemeral'> & {
+    /** The instance's share of each of `names`, from 0 to 1. */
+    readonly shares: readonly number[]
+  })[]
+}
+
+/** Response of `PUT service/threshold`. */
+export interface ThresholdResponse {
+  readonly protectThreshold: number
 }
 
 /** The instance that a response of `instance/drain` or `instance/override` refers to. */
@@ -195,7 +248,16 @@ export interface ChecksResponse {
   }[]
 }
 
-interface CheckSettingJson {
+export type CheckResultJson = ChecksResponse['results'][number]
+
+/** Response of `POST service/check/test`. */
+export interface CheckTestResponse {
+  /** The number of instances that the check applies to, including those that were not tested. */
+  readonly total: number
+  readonly results: readonly (CheckResultJson & Pick<InstanceJson, 'ip' | 'port'>)[]
+}
+
+export interface CheckSettingJson {
   /** The check's type and options, without the password. Null if no check is set. */
   readonly check: { readonly type: string; readonly [option: string]: unknown } | null
   readonly hasPassword: boolean

@@ -56,6 +56,7 @@ import { StallFencing } from './distro/stall-fencing.ts'
 import { SwitchStore } from './health/switches.ts'
 import { RegistryCounts } from './registry-counts.ts'
 import { BridgeStatuses } from './views/bridge-statuses.ts'
+import { CheckTests } from './naming/check-tests.ts'
 import { createViews, type Views, type ViewSettings } from './views/views.ts'
 import { BackgroundIterator } from './push/background-iterator.ts'
 
@@ -108,6 +109,7 @@ export interface Engine extends Disposable, Views {
   readonly switches: SwitchStore
   readonly health: LeaseExpiry
   readonly probes: ProbeDriver
+  readonly checkTests: CheckTests
   readonly roles: RoleDriver
   readonly bridges: Bridges
   readonly bridgeStatuses: BridgeStatuses
@@ -320,6 +322,7 @@ export function createEngine(
     history,
     health,
     probes,
+    checkTests: new CheckTests({ naming, probes, clock }),
     roles,
     connections,
     deliveries,

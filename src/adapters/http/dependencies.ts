@@ -171,6 +171,7 @@ type UseCase =
   | 'definitions'
   | 'overrides'
   | 'probes'
+  | 'checkTests'
   | 'roles'
   | 'bridges'
   | 'bridgeStatuses'

@@ -2,7 +2,7 @@ import { formatAddress } from '../../kernel/address.ts'
 import { CairnError, invalid } from '../../kernel/errors.ts'
 import { findRejectedMetadata } from '../dns/compile/metadata-errors.ts'
 import { validateMetadata, type MetadataLimits } from '../nacos/parse-metadata.ts'
-import type { Checker } from '../registry/checkers/checker.ts'
+import { hasRoleCheck } from '../registry/clusters.ts'
 import { DEFAULT_CLUSTER, instanceKey, type InstanceKey } from '../registry/ids.ts'
 import { DRAIN_KEY, NO_METADATA, type Instance, type Metadata } from '../registry/instance.ts'
 import { lengthOfOwners, OWNER_KEY, type ServiceOwner } from '../registry/owners.ts'
@@ -27,11 +27,6 @@ const OWNERS_LENGTH_MAX = 200_000
 /** The name of the entry that holds the policy of owners that have left. */
 const DEPARTED = ''
 const CONFLICTS_LISTED = 10
-const ROLE_CHECK_TYPES: ReadonlySet<Checker['type'] | undefined> = new Set([
-  'POSTGRES',
-  'MYSQL',
-  'REDIS',
-])
 
 export interface DefinitionRequest {
   /** Undefined if the owner no longer lists the service. */
@@ -282,11 +277,6 @@ class Planner {
     }
     return { ...settings, owners: owners.length === 0 ? undefined : owners }
   }
-}
-
-function hasRoleCheck({ check, clusters }: ServiceSettings): boolean {
-  const checkers = [check, ...clusters.values().map(({ checker }) => checker)]
-  return checkers.some((checker) => ROLE_CHECK_TYPES.has(checker?.type))
 }
 
 function keyOf({ ip, port, cluster }: InstanceDefinition): InstanceKey {

@@ -77,6 +77,18 @@ export function checkerOf(
   return { checker: check, checkPort: undefined }
 }
 
+const ROLE_CHECK_TYPES: ReadonlySet<Checker['type'] | undefined> = new Set([
+  'POSTGRES',
+  'MYSQL',
+  'REDIS',
+])
+
+/** Returns true if the service or one of its clusters has a check that can read database roles. */
+export function hasRoleCheck({ check, clusters }: CheckSettings): boolean {
+  const checkers = [check, ...clusters.values().map(({ checker }) => checker)]
+  return checkers.some((checker) => ROLE_CHECK_TYPES.has(checker?.type))
+}
+
 /** Returns a cluster's own check, including its port, or undefined if it has none. */
 export function ownCheckerOf(cluster: ServiceClusterSettings | undefined): Checker | undefined {
   if (cluster === undefined || !hasOwnCheck(cluster)) return undefined

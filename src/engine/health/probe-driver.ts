@@ -37,6 +37,8 @@ const SLOW_MS = 1_500
 const SLOW_SHARE = 0.25
 /** Maximum delay before a slow check that found no slot is tried again. */
 const SLOW_RETRY_MS = 1_000
+/** The share of the concurrency limit that tests of unsaved checks may occupy. */
+const TEST_SHARE = 0.1
 
 export interface ProbeOptions {
   /** Whether active health checks run. If false, health is left unchanged. */
@@ -112,6 +114,8 @@ export class ProbeDriver implements Disposable {
   readonly #counts = new CheckCounts()
   readonly #targets: CheckTargets
   readonly #running = new Map<ProbeTarget, RunningCheck>()
+  /** The running tests of unsaved checks, each as the function that aborts it. */
+  readonly #tests = new Set<() => void>()
   /** Number of running slow checks, by service ID. */
   readonly #slowCounts = new Map<string, number>()
   /** Token-bucket balance of checks that may start, last refilled at `#allowedAt`. */
@@ -198,7 +202,7 @@ export class ProbeDriver implements Disposable {
     if (target === undefined || target.startedAt >= since) return
     const now = this.#deps.clock.now()
     this.#refill(now)
-    const isFull = running === undefined && this.#running.size >= this.#options.concurrentMax
+    const isFull = running === undefined && this.#usedSlots >= this.#options.concurrentMax
     if (this.#allowance < 1 || isFull || (running === undefined && !this.#hasSlot(target))) return
     this.#allowance--
     running?.attempt.abort()
@@ -207,10 +211,49 @@ export class ProbeDriver implements Disposable {
     this.#arm()
   }
 
+  /**
+   * Runs a check once, within the limits of scheduled checks, and returns its result without
+   * recording it. The result is `untried` if checks are disabled or a limit is reached.
+   */
+  async test(check: HealthCheck): Promise<CheckResult> {
+    const { clock, prober, switches } = this.#deps
+    const { isEnabled, concurrentMax } = this.#options
+    const [startedAt, at] = [clock.now(), clock.wall()]
+    const skip = (cause: string): CheckResult => ({
+      outcome: 'untried',
+      error: cause,
+      at,
+      tookMs: 0,
+    })
+    if (!isEnabled || !switches.current.healthCheckEnabled) return skip('checks_disabled')
+    this.#refill(startedAt)
+    const isFull =
+      this.#usedSlots >= concurrentMax || this.#tests.size >= concurrentMax * TEST_SHARE
+    if (isFull || this.#allowance < 1) return skip('busy')
+    this.#allowance--
+    return new Promise((resolve) => {
+      const finish = (result: ProbeResult): void => {
+        timer[Symbol.dispose]()
+        this.#tests.delete(abort)
+        resolve({ ...result, at, tookMs: Math.round(clock.now() - startedAt) })
+      }
+      const attempt = prober.probe(check, finish)
+      const abort = (): void => finish(attempt.abort())
+      // As with a scheduled check, the prober gets time to report its own timeout first.
+      const timer = clock.after(millis(checkTimeoutMs(check) + SWEEP_MS), abort)
+      this.#tests.add(abort)
+    })
+  }
+
   [Symbol.dispose](): void {
+    for (const abort of this.#tests) abort()
     this.#timer?.[Symbol.dispose]()
     for (const { attempt } of this.#running.values()) attempt.abort()
     this.#running.clear()
+  }
+
+  get #usedSlots(): number {
+    return this.#running.size + this.#tests.size
   }
 
   #scheduleAt(target: ProbeTarget, dueAt: number): void {
@@ -253,7 +296,7 @@ export class ProbeDriver implements Disposable {
     const { concurrentMax } = this.#options
     this.#refill(now)
     const capacity = (slots: number): number =>
-      Math.max(0, Math.min(Math.floor(this.#allowance), slots - this.#running.size))
+      Math.max(0, Math.min(Math.floor(this.#allowance), slots - this.#usedSlots))
     this.#startFrom(this.#roleSchedule, Math.ceil(capacity(concurrentMax) * ROLE_SHARE), now)
     // Checks with long timeouts must not occupy the slots that role checks will need.
     const reserved = Math.min(this.#targets.roleChecks, Math.floor(concurrentMax / 2))

@@ -1,19 +1,25 @@
-import type { InstanceStateCode, StateReason } from '../../api/services.ts'
+import type { InstanceJson, InstanceStateCode, RouteJson, StateReason } from '../../api/services.ts'
 import type { DenialReason } from '../../core/auth/denial-reason.ts'
-import { partOf } from '../../core/dns/compile/route-plan.ts'
+import { findRejectedMetadata } from '../../core/dns/compile/metadata-errors.ts'
+import { lacksRoles, partOf } from '../../core/dns/compile/route-plan.ts'
 import { computeTrafficShares, type TrafficShares } from '../../core/dns/compile/traffic-shares.ts'
 import { reasonForStatus } from '../../core/dns/why/instance-reason.ts'
 import type { InstanceReason } from '../../core/dns/why/reasons.ts'
-import type { Instance } from '../../core/registry/instance.ts'
+import { connectionAddress } from '../../core/registry/ids.ts'
+import type { Instance, Metadata } from '../../core/registry/instance.ts'
+import { rolesOf, type InstanceRole } from '../../core/registry/roles.ts'
 import { DEFAULT_ROUTING, routingOf } from '../../core/registry/routing.ts'
 import { findService, type RegistryService, type ServiceRef } from '../../core/registry/state.ts'
+import { invalid } from '../../kernel/errors.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { DeniedHeartbeats } from '../auth/denied-heartbeats.ts'
 import type { Action, ReadService, WriteService } from '../auth/actions.ts'
 import type { LeaseExpiry } from '../health/lease-expiry.ts'
+import type { ClientConnections } from '../naming/connections.ts'
 import type { Naming } from '../naming/naming.ts'
 import type { EngineClock, ZonePublisher } from '../ports.ts'
 import type { Registry } from '../registry.ts'
+import { ScanQueue } from '../scan-queue.ts'
 import { yieldToEventLoop } from '../time-slicer.ts'
 import { stateReasonOf, instanceStateOf } from './instance-state.ts'
 import { listInvalidMetadata, type RoutingView } from './service-routing.ts'
@@ -43,6 +49,26 @@ export interface InstanceView {
   readonly excluded: InstanceReason | undefined
   /** Index of the instance's part of the split. Undefined without a split. */
   readonly part: number | undefined
+  readonly role: InstanceRole | undefined
+  readonly client: InstanceJson['client']
+}
+
+/** How every DNS name of a service divides its answers among the instances. */
+export interface SharesView {
+  /** The service's own DNS name, without the zone. */
+  readonly dns: string
+  /** The service's own name, which has no label, followed by its extra names. */
+  readonly names: readonly {
+    readonly label: string | undefined
+    readonly route: RouteJson | undefined
+    readonly returned: number
+    readonly lacksRoles: boolean
+  }[]
+  /** The number of instances, including those beyond the limit. */
+  readonly total: number
+  readonly instances: readonly Instance[]
+  /** The shares of each of `instances`, in the order of `names`. */
+  readonly shares: readonly (readonly number[])[]
 }
 
 export interface ServiceView extends RoutingView {
@@ -58,6 +84,7 @@ interface Deps {
   readonly registry: Pick<Registry, 'snapshot'>
   readonly zones: Pick<ZonePublisher, 'hasNames'>
   readonly naming: Pick<Naming, 'find'>
+  readonly connections: Pick<ClientConnections, 'clients'>
   readonly serviceViews: ServiceViews
   readonly health: LeaseExpiry
   readonly deniedHeartbeats: Pick<DeniedHeartbeats, 'queryCluster'>
@@ -71,9 +98,11 @@ const ORDER: readonly InstanceStateCode[] = ['unhealthy', 'draining', 'off', 'we
 /** Builds the detail view of one service and its instances. */
 export class ServiceDetails {
   readonly #deps: Deps
+  readonly #scans: ScanQueue
 
   constructor(deps: Deps) {
     this.#deps = deps
+    this.#scans = new ScanQueue(deps.clock)
   }
 
   /**
@@ -93,7 +122,7 @@ export class ServiceDetails {
     const shares = computeTrafficShares(service, failOpen)
     const instances: InstanceView[] = []
     for (const instance of first) {
-      instances.push({ ...this.#describe(grant, instance), ...trafficOf(shares, instance) })
+      instances.push({ ...this.#describe(service, instance), ...trafficOf(shares, instance) })
       if (instances.length % SLICE === 0) await yieldToEventLoop(clock)
     }
     return {
@@ -123,6 +152,41 @@ export class ServiceDetails {
     return { route, invalidMetadata: listInvalidMetadata(service, zones) }
   }
 
+  /**
+   * Computes the shares of at most `limit` instances, as if the service had `metadata` if that is
+   * given. Returns undefined if the service does not exist. Throws `invalid_argument` for metadata
+   * that an edit could not store.
+   */
+  shares(
+    grant: Grant<ReadService>,
+    metadata: Metadata | undefined,
+    limit: number,
+  ): Promise<SharesView | undefined> {
+    const { naming, serviceViews, failOpen } = this.#deps
+    return this.#scans.enqueue(grant.client, async () => {
+      const stored = naming.find(grant)
+      if (stored === undefined) return undefined
+      const settings = metadata === undefined ? stored.settings : { ...stored.settings, metadata }
+      const error = findRejectedMetadata(stored.settings.metadata, settings.metadata, 'service')
+      if (error !== undefined) throw invalid(`${error.key}: ${error.message}`)
+      const service = { ...stored, settings }
+      const { list } = service.instances
+      const instances = list.slice(0, limit)
+      const names: SharesView['names'][number][] = []
+      const shares = instances.map((): number[] => [])
+      for (const label of [undefined, ...routingOf(settings).names.keys()]) {
+        const traffic = computeTrafficShares(service, failOpen, label)
+        const { route, plan } = traffic
+        const returned = list.filter((instance) => traffic.shareOf(instance) > 0).length
+        names.push({ label, route, returned, lacksRoles: lacksRoles(service, plan.route) })
+        for (const [i, instance] of instances.entries()) shares[i]?.push(traffic.shareOf(instance))
+        if (list.length >= SLICE) await this.#scans.pause()
+      }
+      const { dns } = serviceViews.describe(stored)
+      return { dns, names, total: list.length, instances, shares }
+    })
+  }
+
   async #withDenials(
     service: ServiceRef,
     instances: readonly InstanceView[],
@@ -134,15 +198,20 @@ export class ServiceDetails {
     })
   }
 
-  #describe(
-    grant: Grant<ReadService | WriteService>,
-    instance: Instance,
-  ): Omit<InstanceView, keyof Traffic> {
+  #describe(service: RegistryService, instance: Instance): Omit<InstanceView, keyof Traffic> {
     const { health, clock } = this.#deps
     const reason = stateReasonOf(instance, clock.wall())
-    const { lastSeenAt, removedAt } = health.leaseStatusOf(grant.action.service, instance) ?? {}
+    const { lastSeenAt, removedAt } = health.leaseStatusOf(service.ref, instance) ?? {}
     const error = reason === 'failed_check' || reason === 'pending' ? instance.failure : undefined
-    return { instance, state: instanceStateOf(instance), reason, error, lastSeenAt, removedAt }
+    const state = instanceStateOf(instance)
+    const [role, client] = [rolesOf(service)?.get(instance.key), this.#clientOf(instance)]
+    return { instance, state, reason, error, lastSeenAt, removedAt, role, client }
+  }
+
+  #clientOf({ connection }: Instance): InstanceJson['client'] {
+    if (connection === undefined) return undefined
+    const { app, agent } = this.#deps.connections.clients.get(connection) ?? {}
+    return { ip: connectionAddress(connection) ?? '', app, agent }
   }
 }
 

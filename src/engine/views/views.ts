@@ -17,6 +17,7 @@ import type { EngineClock, EnginePorts } from '../ports.ts'
 import type { ServiceSubscriptions } from '../push/subscriptions.ts'
 import { ChangeStreams } from './change-streams.ts'
 import { ConfigClientsView } from './config-clients.ts'
+import { HostViews } from './hosts.ts'
 import { Overviews } from './overviews.ts'
 import { RecentChangeLog } from './recent-changes.ts'
 import { NamespaceListView } from './namespace-list.ts'
@@ -33,6 +34,7 @@ export interface Views {
   readonly namespaceList: NamespaceListView
   readonly serviceViews: ServiceViews
   readonly serviceDetails: ServiceDetails
+  readonly hostViews: HostViews
   readonly overviews: Overviews
   readonly targets: PrometheusTargets
   readonly configClients: ConfigClientsView
@@ -105,6 +107,7 @@ export function createViews(
     changeStreams: new ChangeStreams({ ...deps, recentChanges, streamsMax }),
     namespaceList: new NamespaceListView(deps),
     serviceDetails: new ServiceDetails({ ...deps, serviceViews, failOpen }),
+    hostViews: new HostViews(deps),
     targets: new PrometheusTargets(deps),
     overviews: new Overviews({ ...deps, recentChanges }),
     configClients: new ConfigClientsView(deps),

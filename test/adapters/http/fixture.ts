@@ -209,6 +209,8 @@ export class HttpFixture implements AsyncDisposable {
     return {
       naming: this.member.naming,
       probes: this.member.probes,
+      checkTests: this.member.checkTests,
+      hostViews: this.member.hostViews,
       roles: this.member.roles,
       bridges: this.member.bridges,
       catalog: this.member.catalog,

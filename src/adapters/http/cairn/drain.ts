@@ -1,4 +1,4 @@
-import type { InstanceIdentityJson, DrainResponse } from '../../../api/services.ts'
+import type { InstanceIdentityJson, InstanceJson, DrainResponse } from '../../../api/services.ts'
 import { optionalParam, type RequestParams } from '../../../core/nacos/params.ts'
 import { parseInstanceAddress, type InstanceAddress } from '../../../core/nacos/parse-instance.ts'
 import { keepsDrain, type Drain } from '../../../core/registry/instance.ts'
@@ -12,7 +12,7 @@ import {
   instanceAuditName,
   instanceIdentityToJson,
 } from './instance-params.ts'
-import { jsonReply } from './json-replies.ts'
+import { isoDate, jsonReply } from './json-replies.ts'
 
 /**
  * Returns the endpoints that start and cancel draining an instance, which takes it out of DNS
@@ -70,6 +70,13 @@ export function drainEndpoints({ naming, audit, clock }: HttpDeps): readonly Any
 function parseDrainRequest(params: RequestParams): InstanceAddress & Pick<Drain, 'owner'> {
   const owner = optionalParam(params, 'owner')
   return { ...parseInstanceAddress(params), owner: owner === '' ? undefined : parseOwner(owner) }
+}
+
+/** Serializes the drain of a listed instance. */
+export function instanceDrainToJson(drain: Drain | undefined): InstanceJson['drain'] {
+  if (drain === undefined) return null
+  const { by, owner, outAt, clearAt } = drain
+  return { by, owner, outAt: isoDate(outAt), clearAt: isoDate(clearAt) }
 }
 
 function drainToJson({

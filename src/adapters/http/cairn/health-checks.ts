@@ -1,9 +1,12 @@
 import type {
+  CheckResultJson,
   ChecksResponse,
+  CheckTestResponse,
   CheckUpdateResponse,
   ReinstateResponse,
   ServiceChecksResponse,
 } from '../../../api/services.ts'
+import type { CheckResult } from '../../../core/health/check-log.ts'
 import {
   booleanParam,
   optionalParam,
@@ -12,7 +15,11 @@ import {
 } from '../../../core/nacos/params.ts'
 import { parseInstanceAddress } from '../../../core/nacos/parse-instance.ts'
 import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
-import { checkToJson, parseCheck } from '../../../core/registry/checkers/check-json.ts'
+import {
+  checkToJson,
+  parseCheck,
+  type CheckInput,
+} from '../../../core/registry/checkers/check-json.ts'
 import { passwordOf, type Checker } from '../../../core/registry/checkers/checker.ts'
 import { ownCheckerOf } from '../../../core/registry/clusters.ts'
 import { parseClusterName, parseHost, parsePort } from '../../../core/registry/ids.ts'
@@ -22,7 +29,7 @@ import { groupedName, type ServiceRef, type ServiceSettings } from '../../../cor
 import { addressOf } from '../../../core/roles/primary-record.ts'
 import type { InstanceCheckStatus } from '../../../engine/health/probe-driver.ts'
 import type { CheckRequest } from '../../../engine/naming/naming.ts'
-import { CairnError } from '../../../kernel/errors.ts'
+import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { parseJson } from '../../../kernel/json.ts'
 import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
@@ -39,8 +46,9 @@ export function healthCheckEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
   return [
     instanceChecksEndpoint(deps),
     serviceChecksEndpoint(deps),
-    updateEndpoint(deps, 'PUT', (params) => parseCheck(parseJson(requiredParam(params, 'check')))),
+    updateEndpoint(deps, 'PUT', parseCheckParam),
     updateEndpoint(deps, 'DELETE', () => undefined),
+    testEndpoint(deps),
     reinstateEndpoint(deps),
   ]
 }
@@ -103,7 +111,8 @@ function updateEndpoint(
     route: `${method} /service/check`,
     parse: ({ params }) => ({
       ref: parseServiceRef(params),
-      ...parseScope(params),
+      cluster: parseCluster(params),
+      isDryRun: booleanParam(params, 'dryRun', false),
       input: parseInput(params),
     }),
     access: writesService,
@@ -120,6 +129,35 @@ function updateEndpoint(
         passwordChanged: isPasswordChanged,
         ...checkSettingToJson(checker),
       } satisfies CheckUpdateResponse)
+    },
+  })
+}
+
+function testEndpoint({ checkTests, audit }: HttpDeps): AnyEndpoint {
+  return endpoint({
+    route: 'POST /service/check/test',
+    parse({ params }) {
+      const [ip, port] = [optionalParam(params, 'ip'), optionalParam(params, 'port')]
+      if ((ip === '') !== (port === '')) throw invalid('send both ip and port, or neither')
+      return {
+        ref: parseServiceRef(params),
+        cluster: parseCluster(params),
+        input: parseCheckParam(params),
+        address: ip === '' ? undefined : { ip: parseHost(ip), port: parsePort(port) },
+      }
+    },
+    access: writesService,
+    async handle({ ref, ...request }, grant) {
+      const address = request.address === undefined ? '' : ` ${addressOf(request.address)}`
+      const subject = `${ref.namespace}/${ref.group}/${ref.name}${address}`
+      const pending = checkTests.run(grant, request)
+      const { total, results } = await audit.log(grant, 'check_tested', subject, pending)
+      return jsonReply({
+        total,
+        results: results.map(({ ip, port, result }) =>
+          Object.assign({ ip, port }, resultToJson(result)),
+        ),
+      } satisfies CheckTestResponse)
     },
   })
 }
@@ -145,12 +183,13 @@ function reinstateEndpoint({ roles }: HttpDeps): AnyEndpoint {
   })
 }
 
-function parseScope(params: RequestParams): Omit<CheckRequest, 'input'> {
+function parseCheckParam(params: RequestParams): CheckInput {
+  return parseCheck(parseJson(requiredParam(params, 'check')))
+}
+
+function parseCluster(params: RequestParams): CheckRequest['cluster'] {
   const cluster = optionalParam(params, 'clusterName')
-  return {
-    cluster: cluster === '' ? undefined : parseClusterName(cluster),
-    isDryRun: booleanParam(params, 'dryRun', false),
-  }
+  return cluster === '' ? undefined : parseClusterName(cluster)
 }
 
 function serviceToJson(ref: ServiceRef): Pick<CheckUpdateResponse, 'namespace' | 'service'> {
@@ -209,13 +248,18 @@ function checksToJson(checked: InstanceCheckStatus | undefined): ChecksResponse 
     checker: check.checker.type,
     port: check.port,
     nextInMs: Math.round(nextInMs),
-    results: results.map(({ at, tookMs, outcome, error, role, certificateExpiresAt: expiry }) => ({
-      at: isoDate(at),
-      ms: tookMs,
-      result: outcome,
-      error,
-      role,
-      certificateExpiresAt: expiry === undefined ? undefined : isoDate(expiry),
-    })),
+    results: results.map(resultToJson),
+  }
+}
+
+function resultToJson(result: CheckResult): CheckResultJson {
+  const { at, tookMs, outcome, error, role, certificateExpiresAt: expiry } = result
+  return {
+    at: isoDate(at),
+    ms: tookMs,
+    result: outcome,
+    error,
+    role,
+    certificateExpiresAt: expiry === undefined ? undefined : isoDate(expiry),
   }
 }

@@ -14,10 +14,12 @@ import { namespacesEndpoint, strictModeEndpoint } from './namespace.ts'
 import { consoleConfigEndpoints } from './configs.ts'
 import { drainEndpoints } from './drain.ts'
 import { historyEndpoints } from './history.ts'
+import { hostEndpoints } from './hosts.ts'
 import { overrideEndpoints } from './override.ts'
 import { overviewEndpoint } from './overview.ts'
 import { persistentInstanceEndpoint } from './register.ts'
 import { cairnRoleEndpoints } from './roles.ts'
+import { routingEndpoint, thresholdEndpoint } from './routing.ts'
 import {
   metadataEndpoint,
   serviceClientsEndpoint,
@@ -47,6 +49,9 @@ export function cairnRoutes(routes: HttpRouter, deps: HttpDeps): void {
     serviceClientsEndpoint(deps),
     weightsEndpoint(deps),
     metadataEndpoint(deps),
+    routingEndpoint(deps),
+    thresholdEndpoint(deps),
+    ...hostEndpoints(deps),
     changesEndpoint(deps),
     eventsEndpoint(deps),
     ...historyEndpoints(deps),

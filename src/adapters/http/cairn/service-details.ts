@@ -3,13 +3,16 @@ import type {
   InstanceJson,
   ServiceClientsResponse,
 } from '../../../api/services.ts'
+import { policyName } from '../../../core/definitions/policy.ts'
 import { extraNameRef } from '../../../core/dns/compile/name-claims.ts'
 import { displayName, encodeLabel } from '../../../core/dns/labels.ts'
 import { resolveInstanceKey } from '../../../core/nacos/find-instance.ts'
 import { parseMetadataChange } from '../../../core/nacos/parse-metadata-change.ts'
 import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
 import { parseWeights } from '../../../core/nacos/parse-weights.ts'
-import { formatSelector, routingOf } from '../../../core/registry/routing.ts'
+import { hasRoleCheck } from '../../../core/registry/clusters.ts'
+import { formatSelector, routingOf, usesRoles } from '../../../core/registry/routing.ts'
+import type { ServiceSettings } from '../../../core/registry/state.ts'
 import type { Grant } from '../../../engine/auth/authorizer.ts'
 import type { ReadService, WriteService } from '../../../engine/auth/actions.ts'
 import type { InstanceView, ServiceView } from '../../../engine/views/service-details.ts'
@@ -18,6 +21,7 @@ import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import type { HttpReply } from '../messages/send.ts'
 import { readsService, writesService } from '../auth-actions.ts'
+import { instanceDrainToJson } from './drain.ts'
 import { LIST_LIMIT_MAX, parseListLimit } from './limit-param.ts'
 import { overrideToJson, addressOverrideToJson } from './override.ts'
 import { serviceRowToJson } from './service-list.ts'
@@ -45,12 +49,18 @@ async function serviceReply(
   if (view === undefined) throw new CairnError('not_found', 'the service does not exist')
   const { zone } = deps.dns()
   const now = deps.clock.wall()
+  const { ref, settings } = view.service
   // Expired overrides stay stored until the next one is set.
-  const overrides = view.service.settings.overrides?.filter(({ until }) => until > now) ?? []
+  const overrides = settings.overrides?.filter(({ until }) => until > now) ?? []
   const head: Omit<ServiceResponse, 'instances'> = {
     ...serviceRowToJson(view.row, zone),
     isFailOpen: view.isFailOpen,
-    metadata: Object.fromEntries(view.service.settings.metadata),
+    metadata: Object.fromEntries(settings.metadata),
+    protectThreshold: settings.protectThreshold,
+    usesRoles: usesRoles(settings),
+    hasRoleCheck: hasRoleCheck(settings),
+    superseded: deps.roles.records.find(ref)?.record.superseded ?? [],
+    owners: ownersOf(settings),
     names: [...dnsNamesOf(view, `${view.row.dns}.${zone}`), ...extraNamesOf(view, zone)],
     route: view.route,
     invalidMetadata: view.invalidMetadata.length > 0 ? view.invalidMetadata : undefined,
@@ -79,6 +89,13 @@ function dnsNamesOf({ service }: ServiceView, name: string): ServiceResponse['na
   ]
 }
 
+function ownersOf({ owners = [] }: ServiceSettings): ServiceResponse['owners'] {
+  // The entry without a name holds the policy of owners that have left.
+  return owners
+    .filter(({ name }) => name !== '')
+    .map(({ name, claims }) => ({ name, keys: claims.map(([key]) => policyName(key)) }))
+}
+
 function extraNamesOf({ service }: ServiceView, zone: string): ServiceResponse['names'] {
   return [...routingOf(service.settings).names].map(([label, { steps }]) => ({
     name: `${displayName(extraNameRef(service.ref, label))}.${zone}`,
@@ -104,18 +121,13 @@ function instanceToJson(view: InstanceView): InstanceJson {
     since: isoDate(since),
     heardAt: isoDateOrNull(view.lastSeenAt),
     removedAt: isoDateOrNull(view.removedAt),
-    drain:
-      drain === undefined
-        ? null
-        : {
-            by: drain.by,
-            outAt: isoDate(drain.outAt),
-            clearAt: isoDate(drain.clearAt),
-          },
+    drain: instanceDrainToJson(drain),
     override: overrideToJson(view.instance),
     share: view.share,
     excluded: view.excluded,
     part: view.part,
+    role: view.role,
+    client: view.client,
   }
 }
 

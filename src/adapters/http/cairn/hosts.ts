@@ -1,0 +1,59 @@
+import type { HostInstanceJson, HostListResponse, HostResponse } from '../../../api/hosts.ts'
+import { optionalParam, requiredParam } from '../../../core/nacos/params.ts'
+import { parseHost } from '../../../core/registry/ids.ts'
+import type { HostInstanceView } from '../../../engine/views/hosts.ts'
+import { listsNamespaces } from '../auth-actions.ts'
+import type { HttpDeps } from '../dependencies.ts'
+import { endpoint, type AnyEndpoint } from '../endpoint.ts'
+import { instanceDrainToJson } from './drain.ts'
+import { listReply, stringifyRows } from './json-replies.ts'
+import { parseListLimit } from './limit-param.ts'
+
+/** Returns the endpoints that list the hosts, and the instances on one host. */
+export function hostEndpoints({ hostViews, clock }: HttpDeps): readonly AnyEndpoint[] {
+  const list = endpoint({
+    route: 'GET /hosts',
+    parse: ({ params }) => ({
+      search: optionalParam(params, 'search'),
+      limit: parseListLimit(params),
+    }),
+    access: listsNamespaces,
+    async handle({ search, limit }, grant) {
+      const { count, hosts } = await hostViews.list(grant, search, limit)
+      const rows = await stringifyRows(clock, hosts, (host) => host)
+      return listReply<HostListResponse>({ count }, 'hosts', rows)
+    },
+  })
+  const get = endpoint({
+    route: 'GET /host',
+    parse: ({ params }) => ({
+      ip: parseHost(requiredParam(params, 'ip')),
+      limit: parseListLimit(params),
+    }),
+    access: listsNamespaces,
+    async handle({ ip, limit }, grant) {
+      const { count, instances } = await hostViews.get(grant, ip, limit)
+      const rows = await stringifyRows(clock, instances, instanceToJson)
+      return listReply<HostResponse>({ count }, 'instances', rows)
+    },
+  })
+  return [list, get]
+}
+
+function instanceToJson({ ref, instance, reason, ...status }: HostInstanceView): HostInstanceJson {
+  const { namespace, group, name } = ref
+  const { ip, port, cluster, kind, drain, copiedFrom } = instance
+  return {
+    namespace,
+    group,
+    name,
+    ip,
+    port,
+    cluster,
+    isEphemeral: kind === 'ephemeral',
+    copiedFrom,
+    ...status,
+    reason: reason ?? null,
+    drain: instanceDrainToJson(drain),
+  }
+}

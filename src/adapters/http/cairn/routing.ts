@@ -1,0 +1,70 @@
+import type { RoutingResponse, ThresholdResponse } from '../../../api/services.ts'
+import { extraNameRef } from '../../../core/dns/compile/name-claims.ts'
+import { displayName } from '../../../core/dns/labels.ts'
+import { optionalParam, parseDecimal, requiredParam } from '../../../core/nacos/params.ts'
+import { parseMetadata } from '../../../core/nacos/parse-metadata.ts'
+import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
+import { CairnError, invalid } from '../../../kernel/errors.ts'
+import { readsService, writesService } from '../auth-actions.ts'
+import type { HttpDeps } from '../dependencies.ts'
+import { endpoint, type AnyEndpoint } from '../endpoint.ts'
+import { jsonReply } from './json-replies.ts'
+import { parseListLimit } from './limit-param.ts'
+
+/** The default and maximum number of instances in a response of GET /service/routing. */
+const INSTANCES_MAX = 1_000
+
+/** Returns the endpoint that computes each instance's share of every DNS name of a service. */
+export function routingEndpoint(deps: HttpDeps): AnyEndpoint {
+  return endpoint({
+    route: 'GET /service/routing',
+    parse({ params }) {
+      const text = optionalParam(params, 'metadata')
+      return {
+        ref: parseServiceRef(params),
+        metadata: text === '' ? undefined : parseMetadata(text, deps.limits.metadata),
+        limit: parseListLimit(params, INSTANCES_MAX, INSTANCES_MAX),
+      }
+    },
+    access: readsService,
+    async handle({ ref, metadata, limit }, grant) {
+      const view = await deps.serviceDetails.shares(grant, metadata, limit)
+      if (view === undefined) throw new CairnError('not_found', 'the service does not exist')
+      const { zone } = deps.dns()
+      return jsonReply({
+        total: view.total,
+        names: view.names.map(({ label, ...routing }) => {
+          const dns = label === undefined ? view.dns : displayName(extraNameRef(ref, label))
+          return { name: `${dns}.${zone}`, ...routing }
+        }),
+        instances: view.instances.map(({ ip, port, cluster, kind }, i) => {
+          const isEphemeral = kind === 'ephemeral'
+          return { ip, port, cluster, isEphemeral, shares: view.shares[i] ?? [] }
+        }),
+      } satisfies RoutingResponse)
+    },
+  })
+}
+
+/**
+ * Returns the endpoint that sets a service's protect threshold. Unlike Nacos' PUT /service, it
+ * keeps the service's metadata and selector.
+ */
+export function thresholdEndpoint({ naming }: HttpDeps): AnyEndpoint {
+  return endpoint({
+    route: 'PUT /service/threshold',
+    parse({ params }) {
+      const protectThreshold = parseDecimal(requiredParam(params, 'protectThreshold'))
+      if (protectThreshold < 0 || protectThreshold > 1) {
+        throw invalid(`protectThreshold must be between 0 and 1, got ${protectThreshold}`)
+      }
+      return { ref: parseServiceRef(params), protectThreshold }
+    },
+    access: writesService,
+    async handle({ protectThreshold }, grant) {
+      const outcome = await naming.updateService(grant, { protectThreshold })
+      if (outcome === 'not_found') throw new CairnError('not_found', 'the service does not exist')
+      return jsonReply({ protectThreshold } satisfies ThresholdResponse)
+    },
+  })
+}

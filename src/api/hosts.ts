@@ -1,0 +1,29 @@
+import type { InstanceJson, InstanceStateCode } from './services.ts'
+
+/** Response of `GET hosts?search=&limit=`: the addresses that have instances. */
+export interface HostListResponse {
+  /** The number of matching hosts, including those beyond the limit. */
+  readonly count: number
+  readonly hosts: readonly HostSummaryJson[]
+}
+/** An address or host name, with the number of its instances in each state. */
+export interface HostSummaryJson extends Readonly<Record<InstanceStateCode, number>> {
+  readonly ip: string
+}
+
+/** Response of `GET host?ip=&limit=`: the instances on one address, in all readable namespaces. */
+export interface HostResponse {
+  /** The number of instances, including those beyond the limit. */
+  readonly count: number
+  readonly instances: readonly HostInstanceJson[]
+}
+export interface HostInstanceJson extends Pick<
+  InstanceJson,
+  'ip' | 'port' | 'cluster' | 'isEphemeral' | 'state' | 'reason' | 'drain' | 'role' | 'copiedFrom'
+> {
+  readonly namespace: string
+  readonly group: string
+  readonly name: string
+  /** True if no other host has a healthy instance of the service. */
+  readonly isLast: boolean
+}

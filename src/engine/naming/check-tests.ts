@@ -1,0 +1,110 @@
+import type { CheckResult } from '../../core/health/check-log.ts'
+import { healthCheckOf, type HealthCheck } from '../../core/health/check.ts'
+import type { CheckInput } from '../../core/registry/checkers/check-json.ts'
+import { setCheck } from '../../core/registry/checkers/check-updates.ts'
+import { passwordOf, type Checker } from '../../core/registry/checkers/checker.ts'
+import { ownCheckerOf } from '../../core/registry/clusters.ts'
+import type { ClusterName } from '../../core/registry/ids.ts'
+import type { Instance } from '../../core/registry/instance.ts'
+import { usesRoles } from '../../core/registry/routing.ts'
+import { DEFAULT_SETTINGS, type ServiceSettings } from '../../core/registry/state.ts'
+import { invalid, LimitedError } from '../../kernel/errors.ts'
+import type { WriteService } from '../auth/actions.ts'
+import type { Grant } from '../auth/authorizer.ts'
+import { TokenBucket } from '../auth/token-bucket.ts'
+import type { Naming } from './naming.ts'
+import type { EngineClock } from '../ports.ts'
+import type { ProbeDriver } from '../health/probe-driver.ts'
+
+/** Maximum number of instances that one request tests. */
+const INSTANCES_MAX = 10
+/** Each client may send a burst of requests, then one per shortest interval of a saved check. */
+const BURST = 5
+const REFILL_MS = 1_000
+const CLIENTS_MAX = 10_000
+
+type Address = Pick<Instance, 'ip' | 'port'>
+
+export interface CheckTestRequest {
+  /** Undefined for the check of the whole service. */
+  readonly cluster: ClusterName | undefined
+  readonly input: CheckInput
+  /** An address to test instead of the service's instances. It need not be registered. */
+  readonly address: Address | undefined
+}
+
+export interface CheckTestReport {
+  /** The number of instances that the check would apply to, including those beyond the limit. */
+  readonly total: number
+  readonly results: readonly (Address & { readonly result: CheckResult })[]
+}
+
+interface Deps {
+  readonly naming: Pick<Naming, 'find'>
+  readonly probes: Pick<ProbeDriver, 'test'>
+  readonly clock: Pick<EngineClock, 'now'>
+}
+
+/**
+ * Runs a health check once without storing it. A test changes no health or role, and sends a stored
+ * password only to the addresses that the stored check connects to.
+ */
+export class CheckTests {
+  readonly #deps: Deps
+  readonly #requests = new TokenBucket(BURST, REFILL_MS, CLIENTS_MAX)
+
+  constructor(deps: Deps) {
+    this.#deps = deps
+  }
+
+  async run(grant: Grant<WriteService>, request: CheckTestRequest): Promise<CheckTestReport> {
+    const { naming, probes, clock } = this.#deps
+    const service = naming.find(grant)
+    const targets = listTargets(
+      service?.settings ?? DEFAULT_SETTINGS,
+      service?.instances.list ?? [],
+      request,
+    )
+    if (!this.#requests.take(grant.client, clock.now())) {
+      throw new LimitedError('too many health check tests; try again in a second', 1)
+    }
+    const results = targets.slice(0, INSTANCES_MAX).map(async ({ ip, port, check }) => {
+      return { ip, port, result: await probes.test(check) }
+    })
+    return { total: targets.length, results: await Promise.all(results) }
+  }
+}
+
+/** Returns the checks that would run if the request's check were stored. */
+function listTargets(
+  before: ServiceSettings,
+  instances: readonly Instance[],
+  { cluster, input, address }: CheckTestRequest,
+): readonly (Address & { readonly check: HealthCheck })[] {
+  const { settings, checker = input.checker } = setCheck(before, cluster, input)
+  if (checker.type === 'NONE') throw invalid('a check of type none cannot be tested')
+  const usesStoredPassword = !input.hasPassword && passwordOf(checker) !== ''
+  const isRedirected = address !== undefined || checker.port !== checkerAt(before, cluster)?.port
+  if (usesStoredPassword && isRedirected) {
+    throw invalid('to test another address or port, send the password again')
+  }
+  if (address !== undefined) {
+    const port = checker.port ?? address.port
+    if (port === 0) throw invalid('port must be between 1 and 65535')
+    const check = { checker, ip: address.ip, port, reportsRole: usesRoles(settings) }
+    return [{ ...address, check }]
+  }
+  return instances.flatMap((instance) => {
+    const scope = checkerAt(settings, instance.cluster) && instance.cluster
+    const check = scope === cluster ? healthCheckOf(instance, settings) : undefined
+    return check === undefined ? [] : [{ ip: instance.ip, port: instance.port, check }]
+  })
+}
+
+/** Returns a cluster's own check, or the service's check if `cluster` is undefined. */
+function checkerAt(
+  { check, clusters }: ServiceSettings,
+  cluster: ClusterName | undefined,
+): Checker | undefined {
+  return cluster === undefined ? check : ownCheckerOf(clusters.get(cluster))
+}

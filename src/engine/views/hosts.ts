@@ -1,0 +1,102 @@
+import type { InstanceStateCode, StateReason } from '../../api/services.ts'
+import type { Instance } from '../../core/registry/instance.ts'
+import { rolesOf, type InstanceRole } from '../../core/registry/roles.ts'
+import type { RegistryService, ServiceRef } from '../../core/registry/state.ts'
+import type { ListNamespaces } from '../auth/actions.ts'
+import type { Grant } from '../auth/authorizer.ts'
+import type { EngineClock } from '../ports.ts'
+import type { Registry } from '../registry.ts'
+import { ScanQueue } from '../scan-queue.ts'
+import { instanceStateOf, stateReasonOf } from './instance-state.ts'
+import { createVisibilityFilter } from './visibility.ts'
+import { visitServices } from './visit-services.ts'
+
+/** The number of instances on one address, by state. */
+type HostCounts = Record<InstanceStateCode, number>
+
+export interface HostList {
+  /** The number of matching hosts, including those beyond the limit. */
+  readonly count: number
+  readonly hosts: readonly (Readonly<HostCounts> & { readonly ip: string })[]
+}
+
+export interface HostInstanceView {
+  readonly ref: ServiceRef
+  readonly instance: Instance
+  readonly state: InstanceStateCode
+  readonly reason: StateReason | undefined
+  readonly role: InstanceRole | undefined
+  /** True if no other host has a healthy instance of the service. */
+  readonly isLast: boolean
+}
+
+export interface HostView {
+  /** The number of instances on the host, including those beyond the limit. */
+  readonly count: number
+  readonly instances: readonly HostInstanceView[]
+}
+
+interface Deps {
+  readonly registry: Pick<Registry, 'snapshot'>
+  readonly clock: Pick<EngineClock, 'wall' | 'after'>
+}
+
+/** Groups the instances that a caller may read by address, across all namespaces. */
+export class HostViews {
+  readonly #deps: Deps
+  readonly #scans: ScanQueue
+
+  constructor(deps: Deps) {
+    this.#deps = deps
+    this.#scans = new ScanQueue(deps.clock)
+  }
+
+  /** Lists the first `limit` hosts whose address contains `search`. */
+  async list(grant: Grant<ListNamespaces>, search: string, limit: number): Promise<HostList> {
+    const needle = search.trim().toLowerCase()
+    const hosts = new Map<string, HostCounts>()
+    await this.#visit(grant, ({ instances }) => {
+      for (const instance of instances.list) {
+        const ip = instance.ip.toLowerCase()
+        if (!ip.includes(needle)) continue
+        const counts = hosts.get(ip) ?? { well: 0, unhealthy: 0, draining: 0, off: 0 }
+        counts[instanceStateOf(instance)]++
+        hosts.set(ip, counts)
+      }
+    })
+    const listed = hosts.entries().take(limit)
+    return { count: hosts.size, hosts: Array.from(listed, ([ip, counts]) => ({ ip, ...counts })) }
+  }
+
+  /** Lists the first `limit` instances that are registered with an address or host name. */
+  async get(grant: Grant<ListNamespaces>, host: string, limit: number): Promise<HostView> {
+    const address = host.toLowerCase()
+    const isOnHost = ({ ip }: Instance): boolean => ip.toLowerCase() === address
+    const wall = this.#deps.clock.wall()
+    const instances: HostInstanceView[] = []
+    let count = 0
+    await this.#visit(grant, (service) => {
+      const { ref } = service
+      const { list } = service.instances
+      const local = list.filter(isOnHost)
+      if (local.length === 0) return
+      count += local.length
+      const isLast = !list.some((other) => !isOnHost(other) && instanceStateOf(other) === 'well')
+      for (const instance of local.slice(0, limit - instances.length)) {
+        const [state, reason] = [instanceStateOf(instance), stateReasonOf(instance, wall)]
+        const role = rolesOf(service)?.get(instance.key)
+        instances.push({ ref, instance, state, reason, role, isLast })
+      }
+    })
+    return { count, instances }
+  }
+
+  #visit(grant: Grant<ListNamespaces>, visit: (service: RegistryService) => void): Promise<void> {
+    return this.#scans.enqueue(grant.client, async () => {
+      for (const [id, namespace] of this.#deps.registry.snapshot.namespaces) {
+        if (!grant.maySome({ verb: 'read', subject: 'naming', namespace: id })) continue
+        await visitServices(this.#scans, namespace, createVisibilityFilter(grant, id), visit)
+      }
+    })
+  }
+}

@@ -32,6 +32,10 @@ const IntegrationsPage = lazyPage(() =>
   import('./pages/integrations/integrations-page.tsx').then((all) => all.IntegrationsPage),
 )
 
+const HostsPage = lazyPage(() =>
+  import('./pages/hosts/hosts-page.tsx').then((all) => all.HostsPage),
+)
+
 function ConfigsRouter({ path }: { path: readonly string[] }) {
   if (path.length > 1) return <ConfigPage path={path} />
   if (path[0] === 'listeners') return <ListenersPage />
@@ -75,6 +79,14 @@ export const PAGES: readonly ConsolePage[] = [
     name: () => shellTexts().services,
     count: ({ services }) => services,
     component: ({ path }) => (path.length > 1 ? <ServicePage path={path} /> : <ServicesPage />),
+  },
+  {
+    at: 'hosts',
+    key: 't',
+    isSidebarOnly: true,
+    icon: 'host',
+    name: () => shellTexts().hosts,
+    component: HostsPage,
   },
   {
     at: 'configs',

@@ -118,7 +118,7 @@ test.skipIf(!HAS_CHROMIUM)(
     const api = new NacosApi(server.url)
     await api.call('POST', '/nacos/v1/ns/service?serviceName=empty')
     await browser.visit(`${server.url}/#/services/DEFAULT_GROUP/empty`, async (page) => {
-      await page.getByRole('button', { name: 'Delete this service' }).press('Enter')
+      await page.getByRole('button', { name: 'Delete service' }).press('Enter')
       const confirmation = page.getByRole('dialog', { name: 'Delete empty?' })
       await confirmation.getByRole('button', { name: 'Delete', exact: true }).press('Enter')
       await page.getByText('Service empty deleted.').waitFor()

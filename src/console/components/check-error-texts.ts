@@ -24,6 +24,10 @@ const checkErrorTexts = defineTexts<Readonly<Record<string, string>>>(
     loading: 'database is loading',
     replica_disconnected: 'replica not connected to its primary',
     redis_error: 'Redis error',
+    network_not_allowed: 'the server may not connect to this address',
+    too_many_on_host: 'too many checks of this host',
+    checks_disabled: 'health checks are disabled',
+    busy: 'the server is running too many checks',
   },
   {
     refused: '连接被拒绝',
@@ -48,6 +52,10 @@ const checkErrorTexts = defineTexts<Readonly<Record<string, string>>>(
     loading: '数据库正在加载',
     replica_disconnected: '副本未连接到主库',
     redis_error: 'Redis 错误',
+    network_not_allowed: '服务器不允许连接此地址',
+    too_many_on_host: '对此主机的检查过多',
+    checks_disabled: '健康检查已关闭',
+    busy: '服务器正在执行的检查过多',
   },
 )
 

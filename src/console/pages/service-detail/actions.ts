@@ -9,12 +9,45 @@ import {
   instanceRowKey,
   formatInstanceEndpoint,
   instanceParamsOf,
+  type InstanceId,
   type ServiceWithSubscribers,
   type ServiceIdParams,
 } from './instance-params.ts'
+import { detailTexts } from './admin-texts.ts'
+import { describeOverride } from './override-note.tsx'
+import { instanceOwners, withOwnerWarning } from './owners.tsx'
 import { subscriberWarning } from './drain-safety.ts'
 import type { WeightDraft } from './weight-shares.ts'
 import { serviceTexts } from './texts.tsx'
+
+const OVERRIDE_API = 'cairn/v1/instance/override'
+
+/** Removes an override after confirmation. `lines` describe the values that are lost. */
+export async function confirmAndClearOverride(
+  serviceId: ServiceIdParams,
+  instance: InstanceId,
+  lines: readonly string[],
+): Promise<void> {
+  const { removeOverrideTitle, removeOverrideText } = detailTexts()
+  const { removeOverride: confirmText, overrideRemoved } = serviceTexts()
+  const address = formatInstanceEndpoint(instance)
+  const [title, text] = [removeOverrideTitle(address), removeOverrideText(lines.join('; '))]
+  if (!(await confirmDialog({ title, text, confirmText }))) return
+  const request = apiSend('DELETE', OVERRIDE_API, instanceParamsOf(serviceId, instance))
+  if (await toastOnError(request)) toast(overrideRemoved(address))
+}
+
+/** Clears the superseded mark of a former primary, given as `host:port`, after confirmation. */
+export async function confirmAndReinstate(
+  serviceId: ServiceIdParams,
+  address: string,
+): Promise<void> {
+  const { reinstateTitle, reinstateText: text, reinstate: confirmText, reinstated } = detailTexts()
+  if (!(await confirmDialog({ title: reinstateTitle(address), text, confirmText }))) return
+  const [, ip, port] = /^\[?(.+?)\]?:(\d+)$/.exec(address) ?? []
+  const request = apiSend('DELETE', 'cairn/v1/service/superseded', { ...serviceId, ip, port })
+  if (await toastOnError(request)) toast(reinstated(address))
+}
 
 /** Operator actions on a service's instances. Each shows a toast, with an undo where possible. */
 export class InstanceActions {
@@ -37,7 +70,8 @@ export class InstanceActions {
 
   async drain(instance: InstanceJson): Promise<void> {
     const texts = serviceTexts()
-    if (this.#isLastHealthy(instance) && !(await this.#confirmLastHealthy(texts.drain))) return
+    const isLast = this.#isLastHealthy(instance)
+    if (isLast && !(await this.#confirmLastHealthy(texts.drain))) return
     let clearAt = ''
     const isDone = await this.#run(
       sendInstanceAction(this.#serviceId, instance, 'drain').then(({ clearOfCachesAt = '' }) => {
@@ -46,7 +80,7 @@ export class InstanceActions {
     )
     if (!isDone) return
     const isUsed = subscriberWarning(this.#service, instance) !== undefined
-    const text = isUsed ? texts.drainingDns : texts.draining
+    const text = isUsed || isLast ? texts.drainingDns : texts.draining
     toast(
       text(formatInstanceEndpoint(instance), shortTime(clearAt, true)),
       () => void this.undrain(instance),
@@ -55,7 +89,7 @@ export class InstanceActions {
 
   async undrain(instance: InstanceJson): Promise<void> {
     const isDone = await this.#run(sendInstanceAction(this.#serviceId, instance, 'undrain'))
-    if (isDone) toast(serviceTexts().backInDns(formatInstanceEndpoint(instance)))
+    if (isDone) toast(serviceTexts().undrained(formatInstanceEndpoint(instance)))
   }
 
   async setEnabled(instance: InstanceJson, enabled: boolean): Promise<void> {
@@ -68,25 +102,36 @@ export class InstanceActions {
     toast(text(formatInstanceEndpoint(instance)), () => void this.setEnabled(instance, !enabled))
   }
 
-  /** Removes the operator's override, restoring the values that the client reports. */
+  /** Keeps an ephemeral instance offline when its client registers it anew. */
+  async keepOffline(instance: InstanceJson): Promise<void> {
+    const params = instanceParamsOf(this.#serviceId, instance)
+    await this.#run(apiSend('POST', OVERRIDE_API, { ...params, enabled: false, scope: 'address' }))
+  }
+
   async clearOverride(instance: InstanceJson): Promise<void> {
-    const path = 'cairn/v1/instance/override'
-    const isDone = await this.#run(
-      apiSend('DELETE', path, instanceParamsOf(this.#serviceId, instance)),
-    )
-    if (isDone) toast(serviceTexts().overrideRemoved(formatInstanceEndpoint(instance)))
+    const lines = instance.override ? describeOverride(instance.override) : []
+    await confirmAndClearOverride(this.#serviceId, instance, lines)
+    this.#refetch()
+  }
+
+  async reinstate(instance: InstanceJson): Promise<void> {
+    await confirmAndReinstate(this.#serviceId, formatInstanceEndpoint(instance))
+    this.#refetch()
   }
 
   async remove(instance: InstanceJson): Promise<void> {
     const texts = serviceTexts()
-    if (instance.isEphemeral && instance.reason !== 'silent') {
-      const { reregisters: title, reregistersDetail: text, remove: confirmText } = texts
-      if (!(await confirmDialog({ title, text, confirmText }))) return
-    }
+    const { removeTitle, removeEphemeral, removePersistent } = detailTexts()
+    const address = formatInstanceEndpoint(instance)
+    const last = this.#isLastHealthy(instance) ? `${texts.removesLast} ` : ''
+    const effect = instance.isEphemeral ? removeEphemeral : removePersistent
+    const text = withOwnerWarning(last + effect, instanceOwners(instance))
+    if (!(await confirmDialog({ title: removeTitle(address), text, confirmText: texts.remove })))
+      return
     const isDone = await this.#run(
       apiSend('DELETE', INSTANCE_API, instanceParamsOf(this.#serviceId, instance)),
     )
-    if (isDone) toast(texts.removed(formatInstanceEndpoint(instance)))
+    if (isDone) toast(texts.removed(address))
   }
 
   /** Saves all edited weights atomically. Returns false if nothing was saved. */

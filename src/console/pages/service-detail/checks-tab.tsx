@@ -1,85 +1,174 @@
-import type { ChecksResponse, InstanceJson } from '../../../api/services.ts'
-import { useQuery } from '../../api/use-query.ts'
+import { useState } from 'preact/hooks'
+import type { ServiceChecksResponse } from '../../../api/services.ts'
+import { apiSend } from '../../api/client.ts'
+import { mayWriteServices } from '../../api/me.ts'
 import { usePolling } from '../../api/use-polling.ts'
+import { useQuery } from '../../api/use-query.ts'
+import { Button } from '../../components/button.tsx'
 import { Copyable } from '../../components/copyable.tsx'
+import { Panel } from '../../components/panel.tsx'
+import { QueryResult } from '../../components/query-result.tsx'
 import { StateLabel } from '../../components/state.tsx'
 import { DataTable } from '../../components/table.tsx'
-import { Time } from '../../components/time.tsx'
-import type { ServiceTabProps } from './instance-params.ts'
-import { describeCheckError } from '../../components/check-error-texts.ts'
+import { confirmDialog } from '../../shell/confirm-dialog.tsx'
+import { toastOnError } from '../../shell/error-toast.ts'
+import { toast } from '../../shell/toast.tsx'
+import { CHECK_API, CheckDialog, checkOwners, type ScopedCheck } from './check-dialog.tsx'
+import { optionsOf, toCheckForm } from './check-form.ts'
+import { CheckResults } from './check-results.tsx'
+import { checkTexts } from './check-texts.ts'
+import { InstanceTags, Property } from './instance-details.tsx'
+import { affectsService, formatInstanceEndpoint, type ServiceTabProps } from './instance-params.ts'
+import { OwnerMark, withOwnerWarning } from './owners.tsx'
+import { RoleSetupNote } from './routing-notes.tsx'
 import { serviceTexts, tabTexts } from './texts.tsx'
-import {
-  formatInstanceEndpoint,
-  affectsService,
-  instanceRowKey,
-  instanceParamsOf,
-  type ServiceIdParams,
-} from './instance-params.ts'
 
-/**
- * The maximum number of instances in the health checks tab. It is limited because each row needs
- * its own request. Degraded instances come first.
- */
+/** The maximum number of instances whose results are listed. Unhealthy instances come first. */
 const INSTANCES_MAX = 50
-const POLL_MS = 10_000
+const POLL_MS = 3_000
+const NEW_CLUSTER_CHECK: ScopedCheck = { cluster: '', check: null, hasPassword: false }
 
-/** Shows each instance's latest health check results and errors. */
-export function ChecksTab({ serviceId, service }: ServiceTabProps) {
+/** Shows and edits a service's health checks, and lists their latest results. */
+export function ChecksTab({ serviceId, service, refetch: refetchService }: ServiceTabProps) {
+  const texts = checkTexts()
+  const query = useQuery<ServiceChecksResponse>(
+    'cairn/v1/service/checks',
+    { ...serviceId, limit: INSTANCES_MAX },
+    affectsService(serviceId),
+  )
+  // Poll, because a check with an unchanged result emits no event.
+  usePolling(query.refetch, POLL_MS)
+  const [edited, setEdited] = useState<ScopedCheck>()
+  const refetch = (): void => {
+    query.refetch()
+    refetchService()
+  }
+  const props = { serviceId, service, refetch }
+  return (
+    <QueryResult query={query}>
+      {(checks) => (
+        <div class="stack">
+          <RoleSetupNote {...props} tab="checks" />
+          {[{ ...checks, cluster: undefined }, ...checks.clusters].map((stored) => (
+            <CheckPanel key={stored.cluster ?? ''} {...props} stored={stored} onEdit={setEdited} />
+          ))}
+          {!checks.isCurrent && <p class="note warn">{texts.isStale(checks.owner ?? '')}</p>}
+          <Results service={service} checks={checks} />
+          {edited !== undefined && (
+            <CheckDialog
+              {...props}
+              stored={edited}
+              taken={checks.clusters.map(({ cluster }) => cluster)}
+              onClose={() => setEdited(undefined)}
+            />
+          )}
+        </div>
+      )}
+    </QueryResult>
+  )
+}
+
+interface PanelProps extends ServiceTabProps {
+  readonly stored: ScopedCheck
+  readonly onEdit: (check: ScopedCheck) => void
+}
+
+function CheckPanel({ serviceId, service, refetch, stored, onEdit }: PanelProps) {
+  const texts = checkTexts()
+  const { cluster, check, hasPassword } = stored
+  const form = { ...toCheckForm(check), password: hasPassword ? texts.stored : '' }
+  const owners = checkOwners(service, cluster)
+  const reset = async (): Promise<void> => {
+    const text = withOwnerWarning(texts.resetText(cluster !== undefined), owners)
+    if (!(await confirmDialog({ title: texts.resetTitle, text, confirmText: texts.reset }))) return
+    const request = apiSend('DELETE', CHECK_API, { ...serviceId, clusterName: cluster })
+    if (await toastOnError(request)) toast(texts.wasReset)
+    refetch()
+  }
+  const buttons = mayWriteServices.value && (
+    <span class="actions">
+      {check !== null && <Button variant="small" text={texts.reset} onClick={reset} />}
+      <Button
+        variant="small"
+        text={texts.edit}
+        label={cluster === undefined ? texts.edit : texts.editOf(cluster)}
+        onClick={() => onEdit(stored)}
+      />
+    </span>
+  )
+  return (
+    <Panel title={cluster === undefined ? texts.title : texts.titleOf(cluster)} end={buttons}>
+      <dl class="properties inset">
+        <Property name={texts.type}>
+          {check === null ? texts.isDefault : texts.types[form.type]} <OwnerMark owners={owners} />
+        </Property>
+        {optionsOf(form.type).map((name) => {
+          const text = name === 'ca' && form.ca ? texts.stored : form[name]
+          const flag = text === 'true' || text === 'false' ? texts.flags[text] : undefined
+          return (
+            <Property key={name} name={texts.options[name]}>
+              {text ? (name === 'tls' || name === 'verify' ? flag : text) : undefined}
+            </Property>
+          )
+        })}
+      </dl>
+      {cluster === undefined && (
+        <div class="foot">
+          <span>{texts.appliesTo}</span>
+          {mayWriteServices.value && (
+            <Button
+              variant="small plain end"
+              text={texts.addCluster}
+              onClick={() => onEdit(NEW_CLUSTER_CHECK)}
+            />
+          )}
+        </div>
+      )}
+    </Panel>
+  )
+}
+
+type Row = ServiceChecksResponse['instances'][number]
+
+function keyOf(instance: Pick<Row, 'ip' | 'port' | 'cluster'>): string {
+  return `${formatInstanceEndpoint(instance)}/${instance.cluster}`
+}
+
+function Results(props: Pick<ServiceTabProps, 'service'> & { checks: ServiceChecksResponse }) {
+  const { service, checks } = props
   const texts = tabTexts()
-  const { instance, state, onlyFirst } = serviceTexts()
-  const { instances } = service
-  if (instances.length === 0) {
+  const { instance: head, state, onlyFirst } = serviceTexts()
+  if (checks.total === 0) {
     return (
       <section class="panel">
         <p class="empty-page">{texts.nothingToCheck}</p>
       </section>
     )
   }
+  const instances = new Map(service.instances.map((instance) => [keyOf(instance), instance]))
   return (
     <section class="panel">
       <div class="scroll">
-        <DataTable heads={[instance, state, [texts.checkType, 'narrow'], texts.results]}>
-          {instances.slice(0, INSTANCES_MAX).map((entry) => (
-            <Row key={instanceRowKey(entry)} serviceId={serviceId} instance={entry} />
-          ))}
+        <DataTable heads={[head, [state, 'narrow'], [texts.checkType, 'narrow'], texts.results]}>
+          {checks.instances.map((row, i) => {
+            const instance = instances.get(keyOf(row))
+            const { checker, results } = row.checks
+            const unchecked = instance?.isEphemeral ? texts.heartbeats : texts.notChecked
+            return (
+              <tr key={i}>
+                <td>
+                  <Copyable text={formatInstanceEndpoint(row)} />
+                  {instance && <InstanceTags service={service} instance={instance} />}
+                </td>
+                <td class="narrow">{instance && <StateLabel state={instance.state} />}</td>
+                <td class="narrow quiet">{checker === 'NONE' ? '–' : checker}</td>
+                <td>{checker === 'NONE' ? unchecked : <CheckResults results={results} />}</td>
+              </tr>
+            )
+          })}
         </DataTable>
       </div>
-      {instances.length > INSTANCES_MAX && <p class="foot">{onlyFirst(INSTANCES_MAX)}</p>}
+      {checks.total > INSTANCES_MAX && <p class="foot">{onlyFirst(INSTANCES_MAX)}</p>}
     </section>
-  )
-}
-
-function Row({ serviceId, instance }: { serviceId: ServiceIdParams; instance: InstanceJson }) {
-  const texts = tabTexts()
-  const { value, refetch } = useQuery<ChecksResponse>(
-    'cairn/v1/instance/checks',
-    instanceParamsOf(serviceId, instance),
-    affectsService(serviceId),
-  )
-  // Poll, because a check with an unchanged result emits no event.
-  usePolling(refetch, POLL_MS)
-  const unchecked = instance.isEphemeral ? texts.heartbeats : texts.notChecked
-  return (
-    <tr>
-      <td>
-        <Copyable text={formatInstanceEndpoint(instance)} />
-      </td>
-      <td>
-        <StateLabel state={instance.state} />
-      </td>
-      <td class="narrow quiet">{value?.checker === 'NONE' ? unchecked : value?.checker}</td>
-      <td>
-        {value?.results.map(({ at, ms, result, error }) => (
-          <div key={at}>
-            <Time at={at} seconds />{' '}
-            {result === 'passed' ? texts.passed : describeCheckError(error ?? '')}{' '}
-            <span class="faint">{texts.inMs(ms)}</span>
-          </div>
-        ))}
-        {value?.results.length === 0 && instance.heardAt !== null && (
-          <Time at={instance.heardAt} seconds />
-        )}
-      </td>
-    </tr>
   )
 }

@@ -1,21 +1,49 @@
+import type { ServiceResponse } from '../../../api/services.ts'
 import { apiSend } from '../../api/client.ts'
+import { runBulkJob } from '../../shell/bulk-job.tsx'
 import { deferredGoTo } from '../../shell/router.ts'
-import { toastOnError } from '../../shell/error-toast.ts'
+import { userErrorMessage } from '../../shell/error-toast.ts'
 import { confirmDialog } from '../../shell/confirm-dialog.tsx'
 import { toast } from '../../shell/toast.tsx'
-import { serviceTexts } from './texts.tsx'
-import type { ServiceIdParams } from './instance-params.ts'
+import { adminTexts } from './admin-texts.ts'
+import { instanceParamsOf, type ServiceIdParams } from './instance-params.ts'
+import { INSTANCE_API } from './instance-requests.ts'
+import { withOwnerWarning } from './owners.tsx'
 
-/** Deletes an empty service after confirmation and returns to the service list. */
-export async function confirmAndDeleteService(serviceId: ServiceIdParams): Promise<void> {
-  const texts = serviceTexts()
+/**
+ * Deletes a service and its persistent instances after confirmation, and returns to the service
+ * list. A service with other instances is left alone, because their clients would recreate it.
+ */
+export async function confirmAndDeleteService(
+  serviceId: ServiceIdParams,
+  { instances, owners }: ServiceResponse,
+): Promise<void> {
+  const texts = adminTexts()
+  if (instances.some(({ isEphemeral, copiedFrom }) => isEphemeral || copiedFrom !== undefined)) {
+    toast(texts.hasLiveInstances)
+    return
+  }
   const { serviceName } = serviceId
   const navigate = deferredGoTo()
-  const title = texts.removeTitle(serviceName)
-  if (!(await confirmDialog({ title, text: texts.removeText, confirmText: texts.removeYes })))
+  const removal = instances.length === 0 ? '' : `${texts.deleteInstances(instances.length)} `
+  const names = owners.map(({ name }) => name)
+  const text = withOwnerWarning(removal + texts.deleteText, names)
+  const title = texts.deleteTitle(serviceName)
+  if (!(await confirmDialog({ title, text, confirmText: texts.delete }))) return
+  const { done, error } = await runBulkJob(texts.removingInstances, instances, (instance) =>
+    apiSend('DELETE', INSTANCE_API, instanceParamsOf(serviceId, instance)),
+  )
+  const failure =
+    done.length < instances.length
+      ? (error ?? '')
+      : await apiSend('DELETE', 'nacos/v3/admin/ns/service', { ...serviceId }).then(
+          () => undefined,
+          userErrorMessage,
+        )
+  if (failure !== undefined) {
+    toast(`${texts.notDeleted(done.length)} ${failure}`)
     return
-  if (!(await toastOnError(apiSend('DELETE', 'nacos/v3/admin/ns/service', { ...serviceId }))))
-    return
-  toast(texts.serviceRemoved(serviceName))
+  }
+  toast(texts.serviceDeleted(serviceName))
   navigate(['services'])
 }

@@ -1,3 +1,4 @@
+import { useEffect } from 'preact/hooks'
 import type { InstanceJson } from '../../../api/services.ts'
 import { serverNow } from '../../api/client.ts'
 import { isClustered } from '../../api/me.ts'
@@ -5,11 +6,19 @@ import { drainTexts } from './note-texts.tsx'
 import type { ServiceWithSubscribers } from './instance-params.ts'
 
 /**
+ * Extra delay before a reload when a drain reaches its next stage, so that the server
+ * has recorded the new state.
+ */
+const REFETCH_MARGIN_MS = 500
+
+type DrainState = Pick<InstanceJson, 'state' | 'reason' | 'drain'>
+
+/**
  * Returns true if the instance is drained (withdrawn from DNS before a shutdown) and no DNS cache
  * can still hold it. The server normally reports this as `safe_to_stop`. For a disabled instance,
  * the drain's cache expiry time `clearAt` is checked instead.
  */
-export function isClearOfCaches({ state, reason, drain }: InstanceJson): boolean {
+export function isClearOfCaches({ state, reason, drain }: DrainState): boolean {
   if (drain === null) return false
   return reason === 'safe_to_stop' || (state === 'off' && Date.parse(drain.clearAt) <= serverNow())
 }
@@ -37,4 +46,24 @@ export function subscriberWarning(
  */
 export function lastInstanceWarning({ well }: ServiceWithSubscribers): string | undefined {
   return well === 0 ? drainTexts().mayBeLast : undefined
+}
+
+/**
+ * Calls `refetch` when a drain reaches its next stage: the instance leaves DNS answers, or
+ * cached answers expire. The server sends no event at these times.
+ */
+export function useRefetchAtDeadline(instances: readonly DrainState[], refetch: () => void): void {
+  useEffect(() => {
+    const now = serverNow()
+    const waits = instances.flatMap((instance) => {
+      const { drain } = instance
+      if (drain === null || isClearOfCaches(instance)) return []
+      const isOut = Date.parse(drain.outAt) <= now
+      return [Date.parse(isOut ? drain.clearAt : drain.outAt) - now]
+    })
+    if (waits.length === 0) return undefined
+    // If the clocks differ, this repeats until the server has passed the deadline too.
+    const timer = setTimeout(refetch, Math.max(0, Math.min(...waits)) + REFETCH_MARGIN_MS)
+    return () => clearTimeout(timer)
+  }, [instances])
 }

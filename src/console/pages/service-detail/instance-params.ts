@@ -38,8 +38,11 @@ export interface InstancesTabProps extends ServiceTabProps {
   readonly put: (service: ServiceResponse) => void
 }
 
+/** The fields that identify an instance within its service. */
+export type InstanceId = Pick<InstanceJson, 'ip' | 'port' | 'cluster' | 'isEphemeral'>
+
 /** Returns the API parameters that identify an instance. */
-export function instanceParamsOf(serviceId: ServiceIdParams, instance: InstanceJson): ApiParams {
+export function instanceParamsOf(serviceId: ServiceIdParams, instance: InstanceId): ApiParams {
   const { ip, port, cluster, isEphemeral } = instance
   return { ...serviceId, ip, port, clusterName: cluster, ephemeral: isEphemeral }
 }
@@ -52,7 +55,7 @@ export function formatInstanceEndpoint({ ip, port }: Pick<InstanceJson, 'ip' | '
  * Returns a unique key for an instance. The key includes the Nacos cluster and the ephemeral flag,
  * because the same address can be registered more than once.
  */
-export function instanceRowKey(instance: InstanceJson): string {
+export function instanceRowKey(instance: InstanceId): string {
   return `${formatInstanceEndpoint(instance)}/${instance.cluster}/${instance.isEphemeral}`
 }
 

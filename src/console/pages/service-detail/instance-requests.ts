@@ -1,6 +1,6 @@
 import type { InstanceJson } from '../../../api/services.ts'
 import { apiSend } from '../../api/client.ts'
-import { instanceParamsOf, type ServiceIdParams } from './instance-params.ts'
+import { instanceParamsOf, type InstanceId, type ServiceIdParams } from './instance-params.ts'
 
 const DRAIN_API = 'cairn/v1/instance/drain'
 export const INSTANCE_API = 'nacos/v3/admin/ns/instance'
@@ -17,16 +17,18 @@ export const INVERSE_ACTION: Readonly<Record<InstanceAction, InstanceAction>> = 
 
 /**
  * Drains, undrains, disables or enables an instance. After a drain, `clearOfCachesAt` is the time
- * by which cached DNS answers that contain the instance will have expired.
+ * by which cached DNS answers that contain the instance will have expired. `owner` labels a drain,
+ * and limits an undrain to a drain with that label.
  */
 export async function sendInstanceAction(
   serviceId: ServiceIdParams,
-  instance: InstanceJson,
+  instance: InstanceId,
   action: InstanceAction,
+  owner?: string,
 ): Promise<{ readonly clearOfCachesAt?: string }> {
   const params = instanceParamsOf(serviceId, instance)
-  if (action === 'drain') return apiSend('POST', DRAIN_API, params)
-  if (action === 'undrain') return apiSend('DELETE', DRAIN_API, params)
+  if (action === 'drain') return apiSend('POST', DRAIN_API, { ...params, owner })
+  if (action === 'undrain') return apiSend('DELETE', DRAIN_API, { ...params, owner })
   await apiSend('PUT', `${INSTANCE_API}/partial`, { ...params, enabled: action === 'on' })
   return {}
 }

@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact'
 import type { InstanceJson } from '../../../api/services.ts'
 import { serverNow } from '../../api/client.ts'
 import { me } from '../../api/me.ts'
@@ -7,12 +8,15 @@ import { shellTexts } from '../../shell/texts.ts'
 import { isPhone } from '../../shell/is-mobile.ts'
 import { Button } from '../../components/button.tsx'
 import { Copyable } from '../../components/copyable.tsx'
+import { Icon } from '../../components/icon.tsx'
 import { Menu } from '../../components/menu.tsx'
 import { denialTexts } from '../../components/denial-texts.ts'
 import { StateLabel } from '../../components/state.tsx'
 import { shortTime, Time } from '../../components/time.tsx'
 import { answerReasonTexts } from '../dns/reason-texts.ts'
 import type { InstanceActions } from './actions.ts'
+import { detailTexts } from './admin-texts.ts'
+import { InstanceTags } from './instance-details.tsx'
 import { isClearOfCaches, lastInstanceWarning, subscriberWarning } from './drain-safety.ts'
 import { OverrideNote } from './override-note.tsx'
 import { describeCheckError } from '../../components/check-error-texts.ts'
@@ -21,7 +25,7 @@ import { serviceTexts } from './texts.tsx'
 import { WeightField } from './weight-field.tsx'
 import { formatInstanceEndpoint, type ServiceWithSubscribers } from './instance-params.ts'
 
-/** The number of metadata tags shown in a row. The rest appear in the tooltip. */
+/** The number of metadata tags shown in a row. The rest appear in its details. */
 const TAGS_MAX = 3
 
 interface Props {
@@ -39,11 +43,14 @@ interface Props {
   readonly onSave: () => void
   /** Opens the instance's metadata dialog. */
   readonly onEdit: () => void
+  /** The content of the expanded row, or false while it is collapsed. */
+  readonly details: ComponentChildren
+  readonly onToggle: () => void
 }
 
 export function InstanceTableRow(props: Props) {
   const { service, instance, actions, share, weight, mayWrite, onEdit } = props
-  const { weightFor, onWeightChange, onSave } = props
+  const { weightFor, onWeightChange, onSave, details, onToggle } = props
   const texts = serviceTexts()
   const address = formatInstanceEndpoint(instance)
   const lastWarning = lastInstanceWarning(service)
@@ -51,15 +58,17 @@ export function InstanceTableRow(props: Props) {
   const using = lastWarning === undefined ? subscriberWarning(service, instance) : undefined
   const note = noteOf(instance, lastWarning ?? using)
   const disabledReason = readOnlyReason(mayWrite)
+  const hasMore = note !== undefined || isOfflineByOverride(instance) || details !== false
   // On phones the weight field has no column of its own.
   const field = (
     <WeightField {...{ address, weight, mayWrite, weightFor, onWeightChange, onSave }} />
   )
   return (
     <>
-      <tr class={note === undefined ? '' : 'open'}>
+      <tr class={hasMore ? 'open' : ''}>
         <td>
-          <Copyable text={address} />
+          <Address address={address} isExpanded={details !== false} onToggle={onToggle} />
+          <InstanceTags service={service} instance={instance} />
           <OverrideNote instance={instance} />
           {isPhone.value && (
             <small class="weighs quiet">
@@ -74,12 +83,7 @@ export function InstanceTableRow(props: Props) {
         </td>
         <td class="narrow">{!isPhone.value && field}</td>
         <td class="narrow">
-          <span class={`share${share === 0 ? ' faint' : ''}`}>
-            <i>
-              <b style={{ width: `${share * 100}%` }} />
-            </i>
-            <span>{texts.shareOf(share)}</span>
-          </span>
+          <ShareBar share={share} />
         </td>
         <td class="wide rest">
           <Metadata pairs={instance.metadata} />
@@ -90,15 +94,19 @@ export function InstanceTableRow(props: Props) {
           </span>
         </td>
       </tr>
-      {note !== undefined && (
+      {hasMore && (
         <tr class="more">
           <td colSpan={6}>
-            <div class={`note ${note.variant}`}>
-              <span>{note.text}</span>
-              <span class="end">
-                <NoteButton {...{ instance, actions, disabledReason, using }} />
-              </span>
-            </div>
+            {note !== undefined && (
+              <div class={`note ${note.variant}`}>
+                <span>{note.text}</span>
+                <span class="end">
+                  <NoteButton {...{ instance, actions, disabledReason, using }} />
+                </span>
+              </div>
+            )}
+            <OfflineNote {...{ instance, actions, disabledReason }} />
+            {details}
           </td>
         </tr>
       )}
@@ -106,8 +114,45 @@ export function InstanceTableRow(props: Props) {
   )
 }
 
+function Address(props: { address: string; isExpanded: boolean; onToggle: () => void }) {
+  const { address, isExpanded, onToggle } = props
+  return (
+    <span class="instance-address">
+      <button
+        type="button"
+        class="icon"
+        aria-label={detailTexts().detailsOf(address)}
+        aria-expanded={isExpanded}
+        onClick={onToggle}
+      >
+        <Icon name={isExpanded ? 'down' : 'right'} />
+      </button>
+      <Copyable text={address} />
+    </span>
+  )
+}
+
+function ShareBar({ share }: { share: number }) {
+  return (
+    <span class={`share${share === 0 ? ' faint' : ''}`}>
+      <i>
+        <b style={{ width: `${share * 100}%` }} />
+      </i>
+      <span>{serviceTexts().shareOf(share)}</span>
+    </span>
+  )
+}
+
+/** Orders the tags of a row: the version first, and the keys that frameworks add last. */
+function rankOf(key: string): number {
+  if (key === 'version') return 0
+  return /^(?:preserved|management|cairn|dns)\./.test(key) ? 2 : 1
+}
+
 function Metadata({ pairs }: { pairs: InstanceJson['metadata'] }) {
-  const all = Object.entries(pairs).map(([key, value]) => `${key}=${value}`)
+  const all = Object.entries(pairs)
+    .toSorted(([a], [b]) => rankOf(a) - rankOf(b))
+    .map(([key, value]) => `${key}=${value}`)
   return (
     <span class="tags" title={all.join('\n')}>
       {all.slice(0, TAGS_MAX).map((tag) => (
@@ -184,6 +229,30 @@ function Buttons({
   )
 }
 
+/** Returns true if an operator took an ephemeral instance offline, which a restart can undo. */
+function isOfflineByOverride({ override, copiedFrom }: InstanceJson): boolean {
+  return override?.set.enabled === false && copiedFrom === undefined
+}
+
+function OfflineNote({ instance, actions, disabledReason }: ButtonProps) {
+  if (!isOfflineByOverride(instance)) return null
+  const texts = detailTexts()
+  const until = instance.override?.scope === 'address' && instance.override.ends['enabled']
+  if (typeof until === 'string') return <p class="note">{texts.offlineUntil(shortTime(until))}</p>
+  return (
+    <div class="note">
+      <span>{texts.offlineUntilRestart}</span>
+      <span class="end">
+        <ActionButton
+          text={texts.keepOffline}
+          disabledReason={disabledReason}
+          act={() => actions.keepOffline(instance)}
+        />
+      </span>
+    </div>
+  )
+}
+
 function NoteButton(props: ButtonProps & { readonly using: string | undefined }) {
   const { instance, actions, disabledReason, using } = props
   const texts = serviceTexts()
@@ -204,6 +273,10 @@ function NoteButton(props: ButtonProps & { readonly using: string | undefined })
         />
       </>
     )
+  }
+  if (instance.role === 'superseded') {
+    const act = (): Promise<void> => actions.reinstate(instance)
+    return <ActionButton text={detailTexts().reinstate} {...{ disabledReason, act }} />
   }
   if (instance.reason !== 'silent') return null
   return (

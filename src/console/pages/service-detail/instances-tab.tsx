@@ -1,10 +1,8 @@
-import { useEffect, useMemo, useState } from 'preact/hooks'
+import { useMemo, useState } from 'preact/hooks'
 import type { ChangesResponse } from '../../../api/history.ts'
-import type { InstanceJson, ServiceResponse } from '../../../api/services.ts'
-import { serverNow } from '../../api/client.ts'
+import type { InstanceJson } from '../../../api/services.ts'
 import { mayWriteServices } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
-import { isPhone } from '../../shell/is-mobile.ts'
 import { Button } from '../../components/button.tsx'
 import { cliCommand } from '../../components/cli-command.ts'
 import { Copyable } from '../../components/copyable.tsx'
@@ -17,11 +15,13 @@ import { QueryResult } from '../../components/query-result.tsx'
 import { totalInstances } from '../../components/instance-dots.tsx'
 import { InstanceActions } from './actions.ts'
 import { DnsLookupPanel } from './dns-lookup-panel.tsx'
-import { isClearOfCaches } from './drain-safety.ts'
+import { useRefetchAtDeadline } from './drain-safety.ts'
 import { InstanceTableRow } from './instance-row.tsx'
 import { MetadataDialog, ServiceMetadata } from './metadata.tsx'
-import { RoutingNotes } from './routing-notes.tsx'
-import { confirmAndDeleteService } from './delete-service.ts'
+import { InstanceDetails } from './instance-details.tsx'
+import { instanceOwners, OwnerWarning } from './owners.tsx'
+import { InvalidMetadataNotes, RoleSetupNote, RouteNote } from './routing-notes.tsx'
+import { SettingsPanel } from './settings-panel.tsx'
 import type { InstancesTabProps } from './instance-params.ts'
 import { previewShares, editsSince, weightForShare, type WeightDraft } from './weight-shares.ts'
 import { serviceTexts } from './texts.tsx'
@@ -30,11 +30,6 @@ import { affectsService, instanceRowKey } from './instance-params.ts'
 
 const RECENT_CHANGES = 8
 const NO_DRAFT: WeightDraft = new Map()
-/**
- * Extra delay before reloading the service when a drain reaches its next stage, so that the server
- * has recorded the new state.
- */
-const REFETCH_MARGIN_MS = 500
 
 export function InstancesTab({ serviceId, service, refetch, put }: InstancesTabProps) {
   const texts = serviceTexts()
@@ -44,7 +39,7 @@ export function InstancesTab({ serviceId, service, refetch, put }: InstancesTabP
     { ...serviceId, limit: 50 },
     affectsService(serviceId),
   )
-  useRefetchAtDeadline(service, refetch)
+  useRefetchAtDeadline(service.instances, refetch)
   return (
     <div class="columns with-side">
       <div class="stack">
@@ -56,7 +51,9 @@ export function InstancesTab({ serviceId, service, refetch, put }: InstancesTabP
             </span>
           </p>
         )}
-        <RoutingNotes service={service} />
+        <InvalidMetadataNotes service={service} />
+        <RoleSetupNote {...{ serviceId, service, refetch }} tab="" />
+        <RouteNote service={service} />
         <section class="panel">
           {service.instances.length === 0 ? (
             <div class="empty-page">
@@ -67,13 +64,6 @@ export function InstancesTab({ serviceId, service, refetch, put }: InstancesTabP
                 )}
                 isShown
               />
-              {mayWriteServices.value && (
-                <Button
-                  variant="small"
-                  text={texts.removeService}
-                  onClick={() => confirmAndDeleteService(serviceId)}
-                />
-              )}
             </div>
           ) : (
             <Instances {...{ serviceId, service, refetch, put }} />
@@ -83,6 +73,7 @@ export function InstancesTab({ serviceId, service, refetch, put }: InstancesTabP
       </div>
       <div class="stack">
         <DnsLookupPanel service={service} />
+        <SettingsPanel {...{ serviceId, service, refetch }} />
         <ServiceMetadata {...{ serviceId, service, refetch }} />
         <Panel title={feedTexts().recent}>
           <QueryResult query={changes}>
@@ -100,23 +91,15 @@ function groupFlag(groupName: string): string {
 
 function Instances({ serviceId, service, refetch, put }: InstancesTabProps) {
   const texts = serviceTexts()
-  const [draft, setDraft] = useState(NO_DRAFT)
   const [edited, setEdited] = useState<InstanceJson>()
+  const [expanded, setExpanded] = useState<ReadonlySet<string>>(new Set())
+  const isExpanded = (instance: InstanceJson): boolean => expanded.has(instanceRowKey(instance))
   const actions = useMemo(
     () => new InstanceActions(serviceId, service, refetch, put),
     [serviceId, service],
   )
+  const { draft, setWeight, save, discard } = useWeightDraft(actions)
   const shareOf = useMemo(() => previewShares(service, draft), [service, draft])
-  const setWeight = (instance: InstanceJson, weight: number | undefined): void => {
-    const next = new Map(draft)
-    if (weight === undefined || weight === instance.weight) next.delete(instanceRowKey(instance))
-    else next.set(instanceRowKey(instance), weight)
-    setDraft(next)
-  }
-  const save = async (): Promise<void> => {
-    if (draft.size > 0 && (await actions.saveWeights(draft)))
-      setDraft((now) => editsSince(draft, now))
-  }
   const { instances } = service
   const total = totalInstances(service)
   return (
@@ -124,20 +107,11 @@ function Instances({ serviceId, service, refetch, put }: InstancesTabProps) {
       <div class="scroll">
         <VirtualTable
           caption={texts.tabs['']}
-          heads={[
-            texts.instance,
-            texts.state,
-            [texts.weight, 'narrow'],
-            [texts.share, 'narrow'],
-            [texts.metadata, 'wide'],
-            [texts.actions, 'hidden'],
-          ]}
+          heads={tableHeads()}
           items={instances}
           keyOf={instanceRowKey}
-          // On phones, weight and share take a second line.
-          isHigh={({ reason, excluded }) =>
-            reason !== null || excluded !== undefined || isPhone.value
-          }
+          // Notes, details and wrapped tags make the height of a row unpredictable.
+          isHigh={() => true}
           row={(instance) => (
             <InstanceTableRow
               service={service}
@@ -150,6 +124,12 @@ function Instances({ serviceId, service, refetch, put }: InstancesTabProps) {
               onWeightChange={(weight) => setWeight(instance, weight)}
               onSave={() => void save()}
               onEdit={() => setEdited(instance)}
+              details={
+                isExpanded(instance) && <InstanceDetails {...{ serviceId, service, instance }} />
+              }
+              onToggle={() =>
+                setExpanded(expanded.symmetricDifference(new Set([instanceRowKey(instance)])))
+              }
             />
           )}
         />
@@ -160,12 +140,44 @@ function Instances({ serviceId, service, refetch, put }: InstancesTabProps) {
           {...{ serviceId, refetch }}
           instance={edited}
           pairs={edited.metadata}
+          owners={instanceOwners(edited)}
           onClose={() => setEdited(undefined)}
         />
       )}
-      {draft.size > 0 && <UnsavedWeightsBar save={save} discard={() => setDraft(NO_DRAFT)} />}
+      <OwnerWarning
+        owners={instances.filter((row) => draft.has(instanceRowKey(row))).flatMap(instanceOwners)}
+      />
+      {draft.size > 0 && <UnsavedWeightsBar save={save} discard={discard} />}
     </>
   )
+}
+
+function tableHeads() {
+  const { instance, state, weight, share, metadata, actions } = serviceTexts()
+  return [
+    instance,
+    state,
+    [weight, 'narrow'],
+    [share, 'narrow'],
+    [metadata, 'wide'],
+    [actions, 'hidden'],
+  ] as const
+}
+
+/** Holds the weights that the user has edited but not saved. */
+function useWeightDraft(actions: InstanceActions) {
+  const [draft, setDraft] = useState(NO_DRAFT)
+  const setWeight = (instance: InstanceJson, weight: number | undefined): void => {
+    const next = new Map(draft)
+    if (weight === undefined || weight === instance.weight) next.delete(instanceRowKey(instance))
+    else next.set(instanceRowKey(instance), weight)
+    setDraft(next)
+  }
+  const save = async (): Promise<void> => {
+    if (draft.size > 0 && (await actions.saveWeights(draft)))
+      setDraft((now) => editsSince(draft, now))
+  }
+  return { draft, setWeight, save, discard: () => setDraft(NO_DRAFT) }
 }
 
 function UnsavedWeightsBar({ save, discard }: { save: () => Promise<void>; discard: () => void }) {
@@ -179,24 +191,4 @@ function UnsavedWeightsBar({ save, discard }: { save: () => Promise<void>; disca
       </span>
     </div>
   )
-}
-
-/**
- * Reloads the service when a drain reaches its next stage: the instance leaves DNS answers, or
- * cached answers expire. The server sends no event at these times.
- */
-function useRefetchAtDeadline({ instances }: ServiceResponse, refetch: () => void): void {
-  useEffect(() => {
-    const now = serverNow()
-    const waits = instances.flatMap((instance) => {
-      const { drain } = instance
-      if (drain === null || isClearOfCaches(instance)) return []
-      const isOut = Date.parse(drain.outAt) <= now
-      return [Date.parse(isOut ? drain.clearAt : drain.outAt) - now]
-    })
-    if (waits.length === 0) return undefined
-    // If the clocks differ, this repeats until the server has passed the deadline too.
-    const timer = setTimeout(refetch, Math.max(0, Math.min(...waits)) + REFETCH_MARGIN_MS)
-    return () => clearTimeout(timer)
-  }, [instances])
 }

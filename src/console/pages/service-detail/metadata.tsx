@@ -6,6 +6,8 @@ import { toastOnError, readOnlyReason } from '../../shell/error-toast.ts'
 import { toast } from '../../shell/toast.tsx'
 import { Button } from '../../components/button.tsx'
 import { FormDialog } from '../../components/form-dialog.tsx'
+import { OwnerWarning, policyOwners } from './owners.tsx'
+import { filledPairs, hasDuplicateKeys, PairsEditor, type Pair } from './pairs-editor.tsx'
 import { metadataTexts } from './texts.tsx'
 import {
   formatInstanceEndpoint,
@@ -14,7 +16,6 @@ import {
 } from './instance-params.ts'
 
 type Pairs = Readonly<Record<string, string>>
-type Pair = readonly [key: string, value: string]
 
 /** The service or instance whose metadata is edited, and a callback that reloads it. */
 interface MetadataTarget {
@@ -39,12 +40,25 @@ async function save(
   refetch()
 }
 
-async function undo(target: MetadataTarget, { from, to }: MetadataEdit): Promise<void> {
-  if (await toastOnError(save(target, { from: to, to: from }))) toast(metadataTexts().restored)
+/**
+ * Replaces metadata and shows `message` with an undo. Rejects if the metadata is no longer `from`.
+ */
+export async function saveMetadata(
+  target: MetadataTarget,
+  { from, to }: MetadataEdit,
+  message: string,
+): Promise<void> {
+  await save(target, { from, to })
+  const undo = async (): Promise<void> => {
+    if (await toastOnError(save(target, { from: to, to: from }))) toast(metadataTexts().restored)
+  }
+  toast(message, () => void undo())
 }
 
 interface DialogProps extends MetadataTarget {
   readonly pairs: Pairs
+  /** The owners whose service files set this metadata. */
+  readonly owners: readonly string[]
   readonly onClose: () => void
 }
 
@@ -52,59 +66,26 @@ interface DialogProps extends MetadataTarget {
  * A dialog to add, change and remove metadata entries. Concurrent changes by others are not
  * overwritten.
  */
-export function MetadataDialog({ pairs, onClose, ...target }: DialogProps) {
+export function MetadataDialog({ pairs, owners, onClose, ...target }: DialogProps) {
   const texts = metadataTexts()
   // Keep the metadata as it was when the dialog opened.
   const [from] = useState(pairs)
-  const [rows, setRows] = useState<readonly Pair[]>([...Object.entries(pairs), ['', '']])
+  const [rows, setRows] = useState<readonly Pair[]>(Object.entries(pairs))
   const name =
     target.instance === undefined
       ? target.serviceId.serviceName
       : formatInstanceEndpoint(target.instance)
-  const named = rows.filter(([key]) => key.trim() !== '')
-  const keys = new Set(named.map(([key]) => key.trim()))
-  const set = (at: number, key: string, value: string): void => {
-    const next = rows.map((row, i): Pair => (i === at ? [key, value] : row))
-    // Always keep an empty last row for a new entry.
-    setRows(next.at(-1)?.[0] === '' ? next : [...next, ['', '']])
-  }
-  const submit = async (): Promise<void> => {
-    const to = Object.fromEntries(named.map(([key, value]) => [key.trim(), value]))
-    await save(target, { from, to })
-    toast(texts.saved(name), () => void undo(target, { from, to }))
-  }
+  const to = Object.fromEntries(filledPairs(rows))
   return (
     <FormDialog
       title={texts.title(name)}
       confirmText={texts.save}
-      isReady={keys.size === named.length}
-      save={submit}
+      isReady={!hasDuplicateKeys(rows)}
+      save={() => saveMetadata(target, { from, to }, texts.saved(name))}
       onClose={onClose}
     >
-      <div class="pairs asked">
-        {rows.map(([key, value], i) => (
-          <div key={i}>
-            <input
-              class="mono"
-              aria-label={texts.key(i + 1)}
-              placeholder={texts.newKey}
-              spellcheck={false}
-              autocomplete="off"
-              value={key}
-              onInput={({ currentTarget }) => set(i, currentTarget.value, value)}
-            />
-            <textarea
-              class="mono"
-              rows={1}
-              aria-label={texts.value(i + 1)}
-              spellcheck={false}
-              value={value}
-              onInput={({ currentTarget }) => set(i, key, currentTarget.value)}
-            />
-          </div>
-        ))}
-      </div>
-      <p class="quiet">{keys.size === named.length ? texts.howToRemove : texts.duplicateKey}</p>
+      <OwnerWarning owners={owners} />
+      <PairsEditor rows={rows} onChange={setRows} labels={texts} isMultiline />
     </FormDialog>
   )
 }
@@ -126,10 +107,10 @@ export function ServiceMetadata({ serviceId, service, refetch }: ServiceTabProps
           onClick={() => setOpen(true)}
         />
       </header>
-      <p class="inset tags">
+      <p class="inset tag-list">
         {pairs.length === 0 && <span class="quiet">{texts.none}</span>}
         {pairs.map(([key, value]) => (
-          <span key={key} class="tag">
+          <span key={key} class="tag long">
             {key}={value}
           </span>
         ))}
@@ -138,6 +119,10 @@ export function ServiceMetadata({ serviceId, service, refetch }: ServiceTabProps
         <MetadataDialog
           {...{ serviceId, refetch }}
           pairs={service.metadata}
+          owners={policyOwners(
+            service,
+            (key) => !/^(?:check$|clusters\.|protect_threshold$)/.test(key),
+          )}
           onClose={() => setOpen(false)}
         />
       )}

@@ -1,4 +1,4 @@
-import type { InstanceJson } from '../../../api/services.ts'
+import type { InstanceJson, OverrideJson } from '../../../api/services.ts'
 import { shortTime } from '../../components/time.tsx'
 import { serviceTexts } from './texts.tsx'
 
@@ -12,35 +12,40 @@ export function OverrideNote({ instance }: { readonly instance: InstanceJson }) 
   const { setBy } = serviceTexts()
   return (
     <div>
-      <small class="faint" title={linesOf(override).join('\n')}>
+      <small class="faint" title={describeOverride(override).join('\n')}>
         {setBy(override.by)}
       </small>
     </div>
   )
 }
 
-type Override = NonNullable<InstanceJson['override']>
+type Override = Pick<OverrideJson, 'set' | 'ends'> & Partial<Pick<OverrideJson, 'client'>>
 type FieldValue = string | number | boolean | null | undefined
 
-/** Returns one line of text per overridden field. */
-function linesOf({ set, client, ends }: Override): readonly string[] {
-  const { weight, enabled, overrideDetail, notSet, until } = serviceTexts()
+/** Returns one line of text per overridden field, with the client's value if that is known. */
+export function describeOverride({ set, client, ends }: Override): readonly string[] {
+  const { weight, enabled, overrideDetail, notSet, until, yes, no } = serviceTexts()
+  const format = (value: FieldValue): string =>
+    typeof value === 'boolean' ? (value ? yes : no) : `${value ?? notSet}`
   const fields: readonly (readonly [
     what: string,
     now: FieldValue,
     reported: FieldValue,
     end: string | undefined,
   ])[] = [
-    [weight, set.weight, client.weight, ends['weight']],
-    [enabled, set.enabled, client.enabled, ends['enabled']],
+    [weight, set.weight, client?.weight, ends['weight']],
+    [enabled, set.enabled, client?.enabled, ends['enabled']],
     ...Object.entries(set.metadata ?? {}).map(([key, value]) => {
-      return [key, value, client.metadata?.[key], ends[`metadata.${key}`]] as const
+      return [key, value, client?.metadata?.[key], ends[`metadata.${key}`]] as const
     }),
   ]
   return fields
     .filter(([, now]) => now !== undefined)
     .map(([label, value, reported, end]) => {
-      const line = overrideDetail(label, `${value ?? notSet}`, `${reported ?? notSet}`)
+      const line =
+        client === undefined
+          ? `${label}: ${format(value)}`
+          : overrideDetail(label, format(value), format(reported))
       return end === undefined ? line : `${line} ${until(shortTime(end))}`
     })
 }

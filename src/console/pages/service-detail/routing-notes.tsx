@@ -1,10 +1,25 @@
 import type { ServiceResponse } from '../../../api/services.ts'
 import { Icon } from '../../components/icon.tsx'
 import { describeInvalidMetadata, describeRoute } from '../../components/route-texts.ts'
+import { linkTo } from '../../shell/router.ts'
+import type { ServiceTabProps } from './instance-params.ts'
+import { serviceTexts } from './texts.tsx'
 
-/** Shows the route and split of a service's own name, and mistakes in its `dns.*` metadata. */
-export function RoutingNotes({ service }: { service: ServiceResponse }) {
-  const route = service.route && describeRoute(service.route)
+/** Shows the route and split of a service's own name. */
+export function RouteNote({ service }: { service: ServiceResponse }) {
+  if (service.route === undefined) return null
+  const { title, detail } = describeRoute(service.route)
+  return (
+    <p class="note">
+      <span>
+        <b>{title}</b> {detail}
+      </span>
+    </p>
+  )
+}
+
+/** Lists the mistakes in a service's `dns.*` metadata. */
+export function InvalidMetadataNotes({ service }: { service: ServiceResponse }) {
   return (
     <>
       {service.invalidMetadata?.map(describeInvalidMetadata).map((text) => (
@@ -13,13 +28,35 @@ export function RoutingNotes({ service }: { service: ServiceResponse }) {
           <span>{text}</span>
         </p>
       ))}
-      {route && (
-        <p class="note">
-          <span>
-            <b>{route.title}</b> {route.detail}
-          </span>
-        </p>
-      )}
     </>
+  )
+}
+
+/**
+ * Following a primary needs both a database check and a route by role. If the service has only one
+ * of them, this note links to the tab that sets the other. `tab` is the tab that shows the note.
+ */
+export function RoleSetupNote(props: ServiceTabProps & { tab: '' | 'checks' | 'routing' }) {
+  const { serviceId, service, tab } = props
+  const texts = serviceTexts()
+  const { usesRoles, hasRoleCheck } = service
+  // A database check without a route is a valid setup, so the main tab does not mention it.
+  if (usesRoles === hasRoleCheck || (hasRoleCheck && tab === '')) return null
+  const missing = usesRoles ? 'checks' : 'routing'
+  return (
+    <p class={usesRoles ? 'note warn' : 'note'}>
+      {usesRoles && <Icon name="warn" />}
+      <span>{usesRoles ? texts.needsRoleCheck : texts.needsRoleRoute}</span>
+      {tab !== missing && (
+        <span class="end">
+          <a
+            class="button small"
+            href={linkTo(['services', serviceId.groupName, serviceId.serviceName, missing])}
+          >
+            {usesRoles ? texts.setUpCheck : texts.setUpRouting}
+          </a>
+        </span>
+      )}
+    </p>
   )
 }

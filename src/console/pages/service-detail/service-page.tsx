@@ -1,8 +1,10 @@
+import type { ComponentChildren } from 'preact'
 import { useMemo } from 'preact/hooks'
 import type { ServiceResponse, ServiceClientsResponse } from '../../../api/services.ts'
 import { mayWriteServices } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { usePolling } from '../../api/use-polling.ts'
+import { lazyPage } from '../../shell/lazy-page.tsx'
 import { linkTo, namespaceId } from '../../shell/router.ts'
 import { shellTexts } from '../../shell/texts.ts'
 import { Copyable } from '../../components/copyable.tsx'
@@ -11,23 +13,32 @@ import { QueryResult } from '../../components/query-result.tsx'
 import { totalInstances } from '../../components/instance-dots.tsx'
 import { number } from '../../i18n.ts'
 import { ChangesTab } from './changes-tab.tsx'
-import { ChecksTab } from './checks-tab.tsx'
 import { SubscribersTab } from './clients-tab.tsx'
 import { ServiceNotFound } from './service-not-found.tsx'
 import { InstancesTab } from './instances-tab.tsx'
 import { NamesTab } from './names-tab.tsx'
+import { ServiceActions } from './service-actions.tsx'
 import { serviceTexts } from './texts.tsx'
 import { affectsService, type ServiceIdParams } from './instance-params.ts'
 
 const CLIENTS_POLL_MS = 10_000
-const TABS = ['', 'clients', 'names', 'checks', 'changes'] as const
+/** Stands in for the fields that an older member omits during a rolling upgrade. */
+const NEWER_FIELDS = {
+  protectThreshold: 0,
+  usesRoles: false,
+  hasRoleCheck: false,
+  superseded: [],
+  owners: [],
+} as const
+const TABS = ['', 'clients', 'names', 'routing', 'checks', 'changes'] as const
 type Tab = (typeof TABS)[number]
 
 const TAB_COMPONENTS = {
   '': InstancesTab,
   clients: SubscribersTab,
   names: NamesTab,
-  checks: ChecksTab,
+  routing: lazyPage(() => import('./routing-tab.tsx').then((all) => all.RoutingTab)),
+  checks: lazyPage(() => import('./checks-tab.tsx').then((all) => all.ChecksTab)),
   changes: ChangesTab,
 } as const
 
@@ -54,7 +65,7 @@ function ServiceView({ serviceId, tab }: { serviceId: ServiceIdParams; tab: Tab 
   // Poll, because no event reports that a client subscribes or unsubscribes.
   usePolling(subscribers.refetch, CLIENTS_POLL_MS)
   const service = useMemo(
-    () => query.value && { ...query.value, users: subscribers.value },
+    () => query.value && { ...NEWER_FIELDS, ...query.value, users: subscribers.value },
     [query.value, subscribers.value],
   )
   if (query.refusal?.status === 404) {
@@ -68,7 +79,11 @@ function ServiceView({ serviceId, tab }: { serviceId: ServiceIdParams; tab: Tab 
   const Body = TAB_COMPONENTS[tab]
   return (
     <>
-      <ServiceHeader serviceId={serviceId} service={query.value} />
+      <ServiceHeader serviceId={serviceId} service={query.value}>
+        {service && mayWriteServices.value && (
+          <ServiceActions serviceId={serviceId} service={service} refetch={query.refetch} />
+        )}
+      </ServiceHeader>
       <Tabs
         serviceId={serviceId}
         tab={tab}
@@ -97,9 +112,11 @@ function ServiceView({ serviceId, tab }: { serviceId: ServiceIdParams; tab: Tab 
 function ServiceHeader({
   serviceId,
   service,
+  children,
 }: {
   serviceId: ServiceIdParams
   service: ServiceResponse | undefined
+  children?: ComponentChildren
 }) {
   const texts = serviceTexts()
   const answered = service?.instances.filter(({ share }) => share > 0).length ?? 0
@@ -110,7 +127,11 @@ function ServiceHeader({
     </>
   )
   const trail = <Breadcrumbs page="services" text={texts.services} group={serviceId.groupName} />
-  return <PageHeader title={serviceId.serviceName} trail={trail} note={note} />
+  return (
+    <PageHeader title={serviceId.serviceName} trail={trail} note={note}>
+      {children}
+    </PageHeader>
+  )
 }
 
 interface TabsProps {

@@ -1,8 +1,9 @@
 import { useMemo, useState } from 'preact/hooks'
 import type { ServiceSummaryJson, ServiceListResponse } from '../../../api/services.ts'
-import { isClustered } from '../../api/me.ts'
+import { isClustered, mayWriteServices } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { currentRoute, linkTo, namespaceId, updateRouteQuery } from '../../shell/router.ts'
+import { shellTexts } from '../../shell/texts.ts'
 import { Button } from '../../components/button.tsx'
 import { cliCommand } from '../../components/cli-command.ts'
 import { Copyable } from '../../components/copyable.tsx'
@@ -15,6 +16,7 @@ import { sortableHeading } from '../../components/table.tsx'
 import { Time } from '../../components/time.tsx'
 import { number } from '../../i18n.ts'
 import { ServiceSelectionBar } from './selection-bar.tsx'
+import { CreateService } from './create-service.tsx'
 import { ServiceFilters } from './filters.tsx'
 import {
   isStateFilter,
@@ -47,7 +49,14 @@ export function ServicesPage() {
         note={
           result.value !== undefined && result.value.count > 0 && summaryOf(result.value.services)
         }
-      />
+      >
+        <div class="actions">
+          <a class="button" href={linkTo(['hosts'])}>
+            {shellTexts().hosts}
+          </a>
+          {mayWriteServices.value && <CreateService />}
+        </div>
+      </PageHeader>
       <section class="panel">
         <ServiceFilters services={result.value?.services ?? []} />
         <QueryResult query={result}>{(list) => <List {...list} />}</QueryResult>

@@ -3,7 +3,7 @@ import { defineTexts, locale, number, plural } from '../../i18n.ts'
 /** The maximum number of service names in a message. Further names are summarized as `+N`. */
 const NAMED_MAX = 5
 
-function listOf(names: readonly string[]): string {
+export function listOf(names: readonly string[]): string {
   const rest = names.length - NAMED_MAX
   const listed = [...names.slice(0, NAMED_MAX), ...(rest > 0 ? [`+${number(rest)}`] : [])]
   return new Intl.ListFormat(locale()).format(listed)
@@ -23,13 +23,14 @@ export const bulkTexts = defineTexts(
     },
     inProgress: {
       drain: 'Draining…',
-      undrain: 'Returning instances to DNS…',
+      undrain: 'Ending drains…',
       off: 'Taking offline…',
       on: 'Bringing online…',
     },
     done: {
       drain: (count: number) => `${plural(count, 'instance is', 'instances are')} draining.`,
-      undrain: (count: number) => `${plural(count, 'instance is', 'instances are')} back in DNS.`,
+      undrain: (count: number) =>
+        `${plural(count, 'instance is', 'instances are')} no longer draining.`,
       off: (count: number) => `${plural(count, 'instance is', 'instances are')} offline.`,
       on: (count: number) => `${plural(count, 'instance is', 'instances are')} online.`,
     },
@@ -50,7 +51,7 @@ export const bulkTexts = defineTexts(
     },
     done: {
       drain: (count) => `${number(count)} 个实例正在摘流。`,
-      undrain: (count) => `${number(count)} 个实例已恢复解析。`,
+      undrain: (count) => `${number(count)} 个实例已取消摘流。`,
       off: (count) => `${number(count)} 个实例已下线。`,
       on: (count) => `${number(count)} 个实例已上线。`,
     },

@@ -1,0 +1,144 @@
+import type { HostInstanceJson, HostResponse } from '../../../api/hosts.ts'
+import { isPublic, me } from '../../api/me.ts'
+import { useQuery } from '../../api/use-query.ts'
+import { Button } from '../../components/button.tsx'
+import { PageHeader } from '../../components/page-header.tsx'
+import { QueryResult } from '../../components/query-result.tsx'
+import { StateLabel } from '../../components/state.tsx'
+import { shortTime } from '../../components/time.tsx'
+import { VirtualTable } from '../../components/virtual-table.tsx'
+import { isPhone } from '../../shell/is-mobile.ts'
+import { linkTo } from '../../shell/router.ts'
+import { adminTexts, detailTexts } from '../service-detail/admin-texts.ts'
+import { isClearOfCaches, useRefetchAtDeadline } from '../service-detail/drain-safety.ts'
+import { RoleTag } from '../service-detail/instance-details.tsx'
+import { instanceRowKey } from '../service-detail/instance-params.ts'
+import { serviceTexts } from '../service-detail/texts.tsx'
+import { confirmAndDrainHost, isHostDrained, isOnline, restoreHost } from './drain-host.ts'
+import { hostTexts } from './texts.ts'
+
+const NO_INSTANCES: HostResponse['instances'] = []
+
+function namespaceOf({ namespace }: HostInstanceJson) {
+  return me.value?.namespaces.find(({ id }) => id === namespace || isPublic(id, namespace))
+}
+
+/** Lists the instances on one address in all namespaces, and drains them together. */
+export function HostPage({ host }: { host: string }) {
+  const texts = hostTexts()
+  const query = useQuery<HostResponse>(
+    'cairn/v1/host',
+    { ip: host },
+    ({ subject }) => subject === 'instance' || subject === 'service',
+  )
+  const { value, refetch } = query
+  const instances = value?.instances ?? NO_INSTANCES
+  useRefetchAtDeadline(instances, refetch)
+  const writable = instances.filter((instance) => namespaceOf(instance)?.mayWriteServices)
+  return (
+    <>
+      <PageHeader
+        title={host}
+        trail={<a href={linkTo(['hosts'])}>{texts.title}</a>}
+        note={value && texts.hostSummary(value.count)}
+      >
+        <div class="actions">
+          {writable.some(isHostDrained) && (
+            <Button text={texts.restore} onClick={() => restoreHost(instances, refetch)} />
+          )}
+          {writable.some(isOnline) && (
+            <Button
+              variant="main"
+              text={texts.drain}
+              onClick={() => confirmAndDrainHost(host, instances, refetch)}
+            />
+          )}
+        </div>
+      </PageHeader>
+      <div role="status">{value && <DrainStatus {...value} />}</div>
+      <section class="panel">
+        <QueryResult query={query}>{(list) => <InstanceTable {...list} />}</QueryResult>
+      </section>
+    </>
+  )
+}
+
+/** Shows whether the host can be stopped, based on the current states of its instances. */
+function DrainStatus({ count, instances }: HostResponse) {
+  const texts = hostTexts()
+  if (count === 0) return null
+  const online = instances.filter(isOnline).length + count - instances.length
+  if (online > 0) {
+    if (!instances.some(isHostDrained)) return null
+    return <p class="note warn above">{texts.partlyDrained(online)}</p>
+  }
+  const deadlines = instances.flatMap((instance) =>
+    instance.drain === null || isClearOfCaches(instance) ? [] : [instance.drain.clearAt],
+  )
+  const last = deadlines.toSorted().at(-1)
+  if (last !== undefined) {
+    return <p class="note warn above">{texts.waiting(shortTime(last, true))}</p>
+  }
+  return (
+    <p class="note good above">
+      <span>
+        <b>{texts.isOut}</b> {texts.isOutDetail}
+      </span>
+    </p>
+  )
+}
+
+function InstanceTable({ count, instances }: HostResponse) {
+  const texts = hostTexts()
+  if (count === 0) return <p class="empty-page">{texts.empty}</p>
+  return (
+    <>
+      <VirtualTable
+        caption={texts.instances}
+        heads={[
+          texts.service,
+          [texts.namespace, 'narrow'],
+          texts.port,
+          [adminTexts().cluster, 'wide'],
+          [detailTexts().kind, 'wide'],
+          serviceTexts().state,
+        ]}
+        items={instances}
+        keyOf={(row) => JSON.stringify([row.namespace, row.group, row.name, instanceRowKey(row)])}
+        isHigh={() => true}
+        row={(instance) => <Row instance={instance} />}
+      />
+      {count > instances.length && <p class="foot">{texts.onlyFirst(instances.length)}</p>}
+    </>
+  )
+}
+
+function Row({ instance }: { instance: HostInstanceJson }) {
+  const { namespace, group, name, port, cluster, isEphemeral, state, role, isLast } = instance
+  const namespaceName = namespaceOf(instance)?.name || namespace
+  const { copiedFrom } = instance
+  const { ephemeral, persistent, imported } = detailTexts()
+  return (
+    <tr>
+      <td>
+        <a class="name" href={linkTo(['services', group, name], { namespace })}>
+          {name}
+        </a>
+        <span class="tag-list">
+          {isPhone.value && <span class="tag long">{namespaceName}</span>}
+          {group !== 'DEFAULT_GROUP' && <span class="tag long">{group}</span>}
+          <RoleTag role={role} />
+          {copiedFrom !== undefined && <span class="tag long">{imported(copiedFrom)}</span>}
+          {isLast && <span class="tag long warn">{hostTexts().onlyHost}</span>}
+        </span>
+      </td>
+      <td class="narrow long quiet">{namespaceName}</td>
+      <td class="mono">{port}</td>
+      <td class="wide long quiet">{cluster}</td>
+      <td class="wide quiet nowrap">{isEphemeral ? ephemeral : persistent}</td>
+      <td>
+        <StateLabel state={state} />
+      </td>
+    </tr>
+  )
+}

@@ -1,0 +1,79 @@
+import { useMemo } from 'preact/hooks'
+import type { HostListResponse } from '../../../api/hosts.ts'
+import { useQuery } from '../../api/use-query.ts'
+import { Filter } from '../../components/filter.tsx'
+import { InstanceDots, totalInstances } from '../../components/instance-dots.tsx'
+import { PageHeader } from '../../components/page-header.tsx'
+import { QueryResult } from '../../components/query-result.tsx'
+import { VirtualTable } from '../../components/virtual-table.tsx'
+import { number } from '../../i18n.ts'
+import { currentRoute, linkTo } from '../../shell/router.ts'
+import { HostPage } from './host-page.tsx'
+import { hostTexts } from './texts.ts'
+
+const ADDRESS_ORDER = new Intl.Collator('en', { numeric: true })
+
+/** The list of hosts, or the page of the host that `path` names. */
+export function HostsPage({ path: [host] }: { path: readonly string[] }) {
+  return host === undefined ? <HostList /> : <HostPage key={host} host={host} />
+}
+
+function HostList() {
+  const texts = hostTexts()
+  const search = currentRoute.value.query.get('search') ?? ''
+  const query = useQuery<HostListResponse>(
+    'cairn/v1/hosts',
+    { search },
+    ({ subject }) => subject === 'instance',
+  )
+  return (
+    <>
+      <PageHeader title={texts.title} note={query.value && texts.summary(query.value.count)} />
+      <section class="panel">
+        <div class="filters">
+          <Filter label={texts.filter} hint={texts.hint} />
+        </div>
+        <QueryResult query={query}>
+          {(list) =>
+            list.count > 0 ? (
+              <HostTable {...list} />
+            ) : (
+              <p class="empty-page">{search === '' ? texts.none : texts.noMatches}</p>
+            )
+          }
+        </QueryResult>
+      </section>
+    </>
+  )
+}
+
+function HostTable({ count, hosts }: HostListResponse) {
+  const texts = hostTexts()
+  const rows = useMemo(() => hosts.toSorted((a, b) => ADDRESS_ORDER.compare(a.ip, b.ip)), [hosts])
+  return (
+    <>
+      <VirtualTable
+        caption={texts.title}
+        heads={[texts.host, texts.instances]}
+        items={rows}
+        keyOf={({ ip }) => ip}
+        row={({ ip, ...counts }) => (
+          <tr>
+            <td>
+              <a class="name" href={linkTo(['hosts', ip])}>
+                {ip}
+              </a>
+            </td>
+            <td>
+              <span class="health">
+                <InstanceDots {...counts} />
+                <span class="quiet">{number(totalInstances(counts))}</span>
+              </span>
+            </td>
+          </tr>
+        )}
+      />
+      {count > hosts.length && <p class="foot">{texts.onlyFirst(hosts.length)}</p>}
+    </>
+  )
+}

@@ -1,0 +1,80 @@
+import { defineTexts, number, plural } from '../../i18n.ts'
+
+const instances = (count: number): string => plural(count, 'instance', 'instances')
+
+export const hostTexts = defineTexts(
+  {
+    title: 'Hosts',
+    summary: (count: number) => `${plural(count, 'host', 'hosts')} in all namespaces`,
+    filter: 'Filter hosts',
+    hint: 'IP address or host name',
+    host: 'Host',
+    instances: 'Instances',
+    none: 'No instances are registered.',
+    noMatches: 'No matching hosts.',
+    onlyFirst: (count: number) => `Only the first ${number(count)} are listed.`,
+    hostSummary: (count: number) => `${instances(count)} in all namespaces that you can read`,
+    empty: 'No instance is registered with this address.',
+    service: 'Service',
+    namespace: 'Namespace',
+    port: 'Port',
+    onlyHost: 'no other healthy host',
+    drain: 'Drain host',
+    drainTitle: (host: string) => `Drain ${host}?`,
+    drainText: (count: number) =>
+      `This drains ${instances(count)} from DNS and takes them offline for Nacos clients. ` +
+      'An ephemeral instance that registers again after a restart can receive traffic again.',
+    drainsLast: (services: string) => `No healthy instance would remain for ${services}.`,
+    drainsPrimary: (services: string) => `The host is the database primary of ${services}.`,
+    draining: 'Draining the host…',
+    drained: (count: number) => `${instances(count)} taken out of traffic.`,
+    restore: 'Return to service',
+    restoring: 'Returning the host to service…',
+    restored: (count: number) => `${instances(count)} returned to service.`,
+    failed: (count: number) => `${instances(count)} could not be changed.`,
+    keptOut: (count: number) =>
+      `${instances(count)} drained or taken offline separately, and left that way.`,
+    partlyDrained: (count: number) =>
+      `Not safe to stop: ${instances(count)} on this host can still receive traffic.`,
+    waiting: (time: string) => `All instances are offline. DNS caches expire at ${time}.`,
+    isOut: 'All instances are out of traffic.',
+    isOutDetail:
+      'Stop the host once running requests have finished. Applications may cache addresses for ' +
+      'about 35 s more.',
+  },
+  {
+    title: '主机',
+    summary: (count) => `所有命名空间共 ${number(count)} 台主机`,
+    filter: '筛选主机',
+    hint: 'IP 或主机名',
+    host: '主机',
+    instances: '实例',
+    none: '暂无实例。',
+    noMatches: '没有符合条件的主机。',
+    onlyFirst: (count) => `仅显示前 ${number(count)} 个。`,
+    hostSummary: (count) => `在你有权查看的所有命名空间中共 ${number(count)} 个实例`,
+    empty: '没有实例使用此地址注册。',
+    service: '服务名',
+    namespace: '命名空间',
+    port: '端口',
+    onlyHost: '没有其他健康主机',
+    drain: '整机摘流',
+    drainTitle: (host) => `对 ${host} 摘流？`,
+    drainText: (count) =>
+      `将从 DNS 中摘除 ${number(count)} 个实例，并对 Nacos 客户端下线。` +
+      '临时实例在应用重启并重新注册后，可能再次接收流量。',
+    drainsLast: (services) => `${services} 将没有健康实例。`,
+    drainsPrimary: (services) => `此主机是 ${services} 的数据库主库。`,
+    draining: '正在整机摘流…',
+    drained: (count) => `${number(count)} 个实例已摘流并下线。`,
+    restore: '恢复流量',
+    restoring: '正在恢复流量…',
+    restored: (count) => `${number(count)} 个实例已恢复。`,
+    failed: (count) => `${number(count)} 个实例未能修改。`,
+    keptOut: (count) => `${number(count)} 个实例是单独摘流或下线的，保持不变。`,
+    partlyDrained: (count) => `尚不能停机：此主机上仍有 ${number(count)} 个实例可能接收流量。`,
+    waiting: (time) => `所有实例已下线。DNS 缓存将于 ${time} 过期。`,
+    isOut: '所有实例均已不再分配流量。',
+    isOutDetail: '等待处理中的请求结束后即可停机。应用自身可能还会缓存地址约 35 秒。',
+  },
+)

@@ -1,0 +1,205 @@
+import { useRef, useState } from 'preact/hooks'
+import type {
+  CheckSettingJson,
+  CheckTestResponse,
+  CheckUpdateResponse,
+  ServiceResponse,
+} from '../../../api/services.ts'
+import { apiSend, type ApiParams } from '../../api/client.ts'
+import { Button } from '../../components/button.tsx'
+import { FormDialog, FormField } from '../../components/form-dialog.tsx'
+import { toastOnError, userErrorMessage } from '../../shell/error-toast.ts'
+import { toast } from '../../shell/toast.tsx'
+import { adminTexts } from './admin-texts.ts'
+import { CheckFields } from './check-fields.tsx'
+import { optionsOf, toCheck, toCheckForm, toCheckType, type Check } from './check-form.ts'
+import { CheckResult } from './check-results.tsx'
+import { checkTexts } from './check-texts.ts'
+import { CheckboxField, SelectField } from './form-fields.tsx'
+import { formatInstanceEndpoint, type ServiceTabProps } from './instance-params.ts'
+import { OwnerWarning, policyOwners } from './owners.tsx'
+import { metadataTexts } from './texts.tsx'
+
+export const CHECK_API = 'cairn/v1/service/check'
+const CLUSTER_LIST_ID = 'clusters-of-service'
+
+/** A stored check. `cluster` is undefined for the service, and '' for a new cluster check. */
+export interface ScopedCheck extends CheckSettingJson {
+  readonly cluster: string | undefined
+}
+
+export function checkOwners(service: ServiceResponse, cluster?: string): readonly string[] {
+  const name = cluster === undefined ? 'check' : `clusters.${cluster}.check`
+  return policyOwners(service, (key) => key === name)
+}
+
+interface Props extends ServiceTabProps {
+  readonly stored: ScopedCheck
+  /** The clusters that have their own check. */
+  readonly taken: readonly string[]
+  readonly onClose: () => void
+}
+
+export function CheckDialog({ serviceId, service, refetch, stored, taken, onClose }: Props) {
+  const texts = checkTexts()
+  const [form, setForm] = useState(() => toCheckForm(stored.check))
+  const [cluster, setCluster] = useState(stored.cluster)
+  const [isPasswordRemoved, setPasswordRemoved] = useState(false)
+  const params = { ...serviceId, clusterName: cluster?.trim() }
+  const edited = toCheck(form)
+  const isSameLogin = edited.type === stored.check?.type && edited['user'] === stored.check['user']
+  const isTyped = 'password' in edited
+  const mayKeep = stored.hasPassword && isSameLogin && !isTyped
+  const check = mayKeep && isPasswordRemoved ? { ...edited, password: '' } : edited
+  const keepsPassword = mayKeep && !isPasswordRemoved
+  const save = async (): Promise<void> => {
+    const isTaken = stored.cluster === '' && taken.includes(params.clusterName ?? '')
+    if (isTaken) throw new Error(texts.clusterExists)
+    const { passwordChanged } = await putCheck(params, check)
+    refetch()
+    const undo = async (): Promise<void> => {
+      if (await toastOnError(restoreCheck(params, stored))) toast(texts.restored)
+      refetch()
+    }
+    // A replaced password cannot be read back, so that change has no undo.
+    toast(texts.saved, stored.hasPassword && passwordChanged ? undefined : () => void undo())
+  }
+  return (
+    <FormDialog
+      title={stored.cluster ? texts.titleOf(stored.cluster) : texts.title}
+      confirmText={metadataTexts().save}
+      {...{ save, onClose }}
+    >
+      <OwnerWarning owners={checkOwners(service, cluster)} />
+      {stored.cluster === '' && (
+        <ClusterField service={service} value={cluster ?? ''} onChange={setCluster} />
+      )}
+      <SelectField
+        label={texts.type}
+        options={texts.types}
+        value={form.type}
+        onSelect={(type) => setForm({ ...form, type: toCheckType(type) })}
+      />
+      <CheckFields form={form} onChange={setForm} keepsPassword={keepsPassword} />
+      {mayKeep && (
+        <CheckboxField
+          label={texts.removePassword}
+          checked={isPasswordRemoved}
+          onChange={setPasswordRemoved}
+        />
+      )}
+      {stored.hasPassword && !keepsPassword && (
+        <p class="note warn">{isTyped ? texts.replacesPassword : texts.losesPassword}</p>
+      )}
+      {form.type !== 'none' && <CheckTest {...{ params, check }} needsRole={service.usesRoles} />}
+    </FormDialog>
+  )
+}
+
+function putCheck(params: ApiParams, check: Check): Promise<CheckUpdateResponse> {
+  return apiSend('PUT', CHECK_API, { ...params, check: JSON.stringify(check) })
+}
+
+function restoreCheck(params: ApiParams, { check, hasPassword }: ScopedCheck): Promise<unknown> {
+  if (check === null) return apiSend('DELETE', CHECK_API, params)
+  const removesPassword = !hasPassword && optionsOf(toCheckType(check.type)).includes('password')
+  return putCheck(params, removesPassword ? { ...check, password: '' } : check)
+}
+
+interface ClusterProps {
+  readonly service: ServiceResponse
+  readonly value: string
+  readonly onChange: (cluster: string) => void
+}
+
+function ClusterField({ service, value, onChange }: ClusterProps) {
+  return (
+    <>
+      <FormField
+        label={adminTexts().cluster}
+        required
+        pattern="\S+"
+        list={CLUSTER_LIST_ID}
+        value={value}
+        onInput={({ currentTarget }) => onChange(currentTarget.value)}
+      />
+      <datalist id={CLUSTER_LIST_ID}>
+        {[...new Set(service.instances.map(({ cluster }) => cluster))].map((cluster) => (
+          <option key={cluster} value={cluster} />
+        ))}
+      </datalist>
+    </>
+  )
+}
+
+interface TestProps {
+  readonly params: ApiParams
+  readonly check: Check
+  readonly needsRole: boolean
+}
+
+/** The "Test now" button. A result is shown only while the form still matches the tested check. */
+function CheckTest({ params, check, needsRole }: TestProps) {
+  const texts = checkTexts()
+  const [address, setAddress] = useState('')
+  const [last, setLast] = useState<{ input: string; outcome: CheckTestResponse | string }>()
+  const [isBusy, setBusy] = useState(false)
+  const input = JSON.stringify([params, check, address])
+  const outcome = last?.input === input ? last.outcome : undefined
+  const status = useRef<HTMLDivElement>(null)
+  const run = async (): Promise<void> => {
+    const [, bracketed, plain, port] = /^(?:\[(.+)\]|([^:]+)):(\d+)$/.exec(address.trim()) ?? []
+    if (address.trim() !== '' && port === undefined) {
+      setLast({ input, outcome: texts.invalidAddress })
+      return
+    }
+    setBusy(true)
+    const request = { ...params, check: JSON.stringify(check), ip: bracketed ?? plain, port }
+    const pending = apiSend<CheckTestResponse>('POST', `${CHECK_API}/test`, request)
+    setLast({ input, outcome: await pending.catch(userErrorMessage) })
+    setBusy(false)
+    requestAnimationFrame(() => status.current?.scrollIntoView({ block: 'nearest' }))
+  }
+  return (
+    <div class="check-test">
+      <FormField
+        label={texts.testAddress}
+        placeholder={texts.testHint}
+        spellcheck={false}
+        value={address}
+        onInput={({ currentTarget }) => setAddress(currentTarget.value)}
+        onKeyDown={(event) => {
+          if (event.key !== 'Enter' || event.isComposing) return
+          // Enter would otherwise save the untested check.
+          event.preventDefault()
+          if (!isBusy) void run()
+        }}
+      />
+      <Button text={texts.test} disabledReason={isBusy ? texts.testing : undefined} onClick={run} />
+      <div ref={status} role="status">
+        {isBusy && <p class="quiet">{texts.testing}</p>}
+        {!isBusy && typeof outcome === 'string' && <p class="note bad">{outcome}</p>}
+        {!isBusy && typeof outcome === 'object' && <TestResults {...outcome} {...{ needsRole }} />}
+      </div>
+    </div>
+  )
+}
+
+function TestResults({ total, results, needsRole }: CheckTestResponse & { needsRole: boolean }) {
+  const texts = checkTexts()
+  if (total === 0) return <p class="note">{texts.nothingTested}</p>
+  const lacksRole = results.some(({ result, role }) => result === 'passed' && role === undefined)
+  return (
+    <>
+      <ul>
+        {results.map((result, i) => (
+          <li key={i}>
+            <code>{formatInstanceEndpoint(result)}</code> <CheckResult {...result} />
+          </li>
+        ))}
+      </ul>
+      {total > results.length && <p class="quiet">{texts.testedFirst(results.length, total)}</p>}
+      {needsRole && lacksRole && <p class="note warn">{texts.noRole}</p>}
+    </>
+  )
+}

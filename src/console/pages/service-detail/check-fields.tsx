@@ -1,0 +1,84 @@
+import { useState } from 'preact/hooks'
+import { FormField } from '../../components/form-dialog.tsx'
+import { optionsOf, type CheckForm, type CheckOption } from './check-form.ts'
+import { checkTexts } from './check-texts.ts'
+import { SelectField } from './form-fields.tsx'
+
+const TLS_OPTIONS: ReadonlySet<CheckOption> = new Set(['tls', 'server_name', 'verify', 'ca'])
+const EXAMPLES: Partial<Readonly<Record<CheckOption, string>>> = {
+  path: '/actuator/health',
+  status: '200, 3xx',
+  headers: 'Host: shop.example.com',
+  interval: '5s',
+  timeout: '500ms',
+  rise: '3',
+  fall: '3',
+}
+
+interface Props {
+  readonly form: CheckForm
+  readonly onChange: (form: CheckForm) => void
+  /** True if an empty password field keeps a stored password. */
+  readonly keepsPassword: boolean
+}
+
+/** The fields for the options of the selected type of check. */
+export function CheckFields(props: Props) {
+  const options = optionsOf(props.form.type)
+  const tls = options.filter((name) => TLS_OPTIONS.has(name))
+  const [hadTls] = useState(() => tls.some((name) => (props.form[name] ?? '') !== ''))
+  const fields = (names: readonly CheckOption[]) => (
+    <div class="field-grid">
+      {names.map((name) => (
+        <OptionField key={name} name={name} {...props} />
+      ))}
+    </div>
+  )
+  return (
+    <>
+      {fields(options.filter((name) => !TLS_OPTIONS.has(name)))}
+      {tls.length > 0 && (
+        <details class="field-group" open={hadTls}>
+          <summary>{checkTexts().tlsOptions}</summary>
+          {fields(tls)}
+        </details>
+      )}
+    </>
+  )
+}
+
+function OptionField({ name, form, onChange, keepsPassword }: Props & { name: CheckOption }) {
+  const texts = checkTexts()
+  const label = texts.options[name]
+  const value = form[name] ?? ''
+  const set = (text: string): void => onChange({ ...form, [name]: text })
+  if (name === 'tls' || name === 'verify') {
+    return <SelectField label={label} options={texts.flags} value={value} onSelect={set} />
+  }
+  const example = EXAMPLES[name]
+  const field = {
+    value,
+    placeholder: name === 'port' ? texts.instancePort : example && texts.example(example),
+    spellcheck: false,
+    onInput: ({ currentTarget }: { currentTarget: { value: string } }) => set(currentTarget.value),
+  }
+  if (name === 'headers' || name === 'ca' || name === 'query') {
+    return (
+      <label class="asked whole">
+        {label}
+        <textarea class="mono" rows={1} {...field} />
+      </label>
+    )
+  }
+  if (name !== 'password') return <FormField label={label} {...field} />
+  return (
+    <FormField
+      label={label}
+      {...field}
+      type="password"
+      // Keeps the browser from filling in the user's own password for the console.
+      autocomplete="new-password"
+      placeholder={keepsPassword ? texts.keepsPassword : undefined}
+    />
+  )
+}

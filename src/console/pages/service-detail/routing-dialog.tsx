@@ -1,0 +1,144 @@
+import { useEffect, useMemo, useState } from 'preact/hooks'
+import type { RoutingResponse } from '../../../api/services.ts'
+import { useQuery } from '../../api/use-query.ts'
+import { FormDialog, FormField } from '../../components/form-dialog.tsx'
+import { SelectField } from './form-fields.tsx'
+import { affectsService, type ServiceTabProps } from './instance-params.ts'
+import { saveMetadata } from './metadata.tsx'
+import { OwnerWarning, policyOwners } from './owners.tsx'
+import { hasDuplicateKeys, PairsEditor } from './pairs-editor.tsx'
+import {
+  PRIMARY_ROUTE,
+  routingMetadata,
+  suggestSelectors,
+  toRoutingForm,
+  withRouting,
+  type RoutingForm,
+} from './routing-form.ts'
+import { routingTexts } from './routing-texts.ts'
+import { ROUTING_API, ShareTable } from './share-table.tsx'
+import { metadataTexts } from './texts.tsx'
+
+const CANARY_PERCENT = '5'
+const PREVIEW_MAX = 100
+/** The typing pause after which the preview is requested. */
+const DEBOUNCE_MS = 250
+
+interface Props extends ServiceTabProps {
+  /** Whether to start with a new part of the split. */
+  readonly isCanary: boolean
+  readonly onClose: () => void
+}
+
+/** Edits a service's route, split and extra names, with a preview of the resulting shares. */
+export function RoutingDialog({ isCanary, onClose, ...props }: Props) {
+  const { service } = props
+  const texts = routingTexts()
+  // Keep the metadata as it was when the dialog opened, so that a concurrent change is a conflict.
+  const [from] = useState(service.metadata)
+  const selectors = useMemo(() => suggestSelectors(service.instances), [service.instances])
+  const [form, setForm] = useState<RoutingForm>(() => {
+    const stored = toRoutingForm(from)
+    return isCanary ? { ...stored, split: [[selectors[0] ?? '', CANARY_PERCENT]] } : stored
+  })
+  const set = (fields: Partial<RoutingForm>): void => setForm({ ...form, ...fields })
+  const owners = policyOwners(service, (key) => /^(?:route$|split$|fail_open$|names\.)/.test(key))
+  const split = (
+    <fieldset class="field-group">
+      <legend>{texts.split}</legend>
+      <PairsEditor
+        rows={form.split}
+        onChange={(rows) => set({ split: rows })}
+        labels={texts.splitFields}
+        keys={selectors}
+      />
+      <p class="field-hint">
+        {texts.splitHint} {selectors.length === 0 && texts.noSelectors}
+      </p>
+    </fieldset>
+  )
+  return (
+    <FormDialog
+      title={isCanary ? texts.startCanary : texts.edit}
+      confirmText={metadataTexts().save}
+      isReady={!hasDuplicateKeys(form.names) && !hasDuplicateKeys(form.split)}
+      save={() => saveMetadata(props, { from, to: withRouting(from, form) }, texts.saved)}
+      onClose={onClose}
+    >
+      <p class="quiet">{texts.dnsOnly}</p>
+      <OwnerWarning owners={owners} />
+      {!isCanary && <RouteFields route={form.route} onChange={(route) => set({ route })} />}
+      {split}
+      {!isCanary && (
+        <>
+          <fieldset class="field-group">
+            <legend>{texts.names}</legend>
+            <PairsEditor
+              rows={form.names}
+              onChange={(names) => set({ names })}
+              labels={texts.nameFields}
+            />
+          </fieldset>
+          <SelectField
+            label={texts.failOpen}
+            options={texts.failOpenValues}
+            value={form.failOpen}
+            onSelect={(failOpen) => set({ failOpen })}
+          />
+        </>
+      )}
+      <Preview {...props} form={form} />
+    </FormDialog>
+  )
+}
+
+function RouteFields({ route, onChange }: { route: string; onChange: (route: string) => void }) {
+  const texts = routingTexts()
+  const [kind, setKind] = useState(
+    route === '' ? 'all' : route === PRIMARY_ROUTE ? 'primary' : 'custom',
+  )
+  const select = (next: string): void => {
+    setKind(next)
+    if (next !== 'custom') onChange(next === 'primary' ? PRIMARY_ROUTE : '')
+  }
+  return (
+    <>
+      <SelectField label={texts.route} options={texts.routes} value={kind} onSelect={select} />
+      {kind === 'custom' && (
+        <>
+          <FormField
+            label={texts.customRoute}
+            class="mono"
+            required
+            placeholder="cluster=HZ;cluster=SH;*"
+            spellcheck={false}
+            value={route}
+            onInput={({ currentTarget }) => onChange(currentTarget.value)}
+          />
+          <p class="field-hint">{texts.routeHint}</p>
+        </>
+      )}
+    </>
+  )
+}
+
+function Preview({ serviceId, service, form }: ServiceTabProps & { form: RoutingForm }) {
+  const typed = JSON.stringify(routingMetadata(form))
+  const [metadata, setMetadata] = useState(typed)
+  useEffect(() => {
+    const timer = setTimeout(() => setMetadata(typed), DEBOUNCE_MS)
+    return () => clearTimeout(timer)
+  }, [typed])
+  const { value, refusal, isEarlier } = useQuery<RoutingResponse>(
+    ROUTING_API,
+    { ...serviceId, metadata, limit: PREVIEW_MAX },
+    affectsService(serviceId),
+  )
+  return (
+    <section class="field-group share-preview" aria-busy={isEarlier || metadata !== typed}>
+      <h3>{routingTexts().preview}</h3>
+      <div role="status">{refusal && <p class="note bad">{refusal.message}</p>}</div>
+      {value && !refusal && <ShareTable service={service} routing={value} />}
+    </section>
+  )
+}

@@ -1,0 +1,91 @@
+import type { InstanceJson } from '../../../api/services.ts'
+
+export const STANDBY_KEY = 'dns.standby'
+export const ROUTE_KEY = 'dns.route'
+export const PRIMARY_ROUTE = 'role=primary'
+const SPLIT_KEY = 'dns.split'
+const FAIL_OPEN_KEY = 'dns.fail_open'
+const NAME_PREFIX = 'dns.name.'
+/** The maximum number of selectors that the form suggests. */
+const SUGGESTIONS_MAX = 50
+
+type Metadata = Readonly<Record<string, string>>
+type Pair = readonly [key: string, value: string]
+
+/** The routing metadata of a service, as the text of form fields. */
+export interface RoutingForm {
+  readonly route: string
+  /** Selectors with their percentages. */
+  readonly split: readonly Pair[]
+  /** Labels with their routes. */
+  readonly names: readonly Pair[]
+  readonly failOpen: string
+}
+
+export function toRoutingForm(metadata: Metadata): RoutingForm {
+  const parts = (metadata[SPLIT_KEY] ?? '').split(';').filter(Boolean)
+  return {
+    route: metadata[ROUTE_KEY] ?? '',
+    split: parts.map((part) => {
+      const colon = part.lastIndexOf(':')
+      return colon < 0 ? [part, ''] : [part.slice(0, colon), part.slice(colon + 1)]
+    }),
+    names: Object.entries(metadata)
+      .filter(([key]) => key.startsWith(NAME_PREFIX))
+      .map(([key, route]) => [key.slice(NAME_PREFIX.length), route]),
+    failOpen: metadata[FAIL_OPEN_KEY] ?? '',
+  }
+}
+
+/** Returns the metadata that a form stands for. Rows without a key and empty fields are omitted. */
+export function routingMetadata({ route, split, names, failOpen }: RoutingForm): Metadata {
+  const filled = (rows: readonly Pair[]): readonly Pair[] =>
+    rows.map(([key, value]): Pair => [key.trim(), value.trim()]).filter(([key]) => key !== '')
+  const parts = filled(split).map(([selector, share]) => {
+    return `${selector}:${share.replace(/\s*[%％]$/, '')}`
+  })
+  const fields: readonly Pair[] = [
+    [ROUTE_KEY, route.trim()],
+    [SPLIT_KEY, parts.join(';')],
+    [FAIL_OPEN_KEY, failOpen],
+  ]
+  return Object.fromEntries([
+    ...fields.filter(([, value]) => value !== ''),
+    ...filled(names).map(([label, steps]) => [NAME_PREFIX + label, steps]),
+  ])
+}
+
+/** Replaces the routing keys of a service's metadata, and keeps all other keys. */
+export function withRouting(metadata: Metadata, form: RoutingForm): Metadata {
+  const others = Object.entries(metadata).filter(([key]) => {
+    return ![ROUTE_KEY, SPLIT_KEY, FAIL_OPEN_KEY].includes(key) && !key.startsWith(NAME_PREFIX)
+  })
+  return { ...Object.fromEntries(others), ...routingMetadata(form) }
+}
+
+/**
+ * Returns the selectors that match some but not all instances. The likeliest canary comes first:
+ * the version with the fewest instances, and the newer of two equally common versions.
+ */
+export function suggestSelectors(
+  instances: readonly Pick<InstanceJson, 'cluster' | 'metadata'>[],
+): readonly string[] {
+  const counts = new Map<string, number>()
+  for (const { cluster, metadata } of instances) {
+    for (const [key, value] of Object.entries({ ...metadata, cluster })) {
+      const isReserved = key === 'role' || /^(?:preserved|dns|cairn|health)\./.test(key)
+      if (isReserved || value === '' || /[=,;]/.test(key + value)) continue
+      counts.set(`${key}=${value}`, (counts.get(`${key}=${value}`) ?? 0) + 1)
+    }
+  }
+  const { compare } = new Intl.Collator('en', { numeric: true })
+  return [...counts]
+    .filter(([, count]) => count < instances.length)
+    .toSorted(([a, m], [b, n]) => rankOf(a) - rankOf(b) || m - n || compare(b, a))
+    .slice(0, SUGGESTIONS_MAX)
+    .map(([selector]) => selector)
+}
+
+function rankOf(selector: string): number {
+  return selector.startsWith('version=') ? 0 : 1
+}

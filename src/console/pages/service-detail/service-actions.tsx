@@ -1,0 +1,112 @@
+import { useState } from 'preact/hooks'
+import type { RegisterResponse } from '../../../api/services.ts'
+import { apiSend } from '../../api/client.ts'
+import { Button } from '../../components/button.tsx'
+import { FormDialog, FormField, type FormValues } from '../../components/form-dialog.tsx'
+import { toast } from '../../shell/toast.tsx'
+import { adminTexts } from './admin-texts.ts'
+import { confirmAndDeleteService } from './delete-service.ts'
+import { CheckboxField } from './form-fields.tsx'
+import { formatInstanceEndpoint, type ServiceTabProps } from './instance-params.ts'
+import { filledPairs, hasDuplicateKeys, PairsEditor, type Pair } from './pairs-editor.tsx'
+import { STANDBY_KEY } from './routing-form.ts'
+import { metadataTexts, serviceTexts } from './texts.tsx'
+
+/** The buttons in the header of a service's page. */
+export function ServiceActions(props: ServiceTabProps) {
+  const texts = adminTexts()
+  const [isAdding, setAdding] = useState(false)
+  return (
+    <div class="actions service-actions">
+      <Button
+        text={texts.deleteService}
+        onClick={() => confirmAndDeleteService(props.serviceId, props.service)}
+      />
+      <Button variant="main" text={texts.addInstance} onClick={() => setAdding(true)} />
+      {isAdding && <AddInstanceDialog {...props} onClose={() => setAdding(false)} />}
+    </div>
+  )
+}
+
+function AddInstanceDialog(props: ServiceTabProps & { onClose: () => void }) {
+  const { serviceId, service, refetch, onClose } = props
+  const texts = adminTexts()
+  const [rows, setRows] = useState<readonly Pair[]>([])
+  const [isStandby, setStandby] = useState(false)
+  // Instances of one service usually share their port.
+  const [usualPort] = useState(service.instances[0]?.port)
+  const save = async (values: FormValues): Promise<void> => {
+    const [ip, port] = [(values['ip'] ?? '').trim(), Number(values['port'])]
+    const clusterName = (values['cluster'] ?? '').trim()
+    // The request would silently replace the weight and metadata of an existing instance.
+    const exists = service.instances.some(
+      (other) => other.ip === ip && other.port === port && other.cluster === clusterName,
+    )
+    if (exists) throw new Error(texts.instanceExists(formatInstanceEndpoint({ ip, port })))
+    const pairs = [...filledPairs(rows), ...(isStandby ? [[STANDBY_KEY, 'true'] as const] : [])]
+    const added = await apiSend<RegisterResponse>('PUT', 'cairn/v1/instance', {
+      ...serviceId,
+      ip,
+      port,
+      clusterName,
+      weight: values['weight'],
+      metadata: JSON.stringify(Object.fromEntries(pairs)),
+      pending: true,
+    })
+    refetch()
+    toast(texts.instanceAdded(formatInstanceEndpoint(added)))
+  }
+  return (
+    <FormDialog
+      title={texts.addTitle}
+      confirmText={texts.add}
+      isReady={!hasDuplicateKeys(rows)}
+      {...{ save, onClose }}
+    >
+      <p class="quiet">{texts.addDetail}</p>
+      <InstanceFields port={usualPort} />
+      <fieldset class="field-group">
+        <legend>{serviceTexts().metadata}</legend>
+        <PairsEditor rows={rows} onChange={setRows} labels={metadataTexts()} />
+      </fieldset>
+      <CheckboxField label={texts.isStandby} checked={isStandby} onChange={setStandby} />
+    </FormDialog>
+  )
+}
+
+function InstanceFields({ port }: { port: number | undefined }) {
+  const texts = adminTexts()
+  const numeric = { type: 'number', required: true } as const
+  return (
+    <div class="field-grid">
+      <FormField
+        label={texts.host}
+        name="ip"
+        required
+        // One colon is a port, which has its own field. IPv6 addresses have more.
+        pattern="\s*([^:\/\s]+|[\da-fA-F.]*(:[\da-fA-F.]*){2,})\s*"
+        title={texts.host}
+        placeholder="10.0.0.7"
+        spellcheck={false}
+      />
+      <FormField
+        label={texts.port}
+        name="port"
+        {...numeric}
+        min={1}
+        max={65_535}
+        defaultValue={String(port ?? '')}
+      />
+      <FormField label={texts.cluster} name="cluster" required defaultValue="DEFAULT" />
+      <FormField
+        label={serviceTexts().weight}
+        name="weight"
+        {...numeric}
+        min={0}
+        max={10_000}
+        step="any"
+        defaultValue="1"
+      />
+    </div>
+  )
+}

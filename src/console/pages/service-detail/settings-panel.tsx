@@ -1,0 +1,103 @@
+import { useState } from 'preact/hooks'
+import type { AddressOverrideJson } from '../../../api/services.ts'
+import { apiSend } from '../../api/client.ts'
+import { mayWriteServices } from '../../api/me.ts'
+import { Button } from '../../components/button.tsx'
+import { FormDialog } from '../../components/form-dialog.tsx'
+import { Panel } from '../../components/panel.tsx'
+import { number } from '../../i18n.ts'
+import { toastOnError } from '../../shell/error-toast.ts'
+import { toast } from '../../shell/toast.tsx'
+import { confirmAndClearOverride } from './actions.ts'
+import { adminTexts } from './admin-texts.ts'
+import { ThresholdField } from './form-fields.tsx'
+import { formatInstanceEndpoint, type ServiceTabProps } from './instance-params.ts'
+import { describeOverride } from './override-note.tsx'
+import { OwnerMark, OwnerWarning, policyOwners } from './owners.tsx'
+import { metadataTexts, serviceTexts } from './texts.tsx'
+
+/** Shows a service's protection threshold, its owners, and the overrides that have no instance. */
+export function SettingsPanel(props: ServiceTabProps) {
+  const { service } = props
+  const texts = adminTexts()
+  const waiting = service.overrides.filter(({ ip, port, cluster }) => {
+    return !service.instances.some(
+      (at) => at.ip === ip && at.port === port && at.cluster === cluster,
+    )
+  })
+  return (
+    <Panel title={texts.settings}>
+      <dl class="stacked inset">
+        <dt>{texts.threshold}</dt>
+        <Threshold {...props} />
+        {service.owners.length > 0 && <dt>{texts.owners}</dt>}
+        {service.owners.map(({ name, keys }) => (
+          <dd key={name}>
+            <OwnerMark owners={[name]} /> {keys.length > 0 && texts.ownedKeys(keys.join(', '))}
+          </dd>
+        ))}
+        {waiting.length > 0 && <dt>{texts.addressOverrides}</dt>}
+        {waiting.map((rule) => (
+          <AddressOverride
+            key={formatInstanceEndpoint(rule) + rule.cluster}
+            {...props}
+            rule={rule}
+          />
+        ))}
+      </dl>
+    </Panel>
+  )
+}
+
+function Threshold({ serviceId, service, refetch }: ServiceTabProps) {
+  const texts = adminTexts()
+  const [isOpen, setOpen] = useState(false)
+  const owners = policyOwners(service, (key) => key === 'protect_threshold')
+  const save = async (protectThreshold: number, previous?: number): Promise<void> => {
+    await apiSend('PUT', 'cairn/v1/service/threshold', { ...serviceId, protectThreshold })
+    refetch()
+    const undo = previous === undefined ? undefined : () => void toastOnError(save(previous))
+    toast(texts.thresholdSaved(protectThreshold), undo)
+  }
+  return (
+    <dd>
+      {number(service.protectThreshold, 4)} <OwnerMark owners={owners} />
+      {mayWriteServices.value && (
+        <Button
+          variant="small end"
+          text={metadataTexts().edit}
+          label={texts.editThreshold}
+          onClick={() => setOpen(true)}
+        />
+      )}
+      {isOpen && (
+        <FormDialog
+          title={texts.threshold}
+          confirmText={metadataTexts().save}
+          save={(values) => save(Number(values['protectThreshold']), service.protectThreshold)}
+          onClose={() => setOpen(false)}
+        >
+          <OwnerWarning owners={owners} />
+          <ThresholdField value={service.protectThreshold} />
+        </FormDialog>
+      )}
+    </dd>
+  )
+}
+
+function AddressOverride(props: ServiceTabProps & { rule: AddressOverrideJson }) {
+  const { serviceId, refetch, rule } = props
+  const lines = describeOverride(rule)
+  const clear = (): Promise<void> =>
+    confirmAndClearOverride(serviceId, { ...rule, isEphemeral: true }, lines).then(refetch)
+  return (
+    <dd>
+      <span>
+        <code>{formatInstanceEndpoint(rule)}</code> {lines.join('; ')}
+      </span>
+      {mayWriteServices.value && (
+        <Button variant="small end" text={serviceTexts().removeOverride} onClick={clear} />
+      )}
+    </dd>
+  )
+}

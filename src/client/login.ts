@@ -8,13 +8,17 @@ import type { ClientSettings } from './options.ts'
 import type { NacosServerAddress } from './servers.ts'
 import type { ClientRuntime } from './runtime.ts'
 
-/** The login paths to try in order: that of Nacos 3, then that of earlier versions. */
-const LOGIN_PATHS = ['/v3/auth/user/login', '/v1/auth/users/login']
+/** The login paths to try in order: that of Nacos 3, then those of earlier versions. */
+export const LOGIN_PATHS: readonly string[] = [
+  '/v3/auth/user/login',
+  '/v1/auth/users/login',
+  '/v1/auth/login',
+]
 /**
  * If a login request gets one of these HTTP statuses, the server does not support that login path,
  * and the next path is tried.
  */
-const UNSUPPORTED_STATUSES: ReadonlySet<number> = new Set([404, 405, 410, 501])
+export const UNSUPPORTED_STATUSES: ReadonlySet<number> = new Set([404, 405, 410, 501])
 /**
  * The minimum time between login attempts. It applies after a failed login, and when the server
  * denies a request made with a new token.
@@ -122,7 +126,9 @@ export class PasswordLogin implements TokenProvider {
   }
 }
 
-function describeLoginFailure(status: number | undefined): string {
+export function describeLoginFailure(status: number | undefined): string {
+  // Nacos 3.0 responds to a wrong password with an internal error.
+  if (status === 500) return 'incorrect password, or an error in the server (HTTP 500)'
   const isWrong = status === 401 || status === 403
   const reason = isWrong ? 'incorrect user name or password' : 'the login was rejected'
   return `${reason} (HTTP ${status})`

@@ -5,10 +5,12 @@ import { NacosError } from './errors.ts'
 export interface NacosServerAddress {
   /** The server's host name or IP address. IPv6 addresses have no brackets. */
   readonly host: string
-  /** The HTTP port. The gRPC port is 1,000 higher. */
+  /** The HTTP port. */
   readonly port: number
   /** The context path, usually `/nacos`, without a trailing slash. */
   readonly path: string
+  /** The gRPC port, if it is not the HTTP port plus 1,000. */
+  readonly grpcPort?: number | undefined
 }
 
 export interface ServerList {

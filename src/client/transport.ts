@@ -68,9 +68,15 @@ export interface ConnectionListener {
 export interface NamingConnectionListener extends ConnectionListener {
   /**
    * Receives the full instance list of a subscribed service, in response to `subscribe` and after
-   * each change. `at` is the server's timestamp of the list (`lastRefTime`).
+   * each change. `at` is the server's timestamp of the list (`lastRefTime`). `isProtected` is true
+   * if the service has reached its protect threshold, so that all instances are listed as healthy.
    */
-  onInstances(service: ServiceKey, onInstances: readonly Instance[], at: number): void
+  onInstances(
+    service: ServiceKey,
+    instances: readonly Instance[],
+    at: number,
+    isProtected?: boolean,
+  ): void
 }
 
 export interface ConfigConnectionListener extends ConnectionListener {

@@ -35,6 +35,10 @@ const BOTH: RecordedResponses = {
     'InstanceResponse',
     '{"resultCode":200,"errorCode":0,"type":"registerInstance","success":true}',
   ],
+  BatchInstanceRequest: [
+    'BatchInstanceResponse',
+    '{"resultCode":200,"errorCode":0,"type":"batchRegisterInstance","success":true}',
+  ],
   ConfigQueryRequest: [
     'ConfigQueryResponse',
     '{"resultCode":500,"errorCode":300,"message":"config data not exist","lastModified":0,' +
@@ -86,13 +90,15 @@ test.each([
   server.push('ClientDetectionRequest', '{"headers":{},"requestId":"14","module":"internal"}')
   await expect.poll(() => bodiesOf('ClientDetectionResponse')).toMatchObject([{ requestId: '14' }])
   expect(bodiesOf('NotifySubscriberResponse')).toMatchObject([{ requestId: '2', resultCode: 200 }])
-  expect(bodiesOf('InstanceRequest')).toMatchObject([
+  expect(bodiesOf('BatchInstanceRequest')).toMatchObject([
     {
       namespace: 'public',
       serviceName: 'g-one',
       groupName: 'DEFAULT_GROUP',
-      type: 'registerInstance',
-      instance: { ip: '10.4.0.1', port: 8080, weight: 1, clusterName: 'DEFAULT', ephemeral: true },
+      type: 'batchRegisterInstance',
+      instances: [
+        { ip: '10.4.0.1', port: 8080, weight: 1, clusterName: 'DEFAULT', ephemeral: true },
+      ],
     },
   ])
   expect(await nacos.config('g.txt')).toBeUndefined()
@@ -114,14 +120,14 @@ test('a server that does not acknowledge the connection setup is polled', async 
   const checkCount = (): number =>
     server.received.filter(({ type }) => type === 'HealthCheckRequest').length
   await expect.poll(checkCount).toBeGreaterThan(1)
-  expect(server.received.map(({ type }) => type)).not.toContain('InstanceRequest')
+  expect(server.received.map(({ type }) => type)).not.toContain('BatchInstanceRequest')
   responses['HealthCheckRequest'] = ['HealthCheckResponse', DONE]
   expect(await registering).toMatchObject({ ip: '10.4.0.1' })
   await nacos.close()
 })
 
 test('a registration that times out is deregistered', async () => {
-  const { InstanceRequest: _, ...rest } = BOTH
+  const { BatchInstanceRequest: _, ...rest } = BOTH
   await using server = await RecordedServer.start({ ...rest, ConnectionSetupRequest: ACK })
   const nacos = new Nacos(`127.0.0.1:${server.port}`, { timeout: 300 })
   const late = nacos.register('g-one', { ip: '10.4.0.1', port: 80 })
@@ -130,6 +136,34 @@ test('a registration that times out is deregistered', async () => {
     const types = server.received.filter(({ type }) => type === 'InstanceRequest')
     expect(types.at(-1)?.body).toContain('"deregisterInstance"')
   })
+  await nacos.close()
+})
+
+function tooOld(version: string): object {
+  return { code: 'INVALID', message: expect.stringContaining(`Nacos ${version}`) as unknown }
+}
+
+test('a server without batches gets single requests, and errors name the version', async () => {
+  const unknown = [
+    'ErrorResponse',
+    '{"resultCode":500,"errorCode":302,"message":"RequestHandler Not Found","success":false}',
+  ] as const
+  await using server = await RecordedServer.start({
+    ...BOTH,
+    ConnectionSetupRequest: ACK,
+    BatchInstanceRequest: unknown,
+    PersistentInstanceRequest: unknown,
+  })
+  const nacos = new Nacos(`127.0.0.1:${server.port}`, { timeout: HANG_MS })
+  await nacos.register('a', { ip: '10.4.0.1', port: 80 })
+  await nacos.register('b', { ip: '10.4.0.1', port: 80 })
+  expect(
+    server.received.map(({ type }) => type).filter((type) => type.includes('Instance')),
+  ).toEqual(['BatchInstanceRequest', 'InstanceRequest', 'InstanceRequest'])
+  const second = { ip: '10.4.0.2', port: 80 }
+  await expect(nacos.register('a', second)).rejects.toMatchObject(tooOld('2.1.1'))
+  const persistent = nacos.register('c', { ...second, persistent: true })
+  await expect(persistent).rejects.toMatchObject(tooOld('2.3.0'))
   await nacos.close()
 })
 

@@ -80,7 +80,7 @@ export class GrpcChannel {
     listener: ChannelListener,
     signal: AbortSignal,
   ): Promise<GrpcChannel> {
-    const name = formatServer({ ...server, port: server.port + PORT_OFFSET })
+    const name = formatServer({ ...server, port: server.grpcPort ?? server.port + PORT_OFFSET })
     // Destroying a session does not interrupt a connection attempt that gets no response.
     const attempt = new AbortController()
     const socketOptions = { signal: attempt.signal }

@@ -1,3 +1,4 @@
+import { NacosError } from '../errors.ts'
 import { groupedKeyOf } from '../keys.ts'
 import { BaseConnection } from '../base-connection.ts'
 import {
@@ -17,16 +18,19 @@ import type {
 } from '../transport.ts'
 import type { TransportDeps } from '../runtime.ts'
 import { GrpcClientConnection } from './connection.ts'
+import { isUnknownRequest } from './response.ts'
 
 /** Registers and subscribes to services over gRPC. */
 export class GrpcNaming extends BaseConnection<GrpcClientConnection> implements NamingConnection {
   readonly #namespace: string
   readonly #listener: NamingConnectionListener
   /**
-   * The instances last sent for registration, by service key. They are recorded before the response
+   * The instances that the server may hold, by service key. They are recorded before the response
    * arrives, because a registration can take effect even if its response is lost.
    */
   readonly #registered = new Map<string, readonly Instance[]>()
+  /** The error with which a server before Nacos 2.1.1 rejected a batch request. */
+  #batchError: NacosError | undefined
 
   private constructor(
     connection: GrpcClientConnection,
@@ -68,21 +72,65 @@ export class GrpcNaming extends BaseConnection<GrpcClientConnection> implements 
     signal: AbortSignal,
   ): Promise<void> {
     const key = groupedKeyOf(service)
-    const [first = this.#registered.get(key)?.[0], second = this.#registered.get(key)?.[1]] =
-      instances
-    if (first === undefined) return
-    // Record first: the registration may take effect even if the response is lost.
-    if (instances.length > 0) this.#registered.set(key, instances)
-    if (second === undefined) {
-      const type = instances.length === 0 ? 'deregisterInstance' : 'registerInstance'
-      const body = { ...this.#paramsOf(service), type, instance: toWireInstance(first, true) }
-      await this.inner.request('InstanceRequest', body, signal)
-    } else {
+    const before = this.#registered.get(key) ?? []
+    const [only, other] = before
+    if (instances.length > 0) {
+      // Two entries are enough to know that deregistering takes a batch.
+      const possible = new Map([...instances, ...before].map((item) => [addressOf(item), item]))
+      this.#registered.set(key, [...possible.values()].slice(0, 2))
+      try {
+        await this.#register(service, instances, signal)
+      } catch (error) {
+        // A rejected request leaves the previous registration in place.
+        if (error instanceof NacosError && error.code === 'INVALID') {
+          if (only === undefined) this.#registered.delete(key)
+          else this.#registered.set(key, before)
+        }
+        throw error
+      }
+      this.#registered.set(key, instances)
+    } else if (only !== undefined) {
+      // r-nacos ignores an empty batch.
+      if (other === undefined || this.#batchError !== undefined) {
+        await this.#sendSingle(service, 'deregisterInstance', only, signal)
+      } else await this.#register(service, [], signal)
+      this.#registered.delete(key)
+    }
+  }
+
+  /**
+   * Registers even a single instance as a batch, if the server has batches. A cluster of Nacos
+   * 2.1.1 to 2.3.0 stops replicating a connection that sends a batch after a single registration.
+   */
+  async #register(
+    service: ServiceKey,
+    instances: readonly Instance[],
+    signal: AbortSignal,
+  ): Promise<void> {
+    if (this.#batchError === undefined) {
       const all = instances.map((instance) => toWireInstance(instance, true))
       const body = { ...this.#paramsOf(service), type: 'batchRegisterInstance', instances: all }
-      await this.inner.request('BatchInstanceRequest', body, signal)
+      try {
+        await this.inner.request('BatchInstanceRequest', body, signal)
+        return
+      } catch (error) {
+        if (!isUnknownRequest(error)) throw error
+        this.#batchError = versionError(error, 'several instances of one service', '2.1.1')
+      }
     }
-    if (instances.length === 0) this.#registered.delete(key)
+    const [only, other] = instances
+    if (other !== undefined) throw this.#batchError
+    if (only !== undefined) await this.#sendSingle(service, 'registerInstance', only, signal)
+  }
+
+  async #sendSingle(
+    service: ServiceKey,
+    type: 'registerInstance' | 'deregisterInstance',
+    instance: Instance,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const body = { ...this.#paramsOf(service), type, instance: toWireInstance(instance, true) }
+    await this.inner.request('InstanceRequest', body, signal)
   }
 
   async setPersistent(
@@ -93,7 +141,11 @@ export class GrpcNaming extends BaseConnection<GrpcClientConnection> implements 
   ): Promise<void> {
     const type = isRegistered ? 'registerInstance' : 'deregisterInstance'
     const body = { ...this.#paramsOf(service), type, instance: toWireInstance(instance, false) }
-    await this.inner.request('PersistentInstanceRequest', body, signal)
+    try {
+      await this.inner.request('PersistentInstanceRequest', body, signal)
+    } catch (error) {
+      throw isUnknownRequest(error) ? versionError(error, 'persistent instances', '2.3.0') : error
+    }
   }
 
   async subscribe(service: ServiceKey, signal: AbortSignal): Promise<void> {
@@ -124,6 +176,16 @@ export class GrpcNaming extends BaseConnection<GrpcClientConnection> implements 
   }
 }
 
+function addressOf({ ip, port, cluster }: Instance): string {
+  return `${ip} ${port} ${cluster}`
+}
+
+function versionError(cause: NacosError, feature: string, version: string): NacosError {
+  const { server } = cause
+  const message = `${server} is too old: registering ${feature} requires Nacos ${version} or later`
+  return new NacosError('INVALID', message, { server, cause })
+}
+
 function toWireInstance({ cluster, ...instance }: Instance, ephemeral: boolean): object {
   return { ...instance, clusterName: cluster, ephemeral }
 }
@@ -143,5 +205,6 @@ function emitInstances(
     service,
     getObjectsField(info, 'hosts').map(instanceFromHost),
     getNumberField(info, 'lastRefTime'),
+    info.get('reachProtectionThreshold') === true,
   )
 }

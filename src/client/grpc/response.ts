@@ -28,7 +28,17 @@ export class GrpcResponseError extends Error {
   }
 }
 
+/** The error code for a request type that the server has no handler for. */
+const NO_HANDLER = 302
+
+/** Returns true if the server rejected a request because it does not know the request type. */
+export function isUnknownRequest(error: unknown): error is NacosError {
+  const cause = error instanceof NacosError ? error.cause : undefined
+  return cause instanceof GrpcResponseError && cause.errorCode === NO_HANDLER
+}
+
 function codeOf(errorCode: number): NacosErrorCode {
+  if (errorCode === NO_HANDLER) return 'INVALID'
   if (errorCode === 403 || errorCode === 401) return 'DENIED'
   if (errorCode === 504) return 'TIMEOUT'
   return errorCode === 500 || errorCode === 503 || errorCode < 400 ? 'UNREACHABLE' : 'INVALID'

@@ -155,6 +155,7 @@ export class HttpNaming extends BaseConnection<HttpClientConnection> implements 
       service,
       getObjectsField(list, 'hosts').map(instanceFromHost),
       subscription.at,
+      list.get('reachProtectionThreshold') === true,
     )
     const delayMs = getNumberField(list, 'cacheMillis') || POLL_MS
     return Math.min(Math.max(delayMs, POLL_MS_MIN), POLL_MS_MAX)

@@ -44,6 +44,8 @@ export interface User {
   /** The user's roles, which may include `admin`. */
   readonly roles: readonly string[]
   readonly password: boolean
+  /** Present if the user was imported from Nacos. */
+  readonly imported?: true
   readonly keys: readonly {
     readonly id: string
     readonly note: string

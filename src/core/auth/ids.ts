@@ -44,8 +44,11 @@ export function securityStamp(text: string): SecurityStamp {
   return text as SecurityStamp
 }
 
+/** Letters and digits of any script. Invisible letters and marks are excluded. */
+const NAME_PATTERN = /^[[\p{L}\p{M}\p{N}_.@\-]--\p{Default_Ignorable_Code_Point}]+$/v
+
 function parseName(param: string, raw: string, max: number): string {
-  if (/^[\w.@-]+$/.test(raw) && raw.length <= max) return raw
+  if (raw.length <= max && NAME_PATTERN.test(raw)) return raw
   const rule = `1 to ${max} letters, digits and the characters . _ @ -`
   throw invalid(`Param '${param}' is illegal: it must consist of ${rule}.`)
 }

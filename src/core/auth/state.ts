@@ -29,6 +29,8 @@ export interface Account {
   readonly keys: readonly ApiKey[]
   /** Revoked browser sessions. Undefined if no session has signed out. */
   readonly signedOut?: RevokedSessions | undefined
+  /** Set if `cairn import nacos` created the account. Release 0.2 did not set it. */
+  readonly isImported?: true | undefined
 }
 
 /**

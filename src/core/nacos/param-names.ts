@@ -17,6 +17,7 @@ export type ParamName =
   | 'password'
   | 'accessToken'
   | 'hash'
+  | 'imported'
   | 'newPassword'
   | 'oldPassword'
   | 'role'
@@ -227,6 +228,7 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   password: 1_024,
   accessToken: 4_096,
   hash: 60,
+  imported: SHORT,
   newPassword: 1_024,
   oldPassword: 1_024,
   // A list of roles for a new account.

@@ -57,6 +57,8 @@ export interface NewAccount {
   readonly password: string | undefined
   /** A password hash in Nacos' format, used instead of `password`. */
   readonly hash?: string | undefined
+  /** Set for an account that `cairn import nacos` creates. */
+  readonly isImported?: true | undefined
   readonly roles: readonly RoleName[]
   readonly isAdmin: boolean
 }

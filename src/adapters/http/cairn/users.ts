@@ -1,7 +1,7 @@
 import type { User, NewKeyResponse } from '../../../api/administration.ts'
 import { parseAccountName, parseBcrypt, parseRoleName } from '../../../core/auth/ids.ts'
 import { ADMIN_ROLE } from '../../../core/auth/roles.ts'
-import type { Account } from '../../../core/auth/state.ts'
+import { isBcrypt, type Account } from '../../../core/auth/state.ts'
 import {
   optionalParam,
   booleanParam,
@@ -60,6 +60,7 @@ function accountEndpoints({
           optionalParam(params, 'hash') === ''
             ? undefined
             : parseBcrypt(optionalParam(params, 'hash')),
+        ...(booleanParam(params, 'imported', false) && { isImported: true as const }),
         roles: roles.filter((role) => role !== ADMIN_ROLE),
         isAdmin: booleanParam(params, 'admin', false) || roles.includes(ADMIN_ROLE),
       }
@@ -144,11 +145,13 @@ function parseDays(text: string): number | undefined {
   throw invalid(`days must be between 1 and ${DAYS_MAX}, got ${text}`)
 }
 
-function userToJson({ name, roles, password, keys }: Account, isAdmin: boolean): User {
+function userToJson(account: Account, isAdmin: boolean): User {
+  const { name, roles, password, keys, isImported } = account
   return {
     name,
     roles: isAdmin ? [ADMIN_ROLE, ...roles] : roles,
     password: password !== undefined,
+    ...((isImported === true || isBcrypt(account)) && { imported: true }),
     keys: keys.map(({ id, note, endsAt }) => ({ id, note, ends: isoDateOrNull(endsAt) })),
   }
 }

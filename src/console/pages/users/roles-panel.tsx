@@ -92,7 +92,7 @@ function NewPermissionDialog({ roles, refetch, onClose }: Props & { onClose: () 
         label={texts.role}
         name="role"
         required
-        pattern="[\w.@\-]+"
+        pattern="[\p{L}\p{M}\p{N}_.@\-]+"
         maxLength={71}
         title={texts.nameRule}
         list={ROLE_LIST_ID}

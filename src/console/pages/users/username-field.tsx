@@ -9,7 +9,7 @@ export function UsernameField({ defaultValue = '' }: { defaultValue?: string }) 
       label={texts.name}
       name="name"
       required
-      pattern="[\w.@\-]+"
+      pattern="[\p{L}\p{M}\p{N}_.@\-]+"
       maxLength={64}
       title={texts.nameRule}
       autocapitalize="none"

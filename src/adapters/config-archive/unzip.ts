@@ -1,8 +1,9 @@
 import type { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
-import { crc32 } from 'node:zlib'
+import { constants, crc32, gunzipSync } from 'node:zlib'
 import { fromBufferPromise, getFileNameLowLevel, type Entry, type ZipFile } from 'yauzl'
 import { ARCHIVE_BYTES_MAX, ARCHIVE_CONFIGS_MAX } from '../../core/config/exported-config.ts'
+import { isSqlDump, SQL_DUMP_ADVICE } from '../../core/config/sql-dump.ts'
 import { CairnError, invalid, errorMessage } from '../../kernel/errors.ts'
 
 /**
@@ -10,6 +11,9 @@ import { CairnError, invalid, errorMessage } from '../../kernel/errors.ts'
  * and the extra entry that macOS adds for each file.
  */
 const ENTRIES_MAX = 3 * ARCHIVE_CONFIGS_MAX
+
+/** How much of a file is examined to recognize an SQL dump. It unpacks to at most about 2 MiB. */
+const SNIFF_BYTES = 2_048
 
 const UTF8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
@@ -29,6 +33,7 @@ export class ZipArchive {
   /** Opens an archive. Like all methods of this class, throws `invalid_argument` or `too_large`. */
   static async open(bytes: Uint8Array): Promise<ZipArchive> {
     const archive = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+    if (isSqlDump(leadingText(archive))) throw invalid(SQL_DUMP_ADVICE)
     // Without this, yauzl rejects names such as `../a`, which Nacos writes for some configs.
     const options = { lazyEntries: true, decodeStrings: false, autoClose: false }
     const zip = await withUnpackError('the archive', fromBufferPromise(archive, options))
@@ -66,6 +71,18 @@ export class ZipArchive {
         texts.set(name, await withUnpackError(name, readEntry(this.#zip, entry)))
     }
     return texts
+  }
+}
+
+/** Returns the beginning of a plain or gzip file as text, or '' for a ZIP archive. */
+function leadingText(file: Buffer): string {
+  const start = file.subarray(0, SNIFF_BYTES)
+  const text = start.toString('latin1')
+  if (text.startsWith('PK')) return ''
+  try {
+    return gunzipSync(start, { finishFlush: constants.Z_SYNC_FLUSH }).toString('latin1')
+  } catch {
+    return text
   }
 }
 

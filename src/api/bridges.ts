@@ -35,6 +35,7 @@ export interface BridgeSubscribersJson {
 export interface SubscriberJson {
   readonly address: string
   readonly agent: string
+  readonly namespace: string
   readonly count: number
   readonly services: readonly string[]
 }

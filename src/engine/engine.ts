@@ -202,7 +202,15 @@ export function createEngine(
   })
 
   // Naming and replication
-  const bridges = new Bridges({ ...ports, registry, builder, probes, configs, namespaces })
+  const bridges = new Bridges({
+    ...ports,
+    registry,
+    builder,
+    probes,
+    configs,
+    namespaces,
+    naming: (): Naming => naming,
+  })
   const connections = new ClientConnections(registry, clock, builder)
   const cluster = joinCluster(
     ports,

@@ -349,7 +349,7 @@ export interface RemoteListener {
   lost(reason: string): void
   /**
    * Called with a service's full instance list. `errors` explains any instances that could not be
-   * imported.
+   * imported. The list includes persistent instances that were disabled after they had been listed.
    */
   listed(service: ServiceRef, instances: readonly RemoteInstance[], errors: readonly string[]): void
 }

@@ -15,6 +15,8 @@ interface Contents {
   /** The instances of the services in the group G of the namespace dev, by service name. */
   readonly services: Map<string, readonly Host[]>
   readonly users: { readonly username: string; readonly password: string }[]
+  readonly roles: Readonly<Record<'role' | 'username', string>>[]
+  readonly permissions: Readonly<Record<'role' | 'resource' | 'action', string>>[]
 }
 
 export interface Host {
@@ -77,6 +79,8 @@ export class FakeNacos implements AsyncDisposable {
     configs: new Map(),
     services: new Map([['db', HOSTS]]),
     users: [...USERS],
+    roles: [...ROLES],
+    permissions: [...PERMISSIONS],
   }
   /** If true, every login fails. */
   rejectsLogins = false
@@ -219,8 +223,8 @@ export class FakeNacos implements AsyncDisposable {
         return { list, count: list.length }
       },
       'v1/auth/users': (query) => this.#page(this.contents.users, query),
-      'v1/auth/roles': (query) => this.#page(ROLES, query),
-      'v1/auth/permissions': (query) => this.#page(PERMISSIONS, query),
+      'v1/auth/roles': (query) => this.#page(this.contents.roles, query),
+      'v1/auth/permissions': (query) => this.#page(this.contents.permissions, query),
     }
   }
 
@@ -252,8 +256,8 @@ export class FakeNacos implements AsyncDisposable {
       },
       'v3/admin/ns/instance/list': (query) => wrap(this.#instances(query)),
       'v3/auth/user/list': (query) => wrap(this.#page(this.contents.users, query)),
-      'v3/auth/role/list': (query) => wrap(this.#page(ROLES, query)),
-      'v3/auth/permission/list': (query) => wrap(this.#page(PERMISSIONS, query)),
+      'v3/auth/role/list': (query) => wrap(this.#page(this.contents.roles, query)),
+      'v3/auth/permission/list': (query) => wrap(this.#page(this.contents.permissions, query)),
     }
   }
 }

@@ -165,7 +165,7 @@ test('a wrong Nacos password gives advice about Nacos, not about Cairn keys', as
   const advice = '; check the user name and password in the Nacos console'
   await expect(importNacos(flags)).rejects.toMatchObject({
     code: 'permission_denied',
-    message: `${flags.url} denied the request ("user not found!")${advice}`,
+    message: `cannot log in to ${flags.url}: incorrect user name or password (HTTP 403)${advice}`,
   })
 })
 

@@ -7,8 +7,6 @@ import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } fro
 import { packConfigs } from '../../src/adapters/config-archive/pack.ts'
 import { NacosRegistry } from '../../src/app/remote/nacos-registry.ts'
 import { failFast, withStoredContent } from '../../src/app/cli/import/encrypted-configs.ts'
-import { runImport } from '../../src/app/cli/import/run.ts'
-import { parseImportCommand } from '../../src/app/cli/import/usage.ts'
 import { parseConfigGroup, parseDataId } from '../../src/core/config/ids.ts'
 import { healthChangeOf } from '../../src/core/health/check-streak.ts'
 import { serviceRefOf } from '../../src/core/nacos/parse-service.ts'
@@ -16,45 +14,26 @@ import { PUBLIC_NAMESPACE } from '../../src/core/registry/ids.ts'
 import { internalGrant } from '../../src/engine/auth/authorizer.ts'
 import { CairnError, ignore } from '../../src/kernel/errors.ts'
 import { md5 } from '../../src/kernel/hash.ts'
-import { HttpFixture } from '../adapters/http/fixture.ts'
+import type { HttpFixture } from '../adapters/http/fixture.ts'
 import { FakeNacos, type Host } from './fake-nacos.ts'
+import { ImportTarget, LOGIN } from './import-target.ts'
 
-const NO_PROGRESS = { add: ignore, step: ignore, [Symbol.dispose]: ignore }
-const LOGIN = { username: 'nacos', password: 'secret' }
 const ENCRYPTED = { content: 'Y2lwaGVy', encryptedDataKey: 'a2V5' }
 const SECRET = { ...ENCRYPTED, plainText: 'password=hunter2' }
 const CIPHER = { group: parseConfigGroup('G'), dataId: parseDataId('cipher-aes-db') }
 const GET_CIPHER = 'GET /nacos/v1/cs/configs?show=all&group=G&dataId=cipher-aes-db'
 const DB = 'serviceName=G@@db&namespaceId=dev'
 
+let cairn: ImportTarget
 let target: HttpFixture
-let targetUrl = ''
-let signal: PromiseWithResolvers<true>
 beforeEach(async () => {
-  target = new HttpFixture()
-  targetUrl = await target.server.listen({ host: '127.0.0.1', port: 0 })
-  signal = Promise.withResolvers()
+  cairn = await ImportTarget.start()
+  target = cairn.http
 })
-afterEach(() => target[Symbol.asyncDispose]())
+afterEach(() => cairn[Symbol.asyncDispose]())
 
-type Flags = Readonly<Record<string, string>>
-
-/** Runs the command. `result` is its exit code, or the error that it threw. */
-async function run(flags: Flags): Promise<{ result: unknown; output: string }> {
-  const args = parseImportCommand(['nacos'], new Map(Object.entries({ ...LOGIN, ...flags })), {})
-  if (typeof args === 'string') throw new Error(args)
-  let output = ''
-  const write = (text: string): void => void (output += text)
-  const context = { url: targetUrl, write, waitForSignal: () => signal.promise }
-  const result = await runImport(args, context, NO_PROGRESS).catch((error: unknown) => error)
-  return { result, output }
-}
-
-async function runJson(flags: Flags): Promise<Record<string, unknown>> {
-  const { result, output } = await run({ ...flags, output: 'json' })
-  if (output === '') throw result
-  return { result, ...(JSON.parse(output) as object) }
-}
+const run: ImportTarget['run'] = (flags) => cairn.run(flags)
+const runJson: ImportTarget['runJson'] = (flags) => cairn.runJson(flags)
 
 function host(port: number, clusterName: string, fields: Partial<Host> = {}): Host {
   const defaults = { ip: '127.0.0.1', weight: 1, healthy: true, enabled: true, ephemeral: false }
@@ -171,6 +150,16 @@ describe('instances', () => {
     expect(await runJson({ url })).toMatchObject({ result: 0, complete: true })
   })
 
+  test('an instance that Nacos no longer has is reported and kept', async () => {
+    await using nacos = new FakeNacos(2)
+    const url = await nacos.listen()
+    nacos.contents.services.set('db', [host(1, 'east'), host(2, 'east')])
+    await run({ url })
+    nacos.contents.services.set('db', [host(1, 'east')])
+    expect(await runJson({ url })).toMatchObject({ warnings: [containing('127.0.0.1:2 in east')] })
+    expect(await target.hosts(DB)).toContain('127.0.0.1:2/east')
+  })
+
   test('ephemeral instances that come and go are no shortfall', async () => {
     await using nacos = new FakeNacos(3)
     const hosts = [1, 2, 3].map((port) => host(port, 'east', { ephemeral: true }))
@@ -268,7 +257,7 @@ test.each(['signal', 'source dies', 'source dies mid-response', 'target dies'] a
     nacos.contents.configs.set('/G/a', { content: 'x' })
     nacos.intercept = (url, response) => {
       if (!url.includes('show=all')) return false
-      if (fault === 'signal') signal.resolve(true)
+      if (fault === 'signal') cairn.signal.resolve(true)
       else if (fault === 'source dies') response.destroy()
       else if (fault === 'source dies mid-response') response.write('{', () => response.destroy())
       else {

@@ -43,7 +43,7 @@ test('services of a remote registry stay resolvable while their clients migrate'
   const watching = new AbortController()
   const watch = remoteClient.watch('orders', { signal: watching.signal })[Symbol.asyncIterator]()
   await watch.next()
-  const asking = /^127\.0\.0\.1 +Nacos-Node-Client:\S+ +orders$/m
+  const asking = /^127\.0\.0\.1 +Nacos-Node-Client:\S+ +public +orders$/m
   expect(await run('bridge', 'status')).toMatch(asking)
   watching.abort()
 

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { parseWeight } from '../../src/core/registry/ids.ts'
+import { keyOfSpec } from '../../src/engine/naming/instance-builder.ts'
 import { remoteInstance } from '../core/bridge/build.ts'
 import { instance, ref } from '../core/registry/build.ts'
 import { SimClock } from '../sim/clock.ts'
@@ -188,5 +189,32 @@ describe('exported services', () => {
     expect(faults.map(({ reason }) => reason)).toEqual([
       'export failed: it has persistent instances',
     ])
+  })
+
+  test('leave out an instance that the remote registry rejects, and retry it later', async () => {
+    const built = await bridged({ give: ['*'] })
+    const { member, other } = built
+    const errors = (): string[] =>
+      Array.from(bridgeStats(built)?.serviceErrors() ?? [], ({ reason }) => reason)
+    const lasting = { kind: 'persistent' } as const
+    other.metadataMax = 1_024
+    for (const n of [6, 7]) void member.naming.register(toWrite(ORDERS), instance(n, lasting))
+    await pass(built, SECOND)
+    const long = { metadata: new Map([['a', 'x'.repeat(1_015)]]) }
+    for (const spec of [instance(8, { ...lasting, ...long }), instance(9, lasting)])
+      void member.naming.register(toWrite(ORDERS), spec)
+    void member.naming.deregister(toWrite(ORDERS), keyOfSpec(instance(7, lasting)))
+    await pass(built, SECOND)
+    expect(other.announced.at(-1)).toBe('orders 10.0.0.6,10.0.0.9')
+    expect(other.announced.every((line) => line.includes('10.0.0.6'))).toBe(true)
+    expect(errors()).toEqual(['export failed: 10.0.0.8:8080: the metadata is too long'])
+
+    void member.naming.deregister(toWrite(ORDERS), keyOfSpec(instance(6, lasting)))
+    await pass(built, SECOND)
+    expect(other.announced.at(-1)).toBe('orders 10.0.0.9')
+    other.metadataMax = Infinity
+    await pass(built, 30 * SECOND)
+    expect(other.announced.at(-1)).toBe('orders 10.0.0.8,10.0.0.9')
+    expect(errors()).toEqual([])
   })
 })

@@ -55,6 +55,7 @@ export async function tryRing(
       url: 'http://10.0.0.5:8848',
       place,
       configs: 'no',
+      persistent: 'no',
       namespaces: [],
       take: ['*'],
       give: ['*'],

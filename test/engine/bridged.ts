@@ -15,6 +15,7 @@ export const OPTIONS: BridgeOptions = {
   url: 'http://10.0.0.5:8848',
   place: 'near',
   configs: 'no',
+  persistent: 'no',
   namespaces: [],
   take: ['*'],
   give: [],

@@ -2,6 +2,7 @@ import type { CatalogCounts } from '../../src/core/bridge/service-count-check.ts
 import type { RemoteInstance } from '../../src/core/bridge/remote-instance.ts'
 import type { DataId } from '../../src/core/config/ids.ts'
 import type { GroupName, NamespaceId } from '../../src/core/registry/ids.ts'
+import { metadataCharCount } from '../../src/core/registry/instances.ts'
 import { serviceId, type ServiceRef } from '../../src/core/registry/state.ts'
 import type {
   ConfigMirrorListener,
@@ -43,10 +44,12 @@ export class TestRegistry implements RemoteRegistry {
   readonly announced: string[] = []
   readonly configs: TestConfigs = new TestConfigs()
   /** The registry's subscribers, as pairs of address and service. */
-  subscribing: readonly (readonly [address: string, service: string])[] = []
+  subscribing: readonly (readonly [address: string, service: string, agent?: string])[] = []
   /** If set, registrations are rejected with this reason (only for `refuses`, if that is set). */
   refusal: string | undefined
   refuses: string | undefined
+  /** A registration with longer metadata is rejected as a whole, as in Nacos 2.3 and later. */
+  metadataMax: number = Infinity
   /** If true, registrations are applied but their responses are lost. */
   losesAnswers = false
   /** Returns a promise that delays the response to a list request. */
@@ -123,6 +126,9 @@ export class TestRegistry implements RemoteRegistry {
         if (this.refusal !== undefined && isRefused) {
           throw new CairnError('invalid_argument', this.refusal)
         }
+        if (instances.some(({ metadata }) => metadataCharCount(metadata) > this.metadataMax)) {
+          throw new CairnError('invalid_argument', 'the metadata is too long')
+        }
         this.announced.push(`${ref.name} ${instances.map(({ ip }) => ip).join()}`.trim())
         connected.given[instances.length > 0 ? 'add' : 'delete'](serviceId(ref))
         if (this.losesAnswers) throw new CairnError('timeout', 'no response was received')
@@ -135,9 +141,7 @@ export class TestRegistry implements RemoteRegistry {
     await this.#reach()
     return this.subscribing
       .filter(([, name]) => name === ref.name)
-      .map(([address]) => {
-        return { address, agent: 'Nacos-Java-Client:v2.5.1' }
-      })
+      .map(([address, , agent = 'Nacos-Java-Client:v2.5.1']) => ({ address, agent }))
   }
 
   mirrorConfigs(_: NamespaceId, listener: ConfigMirrorListener): ConfigMirrorSource {

@@ -59,8 +59,8 @@ async function fillServices(tenant: string): Promise<void> {
   await post('ns/service', { ...service, ...settings }).catch(ignoreExisting)
   for (const [i, checker] of CHECKERS.entries()) {
     const clusterName = `c${i}`
-    // Nacos 2 allows an address only once per service.
-    for (const ip of [`10.1.${i}.1`, `10.1.${i}.2`]) {
+    // Nacos 2 allows an address only once per service. Both servers probe these addresses.
+    for (const ip of [`127.1.${i}.1`, `127.1.${i}.2`]) {
       const about = { port: '5432', weight: '2', ephemeral: 'false', metadata: '{"zone":"a"}' }
       await post('ns/instance', { ...service, clusterName, ip, ...about })
     }
@@ -71,7 +71,7 @@ async function fillServices(tenant: string): Promise<void> {
   for (let i = 0; i < 50; i++) {
     const form = { namespaceId: tenant, serviceName: `s${i}`, groupName: `G${i % 3}`, port: '80' }
     const isEnabled = String(i % 10 !== 0)
-    await post('ns/instance', { ...form, ip: '10.1.1.1', ephemeral: 'false', enabled: isEnabled })
+    await post('ns/instance', { ...form, ip: '127.1.1.1', ephemeral: 'false', enabled: isEnabled })
   }
 }
 

@@ -18,6 +18,7 @@ import { parseRemoteInstance, type RemoteInstance } from '../../core/bridge/remo
 import type { ServiceRef } from '../../core/registry/state.ts'
 import type { RemoteConnection, RemoteListener } from '../../engine/ports.ts'
 import { CairnError } from '../../kernel/errors.ts'
+import { ListCorrector, type ReadCatalog } from './list-corrector.ts'
 import { pollingTransport } from './polled-naming.ts'
 import { mapNacosError } from './error-mapping.ts'
 
@@ -29,14 +30,22 @@ export interface NacosConnectionDeps {
 
 /** Connection to the services of one remote namespace. Reconnects automatically. */
 export class NacosConnection implements RemoteConnection {
-  readonly #listener: RemoteListener
+  readonly #lists: ListCorrector
   readonly #link: Reconnector<NamingConnection>
   readonly #limits: RequestTimeout
   /** Subscribed services by `group@@name`. */
   readonly #services = new Map<string, ServiceRef>()
 
-  constructor({ settings, access, runtime }: NacosConnectionDeps, listener: RemoteListener) {
-    this.#listener = listener
+  constructor(
+    { settings, access, runtime }: NacosConnectionDeps,
+    listener: RemoteListener,
+    readCatalog: ReadCatalog,
+  ) {
+    this.#lists = new ListCorrector(readCatalog, (ref, instances, catalogErrors) => {
+      const errors = [...catalogErrors]
+      const listed = instances.flatMap((instance) => parseInstance(instance, errors))
+      listener.listed(ref, listed, errors)
+    })
     this.#limits = new RequestTimeout(runtime, settings.timeout)
     const transportDeps = { settings, access, clock: runtime }
     this.#link = new Reconnector<NamingConnection>({
@@ -54,10 +63,15 @@ export class NacosConnection implements RemoteConnection {
           return opened
         },
       ),
-      opened: ({ server }) => listener.opened(formatServer(server)),
+      opened: ({ server }) => {
+        this.#lists.cancelAll()
+        return listener.opened(formatServer(server))
+      },
       isNeeded: () => true,
       changed: ({ state, failure }) => {
-        if (state !== 'connected' && failure !== undefined) listener.lost(failure.message)
+        if (state === 'connected' || failure === undefined) return
+        this.#lists.cancelAll()
+        listener.lost(failure.message)
       },
     })
     this.#link.ensureConnecting()
@@ -66,10 +80,12 @@ export class NacosConnection implements RemoteConnection {
   async subscribe(ref: ServiceRef): Promise<void> {
     this.#services.set(idOf(ref), ref)
     await this.#request((connection, signal) => connection.subscribe(ref, signal))
+    await this.#lists.settled(ref)
   }
 
   async unsubscribe(ref: ServiceRef): Promise<void> {
     this.#services.delete(idOf(ref))
+    this.#lists.forget(ref)
     const { connection } = this.#link
     await this.#limits.run(async (signal) => connection?.unsubscribe(ref, signal))
   }
@@ -83,6 +99,7 @@ export class NacosConnection implements RemoteConnection {
   }
 
   [Symbol.dispose](): void {
+    this.#lists.cancelAll()
     this.#link.close()
   }
 
@@ -107,14 +124,12 @@ export class NacosConnection implements RemoteConnection {
    */
   #createListHandler(isCurrent: () => boolean): NamingConnectionListener['onInstances'] {
     const times = new Map<string, number>()
-    return (service, instances, at) => {
+    return (service, instances, at, isProtected = false) => {
       const id = idOf(service)
       const ref = this.#services.get(id)
       if (ref === undefined || !isCurrent() || at < (times.get(id) ?? 0)) return
       times.set(id, at)
-      const errors: string[] = []
-      const listed = instances.flatMap((instance) => parseInstance(instance, errors))
-      this.#listener.listed(ref, listed, errors)
+      this.#lists.add({ ref, instances, isProtected })
     }
   }
 }

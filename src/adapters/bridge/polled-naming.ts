@@ -59,9 +59,14 @@ class SequencingListener implements NamingConnectionListener {
     this.#listener = listener
   }
 
-  onInstances(service: ServiceKey, instances: readonly Instance[]): void {
+  onInstances(
+    service: ServiceKey,
+    instances: readonly Instance[],
+    _at: number,
+    isProtected?: boolean,
+  ): void {
     this.#count += 1
-    this.#listener.onInstances(service, instances, this.#count)
+    this.#listener.onInstances(service, instances, this.#count, isProtected)
   }
 
   onEnd(cause: Error): void {

@@ -18,6 +18,7 @@ import type {
   RemoteListener,
 } from '../../engine/ports.ts'
 import { CairnError } from '../../kernel/errors.ts'
+import type { ReadCatalog } from './list-corrector.ts'
 import { RemoteConfigWatcher } from './config-watcher.ts'
 import { NacosConfigs } from './nacos-configs.ts'
 import { NacosConnection, type NacosConnectionDeps } from './nacos-connection.ts'
@@ -39,7 +40,17 @@ const NOT_FOUND_STATUSES = [404, 410]
  */
 export const BRIDGE_APP_NAME = 'cairn-bridge'
 
-export interface RemoteNacosOptions {
+export const GRPC_TLS_MODES = ['auto', 'on', 'off'] as const
+
+/** How to reach gRPC where it differs from HTTP, as behind a proxy that terminates HTTPS. */
+export interface GrpcOptions {
+  /** The gRPC port. 0 or undefined means the HTTP port plus 1000. */
+  readonly grpcPort?: number | undefined
+  /** With `auto` or undefined, gRPC uses TLS if the URL begins with `https://` or a CA is set. */
+  readonly grpcTls?: (typeof GRPC_TLS_MODES)[number] | undefined
+}
+
+export interface RemoteNacosOptions extends GrpcOptions {
   /** Comma-separated addresses of the remote registry's servers. */
   readonly url: string
   /** User name for the remote registry. Empty means no login. */
@@ -65,20 +76,29 @@ export class RemoteNacos implements Disposable {
   #http: HttpClientConnection | undefined
 
   constructor(
-    { url, username, password, ca }: RemoteNacosOptions,
+    { url, username, password, ca, grpcPort, grpcTls = 'auto' }: RemoteNacosOptions,
     runtime: ClientRuntime = NODE_RUNTIME,
   ) {
     const login = username === '' ? {} : { username, password }
     const tls = ca === '' ? {} : { tls: { ca } }
     const settings = parseClientOptions(url, { ...login, ...tls, timeout: TIMEOUT_MS })
-    this.#settings = { ...settings, app: BRIDGE_APP_NAME }
+    this.#settings = {
+      ...settings,
+      servers: settings.servers.map((server) => ({ ...server, grpcPort: grpcPort || undefined })),
+      tls: { auto: settings.tls, on: settings.tls ?? {}, off: undefined }[grpcTls],
+      app: BRIDGE_APP_NAME,
+    }
     this.#runtime = runtime
     this.#access = new PasswordLogin(this.#settings, runtime)
     this.#directory = new ServerRotation(this.#settings, runtime)
   }
 
-  connect(namespace: NamespaceId, listener: RemoteListener): RemoteConnection {
-    return new NacosConnection(this.#depsFor(namespace), listener)
+  connect(
+    namespace: NamespaceId,
+    listener: RemoteListener,
+    readCatalog: ReadCatalog,
+  ): RemoteConnection {
+    return new NacosConnection(this.#depsFor(namespace), listener, readCatalog)
   }
 
   openConfigs(namespace: NamespaceId): RemoteConfigs {

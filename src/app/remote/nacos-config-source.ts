@@ -9,9 +9,15 @@ import type { ConfigMirrorListener, ConfigMirrorSource } from '../../engine/port
 import { tryParse } from '../../kernel/try-parse.ts'
 import type { QueryContent } from '../cli/import/encrypted-configs.ts'
 import type { NacosReadApi } from './nacos-http.ts'
-import { undefinedIfNotFound } from './nacos-http.ts'
+import { undefinedIfDenied, undefinedIfNotFound } from './nacos-http.ts'
 
 type RunRequest = <T>(run: (nacos: NacosReadApi) => Promise<T>) => Promise<T>
+
+interface RequestRunners {
+  readonly request: RunRequest
+  /** Runs a request that the server handles as a config search. */
+  readonly search: RunRequest
+}
 
 const NO_HEADERS = { betaIps: '', casMd5: '' }
 
@@ -23,24 +29,27 @@ export class NacosConfigSource implements ConfigMirrorSource {
   readonly #namespace: NamespaceId
   readonly #tenant: string
   readonly #request: RunRequest
+  readonly #search: RunRequest
   readonly #queryContent: QueryContent
   readonly #watcher: ReturnType<RemoteNacos['watchConfigs']>
 
   constructor(
     server: Pick<RemoteNacos, 'watchConfigs' | 'queryConfig'>,
-    request: RunRequest,
+    { request, search }: RequestRunners,
     namespace: NamespaceId,
     listener: ConfigMirrorListener,
   ) {
     this.#namespace = namespace
     this.#tenant = namespace === PUBLIC_NAMESPACE ? '' : namespace
     this.#request = request
+    this.#search = search
     this.#queryContent = (name) => server.queryConfig(namespace, name)
     this.#watcher = server.watchConfigs(namespace, listener)
   }
 
   async about(): Promise<{ readonly name: string; readonly description: string }> {
-    const all = (await this.#request((nacos) => nacos.namespaces())) ?? []
+    // Without permission to list namespaces, the ID serves as the name.
+    const all = (await this.#request((nacos) => nacos.namespaces().catch(undefinedIfDenied))) ?? []
     const entry = all.find((candidate) => candidate['namespace'] === this.#tenant)
     const { namespaceName: name = this.#namespace, namespaceDesc: description = '' } = entry ?? {}
     return { name, description }
@@ -58,7 +67,7 @@ export class NacosConfigSource implements ConfigMirrorSource {
   }
 
   count(): Promise<number> {
-    return this.#request((nacos) => nacos.countConfigs(this.#tenant))
+    return this.#search((nacos) => nacos.countConfigs(this.#tenant))
   }
 
   async read({ group, dataId }: ConfigRef): Promise<ConfigPublication | undefined> {

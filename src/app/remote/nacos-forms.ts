@@ -1,3 +1,4 @@
+import { ORIGIN_KEY } from '../../core/bridge/remote-instance.ts'
 import { parsePath } from '../../core/registry/checkers/check-json.ts'
 import { asObjects, asObject, parseJson, asString, type JsonObject } from '../../kernel/json.ts'
 import { parseConfigType } from '../../core/nacos/parse-config.ts'
@@ -142,10 +143,11 @@ export function instanceForms(name: RemoteServiceName, json: unknown): readonly 
     }))
 }
 
-/** Counts the healthy ephemeral instances in a Nacos instance list. */
+/** Counts the healthy ephemeral instances in a Nacos instance list, except a bridge's exports. */
 export function countHealthyEphemeral(json: unknown): number {
-  return asObjects(json).filter(({ ephemeral, healthy }) => ephemeral !== false && healthy === true)
-    .length
+  return asObjects(json).filter(({ ephemeral, healthy, metadata }) => {
+    return ephemeral !== false && healthy === true && !(ORIGIN_KEY in asObject(metadata))
+  }).length
 }
 
 function metadataOf({ metadata }: JsonObject): string {

@@ -1,5 +1,6 @@
 import { asObjects, asObject, asString, type JsonObject } from '../../kernel/json.ts'
 import { CairnError, errorMessage } from '../../kernel/errors.ts'
+import { describeLoginFailure, LOGIN_PATHS, UNSUPPORTED_STATUSES } from '../../client/login.ts'
 import {
   fetchAllPages,
   requestOrThrow,
@@ -39,11 +40,16 @@ const SUBSCRIBERS_MAX = 500
 /** The smallest possible page request, used to read a list's total count. */
 const COUNT_PAGE = { pageNo: 1, pageSize: 1 }
 
+/** The Nacos 3 resource that a user must be able to read in order to list namespaces. */
+export const NAMESPACE_LIST_RESOURCE = '/v3/admin/core/namespace'
+
 export type NacosQueryParams = Readonly<Record<string, string | number>>
 
 export interface RemoteServiceDetail {
   readonly settings: Form
   readonly clusters: readonly Form[]
+  /** All instances as the server lists them, including disabled ones, with their true health. */
+  readonly hosts: readonly JsonObject[]
   /** The service's persistent instances. */
   readonly instances: readonly Form[]
   /** The number of healthy ephemeral instances. */
@@ -62,7 +68,7 @@ export interface NonEmptyService extends RemoteServiceName {
 export interface NacosReadApi {
   /**
    * Lists the namespaces. Resolves to undefined if the server lacks this API, as a Nacos without
-   * its console does.
+   * its console does. Nacos 3 denies the list to users without `NAMESPACE_LIST_RESOURCE`.
    */
   namespaces(): Promise<readonly Form[] | undefined>
   /**
@@ -72,7 +78,6 @@ export interface NacosReadApi {
   configs(namespace: string, group?: string): Promise<readonly RemoteConfigName[]>
   /**
    * Lists the configs of a namespace without fetching their contents, if the server supports that.
-   * Intended for frequent polling.
    */
   configNames(namespace: string): Promise<readonly RemoteConfigName[]>
   countConfigs(namespace: string): Promise<number>
@@ -124,15 +129,26 @@ export class NacosHttpSession implements NacosHttpReader {
     this.#headers = token === '' ? {} : { authorization: `Bearer ${token}` }
   }
 
-  /** The URL in the form that the Node client takes, in which `/.` is the context path `/`. */
+  /**
+   * The URL in the form that the Node client takes. The client's default port is 8848, and `/.` is
+   * its spelling of the context path `/`.
+   */
   get clientUrl(): string {
-    return new URL(this.url).pathname === '/' ? `${this.url}/.` : this.url
+    const { protocol, hostname, port, pathname } = new URL(this.url)
+    const explicitPort = port || (protocol === 'https:' ? '443' : '80')
+    return `${protocol}//${hostname}:${explicitPort}${pathname === '/' ? '/.' : pathname}`
   }
 
+  /** Logs in at the first login path that the server has. Returns a session with the token. */
   async login(username: string, password: string): Promise<NacosHttpSession> {
-    const form = { username, password }
-    const { accessToken } = asObject(parse(await this.send('POST', '/v1/auth/login', form)))
-    return new NacosHttpSession(this.url, asString(accessToken), this.#explain, this.#signal)
+    const init = { method: 'POST', body: new URLSearchParams({ username, password }) }
+    for (const path of LOGIN_PATHS) {
+      const text = await this.#request(this.url + path, init, loginError).catch(undefinedIfNotFound)
+      if (text === undefined) continue
+      const { accessToken } = asObject(parse(text))
+      return new NacosHttpSession(this.url, asString(accessToken), this.#explain, this.#signal)
+    }
+    throw new CairnError('not_found', `${this.url} has no login route: check the context path`)
   }
 
   async read(path: string, query: NacosQueryParams): Promise<unknown> {
@@ -156,19 +172,29 @@ export class NacosHttpSession implements NacosHttpReader {
     return parse(await this.#request(routeUrl(this.url, `/cairn/v1/${path}`), {}))
   }
 
-  async #request(url: string | URL, init: RequestInit): Promise<string> {
+  async #request(
+    url: string | URL,
+    init: RequestInit,
+    explain: ResponseErrorMapper = this.#explain,
+  ): Promise<string> {
     // fetch leaves its listener on the signal until garbage collection, so each gets its own.
     const signal = this.#signal && AbortSignal.any([this.#signal])
-    const response = await requestOrThrow(
-      url,
-      { ...init, headers: this.#headers, signal },
-      this.#explain,
-    )
+    const response = await requestOrThrow(url, { ...init, headers: this.#headers, signal }, explain)
     return response.text().catch((error: unknown) => {
       const message = `${new URL(url).origin} closed the connection during a response`
       throw new CairnError('unavailable', `${message}: ${errorMessage(error)}`, { cause: error })
     })
   }
+}
+
+export const PASSWORD_ADVICE = 'check the user name and password in the Nacos console'
+
+async function loginError({ status, body }: Response, url: string | URL): Promise<CairnError> {
+  await body?.cancel()
+  const message = `cannot log in to ${new URL(url).origin}: ${describeLoginFailure(status)}`
+  if (UNSUPPORTED_STATUSES.has(status)) return new CairnError('not_found', message)
+  if (status > 500) return new CairnError('unavailable', message)
+  return new CairnError('permission_denied', `${message}; ${PASSWORD_ADVICE}`)
 }
 
 /** Routes of which every Nacos version has at least one. */
@@ -259,8 +285,8 @@ export class NacosV1 implements NacosReadApi {
   }
 
   countConfigs(tenant: string): Promise<number> {
-    const query = { search: 'accurate', dataId: '', group: '', tenant, ...COUNT_PAGE }
-    return this.#server.read('/v1/cs/configs', query).then(totalOf)
+    const query = { search: 'accurate', dataId: '', group: '', tenant }
+    return countSearched((page) => this.#server.read('/v1/cs/configs', { ...query, ...page }))
   }
 
   async config(name: RemoteConfigName, queryContent?: QueryContent): Promise<Form | undefined> {
@@ -347,7 +373,7 @@ class NacosV3 implements NacosReadApi {
 
   countConfigs(tenant: string): Promise<number> {
     const query = { search: 'accurate', dataId: '', groupName: '', namespaceId: idOf(tenant) }
-    return this.#data('cs/config/list', { ...query, ...COUNT_PAGE }).then(totalOf)
+    return countSearched((page) => this.#data('cs/config/list', { ...query, ...page }))
   }
 
   async config(name: RemoteConfigName, queryContent?: QueryContent): Promise<Form | undefined> {
@@ -437,10 +463,28 @@ async function readService(
   return {
     settings: serviceForm(name, settings),
     clusters,
+    hosts: items,
     instances,
     ephemeralCount: countHealthyEphemeral(items),
     ephemeral: items.length - instances.length,
   }
+}
+
+/**
+ * Returns the total of a config search. Nacos decrypts each listed `cipher-` config, and with its
+ * embedded database it does so without the data key, which can fail the request. A page beyond the
+ * last one has the total too.
+ */
+async function countSearched(
+  search: (page: NacosQueryParams) => Promise<unknown>,
+): Promise<number> {
+  const page = await search(COUNT_PAGE).catch((error: unknown) => {
+    if (error instanceof CairnError && ['internal', 'unavailable'].includes(error.code)) {
+      return search({ ...COUNT_PAGE, pageNo: 1_000_000 })
+    }
+    throw error
+  })
+  return totalOf(page)
 }
 
 /**
@@ -495,5 +539,10 @@ function parse(text: string): unknown {
 
 export function undefinedIfNotFound(error: unknown): undefined {
   if (error instanceof CairnError && error.code === 'not_found') return undefined
+  throw error
+}
+
+export function undefinedIfDenied(error: unknown): undefined {
+  if (error instanceof CairnError && error.code === 'permission_denied') return undefined
   throw error
 }

@@ -3,6 +3,7 @@ import {
   RemoteNacos,
   type RemoteNacosOptions,
 } from '../../adapters/bridge/remote-nacos.ts'
+import { instanceFromHost } from '../../client/json.ts'
 import type { CatalogCounts } from '../../core/bridge/service-count-check.ts'
 import { parseDataId, type DataId } from '../../core/config/ids.ts'
 import { serviceRefOf } from '../../core/nacos/parse-service.ts'
@@ -25,7 +26,12 @@ import type {
 import { CairnError, ignore } from '../../kernel/errors.ts'
 import { tryParse } from '../../kernel/try-parse.ts'
 import type { RemoteServiceName } from './nacos-forms.ts'
-import { openNacos, type NacosReadApi } from './nacos-http.ts'
+import {
+  NAMESPACE_LIST_RESOURCE,
+  openNacos,
+  undefinedIfDenied,
+  type NacosReadApi,
+} from './nacos-http.ts'
 import { NacosConfigSource } from './nacos-config-source.ts'
 
 const NAMESPACES_ADVICE = 'set namespaces = ["public", "ID", ...] in [bridge.NAME]'
@@ -36,14 +42,23 @@ const NAMESPACES_ADVICE = 'set namespaces = ["public", "ID", ...] in [bridge.NAM
  */
 export class NacosRegistry implements RemoteRegistry {
   readonly #server: RemoteNacos
+  readonly #hasLogin: boolean
   #nacos: Promise<NacosReadApi> | undefined
+  /** The last config search in the queue. Undefined if no search is running. */
+  #lastSearch: Promise<unknown> | undefined
 
   constructor(options: RemoteNacosOptions) {
     this.#server = new RemoteNacos(options)
+    this.#hasLogin = options.username !== ''
   }
 
   async namespaces(): Promise<readonly NamespaceId[]> {
-    const items = await this.#request((nacos) => nacos.namespaces())
+    const items = await this.#request((nacos) => nacos.namespaces()).catch((error: unknown) => {
+      if (!this.#hasLogin || isLoginFailure(error)) throw error
+      undefinedIfDenied(error)
+      const cause = `this user may not list namespaces, which requires ${NAMESPACE_LIST_RESOURCE}`
+      throw new CairnError('not_found', `${cause}: ${NAMESPACES_ADVICE}`, { cause: error })
+    })
     if (items === undefined) {
       throw new CairnError(
         'not_found',
@@ -69,25 +84,28 @@ export class NacosRegistry implements RemoteRegistry {
   }
 
   connect(namespace: NamespaceId, listener: RemoteListener): RemoteConnection {
-    return this.#server.connect(namespace, listener)
+    return this.#server.connect(namespace, listener, async (ref) => {
+      const service = await this.#request((nacos) => nacos.service(remoteNameOf(ref)))
+      return (service?.hosts ?? []).map((host) => instanceFromHost(new Map(Object.entries(host))))
+    })
   }
 
   async subscribers(
     ref: ServiceRef,
   ): Promise<readonly { readonly address: string; readonly agent: string }[]> {
-    const name = { namespaceId: idOf(ref.namespace), serviceName: groupedName(ref) }
-    const items = await this.#request((nacos) => nacos.subscribers(name))
+    const items = await this.#request((nacos) => nacos.subscribers(remoteNameOf(ref)))
     return items
       .filter(({ app, appName = app }) => appName !== BRIDGE_APP_NAME)
       .map(({ ip, agent }) => ({ address: asString(ip), agent: asString(agent) }))
   }
 
   mirrorConfigs(namespace: NamespaceId, listener: ConfigMirrorListener): ConfigMirrorSource {
-    return new NacosConfigSource(this.#server, (run) => this.#request(run), namespace, listener)
+    const runners = { request: this.#request.bind(this), search: this.#search.bind(this) }
+    return new NacosConfigSource(this.#server, runners, namespace, listener)
   }
 
   async configNames(namespace: NamespaceId, group: GroupName): Promise<readonly DataId[]> {
-    const items = await this.#request((nacos) => nacos.configs(idOf(namespace), group))
+    const items = await this.#search((nacos) => nacos.configs(idOf(namespace), group))
     return items.flatMap(({ dataId }) => tryParse(() => parseDataId(dataId)) ?? [])
   }
 
@@ -97,6 +115,23 @@ export class NacosRegistry implements RemoteRegistry {
 
   [Symbol.dispose](): void {
     this.#server[Symbol.dispose]()
+  }
+
+  /**
+   * Runs config searches one at a time, because Nacos 3 rejects searches once six are pending. If
+   * a search times out, the waiting ones fail with it.
+   */
+  #search<T>(run: (nacos: NacosReadApi) => Promise<T>): Promise<T> {
+    const turn = this.#lastSearch?.catch((error: unknown) => {
+      if (error instanceof CairnError && error.code === 'timeout') throw error
+    })
+    const search: Promise<T> = Promise.resolve(turn)
+      .then(() => this.#request(run))
+      .finally(() => {
+        if (this.#lastSearch === search) this.#lastSearch = undefined
+      })
+    this.#lastSearch = search
+    return search
   }
 
   async #request<T>(run: (nacos: NacosReadApi) => Promise<T>): Promise<T> {
@@ -109,6 +144,15 @@ export class NacosRegistry implements RemoteRegistry {
       throw error
     }
   }
+}
+
+/** Returns true if a request was denied because the bridge's user could not log in. */
+export function isLoginFailure(error: unknown): boolean {
+  return error instanceof CairnError && error.message.includes('cannot log in')
+}
+
+function remoteNameOf(ref: ServiceRef): RemoteServiceName {
+  return { namespaceId: idOf(ref.namespace), serviceName: groupedName(ref) }
 }
 
 function idOf(namespace: NamespaceId): string {

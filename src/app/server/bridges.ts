@@ -46,9 +46,10 @@ export class BridgeSubsystem {
   }
 }
 
-function registryOf({ url, username }: BridgeSettings, files: BridgeFiles): RemoteRegistry {
+function registryOf(section: BridgeSettings, files: BridgeFiles): RemoteRegistry {
+  const { url, username, grpcPort, grpcTls } = section
   const { password, ca, fault: error } = files
   return error === undefined
-    ? new NacosRegistry({ url, username, password, ca })
+    ? new NacosRegistry({ url, username, password, ca, grpcPort, grpcTls })
     : unavailableRegistry(error)
 }

@@ -59,11 +59,10 @@ export function areSameExports(
   a: readonly ExportedInstance[],
   b: readonly ExportedInstance[],
 ): boolean {
-  return a.length === b.length && serialize(a) === serialize(b)
+  return a.length === b.length && a.map(exportKey).join() === b.map(exportKey).join()
 }
 
-function serialize(instances: readonly ExportedInstance[]): string {
-  return JSON.stringify(
-    instances.map((instance) => ({ ...instance, metadata: [...instance.metadata] })),
-  )
+/** Returns a string that is equal for instances that look identical in the remote registry. */
+export function exportKey(instance: ExportedInstance): string {
+  return JSON.stringify({ ...instance, metadata: [...instance.metadata] })
 }

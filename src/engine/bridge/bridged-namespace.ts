@@ -103,8 +103,8 @@ export class BridgedNamespace implements Disposable {
     for (const { service, subscribeError, exportError } of this.#services.values()) {
       const reason = subscribeError ?? service.error
       if (reason !== undefined) yield { ref: service.ref, reason }
-      if (exportError !== undefined)
-        yield { ref: service.ref, reason: `export failed: ${exportError}` }
+      const failure = exportError ?? service.exported?.rejection
+      if (failure !== undefined) yield { ref: service.ref, reason: `export failed: ${failure}` }
     }
     yield* this.#dubbo.errors()
   }

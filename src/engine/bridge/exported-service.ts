@@ -1,6 +1,7 @@
 import { instanceAddress } from '../../core/bridge/address.ts'
 import {
   areSameExports,
+  exportKey,
   selectExports,
   type ExportedInstance,
 } from '../../core/bridge/exported-instances.ts'
@@ -10,6 +11,7 @@ import type { Registry } from '../registry.ts'
 import type { EngineClock, RemoteConnection } from '../ports.ts'
 import type { DubboConfigs } from './dubbo-configs.ts'
 import { isRejected } from './errors.ts'
+import { exportAccepted, type ExportResult } from './partial-export.ts'
 
 /** Minimum delay between two exports of one service. */
 const MIN_INTERVAL_MS = 500
@@ -24,6 +26,13 @@ interface ExportedServiceDeps {
   readonly clock: Pick<EngineClock, 'now'>
   readonly registry: Registry
   readonly dubbo: Pick<DubboConfigs, 'record'>
+}
+
+interface Rejection {
+  /** The `exportKey` of each rejected instance. */
+  readonly keys: ReadonlySet<string>
+  readonly message: string
+  readonly retryAt: number
 }
 
 /** Keeps one local service's instances registered in a remote registry. */
@@ -60,6 +69,8 @@ export class ExportedService {
   #isDirty = true
   /** Incremented for each new connection. Registrations end with the connection that made them. */
   #epoch = 0
+  /** The instances that the remote registry rejected. They are left out until `retryAt`. */
+  #rejected: Rejection | undefined
 
   constructor(ref: ServiceRef, deps: ExportedServiceDeps) {
     this.ref = ref
@@ -69,6 +80,11 @@ export class ExportedService {
   /** The number of instances currently exported. */
   get count(): number {
     return this.#written.length
+  }
+
+  /** Names the instances that the remote registry rejected, with its reason. */
+  get rejection(): string | undefined {
+    return this.#rejected?.message
   }
 
   /** Whether the remote registry has, or may have, instances exported for this service. */
@@ -114,6 +130,7 @@ export class ExportedService {
     this.#epoch += 1
     this.#remoteList = undefined
     this.#written = []
+    this.#rejected = undefined
     this.#hasResponse = false
     // A write in flight may continue on the next connection.
     this.#isUnconfirmed = this.#isWriting
@@ -140,29 +157,37 @@ export class ExportedService {
    * remote list has arrived, or an export is in flight.
    */
   get dueAt(): number {
-    const isWaiting = this.#isDirty && this.#remoteList !== undefined && !this.#isWriting
-    return isWaiting ? this.#nextAt : Infinity
+    if (this.#remoteList === undefined || this.#isWriting) return Infinity
+    return this.#isDirty ? this.#nextAt : (this.#rejected?.retryAt ?? Infinity)
   }
 
   isDue(now: number): boolean {
     if (now < this.dueAt) return false
-    this.#isDirty = this.#isUnconfirmed || !areSameExports(this.#desired(), this.#written)
+    const desired = this.#desired()
+    // The rejected instances have changed or ended.
+    if (this.#sendable(desired, -Infinity).length === desired.length) this.#rejected = undefined
+    this.#isDirty =
+      this.#isUnconfirmed || !areSameExports(this.#sendable(desired, now), this.#written)
     return this.#isDirty
   }
 
-  /** Exports all instances in one request, which replaces the previous registration. */
+  /** Replaces the previous registration with all instances that the remote registry accepts. */
   async write(connection: RemoteConnection): Promise<void> {
     const { clock } = this.#deps
-    const instances = this.#desired()
-    const until = clock.now() + LINGER_MS
+    const startedAt = clock.now()
+    const instances = this.#sendable(this.#desired(), startedAt)
+    const until = startedAt + LINGER_MS
     for (const instance of this.#written) this.#lingering.set(instanceAddress(instance), until)
     const [epoch, hadExports] = [this.#epoch, this.#written.length > 0]
     this.#isWriting = this.#isUnconfirmed = true
     try {
-      await connection.announce(this.ref, instances)
+      const result = await exportAccepted(instances, this.#written, async (batch) => {
+        if (epoch === this.#epoch) await connection.announce(this.ref, batch)
+      })
       if (epoch === this.#epoch) {
-        this.#written = instances
-        this.#deps.dubbo.record('there', this.ref, instances)
+        this.#written = result.written
+        this.#recordRejected(result, startedAt)
+        this.#deps.dubbo.record('there', this.ref, result.written)
         this.#isUnconfirmed = false
         this.#recordResponse(MIN_INTERVAL_MS)
       }
@@ -172,6 +197,25 @@ export class ExportedService {
     } finally {
       if (hadExports) this.#lingerUntil = clock.now() + LINGER_MS
       this.#isWriting = false
+    }
+  }
+
+  /** Returns the instances except those whose rejection is too recent for a retry at `now`. */
+  #sendable(instances: readonly ExportedInstance[], now: number): readonly ExportedInstance[] {
+    const rejected = this.#rejected
+    if (rejected === undefined || now >= rejected.retryAt) return instances
+    return instances.filter((instance) => !rejected.keys.has(exportKey(instance)))
+  }
+
+  #recordRejected({ rejected, reason }: ExportResult, startedAt: number): void {
+    if (startedAt >= (this.#rejected?.retryAt ?? Infinity)) this.#rejected = undefined
+    const [first] = rejected
+    if (first === undefined) return
+    const more = rejected.length > 1 ? ` and ${rejected.length - 1} more` : ''
+    this.#rejected = {
+      keys: new Set([...(this.#rejected?.keys ?? []), ...rejected.map(exportKey)]),
+      message: `${first.ip}:${first.port}${more}: ${reason}`,
+      retryAt: this.#rejected?.retryAt ?? this.#deps.clock.now() + RETRY_MS,
     }
   }
 

@@ -14,13 +14,13 @@ import type { Instance } from '../../core/registry/instance.ts'
 import { findService, type ServiceRef } from '../../core/registry/state.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { Millis } from '../../kernel/brand.ts'
-import type { Registry } from '../registry.ts'
 import type { ProbeDriver } from '../health/probe-driver.ts'
 import { keyOfSpec, type InstanceBuilder } from '../naming/instance-builder.ts'
 import type { EngineClock } from '../ports.ts'
 import type { ImportedInstances } from './imported-instances.ts'
 import type { DubboConfigs } from './dubbo-configs.ts'
 import { ExportedService } from './exported-service.ts'
+import { PersistentFollower, type PersistentFollowerDeps } from './persistent-follower.ts'
 
 /**
  * How long the remote registry may be unreachable before imported instances are health-checked
@@ -32,6 +32,8 @@ const UNVERIFIED_AFTER_MS = 30_000
  * not currently confirm.
  */
 const RECHECK_MS = 5_000
+/** How often to retry storing changes of persistent instances. */
+const FOLLOW_RETRY_MS = 1_000
 /** How often to retry importing instances that exceeded a limit. */
 const QUOTA_RETRY_MS = 30_000
 /**
@@ -43,9 +45,8 @@ const REMOVAL_GRACE_MS = 3_000
 
 const NONE: ReadonlySet<string> = new Set()
 
-export interface ImportedServiceDeps {
+export interface ImportedServiceDeps extends PersistentFollowerDeps {
   readonly clock: Pick<EngineClock, 'now'>
-  readonly registry: Registry
   readonly builder: InstanceBuilder
   readonly probes: Pick<ProbeDriver, 'refresh' | 'imports'>
   readonly copies: ImportedInstances
@@ -61,6 +62,8 @@ export type FirstListTracker = Pick<InitialImport, 'add' | 'isComplete'>
 export interface BridgedOptions {
   readonly name: BridgeName
   readonly place: BridgePlace
+  /** With `follow`, local persistent instances follow their remote counterparts. */
+  readonly persistent: 'no' | 'follow'
   readonly keepMs: Millis
   readonly instancesMax: number
   /** Selects the remote services to import. */
@@ -78,6 +81,7 @@ export class ImportedService {
   readonly #deps: ImportedServiceDeps
   readonly #options: BridgedOptions
   readonly #firstLists: FirstListTracker
+  readonly #follower: PersistentFollower | undefined
   #remoteList: readonly RemoteInstance[] | undefined
   #confirmed: ReadonlySet<InstanceKey> = new Set()
   #missing: ReadonlyMap<InstanceKey, Millis> = new Map()
@@ -101,6 +105,8 @@ export class ImportedService {
     this.#firstLists = firstLists
     this.exported = options.exports.has(ref) ? new ExportedService(ref, deps) : undefined
     this.isImported = options.imports.has(ref)
+    const isFollowed = this.isImported && options.persistent === 'follow'
+    this.#follower = isFollowed ? new PersistentFollower(ref, deps) : undefined
     this.#deps = deps
     this.#options = options
     this.resetConnection()
@@ -113,7 +119,8 @@ export class ImportedService {
     const { name, instancesMax } = this.#options
     const limit = `bridge.${name}.instances_max = ${instancesMax}`
     const full = `${limit} reached; instances not imported: ${this.#skippedCount}`
-    return this.#commitError ?? (this.#skippedCount > 0 ? full : this.#parseError)
+    const writeError = this.#commitError ?? this.#follower?.error
+    return writeError ?? (this.#skippedCount > 0 ? full : this.#parseError)
   }
 
   /**
@@ -123,7 +130,7 @@ export class ImportedService {
     const isEmpty =
       !this.#localInstances.some((instance) => this.#isOwnImport(instance)) &&
       (this.#remoteList ?? []).length === 0
-    return isEmpty && this.exported?.isIdle !== false
+    return isEmpty && this.#follower?.isPending !== true && this.exported?.isIdle !== false
   }
 
   /**
@@ -155,10 +162,10 @@ export class ImportedService {
   /** Applies a complete remote instance list. */
   onRemoteList(listed: readonly RemoteInstance[], errors: readonly string[]): void {
     if (this.#remoteList === undefined) this.#recordFirstList(listed)
+    else this.#follower?.record(this.#remoteList, listed)
     this.#remoteList = listed
     this.#disconnectedSince = undefined
     this.#parseError = errors[0]
-    this.exported?.onRemoteList(listed)
     this.reconcile()
     const originals = this.isImported
       ? listed.filter(({ metadata }) => !metadata.has(ORIGIN_KEY))
@@ -211,10 +218,15 @@ export class ImportedService {
   /** Compares local and remote instances and commits the differences. */
   reconcile(): void {
     this.#reconciledAt = this.#deps.clock.now()
+    // An instance that was deregistered remotely must not be exported while its removal is pending.
+    if (this.#remoteList !== undefined && this.#follower?.isPending !== true) {
+      this.exported?.onRemoteList(this.#remoteList)
+    }
     if (!this.isImported) {
       this.#reconcileAt = Infinity
       return
     }
+    void this.#follower?.flush()
     const { clock, probes, copies } = this.#deps
     const { name: bridge, place, keepMs, instancesMax } = this.#options
     const now = clock.now()
@@ -222,7 +234,7 @@ export class ImportedService {
       bridge,
       place,
       local: this.#localInstances,
-      remote: this.#remoteList,
+      remote: this.#remoteList?.filter(({ enabled, persistent }) => enabled || !persistent),
       confirmed: this.#confirmed,
       missing: this.#missing,
       areListsComplete: this.#firstLists.isComplete(now),
@@ -251,6 +263,7 @@ export class ImportedService {
   }
 
   #nextReconcileAt(now: Millis): number {
+    if (this.#follower?.isPending === true) return now + FOLLOW_RETRY_MS
     if (this.#isUnverified || this.#hasUnverified) return now + RECHECK_MS
     if (this.#disconnectedSince !== undefined) return this.#disconnectedSince + UNVERIFIED_AFTER_MS
     return this.#commitError === undefined && this.#skippedCount === 0

@@ -1,3 +1,4 @@
+import type { NamespaceId } from '../../core/registry/ids.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
 import type { RemoteRegistry } from '../ports.ts'
 
@@ -6,6 +7,7 @@ export interface RemoteSubscriber {
   readonly address: string
   /** The client's user agent, such as `Nacos-Java-Client:v2.5.1`. */
   readonly agent: string
+  readonly namespace: NamespaceId
   readonly services: readonly ServiceRef[]
 }
 
@@ -38,20 +40,23 @@ export class RemoteSubscribers {
     refs: Iterable<ServiceRef>,
     concurrency: number,
   ): Promise<readonly RemoteSubscriber[]> {
-    const byAddress = new Map<string, { readonly agent: string; readonly services: ServiceRef[] }>()
+    const clients = new Map<string, RemoteSubscriber & { readonly services: ServiceRef[] }>()
     const remaining = Iterator.from(refs)
     const worker = async (): Promise<void> => {
       for (const ref of remaining) {
         for (const { address, agent } of await this.#remote.subscribers(ref)) {
-          const entry = byAddress.get(address) ?? { agent, services: [] }
-          byAddress.set(address, entry)
+          // Programs on one host differ at most in their agent and namespace.
+          const { namespace } = ref
+          const key = `${address} ${namespace} ${agent}`
+          const entry = clients.get(key) ?? { address, agent, namespace, services: [] }
+          clients.set(key, entry)
           // One client may have several connections.
           if (entry.services.at(-1) !== ref) entry.services.push(ref)
         }
       }
     }
     await Promise.all(Array.from({ length: concurrency }, worker))
-    return Array.from(byAddress, ([address, entry]) => ({ address, ...entry })).toSorted((a, b) => {
+    return [...clients.values()].toSorted((a, b) => {
       return b.services.length - a.services.length || (a.address < b.address ? -1 : 1)
     })
   }

@@ -11,7 +11,7 @@ test('an unanswered request fails with a Cairn timeout error', async () => {
     runtime,
   )
   const listener = { opened: () => Promise.resolve(), lost: ignore, listed: ignore }
-  const connection = nacos.connect(orders.namespace, listener)
+  const connection = nacos.connect(orders.namespace, listener, async () => [])
   // Disposed before the first attempt, so no socket is opened.
   connection[Symbol.dispose]()
   const ends = Promise.allSettled([connection.subscribe(orders), connection.announce(orders, [])])

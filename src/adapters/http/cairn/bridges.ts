@@ -49,7 +49,12 @@ export function bridgeSubscribersEndpoint(deps: HttpDeps): AnyEndpoint {
   return simpleGet('/bridges/subscribers', answer, admin)
 }
 
-function encodeSubscriber({ address, agent, services }: RemoteSubscriber): SubscriberJson {
+function encodeSubscriber({
+  address,
+  agent,
+  namespace,
+  services,
+}: RemoteSubscriber): SubscriberJson {
   const names = services.slice(0, SERVICES_MAX).map(groupedName)
-  return { address, agent, count: services.length, services: names }
+  return { address, agent, namespace, count: services.length, services: names }
 }

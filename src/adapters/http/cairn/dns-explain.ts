@@ -6,7 +6,7 @@ import type {
 } from '../../../core/dns/explain/explainer.ts'
 import type { InstanceRowReader } from '../../../core/dns/explain/instance-rows.ts'
 import { encodeLabel } from '../../../core/dns/labels.ts'
-import { NO_CNAME_TEXT, REASON_TEXT } from '../../../core/dns/why/reason-text.ts'
+import { NO_CNAME_TEXT, reasonText } from '../../../core/dns/why/reason-text.ts'
 import { parseQueryType } from '../../../core/dns/explain/query-type.ts'
 import { typeName } from '../../../core/dns/records/type-names.ts'
 import { optionalParam, booleanParam, requiredParam } from '../../../core/nacos/params.ts'
@@ -266,7 +266,7 @@ function encodeInstance(
     noCname,
     text:
       noCname === undefined
-        ? withFailureText(REASON_TEXT[reason], details.error)
+        ? withFailureText(reasonText(reason, details.copiedFrom), details.error)
         : NO_CNAME_TEXT[noCname],
     since: new Date(since).toISOString(),
     ...details,

@@ -1,4 +1,4 @@
-import { REASON_TEXT } from '../../../core/dns/why/reason-text.ts'
+import { reasonText } from '../../../core/dns/why/reason-text.ts'
 import { reasonForStatus } from '../../../core/dns/why/instance-reason.ts'
 import { isHealthy } from '../../../core/dns/table/instance-status.ts'
 import type { MergedPastAnswer } from '../../../core/history/merge.ts'
@@ -129,7 +129,7 @@ function recordToJson(record: HistoryRecord): PastChangeJson {
         ? REVERTED_TEXT
         : reason === null
           ? healthyText
-          : withFailureText(REASON_TEXT[reason], instance?.failure),
+          : withFailureText(reasonText(reason, instance?.copiedFrom), instance?.failure),
   }
 }
 
@@ -145,7 +145,7 @@ function allEdits({ instance, weightBefore, edits }: HistoryRecord): PastChangeJ
 function bridgeChangeText({ instance, what }: HistoryRecord): string | null {
   if (instance?.copiedFrom === undefined) return null
   if (what === 'joined') return `imported from ${instance.copiedFrom}`
-  return what === 'left' ? `no longer registered in ${instance.copiedFrom}` : null
+  return what === 'left' ? `no longer imported from ${instance.copiedFrom}` : null
 }
 
 function roleText({ instance, routing }: HistoryRecord): string | null {
@@ -160,7 +160,7 @@ function pastInstanceToJson({
   members = [],
 }: MergedPastAnswer): PastInstanceJson {
   const { ip: host, port, cluster, weight, since: at, copiedFrom, failure: error } = instance
-  const [text, since] = [withFailureText(REASON_TEXT[reason], error), isoDate(at)]
+  const [text, since] = [withFailureText(reasonText(reason, copiedFrom), error), isoDate(at)]
   const override = pastOverrideToJson(instance)
   const answered = { host, port, cluster, weight, in: isReturned, reason, text, since }
   return { ...answered, error, override, copiedFrom, members }

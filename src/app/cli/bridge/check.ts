@@ -7,9 +7,10 @@ import type { RemoteNacosOptions } from '../../../adapters/bridge/remote-nacos.t
 import { CairnError, ignore, invalid, errorMessage } from '../../../kernel/errors.ts'
 import { formatRows, type OutputRow } from '../format-output.ts'
 import { InvalidSettingsError } from '../exit-codes.ts'
-import { LOGIN_ADVICE, PASSWORD_ADVICE, PERMISSION_ADVICE } from '../import/auth-hints.ts'
+import { LOGIN_ADVICE, PERMISSION_ADVICE } from '../import/auth-hints.ts'
 import type { CommandContext } from '../command-types.ts'
-import { NacosRegistry } from '../../remote/nacos-registry.ts'
+import { PASSWORD_ADVICE } from '../../remote/nacos-http.ts'
+import { isLoginFailure, NacosRegistry } from '../../remote/nacos-registry.ts'
 import type { BridgeSettings } from '../../settings/sections/bridge.ts'
 import { readBridgeFiles, type BridgeFiles } from '../../server/bridge-credentials.ts'
 import type { BridgeArgs } from './usage.ts'
@@ -23,7 +24,11 @@ interface Target extends RemoteNacosOptions {
   readonly configs: 'no' | 'follow'
 }
 
-const GRPC_ADVICE = 'make sure that the gRPC port (the HTTP port plus 1000) is reachable'
+const GRPC_ADVICE =
+  'make sure that the gRPC port (the HTTP port plus 1000) is reachable. ' +
+  'Behind a proxy, set grpc_port and grpc_tls, or use --grpc-port and --grpc-tls'
+const PORT_ADVICE =
+  'a URL without a port means port 8848, so write :443 for HTTPS on its usual port'
 const HTTP_ADVICE = 'check that this is a Nacos server and that this host can reach its port'
 const CA_ADVICE =
   'set ca = "FILE" in [bridge.NAME] to the CA certificate that signed the server certificate'
@@ -45,7 +50,7 @@ export async function checkBridge(args: CheckArgs, context: CommandContext): Pro
     const rows: CheckResult[] = []
     for (const target of targets) {
       for (const url of splitServers(target.url))
-        rows.push(...(await checkServer({ ...target, url })))
+        rows.push(...(await checkServer({ ...target, ...args.grpc, url })))
     }
     context.write(formatRows(rows.map(rowOf), 'table', { what: 'check', found: 'result' }))
     return rows.every(({ advice }) => advice === undefined) ? 0 : 1
@@ -56,15 +61,15 @@ export async function checkBridge(args: CheckArgs, context: CommandContext): Pro
 
 function configuredTargets({ settings }: CommandContext['local']): readonly Target[] {
   return settings.bridge.map((section) => {
-    const { url, username, namespaces, configs } = section
-    return { url, username, namespaces, configs, ...requireFiles(section) }
+    const { url, username, namespaces, configs, grpcPort, grpcTls } = section
+    return { url, username, namespaces, configs, grpcPort, grpcTls, ...requireFiles(section) }
   })
 }
 
 /**
  * Builds the connection options for checking a Nacos URL given on the command line. If a
- * `[bridge.NAME]` section of the settings names the same server, its `ca`, `namespaces` and
- * `configs` values are used. The username and password are never taken from that section.
+ * `[bridge.NAME]` section of the settings names the same server, its settings are used, except for
+ * the username and password.
  */
 function targetForUrl(
   { url, username, password }: Omit<RemoteNacosOptions, 'ca'>,
@@ -72,8 +77,8 @@ function targetForUrl(
 ): Target {
   const section = sectionFor(url, context)
   const ca = section === undefined ? '' : requireFiles({ ...section, passwordFile: '' }).ca
-  const { namespaces = [], configs = 'no' } = section ?? {}
-  return { url, username, password, ca, namespaces, configs }
+  const { namespaces = [], configs = 'no', grpcPort, grpcTls } = section ?? {}
+  return { url, username, password, ca, namespaces, configs, grpcPort, grpcTls }
 }
 
 function sectionFor(url: string, context: CommandContext): BridgeSettings | undefined {
@@ -169,11 +174,14 @@ async function describeConfigCount(
   return `, ${(await source.names()).length} configs`
 }
 
-function adviceFor(error: unknown, { username }: Target): string {
+function adviceFor(error: unknown, { url, username }: Target): string {
   const isDenied = error instanceof CairnError && error.code === 'permission_denied'
-  if (!isDenied) return isUnknownIssuer(errorMessage(error)) ? CA_ADVICE : HTTP_ADVICE
+  if (!isDenied) {
+    if (isUnknownIssuer(errorMessage(error))) return CA_ADVICE
+    return /^https:\/\/(?![^/]*:\d+(?:\/|$))/i.test(url.trim()) ? PORT_ADVICE : HTTP_ADVICE
+  }
   if (username === '') return LOGIN_ADVICE
-  return error.message.includes('cannot log in') ? PASSWORD_ADVICE : PERMISSION_ADVICE
+  return isLoginFailure(error) ? PASSWORD_ADVICE : PERMISSION_ADVICE
 }
 
 /** Returns true if an OpenSSL error message indicates a certificate from an unknown issuer. */

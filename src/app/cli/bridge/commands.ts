@@ -59,13 +59,19 @@ async function describeSubscribers(url: string): Promise<string> {
 function subscriberRow({
   address,
   agent,
+  namespace,
   count,
   services,
 }: Unvalidated<SubscriberJson>): OutputRow {
   const names = asStrings(services).slice(0, 5).map(shortName)
   const more = Number(count) - names.length
   const all = [...names, ...(more > 0 ? [`${more} more`] : [])].join(', ')
-  return { address: asString(address), client: asString(agent), 'subscribes to': all }
+  return {
+    address: asString(address),
+    client: asString(agent),
+    namespace: asString(namespace),
+    'subscribes to': all,
+  }
 }
 
 function shortName(grouped: string): string {

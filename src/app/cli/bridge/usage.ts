@@ -1,3 +1,5 @@
+import type { GrpcOptions } from '../../../adapters/bridge/remote-nacos.ts'
+import { GRPC_FLAGS, parseGrpcFlags } from './grpc-flags.ts'
 import type { CommandHelp } from '../local-command-help.ts'
 import {
   FORMATS,
@@ -15,6 +17,7 @@ export const BRIDGE_SUBCOMMANDS = ['status', 'check'] as const
 export const BRIDGE_FLAGS: Flags = {
   username: undefined,
   password: undefined,
+  ...GRPC_FLAGS,
   output: FORMATS,
 }
 
@@ -27,6 +30,8 @@ export const BRIDGE_HELP: CommandHelp = {
   check [URL]   test the connection to a Nacos server, without changing any data.
                 Without URL, test the bridges in this host's settings file
                   --username NAME    Nacos user; set NACOS_PASSWORD or --password too
+                  --grpc-port PORT   gRPC port, if not the HTTP port plus 1000
+                  --grpc-tls on|off  whether gRPC uses TLS, if it differs from the URL
 
   To configure a bridge, add a section [bridge.NAME] with url = "http://HOST:8848".
 `,
@@ -41,6 +46,7 @@ export type BridgeArgs =
       readonly url: string | undefined
       readonly username: string
       readonly password: string
+      readonly grpc: GrpcOptions
     }
 
 /** Parses the arguments of `cairn bridge`. Returns an error message if they are invalid. */
@@ -59,5 +65,7 @@ export function parseBridgeCommand(
   // flags.
   const password = flags.get('password') ?? env['NACOS_PASSWORD'] ?? ''
   if (hasInvalidUtf8(password)) return 'NACOS_PASSWORD is not valid UTF-8'
-  return { verb, url: positionals[0], username: flags.get('username') ?? '', password }
+  const grpc = parseGrpcFlags(flags)
+  if (typeof grpc === 'string') return grpc
+  return { verb, url: positionals[0], username: flags.get('username') ?? '', password, grpc }
 }

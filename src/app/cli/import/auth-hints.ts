@@ -1,9 +1,9 @@
 import { errorFromResponse, type ResponseErrorMapper } from '../../remote/api-client.ts'
+import { NAMESPACE_LIST_RESOURCE } from '../../remote/nacos-http.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 
 export const LOGIN_ADVICE =
   'Nacos requires authentication: use --username NAME and set NACOS_PASSWORD'
-export const PASSWORD_ADVICE = 'check the user name and password in the Nacos console'
 export const PERMISSION_ADVICE = 'in Nacos, grant this user read permission on the namespace'
 
 /**
@@ -15,8 +15,16 @@ export function nacosErrorMapper(username: string): ResponseErrorMapper {
     const error = await errorFromResponse(response)
     if (error.code !== 'permission_denied') return error
     const { origin, pathname } = new URL(url)
-    const userAdvice = pathname.endsWith('/login') ? PASSWORD_ADVICE : PERMISSION_ADVICE
-    const advice = username === '' ? LOGIN_ADVICE : userAdvice
+    const advice = username === '' ? LOGIN_ADVICE : permissionAdvice(pathname)
     return new CairnError(error.code, `${origin} denied the request (${error.message}); ${advice}`)
   }
+}
+
+function permissionAdvice(path: string): string {
+  if (/\/v[13]\/auth\//.test(path)) return '--users requires a Nacos administrator'
+  if (!path.includes(NAMESPACE_LIST_RESOURCE)) return PERMISSION_ADVICE
+  return (
+    `listing namespaces requires a permission on ${NAMESPACE_LIST_RESOURCE}: ` +
+    'log in as a Nacos administrator, or name the namespaces with --namespace'
+  )
 }

@@ -22,6 +22,7 @@ import {
   NacosHttpSession,
   NacosV1,
   openNacos,
+  undefinedIfDenied,
   type NacosReadApi,
 } from '../../remote/nacos-http.ts'
 import type { Progress } from '../progress.ts'
@@ -55,6 +56,8 @@ type Job = () => Promise<void>
 const DECRYPTED =
   'is stored without a data key, and as plain text if Nacos exported it. ' +
   'Clients with the encryption plugin cannot read it: import it with --url'
+
+const SURPLUS = 'is in Cairn but not in Nacos. If it is obsolete, remove it with cairn deregister'
 
 const PARTIAL = 'The import is partial. Run the same command again to copy the rest.'
 
@@ -90,7 +93,8 @@ export async function runImport(
     let grpc: RemoteNacos | undefined
     const queryContent = failFast(({ tenant, ...key }) => {
       requests.signal.throwIfAborted()
-      grpc ??= resources.use(new RemoteNacos({ url: server.clientUrl, username, password, ca: '' }))
+      const options = { ...from.grpc, url: server.clientUrl, username, password, ca: '' }
+      grpc ??= resources.use(new RemoteNacos(options))
       return grpc.queryConfig(parseNamespaceId(tenant), key)
     })
     const session = username === '' ? server : await server.login(username, password)
@@ -132,7 +136,10 @@ class Importer {
     requestedIds: readonly string[] | undefined,
     queryContent: QueryContent,
   ): Promise<void> {
-    const sourceNamespaces = (await source.namespaces()) ?? []
+    // The list only adds names and descriptions to namespaces that the user has selected.
+    const listing = source.namespaces()
+    const sourceNamespaces =
+      (await (requestedIds ? listing.catch(undefinedIfDenied) : listing)) ?? []
     const ids = [
       ...new Set(requestedIds ?? sourceNamespaces.map(({ namespace = '' }) => namespace)),
     ]
@@ -144,7 +151,10 @@ class Importer {
     const tallies: NamespaceTally[] = []
     for (const id of ids) {
       // The pages of a list that is changing can repeat an entry.
-      const configs = distinct(await source.configs(id), (name) => `${name.group}/${name.dataId}`)
+      const configs = distinct(
+        await source.configNames(id),
+        (name) => `${name.group}/${name.dataId}`,
+      )
       const serviceCount = await source.countServices(id)
       const services = distinct(await source.services(id), (name) => name.serviceName).map(
         (listed) => ({ listed, outcome: undefined, persistent: 0, ephemeral: 0, imported: 0 }),
@@ -247,11 +257,12 @@ class Importer {
       tally.ephemeral = desired.ephemeral
       if (ephemeralCount > 0) this.report.skipEphemeral(path, ephemeralCount)
       const isDeclared = hasSettings(settings) || clusters.some(hasChecks)
+      const existing = await this.#target.service(name)
+      this.#warnOfSurplus(path, instances, existing?.instances ?? [])
       if (!isDeclared && instances.length === 0) {
         tally.outcome = 'skipped'
         return
       }
-      const existing = await this.#target.service(name)
       if (isDeclared) await this.#put('services', settings, existing?.settings)
       // Copy the clusters first, or the instances would briefly get the wrong health check.
       for (const cluster of clusters) {
@@ -280,6 +291,14 @@ class Importer {
       }
       tally.outcome = 'imported'
     })
+  }
+
+  /** Warns about persistent instances that only the destination has. The import deletes nothing. */
+  #warnOfSurplus(path: string, source: readonly Form[], existing: readonly Form[]): void {
+    const labels = new Set(source.map(instanceLabel))
+    for (const label of new Set(existing.map(instanceLabel)).difference(labels)) {
+      this.report.warn(`instance ${path} ${label} ${SURPLUS}`)
+    }
   }
 
   /**

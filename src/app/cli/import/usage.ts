@@ -1,3 +1,6 @@
+import type { GrpcOptions } from '../../../adapters/bridge/remote-nacos.ts'
+import { GRPC_FLAGS, parseGrpcFlags } from '../bridge/grpc-flags.ts'
+import { SQL_DUMP_ADVICE } from '../../../core/config/sql-dump.ts'
 import { BOOLEAN_VALUES, checkFlagValues } from '../flags.ts'
 import type { CommandUsage } from '../command-types.ts'
 import { hasInvalidUtf8 } from '../../settings/utf8-check.ts'
@@ -16,6 +19,7 @@ export const IMPORT_USAGE: CommandUsage = {
     password: undefined,
     namespace: undefined,
     users: BOOLEAN_VALUES,
+    ...GRPC_FLAGS,
     output: ['table', 'json'],
   },
   details: `  --url URL            import namespaces, configs, services and persistent instances
@@ -25,6 +29,8 @@ export const IMPORT_USAGE: CommandUsage = {
   --users              also import users, passwords, roles and permissions; requires a
                        Nacos administrator
   --namespace A,B      import only these namespaces; with --zip, the target namespace
+  --grpc-port PORT     gRPC port, if not the HTTP port plus 1000; used for cipher- configs
+  --grpc-tls on|off    whether gRPC uses TLS, if it differs from --url
   -o, --output table|json
 `,
 }
@@ -45,6 +51,7 @@ interface NacosServer {
   readonly namespaces: readonly string[] | undefined
   /** True if users, roles and permissions are imported too. */
   readonly includesUsers: boolean
+  readonly grpc: GrpcOptions
 }
 
 interface Archive {
@@ -68,6 +75,7 @@ export function parseImportCommand(
   if (error !== undefined) return error
   const isJson = flags.get('output') === 'json'
   const namespace = flags.get('namespace')
+  if (/^(?:jdbc:|mysql:)|\.sql(?:\.gz)?$/i.test(url)) return `--url: ${SQL_DUMP_ADVICE}`
   if (url === '') {
     return { isJson, from: { kind: 'archive', file, namespace: toTenantId(namespace ?? '') } }
   }
@@ -78,6 +86,8 @@ export function parseImportCommand(
   // flags.
   const password = flags.get('password') ?? env['NACOS_PASSWORD'] ?? ''
   if (hasInvalidUtf8(password)) return 'NACOS_PASSWORD is not valid UTF-8'
+  const grpc = parseGrpcFlags(flags)
+  if (typeof grpc === 'string') return grpc
   const namespaces = namespace?.split(',').map(toTenantId)
   const hasUsers = flags.get('users') === 'true'
   return {
@@ -89,6 +99,7 @@ export function parseImportCommand(
       password,
       namespaces,
       includesUsers: hasUsers,
+      grpc,
     },
   }
 }

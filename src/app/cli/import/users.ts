@@ -1,8 +1,21 @@
 import { verifyPassword } from '../../../adapters/passwords/hashes.ts'
-import { asObjects, asObject, asString, type JsonObject } from '../../../kernel/json.ts'
+import {
+  asObjects,
+  asObject,
+  asString,
+  asStrings,
+  type JsonObject,
+  type Unvalidated,
+} from '../../../kernel/json.ts'
+import type { User } from '../../../api/administration.ts'
+import { ANONYMOUS } from '../../../core/auth/ids.ts'
+import { actionOf, parseRight, resourceOf } from '../../../core/auth/permissions.ts'
+import { ADMIN_ROLE } from '../../../core/auth/roles.ts'
+import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { fetchAllPages } from '../../remote/api-client.ts'
 import { totalOf, undefinedIfNotFound, type NacosHttpSession } from '../../remote/nacos-http.ts'
 import type { ImportKind, ImportReport } from './report.ts'
+import { importedRoleName } from './role-names.ts'
 
 const PAGE_SIZE = 100
 
@@ -12,6 +25,7 @@ const PAGE_SIZE = 100
  */
 const LDAP_PREFIX = 'LDAP_'
 const DEFAULT_PASSWORD = 'nacos'
+const NACOS_ADMIN_ROLE = 'ROLE_ADMIN'
 
 /**
  * For each kind of auth record, the API path in Nacos 1 and 2, the list path in Nacos 3, and the
@@ -25,6 +39,11 @@ const KINDS = {
 
 type AuthKind = keyof typeof KINDS
 
+/** Permissions on what Cairn does not have: AI resources, and routes or pages of Nacos. */
+const FOREIGN_RESOURCE = /^(?:\/|console\/|[^:]*:[^:]*:ai\/)/
+
+type Outcome = 'created' | 'same' | 'skipped'
+
 /**
  * Copies users with their password hashes, roles and permissions. Existing records are left
  * unchanged.
@@ -34,33 +53,137 @@ export async function copyUsers(
   to: NacosHttpSession,
   report: ImportReport,
 ): Promise<void> {
-  await warnOfLdapPasswords(to, report)
+  const lists = new Map<AuthKind, readonly JsonObject[]>()
   for (const kind of ['users', 'roles', 'permissions'] as const) {
-    const existing = new Set((await listAll(to, kind)).map((item) => nameOf(kind, item)))
     const listed = await listAll(from, kind).catch(undefinedIfNotFound)
     if (listed === undefined) {
       report.reject(kind, 'list', `this Nacos server cannot list ${kind}; omit --users`)
       return
     }
-    const imported = new Set<string>()
-    for (const item of listed) {
-      const name = nameOf(kind, item)
-      if (imported.has(name)) continue
-      if (existing.has(name)) {
-        report.add(kind, 'same')
-        imported.add(name)
-        continue
-      }
+    lists.set(kind, listed)
+  }
+  const copier = new AccountCopier(to, report, {
+    users: asObjects<User>(await to.readOwn('users')),
+    permissions: await listAll(to, 'permissions'),
+    sourceRoles: new Set([...lists.values()].flat().map(({ role }) => asString(role))),
+  })
+  for (const [kind, listed] of lists) {
+    const totals = { imported: 0, skipped: 0 }
+    for (const [name, item] of new Map(listed.map((entry) => [nameOf(kind, entry), entry]))) {
       await report.attempt(kind, name, async () => {
-        if (kind === 'users') await createUser(to, name, asString(item['password']), report)
-        else await create(to, kind, item)
-        report.add(kind, 'created')
-        imported.add(name)
+        const outcome = await copier[kind](item)
+        if (outcome !== 'skipped') report.add(kind, outcome)
+        totals[outcome === 'skipped' ? outcome : 'imported']++
       })
     }
     const source = totalOf(await readPage(from, kind, 1))
-    report.compare(kind, 'all namespaces', { source, imported: imported.size })
+    report.compare(kind, 'all namespaces', { source, ...totals })
   }
+  copier.warnOfExtraPermissions()
+}
+
+interface InitialState {
+  /** The users and permissions of Cairn before the import. */
+  readonly users: readonly Unvalidated<User>[]
+  readonly permissions: readonly JsonObject[]
+  /** The names of all roles in Nacos. */
+  readonly sourceRoles: ReadonlySet<string>
+}
+
+/** Copies single auth records without granting anyone more than they have in Nacos. */
+class AccountCopier {
+  readonly #to: NacosHttpSession
+  readonly #report: ImportReport
+  readonly #initial: InitialState
+  readonly #users: ReadonlyMap<string, Unvalidated<User>>
+  readonly #permissions: ReadonlySet<string>
+  /** The roles and permissions found in Nacos so far, as Cairn names them. */
+  readonly #seenRoles = new Set<string>()
+  readonly #seenPermissions = new Set<string>()
+
+  constructor(to: NacosHttpSession, report: ImportReport, initial: InitialState) {
+    this.#to = to
+    this.#report = report
+    this.#initial = initial
+    this.#users = new Map(initial.users.map((user) => [asString(user.name), user]))
+    this.#permissions = new Set(initial.permissions.map((item) => nameOf('permissions', item)))
+    warnOfLdapPasswords(initial.users, report)
+  }
+
+  async users({ username, password }: JsonObject): Promise<Outcome> {
+    const name = checkUserName(asString(username))
+    const existing = this.#users.get(name)
+    if (existing === undefined) {
+      await createUser(this.#to, name, asString(password), this.#report)
+      return 'created'
+    }
+    if (isNative(existing)) {
+      this.#report.warn(`user ${name} already exists in Cairn and keeps its Cairn password`)
+    }
+    return 'same'
+  }
+
+  async roles(item: JsonObject): Promise<Outcome> {
+    const [username, role] = [checkUserName(asString(item['username'])), this.#roleOf(item)]
+    const existing = this.#users.get(username)
+    const held = asStrings(existing?.roles)
+    const shownRole = role === NACOS_ADMIN_ROLE ? ADMIN_ROLE : role
+    if (held.includes(shownRole)) return 'same'
+    if (existing !== undefined && isNative(existing) && !held.includes(ADMIN_ROLE)) {
+      const advice = `If both are the same user, run: cairn role grant ${username} ${shownRole}`
+      throw new CairnError('conflict', `Cairn has its own user ${username}. ${advice}`)
+    }
+    await this.#to.send('POST', KINDS.roles[0], { role, username })
+    return 'created'
+  }
+
+  async permissions(item: JsonObject): Promise<Outcome> {
+    const [role, resource] = [this.#roleOf(item), asString(item['resource'])]
+    if (FOREIGN_RESOURCE.test(resource)) {
+      this.#report.warn(`permission ${resource} of role ${role} has no equivalent in Cairn`)
+      return 'skipped'
+    }
+    const parsed = parseRight(resource, asString(item['action']))
+    const form = { role, resource: resourceOf(parsed), action: actionOf(parsed) }
+    const name = nameOf('permissions', form)
+    const exists = this.#permissions.has(name) || this.#seenPermissions.has(name)
+    // Cairn's own API also accepts a permission for a role that currently has no users.
+    if (!exists) await this.#to.postCairn('roles/rights', form)
+    this.#seenPermissions.add(name)
+    return exists ? 'same' : 'created'
+  }
+
+  /** Warns about each imported role that has a permission in Cairn which it lacks in Nacos. */
+  warnOfExtraPermissions(): void {
+    for (const item of this.#initial.permissions) {
+      const [role, name] = [asString(item['role']), nameOf('permissions', item)]
+      if (!this.#seenRoles.has(role) || this.#seenPermissions.has(name)) continue
+      this.#report.warn(`permission ${name} is in Cairn but not in Nacos; imported users have it`)
+    }
+  }
+
+  #roleOf({ role }: JsonObject): string {
+    const original = asString(role)
+    const name = importedRoleName(original, this.#initial.sourceRoles)
+    if (name !== original) {
+      this.#report.warn(
+        `role ${original} is named ${name}: its name is reserved or invalid in Cairn`,
+      )
+    }
+    this.#seenRoles.add(name)
+    return name
+  }
+}
+
+/** Throws for the name whose roles would apply to every unauthenticated client. */
+function checkUserName(name: string): string {
+  if (name !== ANONYMOUS) return name
+  throw invalid(`${name} stands for unauthenticated clients in Cairn: use another user name`)
+}
+
+/** Returns true for a user with credentials that did not come from an import. */
+function isNative({ imported, password, keys }: Unvalidated<User>): boolean {
+  return imported !== true && (password === true || asObjects(keys).length > 0)
 }
 
 async function createUser(
@@ -71,7 +194,7 @@ async function createUser(
 ): Promise<void> {
   const isLdap = username.startsWith(LDAP_PREFIX)
   const hash = isLdap ? '' : sourceHash
-  await to.postCairn('users', { username, hash })
+  await to.postCairn('users', { username, hash, imported: 'true' })
   const command = `cairn user password ${username}`
   if (hash === '') {
     const why = isLdap ? 'Cairn does not support LDAP' : 'Nacos did not return its hash'
@@ -85,8 +208,8 @@ async function createUser(
  * Warns about each LDAP user that already has a password in Cairn. That password may be Nacos'
  * default, because earlier Cairn releases imported it.
  */
-async function warnOfLdapPasswords(target: NacosHttpSession, report: ImportReport): Promise<void> {
-  for (const user of asObjects(await target.readOwn('users'))) {
+function warnOfLdapPasswords(users: readonly Unvalidated<User>[], report: ImportReport): void {
+  for (const user of users) {
     const name = asString(user['name'])
     if (!name.startsWith(LDAP_PREFIX) || user['password'] !== true) continue
     report.warn(
@@ -94,13 +217,6 @@ async function warnOfLdapPasswords(target: NacosHttpSession, report: ImportRepor
         `Unless you have changed it, do so: cairn user password ${name}`,
     )
   }
-}
-
-async function create(to: NacosHttpSession, kind: AuthKind, item: JsonObject): Promise<void> {
-  const form = Object.fromEntries(KINDS[kind][2].map((name) => [name, asString(item[name])]))
-  // Cairn's own API also accepts a permission for a role that currently has no users.
-  if (kind === 'permissions') await to.postCairn('roles/rights', form)
-  else await to.send('POST', KINDS[kind][0], form)
 }
 
 function nameOf(kind: AuthKind, item: JsonObject): string {

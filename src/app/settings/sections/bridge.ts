@@ -1,3 +1,4 @@
+import { GRPC_TLS_MODES, type GrpcOptions } from '../../../adapters/bridge/remote-nacos.ts'
 import { NacosError } from '../../../client/errors.ts'
 import { parseServers } from '../../../client/servers.ts'
 import type { BridgePlace } from '../../../core/bridge/remote-instance.ts'
@@ -16,7 +17,7 @@ import { listType, NAMESPACE } from '../collection-types.ts'
 import type { DefineSetting } from '../define-setting.ts'
 
 /** The settings of a `[bridge.NAME]` section, which connects Cairn to a remote registry. */
-export interface BridgeSettings {
+export interface BridgeSettings extends GrpcOptions {
   readonly name: BridgeName
   /**
    * The URLs of the remote registry's servers, separated by commas. Empty if not configured, which
@@ -40,6 +41,7 @@ export interface BridgeSettings {
    */
   readonly place: BridgePlace
   readonly configs: 'no' | 'follow'
+  readonly persistent: 'no' | 'follow'
   /** How long imported instances are retained while the remote registry is unreachable. */
   readonly keepMs: Millis
   readonly servicesMax: number
@@ -90,6 +92,12 @@ function describeBridge(define: DefineSetting, name: BridgeName): BridgeSettings
     ca: define(`${section}.ca`, OPTIONAL_PATH, '', {
       doc: 'CA certificate file (PEM) that verifies the remote registry. Empty: public CAs.',
     }),
+    grpcPort: define(`${section}.grpc_port`, integer(0, 65_535), 0, {
+      doc: 'gRPC port of the remote servers. 0: the HTTP port plus 1000.',
+    }),
+    grpcTls: define(`${section}.grpc_tls`, choice(GRPC_TLS_MODES), 'auto', {
+      doc: 'Whether gRPC uses TLS. auto: if the URLs begin with https:// or ca is set.',
+    }),
     namespaces: define(`${section}.namespaces`, listType(NAMESPACE, 0), [], {
       doc: 'IDs of the namespaces to bridge. Empty: all.',
     }),
@@ -106,6 +114,9 @@ function describeBridge(define: DefineSetting, name: BridgeName): BridgeSettings
     }),
     configs: define(`${section}.configs`, choice(['no', 'follow']), 'no', {
       doc: 'follow: mirror the remote configs. Mirrored configs are read-only in Cairn.',
+    }),
+    persistent: define(`${section}.persistent`, choice(['no', 'follow']), 'no', {
+      doc: 'follow: apply remote changes and deregistrations to local persistent instances.',
     }),
     keepMs: define(`${section}.keep`, duration('1m', '720h'), HOUR, {
       doc: 'After an outage of this length, imported instances that are unreachable are removed.',

@@ -1,0 +1,76 @@
+import { persistentChanges, type PersistentChange } from '../../core/bridge/persistent-changes.ts'
+import type { RemoteInstance } from '../../core/bridge/remote-instance.ts'
+import type { InstanceKey } from '../../core/registry/ids.ts'
+import type { ServiceRef } from '../../core/registry/state.ts'
+import { errorMessage } from '../../kernel/errors.ts'
+import { internalGrant, type Grant } from '../auth/authorizer.ts'
+import type { WriteService } from '../auth/actions.ts'
+import type { Naming } from '../naming/naming.ts'
+import type { Registry } from '../registry.ts'
+
+export interface PersistentFollowerDeps {
+  readonly registry: Registry
+  /** Returns the naming operations, which are created after the bridges. */
+  readonly naming: () => Pick<Naming, 'patch' | 'deregister'>
+}
+
+/**
+ * Applies changes of one service's remote persistent instances to the local persistent instances
+ * with the same address and cluster, which `cairn import nacos` creates. Only a difference between
+ * two lists of one connection counts, so a remote registry that restarts empty deletes nothing.
+ */
+export class PersistentFollower {
+  readonly #ref: ServiceRef
+  readonly #deps: PersistentFollowerDeps
+  /** The changes that are not stored yet. */
+  readonly #pending = new Map<InstanceKey, PersistentChange>()
+  #isWriting = false
+  #error: string | undefined
+
+  constructor(ref: ServiceRef, deps: PersistentFollowerDeps) {
+    this.#ref = ref
+    this.#deps = deps
+  }
+
+  /** The reason that the last write failed. */
+  get error(): string | undefined {
+    return this.#error
+  }
+
+  get isPending(): boolean {
+    return this.#pending.size > 0
+  }
+
+  /** Queues the differences between two consecutive remote lists. */
+  record(before: readonly RemoteInstance[], after: readonly RemoteInstance[]): void {
+    for (const { key, patch } of persistentChanges(before, after)) {
+      if (this.#deps.registry.find(this.#ref, key) === undefined) continue
+      this.#pending.set(key, {
+        key,
+        patch: patch && { ...this.#pending.get(key)?.patch, ...patch },
+      })
+    }
+  }
+
+  /** Stores the queued changes. A change that fails stays queued. Never rejects. */
+  async flush(): Promise<void> {
+    if (this.#isWriting || !this.isPending) return
+    this.#isWriting = true
+    let failure: string | undefined
+    for (const change of this.#pending.values()) {
+      const { key, patch } = change
+      const naming = this.#deps.naming()
+      const grant: Grant<WriteService> = internalGrant({ action: 'write', service: this.#ref })
+      try {
+        await (patch === undefined
+          ? naming.deregister(grant, key)
+          : naming.patch(grant, key, patch))
+        if (this.#pending.get(key) === change) this.#pending.delete(key)
+      } catch (error) {
+        failure = `cannot update a persistent instance: ${errorMessage(error)}`
+      }
+    }
+    this.#error = failure
+    this.#isWriting = false
+  }
+}

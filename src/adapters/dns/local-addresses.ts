@@ -4,7 +4,7 @@ import { networkInterfaces } from 'node:os'
  * Addresses on which systemd-resolved's stub resolver already occupies port 53. They are left out
  * when a wildcard listen address is expanded.
  */
-const STUBS = new Set(['127.0.0.53', '127.0.0.54'])
+export const RESOLVED_STUBS: ReadonlySet<string> = new Set(['127.0.0.53', '127.0.0.54'])
 
 /**
  * Expands wildcards to all local addresses of their family, because a response must come from the
@@ -28,7 +28,7 @@ function listLocalAddresses(): readonly string[] {
   return Object.values(networkInterfaces())
     .flatMap((infos) => infos ?? [])
     .map((info) => info.address)
-    .filter((address) => !address.startsWith('fe80:') && !STUBS.has(address))
+    .filter((address) => !address.startsWith('fe80:') && !RESOLVED_STUBS.has(address))
 }
 
 /** Returns the /16 prefixes of the host's IPv4 addresses as 16-bit numbers, excluding loopback. */

@@ -1,3 +1,4 @@
+import { RESOLVED_STUBS } from '../../adapters/dns/local-addresses.ts'
 import { CairnError, systemErrorCode, type ErrorCode, errorMessage } from '../../kernel/errors.ts'
 import { PortError } from '../../kernel/port-error.ts'
 import { findPortOwner } from './port-owner.ts'
@@ -82,9 +83,18 @@ function describePortError({ address, port, setting, code, protocol }: PortError
   const advice = `choose another port with --${setting} (${setting})`
   switch (code) {
     case 'EADDRINUSE': {
+      if (port === 53 && RESOLVED_STUBS.has(address)) {
+        const text =
+          `cairn: ${endpoint} belongs to systemd-resolved; remove ${address} from server.listen. ` +
+          'Cairn can use port 53 on all other addresses, also with 0.0.0.0\n'
+        return { text, exitCode: EXIT.TRY_AGAIN }
+      }
       const owner = findPortOwner(port, protocol) ?? 'another process'
+      // Most resolvers cannot be configured with another port.
+      const remedy =
+        port === 53 ? `list only free addresses in server.listen, or ${advice}` : advice
       const transport = protocol.toUpperCase()
-      const text = `cairn: ${endpoint} (${transport}) is already in use by ${owner}; ${advice}\n`
+      const text = `cairn: ${endpoint} (${transport}) is already in use by ${owner}; ${remedy}\n`
       return { text, exitCode: EXIT.TRY_AGAIN }
     }
     case 'EACCES':

@@ -2,10 +2,13 @@ import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
 
 /** The state codes in `/proc/net/*` of a listening TCP socket and a bound UDP socket. */
 const STATES = { tcp: '0A', udp: '07' } as const
+/** 127.0.0.53:53 and 127.0.0.54:53 in the notation of `/proc/net/*`. */
+const RESOLVED_SOCKET = /^3[56]00007F:0035$/
 
 /**
  * Returns the process that has bound a port, such as `dnsmasq (pid 812)`, if the current user can
- * see it. Works on Linux only.
+ * see it. Ignores systemd-resolved's sockets, which do not conflict with other addresses. Works
+ * on Linux only.
  */
 export function findPortOwner(port: number, protocol: 'tcp' | 'udp'): string | undefined {
   try {
@@ -33,6 +36,7 @@ function findSocketInodes(file: string, state: string, port: number): readonly s
     .split('\n')
     .map((line) => line.trim().split(/ +/))
     .filter((columns) => columns[1]?.endsWith(portSuffix) === true && columns[3] === state)
+    .filter((columns) => !RESOLVED_SOCKET.test(columns[1] ?? ''))
     .flatMap((columns) => columns[9] ?? [])
 }
 

@@ -24,7 +24,7 @@ const LAUNCHER = fileURLToPath(new URL('../src/launcher/', import.meta.url))
  */
 const PROGRAM = `#!/bin/sh
 case "\${1:-}" in
--v) [ ! -e "$FAKE/no-libatomic" ] || [ -n "\${LD_LIBRARY_PATH:-}" ]; exit ;;
+-v) cat "$FAKE/version" 2>/dev/null; [ ! -e "$FAKE/no-libatomic" ] || [ -n "\${LD_LIBRARY_PATH:-}" ]; exit ;;
 config) cat "$FAKE/$3" 2>/dev/null || echo null; exit ;;
 *npm-cli.js) name=npm26; shift ;;
 *) name=$(basename "$0") ;;
@@ -140,6 +140,45 @@ test('apt fetches libatomic through the proxy configured for npm', () => {
   expect(said).toContain('As root, run: apt-get install libatomic1')
   const seen = readFileSync(join(folder, 'proxies'), 'utf8')
   expect(seen).toBe('http://proxy.test:3128 http://proxy.test:3128\n')
+})
+
+function mockProgram(name: string, text: string): void {
+  writeFileSync(join(folder, 'bin', name), text, { mode: 0o755 })
+}
+
+test("macOS uses the host's Node 26, and installs esbuild's binary with the packages", () => {
+  mockProgram('uname', '#!/bin/sh\necho Darwin arm64\n')
+  mockProgram('node', PROGRAM)
+  put('version', 'v24.1.0')
+  expect(launch('src/main.ts')).toMatchObject({
+    status: 69,
+    said: expect.stringContaining('on macOS, Cairn needs Node.js 26 in PATH (found: v24.1.0)'),
+  })
+  put('version', 'v26.0.0')
+  const fetches = ['npm ci', 'npm26 ci --omit=dev --include=optional']
+  expect(launch('src/main.ts').asked).toEqual([...fetches, WARM, 'node src/main.ts'])
+})
+
+test('Windows is rejected with advice, in Git Bash and by npm', () => {
+  const said = 'cairn: Windows is not supported; run Cairn in WSL 2 or in a container\n'
+  mockProgram('uname', '#!/bin/sh\necho MINGW64_NT-10.0 x86_64\n')
+  expect(launch('src/main.ts')).toMatchObject({ status: 69, said })
+  const windows = 'data:text/javascript,Object.defineProperty(process,"platform",{value:"win32"})'
+  const args = ['--import', windows, join(LAUNCHER, '../packaging/reject-windows.js')]
+  const result = spawnSync(process.execPath, args, { encoding: 'utf8' })
+  expect(result).toMatchObject({ status: 69, stderr: said })
+})
+
+test('a system with musl is rejected with advice, unless it also has glibc', () => {
+  const script = readFileSync(join(LAUNCHER, 'platform.sh'), 'utf8')
+  put('src/launcher/platform.sh', script.replace('/lib/ld-musl', `${folder}/ld-musl`))
+  put('ld-musl-x86_64.so.1', '')
+  expect(launch('src/main.ts').status).toBe(0)
+  mockProgram('getconf', '#!/bin/sh\nexit 1\n')
+  expect(launch('src/main.ts')).toMatchObject({
+    status: 69,
+    said: expect.stringMatching(/Alpine .* container/),
+  })
 })
 
 test('a clone builds the console with the esbuild that is fetched beside Node', () => {

@@ -1,5 +1,6 @@
 import { availableParallelism, hostname, totalmem } from 'node:os'
 import { getHeapStatistics } from 'node:v8'
+import { CAN_SHARE_PORTS } from '../adapters/dns/listen.ts'
 import type { HostFacts } from './settings/define-setting.ts'
 
 /** Reads the properties of this host on which default settings depend. */
@@ -9,6 +10,7 @@ export function readHostFacts(): HostFacts {
   return {
     name: hostname(),
     cores: availableParallelism(),
+    canSharePorts: CAN_SHARE_PORTS,
     memoryBytes: Math.min(totalmem(), constrained),
     heapBytes: getHeapStatistics().heap_size_limit,
   }

@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2154
 # Sourced by `node` in this directory when a dependency is missing. The host's Node and npm are used
 # only for step 1, so the result does not depend on them. Installs:
-# 1. Node 26 and npm from src/launcher/runtime (own lockfile, no install scripts);
+# 1. Node 26 (on Linux) and npm from src/launcher/runtime (own lockfile, no install scripts);
 # 2. libatomic, which Node >= 25 links and a minimal Debian lacks;
 # 3. the project's packages, using the pinned Node and npm.
 
@@ -17,7 +17,7 @@ blame() {
   path=$(printf '%s\n' "$2" | sed -nE 's/^npm (error|ERR!) path //p' | head -n 1)
   case "$2" in
   *ENOSPC* | *EDQUOT*)
-    free=$(df -Pm "$1" "${HOME:-/}" | awk 'NR > 1 { print $4 " MB on " $6 }' | uniq | paste -sd,)
+    free=$(df -Pm "$1" "${HOME:-/}" | awk 'NR > 1 { print $4 " MB on " $6 }' | uniq | paste -sd, -)
     say "the disk is full (free: $free); Cairn needs 350 MB, and its tests another 300 MB"
     ;;
   *EACCES* | *EPERM* | *EROFS*)
@@ -55,10 +55,14 @@ fetch() {
 
 fetch_runtime() {
   command -v npm >/dev/null 2>&1 || {
-    say 'npm is needed for the first start; as root: apt-get install npm'
+    say 'npm is needed for the first start; as root: apt-get install npm, or dnf install npm'
     exit 69
   }
-  say "first start: fetching Node 26 ($runtime_mb MB) ..."
+  if [ $platform = darwin ]; then
+    say 'first start: fetching npm ...'
+  else
+    say "first start: fetching Node 26 ($runtime_mb MB) ..."
+  fi
   fetch "$rt" npm ci
   [ -x "$bin" ] || blame "$rt" "$said"
   cp "$rt/package-lock.json" "$rt/$stamp"
@@ -69,7 +73,9 @@ fetch_packages() {
   if [ $needs = production ]; then
     say "fetching runtime dependencies ($production_mb MB) ..."
     # The optional dependencies are a second copy of Node, needed only by the npm package.
-    fetch "$root" "$bin" "$npm" ci --omit=dev --omit=optional
+    # On macOS, npm skips that copy, and they provide esbuild's binary.
+    if [ $platform = darwin ]; then optional=include; else optional=omit; fi
+    fetch "$root" "$bin" "$npm" ci --omit=dev --$optional=optional
     cp "$root/package-lock.json" "$root/$stamp-production"
   else
     say "fetching development dependencies ($development_mb MB) ..."
@@ -82,9 +88,9 @@ fetch_packages() {
   fi
 }
 
-# Serialize concurrent installs. The second process finds the work already done.
+# Serialize concurrent installs. The second process finds the work already done. macOS lacks flock.
 exec 9<"$rt"
-flock -n 9 || {
+! command -v flock >/dev/null || flock -n 9 || {
   say 'waiting for another cairn process to finish fetching dependencies ...'
   flock 9
 }

@@ -19,6 +19,10 @@ use_lib() {
 
 # apt can download without root when its lists and caches live elsewhere.
 fetch_libatomic() {
+  command -v apt-get >/dev/null || {
+    say 'Node 26 needs libatomic.so.1; as root, install the package libatomic: dnf install libatomic'
+    exit 69
+  }
   say "Node 26 needs libatomic.so.1; fetching Debian's libatomic1 (10 MB, no root needed) ..."
   t=$(mktemp -d)
   mkdir -p "$t/l/partial" "$t/c/archives/partial" "$lib"

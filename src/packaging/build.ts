@@ -23,6 +23,7 @@ const OUT_DIR = resolve(process.argv[2] ?? join(ROOT, 'dist'))
 const COPIED_FILES = [
   'LICENSE',
   'src/launcher/libatomic.sh',
+  'src/launcher/platform.sh',
   'src/packaging/cairn',
   'src/packaging/memory.sh',
   'src/packaging/node.sh',
@@ -64,7 +65,7 @@ const PACKAGE = {
   type,
   bin: { cairn: 'cairn' },
   man: ['cairn.1'],
-  os: ['linux'],
+  os: ['darwin', 'linux'],
   cpu: ['arm64', 'x64'],
   engines,
   optionalDependencies,

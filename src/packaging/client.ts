@@ -83,6 +83,11 @@ function writeManifestAndDocs(dir: string): void {
 
 /** Creates a reproducible tar archive, independent of the user and the build time. */
 function archive(dir: string): Buffer {
+  // The tar of macOS lacks the options for reproducible archives.
+  if (process.platform === 'darwin') {
+    const env = { ...process.env, COPYFILE_DISABLE: '1' }
+    return execFileSync('tar', ['-cf', '-', '--format=ustar', '-C', dir, 'package'], { env })
+  }
   const reproducible = ['--format=ustar', '--sort=name', '--mtime=@0', '--owner=0', '--group=0']
   const permissions = ['--numeric-owner', '--mode=u=rwX,go=rX']
   return execFileSync('tar', ['-c', ...reproducible, ...permissions, '-C', dir, 'package'])

@@ -1,29 +1,27 @@
 # shellcheck shell=sh disable=SC2154
-# Finds the pinned Node for the program in the directory `$here`. In a Debian package it is next to
-# the program. Otherwise it is in the node_modules of that directory or of an ancestor.
+# Finds the Node for the program in the directory `$here`. In a Debian package or RPM it is next to
+# the program. Otherwise it is in the node_modules of that directory or of an ancestor. On macOS it
+# is the host's Node.
 say() { echo "cairn: $*" >&2; }
+has() { [ -e "$1" ]; }
 node="$here/node"
+platform=
+[ -x "$node" ] || . "$here/platform.sh"
+[ "$platform" != darwin ] || node=$(find_host_node)
 # A checkout linked by `npm install PATH` uses the launcher's Node.
-[ -x "$node" ] ||
-  for node in "$here"/../src/launcher/runtime/node_modules/node-linux-*/bin/node; do :; done
+[ -x "$node" ] || node="$here/../src/launcher/runtime/node_modules/node-$platform/bin/node"
 above="$here/"
 until [ -x "$node" ]; do
   [ -n "$above" ] || {
-    case "$(uname -sm)" in
-    'Linux x86_64' | 'Linux aarch64')
-      say 'the optional npm package that contains Node is missing; reinstall Cairn with --include=optional'
-      ;;
-    *) say "unsupported platform: $(uname -sm); Cairn runs on Linux x86_64 and aarch64" ;;
-    esac
+    say 'the optional npm package that contains Node is missing; reinstall Cairn with --include=optional'
     exit 69
   }
   above=${above%/*}
-  for node in "$above"/node_modules/node-linux-*/bin/node; do :; done
+  node="$above/node_modules/node-$platform/bin/node"
 done
 
-# The Debian package depends on libatomic; `cairn deploy` copies it into this directory.
-has() { [ -e "$1" ]; }
-if has /usr/lib/*/libatomic.so.1; then
+# The Debian package and the RPM depend on libatomic; `cairn deploy` copies it into this directory.
+if [ "$platform" = darwin ] || has /usr/lib/*/libatomic.so.1 || has /usr/lib64/libatomic.so.1; then
   :
 elif has "$here/lib/libatomic.so.1"; then
   export LD_LIBRARY_PATH="$here/lib"

@@ -23,7 +23,7 @@ set -- node_modules/node-linux-*/bin/node
 if [ -x "$1" ] && [ -e node_modules/typescript ] && [ ! -e src/launcher/runtime/node_modules ]; then
   here="$PWD/dist"
   mkdir -p "$here"
-  cp src/launcher/libatomic.sh "$here/"
+  cp src/launcher/libatomic.sh src/launcher/platform.sh "$here/"
   . src/packaging/node.sh
   "$node" src/packaging/build.ts
   exec "$node" src/packaging/client.ts

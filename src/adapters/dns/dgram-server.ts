@@ -4,6 +4,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { QueryHandler, type SingleQuery } from './query-handler.ts'
 import { Backlog } from './backlog.ts'
 import { setClient } from './client-address.ts'
+import { CAN_SHARE_PORTS } from './listen.ts'
 import { pauseUdp, udpDescriptor } from './node-handles.ts'
 import { isReflectionPort, type UdpEngine, type UdpEngineDeps } from './udp-engine-interface.ts'
 
@@ -57,7 +58,7 @@ export class DgramServer implements UdpEngine {
     const type = address.includes(':') ? 'udp6' : 'udp4'
     const socket = createSocket({
       type,
-      reusePort: true,
+      reusePort: CAN_SHARE_PORTS,
       ipv6Only: type === 'udp6',
       // Destinations are always IP addresses, and the default lookup would cost a tick per
       // response.

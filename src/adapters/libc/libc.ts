@@ -203,7 +203,7 @@ const canaries: Uint8Array[] = []
  */
 export function openLibc(): Libc {
   if (process.platform !== 'linux' || (process.arch !== 'x64' && process.arch !== 'arm64')) {
-    throw new Error(`${process.platform} on ${process.arch} is not supported`)
+    throw new Error(`it needs Linux on x64 or arm64, not ${process.platform} on ${process.arch}`)
   }
   const ffi = process.getBuiltinModule('node:ffi')
   if (ffi === undefined) throw new Error('this version of Node.js has no node:ffi')

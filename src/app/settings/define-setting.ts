@@ -34,6 +34,8 @@ export interface HostFacts {
   readonly name: string
   /** The number of CPU cores available to this process. */
   readonly cores: number
+  /** False if several DNS workers cannot listen on one port, as on macOS. */
+  readonly canSharePorts?: boolean
   /** The memory of the host or cgroup. If omitted, no default is lowered for lack of memory. */
   readonly memoryBytes?: number
   /** V8's heap limit, if known. */

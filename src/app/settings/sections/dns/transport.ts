@@ -27,9 +27,11 @@ export function describeDnsTransport(
   port: number,
   memory: MemoryDefaults,
 ): DnsTransportSettings {
+  const workersMax = host.canSharePorts === false ? 1 : 64
+  const workers = Math.min(defaultWorkers(host), workersMax)
   return {
     port,
-    workers: define('dns.workers', integer(1, 64), defaultWorkers(host), {
+    workers: define('dns.workers', integer(1, workersMax), workers, {
       doc: 'Number of DNS worker threads. Default: 2, or 1 with fewer than three CPU cores.',
     }),
     ednsUdpSize: define('dns.edns_udp_size', integer(512, 4_096), 1_232, {

@@ -38,17 +38,20 @@ look() {
   fact clock "$(date +%s)"
   fact free_mb "$(free_mb /usr)"
   fact data_mb "$(free_mb /var/lib/private/cairn || free_mb /var/lib)"
-  fact addresses "$(hostname -I)"
+  fact addresses "$(hostname -I 2>/dev/null || true)"
   if [ -d /run/systemd/system ]; then fact systemd yes; fi
   if [ -e $lib ]; then fact installed "$(version $lib)"; fi
   if [ -x $lib/node ]; then fact node "$($lib/cairn version | sed 's/.*node \([^,]*\),.*/\1/') $(stat -c %s $lib/node)"; fi
   if [ -e $lib.old ]; then fact before "$(version $lib.old)"; fi
   for package in cairn cairn-cli; do
     if [ "$(dpkg-query -W -f='${db:Status-Status}' $package 2>/dev/null)" = installed ]; then fact package $package; fi
+    # Only the RPM creates this directory.
+    if [ -d /usr/share/licenses/$package ]; then fact rpm $package; fi
   done
   if [ -e /etc/cairn/cairn.toml ]; then fact settings yes; fi
   if [ -e /etc/cairn/etcd.yaml ]; then fact member yes; fi
-  if command -v etcd >/dev/null; then fact etcd yes; fi
+  if [ -x /usr/bin/etcd ] || [ -x /usr/local/bin/etcd ]; then fact etcd yes; fi
+  for program in apt-get tar; do command -v $program >/dev/null || fact "no_$program" yes; done
   fact service "$(systemctl is-active cairn.service 2>/dev/null || true)"
   fact enabled "$(systemctl is-enabled cairn.service 2>/dev/null || true)"
   for kind in tcp udp; do
@@ -87,12 +90,17 @@ put() {
   cat >$lib.new.tgz
   emit "$1  $lib.new.tgz" | sha256sum --quiet -c >/dev/null 2>&1 || fail 'the upload is incomplete or corrupt (checksum mismatch)'
   mkdir $lib.new
-  tar -xzf $lib.new.tgz -C $lib.new
+  tar -xzf $lib.new.tgz -C $lib.new --no-same-owner
+  chmod -R u=rwX,go=rX $lib.new
   # Node is not uploaded if it is unchanged.
   [ -e $lib.new/node ] || ln $lib/node $lib.new/node
-  # libatomic is uploaded too, unless the deploying host has a different CPU architecture.
-  if ! [ -e $lib.new/lib ] && ! $lib.new/node -v >/dev/null 2>&1; then
-    apt-get install -qq -y --no-install-recommends libatomic1 >&2 || true
+  # libatomic is uploaded too if the deploying host has one for this CPU. It may need a later glibc.
+  if ! $lib.new/cairn version >/dev/null 2>&1; then
+    if command -v dnf >/dev/null; then
+      dnf install -q -y libatomic >&2 || true
+    else
+      apt-get install -qq -y --no-install-recommends libatomic1 >&2 || true
+    fi
   fi
   output=$($lib.new/cairn version 2>&1) || fail "the new version fails to run: $output"
   settings=/etc/cairn/cairn.toml

@@ -24,6 +24,7 @@ end
 const DESIRED: DeployGoal = {
   version: '0.2.0 bbbb',
   isBack: false,
+  isCluster: false,
   now: NOW,
   machines: ['x86_64'],
   sockets: [
@@ -64,6 +65,22 @@ test('chooses the action for a host', () => {
 
 test('systemd-resolved does not block port 53 on other addresses', () => {
   expect(preflightProblems(facts(), DESIRED)).toEqual([])
+  const on = (address: string): readonly string[] =>
+    preflightProblems(facts(), { ...DESIRED, sockets: [{ kind: 'udp', address, port: 53 }] })
+  expect(on('0.0.0.0')).toEqual([])
+  expect(on('127.0.0.53')).toHaveLength(1)
+})
+
+test('a Red Hat host needs tar, no RPM of Cairn, and its own etcd for a cluster', () => {
+  const rocky = ['libc=glibc 2.28', 'no_apt-get=yes']
+  const cluster = { ...DESIRED, isCluster: true }
+  expect(preflightProblems(facts(...rocky), DESIRED)).toEqual([])
+  expect(preflightProblems(facts(...rocky, 'etcd=yes'), cluster)).toEqual([])
+  expect(preflightProblems(facts(...rocky, 'no_tar=yes', 'rpm=cairn'), cluster)).toEqual([
+    'Cairn is installed as an RPM: update it with dnf, or first run `dnf remove cairn`, which keeps settings and data',
+    'tar is not installed; to install it: dnf install tar',
+    'etcd is not installed; copy it from its release archive to /usr/local/bin',
+  ])
 })
 
 test('all problems are found at once', () => {

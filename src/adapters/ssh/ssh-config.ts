@@ -65,7 +65,8 @@ export async function readHostConfig(
     if (systemErrorCode(error) === 'ENOENT') {
       throw new CairnError(
         'not_found',
-        'ssh is not installed. To install it: apt install openssh-client',
+        'ssh is not installed. To install it: apt install openssh-client, ' +
+          'or dnf install openssh-clients',
       )
     }
     const stderr = error instanceof Error && 'stderr' in error ? String(error.stderr).trim() : ''

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
-import { delimiter, join, resolve } from 'node:path'
+import { resolve } from 'node:path'
 import type { EtcdClientOptions } from '../../../adapters/etcd/client.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { readUtf8File } from '../config/files.ts'
@@ -8,6 +8,7 @@ import { readEtcdAccess } from '../../server/etcd-credentials.ts'
 import { saveAuthority, readAuthority } from './ca-files.ts'
 import { addMember, removeMember } from './add-remove.ts'
 import { clientUrl, memberPaths } from './etcd-yaml.ts'
+import { findEtcd } from './find-etcd.ts'
 import { initCluster, saveMemberFile, issueMemberFiles, reinitCluster } from './init.ts'
 import type { Settings } from '../../settings/settings.ts'
 import {
@@ -55,7 +56,7 @@ async function init(
   print: PrintLine,
 ): Promise<number> {
   const isLocalMember = members.servers.some(({ host }) => home.addresses.includes(host))
-  if (isLocalMember && !hasEtcd()) return reportMissingEtcd(print)
+  if (isLocalMember && findEtcd() === undefined) return reportMissingEtcd(print)
   const { servers, witness } = members
   const sources = await localSourceAddresses(
     witness === undefined ? servers : [...servers, witness],
@@ -155,7 +156,7 @@ async function joinCluster(
   print: PrintLine,
 ): Promise<number> {
   const member = readMemberFile(file, readUtf8File(file), new Date())
-  if (!hasEtcd()) return reportMissingEtcd(print)
+  if (findEtcd() === undefined) return reportMissingEtcd(print)
   localMember(member, home)
   // Skip this if the host is already a member. Its data is then the cluster's, and its peers accept
   // it.
@@ -185,14 +186,10 @@ function homeOf({ settings, rows, file }: LocalSettings): LocalInstall {
   }
 }
 
-function hasEtcd(): boolean {
-  const dirs = [...(process.env['PATH'] ?? '').split(delimiter), '/usr/bin']
-  return dirs.some((dir) => existsSync(join(dir, 'etcd')))
-}
-
 function reportMissingEtcd(print: PrintLine): number {
-  print('cairn: etcd is not installed. To install it: apt install etcd-server')
+  print('cairn: etcd is not installed. On Debian or Ubuntu: apt install etcd-server')
   print('Then disable the default etcd service that Debian starts: systemctl disable --now etcd')
+  print('On other systems, copy etcd from its release archive to /usr/local/bin.')
   return EXIT_UNAVAILABLE
 }
 

@@ -9,6 +9,7 @@ import { renewEtcdStore } from '../../../adapters/etcd/restore.ts'
 import { buildRaftView, type RaftView } from '../../../core/cluster/raft-status.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { chownTreeToOwner, PUBLIC_FILE_MODE, writeOwnedFile } from '../../owned-files.ts'
+import { findEtcd } from './find-etcd.ts'
 
 /** How long to wait for etcd to replay its log and elect itself. A large log takes a while. */
 const START_MAX_MS = 120_000
@@ -62,7 +63,9 @@ export async function forceNewCluster(
 ): Promise<void> {
   const forced = `${file}.alone`
   writeOwnedFile(forced, `${readFileSync(file, 'utf8')}force-new-cluster: true\n`, PUBLIC_FILE_MODE)
-  const etcd = spawn('etcd', ['--config-file', forced], { stdio: ['ignore', 'ignore', 'pipe'] })
+  const etcd = spawn(findEtcd() ?? 'etcd', ['--config-file', forced], {
+    stdio: ['ignore', 'ignore', 'pipe'],
+  })
   let stderr = ''
   etcd.stderr.on('data', (chunk: Buffer) => (stderr = (stderr + chunk.toString()).slice(-2_000)))
   const exited = once(etcd, 'exit')

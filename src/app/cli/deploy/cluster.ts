@@ -30,8 +30,9 @@ export async function installEtcd(
 }
 
 async function fetchEtcd({ system, machine }: RemoteHostInfo): Promise<Buffer> {
+  if (machine !== LOCAL_ARCH) return Buffer.alloc(0)
   const isSameSystem = readFileSync('/etc/os-release', 'utf8').includes(`PRETTY_NAME="${system}"`)
-  if (!isSameSystem || machine !== LOCAL_ARCH) return Buffer.alloc(0)
+  if (!isSameSystem) return Buffer.alloc(0)
   const dir = mkdtempSync(join(tmpdir(), 'cairn-etcd-'))
   try {
     await promisify(execFile)('apt-get', ['-qq', 'download', 'etcd-server'], {

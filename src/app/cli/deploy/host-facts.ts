@@ -24,6 +24,10 @@ export interface RemoteHostInfo {
   readonly before: string | undefined
   /** The name of the Debian package that installed Cairn, if any. */
   readonly debianPackage: string | undefined
+  /** The name of the RPM that installed Cairn, if any. */
+  readonly rpmPackage: string | undefined
+  readonly hasApt: boolean
+  readonly hasTar: boolean
   readonly hasSettings: boolean
   readonly isMember: boolean
   readonly hasEtcd: boolean
@@ -64,6 +68,9 @@ export function parseHostInfo(text: string): RemoteHostInfo | undefined {
     node: field('node'),
     before: field('before'),
     debianPackage: field('package'),
+    rpmPackage: field('rpm'),
+    hasApt: !fields.has('no_apt-get'),
+    hasTar: !fields.has('no_tar'),
     hasSettings: fields.has('settings'),
     isMember: fields.has('member'),
     hasEtcd: fields.has('etcd'),

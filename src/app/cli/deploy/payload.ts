@@ -21,8 +21,12 @@ const run = promisify(execFile)
 
 const ROOT = dirname(fileURLToPath(new URL('../../../../package.json', import.meta.url)))
 const BYTES_MAX = 2 ** 28
-/** The local CPU architecture as `uname -m` prints it. */
-export const LOCAL_ARCH: string = process.arch === 'x64' ? 'x86_64' : 'aarch64'
+/**
+ * The local CPU architecture as `uname -m` prints it. Undefined on macOS, whose programs and
+ * libraries cannot be uploaded to a Linux host.
+ */
+export const LOCAL_ARCH: string | undefined =
+  process.platform === 'linux' ? (process.arch === 'x64' ? 'x86_64' : 'aarch64') : undefined
 
 /** The compressed archive that is uploaded to a host, containing the build output and Node. */
 export interface Payload {
@@ -69,7 +73,8 @@ export class BuildTree implements Disposable {
 
   /** Returns the path of the Node binary for each available CPU architecture. */
   nodeBinaries(extraBinary: string | undefined): ReadonlyMap<string, string> {
-    const nodes = new Map([[LOCAL_ARCH, process.execPath]])
+    const nodes = new Map<string, string>()
+    if (LOCAL_ARCH !== undefined) nodes.set(LOCAL_ARCH, process.execPath)
     if (extraBinary !== undefined) nodes.set(readElfArch(extraBinary), resolve(extraBinary))
     return nodes
   }
@@ -97,12 +102,15 @@ export class BuildTree implements Disposable {
         mkdirSync(join(stage, 'lib'))
         symlinkSync(library, join(stage, 'lib/libatomic.so.1'))
       }
-      const flags = ['--dereference', '--owner=0', '--group=0', '--mode=u=rwX,go=rX']
-      const { stdout: bytes } = await run(
-        'tar',
-        ['-c', '-C', stage, ...flags, '-I', 'gzip -1', '.'],
-        { encoding: 'buffer', maxBuffer: BYTES_MAX },
-      )
+      // These flags work with GNU tar and with the bsdtar of macOS. The host sets owners and modes.
+      const flags = ['-c', '-h', '-f', '-', '--use-compress-program', 'gzip -1']
+      // Keeps macOS from adding a `._` file with each file's extended attributes.
+      const env = { ...process.env, COPYFILE_DISABLE: '1' }
+      const { stdout: bytes } = await run('tar', [...flags, '-C', stage, '.'], {
+        encoding: 'buffer',
+        maxBuffer: BYTES_MAX,
+        env,
+      })
       return { bytes, sha256: createHash('sha256').update(bytes).digest('hex') }
     } finally {
       rmSync(stage, { recursive: true })

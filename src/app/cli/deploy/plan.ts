@@ -1,3 +1,4 @@
+import { RESOLVED_STUBS } from '../../../adapters/dns/local-addresses.ts'
 import type { RemoteHostInfo, BoundSocket } from './host-facts.ts'
 
 /**
@@ -23,6 +24,8 @@ export interface DeployGoal {
   /** The version and build being deployed. */
   readonly version: string
   readonly isBack: boolean
+  /** True if the hosts are to form a cluster, which needs etcd. */
+  readonly isCluster: boolean
   /** The deploying host's clock in seconds since the Unix epoch. */
   readonly now: number
   /** The CPU architectures for which a Node binary is available. */
@@ -51,12 +54,7 @@ export function preflightProblems(info: RemoteHostInfo, goal: DeployGoal): reado
   const problems: string[] = []
   const minutesBehind = Math.round((goal.now - clock) / 60)
   if (!info.hasSystemd) problems.push('the host does not run systemd')
-  if (info.debianPackage !== undefined) {
-    problems.push(
-      'Cairn is installed as a Debian package: update it with apt, ' +
-        `or first run \`apt remove ${info.debianPackage}\`, which keeps settings and data`,
-    )
-  }
+  problems.push(...packageProblems(info))
   if (goal.isBack) {
     if (info.before === undefined) problems.push('the host has no previous version to roll back to')
     return problems
@@ -69,6 +67,10 @@ export function preflightProblems(info: RemoteHostInfo, goal: DeployGoal): reado
   }
   if (glibc < GLIBC_MINOR_MIN)
     problems.push(`${system} is too old: Node needs glibc 2.${GLIBC_MINOR_MIN}`)
+  if (!info.hasTar) problems.push('tar is not installed; to install it: dnf install tar')
+  if (goal.isCluster && !info.hasEtcd && !info.hasApt) {
+    problems.push('etcd is not installed; copy it from its release archive to /usr/local/bin')
+  }
   if (freeMb < NEEDED_MB)
     problems.push(`${freeMb} MB free in /usr, but ${NEEDED_MB} MB are required`)
   if (dataMb < DATA_MB && dataMb !== freeMb)
@@ -83,6 +85,16 @@ export function preflightProblems(info: RemoteHostInfo, goal: DeployGoal): reado
   return problems
 }
 
+function packageProblems({ debianPackage, rpmPackage }: RemoteHostInfo): readonly string[] {
+  const name = debianPackage ?? rpmPackage
+  if (name === undefined) return []
+  const [kind, tool] = debianPackage === undefined ? ['an RPM', 'dnf'] : ['a Debian package', 'apt']
+  return [
+    `Cairn is installed as ${kind}: update it with ${tool}, ` +
+      `or first run \`${tool} remove ${name}\`, which keeps settings and data`,
+  ]
+}
+
 function portConflicts(
   bound: readonly BoundSocket[],
   needed: readonly BoundSocket[],
@@ -95,6 +107,8 @@ function portConflicts(
 
 function overlaps(socket: BoundSocket, other: BoundSocket): boolean {
   if (socket.kind !== other.kind || socket.port !== other.port) return false
+  // A wildcard listen address leaves these addresses to systemd-resolved.
+  if (RESOLVED_STUBS.has(other.address)) return socket.address === other.address
   const isAny = [socket.address, other.address].some((address) =>
     ['0.0.0.0', '::'].includes(address),
   )

@@ -38,6 +38,7 @@ export async function runDeploy(
   const goal = {
     version: tree.version,
     isBack: args.isRollback,
+    isCluster: args.isCluster,
     machines: [...nodes.keys()],
     sockets: socketsOf(args.settings ?? join(tree.dir, 'cairn.toml')),
   }

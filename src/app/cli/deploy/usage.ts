@@ -16,7 +16,7 @@ export const DEPLOY_USAGE: CommandUsage = {
   },
   details: `  cairn deploy admin@10.0.0.1
   HOST is an SSH destination on which you are root or can use sudo. The host needs Linux
-  with systemd, such as Debian 12, but no internet access. It receives this Cairn version.
+  with systemd and glibc, but no internet access. It receives this Cairn version.
 
   Hosts are updated one at a time. If a server does not become ready after its update, it
   is rolled back and the remaining hosts are skipped.
@@ -28,7 +28,7 @@ export const DEPLOY_USAGE: CommandUsage = {
   --rollback         restore the previously installed version
   --openssh          always connect with the ssh program. By default it is used only when
                      needed, such as for ProxyCommand or a hardware security key (FIDO)
-  --node FILE        Node.js binary for hosts with a different CPU architecture
+  --node FILE        Node.js binary for Linux hosts, if this host is a Mac or has another CPU
   -o, --output table|json
 `,
 }

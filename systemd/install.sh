@@ -19,6 +19,11 @@ for package in cairn cairn-cli; do
     echo "cairn: Cairn is installed as a Debian package; upgrade it with apt, or first run: apt remove $package" >&2
     exit 69
   fi
+  # Only the RPM creates this directory.
+  if [ -d "$to/usr/share/licenses/$package" ]; then
+    echo "cairn: Cairn is installed as an RPM; upgrade it with dnf, or first run: dnf remove $package" >&2
+    exit 69
+  fi
 done
 # Files downloaded into the checkout must belong to its owner, not to root.
 owner=$(stat -c %U "$root")
@@ -45,7 +50,7 @@ cp -R "$tree"/* "$lib.new/"
 cp "$node" "$lib.new/node"
 chmod -R u=rwX,go=rX "$lib.new"
 [ -n "${BUILT_NODE:-}" ] || "$lib.new/node" -v >/dev/null 2>&1 || {
-  echo 'cairn: Node needs libatomic1; as root: apt-get install libatomic1' >&2
+  echo 'cairn: Node needs libatomic; as root: apt-get install libatomic1, or dnf install libatomic' >&2
   exit 69
 }
 if [ -z "$to" ] && ! sh "$lib.new/check-settings.sh"; then

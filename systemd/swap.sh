@@ -24,7 +24,15 @@ fi
 mv "$new" "$lib"
 [ ! -e "$lib.before" ] || mv "$lib.before" "$new"
 
-ln -sfn ../lib/cairn/cairn "$to/usr/bin/cairn"
+if [ -n "${FOR_SELINUX:-}" ] || [ -e "$to/etc/selinux/config" ]; then
+  # SELinux selects a service's domain by the label of its program. A file in /usr/bin has a
+  # program's label, but the target of a link into /usr/lib has a library's.
+  printf '#!/bin/sh\nexec /usr/lib/cairn/cairn "$@"\n' >"$to/usr/bin/cairn.new"
+  chmod 755 "$to/usr/bin/cairn.new"
+  mv -f "$to/usr/bin/cairn.new" "$to/usr/bin/cairn"
+else
+  ln -sfn ../lib/cairn/cairn "$to/usr/bin/cairn"
+fi
 cp "$lib"/cairn*.service "$units/"
 [ ! -e "$lib/completion.bash" ] || cp "$lib/completion.bash" "$completions/cairn"
 [ ! -e "$lib/cairn.1" ] || gzip -9n <"$lib/cairn.1" >"$manuals/cairn.1.gz"
@@ -32,10 +40,10 @@ rm -rf "$doc/cairn"
 [ ! -e "$lib/doc" ] || cp -R "$lib/doc" "$doc/cairn"
 [ -e "$to/etc/cairn/cairn.toml" ] || cp "$lib/cairn.toml" "$to/etc/cairn/"
 
-# A removed Debian package still owns the settings file and would delete it when purged, so purge
+# A removed Debian package may still own the settings file and would delete it when purged, so purge
 # the package now. This is safe only if its postrm checks for another installation of Cairn.
 settings=/etc/cairn/cairn.toml
-if [ -z "$to" ] && grep -qs /usr/lib/cairn /var/lib/dpkg/info/cairn.postrm &&
+if [ -z "$to" ] && dpkg-query --control-show cairn postrm 2>/dev/null | grep -q /usr/lib/cairn &&
   [ "$(dpkg-query -W -f='${db:Status-Status}' cairn)" = config-files ]; then
   cp -p $settings $settings.kept
   dpkg --purge cairn >/dev/null 2>&1 || true

@@ -19,7 +19,24 @@ for package in cairn cairn-cli; do
     echo "cairn: Cairn is installed as a Debian package; run: apt remove $package" >&2
     exit 69
   fi
+  # Only the RPM creates this directory.
+  if [ -d "$to/usr/share/licenses/$package" ]; then
+    echo "cairn: Cairn is installed as an RPM; run: dnf remove $package" >&2
+    exit 69
+  fi
 done
+# Moves the backups in the data directory to /var/backups, because they may be the only copies.
+# The Debian package's postrm has the same function.
+keep_backups() {
+  data=$(readlink -f "$to/var/lib/cairn" || true)
+  [ -d "$data" ] || data="$to/var/lib/private/cairn"
+  [ -d "$data" ] && [ -n "$(find "$data" -type f -name '*.backup')" ] || return 0
+  mkdir -p "$to/var/backups"
+  kept=$(mktemp -d "$to/var/backups/cairn-$(date +%Y%m%d).XXXX")
+  find "$data" -type f -name '*.backup' -exec mv --backup=numbered -t "$kept" {} +
+  find "$kept" -type f -exec chown -h --reference="$kept" {} +
+  echo "cairn: moved the backups to $kept; they contain configs and password hashes" >&2
+}
 has_systemd() { [ -z "$to" ] && [ -d /run/systemd/system ]; }
 units='cairn.service cairn-etcd.service'
 
@@ -32,6 +49,7 @@ rm -rf "$to/var/cache/cairn" "$to/var/cache/private/cairn"
 if has_systemd; then systemctl daemon-reload; fi
 
 if [ "$*" = --purge ]; then
+  keep_backups
   rm -rf "$to/etc/cairn" "$to/var/lib/cairn" "$to/var/lib/private/cairn"
   rm -f "$to"/etc/systemd/system/*.wants/cairn-register@*
   echo 'Removed Cairn, its settings and its data.'

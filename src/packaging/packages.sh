@@ -1,7 +1,8 @@
 #!/bin/sh
 # Builds all packages from the same build output into the directory `packages` (or $PACKAGES):
-#   packages.sh [npm|amd64|arm64|cli-amd64|cli-arm64 ...]      default: all
-# The Debian packages need only dpkg-deb. Builds are reproducible. SOURCE_DATE_EPOCH, the commit
+#   packages.sh [npm | [cli-]amd64 | [cli-]arm64 | rpm-[cli-]x86_64 | rpm-[cli-]aarch64 ...]
+# The default is all. The Debian packages need only dpkg-deb, and the RPMs only rpmbuild.
+# COMPRESS=no builds faster, for tests. Builds are reproducible. SOURCE_DATE_EPOCH, the commit
 # time, is also the suffix of their version, so a later build counts as an upgrade.
 set -eu
 umask 022
@@ -17,6 +18,8 @@ runtime="$root/src/launcher/runtime"
 packages=${PACKAGES:-$root/packages}
 # Higher compression levels take a minute and save only 10%.
 export DPKG_DEB_COMPRESSOR_TYPE="${DPKG_DEB_COMPRESSOR_TYPE:-xz}" DPKG_DEB_COMPRESSOR_LEVEL=1
+rpm_payload=w1.xzdio
+if [ "${COMPRESS:-}" = no ]; then DPKG_DEB_COMPRESSOR_TYPE=none rpm_payload=w0.gzdio; fi
 
 npm() { sh "$root/src/launcher/node" "$runtime/node_modules/npm/bin/npm-cli.js" "$@"; }
 
@@ -27,13 +30,46 @@ fetch_node() {
   npm ci --prefix "$work/$1" --os=linux --cpu="$1" --ignore-scripts --no-audit --no-fund --silent
 }
 
+maintainer='The Cairn project <maintainers@example.org>'
+
+summary() {
+  case "$1" in
+  cairn) echo 'service discovery over DNS, compatible with Nacos' ;;
+  *) echo 'commands for Cairn service discovery, without the server' ;;
+  esac
+}
+
+description() {
+  if [ "$1" = cairn ]; then
+    echo 'Services register with their existing Nacos client, and any application can'
+    echo 'discover them through DNS. Runs standalone or as a cluster with etcd.'
+  else
+    echo 'The cairn command and the cairn-register@ unit, which keeps a systemd service'
+    echo 'in DNS. For application hosts: the package starts nothing and opens no port.'
+  fi
+}
+
 copyright() {
   cat <<TEXT
-Cairn is under the Apache License 2.0: /usr/share/common-licenses/Apache-2.0. The licences of the
-bundled packages follow, and then the licence of Node.js (/usr/lib/cairn/node).
+Copyright (C) $(date -u -d "@$SOURCE_DATE_EPOCH" +%Y) The Cairn project
 
+Cairn is under the Apache License 2.0: /usr/share/common-licenses/Apache-2.0.
+
+The copyright notices and licences of the bundled software are in these files:
+  npm packages: /usr/lib/cairn/LICENCES.txt
+  Node.js:      /usr/lib/cairn/node-licence.txt
 TEXT
-  cat "$work/tree/LICENCES.txt" "$1/LICENSE"
+}
+
+# changelog PACKAGE
+changelog() {
+  cat <<TEXT
+$1 ($version) unstable; urgency=medium
+
+  * See /usr/share/doc/cairn/CHANGELOG.md.
+
+ -- $maintainer  $(date -u -R -d "@$SOURCE_DATE_EPOCH")
+TEXT
 }
 
 # control PACKAGE ARCH SIZE
@@ -42,72 +78,97 @@ control() {
 Package: $1
 Version: $version
 Architecture: $2
-Maintainer: The Cairn project <cairn@localhost>
+Maintainer: $maintainer
 Section: net
 Priority: optional
 Installed-Size: $3
 CONTROL
   if [ "$1" = cairn ]; then
     cat <<CONTROL
-Depends: init-system-helpers, libatomic1, libc6 (>= 2.28), libstdc++6
+Depends: init-system-helpers (>= 1.54), libatomic1, libc6 (>= 2.28), libstdc++6
 Suggests: etcd-client, etcd-server, prometheus
 Conflicts: cairn-cli
 Replaces: cairn-cli
-Description: service discovery over DNS, compatible with Nacos
- Services register with their existing Nacos client, and any application can
- discover them through DNS. Runs standalone or as a cluster with etcd.
 CONTROL
   else
     cat <<CONTROL
 Depends: libatomic1, libc6 (>= 2.28), libstdc++6
 Conflicts: cairn
-Description: commands for Cairn service discovery, without the server
- The cairn command and the cairn-register@ unit, which keeps a systemd service
- in DNS. For application hosts: the package starts nothing and opens no port.
 CONTROL
   fi
+  echo "Description: $(summary "$1")"
+  description "$1" | sed 's/^/ /'
+}
+
+# stage PACKAGE CPU: installs the files that the Debian package and the RPM share below `$stage`.
+stage() {
+  stage="$work/stage"
+  node="$runtime/node_modules/node-linux-$2"
+  if [ ! -e "$node" ]; then
+    node="$work/$2/node_modules/node-linux-$2"
+    [ -e "$node" ] || fetch_node "$2"
+  fi
+  DESTDIR="$stage" BUILT_TREE="$work/tree" BUILT_NODE="$node/bin/node" sh "$root/systemd/install.sh"
+  install -m 644 "$node/LICENSE" "$stage/usr/lib/cairn/node-licence.txt"
+  grep -l '^#!/bin/sh' "$stage"/usr/lib/cairn/*.sh | xargs -d '\n' chmod 755
+  # The first installation creates the settings file from the copy in /usr/lib/cairn.
+  rm "$stage/etc/cairn/cairn.toml"
+  # The copies of the units in /usr/lib/cairn stay, because `cairn deploy` installs them elsewhere.
+  [ "$1" = cairn ] || (cd "$stage" && rm -r etc/cairn/conf.d etc/cairn/zones \
+    usr/lib/systemd/system/cairn.service usr/lib/systemd/system/cairn-etcd.service)
 }
 
 # build_deb PACKAGE ARCH
 build_deb() {
-  if [ "$2" = amd64 ]; then cpu=x64; else cpu=arm64; fi
-  stage="$work/stage-$1-$2"
+  if [ "$2" = amd64 ]; then stage "$1" x64; else stage "$1" arm64; fi
   doc="$stage/usr/share/doc/$1"
-  node="$runtime/node_modules/node-linux-$cpu"
-  if [ ! -e "$node" ]; then
-    node="$work/$cpu/node_modules/node-linux-$cpu"
-    [ -e "$node" ] || fetch_node "$cpu"
-  fi
-  DESTDIR="$stage" BUILT_TREE="$work/tree" BUILT_NODE="$node/bin/node" sh "$root/systemd/install.sh"
-  mkdir -p "$doc" "$stage/DEBIAN"
-  if [ "$1" = cairn ]; then
-    scripts="$root/src/packaging/debian"
-    echo /etc/cairn/cairn.toml >"$stage/DEBIAN/conffiles"
-  else
-    scripts="$root/src/packaging/debian-cli"
-    # The copies in /usr/lib/cairn stay, because `cairn deploy` installs them on other hosts.
-    (cd "$stage" && rm -r etc/cairn/cairn.toml etc/cairn/conf.d etc/cairn/zones \
-      usr/lib/systemd/system/cairn.service usr/lib/systemd/system/cairn-etcd.service)
-  fi
-  copyright "$node" >"$doc/copyright"
-  gzip -9n <"$root/CHANGELOG.md" >"$doc/changelog.gz"
+  mkdir -p "$doc" "$stage/DEBIAN" "$stage/usr/share/lintian/overrides"
+  copyright >"$doc/copyright"
+  changelog "$1" | gzip -9n >"$doc/changelog.gz"
+  cp "$root/src/packaging/lintian-overrides" "$stage/usr/share/lintian/overrides/$1"
   size=$(du -sk --apparent-size "$stage" | cut -f1)
   (cd "$stage" && find usr -type f -print0 | sort -z | xargs -0 md5sum) >"$stage/DEBIAN/md5sums"
   control "$1" "$2" "$size" >"$stage/DEBIAN/control"
-  install -m 755 "$scripts"/* "$stage/DEBIAN/"
+  install -m 755 "$root/src/packaging/debian${1#cairn}"/* "$stage/DEBIAN/"
   find "$stage" -exec touch -h -d "@$SOURCE_DATE_EPOCH" {} +
   dpkg-deb --root-owner-group --build "$stage" "$packages/$1_${version}_$2.deb" >/dev/null
   rm -r "$stage"
 }
 
+# build_rpm PACKAGE ARCH
+build_rpm() {
+  export FOR_SELINUX=yes
+  if [ "$2" = x86_64 ]; then stage "$1" x64; else stage "$1" arm64; fi
+  unset FOR_SELINUX
+  mkdir -p "$stage/usr/share/licenses/$1"
+  (cd "$stage/usr/lib/cairn" && cp LICENSE LICENCES.txt node-licence.txt "$stage/usr/share/licenses/$1/")
+  cat "$root/src/packaging/rpm/common.spec" "$root/src/packaging/rpm/$1.spec" >"$work/$1.spec"
+  rpmbuild -bb --quiet --target "$2-linux" --dbpath "$work/rpm/db" -D "_topdir $work/rpm" \
+    -D "_binary_payload $rpm_payload" -D "cairn_stage $stage" -D "cairn_name $1" \
+    -D "cairn_version $version" -D "cairn_summary $(summary "$1")" \
+    -D "cairn_description %{expand:$(description "$1")}" "$work/$1.spec" >/dev/null
+  mv "$work/rpm/RPMS/$2"/*.rpm "$packages/"
+  rm -r "$stage"
+}
+
+if [ $# = 0 ]; then
+  set -- npm amd64 arm64 cli-amd64 cli-arm64
+  if command -v rpmbuild >/dev/null; then
+    set -- "$@" rpm-x86_64 rpm-aarch64 rpm-cli-x86_64 rpm-cli-aarch64
+  else
+    echo 'cairn: skipping the RPMs, because rpmbuild is not installed' >&2
+  fi
+fi
 mkdir -p "$packages"
-for kind in ${*:-npm amd64 arm64 cli-amd64 cli-arm64}; do
+for kind in "$@"; do
   case "$kind" in
   npm) npm pack "$work/tree" --pack-destination "$packages" --silent >/dev/null ;;
   amd64 | arm64) build_deb cairn "$kind" ;;
   cli-amd64 | cli-arm64) build_deb cairn-cli "${kind#cli-}" ;;
+  rpm-x86_64 | rpm-aarch64) build_rpm cairn "${kind#rpm-}" ;;
+  rpm-cli-x86_64 | rpm-cli-aarch64) build_rpm cairn-cli "${kind#rpm-cli-}" ;;
   *)
-    echo "cairn: unknown package type $kind; expected npm, amd64, arm64, cli-amd64 or cli-arm64" >&2
+    echo "cairn: unknown package type $kind; expected npm, [cli-]amd64, [cli-]arm64, rpm-[cli-]x86_64 or rpm-[cli-]aarch64" >&2
     exit 2
     ;;
   esac

@@ -8,7 +8,7 @@ import { BootedMachines } from './booted.ts'
 import { logStep } from './set-up.ts'
 
 const [server = '', cli = '', old = '', base] = process.argv.slice(2)
-const APT = 'apt-get -qq -y -o Dpkg::Options::=--force-confold'
+const APT = 'apt-get -qq -y'
 const UNITS = 'cd /usr/lib/systemd/system; echo cairn*'
 const LINK = '/etc/systemd/system/ssh.service.wants/cairn-register@ssh.service'
 

@@ -14,8 +14,8 @@ import { logStep } from './set-up.ts'
 const [newer = '', older = '', tree = '', base] = process.argv.slice(2)
 const HOSTS = { deb: '10.0.0.1', checkout: '10.0.0.2', deployed: '10.0.0.3' } as const
 type Name = keyof typeof HOSTS
-/** The install command. It keeps modified settings files. */
-const INSTALL = 'apt-get install -qq -y -o Dpkg::Options::=--force-confold'
+/** The install command. It fails if dpkg prompts, because it has no standard input. */
+const INSTALL = 'apt-get install -qq -y'
 
 await using machines = new BootedMachines(base)
 const libraries = join(machines.directory, 'libraries')

@@ -52,7 +52,8 @@ SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=$unified systemd-nspawn --quiet --boot --direct
   SYSTEMD_CGROUP_ENABLE_LEGACY_FORCE=1 </dev/null >"$folder/boot.log" 2>&1 &
 nspawn=$!
 leader=
-until [ -n "$leader" ]; do
+# A setup process runs before init, and before the network link exists.
+until [ -n "$leader" ] && grep -qsx systemd "/proc/$leader/comm"; do
   sleep 0.1
   leader=$(cut -d' ' -f1 "/proc/$nspawn/task/$nspawn/children")
 done

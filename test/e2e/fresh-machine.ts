@@ -76,7 +76,7 @@ function followDocuments(leader: string): void {
   type('[ "$(dig +short @127.0.0.1 site.nacos)" = 127.0.0.1 ] && cairn why site')
   // Zone files and transfers are off by default but have dashboard panels, so enable them.
   type(`sudo cp zones/example.test.zone /etc/cairn/zones/
-    sudo sed -i 's|^#transfer_allow = .*|transfer_allow = ["127.0.0.1"]|' /etc/cairn/cairn.toml
+    echo 'dns.transfer_allow = ["127.0.0.1"]' | sudo tee /etc/cairn/conf.d/transfers.toml
     cairn server --check-config && sudo systemctl restart cairn`)
   type(blockWith('docs/operations/monitoring.md', 'apt install prometheus'))
   run('nsenter', ['-t', leader, '-n', process.execPath, HERE, 'boards'])

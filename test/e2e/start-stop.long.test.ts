@@ -335,6 +335,14 @@ describe('SIGHUP', () => {
   })
 })
 
+test('a reload reads a drop-in that was added after the start', async () => {
+  const cwd = folder({ 'cairn.toml': 'log.level = "warn"\n' })
+  await using server = await TestServer.start({ flags: ['--config=cairn.toml'] }, cwd)
+  fill(cwd, { 'conf.d/log.toml': 'log.level = "info"\n' })
+  server.signal('SIGHUP')
+  await server.logged('reloaded')
+})
+
 test('0.0.0.0 listens on every IPv4 address, even if one is also listed', async () => {
   await using server = await TestServer.start({ flags: ['--listen=0.0.0.0,127.0.0.1'] })
   expect(server.banner).toContain('0.0.0.0:')

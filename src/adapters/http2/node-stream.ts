@@ -1,17 +1,22 @@
-import { constants, type OutgoingHttpHeaders, type ServerHttp2Stream } from 'node:http2'
+import type * as http2 from 'node:http2'
 import type { StreamHandler, Http2Options, Http2Stream } from './transport.ts'
 
-const HEADERS: OutgoingHttpHeaders = { ':status': 200, 'content-type': 'application/grpc' }
+/** Loads `node:http2` on first use, so that it takes no memory with the default engine. */
+export function loadHttp2(): typeof http2 {
+  return process.getBuiltinModule('node:http2')
+}
+
+const HEADERS: http2.OutgoingHttpHeaders = { ':status': 200, 'content-type': 'application/grpc' }
 
 /** A gRPC call's stream, implemented on `node:http2`. */
 export class NodeStream implements Http2Stream {
   readonly id: number
-  readonly #stream: ServerHttp2Stream
+  readonly #stream: http2.ServerHttp2Stream
   readonly #peer: { unreadBytes: number }
   readonly #options: Pick<Http2Options, 'unread' | 'messageBytesMax'>
 
   constructor(
-    stream: ServerHttp2Stream,
+    stream: http2.ServerHttp2Stream,
     peer: { unreadBytes: number },
     options: Pick<Http2Options, 'unread' | 'messageBytesMax'>,
   ) {
@@ -81,11 +86,11 @@ export class NodeStream implements Http2Stream {
   }
 
   cancel(): void {
-    this.#stream.close(constants.NGHTTP2_CANCEL)
+    this.#stream.close(loadHttp2().constants.NGHTTP2_CANCEL)
   }
 
   decline(): void {
-    this.#stream.close(constants.NGHTTP2_REFUSED_STREAM)
+    this.#stream.close(loadHttp2().constants.NGHTTP2_REFUSED_STREAM)
   }
 
   pause(): void {

@@ -1,17 +1,9 @@
-import {
-  constants,
-  createSecureServer,
-  createServer,
-  type Http2SecureServer,
-  type Http2Server,
-  type ServerHttp2Session,
-  type ServerOptions,
-} from 'node:http2'
+import type { Http2SecureServer, Http2Server, ServerHttp2Session, ServerOptions } from 'node:http2'
 import type { Socket } from 'node:net'
 import { detectTls } from '../tls/tls-sniffer.ts'
 import { secureOptions, type Certificate } from './certificate.ts'
 import { CloseQueue } from './close-queue.ts'
-import { NodeStream } from './node-stream.ts'
+import { loadHttp2, NodeStream } from './node-stream.ts'
 import type { Http2Transport, Http2Options, Http2Peer } from './transport.ts'
 
 /** Memory limit of one HTTP/2 session, in MB. Above it, the session accepts no new streams. */
@@ -34,7 +26,7 @@ export class NodeHttp2 implements Http2Transport {
       maxSessionMemory: SESSION_MEMORY_MB,
       settings: { maxConcurrentStreams: options.callsMax, enablePush: false },
     }
-    this.#plain = createServer(this.#serverOptions)
+    this.#plain = loadHttp2().createServer(this.#serverOptions)
     this.#plain.on('session', (session) => this.#onSession(session))
   }
 
@@ -42,7 +34,11 @@ export class NodeHttp2 implements Http2Transport {
     const identity = secureOptions(certificate)
     if (this.#secure !== undefined) return this.#secure.setSecureContext(identity)
     const { handshakeMs: handshakeTimeout } = this.#options
-    this.#secure = createSecureServer({ ...this.#serverOptions, ...identity, handshakeTimeout })
+    this.#secure = loadHttp2().createSecureServer({
+      ...this.#serverOptions,
+      ...identity,
+      handshakeTimeout,
+    })
     this.#secure.on('tlsClientError', (_error, socket) => socket.destroy())
     this.#secure.on('session', (session) => this.#onSession(session))
   }
@@ -76,7 +72,7 @@ export class NodeHttp2 implements Http2Transport {
       stream.once('aborted', () => handler.onCancel())
       if (stream.destroyed || stream.closed) return
       const nodeStream = new NodeStream(stream, peer, this.#options)
-      const call = handler.onStream(nodeStream, String(headers[constants.HTTP2_HEADER_PATH]))
+      const call = handler.onStream(nodeStream, String(headers[':path']))
       if (call !== undefined) nodeStream.attach(call)
     })
   }

@@ -1,5 +1,4 @@
 import { packConfigs } from '../../adapters/config-archive/pack.ts'
-import { unpackConfigs } from '../../adapters/config-archive/unpack.ts'
 import type { DnsWorkerPool } from '../../adapters/dns/worker-pool.ts'
 import { expandWildcards } from '../../adapters/dns/local-addresses.ts'
 import type { HttpAdmission } from '../../adapters/http/admission/http-admission.ts'
@@ -55,6 +54,14 @@ import { advertisedHost } from './advertised-host.ts'
 import { releasedKeyOf, type EffectiveSetting } from '../settings/read.ts'
 import type { Settings } from '../settings/settings.ts'
 import { createProxyProtocolReader } from './proxy-protocol.ts'
+
+const ARCHIVES = {
+  pack: packConfigs,
+  async unpack(bytes: Uint8Array) {
+    const { unpackConfigs } = await import('../../adapters/config-archive/unpack.ts')
+    return await unpackConfigs(bytes)
+  },
+}
 
 /**
  * A DNS worker thread counts as stalled if it has not reported that it is alive for this long. The
@@ -272,7 +279,7 @@ export class HttpListeners {
     const { naming, dns } = settings
     return {
       ...engine,
-      archives: { pack: packConfigs, unpack: unpackConfigs },
+      archives: ARCHIVES,
       clock,
       admission,
       pushes,

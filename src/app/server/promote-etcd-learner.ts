@@ -1,5 +1,4 @@
-import { EtcdClient, type EtcdClientOptions } from '../../adapters/etcd/client.ts'
-import { MEMBER_PROMOTE } from '../../adapters/etcd/proto/cluster.ts'
+import type { EtcdClientOptions } from '../../adapters/etcd/client.ts'
 import type { RaftMember } from '../../core/cluster/raft-status.ts'
 import type { EngineClock, Telemetry } from '../../engine/ports.ts'
 import { CairnError } from '../../kernel/errors.ts'
@@ -42,6 +41,8 @@ export function promoteLearner({ settings, raft, clock, telemetry }: LearnerOpti
  */
 async function promote(self: RaftMember, access: EtcdClientOptions | undefined): Promise<boolean> {
   if (access === undefined) return false
+  const { EtcdClient } = await import('../../adapters/etcd/client.ts')
+  const { MEMBER_PROMOTE } = await import('../../adapters/etcd/proto/cluster.ts')
   using client = new EtcdClient(access)
   try {
     await client.call(MEMBER_PROMOTE, self.id)

@@ -1,5 +1,4 @@
 import type { EtcdClientOptions } from '../../adapters/etcd/client.ts'
-import { readRaftStatus } from '../../adapters/etcd/raft-status.ts'
 import { standaloneRaftView, buildRaftView, type RaftView } from '../../core/cluster/raft-status.ts'
 import type { EngineClock } from '../../engine/ports.ts'
 import { CairnError } from '../../kernel/errors.ts'
@@ -40,6 +39,7 @@ export class RaftStatusReader {
     const { server, cluster } = this.#settings
     const access = this.access()
     if (access === undefined) return standaloneRaftView(server.name)
+    const { readRaftStatus } = await import('../../adapters/etcd/raft-status.ts')
     try {
       return buildRaftView(await readRaftStatus(access))
     } catch (error) {

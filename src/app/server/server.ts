@@ -25,7 +25,7 @@ import { isLoopbackOnly } from './listen-addresses.ts'
 import { answerPolicy } from './dns/settings.ts'
 import { HttpListeners } from './http.ts'
 import { BackupManager } from './backups.ts'
-import { BridgeSubsystem } from './bridges.ts'
+import type { BridgeSubsystem } from './bridges.ts'
 import { ClusterSubsystem } from './cluster.ts'
 import { DnsSubsystem } from './dns.ts'
 import { GrpcSubsystem } from './grpc.ts'
@@ -135,12 +135,11 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     await stop(false)
     throw error
   }
-  const bridges = new BridgeSubsystem(engine.bridges, options.log)
+  const reloadBridges = createBridgeLoader(engine, options.log)
   let isStopping = false
-  const loaded = loading.then(() => {
-    if (isStopping) return
-    bridges.reload(settings)
-    http.setReady()
+  const loaded = loading.then(async () => {
+    if (!isStopping) await reloadBridges(settings)
+    if (!isStopping) http.setReady()
   })
   cluster?.announce(http.listening)
   const completenessCheck = dns.trackCompleteness(engine, clock)
@@ -164,7 +163,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       // Reloads the credentials that the peer network uses, too.
       storage.shared?.reload(next)
       cluster?.reload(next)
-      bridges.reload(next)
+      reloadBridges(next).catch(options.onFatalError)
       engine.notifier?.setStatic(loadWebhooks(next, options.log, secrets))
     },
     stop: async () => {
@@ -180,6 +179,21 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
 }
 
 /** Stops everything except DNS, whose workers do not depend on the engine. */
+/** Returns a function that applies the bridge settings. It loads the code with the first bridge. */
+function createBridgeLoader(engine: Engine, log: Log): (settings: Settings) => Promise<void> {
+  let loading: Promise<BridgeSubsystem> | undefined
+  return async (settings) => {
+    if (loading === undefined && settings.bridge.length === 0) {
+      // Removes the instances that former bridges imported.
+      engine.bridges.retain(new Set())
+      return
+    }
+    loading ??= import('./bridges.ts').then((code) => new code.BridgeSubsystem(engine.bridges, log))
+    const bridges = await loading
+    bridges.reload(settings)
+  }
+}
+
 async function stopSubsystems(subsystems: Subsystems): Promise<void> {
   const { engine, http, grpc, cluster, checks, passwords, pushes } = subsystems
   grpc.stop()

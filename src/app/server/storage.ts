@@ -16,7 +16,7 @@ import { hasOperatorKey, saveOperatorKey } from './operator-key.ts'
 import type { Settings } from '../settings/settings.ts'
 import { migrateStandaloneData } from './standalone-migration.ts'
 import { openClockFile, readClockState } from './clock-file.ts'
-import { openSharedStore, type SharedStore } from './etcd-store.ts'
+import type { SharedStore } from './etcd-store.ts'
 
 /** The file name of a standalone server's durable store, from which backups are made. */
 export const DURABLE_DB_FILE = 'durable.db'
@@ -189,6 +189,7 @@ async function openShared(
   onFull: (isFull: boolean) => void,
 ): Promise<OpenedStore> {
   const { dataDir } = settings.server
+  const { openSharedStore } = await import('./etcd-store.ts')
   const shared = await openSharedStore(
     settings,
     join(dataDir, REPLICA_DB_FILE),

@@ -1,4 +1,3 @@
-import { once } from 'node:events'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
@@ -32,6 +31,8 @@ function spell(name: string, bits: number): string {
 
 /** Maximum pipelined requests per connection. */
 const AT_ONCE = 8
+/** On a busy host, the server rejects requests that waited during a stall. */
+const ATTEMPTS_MAX = 10
 
 /** Registers all instances over one pipelined connection. */
 async function fillRegistry(http: number, size: number): Promise<void> {
@@ -42,16 +43,30 @@ async function fillRegistry(http: number, size: number): Promise<void> {
       : `${query}&metadata=protocol=http,${NO_BEATS}`
     return `POST /nacos/v1/ns/instance?${lasting} ${head}\r\n`
   })
-  const socket = connect({ host: '127.0.0.1', port: http })
-  for (let i = 0; i < requests.length; i += AT_ONCE) {
-    const some = requests.slice(i, i + AT_ONCE)
-    socket.write(some.join(''))
-    for (let text = ''; text.split('\r\n\r\nok').length <= some.length;) {
-      const [chunk] = (await once(socket, 'data')) as [Buffer]
-      text += chunk.toString('latin1')
-    }
+  let done = 0
+  for (let attempt = 0; done < requests.length; attempt++) {
+    if (attempt === ATTEMPTS_MAX) throw new Error(`registration ${done} keeps failing`)
+    done += await sendUntilRejected(http, requests.slice(done))
   }
-  socket.destroy()
+}
+
+/** Returns how many requests succeeded before the server rejected one or closed the connection. */
+async function sendUntilRejected(port: number, requests: readonly string[]): Promise<number> {
+  const socket = connect({ host: '127.0.0.1', port }).setEncoding('latin1')
+  let done = 0
+  let text = ''
+  socket.write(requests.slice(0, AT_ONCE).join(''))
+  for await (const chunk of socket) {
+    text += String(chunk)
+    if (/HTTP\/1\.1 [45]/.test(text)) break
+    const expected = Math.min(AT_ONCE, requests.length - done)
+    if (text.split('\r\n\r\nok').length <= expected) continue
+    done += expected
+    if (done === requests.length) break
+    text = ''
+    socket.write(requests.slice(done, done + AT_ONCE).join(''))
+  }
+  return done
 }
 
 /** A signed zone with fake signatures, since only their cost matters. */

@@ -49,7 +49,7 @@ class Host {
     for (const [name, file] of Object.entries(packages)) copyFileSync(file, this.#path(name))
     this.do(`ip addr add ${SECOND_ADDRESS}/24 dev host0; mkdir -p /etc/cairn/zones`)
     this.write('/etc/cairn/zones/example.test.zone', ZONE)
-    this.log(this.do('systemctl --version | head -n 1'))
+    this.log(`systemd ${this.do('systemctl show -p Version --value')}`)
   }
 
   do(script: string): string {

@@ -1,24 +1,29 @@
 /** Longer strings are not interned, so the table holds at most 512 KiB of text. */
 const LENGTH_MAX = 64
-/** The table is emptied when it reaches this size. Frequent strings return at once. */
-const ENTRIES_MAX = 4_096
+const SLOTS = 4_096
 /** V8 copies shorter substrings and concatenations instead of referring to their sources. */
 const SLICE_LENGTH_MIN = 13
+/** Only the ends of a string are hashed. A collision merely loses some sharing. */
+const HASHED_PER_END = 4
 
-const table = new Map<string, string>()
+/** A direct-mapped cache: a new string replaces the one in its slot. */
+const table = Array.from({ length: SLOTS }, () => '')
 
 /**
  * Returns an equal string that is shared with other recent callers, so that a text repeated in many
  * records is stored once. Returns a long string unchanged.
  */
 export function intern(text: string): string {
-  if (text.length > LENGTH_MAX) return text
-  const shared = table.get(text)
-  if (shared !== undefined) return shared
-  if (table.size === ENTRIES_MAX) table.clear()
-  const copy = detach(text)
-  table.set(copy, copy)
-  return copy
+  const { length } = text
+  if (length > LENGTH_MAX) return text
+  let hash = length
+  for (let i = Math.min(length, HASHED_PER_END) - 1; i >= 0; i--) {
+    const ends = (text.charCodeAt(i) << 8) ^ text.charCodeAt(length - 1 - i)
+    hash = Math.imul(hash ^ ends, 0x9e37_79b1)
+  }
+  const slot = (hash >>> 16) % SLOTS
+  const shared = table[slot]
+  return shared === text ? shared : (table[slot] = detach(text))
 }
 
 /** Returns an equal string that does not keep the larger string alive from which it was cut. */

@@ -35,8 +35,10 @@ const CAUSES = [
  * time.
  */
 const RESETS_MAX = 200
-/** Number of closed connections that are cleaned up in one registry commit. */
+/** Maximum number of closed connections that are cleaned up in one registry commit. */
 const CLEANUP_BATCH = 10
+/** No further connection joins a commit once the commit affects this many services. */
+const CLEANUP_SERVICES = 500
 
 /**
  * Time after which a connection is closed if all its requests were denied. Closing makes the client
@@ -312,7 +314,13 @@ export class GrpcClients {
    */
   #cleanUpBatch(client: string): void {
     const closed = this.#closed.get(client) ?? []
-    const batch = closed.splice(-CLEANUP_BATCH)
+    const batch: GrpcConnection[] = []
+    for (let services = 0; batch.length < CLEANUP_BATCH && services < CLEANUP_SERVICES;) {
+      const connection = closed.pop()
+      if (connection === undefined) break
+      batch.unshift(connection)
+      services += this.#deps.connections.serviceCountOf(connection.id)
+    }
     for (const connection of batch) connection.release()
     // On shutdown, keep the registrations: they are restored after a restart, and the clients
     // reconnect.

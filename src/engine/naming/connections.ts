@@ -98,6 +98,11 @@ export class ClientConnections {
     this.#registry.commit(changes)
   }
 
+  /** Returns the number of services in which a connection has instances. */
+  serviceCountOf(connection: ConnectionId): number {
+    return this.#held.serviceCountOf(connection)
+  }
+
   /** Returns the open connection that keeps an instance alive, if any. */
   ownerOf(ref: ServiceRef, instance: Instance | undefined): ConnectionId | undefined {
     if (instance?.connection === undefined) return undefined

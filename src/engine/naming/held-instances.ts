@@ -16,6 +16,10 @@ export class HeldInstances {
     return typeof keys === 'object' ? keys.has(key) : keys === key
   }
 
+  serviceCountOf(connection: ConnectionId): number {
+    return this.#byConnection.get(connection)?.size ?? 0
+  }
+
   keysIn(connection: ConnectionId, ref: ServiceRef): readonly InstanceKey[] {
     return listOf(this.#byConnection.get(connection)?.get(ref))
   }

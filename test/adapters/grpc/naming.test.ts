@@ -1,4 +1,7 @@
 import { describe, expect, test } from 'vitest'
+import { connectionId } from '../../../src/core/registry/ids.ts'
+import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
+import { instance, ref } from '../../core/registry/build.ts'
 import type { GrpcClient, ReceivedGrpcMessage } from './client.ts'
 import { deregister, host, of, register, subscribe } from './requests.ts'
 import { GrpcFixture } from './fixture.ts'
@@ -160,4 +163,23 @@ test('a client is listed from its setup until its connection closes', async () =
   expect(known).toMatchObject({ ip: '127.0.0.1', agent: 'Nacos-Go-Client:v2.3.5' })
   client[Symbol.dispose]()
   await fixture.until(() => clients.size === 0)
+})
+
+test('closed connections with many instances are cleaned up in separate commits', async () => {
+  await using fixture = await GrpcFixture.start()
+  const { registry, connections } = fixture.built.member
+  const clients = [await fixture.connect(), await fixture.connect()]
+  for (const [n, id] of [...connections.clients.keys()].entries()) {
+    for (let i = 0; i < 500; i++) {
+      const grant = internalGrant({ action: 'write', service: ref(`s${i}`) } as const)
+      connections.register(grant, connectionId(id), [instance(n)])
+    }
+  }
+  const sizes: number[] = []
+  registry.onCommit((changes) => sizes.push(changes.length))
+  // Both connections time out in the same tick.
+  fixture.built.clock.pass(60_000)
+  await Promise.all(clients.map((client) => client.closed))
+  await fixture.until(() => connections.clients.size === 0)
+  expect(sizes).toEqual([500, 500])
 })

@@ -281,8 +281,7 @@ export function createEngine(
     await durable.start()
     const onPage = (page: ReadonlyMap<string, string>): void => views.notifier?.restore(page)
     await restoreInstances({ ...ports, registry, distro, onPage })
-    // Clients of instances that were not loaded yet were told to use the default interval.
-    if (registry.load.isLarge) health.pauseFor(switches.current.clientBeatInterval)
+    health.pauseFor(registry.load.graceMs)
     registry.load.finish(registry.snapshot)
     await distro?.start()
     roles.start()

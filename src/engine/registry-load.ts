@@ -10,6 +10,9 @@ import type { ZonePublisher } from './ports.ts'
  */
 const LARGE_ENTRIES = 100_000
 
+/** The time that the server needs to handle one registration. */
+const REGISTRATION_MS = 0.1
+
 /** JavaScript and the store sort strings differently from these code units on. */
 const SORTS_DIFFERENTLY = /[\uD800-\uFFFF]/
 
@@ -55,6 +58,14 @@ export class RegistryLoad {
   /** Resolves when `isLarge` becomes true, which may be never. */
   get whenLarge(): Promise<void> {
     return this.#large.promise
+  }
+
+  /**
+   * How long heartbeat timeouts wait after a large load, so that no instance expires while its
+   * client is still queueing to register again.
+   */
+  get graceMs(): number {
+    return this.isLarge ? this.#entryCount * REGISTRATION_MS : 0
   }
 
   begin(): void {

@@ -86,6 +86,18 @@ describe('heartbeat expiry', () => {
     expect(warned.mock.calls).toEqual([['warn', 'leases_extended', facts]])
   })
 
+  test('makes fewer changes per tick while changes are slow, and then recovers', () => {
+    const { member, clock } = build()
+    for (let n = 0; n < 3_000; n++)
+      void member.naming.register(toWrite(ref(`s${n % 7}`)), instance(n))
+    const sizes: number[] = []
+    member.registry.onCommit(({ length }) => {
+      if (sizes.push(length) <= 2) clock.stall(length / 4)
+    })
+    clock.pass(17_000)
+    expect(sizes).toEqual([1_000, 200, 200, 400, 800, 400])
+  })
+
   test('of many instances is spread over several ticks to keep each tick short', () => {
     const { member, clock, telemetry } = build()
     for (let n = 0; n < 3_500; n++)

@@ -96,6 +96,18 @@ test('a write that the saved copy would overwrite is rejected', async () => {
   expect(member.naming.deregister(grant, instance(1).key)).toBe(true)
 })
 
+test('after a large load, timeouts wait until every client can have registered again', async () => {
+  const { member, clock, deliver, finish } = await startLoading()
+  deliver(['a', instance(1)])
+  member.registry.load.advance('z', 1_000_000, member.registry.snapshot)
+  await member.registry.load.whenLarge
+  await finish()
+  clock.pass(114_000)
+  expect(find(member, ref('a'), instance(1))?.healthy).toBe(true)
+  clock.pass(2_000)
+  expect(find(member, ref('a'), instance(1))?.healthy).toBe(false)
+})
+
 test('heartbeat timeouts start when the load ends', async () => {
   const { member, clock, deliver, finish } = await startLoading()
   deliver(['a', instance(1)], ['b', instance(1)])

@@ -17,6 +17,11 @@ const GROUP_ENTRIES = 1000
  */
 const WRITE_ENTRIES = 8 * GROUP_ENTRIES
 const WRITE_SIZE = 1024 * 1024
+/**
+ * Number of entries loaded per event-loop iteration. While V8 marks a large heap, work that
+ * allocates takes about 30 times as long as usual.
+ */
+const LOAD_ENTRIES = 250
 /** Maximum number of entries queued while the disk is full. Beyond it, the oldest are dropped. */
 const PENDING_MAX = 1_000_000
 
@@ -64,9 +69,12 @@ export class SqliteEphemeralStore implements EphemeralStore, AsyncDisposable {
       const { keys, values, next }: SqlitePage = await reading
       // Read the next page while this one is processed.
       reading = next === undefined ? undefined : this.#page(next)
-      onPage(new Map(keys.map((key, i) => [key, values[i] ?? ''])))
-      // Node delivers a thread's messages without returning to the event loop while more arrive.
-      if (reading !== undefined) await setImmediate()
+      for (let from = 0; from < keys.length; from += LOAD_ENTRIES) {
+        // Node delivers a thread's messages without returning to the event loop while more arrive.
+        await setImmediate()
+        const slice = keys.slice(from, from + LOAD_ENTRIES)
+        onPage(new Map(slice.map((key, i) => [key, values[from + i] ?? ''])))
+      }
     }
   }
 

@@ -52,6 +52,12 @@ const WARN_MS = 1_000
 const SCANS_PER_TICK = 20_000
 /** Maximum changes per tick. Each costs about 10 µs including listeners, so 10 ms per tick. */
 const CHANGES_PER_TICK = 1_000
+/**
+ * If a tick takes longer than this, the next ticks make fewer changes. While V8 marks a large heap,
+ * changes take 30 times as long, and requests get only a few ms between two ticks.
+ */
+const TICK_BUDGET_MS = 50
+const CHANGES_PER_TICK_MIN = 50
 /** Maximum leases examined to find which hosts still send heartbeats, which takes about 2 ms. */
 const SOURCES_MAX = 20_000
 /**
@@ -147,6 +153,7 @@ export class LeaseExpiry {
    * without an extension.
    */
   #streakMs = 0
+  #changesPerTick = CHANGES_PER_TICK
   /** Monotonic time until which the lease clock stands still. */
   #pausedUntil = Number.NEGATIVE_INFINITY
   /** The cluster's expiry policy. Undefined on a standalone server. */
@@ -354,10 +361,18 @@ export class LeaseExpiry {
     if (this.clusterPolicy?.isReady === false) return
     this.#isolation.tick()
     const scannedBefore = this.#leases.checkCount
-    const due = this.#leases.takeDue(now, SCANS_PER_TICK, CHANGES_PER_TICK)
+    const startedAt = this.#ports.clock.now()
+    const due = this.#leases.takeDue(now, SCANS_PER_TICK, this.#changesPerTick)
     this.#registry.commit(due.flatMap((entry) => this.#changeFor(entry)))
     this.#registry.commit(this.#emptyServices(now))
     this.#recordMetrics(this.#leases.checkCount - scannedBefore)
+    this.#adaptTo(this.#ports.clock.now() - startedAt)
+  }
+
+  /** Sizes the next tick from the duration of the last one. The size at most doubles. */
+  #adaptTo(tookMs: number): void {
+    const fitting = Math.floor(this.#changesPerTick * Math.min(2, TICK_BUDGET_MS / tookMs))
+    this.#changesPerTick = Math.min(Math.max(fitting, CHANGES_PER_TICK_MIN), CHANGES_PER_TICK)
   }
 
   #changeFor({ lease, state }: DueLease): readonly RegistryChange[] {
@@ -405,7 +420,7 @@ export class LeaseExpiry {
 
   #emptyServices(now: Millis): readonly RegistryChange[] {
     const changes: RegistryChange[] = []
-    let budget = CHANGES_PER_TICK
+    let budget = this.#changesPerTick
     for (const [id, { ref, since }] of this.#empty) {
       if (now - since < this.#options.emptyServiceMs || budget-- === 0) break
       this.#empty.delete(id)

@@ -11,6 +11,9 @@ server | -*)
   export MALLOC_TRIM_THRESHOLD_="${MALLOC_TRIM_THRESHOLD_:-4194304}"
   # Short builtin calls map a second copy of V8's built-in code.
   memory=--no-short-builtin-calls
+  # After a burst, V8 compacts the heap once the process is quiet, and then releases the free pages.
+  # By default each step waits 8 s.
+  memory="$memory --memory-reducer-delay-ms=3000 --memory-pool-timeout=2"
   # V8's own heap limit is at most 4 GiB, however much memory the host or cgroup has.
   case "${NODE_OPTIONS:-}" in
   *--max[-_]old[-_]space[-_]size* | *--max[-_]heap[-_]size*) ;;

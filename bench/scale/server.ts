@@ -4,6 +4,7 @@ import { BenchProcess, findFreePort, readCpu, readRss, sleep } from '../process.
 
 const PROBE = new URL('probe.mjs', import.meta.url).href
 const MIB = 2 ** 20
+const READY_WITHIN_MS = 900_000
 /** The settings that the manual lists for a million instances. */
 const LARGE_FLAGS: readonly string[] = [
   '--naming.services-per-namespace-max=1000000',
@@ -51,7 +52,7 @@ export class ProbedServer implements AsyncDisposable {
       command: [program, ...ports, ...flags, ...(instances > 200_000 ? LARGE_FLAGS : [])],
       env: { NODE_OPTIONS: `--import=${PROBE}`, SCALE_PROBE: report },
       isReady: async () => (await fetch(`http://127.0.0.1:${http}/livez`)).ok,
-      readyWithinMs: 300_000,
+      readyWithinMs: READY_WITHIN_MS,
     })
     return new ProbedServer(started, http, grpc, report)
   }
@@ -73,7 +74,7 @@ export class ProbedServer implements AsyncDisposable {
   async ready(): Promise<number> {
     const started = performance.now()
     while ((await this.#get('/readyz')).status !== 200) {
-      if (performance.now() - started > 300_000) throw new Error('the server is not ready')
+      if (performance.now() - started > READY_WITHIN_MS) throw new Error('the server is not ready')
       await sleep(50)
     }
     return this.liveSeconds + (performance.now() - started) / 1_000

@@ -1,7 +1,6 @@
 import { instanceRecordPrefix } from '../core/registry/records.ts'
 import { findService, type ServiceRef, type Snapshot } from '../core/registry/state.ts'
 import { CairnError } from '../kernel/errors.ts'
-import { WRITE_ACTIONS, type Action } from './auth/actions.ts'
 import type { ZonePublisher } from './ports.ts'
 
 /**
@@ -15,14 +14,6 @@ const REGISTRATION_MS = 0.1
 
 /** JavaScript and the store sort strings differently from these code units on. */
 const SORTS_DIFFERENTLY = /[\uD800-\uFFFF]/
-
-/** Actions whose results cover many services, and would be incomplete during the load. */
-const LIST_ACTIONS: ReadonlySet<Action['action']> = new Set<Action['action']>([
-  'list',
-  'list_namespaces',
-  'see_services',
-  'see_changes',
-])
 
 /**
  * Tracks how much of the saved registry has been loaded at startup, so that the server can run
@@ -97,18 +88,9 @@ export class RegistryLoad {
     if (this.#isLoading) throw loadingError()
   }
 
-  /**
-   * Throws `unavailable` if the action must wait for the load. Heartbeats pass, and so do
-   * registrations, which have the same action and must call `checkFinished`.
-   */
-  checkAction(action: Action): void {
-    if (!this.#isLoading) return
-    if (action.action === 'write' && action.alive !== undefined) return
-    const mustWait =
-      action.action === 'read'
-        ? !this.#hasPassed(instanceRecordPrefix(action.service))
-        : WRITE_ACTIONS.has(action.action) || LIST_ACTIONS.has(action.action)
-    if (mustWait) throw loadingError()
+  /** Throws `unavailable` if some of a service's saved instances may not be loaded yet. */
+  checkService(ref: ServiceRef): void {
+    if (this.#isLoading && !this.#hasPassed(instanceRecordPrefix(ref))) throw loadingError()
   }
 
   #release(snapshot: Snapshot): void {

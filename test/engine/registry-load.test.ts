@@ -4,6 +4,7 @@ import type { Instance } from '../../src/core/registry/instance.ts'
 import { encodeInstanceRecord, instanceRecordKey } from '../../src/core/registry/records.ts'
 import type { Action } from '../../src/engine/auth/actions.ts'
 import { internalGrant } from '../../src/engine/auth/authorizer.ts'
+import { checkLoaded } from '../../src/engine/auth/check-loaded.ts'
 import { instance, ref } from '../core/registry/build.ts'
 import { build, find, type EngineFixture } from './build.ts'
 import { MemoryEphemeralStore } from './memory-ephemeral-store.ts'
@@ -73,7 +74,7 @@ test('a service that yields its DNS name waits for the end of the load', async (
 test('only complete services can be read during the load', async () => {
   const { member, deliver, finish } = await startLoading()
   deliver(['a', instance(1)], ['b', instance(1)])
-  const checks = (action: Action) => (): void => member.registry.load.checkAction(action)
+  const checks = (action: Action) => (): void => checkLoaded(action, member.registry.load)
   expect(checks({ action: 'read', service: ref('a') })).not.toThrow()
   const waiting: readonly Action[] = [
     { action: 'read', service: ref('b') },

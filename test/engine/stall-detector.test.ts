@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import { ANONYMOUS } from '../../src/core/auth/ids.ts'
 import { Authorizer } from '../../src/engine/auth/authorizer.ts'
 import type { Action } from '../../src/engine/auth/actions.ts'
+import { RegistryLoad } from '../../src/engine/registry-load.ts'
 import { Accounts } from '../../src/engine/auth/accounts.ts'
 import { DeniedHeartbeats } from '../../src/engine/auth/denied-heartbeats.ts'
 import { AccessLog } from '../../src/engine/auth/access-log.ts'
@@ -98,7 +99,7 @@ test('a stale request may read but not write', () => {
     anonymousLog: uses,
     deniedLog: uses,
     deniedHeartbeats: refusedSigns,
-    load: { checkAction: () => undefined },
+    load: new RegistryLoad({ publish: () => undefined }),
   })
   const sentAfter = stalls.sentAfter(0)
   clock.stall(10_000)

@@ -18,7 +18,7 @@ import type { AccessLog } from './access-log.ts'
 import type { MaybePromise } from '../store-client.ts'
 import { TokenBucket } from './token-bucket.ts'
 import type { EngineClock } from '../ports.ts'
-import type { RegistryLoad } from '../registry-load.ts'
+import { checkLoaded, type LoadChecks } from './check-loaded.ts'
 import {
   NO_CREDENTIALS,
   type Credentials,
@@ -242,7 +242,7 @@ export interface AuthorizerDeps {
   readonly logins: Pick<Authenticator, 'identify'>
   readonly clock: Pick<EngineClock, 'now' | 'wall' | 'after'>
   readonly stalls: StallDetector
-  readonly load: Pick<RegistryLoad, 'checkAction'>
+  readonly load: LoadChecks
   /** Log of requests that were allowed only through the permissions of `anonymous`. */
   readonly anonymousLog: Pick<AccessLog, 'record' | 'onBeforeList'>
   /** Log of denied requests. */
@@ -313,7 +313,7 @@ export class Authorizer {
     sentAfter: number = Infinity,
   ): MaybePromise<Grant<W>> {
     const { stalls, load } = this.#deps
-    load.checkAction(action)
+    checkLoaded(action, load)
     const origin = { address, credentials, sentAfter, stalls }
     const identity = this.#deps.logins.identify(credentials, clientNetworkOf(address))
     if (!(identity instanceof Promise)) return this.#decide(action, origin, identity)

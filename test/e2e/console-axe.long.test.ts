@@ -47,6 +47,7 @@ const ROUTES = [
   `${CONFIG}/history`,
   `${CONFIG}/history?from=1&to=2`,
   `${CONFIG}/about`,
+  '#/configs/listeners',
   '#/configs/import',
   '#/configs/compare',
   '#/configs/compare?from=prod&config=shop/orders.yaml',

@@ -104,10 +104,9 @@ put() {
   fi
   output=$($lib.new/cairn version 2>&1) || fail "the new version fails to run: $output"
   settings=/etc/cairn/cairn.toml
-  if [ ! -e $settings ]; then
-    settings=$lib.new/cairn.toml
-    mkdir -p /etc/cairn/zones
-  fi
+  [ -e $settings ] || settings=$lib.new/cairn.toml
+  # Removing a package keeps the settings file but deletes this directory if it is empty.
+  mkdir -p /etc/cairn/zones
   output=$($lib.new/cairn server --check-config -c $settings 2>&1) || fail "$output"
   trap - EXIT
   rm $lib.new.tgz

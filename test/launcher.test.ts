@@ -164,7 +164,7 @@ test('Windows is rejected with advice, in Git Bash and by npm', () => {
   mockProgram('uname', '#!/bin/sh\necho MINGW64_NT-10.0 x86_64\n')
   expect(launch('src/main.ts')).toMatchObject({ status: 69, said })
   const windows = 'data:text/javascript,Object.defineProperty(process,"platform",{value:"win32"})'
-  const args = ['--import', windows, join(LAUNCHER, '../packaging/reject-windows.js')]
+  const args = ['--import', windows, join(LAUNCHER, '../packaging/check-platform.js')]
   const result = spawnSync(process.execPath, args, { encoding: 'utf8' })
   expect(result).toMatchObject({ status: 69, stderr: said })
 })

@@ -116,13 +116,15 @@ test.skipIf(!hasDpkg)(
 )
 
 test.skipIf(!hasLintian)(
-  'lintian reports only the bundled Node (skipped without lintian)',
+  'lintian has no errors or warnings apart from the bundled Node (skipped without lintian)',
   () => {
-    const args = ['--fail-on=none', '--tag-display-limit=0', built(/^cairn_/), built(/^cairn-cli_/)]
-    const findings = run('lintian', args).trim().split('\n')
-    // Only this test builds without compression.
-    const expected = /\[usr\/lib\/cairn\/node\]$| uses-no-compression-for-/
-    expect(findings.filter((line) => !expected.test(line))).toEqual([])
+    // Node is removed first, because lintian needs minutes to scan it.
+    const repack = `dpkg-deb -R "$1" tree; rm tree/usr/lib/cairn/node
+      sed -i '/ usr.lib.cairn.node$/d' tree/DEBIAN/md5sums
+      dpkg-deb --root-owner-group -Zgzip -z1 -b tree "$2"; rm -r tree`
+    run('sh', ['-ec', repack, 'sh', built(/^cairn_/), 'server.deb'])
+    run('sh', ['-ec', repack, 'sh', built(/^cairn-cli_/), 'cli.deb'])
+    expect(run('lintian', ['--fail-on=none', 'server.deb', 'cli.deb'])).toBe('')
   },
   SLOW_MS,
 )

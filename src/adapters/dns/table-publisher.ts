@@ -38,7 +38,7 @@ const SWEEP_TIMES = 8
  * wait for the next round.
  */
 const ROUND_MS = 5
-/** Time budget at startup, enough to compile one page of saved instances per round. */
+/** Time budget at startup, enough to keep up with the loading of saved instances. */
 const LOADING_ROUND_MS = 50
 
 export interface PublisherOptions {

@@ -18,10 +18,12 @@ const GROUP_ENTRIES = 1000
 const WRITE_ENTRIES = 8 * GROUP_ENTRIES
 const WRITE_SIZE = 1024 * 1024
 /**
- * Number of entries loaded per event-loop iteration. While V8 marks a large heap, work that
+ * Number of entries loaded in one step. It is small because, while V8 marks a large heap, work that
  * allocates takes about 30 times as long as usual.
  */
 const LOAD_ENTRIES = 250
+/** Time spent on loading per event-loop iteration. */
+const LOAD_MS = 20
 /** Maximum number of entries queued while the disk is full. Beyond it, the oldest are dropped. */
 const PENDING_MAX = 1_000_000
 
@@ -65,13 +67,17 @@ export class SqliteEphemeralStore implements EphemeralStore, AsyncDisposable {
 
   async load(onPage: (page: ReadonlyMap<string, string>) => void): Promise<void> {
     let reading: Promise<SqlitePage> | undefined = this.#page('')
+    let yieldedAt = performance.now()
     while (reading !== undefined) {
       const { keys, values, next }: SqlitePage = await reading
       // Read the next page while this one is processed.
       reading = next === undefined ? undefined : this.#page(next)
       for (let from = 0; from < keys.length; from += LOAD_ENTRIES) {
         // Node delivers a thread's messages without returning to the event loop while more arrive.
-        await setImmediate()
+        if (performance.now() - yieldedAt > LOAD_MS) {
+          await setImmediate()
+          yieldedAt = performance.now()
+        }
         const slice = keys.slice(from, from + LOAD_ENTRIES)
         onPage(new Map(slice.map((key, i) => [key, values[from + i] ?? ''])))
       }

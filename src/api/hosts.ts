@@ -7,7 +7,7 @@ export interface HostListResponse {
   readonly hosts: readonly HostSummaryJson[]
 }
 /** An address or host name, with the number of its instances in each state. */
-export interface HostSummaryJson extends Readonly<Record<InstanceStateCode, number>> {
+interface HostSummaryJson extends Readonly<Record<InstanceStateCode, number>> {
   readonly ip: string
 }
 

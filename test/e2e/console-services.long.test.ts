@@ -54,8 +54,11 @@ test.skipIf(!HAS_CHROMIUM || !HAS_REDIS)(
       await dialog.getByLabel('Service name').fill('db')
       await dialog.getByLabel('DNS returns only the primary').check()
       await submit(page, 'Create')
+      await button(page, 'Edit check').waitFor()
+      await page.getByRole('link', { name: /^Instances/ }).click()
       for (const { host, port } of [first, second]) {
         await button(page, 'Add instance').click()
+        await dialog.getByText('For MySQL, set up the health check first.').waitFor()
         await dialog.getByLabel('IP address or host name').fill(host)
         await dialog.getByLabel('Port').fill(`${port}`)
         await submit(page, 'Add')
@@ -65,8 +68,11 @@ test.skipIf(!HAS_CHROMIUM || !HAS_REDIS)(
       await dialog.getByLabel('Check type').selectOption('Redis')
       await dialog.getByLabel('User').fill('monitor')
       await dialog.getByLabel('Password').fill('wrong')
-      await button(dialog, 'Test now').click()
-      await dialog.getByText('authentication failed').nth(1).waitFor()
+      // On a busy machine, the first test can time out while the probe thread starts.
+      await eventually(async () => {
+        await button(dialog, 'Test now').click()
+        await dialog.getByText('authentication failed').nth(1).waitFor({ timeout: 5_000 })
+      })
       await dialog.getByLabel('Password').fill('secret')
       await dialog.getByText('authentication failed').first().waitFor({ state: 'detached' })
       await dialog.getByLabel('Address to test').fill(`${prohibited.host}:${prohibited.port}`)

@@ -27,7 +27,7 @@ const checkErrorTexts = defineTexts<Readonly<Record<string, string>>>(
     network_not_allowed: 'the server may not connect to this address',
     too_many_on_host: 'too many checks of this host',
     checks_disabled: 'health checks are disabled',
-    busy: 'the server is running too many checks',
+    busy: 'the server is busy',
   },
   {
     refused: '连接被拒绝',
@@ -55,7 +55,7 @@ const checkErrorTexts = defineTexts<Readonly<Record<string, string>>>(
     network_not_allowed: '服务器不允许连接此地址',
     too_many_on_host: '对此主机的检查过多',
     checks_disabled: '健康检查已关闭',
-    busy: '服务器正在执行的检查过多',
+    busy: '服务器繁忙',
   },
 )
 

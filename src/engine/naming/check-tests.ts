@@ -25,7 +25,7 @@ const CLIENTS_MAX = 10_000
 
 type Address = Pick<Instance, 'ip' | 'port'>
 
-export interface CheckTestRequest {
+interface CheckTestRequest {
   /** Undefined for the check of the whole service. */
   readonly cluster: ClusterName | undefined
   readonly input: CheckInput
@@ -33,7 +33,7 @@ export interface CheckTestRequest {
   readonly address: Address | undefined
 }
 
-export interface CheckTestReport {
+interface CheckTestReport {
   /** The number of instances that the check would apply to, including those beyond the limit. */
   readonly total: number
   readonly results: readonly (Address & { readonly result: CheckResult })[]

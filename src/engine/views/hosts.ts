@@ -14,7 +14,7 @@ import { visitServices } from './visit-services.ts'
 /** The number of instances on one address, by state. */
 type HostCounts = Record<InstanceStateCode, number>
 
-export interface HostList {
+interface HostList {
   /** The number of matching hosts, including those beyond the limit. */
   readonly count: number
   readonly hosts: readonly (Readonly<HostCounts> & { readonly ip: string })[]
@@ -30,7 +30,7 @@ export interface HostInstanceView {
   readonly isLast: boolean
 }
 
-export interface HostView {
+interface HostView {
   /** The number of instances on the host, including those beyond the limit. */
   readonly count: number
   readonly instances: readonly HostInstanceView[]

@@ -54,7 +54,7 @@ export interface InstanceView {
 }
 
 /** How every DNS name of a service divides its answers among the instances. */
-export interface SharesView {
+interface SharesView {
   /** The service's own DNS name, without the zone. */
   readonly dns: string
   /** The service's own name, which has no label, followed by its extra names. */

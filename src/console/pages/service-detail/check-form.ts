@@ -6,10 +6,10 @@ const REQUEST = ['path', 'status', 'headers'] as const
 const TLS = ['server_name', 'verify', 'ca'] as const
 const LOGIN = ['user', 'password'] as const
 /** The options of every type except `none`. */
-export const COMMON_OPTIONS = ['port', 'interval', 'timeout', 'rise', 'fall'] as const
+const COMMON_OPTIONS = ['port', 'interval', 'timeout', 'rise', 'fall'] as const
 
 /** The options of each type of check, apart from the common ones, in the order of the form. */
-export const TYPE_OPTIONS = {
+const TYPE_OPTIONS = {
   tcp: [],
   http: REQUEST,
   https: [...REQUEST, ...TLS],
@@ -20,7 +20,7 @@ export const TYPE_OPTIONS = {
   none: [],
 } as const
 
-export type CheckType = keyof typeof TYPE_OPTIONS
+type CheckType = keyof typeof TYPE_OPTIONS
 export type CheckOption = (typeof TYPE_OPTIONS)[CheckType][number] | (typeof COMMON_OPTIONS)[number]
 
 /** The text of a check's form fields. An empty field leaves the option at its default. */

@@ -26,10 +26,7 @@ interface Props {
 }
 
 /** Returns an instance's role. A former primary counts as superseded even while it is down. */
-export function roleOf(
-  { superseded }: ServiceResponse,
-  instance: InstanceJson,
-): InstanceJson['role'] {
+function roleOf({ superseded }: ServiceResponse, instance: InstanceJson): InstanceJson['role'] {
   const isMarked = superseded.includes(formatInstanceEndpoint(instance).toLowerCase())
   return instance.role ?? (isMarked ? 'superseded' : undefined)
 }

@@ -32,7 +32,7 @@ function CreateDialog({ onClose }: { onClose: () => void }) {
       // The route is stored before any instance exists, so DNS never returns a replica.
       metadata: isDatabase ? JSON.stringify({ [ROUTE_KEY]: PRIMARY_ROUTE }) : undefined,
     })
-    navigate(['services', groupName, serviceName])
+    navigate(['services', groupName, serviceName, ...(isDatabase ? ['checks'] : [])])
   }
   // The server would read the part before `@@` as the group.
   const rules = { required: true, pattern: '(?!.*@@).*\\S.*', spellcheck: false }

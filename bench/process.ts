@@ -147,6 +147,11 @@ export class BenchProcess implements AsyncDisposable {
     return new BenchProcess(launch.name, child, output, performance.now() - started)
   }
 
+  /** The end of what the process has written to its standard output and standard error. */
+  get output(): string {
+    return this.#output.said
+  }
+
   /** Registers a directory to delete on disposal. */
   owns(directory: string): this {
     this.#directories.push(directory)

@@ -1,160 +1,254 @@
 import { mkdtempSync } from 'node:fs'
-import { Agent, request } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { parseArgs } from 'node:util'
 import { GrpcClient } from '../test/adapters/grpc/client.ts'
 import { of, register, subscribe } from '../test/adapters/grpc/requests.ts'
 import { formatTable, median, round } from './dns/report.ts'
-import { startCairn } from './dns/subjects.ts'
+import { freeHttpPort } from '../test/free-port.ts'
 import {
+  BenchProcess,
   cpuSince,
   describeMachine,
-  findFreePort,
   pinSelf,
   readCpu,
+  root,
   SERVER_CORE,
-  BenchProcess,
+  sleep,
 } from './process.ts'
+import { HttpClient } from './rnacos/http-client.ts'
 
-// `node bench/rnacos.bench.ts RNACOS [rounds]`: what a request costs Cairn, and the Rust server
-// r-nacos beside it (`cargo install rnacos`): processor time, in turn, each on the same core.
+const USAGE = `CPU time per request of the built server with default settings, and of r-nacos
+(\`cargo install rnacos\`). Run \`npm run build\` first.
 
-const CONCURRENCY = 50
-const CLIENTS = 100
-const REQUESTS = 3_000
-/** Requests in the unmeasured warm-up round. */
-const WARM_UP_REQUESTS = 10_000
+node bench/rnacos.bench.ts RNACOS [options]
+
+  --runs N        Number of runs, each with new servers. Medians are printed (5).
+  --only PATTERN  Measure only the requests whose name matches this regular expression.
+  --program PATH  The command of another build (dist/cairn).
+  --flag FLAG     Pass a flag to Cairn, such as --flag=--log.level=warn.`
+
+const CONCURRENCY = 32
+const GRPC_CLIENTS = 100
 const GRPC_OFFSET = 1_000
+/** The servers take turns after this many requests, so that both see the same machine load. */
+const SLICE = 2_000
+/** The number of requests in each phase. The warm-up is not reported. */
+const PHASES = { cold: 10_000, warmUp: 20_000, steady: 30_000 }
+const SLICE_TIMEOUT_MS = 30_000
+const KEYS = 500
 
 interface Server {
-  readonly name: string
-  readonly subject: BenchProcess
+  readonly process: BenchProcess
   readonly httpPort: number
-  readonly clients: readonly GrpcClient[]
+  readonly grpc: readonly GrpcClient[]
+  http: readonly HttpClient[]
 }
 
-type SendRequest = (server: Server, n: number) => Promise<boolean>
+/** Sends request number `n` as one of the concurrent senders. Resolves to true on success. */
+type Send = (server: Server, n: number, sender: number) => Promise<boolean>
 
-const agent = new Agent({ keepAlive: true, maxSockets: CONCURRENCY })
-
-/**
- * Creates an HTTP request sender. In the path, `*` cycles through 1,000 values and `!` is unique.
- */
-function http(method: string, path: string): SendRequest {
-  return ({ httpPort: port }, n) =>
-    new Promise((resolve, reject) => {
-      const target = `/nacos/v1/${path.replaceAll('*', String(n % 1_000)).replaceAll('!', String(n))}`
-      request({ agent, method, host: '127.0.0.1', port, path: target }, (answer) => {
-        answer.resume().on('end', () => resolve(answer.statusCode === 200))
-      })
-        .on('error', reject)
-        .end()
-    })
-}
-
-function grpc(type: string, bodyOf: (n: number) => object): SendRequest {
-  return async ({ clients }, n) => {
-    const answer = await clients[n % CLIENTS]?.request(type, bodyOf(n))
-    return answer?.json['resultCode'] === 200
+/** In the path and the form, `*` cycles through `KEYS` values and `!` is unique. */
+function http(method: string, path: string, form = ''): Send {
+  return async (server, n, sender) => {
+    const fill = (text: string): string => text.replace('*', `${n % KEYS}`).replace('!', `${n}`)
+    return (
+      (await server.http[sender]?.request(method, `/nacos/v1/${fill(path)}`, fill(form))) ?? false
+    )
   }
 }
 
-const INSTANCE = 'serviceName=s-*&ip=10.1.0.1&port=80'
+function grpc(type: string, bodyOf: (n: number) => object): Send {
+  return async (server, n) => {
+    const response = await server.grpc[n % GRPC_CLIENTS]?.request(type, bodyOf(n))
+    return response?.json['resultCode'] === 200
+  }
+}
+
+const INSTANCE = 'serviceName=s-*&ip=127.1.0.1&port=80'
 const CONFIG = { group: 'G', tenant: '' }
+const HTTP_REGISTER = http('POST', `ns/instance?${INSTANCE}&metadata=v%3D!`)
+const HTTP_PUBLISH = http('POST', 'cs/configs', 'dataId=c-*&group=G&content=hello!')
+const GRPC_REGISTER = grpc('InstanceRequest', (n) => {
+  return register(`g-${n % KEYS}`, 1, { ip: '127.1.0.2', metadata: { v: String(n) } })
+})
 
-const KINDS: Readonly<Record<string, SendRequest>> = {
-  'HTTP register': http('POST', `ns/instance?${INSTANCE}&metadata=v%3D!`),
-  'HTTP heartbeat': http('PUT', `ns/instance/beat?${INSTANCE}`),
-  'HTTP list': http('GET', 'ns/instance/list?serviceName=s-*'),
-  'HTTP publish': http('POST', 'cs/configs?dataId=c-*&group=G&content=!'),
-  'gRPC empty call': grpc('HealthCheckRequest', () => ({})),
-  'gRPC register': grpc('InstanceRequest', (n) => {
-    return register(`g-${n % 1_000}`, 1 + (n % CLIENTS), { metadata: { v: String(n) } })
-  }),
-  'gRPC query': grpc('ServiceQueryRequest', (n) => {
-    return of(`g-${n % 1_000}`, { cluster: '', healthyOnly: false })
-  }),
-  'gRPC subscribe': grpc('SubscribeServiceRequest', (n) => subscribe(`g-${n % 1_000}`)),
-  'gRPC publish': grpc('ConfigPublishRequest', (n) => {
-    return { ...CONFIG, dataId: `d-${n % 1_000}`, content: String(n), additionMap: {} }
-  }),
-  'gRPC get': grpc('ConfigQueryRequest', (n) => ({ ...CONFIG, dataId: `d-${n % 1_000}` })),
+/** Each request, followed by the request that creates its data, if it needs any. */
+const REQUESTS: Readonly<Record<string, readonly [Send, Send?]>> = {
+  'HTTP register': [HTTP_REGISTER],
+  'HTTP heartbeat': [http('PUT', `ns/instance/beat?${INSTANCE}`), HTTP_REGISTER],
+  'HTTP instance list': [http('GET', 'ns/instance/list?serviceName=s-*'), HTTP_REGISTER],
+  'HTTP publish': [HTTP_PUBLISH],
+  'HTTP get config': [http('GET', 'cs/configs?dataId=c-*&group=G'), HTTP_PUBLISH],
+  'gRPC empty call': [grpc('HealthCheckRequest', () => ({}))],
+  'gRPC register': [GRPC_REGISTER],
+  'gRPC query': [
+    grpc('ServiceQueryRequest', (n) => of(`g-${n % KEYS}`, { cluster: '', healthyOnly: false })),
+    GRPC_REGISTER,
+  ],
+  'gRPC subscribe': [grpc('SubscribeServiceRequest', (n) => subscribe(`g-${n % KEYS}`))],
+  'gRPC publish': [
+    grpc('ConfigPublishRequest', (n) => {
+      return { ...CONFIG, dataId: `d-${n % KEYS}`, content: `hello${n}`, additionMap: {} }
+    }),
+  ],
+  'gRPC get config': [
+    grpc('ConfigQueryRequest', (n) => ({ ...CONFIG, dataId: `c-${n % KEYS}` })),
+    HTTP_PUBLISH,
+  ],
 }
 
-/** µs of processor time for each request. */
-async function cost(server: Server, send: SendRequest, count: number): Promise<number> {
-  const before = readCpu(server.subject.pid)
-  for (let from = 0; from < count; from += CONCURRENCY) {
-    const some = Array.from({ length: CONCURRENCY }, (_, i) => send(server, from + i))
-    if ((await Promise.all(some)).includes(false))
-      throw new Error(`${server.name} rejected a request`)
+async function sendRange(server: Server, send: Send, from: number, count: number): Promise<void> {
+  let next = from
+  const senders = Array.from({ length: CONCURRENCY }, async (_, sender) => {
+    while (next < from + count) {
+      if (await send(server, next++, sender)) continue
+      throw new Error(`${server.process.name} rejected a request`)
+    }
+  })
+  const timeout = Promise.withResolvers<never>()
+  const error = new Error(`${server.process.name} stopped responding`)
+  const timer = setTimeout(() => timeout.reject(error), SLICE_TIMEOUT_MS)
+  await Promise.race([Promise.all(senders), timeout.promise]).finally(() => clearTimeout(timer))
+}
+
+/** Returns each server's CPU time per request in µs, including its work between its turns. */
+async function measure(
+  servers: readonly Server[],
+  send: Send,
+  from: number,
+  count: number,
+): Promise<readonly number[]> {
+  const meters = servers.map(({ process: { pid } }) => ({ pid, before: readCpu(pid) }))
+  for (let n = from; n < from + count; n += SLICE) {
+    for (const server of servers) await sendRange(server, send, n, SLICE)
   }
-  return cpuSince(server.subject.pid, before).run / 1_000 / count
+  return meters.map(({ pid, before }) => cpuSince(pid, before).run / 1_000 / count)
 }
 
-async function connectClients(port: number): Promise<readonly GrpcClient[]> {
-  const clients = Array.from({ length: CLIENTS }, () => new GrpcClient(port))
+type Command = (directory: string, port: number) => readonly string[]
+
+async function start(
+  name: string,
+  command: Command,
+  stack: AsyncDisposableStack,
+  attempts = 10,
+): Promise<Server> {
+  const directory = mkdtempSync(join(tmpdir(), 'cairn-bench-'))
+  const httpPort = await freeHttpPort()
+  const url = `http://127.0.0.1:${httpPort}/nacos/v1/ns/operator/metrics`
+  const process = await BenchProcess.start({
+    name,
+    cores: [SERVER_CORE],
+    command: command(directory, httpPort),
+    isReady: async () => (await fetch(url)).ok,
+  })
+  stack.use(process.owns(directory))
+  // r-nacos responds before it has elected itself leader.
+  await sleep(2_000)
+  // On one core, r-nacos 0.8.8 sometimes loses a thread at startup and later hangs.
+  if (process.output.includes('panicked')) {
+    await process[Symbol.asyncDispose]()
+    if (attempts > 1) return start(name, command, stack, attempts - 1)
+    throw new Error(`${name} did not start cleanly:\n${process.output}`)
+  }
+  const clients = Array.from({ length: GRPC_CLIENTS }, () => {
+    return stack.use(new GrpcClient(httpPort + GRPC_OFFSET))
+  })
   for (const client of clients) {
     await client.request('ServerCheckRequest')
     client.setUp({ abilityTable: {} })
   }
-  return clients
+  const keepAlive = setInterval(() => {
+    for (const client of clients) client.request('HealthCheckRequest').catch(() => undefined)
+  }, 5_000)
+  stack.defer(() => clearInterval(keepAlive))
+  return { process, httpPort, grpc: clients, http: [] }
 }
 
-async function startRnacos(binary: string): Promise<Server> {
-  const directory = mkdtempSync(join(tmpdir(), 'rnacos-'))
-  const httpPort = await findFreePort()
-  const subject = await BenchProcess.start({
-    name: 'r-nacos',
-    cores: [SERVER_CORE],
-    command: [binary],
-    env: {
-      RNACOS_CONFIG_DB_DIR: directory,
-      RNACOS_HTTP_PORT: String(httpPort),
-      RNACOS_HTTP_CONSOLE_PORT: '0',
-      RUST_LOG: 'error',
-    },
-    isReady: async () => {
-      const url = `http://127.0.0.1:${httpPort}/nacos/v1/ns/instance/list?serviceName=a`
-      return (await fetch(url)).ok
-    },
-  })
-  const clients = await connectClients(httpPort + GRPC_OFFSET)
-  return { name: 'r-nacos', subject: subject.owns(directory), httpPort, clients }
+/** Cairn's and r-nacos' cost in the cold phase, followed by both in steady state. */
+type Costs = readonly number[]
+
+async function runOnce(
+  commands: Record<string, Command>,
+  only: RegExp,
+): Promise<[string, Costs][]> {
+  await using stack = new AsyncDisposableStack()
+  const servers: Server[] = []
+  for (const [name, command] of Object.entries(commands)) {
+    servers.push(await start(name, command, stack))
+  }
+  const results: [string, Costs][] = []
+  for (const [name, [send, prepare]] of Object.entries(REQUESTS)) {
+    if (!only.test(name)) continue
+    // Idle HTTP connections time out, so each request gets new ones.
+    using connections = new DisposableStack()
+    for (const server of servers) {
+      const connect = (): HttpClient => connections.use(new HttpClient(server.httpPort))
+      server.http = Array.from({ length: CONCURRENCY }, connect)
+      if (prepare !== undefined) await sendRange(server, prepare, 0, KEYS)
+    }
+    const cold = await measure(servers, send, 0, PHASES.cold)
+    await measure(servers, send, PHASES.cold, PHASES.warmUp)
+    const steady = await measure(servers, send, PHASES.cold + PHASES.warmUp, PHASES.steady)
+    results.push([name, [...cold, ...steady]])
+    console.error(name, ...[...cold, ...steady].map((cost) => round(cost, 0)))
+  }
+  return results
+}
+
+function toRow(request: string, runs: readonly Costs[]): Record<string, string> {
+  const cost = (at: number): string => round(median(runs.map((costs) => costs[at] ?? NaN)), 0)
+  const ratios = (at: number): number[] =>
+    runs.map((costs) => (costs[at] ?? NaN) / (costs[at + 1] ?? NaN))
+  return {
+    request,
+    'cold: Cairn, µs': cost(0),
+    'cold: r-nacos, µs': cost(1),
+    'cold ratio': round(median(ratios(0)), 2),
+    'steady: Cairn, µs': cost(2),
+    'steady: r-nacos, µs': cost(3),
+    'steady ratio': round(median(ratios(2)), 2),
+    range: `${round(Math.min(...ratios(2)), 2)} to ${round(Math.max(...ratios(2)), 2)}`,
+  }
 }
 
 async function main(): Promise<void> {
-  const [binary, rounds = '5'] = process.argv.slice(2)
-  if (binary === undefined) throw new Error('pass the path of the rnacos binary')
+  const { values, positionals } = parseArgs({
+    allowPositionals: true,
+    options: {
+      runs: { type: 'string', default: '5' },
+      only: { type: 'string', default: '' },
+      program: { type: 'string', default: join(root, 'dist/cairn') },
+      flag: { type: 'string', multiple: true, default: [] },
+    },
+  })
+  const [binary] = positionals
+  if (binary === undefined) return console.error(USAGE)
+  const commands: Record<string, Command> = {
+    Cairn: (directory, port) => {
+      const flags = [`--server.data-dir=${directory}`, `--http.port=${port}`, '--dns.port=0']
+      return [values.program, ...flags, ...values.flag]
+    },
+    'r-nacos': (directory, port) => {
+      const ports = [`RNACOS_HTTP_PORT=${port}`, 'RNACOS_HTTP_CONSOLE_PORT=0']
+      const env = [`RNACOS_CONFIG_DB_DIR=${directory}`, 'RNACOS_SDK_HOST=127.0.0.1', ...ports]
+      return ['env', ...env, 'RUST_LOG=error', 'RUST_BACKTRACE=0', binary]
+    },
+  }
   await pinSelf()
   console.error(describeMachine())
-  const { subject, httpPort, grpcPort } = await startCairn()
-  await using _ = subject
-  const other = await startRnacos(binary)
-  await using __ = other.subject
-  const servers = [
-    { name: 'Cairn', subject, httpPort, clients: await connectClients(grpcPort) },
-    other,
-  ]
-  const rows = []
-  for (const [kind, send] of Object.entries(KINDS)) {
-    for (const server of servers) await cost(server, send, WARM_UP_REQUESTS)
-    const costs = servers.map((): number[] => [])
-    for (let n = 0; n < Number(rounds); n++) {
-      for (const [i, server] of servers.entries())
-        costs[i]?.push(await cost(server, send, REQUESTS))
-    }
-    const [own = 0, its = 0] = costs.map((one) => median(one))
-    rows.push({
-      request: kind,
-      'Cairn, µs': round(own, 0),
-      'r-nacos, µs': round(its, 0),
-      ratio: round(own / its, 1),
-    })
+  const results: [string, Costs][] = []
+  for (let run = 0; run < Number(values.runs); run++) {
+    results.push(...(await runOnce(commands, new RegExp(values.only))))
   }
+  const rows = [...Map.groupBy(results, ([name]) => name)].map(([name, runs]) => {
+    return toRow(
+      name,
+      runs.map(([, costs]) => costs),
+    )
+  })
   console.log(formatTable(rows))
-  for (const { clients } of servers) for (const client of clients) client[Symbol.dispose]()
-  agent.destroy()
 }
 
 await main()

@@ -4,12 +4,21 @@ import type { MaybePromise } from '../store-client.ts'
 const BYTES_PER_CHARACTER = 2
 const ENTRY_BYTES = 200
 
-/** Size-limited LRU cache of config contents, indexed by store key. */
+interface Entry {
+  readonly text: string
+  /** True if the content was read since the eviction last passed it. */
+  isReferenced: boolean
+}
+
+/**
+ * Size-limited cache of config contents, indexed by store key. It uses second-chance eviction,
+ * which approximates LRU without reordering the map on every read.
+ */
 export class ContentCache {
   readonly #bytesMax: number
   readonly #load: (key: string) => Promise<string | undefined>
-  /** Cached contents, ordered from least to most recently used. */
-  readonly #contents = new Map<string, string>()
+  /** Cached contents, in the order in which the eviction considers them. */
+  readonly #contents = new Map<string, Entry>()
   readonly #loading = new Map<string, Promise<string | undefined>>()
   #bytes = 0
   #loads = 0
@@ -33,11 +42,10 @@ export class ContentCache {
    * it was deleted. Concurrent misses share one load.
    */
   get(key: string): MaybePromise<string | undefined> {
-    const text = this.#contents.get(key)
-    if (text === undefined) return this.#loading.get(key) ?? this.#read(key)
-    this.#contents.delete(key)
-    this.#contents.set(key, text)
-    return text
+    const entry = this.#contents.get(key)
+    if (entry === undefined) return this.#loading.get(key) ?? this.#read(key)
+    entry.isReferenced = true
+    return entry.text
   }
 
   /**
@@ -45,7 +53,7 @@ export class ContentCache {
    * use.
    */
   peek(key: string): MaybePromise<string | undefined> {
-    const text = this.#contents.get(key)
+    const text = this.#contents.get(key)?.text
     if (text !== undefined) return text
     this.#loads++
     return this.#load(key)
@@ -55,19 +63,28 @@ export class ContentCache {
     this.delete(key)
     const bytes = bytesOf(text)
     if (bytes > this.#bytesMax) return
-    this.#contents.set(key, text)
+    if (this.#bytes + bytes > this.#bytesMax) this.#evictTo(this.#bytesMax - bytes)
+    this.#contents.set(key, { text, isReferenced: false })
     this.#bytes += bytes
-    for (const oldest of this.#contents.keys()) {
-      if (this.#bytes <= this.#bytesMax) break
-      this.delete(oldest)
-    }
   }
 
   delete(key: string): void {
-    const text = this.#contents.get(key)
+    const text = this.#contents.get(key)?.text
     if (text === undefined) return
     this.#contents.delete(key)
     this.#bytes -= bytesOf(text)
+  }
+
+  #evictTo(bytes: number): void {
+    // The iterator also visits entries that are moved to the end.
+    for (const [key, entry] of this.#contents) {
+      if (this.#bytes <= bytes) return
+      if (entry.isReferenced) {
+        entry.isReferenced = false
+        this.#contents.delete(key)
+        this.#contents.set(key, entry)
+      } else this.delete(key)
+    }
   }
 
   async #read(key: string): Promise<string | undefined> {

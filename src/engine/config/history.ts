@@ -52,7 +52,7 @@ const LOW_WATER = 0.75
 const READ_CONCURRENCY = 10
 /** Bytes of history removed per batch, which takes a few milliseconds of disk time. */
 const SLICE_BYTES = 8 * 2 ** 20
-/** Maximum number of configs whose history size is tracked, which needs about 25 MB of memory. */
+/** Maximum number of configs whose history size is tracked, which needs about 35 MB of memory. */
 const TRACKED_MAX = 200_000
 /** Maximum number of versions removed per write. Each version has three store entries. */
 const VERSIONS_PER_WRITE = Math.floor(CHANGES_PER_WRITE_MAX / 3)
@@ -70,6 +70,8 @@ export class ConfigHistory implements Disposable {
   #bytes = 0
   /** History size in bytes, by config path. */
   readonly #bytesByPath = new Map<string, number>()
+  /** The number of versions, by config path. Undefined once a config could not be tracked. */
+  #versionsByPath: Map<string, number> | undefined = new Map()
   /**
    * The version ID for the time at which this process started; IDs are time-based. Older versions
    * are missing from `#versions` and `#bytes` until the first `trim` counts them.
@@ -154,7 +156,13 @@ export class ConfigHistory implements Disposable {
     this.#versions += sign
     this.#bytes += sign * bytes
     const before = this.#bytesByPath.get(path)
-    if (before === undefined && this.#bytesByPath.size >= TRACKED_MAX) return
+    if (before === undefined && this.#bytesByPath.size >= TRACKED_MAX) {
+      this.#versionsByPath = undefined
+      return
+    }
+    const versions = (this.#versionsByPath?.get(path) ?? 0) + sign
+    if (versions > 0) this.#versionsByPath?.set(path, versions)
+    else this.#versionsByPath?.delete(path)
     const after = (before ?? 0) + sign * bytes
     if (after > 0) this.#bytesByPath.set(path, after)
     else this.#bytesByPath.delete(path)
@@ -168,8 +176,10 @@ export class ConfigHistory implements Disposable {
    * Returns true if this new version should trigger a check of its config's version count. Only a
    * sample of versions do, because each check reads the config's entire history.
    */
-  #isCountCheckDue({ id }: AgeIndexEntry): boolean {
-    return id % Math.ceil(this.#limits.versionsMax / 4) === 0
+  #isCountCheckDue({ id, path }: AgeIndexEntry): boolean {
+    const { versionsMax } = this.#limits
+    const versions = this.#isCounted ? this.#versionsByPath?.get(path) : undefined
+    return (versions ?? Infinity) > versionsMax && id % Math.ceil(versionsMax / 4) === 0
   }
 
   async #countAll(): Promise<void> {

@@ -51,8 +51,17 @@ export function readReleaseEndpoint(
   })
 }
 
+type Headers = Readonly<Record<string, string>>
+
+/** The headers of releases that clients have read. A release belongs to exactly one channel. */
+const HEADERS = new WeakMap<Found['release'], Headers>()
+
 /** Returns the response headers that describe a config's content in v1 and v2. */
-export function contentHeaders({ channel, release }: Found): Readonly<Record<string, string>> {
+export function contentHeaders(served: Found): Headers {
+  return HEADERS.getOrInsertComputed(served.release, () => formatHeaders(served))
+}
+
+function formatHeaders({ channel, release }: Found): Headers {
   return {
     'cache-control': 'no-cache,no-store',
     'config-type': release.type,

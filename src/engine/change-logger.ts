@@ -1,19 +1,67 @@
 import type { AppliedChange } from '../core/registry/changes.ts'
 import { groupedName } from '../core/registry/state.ts'
-import type { CommitListener } from './registry.ts'
-import type { LogFields, Telemetry } from './ports.ts'
+import { millis, type Millis } from '../kernel/brand.ts'
+import type { EngineClock, LogFields, Telemetry } from './ports.ts'
+
+const WINDOW_MS = millis(1_000)
 
 /**
- * Returns a commit listener that counts and logs registry changes. Restored entries are not logged,
- * since a restart restores thousands.
+ * Counts and logs registry changes. Changes beyond the limit of a one-second window are reported
+ * in one `changes_summarized` event when the window ends, because a log line adds a quarter to the
+ * cost of a registration. Restored entries are not logged, since a restart restores thousands.
  */
-export function logChanges(telemetry: Telemetry): CommitListener {
-  return (changes) => {
+export class ChangeLogger implements Disposable {
+  readonly #telemetry: Pick<Telemetry, 'count' | 'event'>
+  readonly #clock: Pick<EngineClock, 'now' | 'after'>
+  readonly #linesMax: number
+  #windowEnd = -Infinity
+  #lines = 0
+  /** The changes that were not logged, by event name, and the timer that will report them. */
+  #pending: { readonly counts: Record<string, number>; readonly timer: Disposable } | undefined
+
+  /** `linesMax` is the limit per second. With 0, every change is logged. */
+  constructor(
+    telemetry: Pick<Telemetry, 'count' | 'event'>,
+    clock: Pick<EngineClock, 'now' | 'after'>,
+    linesMax: number,
+  ) {
+    this.#telemetry = telemetry
+    this.#clock = clock
+    this.#linesMax = linesMax === 0 ? Infinity : linesMax
+  }
+
+  log(changes: readonly AppliedChange[]): void {
+    const now = this.#clock.now()
+    if (now >= this.#windowEnd) {
+      this.#summarize()
+      this.#windowEnd = now + WINDOW_MS
+      this.#lines = 0
+    }
     for (const change of changes) {
       const name = nameOf(change)
-      telemetry.count('registry_changes', name, 1)
-      if (!isRestored(change)) telemetry.event('info', name, logFieldsOf(change))
+      this.#telemetry.count('registry_changes', name, 1)
+      if (isRestored(change)) continue
+      if (this.#lines++ < this.#linesMax) this.#telemetry.event('info', name, logFieldsOf(change))
+      else this.#skip(name, millis(this.#windowEnd - now))
     }
+  }
+
+  [Symbol.dispose](): void {
+    this.#summarize()
+  }
+
+  #skip(name: string, remainingMs: Millis): void {
+    this.#pending ??= { counts: {}, timer: this.#clock.after(remainingMs, () => this.#summarize()) }
+    const { counts } = this.#pending
+    counts[name] = (counts[name] ?? 0) + 1
+  }
+
+  #summarize(): void {
+    if (this.#pending === undefined) return
+    const { counts, timer } = this.#pending
+    this.#pending = undefined
+    timer[Symbol.dispose]()
+    this.#telemetry.event('info', 'changes_summarized', counts)
   }
 }
 

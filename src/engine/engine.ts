@@ -12,7 +12,7 @@ import { Accounts } from './auth/accounts.ts'
 import { Audit } from './auth/audit.ts'
 import { BridgeOwners } from './distro/bridge-owners.ts'
 import { Catalog } from './naming/catalog.ts'
-import { logChanges } from './change-logger.ts'
+import { ChangeLogger } from './change-logger.ts'
 import { Registry } from './registry.ts'
 import { Distro } from './distro/distro.ts'
 import { Drains } from './naming/drains.ts'
@@ -70,6 +70,8 @@ export interface EngineSettings extends ViewSettings {
   /** Lifetime of a client login. See `Sessions`. */
   readonly loginMs?: Millis
   readonly consoleSession?: ConsoleSessionLimits
+  /** Registry changes that are logged individually per second. Unlimited if 0 or absent. */
+  readonly loggedChangesMax?: number
 }
 
 /**
@@ -223,7 +225,8 @@ export function createEngine(
   const featureGate = features && new FeatureGate({ clock, durable, features })
   if (featureGate !== undefined) durable.addConsumer(featureGate)
   builder.featureGate = featureGate
-  registry.onCommit(logChanges(telemetry))
+  const changeLogger = new ChangeLogger(telemetry, clock, settings.loggedChangesMax ?? 0)
+  registry.onCommit((changes) => changeLogger.log(changes))
   syncRegistryFromStore(durable, registry)
   const naming = new Naming({
     clock,
@@ -304,6 +307,7 @@ export function createEngine(
       durable,
       views.notifier,
       views.clusterHistory,
+      changeLogger,
     ]
     for (const component of components) component?.[Symbol.dispose]()
   }

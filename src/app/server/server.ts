@@ -391,7 +391,8 @@ function engineSettings(settings: Settings): EngineSettings {
   const answers = answerPolicy(settings)
   const dns = { answers, failOpen, aliases }
   const logins = { loginMs, consoleSession }
-  return { limits, configs: config, health, ...dns, eventStreamsMax, hookNetworks, ...logins }
+  const bounds = { limits, eventStreamsMax, loggedChangesMax: settings.log.changesPerSecondMax }
+  return { ...bounds, configs: config, health, ...dns, hookNetworks, ...logins }
 }
 
 function egressSettings({ health }: Settings): ProbeEgressSettings {

@@ -10,6 +10,7 @@ export interface LogSettings {
    * 0 logs none.
    */
   readonly dnsSample: number
+  readonly changesPerSecondMax: number
 }
 
 export function describeLog(define: DefineSetting): LogSettings {
@@ -22,6 +23,9 @@ export function describeLog(define: DefineSetting): LogSettings {
     }),
     dnsSample: define('log.dns_sample', integer(0, 1_000_000_000), 0, {
       doc: 'Log a random sample of one in N DNS responses at level info. 0: none.',
+    }),
+    changesPerSecondMax: define('log.changes_per_second_max', integer(0, 1_000_000), 500, {
+      doc: 'Registry changes logged per second before the rest is summarized. 0: no limit.',
     }),
   }
 }

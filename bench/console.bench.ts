@@ -46,16 +46,17 @@ async function measurePage(browser: Browser, url: string, name: string): Promise
     new PerformanceObserver((list) => {
       tasks.push(...list.getEntries().map(({ duration }) => duration))
     }).observe({ type: 'longtask', buffered: true })
+    globalThis.firstRows = Promise.withResolvers()
+    setTimeout(() => firstRows.reject(new Error('no rows appeared')), ${OPENS_WITHIN_MS})
     new MutationObserver((_, observer) => {
       if (document.querySelector('tbody .name, tbody .mono') === null) return
       observer.disconnect()
       // The timer runs after the frame has been painted.
-      requestAnimationFrame(() => setTimeout(() => (globalThis.firstRowsMs = performance.now())))
+      requestAnimationFrame(() => setTimeout(() => firstRows.resolve(performance.now())))
     }).observe(document, { childList: true, subtree: true })
   `)
   await page.goto(url)
-  await page.waitForFunction('globalThis.firstRowsMs')
-  const rowsMs = Number(await page.evaluate('firstRowsMs'))
+  const rowsMs = Number(await page.evaluate('firstRows.promise'))
   await sleep(2_000)
   const bytes = Number(await page.evaluate(LOADED_BYTES))
   await longestTask(page)

@@ -3,9 +3,10 @@ import { CLUSTER } from './cluster.ts'
 import { renderDashboard, type Dashboard } from './dashboard.ts'
 import { DNS } from './dns.ts'
 import { OVERVIEW } from './overview.ts'
+import { SERVICES } from './services.ts'
 
 /** All dashboards. Each is written to `dashboards/<uid>.json`. */
-export const DASHBOARDS: readonly Dashboard[] = [OVERVIEW, DNS, CLUSTER]
+export const DASHBOARDS: readonly Dashboard[] = [OVERVIEW, SERVICES, DNS, CLUSTER]
 
 export function fileOf(dashboard: Dashboard): URL {
   return new URL(`dashboards/${dashboard.uid}.json`, import.meta.url)

@@ -1,6 +1,35 @@
 # Prometheus alert rules. The scrape job must be named "cairn". The install command in
 # docs/operations/monitoring.md also turns each runbook_url into an absolute URL.
 groups:
+  # Every cluster member exports each service. These rules fire once per service, when at least half
+  # of the members that export it agree.
+  - name: cairn-services
+    interval: 15s
+    rules:
+      - alert: CairnServiceDown
+        expr: avg without (instance) (cairn_service_down) >= 0.5
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.service }} (group {{ $labels.group }}, namespace {{ $labels.namespace }}) has no healthy instance.'
+          runbook_url: docs/operations/alerts.md#cairnservicedown
+      - alert: CairnServiceDrained
+        expr: |
+          quantile without (instance) (0.5,
+            sum without (state) (cairn_service_instances{state=~"healthy|unhealthy"})) == 0
+          and sum without (instance, state) (cairn_service_instances) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'All instances of {{ $labels.service }} (group {{ $labels.group }}, namespace {{ $labels.namespace }}) are drained or disabled.'
+          runbook_url: docs/operations/alerts.md#cairnservicedrained
+      - alert: CairnUnnamedServicesDown
+        expr: ceil(quantile without (instance, health) (0.5, cairn_services_omitted{health="down"})) > 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: 'Services that have no healthy instance and are not named in the metrics: {{ $value }}.'
+          runbook_url: docs/operations/alerts.md#cairnunnamedservicesdown
   - name: cairn
     rules:
       - alert: CairnDown

@@ -2,6 +2,108 @@
 rule_files: [cairn.rules.yml]
 evaluation_interval: 30s
 tests:
+  - name: an outage alerts once per service, but not if it is brief or only one of three members sees it
+    interval: 30s
+    input_series:
+      - series: 'cairn_service_down{job="cairn", instance="a", namespace="prod", group="shop", service="pay"}'
+        values: '0 0 1x5 0x3'
+      - series: 'cairn_service_down{job="cairn", instance="b", namespace="prod", group="shop", service="pay"}'
+        values: '0 0 1x5 0x3'
+      - series: 'cairn_service_down{job="cairn", instance="c", namespace="prod", group="shop", service="pay"}'
+        values: '0 0 1x5 0x3'
+      - series: 'cairn_service_down{job="cairn", instance="a", namespace="prod", group="shop", service="isolated"}'
+        values: '1x10'
+      - series: 'cairn_service_down{job="cairn", instance="b", namespace="prod", group="shop", service="isolated"}'
+        values: '0x10'
+      - series: 'cairn_service_down{job="cairn", instance="c", namespace="prod", group="shop", service="isolated"}'
+        values: '0x10'
+      - series: 'cairn_service_down{job="cairn", instance="a", namespace="prod", group="shop", service="brief"}'
+        values: '0 0 0 1 0x6'
+      # The other members have restarted since this service vanished.
+      - series: 'cairn_service_down{job="cairn", instance="a", namespace="prod", group="shop", service="gone"}'
+        values: '0 0 1x8'
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: CairnServiceDown
+        exp_alerts: []
+      - eval_time: 1m30s
+        alertname: CairnServiceDown
+        exp_alerts:
+          - exp_labels:
+              { severity: critical, job: cairn, namespace: prod, group: shop, service: pay }
+            exp_annotations:
+              summary: pay (group shop, namespace prod) has no healthy instance.
+              runbook_url: docs/operations/alerts.md#cairnservicedown
+          - exp_labels:
+              { severity: critical, job: cairn, namespace: prod, group: shop, service: gone }
+            exp_annotations:
+              summary: gone (group shop, namespace prod) has no healthy instance.
+              runbook_url: docs/operations/alerts.md#cairnservicedown
+      - eval_time: 4m
+        alertname: CairnServiceDown
+        exp_alerts:
+          - exp_labels:
+              { severity: critical, job: cairn, namespace: prod, group: shop, service: gone }
+            exp_annotations:
+              summary: gone (group shop, namespace prod) has no healthy instance.
+              runbook_url: docs/operations/alerts.md#cairnservicedown
+  - name: a service alerts as drained only if it has instances and all are out of service
+    interval: 1m
+    input_series:
+      - series: 'cairn_service_instances{job="cairn", instance="a", namespace="prod", group="shop", service="pay", state="healthy"}'
+        values: '0x20'
+      - series: 'cairn_service_instances{job="cairn", instance="a", namespace="prod", group="shop", service="pay", state="draining"}'
+        values: '2x20'
+      - series: 'cairn_service_instances{job="cairn", instance="b", namespace="prod", group="shop", service="pay", state="healthy"}'
+        values: '0x20'
+      - series: 'cairn_service_instances{job="cairn", instance="b", namespace="prod", group="shop", service="pay", state="draining"}'
+        values: '2x20'
+      - series: 'cairn_service_instances{job="cairn", instance="a", namespace="prod", group="shop", service="empty", state="healthy"}'
+        values: '0x20'
+      - series: 'cairn_service_instances{job="cairn", instance="a", namespace="prod", group="shop", service="down", state="healthy"}'
+        values: '0x20'
+      - series: 'cairn_service_instances{job="cairn", instance="a", namespace="prod", group="shop", service="down", state="unhealthy"}'
+        values: '1x20'
+      - series: 'cairn_service_instances{job="cairn", instance="a", namespace="prod", group="shop", service="down", state="disabled"}'
+        values: '1x20'
+      - series: 'cairn_service_instances{job="cairn", instance="a", namespace="prod", group="shop", service="partly", state="healthy"}'
+        values: '1x20'
+      - series: 'cairn_service_instances{job="cairn", instance="a", namespace="prod", group="shop", service="partly", state="draining"}'
+        values: '1x20'
+    alert_rule_test:
+      - eval_time: 14m
+        alertname: CairnServiceDrained
+        exp_alerts: []
+      - eval_time: 16m
+        alertname: CairnServiceDrained
+        exp_alerts:
+          - exp_labels:
+              { severity: warning, job: cairn, namespace: prod, group: shop, service: pay }
+            exp_annotations:
+              summary: All instances of pay (group shop, namespace prod) are drained or disabled.
+              runbook_url: docs/operations/alerts.md#cairnservicedrained
+  - name: outages of omitted services alert once, and omitted healthy services do not
+    interval: 30s
+    input_series:
+      - series: 'cairn_services_omitted{job="cairn", instance="a", health="ok"}'
+        values: '900x8'
+      - series: 'cairn_services_omitted{job="cairn", instance="a", health="down"}'
+        values: '7x8'
+      - series: 'cairn_services_omitted{job="cairn", instance="b", health="down"}'
+        values: '0x3 2x4'
+      - series: 'cairn_services_omitted{job="cairn", instance="c", health="down"}'
+        values: '0x3 2x4'
+    alert_rule_test:
+      - eval_time: 1m30s
+        alertname: CairnUnnamedServicesDown
+        exp_alerts: []
+      - eval_time: 3m
+        alertname: CairnUnnamedServicesDown
+        exp_alerts:
+          - exp_labels: { severity: critical, job: cairn }
+            exp_annotations:
+              summary: 'Services that have no healthy instance and are not named in the metrics: 2.'
+              runbook_url: docs/operations/alerts.md#cairnunnamedservicesdown
   - name: a member that is not scraped
     interval: 30s
     input_series:

@@ -1,4 +1,5 @@
 import { exprOf, type Dashboard } from '../../grafana/dashboard.ts'
+import { SERVICES } from '../../grafana/services.ts'
 import { GrpcClient } from '../adapters/grpc/client.ts'
 import { queryOverTcp, DnsClient } from './dns-client.ts'
 import { EPHEMERAL, NacosApi } from './nacos-api.ts'
@@ -37,15 +38,26 @@ export async function seriesOf(port: number, expr: string): Promise<number> {
   return data.result.length
 }
 
+/** The queries of the panels that have data only while a service has a problem. */
+export const OUTAGE_EXPRS: readonly string[] = SERVICES.sections
+  .flatMap(({ panels }) => panels)
+  .filter(({ title }) => title === 'Outages' || title === 'Unhealthy instances')
+  .flatMap(({ queries }) => queries.map(exprOf))
+
+/** Substitutes the dashboard variables as Grafana would. */
+export function expandVariables(expr: string): string {
+  return expr.replaceAll('$__rate_interval', '1m').replaceAll(/"\$\w+"/g, '".*"')
+}
+
 /** Returns the queries for which the local Prometheus has no series. */
 export async function emptyIn(port: number, exprs: readonly string[]): Promise<readonly string[]> {
   const empty: string[] = []
   for (const expr of exprs) {
-    // Substitute the variables as Grafana would.
-    const expanded = expr.replaceAll('$__rate_interval', '1m').replaceAll(/"\$\w+"/g, '".*"')
     // No daily backup is configured, so its age would be measured from the epoch.
     if (expr.includes('cairn_backup_last_timestamp')) continue
-    if ((await seriesOf(port, expanded)) === 0) empty.push(expr)
+    // `service-alerts.long.test.ts` checks these panels during an outage.
+    if (OUTAGE_EXPRS.includes(expr)) continue
+    if ((await seriesOf(port, expandVariables(expr))) === 0) empty.push(expr)
   }
   return empty
 }

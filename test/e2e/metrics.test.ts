@@ -93,9 +93,10 @@ test('counters increase with traffic', async () => {
   expect(sumOf(text, 'cairn_leases')).toBe(2)
 })
 
-test('client-supplied values never appear in labels', async () => {
+test('addresses and queried names never appear in labels', async () => {
   const text = await scrape()
-  for (const chosen of ['orders', '10.0.0', 'nobody']) expect(text).not.toContain(chosen)
+  expect(text).toContain('service="orders",state="healthy"} 2\n')
+  for (const chosen of ['10.0.0', 'nobody']) expect(text).not.toContain(chosen)
 })
 
 function has(program: string): boolean {

@@ -2,6 +2,7 @@ import { Registry } from 'prom-client'
 import type { PeerStats } from '../../core/cluster/peer-stats.ts'
 import type { StoreStatus } from '../../core/cluster/raft-status.ts'
 import type { Engine } from '../../engine/engine.ts'
+import type { ServiceSelection } from '../../engine/views/service-health.ts'
 import { declareAccessMetrics } from './metrics/access.ts'
 import { declareBackupMetrics, type BackupStats } from './metrics/backups.ts'
 import { declareBridgeMetrics } from './metrics/bridges.ts'
@@ -25,6 +26,7 @@ import { declareProcessMetrics, type BuildVersions } from './metrics/process.ts'
 import { declarePushMetrics, type UdpPushStats } from './metrics/push.ts'
 import { declareRegistryMetrics, type IncrementCounter } from './metrics/registry.ts'
 import { declareDeprecatedMetrics } from './metrics/deprecated.ts'
+import { declareServiceHealthMetrics } from './metrics/services.ts'
 import { declareStorageMetrics, type StorageStatsByFile } from './metrics/storage.ts'
 
 /**
@@ -56,6 +58,8 @@ export interface MetricSources {
   readonly build: BuildVersions
   /** The value of `server.memory`. */
   readonly memoryBytes: number
+  /** The value of `metrics.services_max`. */
+  readonly servicesMax: number
   readonly engine: () => Engine | undefined
   readonly isOpenToNetwork: () => boolean | undefined
   readonly dns: () => DnsStats | undefined
@@ -105,6 +109,8 @@ export function createMetrics(sources: MetricSources): Metrics {
   declareNotifyMetrics(from(() => engine()?.notifier?.stats))
   declareCheckMetrics(from(() => engine()?.probes.read()))
   declareServiceMetrics(from(engine))
+  let selection: ServiceSelection | undefined
+  declareServiceHealthMetrics(from(() => selection))
   declareBridgeMetrics(from(() => engine()?.bridges.read()))
   declareConfigMetrics(registry, engine)
   declareProcessMetrics(registry, build, sources.log)
@@ -119,6 +125,12 @@ export function createMetrics(sources: MetricSources): Metrics {
     observeHttp,
     observeGrpc,
     observePublishDelay,
-    render: async () => ({ contentType: registry.contentType, body: await registry.metrics() }),
+    async render() {
+      const member = engine()
+      selection = member?.serviceHealth.select(sources.servicesMax, (ref) =>
+        member.access.mayNameInMetrics(ref),
+      )
+      return { contentType: registry.contentType, body: await registry.metrics() }
+    },
   }
 }

@@ -343,6 +343,7 @@ function createServerMetrics(
   return createMetrics({
     build: { version: build.version, node: build.node },
     memoryBytes: settings.server.memoryBytes,
+    servicesMax: settings.metrics.servicesMax,
     engine: () => subsystems.engine,
     isOpenToNetwork: () => subsystems.http?.isOpenToNetwork,
     dns: () => subsystems.dns?.read(),

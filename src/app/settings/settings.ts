@@ -10,6 +10,7 @@ import { describeHealth, type HealthSettings } from './sections/health.ts'
 import { describeHistory, type HistorySettings } from './sections/history.ts'
 import { describeHttp, type HttpSettings } from './sections/http.ts'
 import { describeLog, type LogSettings } from './sections/log.ts'
+import { describeMetrics, type MetricsSettings } from './sections/metrics.ts'
 import { describeNaming, type NamingSettings } from './sections/naming.ts'
 import { describeNotify, type NotifySettings } from './sections/notify.ts'
 import { describeServer, type ServerSettings } from './sections/server.ts'
@@ -33,6 +34,7 @@ export interface Settings {
   readonly backup: BackupSettings
   readonly bridge: readonly BridgeSettings[]
   readonly notify: readonly NotifySettings[]
+  readonly metrics: MetricsSettings
   readonly log: LogSettings
 }
 
@@ -66,9 +68,10 @@ export function describeSettings(
   const backup = describeBackup(define)
   const bridge = describeBridges(define, named.bridge)
   const notify = describeNotify(define, named.notify, health.checkNetworks)
+  const metrics = describeMetrics(define)
   const log = describeLog(define)
   const core = { server, http, grpc, peer, cluster, dns, naming, health }
-  return { ...core, config, history, access, backup, bridge, notify, log }
+  return { ...core, config, history, access, backup, bridge, notify, metrics, log }
 }
 
 /**

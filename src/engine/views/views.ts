@@ -24,6 +24,7 @@ import { NamespaceListView } from './namespace-list.ts'
 import { ServiceChecksView } from './service-checks.ts'
 import { ServiceClientsView } from './service-clients.ts'
 import { ServiceDetails } from './service-details.ts'
+import { ServiceHealthIndex } from './service-health.ts'
 import { ServiceViews } from './service-views.ts'
 import { PrometheusTargets } from './prometheus-targets.ts'
 import { ClusterHistory } from './history.ts'
@@ -35,6 +36,7 @@ export interface Views {
   readonly serviceViews: ServiceViews
   readonly serviceDetails: ServiceDetails
   readonly hostViews: HostViews
+  readonly serviceHealth: ServiceHealthIndex
   readonly overviews: Overviews
   readonly targets: PrometheusTargets
   readonly configClients: ConfigClientsView
@@ -108,6 +110,7 @@ export function createViews(
     namespaceList: new NamespaceListView(deps),
     serviceDetails: new ServiceDetails({ ...deps, serviceViews, failOpen }),
     hostViews: new HostViews(deps),
+    serviceHealth: new ServiceHealthIndex(deps),
     targets: new PrometheusTargets(deps),
     overviews: new Overviews({ ...deps, recentChanges }),
     configClients: new ConfigClientsView(deps),

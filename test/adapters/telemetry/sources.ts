@@ -79,6 +79,7 @@ export function someSources(changes: Partial<MetricSources> = {}): MetricSources
   return {
     build: { version: '0.1.0', node: '26.10.0' },
     engine: () => member,
+    servicesMax: 500,
     memoryBytes: 2 ** 30,
     isOpenToNetwork: () => true,
     dns: () => aDnsStats([aWorker(), aWorker()]),

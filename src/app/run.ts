@@ -67,10 +67,10 @@ function waitForSignal(): Promise<true> {
 }
 
 async function runCommand(
-  command: Extract<Command, { kind: 'backup' | 'restore' | 'job' }>,
+  command: Extract<Command, { kind: 'backup' | 'restore' | 'extract' | 'job' }>,
 ): Promise<void> {
   try {
-    const { makeBackup, restoreBackup } = await import('./cli/backup.ts')
+    const { extractSettings, makeBackup, restoreBackup } = await import('./cli/backup.ts')
     if (command.kind === 'job') {
       const { createCommandContext } = await import('./cli/command-context.ts')
       const context = createCommandContext(command, process.env, {
@@ -82,6 +82,7 @@ async function runCommand(
       process.chdir(callerDirectory() || '.')
       process.exitCode = await command.job(context)
     } else if (command.kind === 'backup') await makeBackup(command, writeLine)
+    else if (command.kind === 'extract') await extractSettings(command, writeLine)
     else await restoreBackup(command, writeLine)
   } catch (error) {
     const { text, exitCode } = describeCommandFailure(error)

@@ -1,9 +1,10 @@
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { spawnSync } from 'node:child_process'
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { freeHttpPort } from '../free-port.ts'
 import { NacosApi } from './nacos-api.ts'
-import { eventually, makeDirectory, runCairn, TestServer } from './server.ts'
+import { eventually, MAIN, makeDirectory, runCairn, TestServer } from './server.ts'
 
 const PERSISTENT = '&ephemeral=false'
 
@@ -20,14 +21,18 @@ test('backs up a running server or a data directory, and restores with no server
   const folder = newTempDir()
   const made = await runCairn(['backup', 'all.backup', `--server=${first.url}`], { folder })
   expect(made).toMatchObject({ code: 0, stderr: '' })
-  expect(made.stdout).toMatch(/^all\.backup: backup of http:\/\/127\.0\.0\.1:\d+, \d+ bytes\n$/)
+  expect(made.stdout).toMatch(
+    /^all\.backup: backup of http:\/\/127\.0\.0\.1:\d+, \d+ bytes\nnot included: settings .+\n$/,
+  )
   const byPort = await runCairn(['backup', 'b', `--http.port=${first.http}`], { folder })
   expect(byPort).toMatchObject({ code: 0, stderr: '' })
   await first.stop()
   const backupFile = join(folder, 'one')
   const ofFolder = await runCairn(['backup', backupFile, port], { folder: first.folder })
   expect(ofFolder).toMatchObject({ code: 0, stderr: '' })
-  expect(ofFolder.stdout).toMatch(/one: backup of \.\/data, \d+ bytes\n$/)
+  expect(ofFolder.stdout).toMatch(
+    /one: backup of \.\/data, \d+ bytes\nnot included: settings .+\n$/,
+  )
 
   const restored = await runCairn(['restore', 'all.backup'], { folder })
   expect(restored).toEqual({
@@ -117,3 +122,53 @@ test('only one backup is sent at a time, and the next may start when it ends', a
   })
   expect(readFileSync(join(folder, 'b')).length).toBeGreaterThan(14_000_000)
 })
+
+test('a backup can include the settings, which a restore only extracts to a new directory', async () => {
+  await using server = await TestServer.start()
+  await new NacosApi(server.url).register('orders', '127.0.0.2', 80, PERSISTENT)
+  const folder = newTempDir()
+  const dropIn = `[http]\nport = ${server.http}\n`
+  mkdirSync(join(folder, 'etc/conf.d'), { recursive: true })
+  writeFileSync(join(folder, 'etc/cairn.toml'), '')
+  writeFileSync(join(folder, 'etc/conf.d/port.toml'), dropIn)
+  const run = (...args: string[]) => runCairn([...args, '--config=etc/cairn.toml'], { folder })
+  const made = await run('backup', '--with-settings', 'all', `--http.port=${server.http}`)
+  expect(made).toMatchObject({ code: 0, stderr: '' })
+  expect(made.stdout).toContain('not included: files outside etc, ephemeral instances')
+
+  writeFileSync(join(folder, 'etc/conf.d/port.toml'), '')
+  const restored = await run('restore', 'all')
+  expect(restored.stdout).toMatch(/^the settings in all are not restored.+\nrestored 2 entries/)
+  expect(await run('restore', 'all', '--settings-to=etc')).toMatchObject({
+    stderr: expect.stringContaining('etc already exists'),
+  })
+  expect(readFileSync(join(folder, 'etc/conf.d/port.toml'), 'utf8')).toBe('')
+  writeFileSync(join(folder, 'etc/cairn.toml'), 'invalid')
+  expect(await run('restore', 'all', '--settings-to=saved')).toMatchObject({ code: 0 })
+  expect(readFileSync(join(folder, 'saved/conf.d/port.toml'), 'utf8')).toBe(dropIn)
+  expect(readdirSync(folder).toSorted()).toEqual(['all', 'data', 'etc', 'saved'])
+})
+
+const canMount = spawnSync('unshare', ['-rm', 'true']).status === 0
+
+test.skipIf(!canMount)(
+  'backs up a read-only data directory, with its write-ahead log',
+  async () => {
+    await using server = await TestServer.start()
+    await new NacosApi(server.url).register('orders', '127.0.0.2', 80, PERSISTENT)
+    await server.stop('SIGKILL')
+    const target = newTempDir()
+    const script = 'mount --bind -o ro data data && exec "$@"'
+    const backup = [
+      'backup',
+      join(target, 'b'),
+      '--server.data-dir=data',
+      `--http.port=${server.http}`,
+    ]
+    const args = ['-rm', 'sh', '-c', script, 'sh', process.execPath, MAIN, ...backup]
+    const made = spawnSync('unshare', args, { cwd: server.folder, encoding: 'utf8' })
+    expect(made).toMatchObject({ status: 0, stderr: '' })
+    expect(readdirSync(target)).toEqual(['b'])
+    expect(readFileSync(join(target, 'b'), 'utf8')).toContain('127.0.0.2')
+  },
+)

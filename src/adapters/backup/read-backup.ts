@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { invalid, type CairnError } from '../../kernel/errors.ts'
+import { isFileLine, parseFileLine, type BackupFile } from '../../core/store/backup-files.ts'
 import { BACKUP_HEADER, parseBackupLine, type BackupEntry } from '../../core/store/backup-lines.ts'
 
 /**
@@ -8,6 +9,22 @@ import { BACKUP_HEADER, parseBackupLine, type BackupEntry } from '../../core/sto
  * only at the end, so do not commit anything until iteration finishes without throwing.
  */
 export async function* readBackup(path: string): AsyncGenerator<BackupEntry, void> {
+  for await (const line of readVerifiedLines(path)) {
+    if (!isFileLine(line)) yield parseBackupLine(line)
+  }
+}
+
+/** Returns the settings files in a backup, after verifying the whole backup. */
+export async function readBackupFiles(path: string): Promise<readonly BackupFile[]> {
+  const files: BackupFile[] = []
+  for await (const line of readVerifiedLines(path)) {
+    if (isFileLine(line)) files.push(parseFileLine(line))
+  }
+  return files
+}
+
+/** Yields the lines between a backup's header and trailer, and then verifies the checksum. */
+export async function* readVerifiedLines(path: string): AsyncGenerator<string, void> {
   const hash = createHash('sha256')
   let trailer: string | undefined
   let isFirst = true
@@ -20,7 +37,7 @@ export async function* readBackup(path: string): AsyncGenerator<BackupEntry, voi
       continue
     }
     hash.update(`${line}\n`)
-    if (!isFirst) yield parseBackupLine(line)
+    if (!isFirst) yield line
     isFirst = false
   }
   if (trailer === undefined) throw corruptBackupError(path, 'the file is truncated')

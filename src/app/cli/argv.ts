@@ -9,7 +9,7 @@ import { didYouMean } from '../settings/suggest.ts'
 import { normalizeFlags } from './flags.ts'
 import { parseBoolean } from '../../kernel/keywords.ts'
 
-const SWITCHES = ['help', 'version', 'check-config', 'print-config'] as const
+const SWITCHES = ['help', 'version', 'check-config', 'print-config', 'with-settings'] as const
 type Switch = (typeof SWITCHES)[number]
 
 /** The parsed structure of the command line, before any values are validated. */
@@ -24,6 +24,8 @@ export interface CommandLine {
   readonly file: string | undefined
   /** The value of `--server`, the URL of a running server. */
   readonly server: string | undefined
+  /** The value of `--settings-to`, a flag of `restore`. */
+  readonly settingsTo: string | undefined
   /**
    * The positional arguments after the command name, for the commands in `COMMAND_SPECS`. For
    * `cairn config get app.yaml`, these are `get` and `app.yaml`.
@@ -118,6 +120,7 @@ class CommandLineParser {
   readonly #topics: string[] = []
   #file: string | undefined
   #server: string | undefined
+  #settingsTo: string | undefined
   readonly #args: string[] = []
   readonly #options = new Map<string, string>()
 
@@ -145,6 +148,12 @@ class CommandLineParser {
       const commands = ['backup', ...COMMAND_SPECS.keys()]
       this.#errors.push(`--server applies only to these commands: ${commands.join(', ')}`)
     }
+    if (this.#switches.has('with-settings') && command !== 'backup') {
+      this.#errors.push('--with-settings applies only to the command backup')
+    }
+    if (this.#settingsTo !== undefined && command !== 'restore') {
+      this.#errors.push('--settings-to applies only to the command restore')
+    }
     for (const option of this.#options.keys()) {
       const commands = commandsWith(option)
       if (commands.includes(command)) continue
@@ -155,6 +164,7 @@ class CommandLineParser {
       topics: this.#topics,
       file: this.#file,
       server: this.#server,
+      settingsTo: this.#settingsTo,
       args: this.#args,
       options: normalizeFlags(COMMAND_SPECS.get(command)?.flags ?? {}, this.#options),
       switches: this.#switches,
@@ -166,7 +176,10 @@ class CommandLineParser {
 
   #option(token: OptionToken, next: Token | undefined): void {
     const switchName = SWITCHES.find((name) => name === token.name)
-    if (switchName !== undefined) this.#switches.add(switchName)
+    if (switchName === 'with-settings' && token.value !== undefined) {
+      this.#errors.push('--with-settings takes no value')
+    } else if (switchName !== undefined) this.#switches.add(switchName)
+    else if (token.name === 'settings-to') this.#settingsTo = this.#valueOf(token, 'a directory')
     else if (token.name === 'config') this.#config = this.#valueOf(token, 'a file')
     else if (token.name === 'server') this.#server = this.#valueOf(token, 'a URL')
     else if (commandsWith(token.name).length > 0) {
@@ -304,6 +317,8 @@ function tokenize(
     'print-config': { type: 'boolean' },
     config: { type: 'string', short: 'c' },
     server: { type: 'string' },
+    'with-settings': { type: 'boolean' },
+    'settings-to': { type: 'string' },
     output: { type: 'string', short: 'o' },
   }
   for (const { flags } of COMMAND_SPECS.values()) {

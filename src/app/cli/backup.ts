@@ -1,11 +1,17 @@
-import { accessSync, constants, existsSync, statSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { accessSync, constants, existsSync, mkdtempDisposableSync, statSync } from 'node:fs'
+import { dirname, join, relative } from 'node:path'
 import { formatFileTimestamp } from '../../adapters/backup/backup-directory.ts'
-import { readBackup } from '../../adapters/backup/read-backup.ts'
+import { readBackup, readBackupFiles } from '../../adapters/backup/read-backup.ts'
+import {
+  addFiles,
+  extractFiles,
+  readSettingsDirectory,
+} from '../../adapters/backup/settings-files.ts'
 import { streamBackup } from '../../adapters/backup/stream-backup.ts'
 import { writeBackup, type BackupWriteResult } from '../../adapters/backup/write-backup.ts'
 import { EtcdClient, type EtcdClientOptions } from '../../adapters/etcd/client.ts'
 import { restoreEtcd } from '../../adapters/etcd/restore.ts'
+import { copyStore } from '../../adapters/sqlite/copy-store.ts'
 import { isDamagedError } from '../../adapters/sqlite/database.ts'
 import { isMissingStore } from '../../adapters/sqlite/missing-store.ts'
 import { restoreSqliteStore } from '../../adapters/sqlite/restore.ts'
@@ -34,37 +40,97 @@ interface BackupArgs {
 
 type PrintLine = (line: string) => void
 
-/**
- * Implements `cairn backup FILE`. Downloads a backup from the running server, or reads the data
- * directory if no local server is running.
- */
+interface MakeBackupArgs extends BackupArgs {
+  readonly url: string | undefined
+  /** The settings directory to include, if any. */
+  readonly settingsDir?: string | undefined
+}
+
+const NEVER_INCLUDED = 'ephemeral instances and service history'
+
+/** Implements `cairn backup FILE`, and reports what the backup leaves out. */
 export async function makeBackup(
-  args: BackupArgs & { readonly url: string | undefined },
+  args: MakeBackupArgs,
   print: PrintLine,
 ): Promise<BackupWriteResult> {
-  const directory = dirname(args.target)
-  if (isMissing(directory)) {
-    throw new CairnError('not_found', `cannot write the backup: ${directory} does not exist`)
+  const { target, settingsDir, settings } = args
+  if (isMissing(dirname(target))) {
+    throw new CairnError('not_found', `cannot write the backup: ${dirname(target)} does not exist`)
   }
-  const url = args.url ?? localServerUrl(args.settings)
-  const text = await fetchBackup(withKey(url, args.settings, process.env), url)
-  if (text !== undefined) {
-    const written = await writeBackup(text, args.target)
-    print(`${args.target}: backup of ${url}, ${written.bytes} bytes`)
+  if (settingsDir === undefined) {
+    const { source, ...written } = await backUpData(args, target)
+    print(`${target}: backup of ${source}, ${written.bytes} bytes`)
+    print(`not included: settings and zone files (see --with-settings), ${NEVER_INCLUDED}`)
     return written
   }
+  const { files, skipped } = readSettingsDirectory(settingsDir, [settings.server.dataDir, target])
+  using scratch = mkdtempDisposableSync(`${target}.part-`)
+  const dataPath = join(scratch.path, 'data')
+  const { source } = await backUpData(args, dataPath)
+  const written = await writeBackup(addFiles(dataPath, files), target)
+  print(`${target}: backup of ${source} and ${settingsDir}, ${written.bytes} bytes`)
+  print(`not included: files outside ${settingsDir}, ${NEVER_INCLUDED}`)
+  for (const path of [...skipped, ...pathsOutside(settingsDir, settings)]) {
+    print(`not included: ${path}`)
+  }
+  return written
+}
+
+/** Returns the zone directory and the TLS files in use that are not below `directory`. */
+function pathsOutside(directory: string, { dns, http }: Settings): readonly string[] {
+  return [dns.zonesDir, http.tlsCert, http.tlsKey].filter(
+    (path) => path !== '' && existsSync(path) && relative(directory, path).startsWith('../'),
+  )
+}
+
+/**
+ * Downloads a backup from the running server, or reads the data directory if no local server is
+ * running. Writes the backup to `target`.
+ */
+async function backUpData(
+  args: MakeBackupArgs,
+  target: string,
+): Promise<BackupWriteResult & { readonly source: string }> {
+  const url = args.url ?? localServerUrl(args.settings)
+  const text = await fetchBackup(withKey(url, args.settings, process.env), url)
+  if (text !== undefined) return { source: url, ...(await writeBackup(text, target)) }
   const { dataDir } = args.settings.server
   const path = join(dataDir, DURABLE_DB_FILE)
-  if (args.url === undefined) checkDirAccess(dataDir)
+  if (args.url === undefined) checkDirAccess(dataDir, constants.R_OK | constants.X_OK)
   const isLocal = args.url === undefined && existsSync(path)
   if (!isLocal) {
     const detail = args.url === undefined ? `, and ${path} does not exist` : ''
     throw new CairnError('not_found', `cannot connect to ${url}${detail}`)
   }
-  await using store = await SqliteStore.open(path)
-  const written = await writeBackup(streamBackup(store), args.target)
-  print(`${args.target}: backup of ${dataDir}, ${written.bytes} bytes`)
-  return written
+  const isReadOnly = !isWritable(dataDir) || !isWritable(path)
+  using scratch = isReadOnly ? mkdtempDisposableSync(`${target}.part-`) : undefined
+  const storePath = scratch === undefined ? path : join(scratch.path, DURABLE_DB_FILE)
+  if (isReadOnly) copyStore(path, storePath)
+  await using store = await SqliteStore.open(storePath)
+  return { source: dataDir, ...(await writeBackup(streamBackup(store), target)) }
+}
+
+function isWritable(path: string): boolean {
+  try {
+    accessSync(path, constants.W_OK)
+    return true
+  } catch {
+    return false
+  }
+}
+
+/** Implements `cairn restore FILE --settings-to DIR`, which restores no data. */
+export async function extractSettings(
+  { target, directory }: { readonly target: string; readonly directory: string },
+  print: PrintLine,
+): Promise<void> {
+  if (isMissing(target)) throw new CairnError('not_found', `${target} does not exist`)
+  const files = await readBackupFiles(target)
+  if (files.length === 0) {
+    throw new CairnError('not_found', `${target} was made without --with-settings`)
+  }
+  extractFiles(files, directory)
+  print(`extracted the settings from ${target} to ${directory}; no data was restored`)
 }
 
 /**
@@ -84,13 +150,16 @@ export async function countEntries(target: string): Promise<number> {
 export async function restoreBackup(args: BackupArgs, print: PrintLine): Promise<void> {
   const { dataDir } = args.settings.server
   const path = join(dataDir, DURABLE_DB_FILE)
-  checkDirAccess(dataDir)
+  checkDirAccess(dataDir, constants.R_OK | constants.W_OK | constants.X_OK)
   if (isMissing(args.target)) {
     throw new CairnError('not_found', `${args.target} does not exist; nothing was restored`)
   }
   // Reject a damaged or empty backup, such as one of a new server, before changing anything.
   if ((await countEntries(args.target)) === 0) {
     throw new CairnError('conflict', `${args.target} contains no entries; nothing was restored`)
+  }
+  if ((await readBackupFiles(args.target)).length > 0) {
+    print(`the settings in ${args.target} are not restored; extract them with --settings-to DIR`)
   }
   const access = readEtcdAccess(args.settings.cluster)
   if (access !== undefined) return restoreCluster(args, access, print)
@@ -245,9 +314,9 @@ function isConnectionRefused(error: unknown): boolean {
 /**
  * Throws if an existing directory is inaccessible, because it would otherwise appear to be empty.
  */
-function checkDirAccess(dir: string): void {
+function checkDirAccess(dir: string, mode: number): void {
   try {
-    accessSync(dir, constants.R_OK | constants.W_OK | constants.X_OK)
+    accessSync(dir, mode)
   } catch (error) {
     if (systemErrorCode(error) !== 'ENOENT') throw error
   }

@@ -39,6 +39,9 @@ export const LOCAL_COMMANDS: ReadonlyMap<string, CommandHelp> = new Map([
       usage: 'backup FILE',
       summary: 'back up the data of a running or stopped server',
       details: `  If the server is stopped, the data directory (server.data_dir) is read directly.
+  It may be read-only. Ephemeral instances and service history are never included.
+
+  --with-settings   include the directory of the settings file, normally /etc/cairn
 `,
     },
   ],
@@ -49,6 +52,9 @@ export const LOCAL_COMMANDS: ReadonlyMap<string, CommandHelp> = new Map([
       summary: 'replace all data with a backup',
       details: `  Stop a standalone server first. In a cluster, keep all members running.
   The current data is backed up to the data directory before it is replaced.
+  Settings are never replaced.
+
+  --settings-to DIR   extract the backup's settings to a new directory, and restore no data
 `,
     },
   ],

@@ -1,4 +1,4 @@
-import { isAbsolute, join } from 'node:path'
+import { dirname, isAbsolute, join } from 'node:path'
 import { EXIT } from './exit-codes.ts'
 import { checkTopics, helpText } from './help.ts'
 import type { CommandJob } from './command-types.ts'
@@ -57,8 +57,14 @@ export type Command =
    */
   | (Runnable<'check'> & { readonly text: string })
   /** `cairn backup`. `url` is the server address from `--server` or CAIRN_SERVER, if set. */
-  | (Runnable<'backup'> & { readonly target: string; readonly url: string | undefined })
+  | (Runnable<'backup'> & {
+      readonly target: string
+      readonly url: string | undefined
+      readonly settingsDir: string | undefined
+    })
   | (Runnable<'restore'> & { readonly target: string })
+  /** `cairn restore --settings-to`, which must work while the current settings are invalid. */
+  | { readonly kind: 'extract'; readonly target: string; readonly directory: string }
   | (Runnable<'job'> & {
       readonly job: CommandJob
       readonly url: string | undefined
@@ -84,6 +90,9 @@ export function readCommand(context: CliContext): Command {
   if (parsed.switches.has('help')) return helpCommand(parsed.topics, table)
   if (parsed.switches.has('version')) return { kind: 'print', text: versionLine(context.build) }
   if (parsed.errors.length > 0) return usageError(parsed.errors, parsed.command)
+  const target = resolvePath(context, parsed.file) ?? ''
+  const directory = resolvePath(context, parsed.settingsTo)
+  if (directory !== undefined) return { kind: 'extract', target, directory }
   const path = resolvePath(context, parsed.config ?? (context.env['CAIRN_CONFIG'] || undefined))
   const { mistakes: errors, ...loaded } = loadSettings(context, path, parsed.flags)
   const { settings, rows, warnings, file } = loaded
@@ -100,7 +109,6 @@ export function readCommand(context: CliContext): Command {
     }
   }
   const runnable = { settings, rows, warnings, file }
-  const target = resolvePath(context, parsed.file) ?? ''
   if (command === 'restore') return { kind: command, ...runnable, target }
   const server = parsed.server ?? (context.env['CAIRN_SERVER'] || undefined)
   const url = server === undefined ? undefined : parseServerUrl(server)
@@ -109,7 +117,12 @@ export function readCommand(context: CliContext): Command {
       `--server (CAIRN_SERVER) must be a URL such as http://10.0.0.1:8848, not ${server}`,
     ])
   }
-  if (command === 'backup') return { kind: command, ...runnable, target, url }
+  if (command === 'backup') {
+    return backupCommand(
+      { kind: command, ...runnable, target, url },
+      parsed.switches.has('with-settings'),
+    )
+  }
   if (spec !== undefined) {
     const job = spec.parse(parsed.args, parsed.options, context.env)
     return typeof job === 'string'
@@ -119,6 +132,22 @@ export function readCommand(context: CliContext): Command {
   if (!parsed.switches.has('check-config')) return { kind: 'serve', ...runnable }
   const files = [...(file === undefined ? [] : [file]), ...loaded.dropIns]
   return { kind: 'check', ...runnable, text: `settings ok (${files.join(', ') || 'no file'})\n` }
+}
+
+function backupCommand(
+  command: Omit<Extract<Command, { kind: 'backup' }>, 'settingsDir'>,
+  withSettings: boolean,
+): Command {
+  if (!withSettings) return { ...command, settingsDir: undefined }
+  const { file, url } = command
+  if (url !== undefined) {
+    const advice = 'run it on the server, without --server or CAIRN_SERVER'
+    return usageError([`--with-settings reads the files of this host: ${advice}`], 'backup')
+  }
+  if (file === undefined) {
+    return usageError(['--with-settings found no settings file: use --config FILE'], 'backup')
+  }
+  return { ...command, settingsDir: dirname(file) }
 }
 
 /**

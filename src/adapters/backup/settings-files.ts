@@ -1,0 +1,113 @@
+import { createHash } from 'node:crypto'
+import {
+  chmodSync,
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+  type Stats,
+} from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
+import { formatFileLine, type BackupFile } from '../../core/store/backup-files.ts'
+import { BACKUP_HEADER } from '../../core/store/backup-lines.ts'
+import { CairnError } from '../../kernel/errors.ts'
+import { readVerifiedLines } from './read-backup.ts'
+
+/** Limits of a settings directory. They stop a backup of, for example, a whole home directory. */
+const FILES_MAX = 10_000
+const BYTES_MAX = 64 * 1024 * 1024
+
+export interface SettingsDirectory {
+  /** Each directory precedes its contents. */
+  readonly files: readonly BackupFile[]
+  /** The paths that are excluded, or are neither files, links to files nor directories. */
+  readonly skipped: readonly string[]
+}
+
+/** Reads a directory tree without the `excluded` paths. A link to a file is read as that file. */
+export function readSettingsDirectory(
+  root: string,
+  excluded: readonly string[],
+): SettingsDirectory {
+  const excludedIds = new Set(excluded.map((path) => fileId(statIfPresent(path))))
+  const files: BackupFile[] = []
+  const skipped: string[] = []
+  let bytes = 0
+  const visit = (directory: string): void => {
+    for (const name of readdirSync(join(root, directory)).toSorted()) {
+      const [path, absolute] = [join(directory, name), join(root, directory, name)]
+      const stats = statIfPresent(absolute)
+      const isSupported = stats?.isFile() === true || lstatSync(absolute).isDirectory()
+      if (stats === undefined || !isSupported || excludedIds.has(fileId(stats))) {
+        skipped.push(absolute)
+        continue
+      }
+      bytes += stats.isFile() ? stats.size : 0
+      if (files.length >= FILES_MAX || bytes > BYTES_MAX) {
+        const limits = `${FILES_MAX} files or ${BYTES_MAX / 2 ** 20} MiB`
+        throw new CairnError('too_large', `cannot include ${root}: it has more than ${limits}`)
+      }
+      const base64 = stats.isFile() ? readFileSync(absolute, 'base64') : undefined
+      files.push({ path, mode: stats.mode & 0o777, base64 })
+      if (base64 === undefined) visit(path)
+    }
+  }
+  visit('')
+  return { files, skipped }
+}
+
+function statIfPresent(path: string): Stats | undefined {
+  return statSync(path, { throwIfNoEntry: false })
+}
+
+function fileId(stats: Stats | undefined): string {
+  return stats === undefined ? '' : `${stats.dev} ${stats.ino}`
+}
+
+/** Yields the text of the backup at `path` with `files` added. */
+export async function* addFiles(
+  path: string,
+  files: readonly BackupFile[],
+): AsyncGenerator<string, void> {
+  const hash = createHash('sha256')
+  let text = `${BACKUP_HEADER}\n${files.map(formatFileLine).join('')}`
+  for await (const line of readVerifiedLines(path)) {
+    text += `${line}\n`
+    if (text.length < 1 << 20) continue
+    hash.update(text)
+    yield text
+    text = ''
+  }
+  yield `${text}{"sha256":"${hash.update(text).digest('hex')}"}\n`
+}
+
+/**
+ * Creates the directory `target` with the given files, or nothing if one cannot be written. Throws
+ * if `target` exists. Only new files and directories are created, so no link is ever followed.
+ */
+export function extractFiles(files: readonly BackupFile[], target: string): void {
+  const root = resolve(target)
+  if (lstatSync(root, { throwIfNoEntry: false }) !== undefined) {
+    throw new CairnError('conflict', `${target} already exists; choose a new directory`)
+  }
+  if (statIfPresent(dirname(root)) === undefined) {
+    throw new CairnError('not_found', `${dirname(target)} does not exist`)
+  }
+  const staging = mkdtempSync(`${root}.part-`)
+  try {
+    for (const { path, base64 } of files) {
+      if (base64 === undefined) mkdirSync(join(staging, path), { mode: 0o700 })
+      else writeFileSync(join(staging, path), base64, { encoding: 'base64', flag: 'wx' })
+    }
+    // Contents first, because a directory may become read-only.
+    for (const { path, mode } of files.toReversed()) chmodSync(join(staging, path), mode)
+    renameSync(staging, root)
+  } finally {
+    rmSync(staging, { recursive: true, force: true })
+  }
+}

@@ -1,4 +1,4 @@
-import type { User, AccessResponse, AccessRecordJson } from '../../../api/administration.ts'
+import type { Me, User, AccessResponse, AccessRecordJson } from '../../../api/administration.ts'
 import type { Unvalidated } from '../../../kernel/json.ts'
 import { asObjects, asObject, asString, asStrings } from '../../../kernel/json.ts'
 import { checkNamespace, getCairnApi, callCairnApi } from '../../remote/api-client.ts'
@@ -134,10 +134,8 @@ ${missing}`)
   // Without credentials this command is locked out too, so fetch the administrators first.
   const administrators = access.open === true ? await describeAdministrators(url) : ''
   await callCairnApi(url, 'POST', 'access/close', { namespaceId })
-  const state = await fetchAccess(url).catch((error: unknown) => {
-    if (!(error instanceof CairnError) || error.code !== 'permission_denied') throw error
-    return undefined
-  })
+  const { isAdmin } = asObject<Me>(await getCairnApi(url, 'me'))
+  const state = isAdmin === true ? await fetchAccess(url) : undefined
   if (state !== undefined && isSameMode(access, state)) context.writeStderr(UNCHANGED)
   if (output !== 'table') return 0
   write(

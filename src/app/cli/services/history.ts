@@ -15,6 +15,7 @@ import { formatJson, formatRows, type OutputRow } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { parseTimeFlag } from './flag-validation.ts'
 import { findRemovedService } from './removed-service.ts'
+import { mayReadPublic } from './resolve-service.ts'
 import { routeLines } from './route-text.ts'
 import type { ServiceArgs } from './usage.ts'
 import { explainName, INSTANCE_HEADINGS, instanceRows } from './why.ts'
@@ -61,14 +62,22 @@ async function findHistory(
   context: ClientCommandContext,
   bounds: Bounds,
 ): Promise<{ readonly found: RawHistory; readonly hint: string }> {
-  const found = await fetchHistory(args, context.url, bounds)
+  // A caller without access to `public` can only mean a DNS name.
+  const mayBeDnsName =
+    args.name.includes('.') && !args.flags.has('namespace') && !args.flags.has('group')
+  const isDnsName = mayBeDnsName && !(await mayReadPublic(context.url))
+  const found = isDnsName ? {} : await fetchHistory(args, context.url, bounds)
   if (args.name === '' || hasHistory(found)) return { found, hint: '' }
   const { service, hint, place, route } = await explainName(args, context)
   const zone = asString(asObject<DnsExplainResponse['place']>(place).zone) || context.zone
   const { name, namespace } = asObject<DnsExplainResponse['service']>(
     service ?? (await removedService(args, context.url, zone)),
   )
-  if (name === undefined) return { found, hint: asString(hint) === '' ? '' : `: ${asString(hint)}` }
+  if (name === undefined) {
+    // Send the skipped request, so that the command reports the missing permission.
+    const empty = isDnsName ? await fetchHistory(args, context.url, bounds) : found
+    return { found: empty, hint: asString(hint) === '' ? '' : `: ${asString(hint)}` }
+  }
   const resolved = {
     ...args,
     name: asString(name),

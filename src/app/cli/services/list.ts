@@ -1,11 +1,11 @@
-import type { Me, NamespaceJson } from '../../../api/administration.ts'
+import type { Me, NamespaceJson, VisibleNamespace } from '../../../api/administration.ts'
 import type { ServiceListResponse, ServiceSummaryJson } from '../../../api/services.ts'
 import type { Unvalidated } from '../../../kernel/json.ts'
 import { asObjects, asObject, asString, asStrings } from '../../../kernel/json.ts'
 import { parseNamespaceId } from '../../../core/registry/ids.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { matchesGlob, parseGlob } from '../../../kernel/glob.ts'
-import { getCairnApi, fetchVisibleNamespaces } from '../../remote/api-client.ts'
+import { getCairnApi } from '../../remote/api-client.ts'
 import { formatRows, type OutputRow } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { resolveService } from './resolve-service.ts'
@@ -17,7 +17,7 @@ const PAGE_SIZE = 10_000
 export interface ServiceRow extends OutputRow {
   readonly service: string
   readonly group: string
-  /** The number of instances that DNS returns, which excludes drained and disabled ones. */
+  /** The number of instances that DNS returns, without drained, disabled and superseded ones. */
   readonly healthy: number
   readonly instances: number
   readonly dns: string
@@ -104,24 +104,21 @@ export async function fetchServices(
 
 async function namespacesOf(url: string, owner: string): Promise<readonly string[]> {
   try {
-    return asObjects<NamespaceJson>(await getCairnApi(url, 'namespaces')).map(({ namespace }) =>
-      asString(namespace),
-    )
-  } catch (error) {
-    if (!(error instanceof CairnError)) throw error
-    // The server still runs an older version that lacks this route.
-    if (error.code === 'not_found') return ['']
-    // Only administrators may list all namespaces, so fall back to those visible to the caller.
-    if (error.code !== 'permission_denied') throw error
-    const visible = await fetchVisibleNamespaces(url)
+    // Only administrators may list all namespaces, and the server would count the denied attempt.
+    const { isAdmin, name, namespaces } = asObject<Me>(await getCairnApi(url, 'me'))
+    const visible = asObjects<VisibleNamespace>(namespaces)
     // An owner's first run may precede the first service of its namespace.
-    if (visible.length === 0 && (owner === '' || !(await isAuthenticated(url)))) throw error
-    return visible.filter(({ services }) => services > 0).map(({ id }) => id)
+    const hasAccess = visible.length > 0 || (owner !== '' && typeof name === 'string')
+    if (isAdmin !== true && hasAccess) {
+      return visible.filter(({ services }) => Number(services) > 0).map(({ id }) => asString(id))
+    }
+    const all = asObjects<NamespaceJson>(await getCairnApi(url, 'namespaces'))
+    return all.map(({ namespace }) => asString(namespace))
+  } catch (error) {
+    // The server still runs an older version that lacks these routes.
+    if (error instanceof CairnError && error.code === 'not_found') return ['']
+    throw error
   }
-}
-
-async function isAuthenticated(url: string): Promise<boolean> {
-  return typeof asObject<Me>(await getCairnApi(url, 'me')).name === 'string'
 }
 
 async function fetchInNamespace(
@@ -176,7 +173,7 @@ function toRow(
   return {
     service: asString(name),
     group: asString(group),
-    healthy: states[0] ?? 0,
+    healthy: Number(counts.well) - Number(counts.superseded ?? 0),
     instances: states.reduce((sum, count) => sum + count, 0),
     dns: `${asString(dns)}.`,
     namespace,

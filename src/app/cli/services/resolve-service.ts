@@ -4,7 +4,12 @@ import { displayName } from '../../../core/dns/labels.ts'
 import { parseGroupName, parseNamespaceId, parseServiceName } from '../../../core/registry/ids.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { asObject, asString, type Unvalidated } from '../../../kernel/json.ts'
-import { callCairnApi, getCairnApi, type Form } from '../../remote/api-client.ts'
+import {
+  callCairnApi,
+  fetchVisibleNamespaces,
+  getCairnApi,
+  type Form,
+} from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { serviceParams } from './instance-params.ts'
 import { decodeServiceName } from './removed-service.ts'
@@ -26,7 +31,8 @@ export async function resolveService<Args extends ServiceName>(
 ): Promise<Args> {
   const { name, flags } = args
   if (!/^[^@]+\.[^@]*$/.test(name) || flags.has('namespace') || flags.has('group')) return args
-  if ((await findService(url, { ...serviceParams(args), limit: '1' })) !== undefined) return args
+  const params = { ...serviceParams(args), limit: '1' }
+  if ((await mayReadPublic(url)) && (await findService(url, params)) !== undefined) return args
   const { service, route, place } = await explain(url, name)
   const owner = asObject<DnsExplainResponse['service']>(service)
   const withScope = (namespace: string, group: string, serviceName: string): Args => {
@@ -84,6 +90,20 @@ export function relativeDnsName({ name, flags }: ServiceName): string {
   const [service = '', group = flags.get('group') ?? ''] = name.split('@@').toReversed()
   const namespace = parseNamespaceId(flags.get('namespace') ?? '')
   return displayName({ namespace, group: parseGroupName(group), name: parseServiceName(service) })
+}
+
+/**
+ * Returns false if the caller may read nothing in the namespace `public`. Check this before an
+ * optional lookup, because the server would count and log the denied request.
+ */
+export async function mayReadPublic(url: string): Promise<boolean> {
+  try {
+    const visible = await fetchVisibleNamespaces(url)
+    return visible.some(({ id }) => parseNamespaceId(id) === parseNamespaceId(''))
+  } catch (error) {
+    if (hasCode(error, 'not_found', 'permission_denied')) return true
+    throw error
+  }
 }
 
 /** Fetches a service. Returns undefined if it does not exist or the caller may not read it. */

@@ -1,6 +1,6 @@
 import type { InvalidMetadataJson, OverrideJson, RouteJson } from './services.ts'
 import type { DenialReason } from '../core/auth/denial-reason.ts'
-import type { InstanceReason, NoCnameCause } from '../core/dns/why/reasons.ts'
+import type { InstanceCause, InstanceReason, NoCnameCause } from '../core/dns/why/reasons.ts'
 
 /**
  * Response of `GET dns/explain?name=&type=&client=&typed=&limit=`: the DNS answer that a client
@@ -108,6 +108,10 @@ export interface ExplainedInstance {
    */
   readonly refused?: DenialReason | undefined
   readonly reason: InstanceReason
+  /** Why the instance is out of service, even if fail-open returns it. */
+  readonly cause?: InstanceCause | undefined
+  /** The database role, if the service has a role route and the role is confirmed. */
+  readonly role?: 'primary' | 'replica' | 'superseded' | 'contested' | undefined
   /** The error code of the last failed check, if checks made the instance unhealthy. */
   readonly error?: string | undefined
   /** Why a host name is not returned as a CNAME. Present only with the reason `no_address`. */

@@ -1,6 +1,6 @@
 import type { ExplainedInstance } from './dns.ts'
 import type { RouteJson } from './services.ts'
-import type { InstanceReason } from '../core/dns/why/reasons.ts'
+import type { InstanceCause, InstanceReason } from '../core/dns/why/reasons.ts'
 import type { ChangeType, ChangeSubject, FieldEdit } from '../core/history/change-types.ts'
 
 /**
@@ -32,6 +32,8 @@ export interface PastChangeJson extends ChangeJson {
   readonly weight: number | null
   readonly weightBefore: number | null
   readonly reason: InstanceReason | null
+  /** Why the instance is out of service or was removed. */
+  readonly cause?: InstanceCause | undefined
   readonly text: string | null
 }
 

@@ -15,6 +15,8 @@ export interface ServiceSummaryJson {
   readonly name: string
   readonly dns: string
   readonly well: number
+  /** How many of the `well` instances are superseded primaries. Absent if none is. */
+  readonly wellSuperseded?: number | undefined
   readonly unhealthy: number
   /** How many of the unhealthy instances are pending. Absent if none is. */
   readonly pending?: number | undefined

@@ -208,6 +208,8 @@ export interface ContentChecks {
 export interface Webhooks {
   /** The name of this server in webhook messages. */
   readonly sender: string
+  /** The base URL for links to the console, which ends with a slash. */
+  readonly consoleUrl?: string | undefined
   /**
    * Sends a request, connecting only to addresses in `networks` and following no redirects. Always
    * resolves within a few seconds, with the start of the response.

@@ -120,7 +120,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
     'answer',
   ),
   'src/core/history/': { imports: [KERNEL, REGISTRY, DNS] },
-  'src/core/notify/': { imports: [KERNEL, REGISTRY] },
+  'src/core/notify/': { imports: [KERNEL, REGISTRY, DNS] },
   'src/core/nacos/': {
     imports: [KERNEL, REGISTRY, 'src/core/cluster/', 'src/core/config/'],
   },

@@ -56,7 +56,7 @@ test('notifies that a service is down, and that it recovered after a restart', a
   await api.register('orders', '10.0.0.7', 80)
   const instance = 'serviceName=orders&ip=10.0.0.7&port=80&ephemeral=false'
   await api.call('DELETE', `/nacos/v1/ns/instance?${instance}`)
-  const gone = 'orders has no healthy instance: the last one was deregistered by 127.0.0.1'
+  const gone = 'orders has no healthy instance (last: 10.0.0.7:80): deregistered, by 127.0.0.1'
   await eventually(() => expect(webhook.textsAt('/')).toEqual([gone]))
   await waitingOnDisk(server, 0)
   await server.stop('SIGKILL')

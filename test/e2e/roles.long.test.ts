@@ -73,6 +73,15 @@ test('a superseded primary is reported, backed up and reinstated, and roles expi
   await answers()
   expect(await api.call('GET', '/metrics')).toContain('service="db",kind="superseded"} 1')
 
+  const cli = async (...args: string[]): Promise<string> =>
+    (await runCairn([...args, '--server', server.url])).stdout
+  expect(await cli('why', 'db.nacos')).toMatch(
+    / ROLE .*\n(?:.*\n)?.* 127\.0\.0\.1:\d+ .* superseded /,
+  )
+  expect(JSON.parse(await cli('services', 'db', '-o', 'json'))).toMatchObject([
+    { healthy: 0, instances: 2 },
+  ])
+
   const backup = join(server.folder, 'backup.jsonl')
   expect(await runCairn(['backup', backup, '--server', server.url])).toMatchObject({ code: 0 })
   expect(readFileSync(backup, 'utf8')).toContain('"primary/public/DEFAULT_GROUP/db"')

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { expect, onTestFinished, test } from 'vitest'
 import { freePort } from '../free-port.ts'
 import { expandVariables, OUTAGE_EXPRS, seriesOf } from './board-metrics.ts'
-import { EPHEMERAL, NacosApi } from './nacos-api.ts'
+import { NacosApi } from './nacos-api.ts'
 import { TestServer } from './server.ts'
 
 const RULES = fileURLToPath(new URL('../../grafana/alerts/cairn.rules.yml', import.meta.url))
@@ -60,7 +60,8 @@ test.skipIf(!hasPrometheus)(
     await api.register('stable', '127.0.0.2', 80, '&ephemeral=false')
     await api.register('carts', '127.0.0.3', 80, '&ephemeral=false')
     // These instances send no heartbeat.
-    for (const ip of ['127.0.0.4', '127.0.0.5']) await api.register('pay', ip, 80, EPHEMERAL)
+    for (const ip of ['127.0.0.4', '127.0.0.5'])
+      await api.register('pay', ip, 80, '&ephemeral=true')
     const carts = 'serviceName=carts&ip=127.0.0.3&port=80&ephemeral=false'
     await api.call('DELETE', `/nacos/v1/ns/instance?${carts}`)
     await api.call('DELETE', '/nacos/v1/ns/service?serviceName=carts')

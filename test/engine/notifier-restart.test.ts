@@ -19,7 +19,7 @@ test('notifications queued when a server is killed are sent after the restart', 
   await fixture.pass(60)
   const texts = [
     'config app.yaml (group shop, namespace prod) was published by alice',
-    'orders has no healthy instance: the last one stopped sending heartbeats',
+    'orders has no healthy instance (last: 10.0.0.1:8080): heartbeats have stopped',
   ]
   expect(textsOf(fixture)).toEqual(texts)
 })
@@ -76,8 +76,8 @@ test('reports the recovery of a service that was down before a restart', async (
   fixture.add('a', false, new MemoryEphemeralStore(copy.entries))
   await fixture.pass(60)
   expect(textsOf(fixture)).toEqual([
-    'orders has no healthy instance: the last one stopped sending heartbeats',
-    'billing has no healthy instance: the last one stopped sending heartbeats',
+    'orders has no healthy instance (last: 10.0.0.1:8080): heartbeats have stopped',
+    'billing has no healthy instance (last: 10.0.0.1:8080): heartbeats have stopped',
     'orders has a healthy instance again',
   ])
 })
@@ -162,8 +162,11 @@ test('sends reminders while a service stays down, once per cluster', async () =>
   await fixture.pass(3_600)
   const texts = textsOf(fixture)
   expect(texts).toHaveLength(4)
-  expect(texts[0]).toBe('orders has no healthy instance: the last one stopped sending heartbeats')
-  const still = /^orders has had no healthy instance since \d{4}-\d\d-\d\d \d\d:\d\d UTC$/
+  expect(texts[0]).toBe(
+    'orders has no healthy instance (last: 10.0.0.1:8080): heartbeats have stopped',
+  )
+  const still =
+    /^orders has had no healthy instance since \d{4}-\d\d-\d\d \d\d:\d\d UTC \(last: .+ stopped$/
   expect(texts.slice(1, 3)).toEqual([expect.stringMatching(still), expect.stringMatching(still)])
   expect(texts[3]).toBe('orders has a healthy instance again')
 })

@@ -1,5 +1,12 @@
 import { expect, test } from 'vitest'
-import { outageKey, outboxKey } from '../../src/core/notify/records.ts'
+import { deliveryKeyOf } from '../../src/core/notify/delivery-log.ts'
+import {
+  decodeNotification,
+  encodeNotification,
+  outageKey,
+  outboxKey,
+} from '../../src/core/notify/records.ts'
+import { buildNotification } from '../core/notify/build.ts'
 import { ref } from '../core/registry/build.ts'
 import { MemoryEphemeralStore } from './memory-ephemeral-store.ts'
 import { GOOD, HOOK, ONE, unhealthy, textsOf, TWO, NotifierFixture } from './notifier-fixture.ts'
@@ -16,7 +23,7 @@ test('notifies when the last healthy instance is gone and when one is back', asy
   fixture.remove(TWO)
   await fixture.pass(60)
   expect(textsOf(fixture)).toEqual([
-    'orders has no healthy instance: the last one stopped sending heartbeats',
+    'orders has no healthy instance (last: 10.0.0.2:8080): heartbeats have stopped',
   ])
   fixture.put(ONE, 'registered')
   await fixture.pass(60)
@@ -58,7 +65,7 @@ test('an outage names the cause of the last failed check', async () => {
   fixture.put(ONE, 'registered')
   fixture.put({ ...unhealthy(ONE), down: 'checks', failure: 'status_503' }, 'checks_failed')
   await fixture.pass(60)
-  expect(textsOf(fixture).join()).toContain('failed its health checks (last check: HTTP 503)')
+  expect(textsOf(fixture).join()).toContain('health checks are failing (last check: HTTP 503)')
 })
 
 test('reports a flapping instance', async () => {
@@ -70,7 +77,7 @@ test('reports a flapping instance', async () => {
     fixture.put(unhealthy(ONE), 'silent')
     await fixture.pass(20)
   }
-  expect(textsOf(fixture)).toEqual(['10.0.0.1:8080 of orders is flapping'])
+  expect(textsOf(fixture)).toEqual(['10.0.0.1:8080 of orders is flapping: heartbeats have stopped'])
 })
 
 test('retries a failing webhook and logs the failure and the recovery', async () => {
@@ -272,7 +279,9 @@ test.each(['a', 'b'])(
       fixture.kill(name)
       fixture.add(name, true)
     }
-    expect(textsOf(fixture)).toEqual(['10.0.0.1:8080 of orders is flapping'])
+    expect(textsOf(fixture)).toEqual([
+      '10.0.0.1:8080 of orders is flapping: heartbeats have stopped',
+    ])
   },
 )
 
@@ -307,4 +316,10 @@ test('reports a role conflict once per cluster, and unknown roles do not end it'
     'orders has several primaries, so DNS returns none of them',
     'orders no longer has several primaries',
   ])
+})
+
+test('the last instance is stored, but does not affect deduplication between members', () => {
+  const about = buildNotification({ trigger: { ip: '10.0.0.1', port: 80 }, cause: 'silent' })
+  expect(deliveryKeyOf(about, 0)).toEqual(deliveryKeyOf(buildNotification(), 0))
+  expect(decodeNotification(encodeNotification(about))).toMatchObject([about])
 })

@@ -49,6 +49,7 @@ export type WebhookEgressCheck = (
 /** Sends webhook notifications over HTTP, each on a new connection. */
 export class HttpWebhookSender implements Webhooks {
   readonly sender: string
+  readonly consoleUrl: string | undefined
   readonly #checkEgress: WebhookEgressCheck
   readonly #resolver: Pick<HostResolver, 'resolve'>
 
@@ -56,7 +57,9 @@ export class HttpWebhookSender implements Webhooks {
     sender: string,
     checkEgress: WebhookEgressCheck,
     resolver: Pick<HostResolver, 'resolve'>,
+    consoleUrl?: string,
   ) {
+    this.consoleUrl = consoleUrl
     this.sender = sender
     this.#checkEgress = checkEgress
     this.#resolver = resolver

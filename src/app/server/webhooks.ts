@@ -1,3 +1,4 @@
+import { hostname } from 'node:os'
 import { ProbeEgressPolicy } from '../../adapters/probes/egress-policy.ts'
 import { HostResolver } from '../../adapters/resolver/host-resolver.ts'
 import { HttpWebhookSender, type WebhookEgressCheck } from '../../adapters/webhooks/http-sender.ts'
@@ -7,13 +8,14 @@ import { errorMessage } from '../../kernel/errors.ts'
 import { readSecretFile, type LastGoodFiles } from '../settings/secret-file.ts'
 import type { NotifySettings } from '../settings/sections/notify.ts'
 import type { Settings } from '../settings/settings.ts'
+import { isLoopbackOnly } from './listen-addresses.ts'
 import { readCaFile } from './bridge-credentials.ts'
 
 /**
  * Creates the HTTP client for webhooks. The egress restrictions of health checks apply to it too.
  */
 export function createWebhookClient(
-  { server, health }: Pick<Settings, 'server' | 'health'>,
+  { server, health, http }: Pick<Settings, 'server' | 'health' | 'http'>,
   clock: Pick<EngineClock, 'now'>,
 ): HttpWebhookSender {
   const exceptNetworks = health.checkNever.map(({ text }) => text)
@@ -24,7 +26,26 @@ export function createWebhookClient(
       'blocked by notify.NAME.networks (default: health.check_networks) or health.check_never'
     )
   }
-  return new HttpWebhookSender(server.name, checkEgress, new HostResolver(clock))
+  return new HttpWebhookSender(
+    server.name,
+    checkEgress,
+    new HostResolver(clock),
+    consoleUrlOf({ server, http }),
+  )
+}
+
+/**
+ * Returns `http.console_url`, or else the URL of this server's HTTP port. Returns undefined if that
+ * port is chosen at startup.
+ */
+function consoleUrlOf({ server, http }: Pick<Settings, 'server' | 'http'>): string | undefined {
+  if (http.consoleUrl !== '') return http.consoleUrl
+  if (http.port === 0) return undefined
+  const address =
+    server.listen.find((candidate) => !isLoopbackOnly([candidate])) ?? server.listen[0] ?? ''
+  const isWildcard = address === '0.0.0.0' || address === '::'
+  const host = isWildcard ? hostname() : address.includes(':') ? `[${address}]` : address
+  return URL.parse(`${http.tlsCert === '' ? 'http' : 'https'}://${host}:${http.port}/`)?.href
 }
 
 /**

@@ -3,6 +3,7 @@ import { DEFAULT_CLUSTER } from '../registry/ids.ts'
 import type { NameFilter } from './name-filter.ts'
 import {
   RECORD_OFFSET,
+  DISCONNECTED,
   ENABLED_VALUES,
   FAR_BIT,
   RECORD_FLAG,
@@ -38,6 +39,12 @@ function matchesName(bytes: Uint8Array, from: number, length: number, names: Nam
   // Most names differ at their end.
   for (let i = wanted.length - 1; i >= 0; i--) if (bytes[from + i] !== wanted[i]) return false
   return true
+}
+
+function withFailure(instance: PastInstance, text: string): PastInstance {
+  if (text === DISCONNECTED) return { ...instance, isDisconnected: true }
+  const failure = readFailure(text)
+  return failure === undefined ? instance : { ...instance, failure }
 }
 
 export function joinRecords(records: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
@@ -154,9 +161,8 @@ export class RecordReader {
     const weightBefore = instance?.weightBefore
     const protectThreshold = subject === 'service' ? this.#u32() / THRESHOLD_UNIT : 0
     const by = this.#text() || undefined
-    const failure = this.#at < this.#next ? readFailure(this.#text()) : undefined
-    const after =
-      instance && failure !== undefined ? { ...instance.after, failure } : instance?.after
+    const failure = this.#at < this.#next ? this.#text() : ''
+    const after = instance && withFailure(instance.after, failure)
     const rest = { instance: after, weightBefore, protectThreshold, by }
     const record = { at, kind, subject, what, ...names, ...rest }
     return this.#at < this.#next ? { ...record, ...this.#routingAndEdits() } : record

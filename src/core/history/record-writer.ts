@@ -1,8 +1,9 @@
-import { instanceStatusOf } from '../dns/table/instance-status.ts'
+import { INSTANCE_STATUS, instanceStatusOf } from '../dns/table/instance-status.ts'
 import { DEFAULT_CLUSTER } from '../registry/ids.ts'
-import type { Instance, Metadata, Override } from '../registry/instance.ts'
+import { leaseKindOf, type Instance, type Metadata, type Override } from '../registry/instance.ts'
 import {
   RECORD_OFFSET,
+  DISCONNECTED,
   ENABLED_VALUES,
   FAR_BIT,
   RECORD_FLAG,
@@ -93,11 +94,14 @@ export class RecordWriter {
     this.#u16(after.port)
     this.#text(after.cluster === DEFAULT_CLUSTER ? '' : after.cluster)
     this.#u32(Math.round(after.weight * WEIGHT_UNIT))
-    this.#buffer[this.#size++] = instanceStatusOf(after)
+    const status = instanceStatusOf(after)
+    this.#buffer[this.#size++] = status
     if (isOlder) this.#time(after.since)
     if (hasNewWeight) this.#u32(Math.round(before.weight * WEIGHT_UNIT))
     if (hasMore) this.#extraFields(after)
-    this.#end(start, by, after.failure, routing, head.edits)
+    const isLost = status === INSTANCE_STATUS.SILENT || head.what === 'removed'
+    const failure = isLost && leaseKindOf(after) === 'connected' ? DISCONNECTED : after.failure
+    this.#end(start, by, failure, routing, head.edits)
   }
 
   #extraFields({ copiedFrom, far, override }: Instance): void {

@@ -22,6 +22,8 @@ export interface PastInstance {
   readonly override?: PastOverride | undefined
   /** The error code of the last failed check, if checks had made the instance unhealthy. */
   readonly failure?: string | undefined
+  /** The instance is unhealthy or expired because its gRPC connection was closed. */
+  readonly isDisconnected?: true | undefined
 }
 
 /** An operator's override of an instance's weight or `enabled` flag. */
@@ -80,7 +82,7 @@ export interface HistoryRecord {
 // status. With SINCE, u48 time of the last status change. With WEIGHT, u32 previous weight. With
 // MORE, string bridge, string operator, u32 client-reported weight, u8 index into `ENABLED_VALUES`
 // combined with `FAR_BIT`. If the record continues after the author, a string with the cause of the
-// last failed check follows. Older releases ignore it.
+// last failed check follows, or `DISCONNECTED`. Older releases ignore it.
 //
 // Service: u32 protect threshold. Weights are in thousandths, thresholds in millionths.
 //
@@ -120,6 +122,8 @@ export const FAR_BIT = 4
  * weight.
  */
 export const WEIGHT_NOT_SET = 0xffff_ffff
+/** Stored in place of a failed check's cause for `PastInstance.isDisconnected`. */
+export const DISCONNECTED = 'disconnected'
 export const WEIGHT_UNIT = 1_000
 export const THRESHOLD_UNIT = 1_000_000
 /** 2^32, for splitting a 48-bit time into two fields. */

@@ -1,4 +1,5 @@
-import { withFailureText } from '../registry/check-failures.ts'
+import { describeCause } from '../dns/why/cause.ts'
+import type { InstanceCause } from '../dns/why/reasons.ts'
 import type { EventNotification, NotificationEvent } from './notification.ts'
 
 /** Maximum length of a name in a chat message. */
@@ -6,25 +7,28 @@ const NAME_MAX = 100
 /** Maximum number of notifications listed individually in one chat message. */
 const LINES_MAX = 20
 
-const REASON_TEXTS: Readonly<Record<string, string>> = {
-  silent: 'the last one stopped sending heartbeats',
-  expired: 'the last one stopped sending heartbeats',
-  unheard: 'the last one stopped sending heartbeats',
-  disconnected: 'the last one disconnected',
-  checks_failed: 'the last one failed its health checks',
-  deregistered: 'the last one was deregistered',
+/** The causes of the notifications that an older release queued, by their `reason`. */
+const CAUSE_BY_REASON: Readonly<Record<string, InstanceCause>> = {
+  silent: 'silent',
+  expired: 'silent',
+  unheard: 'disconnected',
+  disconnected: 'disconnected',
+  checks_failed: 'check_failed',
+  deregistered: 'deregistered',
 }
 
 const TEXTS: Readonly<Record<NotificationEvent, (item: EventNotification) => string>> = {
   service_down: (item) => {
-    if (item.since !== undefined) {
-      return `${displayName(item)} has had no healthy instance since ${minuteOf(item.since)}`
-    }
-    const why = REASON_TEXTS[item.reason ?? ''] ?? 'the last one was taken out of service'
-    return `${displayName(item)} has no healthy instance: ${why}${authorOf(item)}`
+    const state =
+      item.since === undefined
+        ? 'has no healthy instance'
+        : `has had no healthy instance since ${minuteOf(item.since)}`
+    const last = item.trigger === undefined ? '' : ` (last: ${formatAddress(item.trigger)})`
+    const author = item.by === undefined ? '' : `,${authorOf(item)}`
+    return `${displayName(item)} ${state}${last}${causeText(item)}${author}`
   },
   service_up: (item) => `${displayName(item)} has a healthy instance again`,
-  instance_flapping: (item) => `${instanceName(item)} is flapping`,
+  instance_flapping: (item) => `${instanceName(item)} is flapping${causeText(item)}`,
   role_conflict: (item) =>
     item.reason === 'superseded'
       ? `${instanceName(item)} was superseded but claims to be primary`
@@ -54,7 +58,7 @@ const PLURALS: Readonly<Record<NotificationEvent, string>> = {
 
 /** Returns a human-readable sentence for a notification, without a full stop. */
 export function notificationText(notification: EventNotification): string {
-  return withFailureText(TEXTS[notification.event](notification), notification.error)
+  return TEXTS[notification.event](notification)
 }
 
 /**
@@ -102,9 +106,17 @@ function displayName({ namespace, group, name }: EventNotification): string {
 }
 
 function instanceName(item: EventNotification): string {
-  const { ip = '', port = 0 } = item.instance ?? {}
-  const address = `${ip.includes(':') ? `[${sanitize(ip)}]` : sanitize(ip)}:${port}`
-  return `${address} of ${displayName(item)}`
+  return `${formatAddress(item.instance)} of ${displayName(item)}`
+}
+
+function formatAddress(address: EventNotification['instance']): string {
+  const { ip = '', port = 0 } = address ?? {}
+  return `${ip.includes(':') ? `[${sanitize(ip)}]` : sanitize(ip)}:${port}`
+}
+
+function causeText(item: EventNotification): string {
+  const cause = item.cause ?? CAUSE_BY_REASON[item.reason ?? '']
+  return cause === undefined ? '' : `: ${describeCause(cause, item)}`
 }
 
 function authorOf({ by }: EventNotification): string {

@@ -1,3 +1,5 @@
+import type { InstanceCause } from '../dns/why/reasons.ts'
+
 /** The events that webhooks can subscribe to, as named in the settings. */
 export const NOTIFICATION_EVENTS = [
   'service_down',
@@ -27,6 +29,15 @@ export interface EventNotification {
   readonly group: string
   readonly name: string
   readonly instance?: { readonly ip: string; readonly port: number } | undefined
+  /**
+   * The instance whose change began or ended a service's outage. Unlike `instance`, it does not
+   * identify the event, because members can apply changes in different orders.
+   */
+  readonly trigger?: EventNotification['instance']
+  /** Why the instance went out of service. Notifications of older releases lack it. */
+  readonly cause?: InstanceCause | undefined
+  /** The bridge that imported that instance. */
+  readonly copiedFrom?: string | undefined
   /** The reason code for the loss of the last healthy instance, or a role conflict's kind. */
   readonly reason?: string | undefined
   /** The error code of the instance's last check, if failed checks caused the event. */

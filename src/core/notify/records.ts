@@ -1,4 +1,5 @@
 import { asObject, parseJson, asString, type JsonObject } from '../../kernel/json.ts'
+import { readCause } from '../dns/why/cause.ts'
 import { readServiceKey, serviceRecordKey } from '../registry/records.ts'
 import type { ServiceRef } from '../registry/state.ts'
 import { NOTIFICATION_EVENTS, type EventNotification } from './notification.ts'
@@ -90,9 +91,8 @@ export function readNotification(json: JsonObject): readonly EventNotification[]
 }
 
 function readAbout(json: JsonObject): Omit<EventNotification, 'event'> {
-  const { namespace, group, name, at, since, instance, isOld } = json
-  const { ip, port } = asObject(instance)
-  const optionalFields = ['reason', 'error', 'by', 'version'].map((key) => [
+  const { namespace, group, name, at, since, instance, trigger, cause, isOld } = json
+  const optionalFields = ['reason', 'error', 'by', 'version', 'copiedFrom'].map((key) => [
     key,
     asString(json[key]) || undefined,
   ])
@@ -103,7 +103,14 @@ function readAbout(json: JsonObject): Omit<EventNotification, 'event'> {
     namespace: asString(namespace),
     group: asString(group),
     name: asString(name),
-    instance: ip === undefined ? undefined : { ip: asString(ip), port: Number(port) },
+    instance: readAddress(instance),
+    trigger: readAddress(trigger),
+    cause: readCause(cause),
     isOld: isOld === true,
   }
+}
+
+function readAddress(json: unknown): EventNotification['instance'] {
+  const { ip, port } = asObject(json)
+  return ip === undefined ? undefined : { ip: asString(ip), port: Number(port) }
 }

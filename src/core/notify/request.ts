@@ -1,4 +1,5 @@
 import { hmacSha256 } from '../../kernel/hash.ts'
+import { consoleLink } from './console-link.ts'
 import type { WebhookConfig, TemplateName } from './webhook.ts'
 import type { EventNotification } from './notification.ts'
 import { formatIsoTime, formatChatLines, notificationText } from './message-text.ts'
@@ -9,6 +10,8 @@ export interface WebhookMessage {
   readonly id: string
   /** Name of the sending server. */
   readonly server: string
+  /** The base URL of the console, which ends with a slash. Undefined if it is unknown. */
+  readonly consoleUrl?: string | undefined
   readonly notifications: readonly EventNotification[]
   /**
    * Number of services that currently have no healthy instance. Undefined if the webhook does not
@@ -37,22 +40,30 @@ interface Template {
   ) => WebhookRequest
 }
 
+/** Maximum length of a link in a chat message, which leaves space for the text. */
+const LINK_MAX = 500
+
 const UTF8 = new TextEncoder()
 
 const TEMPLATES: Readonly<Record<TemplateName, Template>> = {
   json: {
-    bodyOf: ({ id, server, notifications, down }) => {
-      return { id, server, servicesDown: down, events: notifications.map(eventOf) }
+    bodyOf: ({ id, server, consoleUrl, notifications, down }) => {
+      const events = notifications.map((notification) => ({
+        ...eventOf(notification),
+        url: consoleUrl && consoleLink(consoleUrl, notification),
+      }))
+      return { id, server, servicesDown: down, events }
     },
   },
   // Slack's `text` treats "<…>" as links and mentions. `plain_text` has no other markup.
   slack: {
     bodyOf: (message) => {
-      const text = chatText(message, 2_900, escapeSlack)
-      return {
-        text,
-        blocks: [{ type: 'section', text: { type: 'plain_text', text, emoji: false } }],
-      }
+      const text = chatText({ ...message, consoleUrl: undefined }, 2_900, escapeSlack)
+      const section = { type: 'section', text: { type: 'plain_text', text, emoji: false } }
+      const url = chatLink(message)
+      if (url === undefined) return { text, blocks: [section] }
+      const link = { type: 'mrkdwn', text: `<${escapeSlack(url)}|Open the console>` }
+      return { text, blocks: [section, { type: 'context', elements: [link] }] }
     },
   },
   // DingTalk mentions users only through the `at` field.
@@ -159,7 +170,8 @@ function eventOf(notification: EventNotification): Body {
     namespace,
     group,
     ...named,
-    ...instance,
+    ...(instance ?? notification.trigger),
+    cause: notification.cause,
     reason,
     error,
     by,
@@ -168,11 +180,22 @@ function eventOf(notification: EventNotification): Body {
 }
 
 function chatText(
-  { server, notifications, down }: WebhookMessage,
+  message: WebhookMessage,
   bytesMax: number,
   escape: (text: string) => string = (text) => text,
 ): string {
-  return `Cairn ${escape(server)}:\n${formatChatLines(notifications, bytesMax, escape, down)}`
+  const { server, notifications, down } = message
+  const url = chatLink(message)
+  const footer = url === undefined ? '' : `\n${url}`
+  const lines = formatChatLines(notifications, bytesMax - footer.length, escape, down)
+  return `Cairn ${escape(server)}:\n${lines}${footer}`
+}
+
+/** Returns a link to the page that all notifications share, or else to the console's overview. */
+function chatLink({ consoleUrl, notifications }: WebhookMessage): string | undefined {
+  if (consoleUrl === undefined) return undefined
+  const [link, other] = new Set(notifications.map((item) => consoleLink(consoleUrl, item)))
+  return link !== undefined && other === undefined && link.length <= LINK_MAX ? link : consoleUrl
 }
 
 function escapeSlack(text: string): string {

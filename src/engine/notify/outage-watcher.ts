@@ -1,4 +1,5 @@
 import { isHealthy, instanceStatusOf } from '../../core/dns/table/instance-status.ts'
+import { causeOfChange } from '../../core/dns/why/cause.ts'
 import { FlapDetector } from '../../core/notify/flap-detector.ts'
 import type { EventNotification } from '../../core/notify/notification.ts'
 import { Outages } from '../../core/notify/outage-debouncer.ts'
@@ -80,7 +81,9 @@ export class OutageWatcher {
     const id = serviceId(ref)
     if (!wasHealthy && !this.#outages.has(id)) return
     const error = change.kind === 'instance_put' ? change.after.failure : undefined
-    const details = { ...ref, at: this.#deps.clock.wall(), reason, error, by }
+    const { ip, port, copiedFrom } = change.kind === 'instance_put' ? change.after : change.before
+    const origin = { trigger: { ip, port }, cause: causeOfChange(change), copiedFrom }
+    const details = { ...ref, at: this.#deps.clock.wall(), ...origin, reason, error, by }
     this.#queueCheck(id, details)
     if (wasHealthy && before !== undefined)
       this.#recordFailure(`${id}\n${before.key}`, before, details)

@@ -166,6 +166,7 @@ export function sendSample(
   const message = {
     id: `msg_test_${at}`,
     server: webhooks.sender,
+    consoleUrl: webhooks.consoleUrl,
     notifications: [sampleNotification(at)],
   }
   return webhooks.post(buildWebhookRequest(webhook, message, at), webhook.networks, webhook)

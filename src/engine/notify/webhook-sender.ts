@@ -294,9 +294,10 @@ export class WebhookSender {
     if (!areNew) return
     const { webhooks, clock, telemetry } = this.#deps
     const webhook = this.#webhook
-    const { sender: server } = webhooks
+    const { sender: server, consoleUrl } = webhooks
     const id = `msg_${md5([server, this.#start, webhook.name, batch.number].join('\n'))}`
-    const message = { id, server, notifications: batch.notifications, down: this.#countDown() }
+    const { notifications } = batch
+    const message = { id, server, consoleUrl, notifications, down: this.#countDown() }
     this.#isPosting = true
     const response = await webhooks.post(
       buildWebhookRequest(webhook, message, clock.wall()),

@@ -1,3 +1,6 @@
+import { causeOfInstance } from '../../core/dns/why/cause.ts'
+import type { InstanceCause } from '../../core/dns/why/reasons.ts'
+import { rolesOf, type InstanceRole } from '../../core/registry/roles.ts'
 import type { CheckResult } from '../../core/health/check-log.ts'
 import type { ProbeResult } from '../../core/health/check.ts'
 import { parseInstanceKey, type InstanceKey } from '../../core/registry/ids.ts'
@@ -25,6 +28,12 @@ export interface ServiceCheckResults {
   readonly isCurrent: boolean
   /** The instances that are checked. */
   readonly statuses: ReadonlyMap<InstanceKey, InstanceCheckStatus>
+}
+
+interface InstanceCondition {
+  readonly instance: Instance
+  readonly cause: InstanceCause | undefined
+  readonly role: InstanceRole | undefined
 }
 
 interface Deps {
@@ -68,11 +77,19 @@ export class ServiceChecksView {
     return { owner, isCurrent: reply !== undefined, statuses }
   }
 
-  /** Returns the instances with a known check failure, or none if the caller may not read them. */
-  failing(grant: Pick<Grant<Action>, 'may'>, ref: ServiceRef): readonly Instance[] {
-    if (!grant.may({ verb: 'read', subject: 'naming', ...ref })) return []
-    const all = findService(this.#deps.registry.snapshot, ref)?.instances.list ?? []
-    return all.filter(({ failure }) => failure !== undefined)
+  /**
+   * Returns the instances that are out of service or have a database role. Returns none if the
+   * caller may not read the service.
+   */
+  conditions(grant: Pick<Grant<Action>, 'may'>, ref: ServiceRef): readonly InstanceCondition[] {
+    const service = findService(this.#deps.registry.snapshot, ref)
+    if (service === undefined || !grant.may({ verb: 'read', subject: 'naming', ...ref })) return []
+    const conditions: InstanceCondition[] = []
+    for (const instance of service.instances.list) {
+      const [cause, role] = [causeOfInstance(instance), rolesOf(service)?.get(instance.key)]
+      if (cause !== undefined || role !== undefined) conditions.push({ instance, cause, role })
+    }
+    return conditions
   }
 
   #local(ref: ServiceRef, keys: readonly InstanceKey[]): Map<InstanceKey, InstanceCheckStatus> {

@@ -9,6 +9,8 @@ export interface InstanceStateCounts extends Readonly<Record<InstanceStateCode, 
   readonly overridden: number
   /** Number of unhealthy instances that are pending. Undefined if none is. */
   readonly pending?: number | undefined
+  /** Number of healthy instances that are superseded primaries. Undefined if none is. */
+  readonly superseded?: number | undefined
   /**
    * Wall-clock time of the latest state change among current instances. Undefined if there are no
    * instances.
@@ -30,10 +32,12 @@ export interface InstanceStateCounts extends Readonly<Record<InstanceStateCode, 
 
 export function countStates({
   instances,
-}: Pick<RegistryService, 'instances'>): InstanceStateCounts {
+  roles,
+}: Pick<RegistryService, 'instances' | 'roles'>): InstanceStateCounts {
   const counts = { well: 0, unhealthy: 0, draining: 0, off: 0 }
   let overridden = 0
   let pending: number | undefined
+  let superseded: number | undefined
   let changedAt: number | undefined
   let copiedFrom: BridgeName[] | undefined
   const since: Partial<Record<InstanceStateCode, number>> = {}
@@ -41,6 +45,9 @@ export function countStates({
     const state = instanceStateOf(instance)
     counts[state]++
     if (state === 'unhealthy' && instance.pending === true) pending = (pending ?? 0) + 1
+    if (state === 'well' && roles?.get(instance.key) === 'superseded') {
+      superseded = (superseded ?? 0) + 1
+    }
     if (instance.override !== undefined) overridden++
     const { copiedFrom: bridge } = instance
     if (bridge !== undefined && copiedFrom?.includes(bridge) !== true) {
@@ -51,7 +58,7 @@ export function countStates({
   }
   const troubleSince =
     counts.well === 0 ? changedAt : (since.unhealthy ?? since.draining ?? since.off)
-  return { ...counts, overridden, pending, changedAt, troubleSince, copiedFrom }
+  return { ...counts, overridden, pending, superseded, changedAt, troubleSince, copiedFrom }
 }
 
 /** A state by which the service list can be filtered. */

@@ -217,6 +217,7 @@ export class HttpFixture implements AsyncDisposable {
       namespaceList: this.member.namespaceList,
       serviceViews: this.member.serviceViews,
       serviceDetails: this.member.serviceDetails,
+      serviceHealth: this.member.serviceHealth,
       bridgeStatuses: this.member.bridgeStatuses,
       overviews: this.member.overviews,
       targets: this.member.targets,

@@ -24,6 +24,10 @@ function remove(name: string, number: number): RegistryChange {
   return { kind: 'instance_removed', ref: ref(name), key, reason: 'deregistered' }
 }
 
+function isPublic({ name }: ServiceRef): boolean {
+  return name !== 'down'
+}
+
 function createIndex() {
   const registry = new Registry({ isFull: false, publish: () => undefined, hasNames: () => true })
   const time = { now: 0 }
@@ -45,9 +49,8 @@ test('services with problems are exported first, and the rest are counted', () =
   expect(names(9)).toEqual(['down!', 'drained', 'degraded', 'fine'])
   expect(names(2)).toEqual(['down!', 'drained'])
   expect(index.select(2, () => true).omitted).toEqual({ down: 0, drained: 0, degraded: 1, ok: 1 })
-  const isVisible = ({ name }: ServiceRef): boolean => name !== 'down'
-  expect(names(9, isVisible)).toEqual(['drained', 'degraded', 'fine'])
-  expect(index.select(9, isVisible).omitted).toEqual({ down: 1, drained: 0, degraded: 0, ok: 0 })
+  expect(names(9, isPublic)).toEqual(['drained', 'degraded', 'fine'])
+  expect(index.select(9, isPublic).omitted).toEqual({ down: 1, drained: 0, degraded: 0, ok: 0 })
 })
 
 test('a service that vanishes stays down for an hour, unless it returns or was drained', () => {

@@ -37,14 +37,14 @@ test('plain JSON includes every field of each event', () => {
       {
         event: 'service_down',
         ...orders,
-        text: 'orders has no healthy instance: the last one stopped sending heartbeats',
+        text: 'orders has no healthy instance: heartbeats have stopped',
       },
       {
         event: 'instance_flapping',
         ...orders,
         ip: '10.0.0.7',
         port: 80,
-        text: '10.0.0.7:80 of orders is flapping',
+        text: '10.0.0.7:80 of orders is flapping: heartbeats have stopped',
       },
       {
         event: 'config_published',
@@ -91,8 +91,7 @@ test('Feishu gets the time in seconds and the signature in the body', () => {
   expect(request('feishu', [buildNotification()]).body).not.toHaveProperty('sign')
 })
 
-const LINE =
-  'orders has no healthy instance: the last one stopped sending heartbeats (00:00:00 UTC)'
+const LINE = 'orders has no healthy instance: heartbeats have stopped (00:00:00 UTC)'
 
 test.each([
   ['slack', { text: `Cairn a:\n${LINE}` }],
@@ -141,3 +140,19 @@ test.each(WEBHOOK_TEMPLATES.filter((name) => name !== 'json'))(
     }
   },
 )
+
+test('messages link to the console', () => {
+  const consoleUrl = 'https://cairn.example/'
+  const odd = buildNotification({ namespace: 'prod', name: 'a/b|<c>' })
+  const link = `${consoleUrl}#/services/DEFAULT_GROUP/a%2Fb%7C%3Cc%3E?namespace=prod`
+  const member = buildNotification({ event: 'member_lost', namespace: '', name: 'b' })
+  const bodyOf = (template: TemplateName, ...notifications: EventNotification[]): string => {
+    const message = { id: 'msg_1', server: 'a', consoleUrl, notifications }
+    return buildWebhookRequest({ url: URL_TEXT, template, secret: '' }, message, AT).body
+  }
+  for (const template of WEBHOOK_TEMPLATES) expect(bodyOf(template, odd)).toContain(link)
+  expect(JSON.parse(bodyOf('json', odd, member))).toMatchObject({
+    events: [{ url: link }, { url: `${consoleUrl}#/cluster` }],
+  })
+  expect(bodyOf('wecom', odd, member)).toContain(`\\n${consoleUrl}"`)
+})

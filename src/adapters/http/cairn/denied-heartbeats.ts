@@ -1,6 +1,7 @@
 import { DENIAL_REASONS, type DenialReason } from '../../../core/auth/denial-reason.ts'
 import type { Explanation } from '../../../core/dns/explain/explainer.ts'
 import type { ExplainedInstance } from '../../../api/dns.ts'
+import { REASON_TEXT } from '../../../core/dns/why/reason-text.ts'
 import type { InstanceReason } from '../../../core/dns/why/reasons.ts'
 import { splitGroupedName } from '../../../core/registry/ids.ts'
 import type { DeniedHeartbeats } from '../../../engine/auth/denied-heartbeats.ts'
@@ -34,7 +35,7 @@ export async function withDenialReasons(
   })
 }
 
-function explanationText({ reason, text }: ExplainedInstance, denial: DenialReason): string {
+function explanationText({ reason }: ExplainedInstance, denial: DenialReason): string {
   const why = `heartbeats are rejected: ${DENIAL_REASONS[denial]}`
-  return reason === 'silent' ? why : `${text}; ${why}`
+  return reason === 'silent' ? why : `${REASON_TEXT[reason]}; ${why}`
 }

@@ -6,11 +6,11 @@ import type {
 } from '../../../core/dns/explain/explainer.ts'
 import type { InstanceRowReader } from '../../../core/dns/explain/instance-rows.ts'
 import { encodeLabel } from '../../../core/dns/labels.ts'
-import { NO_CNAME_TEXT, reasonText } from '../../../core/dns/why/reason-text.ts'
+import { describeReason } from '../../../core/dns/why/cause.ts'
+import { NO_CNAME_TEXT } from '../../../core/dns/why/reason-text.ts'
 import { parseQueryType } from '../../../core/dns/explain/query-type.ts'
 import { typeName } from '../../../core/dns/records/type-names.ts'
 import { optionalParam, booleanParam, requiredParam } from '../../../core/nacos/params.ts'
-import { withFailureText } from '../../../core/registry/check-failures.ts'
 import { parseNamespaceId, splitGroupedName } from '../../../core/registry/ids.ts'
 import type { ServiceRef } from '../../../core/registry/state.ts'
 import { CairnError } from '../../../kernel/errors.ts'
@@ -203,8 +203,8 @@ function refOf({ namespace, name }: NonNullable<Explanation['service']>): Servic
 
 /**
  * Returns a function that looks up extra details of an instance by host and port. The details are
- * the cause of a failed check, the operator's override and, for an instance imported from a remote
- * registry, the name of the importing bridge.
+ * why it is out of service, its database role, the operator's override and, for an instance
+ * imported from a remote registry, the name of the importing bridge.
  */
 function createDetailsLookup(
   { overrides, bridges, serviceChecks }: Pick<HttpDeps, 'overrides' | 'bridges' | 'serviceChecks'>,
@@ -214,12 +214,12 @@ function createDetailsLookup(
   if (service === undefined) return () => NO_DETAILS
   const ref = refOf(service)
   const [overridden, imported] = [overrides.list(grant, ref), bridges.list(grant, ref)]
-  const failing = serviceChecks.failing(grant, ref)
-  if (overridden.length + imported.length + failing.length === 0) return () => NO_DETAILS
-  const failureByKey = new Map(
-    failing.map(({ ip, port, cluster, failure }) => [
+  const conditions = serviceChecks.conditions(grant, ref)
+  if (overridden.length + imported.length + conditions.length === 0) return () => NO_DETAILS
+  const conditionByKey = new Map(
+    conditions.map(({ instance: { ip, port, cluster, failure }, cause, role }) => [
       `${addressKey(ip, port)} ${encodeLabel(cluster, 'cluster')}`,
-      failure,
+      { cause, role, error: failure },
     ]),
   )
   const overrideByKey = new Map(
@@ -236,12 +236,15 @@ function createDetailsLookup(
     return {
       override: overrideByKey.get(key) ?? undefined,
       copiedFrom: bridgeByKey.get(key),
-      error: failureByKey.get(`${key} ${cluster}`),
+      ...conditionByKey.get(`${key} ${cluster}`),
     }
   }
 }
 
-type InstanceDetails = Pick<ExplainedInstance, 'override' | 'copiedFrom' | 'error'>
+type InstanceDetails = Pick<
+  ExplainedInstance,
+  'override' | 'copiedFrom' | 'cause' | 'role' | 'error'
+>
 
 const NO_DETAILS: InstanceDetails = {}
 
@@ -266,7 +269,7 @@ function encodeInstance(
     noCname,
     text:
       noCname === undefined
-        ? withFailureText(reasonText(reason, details.copiedFrom), details.error)
+        ? describeReason(reason, details.cause, details)
         : NO_CNAME_TEXT[noCname],
     since: new Date(since).toISOString(),
     ...details,

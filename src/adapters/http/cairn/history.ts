@@ -1,4 +1,10 @@
-import { reasonText } from '../../../core/dns/why/reason-text.ts'
+import {
+  causeOfRemoval,
+  causeOfStatus,
+  describeCause,
+  describeReason,
+} from '../../../core/dns/why/cause.ts'
+import type { InstanceCause } from '../../../core/dns/why/reasons.ts'
 import { reasonForStatus } from '../../../core/dns/why/instance-reason.ts'
 import { isHealthy } from '../../../core/dns/table/instance-status.ts'
 import type { MergedPastAnswer } from '../../../core/history/merge.ts'
@@ -6,7 +12,6 @@ import type { HistoryRecord, PastInstance } from '../../../core/history/record.t
 import { ROLE_FIELD, ROLES_UNKNOWN } from '../../../core/history/routing-fields.ts'
 import { optionalParam, type RequestParams } from '../../../core/nacos/params.ts'
 import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
-import { withFailureText } from '../../../core/registry/check-failures.ts'
 import { parseNamespaceId } from '../../../core/registry/ids.ts'
 import type { HistoryPageQuery, HistoryPage, HistoryCursor } from '../../../engine/views/history.ts'
 import { invalid } from '../../../kernel/errors.ts'
@@ -116,7 +121,7 @@ function recordToJson(record: HistoryRecord): PastChangeJson {
   const { instance, weightBefore } = record
   const healthy = instance === undefined || isHealthy(instance.standing)
   const reason = healthy ? null : reasonForStatus(instance.standing, false, 1)
-  const healthyText = bridgeChangeText(record) ?? roleText(record)
+  const cause = causeOfRecord(record)
   return {
     ...changeEventToJson(record, 1),
     edits: allEdits(record),
@@ -124,13 +129,25 @@ function recordToJson(record: HistoryRecord): PastChangeJson {
     weightBefore: weightBefore ?? null,
     reason,
     error: instance?.failure,
-    text:
-      record.what === 'reverted'
-        ? REVERTED_TEXT
-        : reason === null
-          ? healthyText
-          : withFailureText(reasonText(reason, instance?.copiedFrom), instance?.failure),
+    cause,
+    text: recordText(record, cause),
   }
+}
+
+function causeOfRecord({ instance, what }: HistoryRecord): InstanceCause | undefined {
+  if (instance === undefined) return undefined
+  const isDisconnected = instance.isDisconnected === true
+  return what === 'left' || what === 'removed'
+    ? causeOfRemoval(what === 'removed', isDisconnected)
+    : causeOfStatus(instance.standing, isDisconnected)
+}
+
+function recordText(record: HistoryRecord, cause: InstanceCause | undefined): string | null {
+  if (record.what === 'reverted') return REVERTED_TEXT
+  if (cause === undefined) return bridgeChangeText(record) ?? roleText(record)
+  const { failure: error, copiedFrom } = record.instance ?? {}
+  const text = describeCause(cause, { error, copiedFrom })
+  return cause === 'deregistered' ? (bridgeChangeText(record) ?? text) : text
 }
 
 function allEdits({ instance, weightBefore, edits }: HistoryRecord): PastChangeJson['edits'] {
@@ -160,10 +177,11 @@ function pastInstanceToJson({
   members = [],
 }: MergedPastAnswer): PastInstanceJson {
   const { ip: host, port, cluster, weight, since: at, copiedFrom, failure: error } = instance
-  const [text, since] = [withFailureText(reasonText(reason, copiedFrom), error), isoDate(at)]
+  const cause = causeOfStatus(instance.standing, instance.isDisconnected === true)
+  const [text, since] = [describeReason(reason, cause, { error, copiedFrom }), isoDate(at)]
   const override = pastOverrideToJson(instance)
   const answered = { host, port, cluster, weight, in: isReturned, reason, text, since }
-  return { ...answered, error, override, copiedFrom, members }
+  return { ...answered, cause, error, override, copiedFrom, members }
 }
 
 /**

@@ -88,6 +88,7 @@ export function serviceRowToJson(row: ServiceListRow, zone: string): ServiceSumm
     name: ref.name,
     dns: `${row.dns}.${zone}`,
     well,
+    wellSuperseded: row.superseded,
     unhealthy,
     pending: row.pending,
     draining,

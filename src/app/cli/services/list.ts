@@ -173,7 +173,7 @@ function toRow(
   return {
     service: asString(name),
     group: asString(group),
-    healthy: Number(counts.well) - Number(counts.superseded ?? 0),
+    healthy: Number(counts.well) - Number(counts.wellSuperseded ?? 0),
     instances: states.reduce((sum, count) => sum + count, 0),
     dns: `${asString(dns)}.`,
     namespace,

@@ -121,16 +121,22 @@ export function instanceRows(
   instances: readonly Unvalidated<ExplainedInstance>[],
 ): readonly OutputRow[] {
   const hasBridges = instances.some(({ copiedFrom }) => copiedFrom !== undefined)
-  return instances.map((instance) => rowOf(instance, hasBridges))
+  const hasRoles = instances.some(({ role }) => role !== undefined)
+  return instances.map((instance) => rowOf(instance, hasBridges, hasRoles))
 }
 
-function rowOf(instance: Unvalidated<ExplainedInstance>, hasBridges: boolean): OutputRow {
+function rowOf(
+  instance: Unvalidated<ExplainedInstance>,
+  hasBridges: boolean,
+  hasRoles: boolean,
+): OutputRow {
   const { host, port, cluster, weight, text, since, override, copiedFrom } = instance
   return {
     answered: instance.in === true ? 'yes' : 'no',
     address: `${asString(host)}:${Number(port)}`,
     cluster: asString(cluster),
     weight: Number(weight),
+    ...(hasRoles && { role: asString(instance.role) }),
     why: asString(text) + overrideText(override),
     since: asString(since),
     ...(hasBridges && { from: asString(copiedFrom) }),

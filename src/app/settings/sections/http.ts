@@ -18,6 +18,8 @@ export interface HttpSettings extends HttpAdmissionLimits {
   readonly clientHeader: string
   readonly proxyProtocolFrom: readonly Network[]
   readonly contextPath: string
+  /** Ends with a slash. Empty selects this server's own address. */
+  readonly consoleUrl: string
   readonly bodyMaxBytes: number
   readonly eventStreamsMax: number
   readonly subscriptionsMax: number
@@ -32,6 +34,15 @@ const CONTEXT_PATH = stringType(
   'a path such as / or /registry that Cairn does not use for its own routes',
   parseContextPath,
 )
+
+const CONSOLE_URL = stringType('a URL such as https://cairn.example.com', (value) => {
+  if (value === '') return value
+  const url = URL.parse(value)
+  if (url === null || !/^https?:$/.test(url.protocol)) return undefined
+  const base = url.origin + url.pathname
+  // Credentials would be sent to every webhook, and a query or fragment would break the links.
+  return url.href === base && base.length <= 200 ? base.replace(/\/?$/, '/') : undefined
+})
 
 const HOST_PATTERN = stringType('a name such as cairn.example or *.example', parseHostPattern)
 
@@ -60,6 +71,9 @@ export function describeHttp(define: DefineSetting, memory: MemoryDefaults): Htt
     }),
     contextPath: define('http.context_path', CONTEXT_PATH, NACOS_CONTEXT_PATH, {
       doc: 'Context path that Nacos clients use, such as "/" or "/registry". /nacos always works.',
+    }),
+    consoleUrl: define('http.console_url', CONSOLE_URL, '', {
+      doc: 'Console URL for links in notifications. Empty: the address of this server.',
     }),
     ...describeBodies(define, memory),
     answersBytesMax: define('http.responses_max', size('1MiB', '16GiB'), memory.size(256 * MIB), {

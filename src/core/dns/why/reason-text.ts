@@ -9,7 +9,7 @@ export const NO_CNAME_TEXT: Readonly<Record<NoCnameCause, string>> = {
 }
 
 /** Human-readable explanation of each reason why DNS includes or omits an instance. */
-const REASON_TEXT: Readonly<Record<InstanceReason, string>> = {
+export const REASON_TEXT: Readonly<Record<InstanceReason, string>> = {
   healthy: 'healthy',
   leaving: 'draining: still returned briefly, with a short TTL',
   protect_threshold: 'unhealthy, but returned: the service is below its protect threshold',
@@ -37,10 +37,4 @@ const REASON_TEXT: Readonly<Record<InstanceReason, string>> = {
   no_role: 'no role is confirmed; a mysql, postgres or redis check must log in to read it',
   superseded: 'claims to be primary, but another instance has replaced it',
   contested: 'claims to be primary, and so does another instance',
-}
-
-/** Returns the text for a reason. `copiedFrom` names the bridge that imported the instance. */
-export function reasonText(reason: InstanceReason, copiedFrom: string | undefined): string {
-  const isRemote = reason === 'unhealthy' && copiedFrom !== undefined
-  return isRemote ? `reported unhealthy by ${copiedFrom}` : REASON_TEXT[reason]
 }

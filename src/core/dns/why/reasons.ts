@@ -35,3 +35,17 @@ export type InstanceReason = (typeof INSTANCE_REASONS)[number]
 
 /** Details of the reason `no_address`: why a host name is not returned as a CNAME. */
 export type NoCnameCause = 'mixed' | 'addresses_only' | 'single_label' | 'own_name'
+
+/** All causes for which an instance is out of service or was removed. */
+export const INSTANCE_CAUSES = [
+  'silent',
+  'disconnected',
+  'check_failed',
+  'pending',
+  'unhealthy',
+  'disabled',
+  'weight_zero',
+  'drained',
+  'deregistered',
+] as const
+export type InstanceCause = (typeof INSTANCE_CAUSES)[number]

@@ -53,7 +53,7 @@ test('an instance with denied heartbeats is distinguished from one that sends no
       refused: 'none',
       text: `${why}; heartbeats are rejected: no credentials`,
     },
-    { host: '10.0.0.2', text: why },
+    { host: '10.0.0.2', text: `${why}; heartbeats have stopped` },
   ])
   // A healthy instance replaces them in DNS.
   const third = `POST /nacos/v1/ns/instance?${ORDERS}&ip=10.0.0.3`

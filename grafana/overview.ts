@@ -304,6 +304,7 @@ const DIAGNOSTICS: Section = {
       queries: [
         { expr: 'process_resident_memory_bytes{$S}', legend: '{{instance}} resident' },
         { expr: 'nodejs_heap_size_used_bytes{$S}', legend: '{{instance}} heap' },
+        { expr: 'cairn_memory_limit_bytes{$S}', legend: '{{instance}} limit' },
         { expr: 'cairn_registry_memory_bytes{$S}', legend: '{{instance}} registry {{state}}' },
         { expr: 'cairn_metadata_bytes{$S}', legend: '{{instance}} metadata' },
       ],

@@ -25,7 +25,7 @@ for package in cairn cairn-cli; do
     exit 69
   fi
 done
-# Moves the backups in the data directory to /var/backups, because they may be the only copies.
+# Copies the backups in the data directory to /var/backups, because there may be no others.
 # The Debian package's postrm has the same function.
 keep_backups() {
   data=$(readlink -f "$to/var/lib/cairn" || true)
@@ -33,8 +33,7 @@ keep_backups() {
   [ -d "$data" ] && [ -n "$(find "$data" -type f -name '*.backup')" ] || return 0
   mkdir -p "$to/var/backups"
   kept=$(mktemp -d "$to/var/backups/cairn-$(date +%Y%m%d).XXXX")
-  find "$data" -type f -name '*.backup' -exec mv --backup=numbered -t "$kept" {} +
-  find "$kept" -type f -exec chown -h --reference="$kept" {} +
+  find "$data" -type f -name '*.backup' -exec install -p -m 600 --backup=numbered -t "$kept" {} +
   echo "cairn: moved the backups to $kept; they contain configs and password hashes" >&2
 }
 has_systemd() { [ -z "$to" ] && [ -d /run/systemd/system ]; }

@@ -158,7 +158,7 @@ test.skipIf(!hasRpm || !HAS_OVERLAY)(
 systemctl --quiet enable cairn.service
 systemctl daemon-reload
 systemctl start cairn.service
-settings ok (/etc/cairn/cairn.toml)
+settings ok (/etc/cairn/cairn.toml), no zone files in /etc/cairn/zones
 cairn: Cairn is installed as an RPM; run: dnf remove cairn
 # upgrade
 systemctl daemon-reload

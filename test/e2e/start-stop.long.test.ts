@@ -338,7 +338,8 @@ describe('SIGHUP', () => {
 test('a reload reads a drop-in that was added after the start', async () => {
   const cwd = folder({ 'cairn.toml': 'log.level = "warn"\n' })
   await using server = await TestServer.start({ flags: ['--config=cairn.toml'] }, cwd)
-  fill(cwd, { 'conf.d/log.toml': 'log.level = "info"\n' })
+  mkdirSync(join(cwd, 'conf.d'))
+  writeFileSync(join(cwd, 'conf.d/log.toml'), 'log.level = "info"\n')
   server.signal('SIGHUP')
   await server.logged('reloaded')
 })

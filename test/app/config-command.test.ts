@@ -237,6 +237,14 @@ test('an import warns about cipher- configs', async () => {
   )
 })
 
+test('an export warns about cipher- configs', async () => {
+  const zip = join(dir, 'exported-cipher.zip')
+  await cairn(`set cipher-aes-key ${fileOf('ciphertext', 'P4zyWZ==')}`)
+  expect(await cairn(`export ${zip} cipher-aes-key`)).toContain(
+    'warning: the archive has cipher- configs (1, such as cipher-aes-key) but no data keys',
+  )
+})
+
 test('a gray release is started, shown, stopped and promoted', async () => {
   await cairn(`set gray.json ${fileOf('formal', '{}')}`, { type: 'json' })
   const [tagged, beta] = [fileOf('tagged', '{"a":1}'), fileOf('beta', '{')]
@@ -266,6 +274,7 @@ test('a gray release is started, shown, stopped and promoted', async () => {
 test.each([
   ['set a file', { tag: 'blue' }, '--tag applies only to config gray'],
   ['gray stop a', {}, 'config gray stop needs either --tag TAG or --beta'],
+  ['gray start a file', { tag: 'Vipserver-Tag=blue' }, '--tag takes only the value'],
   ['gray stop a', { tag: ' ' }, '--tag cannot be empty'],
   ['gray stop a', { tag: 'blue', beta: 'true' }, 'needs either'],
   ['gray start a file', { beta: 'true' }, 'needs either --tag TAG or --ips'],

@@ -95,8 +95,9 @@ const HANDLERS: Readonly<Record<ConfigArgs['verb'], VerbHandler>> = {
     await publish(context, dataId, asString(old.content), overrides)
     return 0
   },
-  async export({ api, args, write }, file, pattern) {
-    const { length } = await search(api, args, pattern)
+  async export({ api, args, write, writeStderr }, file, pattern) {
+    const dataIds = (await search(api, args, pattern)).map(({ dataId }) => asString(dataId))
+    const { length } = dataIds
     if (length === 0) {
       await api.checkNamespace()
       throw new CairnError('not_found', 'nothing to export: no config matches')
@@ -104,6 +105,7 @@ const HANDLERS: Readonly<Record<ConfigArgs['verb'], VerbHandler>> = {
     const archive = await api.download('config/export', { ...groupFilter(args), dataId: pattern })
     writeBytes(file, archive)
     write(`${file}: ${length} ${length === 1 ? 'config' : 'configs'}\n`)
+    warnOfExportedCiphertext(dataIds, writeStderr)
     return 0
   },
   import: upload,
@@ -257,6 +259,21 @@ async function warnOfCipherConfigs(
       `(${encrypted.length}, such as ${sanitizeForTerminal(first)}) ` +
       'but no data keys, and Nacos exports such configs as plain text; ' +
       'to keep them encrypted, copy them with `cairn import nacos --url URL`\n',
+  )
+}
+
+function warnOfExportedCiphertext(
+  dataIds: readonly string[],
+  writeStderr: VerbContext['writeStderr'],
+): void {
+  const encrypted = dataIds.filter(isCipherId)
+  const [first] = encrypted
+  if (first === undefined) return
+  writeStderr(
+    `warning: the archive has cipher- configs ` +
+      `(${encrypted.length}, such as ${sanitizeForTerminal(first)}) but no data keys, ` +
+      'so clients cannot decrypt copies that are imported elsewhere; ' +
+      'do not let them overwrite configs in Nacos\n',
   )
 }
 

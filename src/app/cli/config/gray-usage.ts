@@ -54,6 +54,9 @@ function parseSelector(
   const isBeta = ips !== undefined || flags.get('beta') === 'true'
   // The server reads an empty tag as the formal release.
   if (tag === '') return '--tag cannot be empty'
+  if (tag?.includes('=') === true) {
+    return '--tag takes only the value of the label Vipserver-Tag, such as --tag blue'
+  }
   if (action !== 'start' && ips !== undefined) return '--ips applies only to config gray start'
   if (tag !== undefined && !isBeta) return { tag, addresses: [] }
   if (action === 'show' && !isBeta) return undefined

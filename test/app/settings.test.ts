@@ -307,6 +307,8 @@ test.each([
   ['listen = 10.0.0.1, fd00::1\r', 'listen = ["10.0.0.1", "fd00::1"]'],
   ['drain = 1m30s', 'drain = "1m30s"'],
   ['body_max = 10MiB', 'body_max = "10MiB"'],
+  ['url = nacos:8848', 'url = "…"'],
+  ['url = https://user:secret@nacos', 'url = "…"'],
 ])('the error for the unquoted value in %j shows the corrected line', (line, corrected) => {
   expect(parseToml('cairn.toml', `[server]\n${line}\n`)).toMatchObject({
     what: `quote the value: ${corrected}`,

@@ -99,7 +99,12 @@ function quotingAdvice(line: string): string | undefined {
   const [, key, value = ''] = /^\s*([\w.]+)\s*=([^#]*)/.exec(line) ?? []
   const list = /^\[(.*)\]$/.exec(value.trim())?.[1]
   const items = (list ?? value).split(',').map((item) => item.trim())
-  if (!items.every(needsQuotes)) return undefined
+  if (!items.every(needsQuotes)) {
+    // A value such as host:8848 or a URL may contain a password, so the advice omits it.
+    return /^\s*[a-z][\w.-]*:[^\s"']+\s*$/i.test(value)
+      ? `quote the value: ${key} = "…"`
+      : undefined
+  }
   const quoted = items.map((item) => `"${item}"`).join(', ')
   const isList = list !== undefined || items.length > 1
   return `quote the value: ${key} = ${isList ? `[${quoted}]` : quoted}`

@@ -4,7 +4,8 @@ import { CairnError } from '../../../kernel/errors.ts'
 
 export const LOGIN_ADVICE =
   'Nacos requires authentication: use --username NAME and set NACOS_PASSWORD'
-export const PERMISSION_ADVICE = 'in Nacos, grant this user read permission on the namespace'
+export const PERMISSION_ADVICE =
+  'use the namespace ID, not its name, and in Nacos grant this user read permission on it'
 
 /**
  * Returns an error mapper that adds advice when a remote Nacos denies a request. The usual advice

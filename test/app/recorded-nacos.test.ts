@@ -89,7 +89,7 @@ describe.each(IS_LONG ? ['2.5.1', '3.0.3'] : ['3.0.3'])(
   },
 )
 
-test('Nacos 3 hides its namespaces from a user: the advice says so, and mirroring works', async () => {
+test('Nacos 3 hides its namespaces from a user: the error explains it, and mirroring works', async () => {
   await using nacos = await ReplayedNacos.start('3.0.3', 'restricted')
   await using target = await ImportTarget.start()
   expect((await target.run(flagsFor(nacos))).result).toMatchObject({

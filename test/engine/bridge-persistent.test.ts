@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { findService } from '../../src/core/registry/state.ts'
+import { CairnError } from '../../src/kernel/errors.ts'
 import { remoteInstance } from '../core/bridge/build.ts'
 import { instance } from '../core/registry/build.ts'
 import { bridged, instanceSummary, MINUTE, ORDERS, pass, SECOND } from './bridged.ts'
@@ -44,4 +45,17 @@ test('persistent instances are not followed by default', async () => {
   built.other.set(ORDERS)
   await pass(built, 5 * SECOND)
   expect(instanceSummary(built)).toBe('1+ 2+ 3+')
+})
+
+test('a remote change that cannot be stored does not stop the export', async () => {
+  const built = await imported('follow')
+  built.store.fault = new CairnError('unavailable', 'no quorum')
+  const changed = remoteInstance(2, { ...PERSISTENT, weight: 7 })
+  built.other.set(ORDERS, remoteInstance(1, PERSISTENT), changed)
+  await pass(built, 5 * SECOND)
+  built.other.cut()
+  built.other.mend(false)
+  void built.member.naming.register(toWrite(ORDERS), instance(4))
+  await pass(built, 10 * SECOND)
+  expect(built.other.announced.at(-1)).toContain('10.0.0.4')
 })

@@ -60,10 +60,18 @@ export class ListCorrector {
     this.#delivered.delete(serviceId(ref))
   }
 
-  /** Drops the lists that have not been delivered yet, because their connection has ended. */
+  /**
+   * Drops the lists that have not been delivered yet, because their connection has ended. Only the
+   * health of instances is remembered. A persistent instance that was carried over to the next
+   * connection would later look deregistered if the remote registry has restarted empty.
+   */
   cancelAll(): void {
     this.#waiting.clear()
     this.#reading = undefined
+    for (const [id, instances] of this.#delivered) {
+      const unhealthy = instances.filter(({ healthy }) => !healthy)
+      this.#delivered.set(id, unhealthy.map(withoutPersistence))
+    }
   }
 
   #cancel(id: string): void {
@@ -115,6 +123,12 @@ function asDisabled(instance: Instance): Instance {
   return { ...instance, enabled: false }
 }
 
-function keyOf({ ip, port, cluster }: Instance): string {
+function withoutPersistence(instance: Instance): Instance {
+  const { persistent: _, ...rest } = instance
+  return rest
+}
+
+/** Returns a string that identifies an instance within its service. */
+export function keyOf({ ip, port, cluster }: Instance): string {
   return `${ip} ${port} ${cluster}`
 }

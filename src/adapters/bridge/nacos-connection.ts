@@ -7,18 +7,16 @@ import { createNegotiator } from '../../client/transport-negotiation.ts'
 import type { ClientSettings } from '../../client/options.ts'
 import { formatServer } from '../../client/servers.ts'
 import type {
-  Instance,
   NamingConnection,
   NamingConnectionListener,
   ServiceKey,
 } from '../../client/transport.ts'
 import type { ClientRuntime } from '../../client/runtime.ts'
 import type { ExportedInstance } from '../../core/bridge/exported-instances.ts'
-import { parseRemoteInstance, type RemoteInstance } from '../../core/bridge/remote-instance.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
 import type { RemoteConnection, RemoteListener } from '../../engine/ports.ts'
-import { CairnError } from '../../kernel/errors.ts'
 import { ListCorrector, type ReadCatalog } from './list-corrector.ts'
+import { ListParser } from './list-parser.ts'
 import { pollingTransport } from './polled-naming.ts'
 import { mapNacosError } from './error-mapping.ts'
 
@@ -31,6 +29,7 @@ export interface NacosConnectionDeps {
 /** Connection to the services of one remote namespace. Reconnects automatically. */
 export class NacosConnection implements RemoteConnection {
   readonly #lists: ListCorrector
+  readonly #parser = new ListParser()
   readonly #link: Reconnector<NamingConnection>
   readonly #limits: RequestTimeout
   /** Subscribed services by `group@@name`. */
@@ -43,8 +42,7 @@ export class NacosConnection implements RemoteConnection {
   ) {
     this.#lists = new ListCorrector(readCatalog, (ref, instances, catalogErrors) => {
       const errors = [...catalogErrors]
-      const listed = instances.flatMap((instance) => parseInstance(instance, errors))
-      listener.listed(ref, listed, errors)
+      listener.listed(ref, this.#parser.parse(ref, instances, errors), errors)
     })
     this.#limits = new RequestTimeout(runtime, settings.timeout)
     const transportDeps = { settings, access, clock: runtime }
@@ -86,6 +84,7 @@ export class NacosConnection implements RemoteConnection {
   async unsubscribe(ref: ServiceRef): Promise<void> {
     this.#services.delete(idOf(ref))
     this.#lists.forget(ref)
+    this.#parser.forget(ref)
     const { connection } = this.#link
     await this.#limits.run(async (signal) => connection?.unsubscribe(ref, signal))
   }
@@ -136,14 +135,4 @@ export class NacosConnection implements RemoteConnection {
 
 function idOf({ group, name }: ServiceKey): string {
   return `${group}@@${name}`
-}
-
-function parseInstance(instance: Instance, errors: string[]): readonly RemoteInstance[] {
-  try {
-    return [parseRemoteInstance(instance)]
-  } catch (error) {
-    if (!(error instanceof CairnError)) throw error
-    errors.push(`${instance.ip}:${instance.port}: ${error.message.trim()}`)
-    return []
-  }
 }

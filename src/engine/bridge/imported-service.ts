@@ -219,7 +219,7 @@ export class ImportedService {
   reconcile(): void {
     this.#reconciledAt = this.#deps.clock.now()
     // An instance that was deregistered remotely must not be exported while its removal is pending.
-    if (this.#remoteList !== undefined && this.#follower?.isPending !== true) {
+    if (this.#remoteList !== undefined && this.#follower?.isRemoving !== true) {
       this.exported?.onRemoteList(this.#remoteList)
     }
     if (!this.isImported) {

@@ -41,6 +41,11 @@ export class PersistentFollower {
     return this.#pending.size > 0
   }
 
+  /** Whether a deregistration is not stored yet. */
+  get isRemoving(): boolean {
+    return this.#pending.values().some(({ patch }) => patch === undefined)
+  }
+
   /** Queues the differences between two consecutive remote lists. */
   record(before: readonly RemoteInstance[], after: readonly RemoteInstance[]): void {
     for (const { key, patch } of persistentChanges(before, after)) {

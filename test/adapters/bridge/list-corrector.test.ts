@@ -52,3 +52,13 @@ test('a late catalog response neither replaces a newer list nor outlives its con
   await pending
   expect(lists).toEqual(['1+ 2+'])
 })
+
+test('instances of an earlier connection do not appear in the lists of the next one', async () => {
+  const catalogs = [Promise.resolve([]), undefined]
+  const { corrector, lists, push } = start(() => catalogs.pop() ?? Promise.reject(new Error('503')))
+  await push([1, 2])
+  corrector.cancelAll()
+  await push([])
+  await push([])
+  expect(lists).toEqual(['1+ 2+', '', ''])
+})

@@ -1,3 +1,4 @@
+import { parseIpAddress } from '../../kernel/address.ts'
 import type { Millis } from '../../kernel/brand.ts'
 import type { BridgeName, GroupName, NamespaceId } from '../registry/ids.ts'
 import { versionId, type DataId, type VersionId } from './ids.ts'
@@ -155,12 +156,18 @@ export function channelToRemove(config: Config, channel: ReleaseChannel): Releas
   return { kind: 'tag', tag: channel.tag.replace(/^tag_/, '') }
 }
 
+/** Returns true if `addresses` lists the client's address as reported or in its canonical form. */
+export function isBetaClient(addresses: readonly string[], client: string): boolean {
+  if (addresses.includes(client)) return true
+  return client.includes(':') && addresses.includes(parseIpAddress(client) ?? client)
+}
+
 /** Selects the release for a client: beta, then tag, then formal, as in Nacos. */
 export function channelFor(
   config: Config,
   { address, tag, isTagRequired }: ConfigReader,
 ): ReleaseChannel {
-  if (config.beta?.addresses.includes(address) === true) return BETA
+  if (config.beta !== undefined && isBetaClient(config.beta.addresses, address)) return BETA
   return tag !== '' && (isTagRequired || config.tagged.has(tag)) ? { kind: 'tag', tag } : FORMAL
 }
 

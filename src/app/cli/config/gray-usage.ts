@@ -64,10 +64,14 @@ function parseSelector(
     const beta = action === 'start' ? '--ips ADDRESS,...' : '--beta'
     return `config gray ${action} needs either --tag TAG or ${beta}`
   }
-  const addresses = ips?.split(',').map((address) => address.trim().replace(/^\[(.*)\]$/, '$1'))
-  const wrong = addresses?.find((address) => parseIpAddress(address) === undefined)
-  if (wrong !== undefined) return `--ips must list IP addresses, but has "${wrong}"`
-  return { tag, addresses: addresses ?? [] }
+  const addresses: string[] = []
+  for (const text of ips?.split(',') ?? []) {
+    // The server compares addresses as text, and knows an IPv4 client by its IPv4 address.
+    const address = parseIpAddress(text.trim())?.replace(/^::ffff:(?=.*\.)/, '')
+    if (address === undefined) return `--ips must list IP addresses, but has "${text.trim()}"`
+    addresses.push(address)
+  }
+  return { tag, addresses }
 }
 
 function isAction(name: string): name is Action {

@@ -255,8 +255,8 @@ export interface HttpDeps extends Pick<Engine, UseCase>, Omit<Views, 'notifier'>
    */
   readiness(): Readiness
   /**
-   * Returns the server status as Nacos reports it: `STARTING` until every port listens, and then
-   * `UP`, also during shutdown.
+   * Returns the server status as Nacos reports it: `STARTING` until every port listens and the
+   * registry has loaded, and then `UP`, also during shutdown.
    */
   status(): ServerStatus
   /**

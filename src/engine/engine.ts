@@ -255,7 +255,15 @@ export function createEngine(
   const catalog = new Catalog({ registry, connections, subscriptions, clock })
   const auth = createAuth(
     ports,
-    { durable, audit, stalls, failedLogins, queries: cluster?.queries, load: registry.load },
+    {
+      durable,
+      audit,
+      stalls,
+      failedLogins,
+      featureGate,
+      queries: cluster?.queries,
+      load: registry.load,
+    },
     settings,
   )
   const views = createViews(
@@ -370,6 +378,7 @@ interface AuthDeps {
   readonly audit: Audit
   readonly stalls: StallDetector
   readonly failedLogins: FailedLogins
+  readonly featureGate: FeatureGate | undefined
   readonly queries: ClusterQueries | undefined
   readonly load: Registry['load']
 }

@@ -1,8 +1,11 @@
 import { expect, test } from 'vitest'
+import { parseAccountName, parseRoleName } from '../../src/core/auth/ids.ts'
+import { parseRight } from '../../src/core/auth/permissions.ts'
 import { parseMemberName } from '../../src/core/cluster/ids.ts'
 import { parseCheck } from '../../src/core/registry/checkers/check-json.ts'
 import { FEATURE_LEVEL } from '../../src/core/registry/features.ts'
 import { DEFAULT_CLUSTER } from '../../src/core/registry/ids.ts'
+import { internalGrant } from '../../src/engine/auth/authorizer.ts'
 import { millis } from '../../src/kernel/brand.ts'
 import { instance, ref } from '../core/registry/build.ts'
 import { build, type EngineFixture } from './build.ts'
@@ -85,4 +88,26 @@ test.each([
   first.member[Symbol.dispose]()
   const second = await start({ level: undefined, isUp: false }, first.store)
   expect(await setMetadata(second, { 'dns.route': 'a=b' }).catch(String)).toContain(text)
+})
+
+test('user and role names outside ASCII are rejected while a member is older', async () => {
+  const peer = { level: FEATURE_LEVEL, isUp: true }
+  const { accountAdmin: admin } = (await start(peer)).member
+  const grant = internalGrant({ action: 'admin' })
+  const [bob, zhang, dev] = [
+    parseAccountName('bob'),
+    parseAccountName('张三'),
+    parseRoleName('开发'),
+  ]
+  const account = { password: undefined, roles: [], isAdmin: false }
+  await admin.create(grant, { ...account, name: zhang })
+  peer.level = 0
+  const li = { ...account, name: parseAccountName('李四') }
+  await expect(admin.create(grant, li)).rejects.toThrow(OLDER)
+  await expect(admin.create(grant, { ...account, name: bob, roles: [dev] })).rejects.toThrow(OLDER)
+  expect(await admin.create(grant, { ...account, name: bob })).toBe('done')
+  expect(() => admin.assignRole(grant, bob, dev)).toThrow(OLDER)
+  expect(() => admin.addPermission(grant, dev, parseRight('*', 'r'))).toThrow(OLDER)
+  expect(() => admin.setAdmin(grant, zhang, true)).toThrow(OLDER)
+  expect(await admin.remove(grant, zhang)).toBe('done')
 })

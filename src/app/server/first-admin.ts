@@ -32,10 +32,8 @@ export async function addFirstAdmin(
 ): Promise<void> {
   if (path === '' || accounts.hasAdministrator) return
   try {
-    const account = { ...readFirstAdmin(path), roles: [], isAdmin: true }
-    const grant = internalGrant({ action: 'admin' })
-    const outcome = await accountAdmin.create(grant, account)
-    if (outcome === 'exists') await accountAdmin.setAdmin(grant, account.name, true)
+    const { name, password } = readFirstAdmin(path)
+    await accountAdmin.createFirstAdmin(internalGrant({ action: 'admin' }), name, password)
   } catch (error) {
     const isServerError = error instanceof CairnError && error.code !== 'invalid_argument'
     if (isServerError) throw error

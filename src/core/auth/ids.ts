@@ -53,6 +53,29 @@ function parseName(param: string, raw: string, max: number): string {
   throw invalid(`Param '${param}' is illegal: it must consist of ${rule}.`)
 }
 
+/** Returns true if the name is all ASCII. Release 0.2 cannot read a record with any other name. */
+export function isAsciiName(name: AccountName | RoleName): boolean {
+  return /^\p{ASCII}*$/u.test(name)
+}
+
+/** A Latin letter next to a Cyrillic or Greek one. These scripts share many letter shapes. */
+const MIXED_SCRIPTS =
+  /\p{sc=Latn}\p{M}*[\p{sc=Cyrl}\p{sc=Grek}]|[\p{sc=Cyrl}\p{sc=Grek}]\p{M}*\p{sc=Latn}/u
+
+/**
+ * Throws if a new account could pass for another one in the user list or the audit trail. Names are
+ * never normalized, because clients log in with the exact text that they were configured with.
+ */
+export function checkDistinctName(name: AccountName, existing: Iterable<AccountName>): void {
+  const problem = `the user name ${name} can be mistaken for`
+  if (MIXED_SCRIPTS.test(name)) {
+    throw invalid(`${problem} another: it mixes Latin with Cyrillic or Greek letters in one word`)
+  }
+  const normal = name.normalize('NFKC')
+  const twin = [ANONYMOUS, ...existing].find((other) => other.normalize('NFKC') === normal)
+  if (twin !== undefined) throw invalid(`${problem} the existing user ${twin}`)
+}
+
 /** Matches a bcrypt hash as Nacos stores it, and captures the cost. */
 export const BCRYPT: RegExp = /^\$2[aby]\$(\d\d)\$[./\w]{53}$/
 

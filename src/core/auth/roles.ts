@@ -1,3 +1,4 @@
+import { tryParse } from '../../kernel/try-parse.ts'
 import { parseNamespaceId } from '../registry/ids.ts'
 import { ANONYMOUS, NO_STAMP, parseRoleName, type RoleName } from './ids.ts'
 import {
@@ -54,13 +55,17 @@ const NAMESPACE_ROLES: ReadonlyMap<
   ['writer', [{ subject: '*', read: true, write: true }]],
 ])
 
-/** Returns the permissions of a built-in role, or undefined if the role is not built in. */
+/**
+ * Returns the permissions of a built-in role, or undefined if the role is not built in. A role for
+ * an invalid namespace ID has no permissions.
+ */
 export function builtInPermissions(role: RoleName): readonly Permission[] | undefined {
   if (role === METRICS_ROLE) return []
   const at = role.indexOf('@')
   const permissions = NAMESPACE_ROLES.get(role.slice(0, at))
   if (at < 0 || permissions === undefined) return undefined
-  const namespace = parseNamespaceId(role.slice(at + 1))
+  const namespace = tryParse(() => parseNamespaceId(role.slice(at + 1)))
+  if (namespace === undefined) return []
   return permissions.map(({ subject, read, write }) => {
     return { namespace, group: '*', subject, name: '*', read, write }
   })

@@ -7,7 +7,8 @@ import { DEFAULT_SETTINGS, type ServiceSettings } from './state.ts'
 
 /**
  * Identifies the settings that this version applies. Members that announce no level are at 0.
- * Level 1 adds DNS routing, service-level checks, and the check types and options that Nacos lacks.
+ * Level 1 adds DNS routing, service-level checks, the check types and options that Nacos lacks, and
+ * user and role names outside ASCII.
  */
 export const FEATURE_LEVEL = 1
 

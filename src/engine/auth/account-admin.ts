@@ -1,5 +1,7 @@
 import {
   ANONYMOUS,
+  checkDistinctName,
+  isAsciiName,
   securityStamp,
   type AccountName,
   type RoleName,
@@ -20,7 +22,12 @@ import {
   secretHash,
 } from '../../core/auth/api-keys.ts'
 import { isSamePermission, resourceOf, type Permission } from '../../core/auth/permissions.ts'
-import { ADMIN_ROLE, ANONYMOUS_ACCOUNT, builtInPermissions } from '../../core/auth/roles.ts'
+import {
+  ADMIN_ROLE,
+  ANONYMOUS_ACCOUNT,
+  builtInPermissions,
+  METRICS_ROLE,
+} from '../../core/auth/roles.ts'
 import {
   API_KEYS_MAX,
   PERMISSIONS_MAX,
@@ -69,6 +76,8 @@ export interface AccountAdminDeps {
   readonly passwords: Pick<Passwords, 'hash' | 'random'>
   readonly audit: Pick<Audit, 'write'>
   readonly clock: Pick<EngineClock, 'wall'>
+  /** Rejects operations that an older member does not support. Undefined if standalone. */
+  readonly featureGate?: { checkOperation(operation: string): void } | undefined
 }
 
 const STAMP_BYTES = 8
@@ -99,6 +108,24 @@ export class AccountAdmin {
   }
 
   async create(grant: Grant<AdminAction>, input: NewAccount): Promise<Done | 'exists'> {
+    this.#checkReadable(input.name, ...input.roles)
+    return await this.#create(grant, input)
+  }
+
+  /**
+   * Creates an administrator, or promotes the account of that name. This runs at startup, before
+   * the versions of other members are known.
+   */
+  async createFirstAdmin(
+    grant: Grant<AdminAction>,
+    name: AccountName,
+    password: string,
+  ): Promise<void> {
+    const outcome = await this.#create(grant, { name, password, roles: [], isAdmin: true })
+    if (outcome === 'exists') await this.#setAdmin(grant, name, true)
+  }
+
+  async #create(grant: Grant<AdminAction>, input: NewAccount): Promise<Done | 'exists'> {
     const { password, hash: importedHash, isAdmin, ...fields } = input
     for (const role of fields.roles) checkRole(role)
     const hash = importedHash ?? (password === undefined ? undefined : await this.#hash(password))
@@ -106,6 +133,7 @@ export class AccountAdmin {
     const { name } = account
     return this.#deps.audit.write(grant, 'account_created', name, () => {
       if (this.#exists(name) || name === ANONYMOUS) return EXISTS
+      checkDistinctName(name, this.#deps.accounts.names())
       if (this.#deps.accounts.sizes.accounts >= ACCOUNTS_MAX)
         throw limitError('accounts', ACCOUNTS_MAX)
       const changes = [accountEntry(account), ...this.loginRecords.firstSigningKeyEntries()]
@@ -153,6 +181,15 @@ export class AccountAdmin {
     name: AccountName,
     isAdmin: boolean,
   ): MaybePromise<Done | 'not_found' | 'last_administrator'> {
+    if (isAdmin) this.#checkReadable(name)
+    return this.#setAdmin(grant, name, isAdmin)
+  }
+
+  #setAdmin(
+    grant: Grant<AdminAction>,
+    name: AccountName,
+    isAdmin: boolean,
+  ): MaybePromise<Done | 'not_found' | 'last_administrator'> {
     const operation = isAdmin ? 'administrator_added' : 'administrator_removed'
     return this.#deps.audit.write(grant, operation, name, () => {
       if (name !== ANONYMOUS && !this.#exists(name)) return NOT_FOUND
@@ -171,6 +208,7 @@ export class AccountAdmin {
     role: RoleName,
   ): MaybePromise<Done | 'not_found' | 'exists'> {
     checkRole(role)
+    this.#checkReadable(role)
     const subject = `${name} ${role}`
     return this.#deps.audit.write(grant, 'role_given', subject, () => {
       const account = this.#find(name)
@@ -242,6 +280,7 @@ export class AccountAdmin {
     permission: Permission,
   ): MaybePromise<Done | 'exists'> {
     checkRole(name)
+    this.#checkReadable(name)
     const subject = `${name} ${resourceOf(permission)}`
     return this.#deps.audit.write(grant, 'right_given', subject, () => {
       const role = this.#deps.accounts.role(name)
@@ -299,6 +338,12 @@ export class AccountAdmin {
     })
   }
 
+  /** Throws `conflict` if an older member could not read a record that holds one of the names. */
+  #checkReadable(...names: readonly (AccountName | RoleName)[]): void {
+    const name = names.find((candidate) => !isAsciiName(candidate))
+    if (name !== undefined) this.#deps.featureGate?.checkOperation(`use the non-ASCII name ${name}`)
+  }
+
   async #hash(password: string): Promise<string> {
     checkPasswordLength(password)
     return await this.#deps.passwords.hash(password)
@@ -339,6 +384,11 @@ export class AccountAdmin {
 }
 
 function checkRole(role: RoleName): void {
+  if (role !== METRICS_ROLE && builtInPermissions(role)?.length === 0) {
+    throw invalid(
+      `the role ${role} needs a namespace ID after the @: ASCII letters, digits, _ and -`,
+    )
+  }
   if (role !== ADMIN_ROLE) return
   const reason = 'administrators already have all permissions'
   const message = `the role name ${ADMIN_ROLE} is reserved: ${reason}`

@@ -94,6 +94,11 @@ export class Accounts implements EntryConsumer<AuthEntry> {
     return this.#signingKeys
   }
 
+  /** Returns the names of all accounts. The caller is responsible for authorization. */
+  names(): Iterable<AccountName> {
+    return this.#accounts.keys()
+  }
+
   /** Looks up a role. The caller is responsible for authorization. */
   role(name: RoleName): Role | undefined {
     return this.#roles.get(name)

@@ -61,10 +61,16 @@ export class FeatureGate implements EntryConsumer<EntryChange>, Disposable {
     for (const change of changes) {
       const feature = newFeatureOf(change)
       if (feature === undefined) continue
-      const obstacles = this.#deps.features.others.flatMap((name) => this.#obstacle(name) ?? [])
-      if (obstacles.length === 0) return
-      throw new CairnError('conflict', `cannot set ${feature}: ${obstacles.join('; ')}`)
+      this.checkOperation(`set ${feature}`)
+      return
     }
+  }
+
+  /** Throws `conflict`, naming the operation and the member, if a member may be older. */
+  checkOperation(operation: string): void {
+    const obstacles = this.#deps.features.others.flatMap((name) => this.#obstacle(name) ?? [])
+    if (obstacles.length === 0) return
+    throw new CairnError('conflict', `cannot ${operation}: ${obstacles.join('; ')}`)
   }
 
   #obstacle(name: MemberName): string | undefined {

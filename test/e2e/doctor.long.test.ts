@@ -92,7 +92,7 @@ describe.skipIf(!CAN_RUN)('cairn doctor', () => {
       '--health.checks=false',
       ...PORTS,
     )
-    upstream = await startDnsmasq(machine, UPSTREAM)
+    upstream = await startDnsmasq(machine, UPSTREAM, '--host-record=db.example.net,192.0.2.2')
     for (const host of [1, 2, 3])
       machine.call('POST', `serviceName=orders&ip=10.20.0.${host}&port=80`)
     restore()
@@ -160,6 +160,29 @@ describe.skipIf(!CAN_RUN)('cairn doctor', () => {
   test('reports a resolver that does not forward the zone', async () => {
     await using _ = await useDnsmasq('--local=/#/')
     expectFailure({}, /^fail resolver: .*NXDOMAIN.*forward the zone nacos to 10.0.0.53:53/)
+  })
+
+  test('does not advise another host to forward to a loopback address', async () => {
+    machine.succeeds('ip', 'addr', 'add', '10.0.0.55/32', 'dev', 'cairn0')
+    await using _ = await startDnsmasq(machine, '10.0.0.55', '--local=/#/')
+    machine.write('/etc/resolv.conf', 'nameserver 10.0.0.55\n')
+    expectFailure(
+      { url: 'http://localhost:8848' },
+      /^fail resolver: .*forward the zone nacos to port 53 of this host's network address/,
+    )
+  })
+
+  test('does not compare the TTLs of a name that Cairn only forwards', async () => {
+    await using _ = await useDnsmasq(FORWARD_ZONE, '--local-ttl=300')
+    expect(doctor({ args: ['example.com'] })).toMatchObject({ code: 0, problems: [] })
+  })
+
+  test('advises forwarding for a name in another domain', async () => {
+    await using _ = await useDnsmasq(FORWARD_ZONE, '--local=/#/')
+    expectFailure(
+      { args: ['db.example.net'] },
+      /^fail resolver: .*NXDOMAIN for db.example.net.*forward that name's domain to 10.0.0.53:53/,
+    )
   })
 
   test('reports a resolver that is not running', () => {

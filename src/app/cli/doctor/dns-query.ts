@@ -31,6 +31,7 @@ export interface DnsResponse {
   /** The `failureCause` if no response arrived, otherwise ''. */
   readonly cause: string
   readonly isRecursive: boolean
+  readonly isAuthoritative: boolean
   /** True if the resolver marks the answer as stale (RFC 8914 §4.4). */
   readonly isStale: boolean
   /** The answer records of the queried type, and CNAME records. */
@@ -56,10 +57,11 @@ export async function queryDns(
       Object.entries(Packet.RCODE).find(([, code]) => code === header.rcode) ?? []
     const types = new Set<number>([Packet.TYPE[type], Packet.TYPE.CNAME])
     const records = answers.filter((record) => types.has(record.type)).map(toRecord)
-    return { rcode, cause: '', isRecursive: header.ra === 1, isStale, records }
+    const flags = { isRecursive: header.ra === 1, isAuthoritative: header.aa === 1, isStale }
+    return { rcode, cause: '', ...flags, records }
   } catch (error) {
-    const cause = failureCause(error)
-    return { rcode: undefined, cause, isRecursive: false, isStale: false, records: [] }
+    const flags = { isRecursive: false, isAuthoritative: false, isStale: false }
+    return { rcode: undefined, cause: failureCause(error), ...flags, records: [] }
   }
 }
 

@@ -1,6 +1,7 @@
 /** Checks of the path that programs on this host use: the C library and its resolvers. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { formatAddress } from '../../../kernel/address.ts'
+import { isLoopbackOnly } from '../../server/listen-addresses.ts'
 import type { Probe } from './direct-checks.ts'
 import { describeResponse, hasRecords, queryDns, type DnsAddress } from './dns-query.ts'
 import { describeCause, fail, ok, skip, warn, type Finding } from './finding.ts'
@@ -82,6 +83,11 @@ async function checkResolver(resolver: DnsAddress, setup: DnsSetup): Promise<Fin
   if (!hasRecords(await queryDns(resolver, { name: zone, type: 'SOA' }))) {
     return fail('resolver', message, forwardingAdvice(resolver, setup))
   }
+  if (udp.rcode !== 'NOERROR' && !query.name.endsWith(`.${zone}`)) {
+    const target = forwardingTarget(resolver, setup.server)
+    const advice = `Make this resolver forward that name's domain to ${target}. ${RECIPES}`
+    return fail('resolver', message, advice)
+  }
   const advice =
     udp.rcode === 'NOERROR'
       ? `Exempt the zone from DNS rebinding protection: rebind-domain-ok=/${zone}/ in dnsmasq, ` +
@@ -100,7 +106,15 @@ function forwardingAdvice(resolver: DnsAddress, { zone, server }: DnsSetup): str
     return `Write [Resolve], DNS=${address} and Domains=~${zone} to ${file}. ${RECIPES}`
   }
   const direct = server.port === 53 ? `, or use "nameserver ${server.host}" in resolv.conf` : ''
-  return `Make this resolver forward the zone ${zone} to ${address}${direct}. ${RECIPES}`
+  const target = forwardingTarget(resolver, server)
+  return `Make this resolver forward the zone ${zone} to ${target}${direct}. ${RECIPES}`
+}
+
+/** Names the server's address as the resolver sees it. A remote resolver has its own loopback. */
+function forwardingTarget(resolver: DnsAddress, server: DnsAddress): string {
+  return isLoopbackOnly([server.host]) && !isLoopbackOnly([resolver.host])
+    ? `port ${server.port} of this host's network address (see server.listen)`
+    : formatAddress(server.host, server.port)
 }
 
 async function checkCache(resolver: DnsAddress, setup: DnsSetup): Promise<readonly Finding[]> {
@@ -108,6 +122,8 @@ async function checkCache(resolver: DnsAddress, setup: DnsSetup): Promise<readon
   if (probe === undefined || isCairn(resolver, setup)) return []
   const { query, response } = probe
   const subject = nameOf(resolver)
+  // The TTL of a forwarded answer depends on how long each cache has held the answer.
+  if (!response.isAuthoritative) return [skip('cache', `Cairn only forwards ${query.name}`)]
   const ttl = response.records[0]?.ttl ?? 0
   // Some resolvers raise the TTL only in cached responses, and the name is cached by now.
   const { records } = await queryDns(resolver, query)

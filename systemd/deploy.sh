@@ -49,6 +49,7 @@ look() {
     if [ -d /usr/share/licenses/$package ]; then fact rpm $package; fi
   done
   if [ -e /etc/cairn/cairn.toml ]; then fact settings yes; fi
+  if ls /etc/cairn/conf.d/*.toml >/dev/null 2>&1; then fact drop_ins yes; fi
   if [ -e /etc/cairn/etcd.yaml ]; then fact member yes; fi
   if [ -x /usr/bin/etcd ] || [ -x /usr/local/bin/etcd ]; then fact etcd yes; fi
   for program in apt-get tar; do command -v $program >/dev/null || fact "no_$program" yes; done

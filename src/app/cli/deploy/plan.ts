@@ -19,6 +19,8 @@ const CLOCK_SKEW_MAX_S = 300
 /** The oldest glibc 2.x minor version on which the pinned Node starts. */
 const GLIBC_MINOR_MIN = 28
 const SUPPORTED_ARCHS = new Set(['x86_64', 'aarch64'])
+/** The versions that ignore conf.d, and would start without their addresses or their cluster. */
+const BEFORE_DROP_INS = /^0\.[0-2]\./
 
 export interface DeployGoal {
   /** The version and build being deployed. */
@@ -57,6 +59,12 @@ export function preflightProblems(info: RemoteHostInfo, goal: DeployGoal): reado
   problems.push(...packageProblems(info))
   if (goal.isBack) {
     if (info.before === undefined) problems.push('the host has no previous version to roll back to')
+    else if (info.hasDropIns && BEFORE_DROP_INS.test(info.before)) {
+      problems.push(
+        'the previous version does not read /etc/cairn/conf.d; ' +
+          'move those settings into cairn.toml and delete the drop-in files',
+      )
+    }
     return problems
   }
   if (!SUPPORTED_ARCHS.has(machine)) problems.push(`unsupported CPU architecture ${machine}`)

@@ -5,8 +5,26 @@ set -eu
 here=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 pid=$(systemctl show -p MainPID --value cairn.service 2>/dev/null || true)
 [ "${pid:-0}" != 0 ] || exit 0
+
+# Root can read files that the service cannot, such as a drop-in that was created with umask 077.
+ids() { grep -s "^$1:" "/proc/$pid/status" | cut -f 2 | xargs | tr ' ' ,; }
+if ! grep -qsz '^CAIRN_CONFIG=.' "/proc/$pid/environ"; then
+  gid=$(ids Gid) groups=$(ids Groups)
+  # If setpriv is missing or fails, no file is reported.
+  # shellcheck disable=SC2016
+  unreadable=$(setpriv --reuid "$(ids Uid)" --regid "$gid" --groups "$gid${groups:+,$groups}" sh -c '
+    for path in /etc/cairn/cairn.toml /etc/cairn/conf.d /etc/cairn/conf.d/*.toml; do
+      [ ! -e "$path" ] || [ -r "$path" ] || echo "$path"
+    done' 2>/dev/null || true)
+  if [ -n "$unreadable" ]; then
+    printf '%s\n' "$unreadable" | sed "s/\$/: the service's user cannot read it/" >&2
+    exit 78
+  fi
+fi
+
 # Use the service's working directory and variables, because a drop-in may hold further settings.
 cd /var/lib/cairn 2>/dev/null || cd /
+# The service can rewrite its environment, and `env` would run an entry without `=` as a program.
 # shellcheck disable=SC2016
-grep -sz '^CAIRN_' "/proc/$pid/environ" |
+grep -sz '^CAIRN_[A-Z0-9_]*=' "/proc/$pid/environ" |
   xargs -0 sh -c 'exec env -i PATH="$PATH" "$@" "$0" server --check-config' "$here/cairn" >/dev/null

@@ -31,3 +31,17 @@ daily.backup 0
     expect(run('purge')).toBe(once + once)
   })
 })
+
+test.skipIf(!HAS_OVERLAY)('an upgrade rejects settings that the service cannot read', () => {
+  expect(runInOverlay('check-settings.sh', ROOT)).toBe(`# no files
+cairn server --check-config with 5300
+# only root can read a drop-in
+/etc/cairn/conf.d/my dns.toml: the service's user cannot read it
+exit 78
+# a group of the service can read it
+cairn server --check-config with 5300
+# only root can read conf.d
+/etc/cairn/conf.d: the service's user cannot read it
+exit 78
+`)
+})

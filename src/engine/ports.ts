@@ -154,6 +154,11 @@ export interface Prober {
    * Starts a check. `onResult` is called once, asynchronously, unless the attempt is aborted first.
    */
   probe(check: HealthCheck, onResult: (result: ProbeResult) => void): ProbeAttempt
+  /**
+   * Starts the thread and loads the driver that a check needs, which would otherwise use up the
+   * timeout of the first check. Never rejects. Returns undefined if the check needs neither.
+   */
+  prepare?(check: HealthCheck): Promise<void> | undefined
 }
 
 /** A health check in progress. */

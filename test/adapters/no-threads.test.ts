@@ -31,6 +31,7 @@ test('if threads cannot start, content is reported unread and databases untried'
   expect(await Promise.all(asked)).toEqual(['unread', 'unread'])
   checker[Symbol.dispose]()
   const databases = new ProbeThread('databases')
+  await databases.prepare('MYSQL')
   const question = { type: 'MYSQL', user: '', password: '', command: 'select 1' } as const
   const finding = await new Promise<ProbeResult>((hear) => {
     databases.probe({ endpoint: loopbackEndpoint(3306), checker: question, needsRole: false }, hear)

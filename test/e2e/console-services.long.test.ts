@@ -68,11 +68,8 @@ test.skipIf(!HAS_CHROMIUM || !HAS_REDIS)(
       await dialog.getByLabel('Check type').selectOption('Redis')
       await dialog.getByLabel('User').fill('monitor')
       await dialog.getByLabel('Password').fill('wrong')
-      // On a busy machine, the first test can time out while the probe thread starts.
-      await eventually(async () => {
-        await button(dialog, 'Test now').click()
-        await dialog.getByText('authentication failed').nth(1).waitFor({ timeout: 5_000 })
-      })
+      await button(dialog, 'Test now').click()
+      await dialog.getByText('authentication failed').nth(1).waitFor()
       await dialog.getByLabel('Password').fill('secret')
       await dialog.getByText('authentication failed').first().waitFor({ state: 'detached' })
       await dialog.getByLabel('Address to test').fill(`${prohibited.host}:${prohibited.port}`)

@@ -38,6 +38,14 @@ export class NetworkProber implements Prober {
     return this.#start(check, [check.ip], checkTimeoutMs(check), onResult)
   }
 
+  prepare({ checker: { type } }: HealthCheck): Promise<void> | undefined {
+    return type === 'TCP' || type === 'HTTP' ? undefined : this.#threadFor(type).prepare(type)
+  }
+
+  #threadFor(type: HealthCheck['checker']['type']): ProbeThread {
+    return type === 'HTTPS' || type === 'GRPC' ? this.#webThread : this.#databaseThread
+  }
+
   /** Resolves a host name for every check. Resolution counts towards the check's timeout. */
   #resolve(check: HealthCheck, onResult: ResultCallback): ProbeAttempt {
     const timeoutMs = checkTimeoutMs(check)
@@ -74,8 +82,7 @@ export class NetworkProber implements Prober {
     const endpoint = { host, addresses, port, timeoutMs }
     if (checker.type === 'TCP') return probeTcp(endpoint, onResult)
     if (checker.type === 'HTTP') return probeHttp(endpoint, checker, onResult)
-    const isWeb = checker.type === 'HTTPS' || checker.type === 'GRPC'
-    const thread = isWeb ? this.#webThread : this.#databaseThread
+    const thread = this.#threadFor(checker.type)
     return thread.probe({ endpoint, checker, needsRole: reportsRole === true }, onResult)
   }
 }

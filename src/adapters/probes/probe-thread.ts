@@ -1,7 +1,7 @@
 import { Worker } from 'node:worker_threads'
 import type { ProbeAttempt } from '../../engine/ports.ts'
 import type { ResultCallback } from './endpoint.ts'
-import type { ProbeRequest, ProbeResponse, ThreadCheck } from './worker.ts'
+import type { LoadRequest, ProbeRequest, ProbeResponse, ThreadCheck } from './worker.ts'
 
 const MEMORY_MB = 128
 
@@ -12,6 +12,8 @@ const MEMORY_MB = 128
 export class ProbeThread {
   readonly #name: string
   readonly #pending = new Map<number, ResultCallback>()
+  /** The types of checks whose code the current worker has loaded or is loading. */
+  readonly #loads = new Map<LoadRequest['load'], Promise<void>>()
   #worker: Worker | undefined
   #lastId = 0
 
@@ -21,21 +23,33 @@ export class ProbeThread {
 
   probe(check: ThreadCheck, onResult: ResultCallback): ProbeAttempt {
     const id = ++this.#lastId
-    const sentAt = process.hrtime.bigint()
-    this.#pending.set(id, onResult)
-    try {
-      this.#worker ??= this.#startWorker()
-      this.#worker.postMessage({ ...check, id, sentAt } satisfies ProbeRequest)
-    } catch {
-      // The OS could not create the thread.
-      setImmediate(() => this.#onWorkerExit())
-    }
+    this.#send({ ...check, id, sentAt: process.hrtime.bigint() }, onResult)
     return {
       abort: () => {
         this.#pending.delete(id)
         // The worker would have timed out earlier, so the worker itself is late.
         return { outcome: 'untried', error: 'busy' }
       },
+    }
+  }
+
+  /** Starts the worker and loads the code for a type of check. Resolves even if that fails. */
+  prepare(type: LoadRequest['load']): Promise<void> {
+    const loading =
+      this.#loads.get(type) ??
+      new Promise((resolve) => this.#send({ id: ++this.#lastId, load: type }, () => resolve()))
+    this.#loads.set(type, loading)
+    return loading
+  }
+
+  #send(request: ProbeRequest | LoadRequest, onResult: ResultCallback): void {
+    this.#pending.set(request.id, onResult)
+    try {
+      this.#worker ??= this.#startWorker()
+      this.#worker.postMessage(request)
+    } catch {
+      // The OS could not create the thread.
+      setImmediate(() => this.#onWorkerExit())
     }
   }
 
@@ -64,6 +78,7 @@ export class ProbeThread {
   /** Fails all pending checks after the worker has exited. The next check starts a new worker. */
   #onWorkerExit(): void {
     this.#worker = undefined
+    this.#loads.clear()
     const callbacks = [...this.#pending.values()]
     this.#pending.clear()
     for (const onResult of callbacks) onResult({ outcome: 'untried', error: 'thread_ended' })

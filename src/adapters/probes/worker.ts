@@ -1,5 +1,5 @@
 import { parentPort } from 'node:worker_threads'
-import type { ProbeResult } from '../../core/health/check.ts'
+import { PASSED, type ProbeResult } from '../../core/health/check.ts'
 import type { Checker } from '../../core/registry/checkers/checker.ts'
 import type { ProbeAttempt } from '../../engine/ports.ts'
 import type { Endpoint, ResultCallback } from './endpoint.ts'
@@ -14,6 +14,12 @@ export interface ProbeRequest extends ThreadCheck {
   readonly id: number
   /** The value of `process.hrtime.bigint()` when the request was sent. */
   readonly sentAt: bigint
+}
+
+/** A request to load the code for a type of check. The response only signals completion. */
+export interface LoadRequest {
+  readonly id: number
+  readonly load: ThreadCheck['checker']['type']
 }
 
 export interface ProbeResponse {
@@ -89,4 +95,11 @@ async function runCheck(request: ProbeRequest): Promise<void> {
   )
 }
 
-parentPort?.on('message', (request: ProbeRequest) => void runCheck(request))
+async function loadModule({ id, load }: LoadRequest): Promise<void> {
+  await MODULES[load]()
+  parentPort?.postMessage({ id, result: PASSED } satisfies ProbeResponse)
+}
+
+parentPort?.on('message', (request: ProbeRequest | LoadRequest) => {
+  void ('load' in request ? loadModule(request) : runCheck(request))
+})

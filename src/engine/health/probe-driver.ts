@@ -23,6 +23,7 @@ import { CheckCounts, type CheckDelayHistogram } from './check-metrics.ts'
 import { CheckTargets, type UnverifiedPredicate, type ProbeTarget } from './check-targets.ts'
 import type { Registry } from '../registry.ts'
 import type { ProbeAttempt, EnginePorts } from '../ports.ts'
+import { SingleCheck, untriedResult } from './single-check.ts'
 import type { SwitchStore } from './switches.ts'
 
 /** How often running health checks are examined for timeouts. */
@@ -114,8 +115,8 @@ export class ProbeDriver implements Disposable {
   readonly #counts = new CheckCounts()
   readonly #targets: CheckTargets
   readonly #running = new Map<ProbeTarget, RunningCheck>()
-  /** The running tests of unsaved checks, each as the function that aborts it. */
-  readonly #tests = new Set<() => void>()
+  /** The running tests of unsaved checks. */
+  readonly #tests = new Set<SingleCheck>()
   /** Number of running slow checks, by service ID. */
   readonly #slowCounts = new Map<string, number>()
   /** Token-bucket balance of checks that may start, last refilled at `#allowedAt`. */
@@ -218,35 +219,21 @@ export class ProbeDriver implements Disposable {
   async test(check: HealthCheck): Promise<CheckResult> {
     const { clock, prober, switches } = this.#deps
     const { isEnabled, concurrentMax } = this.#options
-    const [startedAt, at] = [clock.now(), clock.wall()]
-    const skip = (cause: string): CheckResult => ({
-      outcome: 'untried',
-      error: cause,
-      at,
-      tookMs: 0,
-    })
-    if (!isEnabled || !switches.current.healthCheckEnabled) return skip('checks_disabled')
-    this.#refill(startedAt)
+    if (!isEnabled || !switches.current.healthCheckEnabled) {
+      return untriedResult('checks_disabled', clock.wall())
+    }
+    this.#refill(clock.now())
     const isFull =
       this.#usedSlots >= concurrentMax || this.#tests.size >= concurrentMax * TEST_SHARE
-    if (isFull || this.#allowance < 1) return skip('busy')
+    if (isFull || this.#allowance < 1) return untriedResult('busy', clock.wall())
     this.#allowance--
-    return new Promise((resolve) => {
-      const finish = (result: ProbeResult): void => {
-        timer[Symbol.dispose]()
-        this.#tests.delete(abort)
-        resolve({ ...result, at, tookMs: Math.round(clock.now() - startedAt) })
-      }
-      const attempt = prober.probe(check, finish)
-      const abort = (): void => finish(attempt.abort())
-      // As with a scheduled check, the prober gets time to report its own timeout first.
-      const timer = clock.after(millis(checkTimeoutMs(check) + SWEEP_MS), abort)
-      this.#tests.add(abort)
-    })
+    const run = new SingleCheck({ clock, prober }, check)
+    this.#tests.add(run)
+    return run.result.finally(() => this.#tests.delete(run))
   }
 
   [Symbol.dispose](): void {
-    for (const abort of this.#tests) abort()
+    for (const run of this.#tests) run.abort()
     this.#timer?.[Symbol.dispose]()
     for (const { attempt } of this.#running.values()) attempt.abort()
     this.#running.clear()

@@ -121,6 +121,19 @@ describe('PostgreSQL', () => {
     const result = await new Promise((resolve) => void new ProbeThread('new').probe(check, resolve))
     expect(result).toEqual({ outcome: 'untried', error: 'busy' })
   })
+
+  test('preparing a thread waits for its worker, once for each type of check', async () => {
+    const { port } = await startMock('N', LOGGED_IN)
+    const thread = new ProbeThread('prepared')
+    const preparation = thread.prepare('POSTGRES')
+    expect(thread.prepare('POSTGRES')).toBe(preparation)
+    const nextTick = new Promise((resolve) => void setImmediate(resolve, 'starting'))
+    expect(await Promise.race([preparation, nextTick])).toBe('starting')
+    await preparation
+    const check = { endpoint: loopbackEndpoint(port), checker: CHECKER, needsRole: false }
+    const result = await new Promise((resolve) => void thread.probe(check, resolve))
+    expect(result).toMatchObject({ outcome: 'passed' })
+  })
 })
 
 function replicaRole(state: string): string {

@@ -1,0 +1,77 @@
+import type { CheckResult } from '../../core/health/check-log.ts'
+import { checkTimeoutMs, type HealthCheck, type ProbeResult } from '../../core/health/check.ts'
+import { millis, type Millis } from '../../kernel/brand.ts'
+import type { EnginePorts } from '../ports.ts'
+
+/** Maximum wait for the prober to start a thread and load a driver. */
+const PREPARE_MAX_MS = 10_000
+/** Time after the timeout in which the prober can still report a result of its own. */
+const GRACE_MS = 50
+
+type Deps = Pick<EnginePorts, 'clock' | 'prober'>
+
+/** Returns the result of a check that could not run. */
+export function untriedResult(error: string, at: Millis): CheckResult {
+  return { outcome: 'untried', error, at, tookMs: 0 }
+}
+
+/**
+ * One run of a health check outside the schedule. No later run corrects its result, so the
+ * server's own delays, such as the start of a thread or a stall, do not count against its timeout.
+ */
+export class SingleCheck {
+  readonly #deps: Deps
+  readonly #outcome = Promise.withResolvers<CheckResult>()
+  #timer: Disposable | undefined
+  /** Ends the current stage and returns the result so far. Undefined once the run has finished. */
+  #stop: (() => CheckResult) | undefined
+
+  constructor(deps: Deps, check: HealthCheck) {
+    this.#deps = deps
+    const { clock, prober } = deps
+    const preparation = prober.prepare?.(check)
+    if (preparation === undefined) {
+      this.#start(check)
+      return
+    }
+    this.#stop = () => untriedResult('busy', clock.wall())
+    this.#abortAfter(PREPARE_MAX_MS)
+    void preparation.then(() => this.#stop && this.#start(check))
+  }
+
+  get result(): Promise<CheckResult> {
+    return this.#outcome.promise
+  }
+
+  abort(): void {
+    if (this.#stop !== undefined) this.#finish(this.#stop())
+  }
+
+  #start(check: HealthCheck): void {
+    const { clock, prober } = this.#deps
+    const [startedAt, at] = [clock.now(), clock.wall()]
+    const withTimes = (result: ProbeResult): CheckResult => {
+      return { ...result, at, tookMs: Math.round(clock.now() - startedAt) }
+    }
+    const attempt = prober.probe(check, (result) => this.#finish(withTimes(result)))
+    this.#stop = () => withTimes(attempt.abort())
+    this.#abortAfter(checkTimeoutMs(check) + GRACE_MS)
+  }
+
+  /** Sets the deadline. After a stall, responses are still unread, so it is extended once. */
+  #abortAfter(ms: number): void {
+    const { clock } = this.#deps
+    const dueAt = clock.now() + ms
+    this.#timer?.[Symbol.dispose]()
+    this.#timer = clock.after(millis(ms), () => {
+      const lateMs = Math.min(ms, clock.now() - dueAt)
+      this.#timer = clock.after(millis(Math.max(0, lateMs)), () => this.abort())
+    })
+  }
+
+  #finish(result: CheckResult): void {
+    this.#stop = undefined
+    this.#timer?.[Symbol.dispose]()
+    this.#outcome.resolve(result)
+  }
+}

@@ -6,6 +6,7 @@ import type { ClusterQueries } from '../../src/engine/distro/cluster-queries.ts'
 import { ConfigClientsView } from '../../src/engine/views/config-clients.ts'
 import { ServiceClientsView } from '../../src/engine/views/service-clients.ts'
 import { ref } from '../core/registry/build.ts'
+import { SimClock } from '../sim/clock.ts'
 import { refOf, toRead as toReadConfig } from './configs.ts'
 import { toRead } from './grants.ts'
 import { A, B, C, InstantNetwork } from './wire.ts'
@@ -41,7 +42,12 @@ function ofConfig(queries: ClusterQueries, addresses: readonly string[]): Listin
     }
   })
   const configs = { watches: { listenersAt: () => holders, listenedFrom: () => [] } }
-  const views = new ConfigClientsView({ configs, connections: { clients: new Map() }, queries })
+  const views = new ConfigClientsView({
+    configs,
+    connections: { clients: new Map() },
+    clock: new SimClock(),
+    queries,
+  })
   return { list: async () => await views.list(toReadConfig(refOf('a'))) }
 }
 
@@ -77,7 +83,12 @@ test('the configs that an address listens to are collected from all members', as
     ]
     const configs = { watches: { listenersAt: () => [], listenedFrom } }
     const connections = { clients: new Map() }
-    return new ConfigClientsView({ configs, connections, queries: wire.join(self) })
+    return new ConfigClientsView({
+      configs,
+      connections,
+      clock: new SimClock(),
+      queries: wire.join(self),
+    })
   }
   const a = join(A)
   join(B)
@@ -89,4 +100,21 @@ test('the configs that an address listens to are collected from all members', as
     isWhole: true,
     clients: [A, B, C].map((dataId) => ({ dataId, md5, isCurrent: dataId === A })),
   })
+})
+
+test('searches by address yield to the event loop, and a client can queue only ten', async () => {
+  const clock = new SimClock()
+  const { namespace, group, dataId } = refOf('a')
+  const config = { group, dataId, md5: '', isCurrent: true, requestedAt: 1 }
+  const configs = { watches: { listenersAt: () => [], listenedFrom: () => [undefined, config] } }
+  const connections = { clients: new Map() }
+  const view = new ConfigClientsView({ configs, connections, clock, queries: undefined })
+  const grant = internalGrant({ action: 'see_configs', namespace })
+  const search = () => view.listenedFrom(grant, '::1')
+  const [first] = Array.from({ length: 10 }, search)
+  await expect(search()).rejects.toMatchObject({ code: 'overloaded' })
+  const nextTick = new Promise((resolve) => void setImmediate(resolve, 'paused'))
+  expect(await Promise.race([first, nextTick])).toBe('paused')
+  clock.pass(1)
+  expect(await first).toEqual({ clients: [config], isWhole: true })
 })

@@ -48,6 +48,9 @@ interface ListenerInfo {
   readonly requestedAt: number
 }
 
+/** The number of listeners that a scan examines between two pauses. */
+const SCAN_SLICE = 10_000
+
 /** A config that a client listens to, and the version that the client holds. */
 export interface ListenedConfig
   extends Omit<ConfigRef, 'namespace'>, Pick<ListenerInfo, 'md5' | 'isCurrent' | 'requestedAt'> {}
@@ -133,12 +136,14 @@ export class ConfigListeners {
   }
 
   /**
-   * Yields the configs of a namespace that clients at an address listen to. The caller is
-   * responsible for authorization.
+   * Yields the configs of a namespace that clients at an address listen to. Also yields undefined
+   * at intervals, so that the caller can pause. The caller is responsible for authorization.
    */
-  *listenedFrom(namespace: NamespaceId, address: string): Iterable<ListenedConfig> {
+  *listenedFrom(namespace: NamespaceId, address: string): Iterable<ListenedConfig | undefined> {
+    let examined = 0
     for (const listeners of this.#byConfig.values()) {
       for (const { reader, watched, requestedAt } of listeners) {
+        if (++examined % SCAN_SLICE === 0) yield undefined
         const { ref, md5 } = watched
         // All listeners in a set have the same config.
         if (ref.namespace !== namespace) break

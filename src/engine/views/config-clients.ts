@@ -8,6 +8,8 @@ import type { BrowseConfigs, ReadConfig } from '../auth/actions.ts'
 import type { ConfigListeners, ListenedConfig } from '../config/listeners.ts'
 import type { ClusterQueries } from '../distro/cluster-queries.ts'
 import type { ClientConnections } from '../naming/connections.ts'
+import type { EngineClock } from '../ports.ts'
+import { ScanQueue } from '../scan-queue.ts'
 import { mergeClientLists, LISTED_MAX, type ClientList } from './client-lists.ts'
 
 /** A client that listens for changes to a config. */
@@ -44,6 +46,7 @@ const ADDRESS_TOPIC = 'client-configs'
 interface Deps {
   readonly configs: { readonly watches: Pick<ConfigListeners, 'listenersAt' | 'listenedFrom'> }
   readonly connections: Pick<ClientConnections, 'clients'>
+  readonly clock: Pick<EngineClock, 'after'>
   /** Sends queries to the other members. Undefined in standalone mode. */
   readonly queries: ClusterQueries | undefined
 }
@@ -51,14 +54,16 @@ interface Deps {
 /** Lists the clients of a config across all members, with the version that each client holds. */
 export class ConfigClientsView {
   readonly #deps: Deps
+  readonly #scans: ScanQueue
 
   constructor(deps: Deps) {
     this.#deps = deps
+    this.#scans = new ScanQueue(deps.clock)
     const { queries } = deps
     queries?.handle(TOPIC, (path) => JSON.stringify(this.#localClients(path)))
     queries?.handle(ADDRESS_TOPIC, (query) => {
       const [namespace = '', address = ''] = query.split(' ')
-      return JSON.stringify(this.#localConfigs(parseNamespaceId(namespace), address))
+      return this.#localConfigs(parseNamespaceId(namespace), address).then(JSON.stringify)
     })
   }
 
@@ -68,8 +73,9 @@ export class ConfigClientsView {
     address: string,
   ): Promise<ClientList<ListenedConfig>> {
     const { namespace } = grant.action
+    const scan = () => this.#localConfigs(namespace, address)
+    const local = await this.#scans.enqueue(grant.client, scan)
     const others = await this.#deps.queries?.query(ADDRESS_TOPIC, `${namespace} ${address}`)
-    const local = this.#localConfigs(namespace, address)
     const { clients, isWhole } = mergeClientLists(local, others, parseListenedConfigs)
     const readable = clients.filter(({ group, dataId }) =>
       coversConfig(grant, { namespace, group, dataId }),
@@ -77,9 +83,13 @@ export class ConfigClientsView {
     return { clients: readable, isWhole }
   }
 
-  #localConfigs(namespace: NamespaceId, address: string): readonly ListenedConfig[] {
-    const listened = this.#deps.configs.watches.listenedFrom(namespace, address)
-    return Iterator.from(listened).take(LISTED_MAX).toArray()
+  async #localConfigs(namespace: NamespaceId, address: string): Promise<readonly ListenedConfig[]> {
+    const configs: ListenedConfig[] = []
+    for (const config of this.#deps.configs.watches.listenedFrom(namespace, address)) {
+      if (config === undefined) await this.#scans.pause()
+      else if (configs.push(config) === LISTED_MAX) break
+    }
+    return configs
   }
 
   async list({ action }: Grant<ReadConfig>): Promise<ClientList<ConfigClient>> {

@@ -1,4 +1,5 @@
 import { me } from '../api/me.ts'
+import { digArguments } from './shell-words.ts'
 
 /** Matches the default port, which the `cairn` command uses without `--server`. */
 const DEFAULT_PORT = /:8848$/
@@ -12,8 +13,8 @@ export function cliCommand(text: string): string {
   return server === '' || DEFAULT_PORT.test(server) ? text : `${text} --server http://${server}`
 }
 
-/** Returns a `dig` command that sends a query, such as `orders.nacos A`, to this server. */
-export function digCommand(query: string): string {
+/** Returns a `dig` command that queries this server for a name. */
+export function digCommand(name: string, type?: string): string {
   const { address = '127.0.0.1', port = 53 } = me.value?.dns ?? {}
-  return `dig @${address}${port === 53 ? '' : ` -p ${port}`} ${query}`
+  return `dig @${address}${port === 53 ? '' : ` -p ${port}`} ${digArguments(name, type)}`
 }

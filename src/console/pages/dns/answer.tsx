@@ -43,7 +43,7 @@ export function DnsAnswerPanel({ explanation }: { explanation: DnsExplainRespons
         ))}
       </ol>
       <p class="foot">
-        <Copyable text={digCommand(`${bareName} ${type}`)} isShown />
+        <Copyable text={digCommand(bareName, type)} isShown />
       </p>
     </section>
   )

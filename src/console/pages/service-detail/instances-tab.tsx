@@ -12,6 +12,7 @@ import { Icon } from '../../components/icon.tsx'
 import { VirtualTable } from '../../components/virtual-table.tsx'
 import { Panel } from '../../components/panel.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
+import { registerCommand } from '../../components/shell-words.ts'
 import { totalInstances } from '../../components/instance-dots.tsx'
 import { InstanceActions } from './actions.ts'
 import { DnsLookupPanel } from './dns-lookup-panel.tsx'
@@ -33,7 +34,7 @@ const NO_DRAFT: WeightDraft = new Map()
 
 export function InstancesTab({ serviceId, service, refetch, put }: InstancesTabProps) {
   const texts = serviceTexts()
-  const { serviceName, groupName } = serviceId
+  const { serviceName, groupName, namespaceId } = serviceId
   const changes = useQuery<ChangesResponse>(
     'cairn/v1/changes',
     { ...serviceId, limit: 50 },
@@ -59,9 +60,7 @@ export function InstancesTab({ serviceId, service, refetch, put }: InstancesTabP
             <div class="empty-page">
               <p>{texts.none}</p>
               <Copyable
-                text={cliCommand(
-                  `cairn register ${serviceName} 10.0.0.7:8080${groupFlag(groupName)}`,
-                )}
+                text={cliCommand(registerCommand(serviceName, groupName, namespaceId))}
                 isShown
               />
             </div>
@@ -83,10 +82,6 @@ export function InstancesTab({ serviceId, service, refetch, put }: InstancesTabP
       </div>
     </div>
   )
-}
-
-function groupFlag(groupName: string): string {
-  return groupName === 'DEFAULT_GROUP' ? '' : ` --group ${groupName}`
 }
 
 function Instances({ serviceId, service, refetch, put }: InstancesTabProps) {

@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks'
 import type { ServiceResponse } from '../../../api/services.ts'
 import { isPublic, me } from '../../api/me.ts'
 import { copyToClipboard } from '../../shell/toast.tsx'
+import { digCommand } from '../../components/cli-command.ts'
 import { SegmentedControl } from '../../components/select.tsx'
 import { Icon } from '../../components/icon.tsx'
 import { sideTexts } from './texts.tsx'
@@ -72,11 +73,10 @@ function exampleFor(
   const server = me.value?.server ?? ''
   const instancePort = service.instances[0]?.port ?? 8080
   if (tool === 'dig') {
-    const dig = `dig @${address}${port === 53 ? '' : ` -p ${port}`}`
     const lines = [
-      [`${dig} ${dns}`, texts.byWeight],
-      [`${dig} _all.${dns}`, texts.allHealthy],
-      [`${dig} ${dns} SRV`, texts.withPorts],
+      [digCommand(dns), texts.byWeight],
+      [digCommand(`_all.${dns}`), texts.allHealthy],
+      [digCommand(dns, 'SRV'), texts.withPorts],
     ] as const
     const width = Math.max(...lines.map(([command]) => command.length)) + 4
     return lines.map(([command, note]) => `${command.padEnd(width)}# ${note}`).join('\n')

@@ -6,6 +6,7 @@ import { currentRoute, linkTo, namespaceId, updateRouteQuery } from '../../shell
 import { shellTexts } from '../../shell/texts.ts'
 import { Button } from '../../components/button.tsx'
 import { cliCommand } from '../../components/cli-command.ts'
+import { registerCommand } from '../../components/shell-words.ts'
 import { Copyable } from '../../components/copyable.tsx'
 import { PageHeader } from '../../components/page-header.tsx'
 import { Icon } from '../../components/icon.tsx'
@@ -212,7 +213,10 @@ function EmptyState({ isEmpty }: { isEmpty: boolean }) {
     return (
       <div class="empty-page">
         <p>{texts.none}</p>
-        <Copyable text={cliCommand('cairn register orders 10.0.0.7:8080')} isShown />
+        <Copyable
+          text={cliCommand(registerCommand('orders', 'DEFAULT_GROUP', namespaceId.value))}
+          isShown
+        />
       </div>
     )
   }

@@ -232,12 +232,42 @@ describe.skipIf(!HAS_CHROMIUM)('service administration (skipped without Chromium
       await page.getByText('5 instances taken out of traffic.').waitFor()
       expect(await api().listed(SPRING_SERVICE)).not.toContain(SHARED_HOST)
       await page.getByText('All instances are out of traffic.').waitFor()
+      await page.getByText('1 instance went offline without a drain').waitFor()
       expect(await hostCounts()).toMatchObject({ hosts: [{ well: 0, off: 6 }] })
       expect(await auditPage(page, 'drained-host')).toEqual([])
       await page.reload()
       await button(page, 'Return to service').click()
       await page.getByText('5 instances returned to service. 1 instance drained or').waitFor()
       expect(await hostCounts()).toMatchObject({ hosts: [{ well: 5, draining: 0, off: 1 }] })
+    })
+  })
+
+  test('the host page reports only what is true of the whole host', async () => {
+    const host = '127.0.5.1'
+    await api().register('leaving', host, 80)
+    await api().register('staying', host, 81)
+    await api().call('POST', `/cairn/v1/instance/drain?serviceName=leaving&ip=${host}&port=80`)
+    await browser.visit(`${server().url}/#/hosts/${host}`, async (page) => {
+      const drain = async (): Promise<void> => {
+        await button(page, 'Drain host').click()
+        await submit(page, 'Drain host')
+        await page.getByText('2 instances taken out of traffic.').waitFor()
+      }
+      await drain()
+      await page.getByRole('button', { name: 'Undo' }).click()
+      await page.getByText('1 instance returned to service. 1 instance drained or').waitFor()
+      await drain()
+      await page.getByText('All instances are out of traffic.').waitFor()
+      await api().register('late', host, 82, '&namespaceId=elsewhere')
+      await page.getByText('Not safe to stop: 1 instance').waitFor()
+      const late = `serviceName=late&ip=${host}&port=82&namespaceId=elsewhere&ephemeral=false`
+      await api().call('DELETE', `/nacos/v1/ns/instance?${late}`)
+      await page.route('**/cairn/v1/me', async (route) => {
+        const response = await route.fetch()
+        await route.fulfill({ response, json: { ...(await response.json()), isAdmin: false } })
+      })
+      await page.reload()
+      await page.getByText('The host may have others').waitFor()
     })
   })
 

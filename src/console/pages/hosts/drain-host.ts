@@ -63,10 +63,12 @@ async function restore(targets: Instances, refetch: () => void, keptOut: number)
   const texts = hostTexts()
   const { done, failure } = await run(texts.restoring, targets, ['on', 'undrain'])
   refetch()
+  // An undo brings these instances online, but does not end their earlier drains.
+  const draining = done.filter((target) => target.drain !== null && !isHostDrained(target)).length
   const text = sentences(
-    texts.restored(done.length),
+    texts.restored(done.length - draining),
     failure,
-    keptOut > 0 ? texts.keptOut(keptOut) : '',
+    keptOut + draining > 0 ? texts.keptOut(keptOut + draining) : '',
   )
   toast(text, done.length === 0 ? undefined : () => void drain(done, refetch))
 }

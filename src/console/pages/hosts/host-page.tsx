@@ -1,5 +1,6 @@
 import type { HostInstanceJson, HostResponse } from '../../../api/hosts.ts'
-import { isPublic, me } from '../../api/me.ts'
+import { isPublic, me, namespaceLabel } from '../../api/me.ts'
+import { usePolling } from '../../api/use-polling.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { Button } from '../../components/button.tsx'
 import { PageHeader } from '../../components/page-header.tsx'
@@ -18,6 +19,7 @@ import { confirmAndDrainHost, isHostDrained, isOnline, restoreHost } from './dra
 import { hostTexts } from './texts.ts'
 
 const NO_INSTANCES: HostResponse['instances'] = []
+const POLL_MS = 5_000
 
 function namespaceOf({ namespace }: HostInstanceJson) {
   return me.value?.namespaces.find(({ id }) => id === namespace || isPublic(id, namespace))
@@ -31,7 +33,9 @@ export function HostPage({ host }: { host: string }) {
     { ip: host },
     ({ subject }) => subject === 'instance' || subject === 'service',
   )
-  const { value, refetch } = query
+  const { value, refusal, refetch } = query
+  // Poll, because change events cover only the selected namespace.
+  usePolling(refetch, POLL_MS)
   const instances = value?.instances ?? NO_INSTANCES
   useRefetchAtDeadline(instances, refetch)
   const writable = instances.filter((instance) => namespaceOf(instance)?.mayWriteServices)
@@ -55,7 +59,7 @@ export function HostPage({ host }: { host: string }) {
           )}
         </div>
       </PageHeader>
-      <div role="status">{value && <DrainStatus {...value} />}</div>
+      <div role="status">{value && !refusal && <DrainStatus {...value} />}</div>
       <section class="panel">
         <QueryResult query={query}>{(list) => <InstanceTable {...list} />}</QueryResult>
       </section>
@@ -79,10 +83,13 @@ function DrainStatus({ count, instances }: HostResponse) {
   if (last !== undefined) {
     return <p class="note warn above">{texts.waiting(shortTime(last, true))}</p>
   }
+  // Only an administrator is certain to see every instance on the host.
+  if (me.value?.isAdmin !== true) return <p class="note warn above">{texts.visibleAreOut}</p>
+  const undrained = instances.filter(({ drain }) => drain === null).length
   return (
     <p class="note good above">
       <span>
-        <b>{texts.isOut}</b> {texts.isOutDetail}
+        <b>{texts.isOut}</b> {undrained > 0 && texts.undrained(undrained)} {texts.isOutDetail}
       </span>
     </p>
   )
@@ -115,7 +122,7 @@ function InstanceTable({ count, instances }: HostResponse) {
 
 function Row({ instance }: { instance: HostInstanceJson }) {
   const { namespace, group, name, port, cluster, isEphemeral, state, role, isLast } = instance
-  const namespaceName = namespaceOf(instance)?.name || namespace
+  const namespaceName = namespaceLabel(namespace)
   const { copiedFrom } = instance
   const { ephemeral, persistent, imported } = detailTexts()
   return (

@@ -1,5 +1,6 @@
 import { useMemo } from 'preact/hooks'
 import type { HostListResponse } from '../../../api/hosts.ts'
+import { usePolling } from '../../api/use-polling.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { Filter } from '../../components/filter.tsx'
 import { InstanceDots, totalInstances } from '../../components/instance-dots.tsx'
@@ -11,6 +12,7 @@ import { currentRoute, linkTo } from '../../shell/router.ts'
 import { HostPage } from './host-page.tsx'
 import { hostTexts } from './texts.ts'
 
+const POLL_MS = 10_000
 const ADDRESS_ORDER = new Intl.Collator('en', { numeric: true })
 
 /** The list of hosts, or the page of the host that `path` names. */
@@ -26,6 +28,8 @@ function HostList() {
     { search },
     ({ subject }) => subject === 'instance',
   )
+  // Poll, because change events cover only the selected namespace.
+  usePolling(query.refetch, POLL_MS)
   return (
     <>
       <PageHeader title={texts.title} note={query.value && texts.summary(query.value.count)} />

@@ -38,6 +38,11 @@ export const hostTexts = defineTexts(
       `Not safe to stop: ${instances(count)} on this host can still receive traffic.`,
     waiting: (time: string) => `All instances are offline. DNS caches expire at ${time}.`,
     isOut: 'All instances are out of traffic.',
+    visibleAreOut:
+      'The instances that you can read are out of traffic. The host may have others: have an ' +
+      'administrator check before you stop it.',
+    undrained: (count: number) =>
+      `${instances(count)} went offline without a drain, and may stay in DNS caches for one TTL.`,
     isOutDetail:
       'Stop the host once running requests have finished. Applications may cache addresses for ' +
       'about 35 s more.',
@@ -75,6 +80,10 @@ export const hostTexts = defineTexts(
     partlyDrained: (count) => `尚不能停机：此主机上仍有 ${number(count)} 个实例可能接收流量。`,
     waiting: (time) => `所有实例已下线。DNS 缓存将于 ${time} 过期。`,
     isOut: '所有实例均已不再分配流量。',
+    visibleAreOut:
+      '你有权查看的实例均已不再分配流量。此主机上可能还有其他实例，停机前请管理员确认。',
+    undrained: (count) =>
+      `${number(count)} 个实例未经摘流直接下线，可能在 DNS 缓存中保留一个 TTL。`,
     isOutDetail: '等待处理中的请求结束后即可停机。应用自身可能还会缓存地址约 35 秒。',
   },
 )

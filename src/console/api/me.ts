@@ -127,11 +127,6 @@ export function namespaceLabel(id: string): string {
 
 export const namespaceName = computed(() => namespaceLabel(namespaceId.value || 'public'))
 
-/** Returns the display name of a namespace, or its ID if the name is unknown. */
-export function namespaceNameOf(id: string): string {
-  return me.value?.namespaces.find((entry) => entry.id === id)?.name || id
-}
-
 /** The other namespaces whose configs the current user may read. */
 export const otherNamespaces = computed(() =>
   (me.value?.namespaces ?? []).filter((entry) => entry !== namespace.value && entry.mayReadConfigs),

@@ -1,4 +1,4 @@
-import { me, namespaceNameOf } from '../api/me.ts'
+import { me, namespaceLabel } from '../api/me.ts'
 import { namespaceId } from '../shell/router.ts'
 import { shellTexts } from '../shell/texts.ts'
 
@@ -8,7 +8,7 @@ export function NamespaceTag({ id }: { id: string }) {
   if (isOnly) return null
   return (
     <span class="tag long" title={`${shellTexts().namespace}: ${id}`}>
-      {namespaceNameOf(id)}
+      {namespaceLabel(id)}
     </span>
   )
 }

@@ -1,7 +1,7 @@
 import type { ConfigListResponse } from '../../api/configs.ts'
 import type { DnsExplainResponse } from '../../api/dns.ts'
 import type { ServiceListResponse, ServiceSearchResponse } from '../../api/services.ts'
-import { me, namespace, namespaceName, namespaceNameOf } from '../api/me.ts'
+import { me, namespace, namespaceLabel, namespaceName } from '../api/me.ts'
 import { useQuery } from '../api/use-query.ts'
 import type { IconName } from '../components/icon.tsx'
 import { linkTo, namespaceId } from './router.ts'
@@ -110,7 +110,7 @@ function useOtherServices(text: string): readonly SearchHit[] {
   )
   return (value?.services ?? []).map(({ namespace: id, group, name }) => {
     const href = linkTo(['services', group, name], { namespace: id })
-    const what = shellTexts().inNamespace(namespaceNameOf(id))
+    const what = shellTexts().inNamespace(namespaceLabel(id))
     return { href, icon: 'boxes', name: serviceLabel(group, name), what, isEarlier }
   })
 }

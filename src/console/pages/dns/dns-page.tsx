@@ -1,6 +1,6 @@
 import type { DnsExplainResponse } from '../../../api/dns.ts'
 import type { ServiceListResponse, ServiceSummaryJson } from '../../../api/services.ts'
-import { me, namespaceName, namespaceNameOf } from '../../api/me.ts'
+import { me, namespaceLabel, namespaceName } from '../../api/me.ts'
 import { useQuery, type QueryState } from '../../api/use-query.ts'
 import { currentRoute, linkTo, namespaceId } from '../../shell/router.ts'
 import { PageHeader } from '../../components/page-header.tsx'
@@ -100,7 +100,7 @@ function ScopeNote({
   if (service !== undefined && service.namespace !== (namespaceId.value || 'public')) {
     return (
       <p class="note warn above">
-        {texts.otherNamespace(namespaceNameOf(service.namespace), namespaceName.value)}
+        {texts.otherNamespace(namespaceLabel(service.namespace), namespaceName.value)}
       </p>
     )
   }

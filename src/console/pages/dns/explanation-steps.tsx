@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import type { DnsExplainResponse } from '../../../api/dns.ts'
-import { me, namespaceNameOf } from '../../api/me.ts'
+import { me, namespaceLabel } from '../../api/me.ts'
 import { describeInvalidMetadata, describeRoute } from '../../components/route-texts.ts'
 import { currentRoute, linkTo } from '../../shell/router.ts'
 import { dnsTexts } from './texts.tsx'
@@ -38,7 +38,7 @@ function serviceStep({
   const link = <a href={linkTo(['services', group, name], { namespace })}>{name}</a>
   return {
     title: texts.isService,
-    detail: texts.serviceIs(link, group, namespaceNameOf(namespace)),
+    detail: texts.serviceIs(link, group, namespaceLabel(namespace)),
   }
 }
 

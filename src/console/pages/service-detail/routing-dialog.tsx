@@ -6,7 +6,7 @@ import { SelectField } from './form-fields.tsx'
 import { affectsService, type ServiceTabProps } from './instance-params.ts'
 import { saveMetadata } from './metadata.tsx'
 import { OwnerWarning, policyOwners } from './owners.tsx'
-import { hasDuplicateKeys, PairsEditor } from './pairs-editor.tsx'
+import { filledPairs, hasDuplicateKeys, PairsEditor } from './pairs-editor.tsx'
 import {
   PRIMARY_ROUTE,
   routingMetadata,
@@ -43,6 +43,7 @@ export function RoutingDialog({ isCanary, onClose, ...props }: Props) {
   })
   const set = (fields: Partial<RoutingForm>): void => setForm({ ...form, ...fields })
   const owners = policyOwners(service, (key) => /^(?:route$|split$|fail_open$|names\.)/.test(key))
+  const isEmptyCanary = isCanary && filledPairs(form.split).length === 0
   const split = (
     <fieldset class="field-group">
       <legend>{texts.split}</legend>
@@ -61,7 +62,7 @@ export function RoutingDialog({ isCanary, onClose, ...props }: Props) {
     <FormDialog
       title={isCanary ? texts.startCanary : texts.edit}
       confirmText={metadataTexts().save}
-      isReady={!hasDuplicateKeys(form.names) && !hasDuplicateKeys(form.split)}
+      isReady={!isEmptyCanary && !hasDuplicateKeys(form.names) && !hasDuplicateKeys(form.split)}
       save={() => saveMetadata(props, { from, to: withRouting(from, form) }, texts.saved)}
       onClose={onClose}
     >

@@ -37,7 +37,7 @@ function AddInstanceDialog(props: ServiceTabProps & { onClose: () => void }) {
   const [usualPort] = useState(service.instances[0]?.port)
   const save = async (values: FormValues): Promise<void> => {
     const [ip, port] = [(values['ip'] ?? '').trim(), Number(values['port'])]
-    const clusterName = (values['cluster'] ?? '').trim()
+    const clusterName = (values['cluster'] ?? '').trim() || 'DEFAULT'
     // The request would silently replace the weight and metadata of an existing instance.
     const exists = service.instances.some(
       (other) => other.ip === ip && other.port === port && other.cluster === clusterName,

@@ -1,4 +1,6 @@
+import { extraNameRef, preferredCaseVariant } from '../core/dns/compile/name-claims.ts'
 import { instanceRecordPrefix } from '../core/registry/records.ts'
+import { routingOf } from '../core/registry/routing.ts'
 import { findService, type ServiceRef, type Snapshot } from '../core/registry/state.ts'
 import { CairnError } from '../kernel/errors.ts'
 import type { ZonePublisher } from './ports.ts'
@@ -97,13 +99,28 @@ export class RegistryLoad {
     this.#entryCountAtRelease = this.#entryCount
     const released: ServiceRef[] = []
     for (const [prefix, ref] of this.#withheld) {
-      if (this.#isLoading && !this.#hasPassed(prefix)) continue
-      // The service that owns this service's DNS name may come later.
-      if (this.#isLoading && findService(snapshot, ref)?.yields === true) continue
+      if (this.#isLoading && (!this.#hasPassed(prefix) || this.#mayLoseName(snapshot, ref)))
+        continue
       this.#withheld.delete(prefix)
       released.push(ref)
     }
     if (released.length > 0) this.#zones.publish(released, snapshot)
+  }
+
+  /**
+   * Returns true if a service that is not loaded yet may own one of this service's DNS names. The
+   * lower-case spelling of a name wins a tie, and its keys come after those of other spellings.
+   */
+  #mayLoseName(snapshot: Snapshot, ref: ServiceRef): boolean {
+    const service = findService(snapshot, ref)
+    if (service === undefined) return false
+    if (service.yields === true) return true
+    const isMissing = (rival: ServiceRef): boolean =>
+      rival !== ref && !this.#hasPassed(instanceRecordPrefix(rival))
+    for (const label of routingOf(service.settings).names.keys()) {
+      if (isMissing(preferredCaseVariant(extraNameRef(ref, label)))) return true
+    }
+    return isMissing(preferredCaseVariant(ref))
   }
 
   #hasPassed(prefix: string): boolean {

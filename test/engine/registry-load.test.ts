@@ -2,10 +2,13 @@ import { expect, test } from 'vitest'
 import { PUBLIC_NAMESPACE } from '../../src/core/registry/ids.ts'
 import type { Instance } from '../../src/core/registry/instance.ts'
 import { encodeInstanceRecord, instanceRecordKey } from '../../src/core/registry/records.ts'
+import { NAME_PREFIX } from '../../src/core/registry/routing.ts'
+import { DEFAULT_SETTINGS } from '../../src/core/registry/state.ts'
 import type { Action } from '../../src/engine/auth/actions.ts'
 import { internalGrant } from '../../src/engine/auth/authorizer.ts'
 import { checkLoaded } from '../../src/engine/auth/check-loaded.ts'
 import { instance, ref } from '../core/registry/build.ts'
+import { REFUSED } from '../sim/prober.ts'
 import { build, find, type EngineFixture } from './build.ts'
 import { MemoryEphemeralStore } from './memory-ephemeral-store.ts'
 
@@ -69,6 +72,40 @@ test('a service that yields its DNS name waits for the end of the load', async (
   expect(inDns()).toEqual([])
   await finish()
   expect(inDns()).toEqual(['Orders 1', 'a 1'])
+})
+
+test('a service waits for the lower-case spelling of its name, which would own it', async () => {
+  const { deliver, inDns } = await startLoading()
+  deliver(['Orders', instance(1)], ['a', instance(1)], ['b', instance(1)])
+  expect(inDns()).toEqual(['a 1'])
+  deliver(['orders', instance(1)], ['orders', instance(2)], ['z', instance(1)], ['z', instance(2)])
+  expect(inDns()).toEqual(['a 1', 'Orders 1', 'b 1', 'orders 2'])
+})
+
+test('a service with an extra name waits for the service that would own that name', async () => {
+  const { member, deliver, inDns } = await startLoading()
+  const settings = { ...DEFAULT_SETTINGS, metadata: new Map([[`${NAME_PREFIX}m`, 'zone=a']]) }
+  member.registry.commit([{ kind: 'service_put', ref: ref('a'), settings, declared: true }])
+  deliver(['a', instance(1)], ['b', instance(1)], ['c', instance(1)])
+  expect(inDns()).toEqual(['b 1'])
+  deliver(['m', instance(1)], ['m', instance(2)], ['m', instance(3)], ['z', instance(1)])
+  expect(inDns()).toEqual(['b 1', 'a 1', 'c 1', 'm 3'])
+})
+
+test('an instance that fails its checks from the start is reported after the load', async () => {
+  const { member, clock, prober, deliver, finish } = await startLoading()
+  const saved = instance(1, { kind: 'persistent' })
+  member.registry.commit([
+    { kind: 'instance_put', ref: ref('a'), after: saved, reason: 'restored' },
+  ])
+  prober.targets.set(`${saved.ip}:${saved.port}`, REFUSED)
+  clock.pass(60_000)
+  deliver(['b', instance(1)])
+  await finish()
+  const { first } = member.recentChanges
+  clock.pass(14_000)
+  expect(find(member, ref('a'), saved)?.down).toBe('checks')
+  expect(member.recentChanges.at(first)).toMatchObject({ subject: 'instance', name: 'a' })
 })
 
 test('only complete services can be read during the load', async () => {

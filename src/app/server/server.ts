@@ -178,7 +178,6 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   }
 }
 
-/** Stops everything except DNS, whose workers do not depend on the engine. */
 /** Returns a function that applies the bridge settings. It loads the code with the first bridge. */
 function createBridgeLoader(engine: Engine, log: Log): (settings: Settings) => Promise<void> {
   let loading: Promise<BridgeSubsystem> | undefined
@@ -194,6 +193,7 @@ function createBridgeLoader(engine: Engine, log: Log): (settings: Settings) => P
   }
 }
 
+/** Stops everything except DNS, whose workers do not depend on the engine. */
 async function stopSubsystems(subsystems: Subsystems): Promise<void> {
   const { engine, http, grpc, cluster, checks, passwords, pushes } = subsystems
   grpc.stop()

@@ -36,8 +36,8 @@ const ROLE_SHARE = 0.75
 const SLOW_MS = 1_500
 /** The share of the concurrency limit that the slow checks of one service may occupy. */
 const SLOW_SHARE = 0.25
-/** Maximum delay before a slow check that found no slot is tried again. */
-const SLOW_RETRY_MS = 1_000
+/** Maximum delay before a check that could not start is tried again. */
+const RETRY_MS = 1_000
 /** The share of the concurrency limit that tests of unsaved checks may occupy. */
 const TEST_SHARE = 0.1
 
@@ -291,14 +291,16 @@ export class ProbeDriver implements Disposable {
   }
 
   #startFrom(schedule: ProbeSchedule<ProbeTarget>, max: number, now: Millis): void {
+    // The saved health would overwrite a result, and history and webhooks start after the load.
+    const { isLoading } = this.#deps.registry.load
     let budget = max
     let due: readonly ProbeTarget[]
     do {
       due = schedule.takeDue(now, budget)
       for (const target of due) {
         if (!this.#claim(target, now)) continue
-        if (!this.#running.has(target) && !this.#hasSlot(target)) {
-          this.#scheduleAt(target, now + this.#deps.rng.f64() * SLOW_RETRY_MS)
+        if (isLoading || (!this.#running.has(target) && !this.#hasSlot(target))) {
+          this.#scheduleAt(target, now + this.#deps.rng.f64() * RETRY_MS)
           continue
         }
         this.#start(target, now)

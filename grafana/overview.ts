@@ -66,6 +66,7 @@ const REGISTRY: Section = {
           expr: `sum by (reason) (${rate('cairn_registry_changes_total{$S}')})`,
           legend: '{{reason}}',
         },
+        { expr: `sum(${rate('cairn_registry_refused_total{$S}')})`, legend: 'rejected by a limit' },
       ],
     },
     {

@@ -181,7 +181,7 @@ export function createEngine(
   const builder = new InstanceBuilder(
     registry,
     drains,
-    { clock, expiryClock },
+    { clock, expiryClock, telemetry },
     settings.limits,
     collisions,
   )

@@ -67,7 +67,7 @@ export type LogFields = Readonly<Record<string, string | number | boolean>>
  * The engine's counters. `registry_changes` is labelled by reason, and the others have a single
  * label value.
  */
-export type Counter = 'registry_changes' | 'expiry_looks' | 'stalled_ms'
+export type Counter = 'registry_changes' | 'registry_refusals' | 'expiry_looks' | 'stalled_ms'
 
 export interface Telemetry {
   /** Writes one structured log line. `name` is a snake_case constant. */

@@ -92,7 +92,7 @@ describe('while the DNS table is full', () => {
 
 describe('while memory is full', () => {
   test('growth is rejected, other operations work, and removals free capacity', () => {
-    const { member } = build({ limits: { ...DEFAULT_NAMING_LIMITS, memoryMax: 20_000 } })
+    const { member, telemetry } = build({ limits: { ...DEFAULT_NAMING_LIMITS, memoryMax: 20_000 } })
     const { naming, registry } = member
     let n = 0
     const add = (): void => void naming.register(toWrite(ref(`s${n % 3}`)), instance(n++))
@@ -105,6 +105,7 @@ describe('while memory is full', () => {
     }).toThrow(full)
     const { revision, memory } = registry.snapshot
     expect(memory).toBeGreaterThanOrEqual(20_000)
+    expect(telemetry.counters.get('registry_refusals limit')).toBe(1)
     const existing = instance(0)
     const longer = { ...existing, metadata: new Map([['a', 'b']]) }
     expect(() => naming.register(toWrite(ref('s0')), longer)).toThrow(full)

@@ -28,6 +28,7 @@ const CAUSES = [
   'silent',
   'stuck',
   'no_right',
+  'loading',
 ] as const
 
 /**

@@ -104,8 +104,9 @@ export class GrpcServer {
 
   #accept(socket: Socket): void {
     // A client retries a connection indefinitely, but may repeat its registrations only once.
-    const isAdmitted = !this.#naming.isLoading && this.#clients.admits(socket.remoteAddress ?? '')
-    if (isAdmitted) this.#http2.accept(socket)
+    const { isLoading } = this.#naming
+    if (isLoading) this.#clients.count('loading')
+    if (!isLoading && this.#clients.admits(socket.remoteAddress ?? '')) this.#http2.accept(socket)
     else socket.destroy()
   }
 

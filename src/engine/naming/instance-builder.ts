@@ -11,7 +11,7 @@ import type { WriteService } from '../auth/actions.ts'
 import type { Registry } from '../registry.ts'
 import type { Drains } from './drains.ts'
 import type { NameCollisions } from './name-collisions.ts'
-import type { EngineClock, ExpiryClock } from '../ports.ts'
+import type { EngineClock, ExpiryClock, Telemetry } from '../ports.ts'
 import { checkStepQuota, type NamingLimits } from './quota.ts'
 
 /**
@@ -27,6 +27,12 @@ export function keyOfSpec({ kind, ip, port, cluster }: InstanceSpec): InstanceKe
 interface PriorState {
   readonly service: RegistryService | undefined
   readonly before: Instance | undefined
+}
+
+interface BuilderPorts {
+  readonly clock: Pick<EngineClock, 'wall'>
+  readonly expiryClock: ExpiryClock
+  readonly telemetry: Pick<Telemetry, 'count'>
 }
 
 /** An instance's new fields, excluding those that the server maintains. */
@@ -76,6 +82,7 @@ export class InstanceBuilder {
   readonly #drains: Drains
   readonly #clock: Pick<EngineClock, 'wall'>
   readonly #expiryClock: ExpiryClock
+  readonly #telemetry: Pick<Telemetry, 'count'>
   readonly #limits: NamingLimits
   readonly #collisions: NameCollisions
   /** Rejects changes that an older cluster member would ignore. Undefined if there are no peers. */
@@ -84,10 +91,7 @@ export class InstanceBuilder {
   constructor(
     registry: Registry,
     drains: Drains,
-    {
-      clock,
-      expiryClock,
-    }: { readonly clock: Pick<EngineClock, 'wall'>; readonly expiryClock: ExpiryClock },
+    { clock, expiryClock, telemetry }: BuilderPorts,
     limits: NamingLimits,
     collisions: NameCollisions,
   ) {
@@ -95,6 +99,7 @@ export class InstanceBuilder {
     this.#drains = drains
     this.#clock = clock
     this.#expiryClock = expiryClock
+    this.#telemetry = telemetry
     this.#limits = limits
     this.#collisions = collisions
   }
@@ -181,7 +186,12 @@ export class InstanceBuilder {
     const isGrowing = step.applied.some(
       (change) => 'before' in change && change.before === undefined,
     )
-    if (isGrowing && this.#registry.isDnsFull) throw tableFullError()
-    checkStepQuota(this.#registry.snapshot, step, ref, this.#limits)
+    try {
+      if (isGrowing && this.#registry.isDnsFull) throw tableFullError()
+      checkStepQuota(this.#registry.snapshot, step, ref, this.#limits)
+    } catch (error) {
+      this.#telemetry.count('registry_refusals', 'limit', 1)
+      throw error
+    }
   }
 }

@@ -96,6 +96,11 @@ function declareCounters(registry: Registry): IncrementCounter {
     (all) => all,
     'reason',
   )
+  const refusals = new Counter({
+    name: 'cairn_registry_refused_total',
+    help: 'Registrations and updates rejected by a naming limit or a full DNS table.',
+    registers,
+  })
   const expiryChecks = new Counter({
     name: 'cairn_lease_looks_total',
     help: 'Expiry checks of ephemeral instances.',
@@ -108,6 +113,7 @@ function declareCounters(registry: Registry): IncrementCounter {
   })
   return (counter, label, by) => {
     if (counter === 'registry_changes') changes.set(label, (changes.get(label) ?? 0) + by)
+    else if (counter === 'registry_refusals') refusals.inc(by)
     else if (counter === 'expiry_looks') expiryChecks.inc(by)
     else stalled.inc(by / 1_000)
   }

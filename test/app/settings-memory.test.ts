@@ -36,6 +36,11 @@ test('a raised request size raises the default buffer with it', () => {
   expect(grpc.arrivingBytesMax).toBeGreaterThan(grpc.messageBytesMax)
 })
 
+test('a per-client limit of DNS connections that a large host accepts is valid on a small one', () => {
+  const { dns } = settingsOf(512, { CAIRN_DNS_TCP_CONNECTIONS_PER_CLIENT_MAX: '800' })
+  expect([settingsOf(512).dns.tcpConnectionsMax, dns.tcpConnectionsMax]).toEqual([250, 800])
+})
+
 test('explicit limits apply whatever the memory is', () => {
   const env = { CAIRN_NAMING_MEMORY_MAX: '1GiB', CAIRN_GRPC_CONNECTIONS_MAX: '30000' }
   const { naming, grpc } = settingsOf(512, env)

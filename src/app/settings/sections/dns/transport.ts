@@ -3,6 +3,9 @@ import { choice, duration, BOOLEAN, integer, MIB, size } from '../../value-types
 import type { HostFacts, DefineSetting } from '../../define-setting.ts'
 import type { MemoryDefaults } from '../../memory-defaults.ts'
 
+/** The default of `dns.tcp_connections_max` with enough memory. */
+const TCP_CONNECTIONS = 1_000
+
 /** The settings for the DNS server's sockets and worker threads. */
 export interface DnsTransportSettings {
   /** The DNS port for both UDP and TCP. 0 means any free port. */
@@ -49,17 +52,7 @@ export function describeDnsTransport(
     receiveBufferBytes: define('dns.receive_buffer', size('64KiB', '1GiB'), 4 * MIB, {
       doc: 'UDP receive buffer per socket; the kernel caps it at net.core.rmem_max.',
     }),
-    tcpConnectionsMax: define('dns.tcp_connections_max', integer(1, 100_000), memory.count(1_000), {
-      doc: 'Maximum DNS connections over TCP. At the limit, idle connections are closed.',
-    }),
-    tcpConnectionsPerClientMax: define(
-      'dns.tcp_connections_per_client_max',
-      integer(1, 100_000),
-      50,
-      {
-        doc: 'Maximum DNS connections over TCP from one IPv4 address or IPv6 /64.',
-      },
-    ),
+    ...describeTcpConnections(define, memory),
     tcpIdleMs: define('dns.tcp_idle', duration('100ms', '1h'), millis(10_000), {
       doc: 'Idle timeout of DNS connections over TCP (RFC 7766).',
     }),
@@ -67,6 +60,22 @@ export function describeDnsTransport(
       doc: 'Timeout for receiving one complete query over TCP.',
     }),
   }
+}
+
+function describeTcpConnections(
+  define: DefineSetting,
+  memory: MemoryDefaults,
+): Pick<DnsTransportSettings, 'tcpConnectionsMax' | 'tcpConnectionsPerClientMax'> {
+  const range = integer(1, 100_000)
+  const perClient = define('dns.tcp_connections_per_client_max', range, 50, {
+    doc: 'Maximum DNS connections over TCP from one IPv4 address or IPv6 /64.',
+  })
+  // A per-client limit that is valid on a large host must also be valid on a small one.
+  const total = Math.max(memory.count(TCP_CONNECTIONS), Math.min(perClient, TCP_CONNECTIONS))
+  const tcpConnectionsMax = define('dns.tcp_connections_max', range, total, {
+    doc: 'Maximum DNS connections over TCP. At the limit, idle connections are closed.',
+  })
+  return { tcpConnectionsMax, tcpConnectionsPerClientMax: perClient }
 }
 
 /**

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { encodeInstanceRecord, instanceRecordKey } from '../../src/core/registry/records.ts'
 import { Registry } from '../../src/engine/registry.ts'
+import type { Distro } from '../../src/engine/distro/distro.ts'
 import { restoreInstances } from '../../src/engine/distro/restore-ephemeral.ts'
 import { instance, ref } from '../core/registry/build.ts'
 import { SimClock } from '../sim/clock.ts'
@@ -28,4 +29,26 @@ test('an unreadable entry does not prevent restoring the others', async () => {
   })
   await restoreInstances({ copy, registry, clock: new SimClock() })
   expect(restored).toEqual([instance(1).key])
+})
+
+test('a persistent instance that another member removes during the load stays removed', async () => {
+  const [orders, saved] = [ref('orders'), instance(1, { kind: 'persistent' })]
+  const clock = new SimClock()
+  const registry = new Registry(new SimZones(new Digest(), clock))
+  registry.commit([{ kind: 'instance_put', ref: orders, after: saved, reason: 'restored' }])
+  const copy = new MemoryEphemeralStore()
+  copy.put(instanceRecordKey(orders, saved.key), () => encodeInstanceRecord(saved))
+  const records = { stale: { restore: () => undefined }, restore: (changes: unknown) => changes }
+  const onPage = (): void =>
+    registry.commit([
+      { kind: 'instance_removed', ref: orders, key: saved.key, reason: 'deregistered' },
+    ])
+  await restoreInstances({
+    copy,
+    registry,
+    clock,
+    onPage,
+    distro: { records } as unknown as Distro,
+  })
+  expect(registry.find(orders, saved.key)).toBeUndefined()
 })

@@ -9,6 +9,8 @@ import {
   readInstanceRecord,
   type ParsedInstanceKey,
 } from '../../core/registry/records.ts'
+import type { Instance } from '../../core/registry/instance.ts'
+import type { ServiceRef } from '../../core/registry/state.ts'
 import type { Registry } from '../registry.ts'
 import type { Distro } from './distro.ts'
 import type { EngineClock, EphemeralStore } from '../ports.ts'
@@ -17,6 +19,11 @@ import { yieldToEventLoop } from '../time-slicer.ts'
 
 /** Number of changes that a cluster member commits per event-loop tick. */
 const SLICE = 1_000
+
+interface SavedInstance {
+  readonly ref: ServiceRef
+  readonly stored: Instance
+}
 
 interface RestoreDeps {
   readonly copy: EphemeralStore
@@ -42,7 +49,7 @@ export async function restoreInstances(deps: RestoreDeps): Promise<void> {
   })
   if (distro !== undefined) return restoreReplicas(deps, distro)
   await copy.load((page) => {
-    registry.commit(changesOf(page, registry))
+    registry.commit(changesOf(readInstances(page), registry))
     onPage?.(page)
     registry.load.advance([...page.keys()].at(-1) ?? '', page.size, registry.snapshot)
   })
@@ -51,10 +58,10 @@ export async function restoreInstances(deps: RestoreDeps): Promise<void> {
 /** Restores a cluster member's instances. They need their versions, whose keys come later. */
 async function restoreReplicas(deps: RestoreDeps, { records }: Distro): Promise<void> {
   const { copy, registry, clock, onPage } = deps
-  const changes: RegistryChange[] = []
+  const saved: SavedInstance[] = []
   let lastAlive: string | undefined
   await copy.load((page) => {
-    for (const change of changesOf(page, registry)) changes.push(change)
+    for (const instance of readInstances(page)) saved.push(instance)
     onPage?.(page)
     lastAlive = page.get(LAST_ALIVE_KEY) ?? lastAlive
     for (const [key, value] of page) {
@@ -62,9 +69,9 @@ async function restoreReplicas(deps: RestoreDeps, { records }: Distro): Promise<
     }
   })
   records.stale.restore(lastAlive)
-  for (let from = 0; from < changes.length; from += SLICE) {
+  for (let from = 0; from < saved.length; from += SLICE) {
     if (from > 0) await yieldToEventLoop(clock)
-    registry.commit(records.restore(changes.slice(from, from + SLICE)))
+    registry.commit(records.restore(changesOf(saved.slice(from, from + SLICE), registry)))
   }
 }
 
@@ -83,28 +90,35 @@ function persistChange(store: EphemeralStore, change: AppliedChange): void {
 const CHECK_REASONS: ReadonlySet<PutReason> = new Set(['checks_failed', 'checks_passed'])
 
 /**
- * Converts a page of stored entries into registry changes. Unreadable entries, such as those of
- * another version, are skipped so that startup never fails.
+ * Returns the instances in a page of stored entries. Unreadable entries, such as those of another
+ * version, are skipped so that startup never fails.
  */
-function changesOf(
-  page: ReadonlyMap<string, string>,
-  registry: Registry,
-): readonly RegistryChange[] {
-  const changes: RegistryChange[] = []
+function readInstances(page: ReadonlyMap<string, string>): readonly SavedInstance[] {
+  const saved: SavedInstance[] = []
   let location: ParsedInstanceKey | undefined
   for (const [record, value] of page) {
     if (!record.startsWith(INSTANCE_PREFIX)) continue
     try {
       location = readInstanceKey(record, location)
-      const { ref, key } = location
-      const stored = readInstanceRecord(key, value)
-      const durable = registry.find(ref, key)
-      if (stored.kind === 'persistent' && durable === undefined) continue
-      const after = durable === undefined ? stored : withCurrentHealth(durable, stored)
-      changes.push({ kind: 'instance_put', ref, after, reason: 'restored' })
+      saved.push({ ref: location.ref, stored: readInstanceRecord(location.key, value) })
     } catch {
       continue
     }
+  }
+  return saved
+}
+
+/**
+ * Converts saved instances into registry changes. Commit them at once, because other members can
+ * update or remove a persistent instance during the load.
+ */
+function changesOf(saved: readonly SavedInstance[], registry: Registry): readonly RegistryChange[] {
+  const changes: RegistryChange[] = []
+  for (const { ref, stored } of saved) {
+    const durable = registry.find(ref, stored.key)
+    if (stored.kind === 'persistent' && durable === undefined) continue
+    const after = durable === undefined ? stored : withCurrentHealth(durable, stored)
+    changes.push({ kind: 'instance_put', ref, after, reason: 'restored' })
   }
   return changes
 }

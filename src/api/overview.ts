@@ -46,6 +46,11 @@ export interface ProblemJson {
    * arrive but are denied.
    */
   readonly refused?: DenialReason | undefined
+  /**
+   * What the service's DNS name returns. `fail_open` includes unhealthy instances. Present only
+   * for `no_healthy` and `unhealthy`.
+   */
+  readonly dnsAnswer?: 'healthy' | 'fail_open' | 'empty' | undefined
   readonly count: number
   readonly of: number
   readonly since: string | null

@@ -44,13 +44,13 @@ test('a service whose heartbeats are denied is reported with the reason', () => 
   )
 })
 
-test('the text counts unhealthy instances in DNS, but not drained ones', () => {
+test.each(['no_healthy', 'unhealthy'] as const)('%s describes what DNS returns', (code) => {
   setLanguage('en')
-  const { detail } = overviewTexts().problems.no_healthy
-  expect(detail({ ...DEAD, count: 2, of: 5 })).toBe(
-    'DNS still returns the 2 unhealthy instances as a fallback.',
+  const { detail } = overviewTexts().problems[code]
+  expect(detail({ ...DEAD, code, dnsAnswer: 'fail_open' })).toBe(
+    'DNS still returns unhealthy instances as a fallback.',
   )
-  expect(detail({ ...DEAD, of: 5 })).toBe('DNS still returns the unhealthy instance as a fallback.')
+  expect(detail({ ...DEAD, code, dnsAnswer: 'empty' })).toBe('DNS returns no addresses.')
 })
 
 test('the headline counts a service without instances as most severe', () => {

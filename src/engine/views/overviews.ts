@@ -1,5 +1,11 @@
 import type { DenialReason } from '../../core/auth/denial-reason.ts'
-import { emptyService, findService, type ServiceRef } from '../../core/registry/state.ts'
+import { computeTrafficShares } from '../../core/dns/compile/traffic-shares.ts'
+import {
+  emptyService,
+  findService,
+  type RegistryService,
+  type ServiceRef,
+} from '../../core/registry/state.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { DeniedHeartbeats } from '../auth/denied-heartbeats.ts'
 import type { ListNamespaces } from '../auth/actions.ts'
@@ -27,6 +33,8 @@ const PROBLEMS: readonly (ServiceProblem | undefined)[] = ['no_healthy', 'all_dr
 export interface DegradedService extends InstanceStateCounts {
   readonly ref: ServiceRef
   readonly code: ServiceProblem | 'no_instance'
+  /** What the service's own DNS name returns. `fail_open` includes unhealthy instances. */
+  readonly dnsAnswer: 'healthy' | 'fail_open' | 'empty'
   /**
    * For a service that has lost all instances, the address of the last one. Undefined otherwise.
    */
@@ -61,6 +69,8 @@ interface Deps {
   readonly recentChanges: Pick<RecentChangeLog, 'emptied'>
   readonly deniedHeartbeats: Pick<DeniedHeartbeats, 'find'>
   readonly clock: Pick<EngineClock, 'now' | 'after'>
+  /** Whether DNS returns unhealthy instances when there are no healthy ones. */
+  readonly failOpen: boolean
 }
 
 /** How long the administrators' overview is cached, in ms. */
@@ -126,7 +136,8 @@ export class Overviews {
         })
       }
       const servicesBefore = sums.services
-      await visitServices(this.#scans, namespace, isVisible, ({ ref, instances }) => {
+      await visitServices(this.#scans, namespace, isVisible, (service) => {
+        const { ref, instances } = service
         sums.services++
         sums.instances += instances.size
         if (instances.size === 0) sums.empty++
@@ -134,7 +145,9 @@ export class Overviews {
         const rank = severityRankOf(counts)
         const code = PROBLEMS[rank]
         if (code === undefined && counts.well > 0) sums.well++
-        if (code !== undefined) degraded[rank]?.push({ ref, code, ...counts })
+        if (code === undefined) return
+        const dnsAnswer = classifyDnsAnswer(service, this.#deps.failOpen)
+        degraded[rank]?.push({ ref, code, dnsAnswer, ...counts })
       })
       if (sums.services > servicesBefore) sums.namespaces++
     }
@@ -142,6 +155,16 @@ export class Overviews {
   }
 }
 
+function classifyDnsAnswer(
+  service: RegistryService,
+  failOpen: boolean,
+): DegradedService['dnsAnswer'] {
+  const shares = computeTrafficShares(service, failOpen)
+  if (!service.instances.list.some((instance) => shares.shareOf(instance) > 0)) return 'empty'
+  return shares.isProtected ? 'fail_open' : 'healthy'
+}
+
 function describeEmptied({ ref, at, last }: EmptiedService): DegradedService {
-  return { ref, code: 'no_instance', last, ...countStates(emptyService(ref)), troubleSince: at }
+  const counts = countStates(emptyService(ref))
+  return { ref, code: 'no_instance', dnsAnswer: 'empty', last, ...counts, troubleSince: at }
 }

@@ -112,7 +112,7 @@ export function createViews(
     hostViews: new HostViews(deps),
     serviceHealth: new ServiceHealthIndex(deps),
     targets: new PrometheusTargets(deps),
-    overviews: new Overviews({ ...deps, recentChanges }),
+    overviews: new Overviews({ ...deps, recentChanges, failOpen }),
     configClients: new ConfigClientsView(deps),
     serviceChecks: new ServiceChecksView(deps),
     serviceClients: new ServiceClientsView(deps),

@@ -68,6 +68,7 @@ function serviceProblemToJson(service: DegradedService): ProblemJson {
     ...ref,
     instance: last === undefined ? null : instanceHostPort(last),
     refused,
+    dnsAnswer: code === 'no_healthy' || code === 'unhealthy' ? service.dnsAnswer : undefined,
     count: code === 'all_drained' ? draining + off : unhealthy,
     of: well + unhealthy + draining + off,
     since: isoDateOrNull(troubleSince),

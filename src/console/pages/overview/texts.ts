@@ -22,6 +22,20 @@ const instanceCount = (count: number): string => plural(count, 'instance', 'inst
 const timeOf = (minutes: number): string => (minutes < 60 ? `${minutes} minutes` : 'hour')
 const timeZh = (minutes: number): string => (minutes < 60 ? `${minutes} 分钟` : '1 小时')
 
+type DnsAnswerTexts = Readonly<Record<NonNullable<Problem['dnsAnswer']>, string>>
+
+const DNS_ANSWERS_EN: DnsAnswerTexts = {
+  healthy: 'DNS returns the healthy instances.',
+  fail_open: 'DNS still returns unhealthy instances as a fallback.',
+  empty: 'DNS returns no addresses.',
+}
+
+const DNS_ANSWERS_ZH: DnsAnswerTexts = {
+  healthy: 'DNS 返回健康实例。',
+  fail_open: 'DNS 兜底返回不健康实例。',
+  empty: 'DNS 没有可返回的地址。',
+}
+
 const PROBLEMS_EN: Readonly<Record<Code, ProblemTexts>> = {
   no_majority: {
     summary: ({ count, of }) => `${number(count)} of ${number(of)} members are unreachable`,
@@ -38,14 +52,11 @@ const PROBLEMS_EN: Readonly<Record<Code, ProblemTexts>> = {
   },
   no_healthy: {
     summary: () => '{name} has no healthy instance',
-    detail: ({ count }) =>
-      count === 1
-        ? 'DNS still returns the unhealthy instance as a fallback.'
-        : `DNS still returns the ${number(count)} unhealthy instances as a fallback.`,
+    detail: ({ dnsAnswer = 'empty' }) => DNS_ANSWERS_EN[dnsAnswer],
   },
   unhealthy: {
     summary: ({ count, of }) => `{name} has ${number(count)} of ${instanceCount(of)} unhealthy`,
-    detail: () => 'DNS returns the healthy instances.',
+    detail: ({ dnsAnswer = 'healthy' }) => DNS_ANSWERS_EN[dnsAnswer],
   },
   all_drained: {
     summary: ({ of }) => `{name} has ${instanceCount(of)}, all drained or offline`,
@@ -97,11 +108,11 @@ const PROBLEMS_ZH: Readonly<Record<Code, ProblemTexts>> = {
   },
   no_healthy: {
     summary: () => '{name} 没有健康实例',
-    detail: ({ count }) => `DNS 兜底返回 ${number(count)} 个不健康实例。`,
+    detail: ({ dnsAnswer = 'empty' }) => DNS_ANSWERS_ZH[dnsAnswer],
   },
   unhealthy: {
     summary: ({ count, of }) => `{name} ${number(of)} 个实例中有 ${number(count)} 个不健康`,
-    detail: () => 'DNS 返回健康实例。',
+    detail: ({ dnsAnswer = 'healthy' }) => DNS_ANSWERS_ZH[dnsAnswer],
   },
   all_drained: {
     summary: ({ of }) => `{name} 全部 ${number(of)} 个实例已摘流或下线`,

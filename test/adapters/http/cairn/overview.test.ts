@@ -63,6 +63,7 @@ test('problems that need attention are listed, most severe first', async () => {
         group: GROUP,
         name: 'lost',
         instance: null,
+        dnsAnswer: 'fail_open',
         count: 1,
         of: 1,
         since: SINCE,
@@ -83,6 +84,7 @@ test('problems that need attention are listed, most severe first', async () => {
         group: GROUP,
         name: 'half',
         instance: null,
+        dnsAnswer: 'healthy',
         count: 1,
         of: 2,
         since: SINCE,
@@ -104,6 +106,23 @@ test('problems that need attention are listed, most severe first', async () => {
   const { count, counts, needs } = await fixture.json('GET /cairn/v1/overview?limit=2')
   expect([count, counts]).toEqual([6, COUNTS])
   expect(needs).toMatchObject([{ code: 'no_majority' }, { code: 'no_healthy' }])
+})
+
+test('a problem reports an empty DNS answer if the routing excludes every instance', async () => {
+  await using fixture = await withProblems()
+  for (const [serviceName, metadata] of [
+    ['lost', '{"dns.fail_open":"false"}'],
+    ['half', '{"dns.route":"version=v2"}'],
+  ] as const) {
+    const query = new URLSearchParams({ namespaceId: 'prod', serviceName, metadata }).toString()
+    await fixture.text(`PUT /nacos/v1/ns/service?${query}&protectThreshold=0`)
+  }
+  const { needs } = await fixture.json('GET /cairn/v1/overview')
+  expect(needs).toMatchObject([
+    { name: 'lost', dnsAnswer: 'empty' },
+    { name: 'half', dnsAnswer: 'empty' },
+    { name: 'gone' },
+  ])
 })
 
 test('users see the problems of what they may read, and any loss of quorum', async () => {

@@ -91,6 +91,7 @@ test.skipIf(!HAS_CHROMIUM || !HAS_REDIS)(
       await page.getByRole('link', { name: /^Instances/ }).click()
       await row(first).getByText('primary', { exact: true }).waitFor()
       await first.kill()
+      await page.getByText('Cairn does not promote replicas').waitFor()
       await second.promote()
       await row(second).getByText('primary', { exact: true }).waitFor()
       await resolves(second.host)

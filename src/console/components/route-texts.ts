@@ -3,20 +3,20 @@ import { defineTexts } from '../i18n.ts'
 
 const routeTexts = defineTexts(
   {
-    route: (steps: string) => `Route: ${steps}`,
+    route: (steps: string) => `Route: ${steps}.`,
     invalidRoute: 'The route is invalid, so no instance is returned.',
     step: (step: string) => `The step ${step} answers.`,
-    noStep: 'No step has a healthy instance.',
-    byRole: 'It selects by role, so it has TTL 0 and never returns unhealthy instances.',
+    noStep: 'No healthy instance matches.',
+    byRole: 'Answers by database role have TTL 0 and never include unhealthy instances.',
     split: (parts: string) => `Split: ${parts}.`,
     others: 'other instances',
     invalid: (key: string, message: string) => `Invalid metadata ${key}: ${message}`,
   },
   {
-    route: (steps) => `路由：${steps}`,
+    route: (steps) => `路由：${steps}。`,
     invalidRoute: '路由无效，不会返回任何实例。',
     step: (step) => `当前由步骤 ${step} 应答。`,
-    noStep: '所有步骤都没有健康实例。',
+    noStep: '没有匹配的健康实例。',
     byRole: '按角色选择实例，因此 TTL 为 0，且不会返回不健康实例。',
     split: (parts) => `分流：${parts}。`,
     others: '其余实例',

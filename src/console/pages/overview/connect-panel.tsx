@@ -2,11 +2,12 @@ import { me } from '../../api/me.ts'
 import { cliCommand, digCommand } from '../../components/cli-command.ts'
 import { Copyable } from '../../components/copyable.tsx'
 import { Panel } from '../../components/panel.tsx'
+import { linkTo } from '../../shell/router.ts'
 import { overviewTexts } from './texts.ts'
 
 /** Shows how to connect applications to a server that has no services yet. */
 export function ConnectPanel() {
-  const { connect, ways } = overviewTexts()
+  const { connect, ways, createInConsole } = overviewTexts()
   const { server = '', zone = '' } = me.value ?? {}
   const rows = [
     [ways.spring, `spring.cloud.nacos.server-addr=${server}`],
@@ -18,10 +19,12 @@ export function ConnectPanel() {
   return (
     <Panel title={connect}>
       <ul class="ways">
-        {rows.map(([[title, hint], text]) => (
+        {rows.map(([way, text]) => (
           <li key={text}>
-            <b>{title}</b>
-            <p class="quiet">{hint}</p>
+            <b>{way[0]}</b>
+            <p class="quiet">
+              {way[1]} {way === ways.apply && <a href={linkTo(['services'])}>{createInConsole}</a>}
+            </p>
             <Copyable text={text} isShown />
           </li>
         ))}

@@ -197,6 +197,7 @@ export const overviewTexts = defineTexts(
     none: 'No services registered yet',
     noneHint: 'Services appear here as soon as they register.',
     connect: 'Connect to this server',
+    createInConsole: 'Or create a service in the console.',
     ways: {
       spring: [
         'Spring Cloud, Dubbo and other Nacos clients',
@@ -258,6 +259,7 @@ export const overviewTexts = defineTexts(
     none: '还没有注册任何服务',
     noneHint: '服务注册后会立即显示在这里。',
     connect: '接入此服务器',
+    createInConsole: '也可以在控制台创建服务。',
     ways: {
       spring: ['Spring Cloud、Dubbo 等 Nacos 客户端', '将 Nacos 地址改为此服务器。'],
       register: ['其他程序', '命令停止后实例自动注销。'],

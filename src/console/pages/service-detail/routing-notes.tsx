@@ -3,11 +3,29 @@ import { Icon } from '../../components/icon.tsx'
 import { describeInvalidMetadata, describeRoute } from '../../components/route-texts.ts'
 import { linkTo } from '../../shell/router.ts'
 import type { ServiceTabProps } from './instance-params.ts'
+import { PRIMARY_ROUTE } from './routing-form.ts'
 import { serviceTexts } from './texts.tsx'
 
-/** Shows the route and split of a service's own name. */
+/** Shows the route and split of a service's own name, or warns that it has no primary. */
 export function RouteNote({ service }: { service: ServiceResponse }) {
   if (service.route === undefined) return null
+  const { step, steps } = service.route
+  const isPrimaryOnly = steps.join() === PRIMARY_ROUTE && service.hasRoleCheck
+  // Promoting a replica is the wrong remedy for a drained or contested primary.
+  const isPrimaryLost = service.instances.every(
+    ({ role, state }) => role === 'replica' || (state === 'unhealthy' && role !== 'contested'),
+  )
+  if (isPrimaryOnly && isPrimaryLost && step === null && service.instances.length > 0) {
+    const texts = serviceTexts()
+    return (
+      <p class="note bad">
+        <Icon name="bad" />
+        <span>
+          <b>{texts.noPrimary}</b> {texts.noPromotion}
+        </span>
+      </p>
+    )
+  }
   const { title, detail } = describeRoute(service.route)
   return (
     <p class="note">

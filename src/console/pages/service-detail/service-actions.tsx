@@ -70,7 +70,10 @@ function AddInstanceDialog(props: ServiceTabProps & { onClose: () => void }) {
         <legend>{serviceTexts().metadata}</legend>
         <PairsEditor rows={rows} onChange={setRows} labels={metadataTexts()} />
       </fieldset>
-      <CheckboxField label={texts.isStandby} checked={isStandby} onChange={setStandby} />
+      {/* A replica is not a standby: the route would still exclude it until it is promoted. */}
+      {!service.usesRoles && (
+        <CheckboxField label={texts.isStandby} checked={isStandby} onChange={setStandby} />
+      )}
     </FormDialog>
   )
 }

@@ -6,7 +6,7 @@ type NameKind = ServiceResponse['names'][number]['finds']
 
 const NAME_KINDS_EN: Readonly<Record<NameKind, string>> = {
   some: 'one or more instances, by weight',
-  all: 'all healthy instances',
+  all: 'all eligible instances',
   ports: 'addresses with ports and weights',
   cluster: 'only instances in this cluster',
   route: 'instances that match',
@@ -64,6 +64,9 @@ export const serviceTexts = defineTexts(
     needsRoleCheck:
       'DNS selects by database role, and returns nothing until a MySQL, PostgreSQL or Redis ' +
       'check reads the roles.',
+    noPrimary: 'No primary is available, so DNS returns no addresses.',
+    noPromotion:
+      'Cairn does not promote replicas. DNS follows when you or your failover tool promote one.',
     setUpCheck: 'Set up the check',
     needsRoleRoute:
       'DNS returns primaries and replicas alike. To follow a failover, edit the routing so that ' +
@@ -129,6 +132,8 @@ export const serviceTexts = defineTexts(
     none: '暂无实例。可以添加持久化实例，或运行以下命令注册：',
     needsRoleCheck:
       'DNS 按数据库角色选择实例。配置 MySQL、PostgreSQL 或 Redis 检查之前不会返回实例。',
+    noPrimary: '没有可用的主库，DNS 不返回任何地址。',
+    noPromotion: 'Cairn 不会提升从库。手动或由故障转移工具提升从库后，DNS 会自动切换。',
     setUpCheck: '配置健康检查',
     needsRoleRoute: 'DNS 会同时返回主库和从库。如需跟随主从切换，请编辑路由，让 DNS 只返回主库。',
     setUpRouting: '配置路由',
@@ -168,7 +173,7 @@ export const sideTexts = defineTexts(
     use: 'Use this service',
     tool: 'Tool',
     byWeight: 'one or more addresses, by weight',
-    allHealthy: 'all healthy instances',
+    allHealthy: 'all eligible instances',
     withPorts: 'addresses with ports and weights',
     notNameServer: 'If this host does not use Cairn as its resolver:',
     copy: 'Copy',
@@ -193,7 +198,7 @@ export const sideTexts = defineTexts(
     use: '接入此服务',
     tool: '接入方式',
     byWeight: '一个或部分地址，按权重',
-    allHealthy: '全部健康实例',
+    allHealthy: '全部可解析实例',
     withPorts: '带端口和权重',
     notNameServer: '本机未使用 Cairn 作为 DNS 服务器时：',
     copy: '复制',
@@ -237,7 +242,7 @@ export const tabTexts = defineTexts(
     returns: '返回内容',
     nameKinds: {
       some: '一个或部分实例，按权重',
-      all: '全部健康实例',
+      all: '全部可解析实例',
       ports: '地址、端口和权重',
       cluster: '仅此集群的实例',
       route: '匹配以下路由的实例',

@@ -6,6 +6,7 @@ import { deferredGoTo, namespaceId } from '../../shell/router.ts'
 import { adminTexts } from '../service-detail/admin-texts.ts'
 import { CheckboxField, ThresholdField } from '../service-detail/form-fields.tsx'
 import { PRIMARY_ROUTE, ROUTE_KEY } from '../service-detail/routing-form.ts'
+import { serviceTexts } from '../service-detail/texts.tsx'
 
 /** A button and dialog that create a service and open its page. */
 export function CreateService() {
@@ -42,6 +43,7 @@ function CreateDialog({ onClose }: { onClose: () => void }) {
       <FormField label={texts.group} name="group" {...rules} defaultValue="DEFAULT_GROUP" />
       <ThresholdField value={0} />
       <CheckboxField label={texts.followPrimary} checked={isDatabase} onChange={setDatabase} />
+      {isDatabase && <p class="quiet">{serviceTexts().noPromotion}</p>}
     </FormDialog>
   )
 }

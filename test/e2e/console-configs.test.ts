@@ -15,6 +15,12 @@ test.skipIf(!HAS_CHROMIUM)(
       await page.getByRole('dialog').getByLabel('Data ID').fill('orders.yaml')
       await page.getByRole('dialog').getByLabel('Group').fill('shop')
       await page.keyboard.press('Enter')
+      await page.getByRole('link', { name: 'Details' }).click()
+      await page.getByRole('button', { name: 'Edit details' }).click()
+      await page.getByRole('dialog').getByLabel('Description').fill('Checkout')
+      await page.getByRole('dialog').getByLabel('Tags').fill('web, prod')
+      await page.keyboard.press('Enter')
+      await page.getByRole('link', { name: 'Edit' }).click()
       await write(page, 'pool: 20\n\ttimeout: 5s\n')
       await page.getByText('Line 2: use spaces instead of tabs').waitFor()
       await write(page, 'pool: 20\n')
@@ -34,6 +40,10 @@ test.skipIf(!HAS_CHROMIUM)(
       await page.keyboard.press('Control+Enter')
       await page.getByText('Version 1 published').waitFor()
       expect(await other.read()).toBe('pool: 20\n')
+      const stored = await fetch(`${server.url}/cairn/v1/config?groupName=shop&dataId=orders.yaml`)
+      expect(await stored.json()).toMatchObject({
+        about: { description: 'Checkout', labels: ['web', 'prod'] },
+      })
 
       await page.getByRole('link', { name: 'Edit' }).click()
       await write(page, 'pool: 40\n')

@@ -16,7 +16,8 @@ import type { ConfigEditor } from './use-config-editor.ts'
 export function AboutTab({ editor }: { editor: ConfigEditor }) {
   const texts = configTexts()
   const { configId, config } = editor
-  const { about, published } = config
+  const { published } = config
+  const about = config.about ?? editor.draft?.about
   const [isEditing, setEditing] = useState(false)
   const { namespaceId, groupName, dataId } = configId
   const query = new URLSearchParams({ namespaceId, groupName, dataId })
@@ -63,17 +64,15 @@ export function AboutTab({ editor }: { editor: ConfigEditor }) {
       </dl>
       {mayWriteConfigs.value && (
         <div class="foot">
-          {about === null ? (
-            texts.publishFirst
+          <Button variant="small" text={texts.editDetails} onClick={() => setEditing(true)} />
+          {config.about === null ? (
+            texts.detailsInDraft
           ) : (
-            <>
-              <Button variant="small" text={texts.editDetails} onClick={() => setEditing(true)} />
-              <Button variant="small" text={texts.remove} onClick={remove} />
-            </>
+            <Button variant="small" text={texts.remove} onClick={remove} />
           )}
         </div>
       )}
-      {isEditing && about !== null && (
+      {isEditing && (
         <DetailsDialog editor={editor} about={about} onClose={() => setEditing(false)} />
       )}
     </section>

@@ -9,15 +9,20 @@ import type { ConfigEditor } from './use-config-editor.ts'
 
 const TAGS_MAX = 5
 const TAG_LENGTH_MAX = 64
+const NO_DETAILS = { description: '', app: '', labels: [], use: '', effect: '', schema: '' }
 
 interface Props {
   readonly editor: ConfigEditor
-  readonly about: NonNullable<ConfigResponse['about']>
+  readonly about: NonNullable<ConfigResponse['about']> | undefined
   readonly onClose: () => void
 }
 
-/** A dialog that edits a config's description, application and tags. */
-export function DetailsDialog({ editor: { configId, setConfig }, about, onClose }: Props) {
+/**
+ * A dialog that edits a config's description, application and tags. For a config that does not
+ * exist yet, they are stored in the draft.
+ */
+export function DetailsDialog({ editor, about = NO_DETAILS, onClose }: Props) {
+  const { configId, config, setConfig, write } = editor
   const texts = configTexts()
   const before = { desc: about.description, appName: about.app, configTags: about.labels.join(',') }
   const send = async (details: typeof before): Promise<void> => {
@@ -28,12 +33,16 @@ export function DetailsDialog({ editor: { configId, setConfig }, about, onClose 
     const labels = [...new Set(tags.split(/[,，]/).map((tag) => tag.trim()))].filter(Boolean)
     if (labels.length > TAGS_MAX || labels.some(({ length }) => length > TAG_LENGTH_MAX))
       throw new Error(texts.tagsRule(TAGS_MAX, TAG_LENGTH_MAX))
+    if (config.about === null) {
+      write({ about: { ...about, description: desc.trim(), app: app.trim(), labels } })
+      return
+    }
     await send({ desc: desc.trim(), appName: app.trim(), configTags: labels.join(',') })
     toast(texts.detailsSaved, () => void toastOnError(send(before)))
   }
   return (
     <FormDialog title={texts.editDetails} confirmText={texts.save} save={save} onClose={onClose}>
-      <p class="quiet">{texts.detailsHint}</p>
+      <p class="quiet">{config.about === null ? texts.detailsInDraft : texts.detailsHint}</p>
       <FormField label={texts.description} name="desc" maxLength={128} defaultValue={before.desc} />
       <FormField label={texts.app} name="app" maxLength={128} defaultValue={before.appName} />
       <FormField label={texts.tagsField} name="tags" defaultValue={about.labels.join(', ')} />

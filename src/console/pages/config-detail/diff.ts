@@ -36,7 +36,9 @@ export function diffTexts(before: string, after: string): TextDiff {
   // Omit the empty line after the final newline unless only one of the texts has it.
   const isEnded = [before, after].every((text) => text === '' || text.endsWith('\n'))
   const end = isEnded ? -1 : undefined
-  const [a, b] = [splitTextLines(before).slice(0, end), splitTextLines(after).slice(0, end)]
+  const linesOf = (text: string): readonly string[] =>
+    text === '' ? [] : splitTextLines(text).slice(0, end)
+  const [a, b] = [linesOf(before), linesOf(after)]
   const changes = diffLineHunks(a, b)
   const rows: DiffRow[] = []
   let [atA, atB] = [0, 0]

@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks'
-import type { ConfigText } from '../../../api/configs.ts'
+import type { ConfigResponse, ConfigText } from '../../../api/configs.ts'
 import { writeLocalStorage, readLocalStorage } from '../../shell/local-storage.ts'
 import type { ConfigIdParams } from '../config-list/publish.ts'
 import { splitTextLines } from './line-diff.ts'
@@ -23,6 +23,8 @@ export interface ConfigDraft {
   readonly type: string
   /** The change message to publish with the draft. */
   readonly message: string
+  /** The description, application and tags of a config that does not exist yet. */
+  readonly about?: NonNullable<ConfigResponse['about']> | undefined
   /**
    * The Nacos `encryptedDataKey` that belongs to the draft's content. If absent, the key of the
    * release in `base` applies. The two can differ if the draft was copied from an old version or a

@@ -157,7 +157,7 @@ async function startGrayRelease(
   const invalid = target.addresses?.find((address) => !isIpAddress(address))
   if (invalid !== undefined) throw new Error(texts.notAnAddress(invalid))
   const encryptedDataKey = draft.encryptedDataKey ?? now.encryptedDataKey ?? ''
-  const about = config.about ?? undefined
+  const about = config.about ?? draft.about
   await postConfig(configId, { ...draft, encryptedDataKey, about, expectedMd5, target })
   toast(texts.started)
   await toastOnError(fetchConfig(configId).then(setConfig))

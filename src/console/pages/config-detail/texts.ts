@@ -14,7 +14,9 @@ export const configTexts = defineTexts(
       about: 'Details',
     },
     changes: (count: number) => plural(count, 'change', 'changes'),
-    isNew: 'New config. Clients cannot read it until you publish it.',
+    isNew:
+      'New config. Clients cannot read it until you publish it. ' +
+      'Its description and tags are under Details.',
     isDeleted: 'This config was deleted. You can restore it from History.',
     version: (count: number | null) => (count === null ? 'An old version' : `Version ${count}`),
     published: (version: string, by: string | null, when: string) =>
@@ -138,7 +140,7 @@ export const configTexts = defineTexts(
     save: 'Save',
     detailsSaved: 'Details saved',
     notSet: 'Not set',
-    publishFirst: 'You can edit these details after you publish the config.',
+    detailsInDraft: 'These details are published with the first version.',
     description: 'Description',
     app: 'Application',
     labels: 'Tags',
@@ -153,7 +155,7 @@ export const configTexts = defineTexts(
     configs: '配置管理',
     tabs: { '': '编辑', review: '预览', clients: '监听者', history: '历史版本', about: '详情' },
     changes: (count) => `${count} 处修改`,
-    isNew: '新建的配置，发布后客户端才能读取。',
+    isNew: '新建的配置，发布后客户端才能读取。描述和标签在“详情”中填写。',
     isDeleted: '此配置已删除，可从历史版本恢复。',
     version: (count) => (count === null ? '旧版本' : `版本 ${count}`),
     published: (version, by, when) => `${version}，${when}${by === null ? '' : `由 ${by} `}发布。`,
@@ -261,7 +263,7 @@ export const configTexts = defineTexts(
     save: '保存',
     detailsSaved: '详情已保存',
     notSet: '未设置',
-    publishFirst: '发布配置后即可编辑这些信息。',
+    detailsInDraft: '这些信息将随第一个版本一起发布。',
     description: '描述',
     app: '归属应用',
     labels: '标签',

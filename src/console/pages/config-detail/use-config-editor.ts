@@ -111,7 +111,7 @@ export function useConfigEditor(configId: ConfigIdParams): ConfigEditorResult {
     const { base } = next
     const isSame =
       next.content === base.content && next.type === base.type && hasSameKey(next, base)
-    setDraft(isSame && next.message === '' ? undefined : next)
+    setDraft(isSame && next.message === '' && next.about === undefined ? undefined : next)
   }
   const versions = history.value?.versions ?? []
   const conflict = reconciled?.kind === 'conflict' ? reconciled.parts : undefined
@@ -151,7 +151,7 @@ export async function publishDraft(
     await postConfig(configId, {
       ...draft,
       encryptedDataKey: draft.encryptedDataKey ?? now.encryptedDataKey ?? '',
-      about: about ?? undefined,
+      about: about ?? draft.about,
       expectedMd5: draft.base.md5,
     })
   } catch (error) {

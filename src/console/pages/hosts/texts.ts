@@ -5,7 +5,8 @@ const instances = (count: number): string => plural(count, 'instance', 'instance
 export const hostTexts = defineTexts(
   {
     title: 'Hosts',
-    summary: (count: number) => `${plural(count, 'host', 'hosts')} in all namespaces`,
+    summary: (count: number) =>
+      `${plural(count, 'host', 'hosts')} in all namespaces. Open a host to drain it.`,
     filter: 'Filter hosts',
     hint: 'IP address or host name',
     host: 'Host',
@@ -22,7 +23,7 @@ export const hostTexts = defineTexts(
     drain: 'Drain host',
     drainTitle: (host: string) => `Drain ${host}?`,
     drainText: (count: number) =>
-      `This drains ${instances(count)} from DNS and takes them offline for Nacos clients. ` +
+      `${instances(count)} will be drained from DNS and taken offline for Nacos clients. ` +
       'An ephemeral instance that registers again after a restart can receive traffic again.',
     drainsLast: (services: string) => `No healthy instance would remain for ${services}.`,
     drainsPrimary: (services: string) => `The host is the database primary of ${services}.`,
@@ -49,7 +50,7 @@ export const hostTexts = defineTexts(
   },
   {
     title: '主机',
-    summary: (count) => `所有命名空间共 ${number(count)} 台主机`,
+    summary: (count) => `所有命名空间共 ${number(count)} 台主机。打开主机可整机摘流。`,
     filter: '筛选主机',
     hint: 'IP 或主机名',
     host: '主机',

@@ -23,13 +23,13 @@ export function CheckResult({ result, error, ms, role, certificateExpiresAt }: C
   )
 }
 
-/** Lists an instance's latest results, newest first. */
+/** Lists an instance's latest results, newest first. Phones show only the newest. */
 export function CheckResults({ results }: { results: readonly CheckResultJson[] }) {
   if (results.length === 0) return <span class="faint">{tabTexts().noResults}</span>
   return (
     <ul>
-      {results.map((result) => (
-        <li key={result.at}>
+      {results.map((result, i) => (
+        <li key={result.at} class={i > 0 ? 'narrow' : undefined}>
           <Time at={result.at} seconds /> <CheckResult {...result} />
         </li>
       ))}

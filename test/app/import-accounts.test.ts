@@ -79,3 +79,23 @@ test('a repeated import adds roles to imported users, and finds permissions unch
     expect.objectContaining({ what: 'permissions', created: 0, same: 3 }),
   )
 })
+
+test("the import warns when Cairn's own users gain permissions through a role's name", async () => {
+  await using nacos = new FakeNacos(2)
+  await using target = await ImportTarget.start()
+  const flags = { url: await nacos.listen(), users: 'true' }
+  const roleWarnings = async (resource: string): Promise<readonly string[]> => {
+    nacos.contents.permissions.push({ role: 'sellers', resource, action: 'r' })
+    const { warnings } = await target.runJson(flags)
+    return (warnings as string[]).filter((warning) => warning.startsWith('role '))
+  }
+  nacos.contents.roles.push({ role: 'sellers', username: 'shop' })
+  expect(await roleWarnings('dev:*:*')).toEqual([])
+  expect(await roleWarnings('test:*:*')).toEqual([])
+  await target.http.text('POST /cairn/v1/users', 'username=lee&password=another-one')
+  await target.http.text('POST /nacos/v1/auth/roles', 'role=sellers&username=lee')
+  expect(await roleWarnings('prod:*:*')).toEqual([
+    'role sellers already exists in Cairn and gains the permission prod:*:* r, ' +
+      'which now also applies to: lee',
+  ])
+})

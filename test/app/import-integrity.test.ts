@@ -87,6 +87,12 @@ describe.each([2, 3] as const)('from Nacos %i', (version) => {
     expect((await run(flags)).output).toContain('The import is incomplete.')
   })
 
+  test('states in its summary that gray releases are not copied', async () => {
+    nacos.contents.configs.set('/G/app', { content: 'x' })
+    const { output } = await run({ url: await nacos.listen() })
+    expect(output).toContain('\nBeta and tagged releases of configs are not imported.\n')
+  })
+
   test('copies an encrypted config as ciphertext', async () => {
     nacos.contents.configs.set('/G/cipher-aes-db', SECRET)
     const url = await nacos.listenWithGrpc(ENCRYPTED)

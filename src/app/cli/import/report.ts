@@ -145,6 +145,7 @@ export class ImportReport {
       rows.length === 0 && complete ? 'nothing to import\n' : formatTable('', rows),
       formatTable('', reasons),
       formatTable(`${SKIPPED_HEADING}\n`, skipped),
+      this.#counts.has('configs') ? `${GRAY_NOTE}\n` : '',
       warnings.map((warning) => `warning: ${warning}\n`).join(''),
       formatTable('Compared with the source:\n', totals),
       formatTable('Missing:\n', this.#shortfalls),
@@ -161,6 +162,8 @@ function formatTable(heading: string, rows: readonly OutputRow[]): string {
 const HEADINGS = { what: 'kind', same: 'unchanged', refused: 'rejected' }
 
 const INCOMPLETE = 'The import is incomplete. Fix any rejected items and run the command again.'
+
+const GRAY_NOTE = 'Beta and tagged releases of configs are not imported.'
 
 const SKIPPED_HEADING =
   'Ephemeral instances, not imported because their clients register them again:'

@@ -100,6 +100,8 @@ class AccountCopier {
   /** The roles and permissions found in Nacos so far, as Cairn names them. */
   readonly #seenRoles = new Set<string>()
   readonly #seenPermissions = new Set<string>()
+  /** The role assignments found in Nacos so far, as `ROLE USER`. */
+  readonly #seenAssignments = new Set<string>()
 
   constructor(to: NacosHttpSession, report: ImportReport, initial: InitialState) {
     this.#to = to
@@ -125,6 +127,7 @@ class AccountCopier {
 
   async roles(item: JsonObject): Promise<Outcome> {
     const [username, role] = [checkUserName(asString(item['username'])), this.#roleOf(item)]
+    this.#seenAssignments.add(`${role} ${username}`)
     const existing = this.#users.get(username)
     const held = asStrings(existing?.roles)
     const shownRole = role === NACOS_ADMIN_ROLE ? ADMIN_ROLE : role
@@ -148,7 +151,10 @@ class AccountCopier {
     const name = nameOf('permissions', form)
     const exists = this.#permissions.has(name) || this.#seenPermissions.has(name)
     // Cairn's own API also accepts a permission for a role that currently has no users.
-    if (!exists) await this.#to.postCairn('roles/rights', form)
+    if (!exists) {
+      await this.#to.postCairn('roles/rights', form)
+      this.#warnOfOtherHolders(role, `${form.resource} ${form.action}`)
+    }
     this.#seenPermissions.add(name)
     return exists ? 'same' : 'created'
   }
@@ -160,6 +166,19 @@ class AccountCopier {
       if (!this.#seenRoles.has(role) || this.#seenPermissions.has(name)) continue
       this.#report.warn(`permission ${name} is in Cairn but not in Nacos; imported users have it`)
     }
+  }
+
+  /** Warns if a new permission of `role` reaches users that have the role only in Cairn. */
+  #warnOfOtherHolders(role: string, permission: string): void {
+    const holders = [...this.#users].flatMap(([name, user]) => {
+      if (!asStrings(user.roles).includes(role)) return []
+      return isNative(user) || !this.#seenAssignments.has(`${role} ${name}`) ? [name] : []
+    })
+    if (holders.length === 0) return
+    this.#report.warn(
+      `role ${role} already exists in Cairn and gains the permission ${permission}, ` +
+        `which now also applies to: ${holders.join(', ')}`,
+    )
   }
 
   #roleOf({ role }: JsonObject): string {

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { OWNER_KEY } from '../../src/core/registry/owners.ts'
 import { findService } from '../../src/core/registry/state.ts'
 import { CairnError } from '../../src/kernel/errors.ts'
 import { remoteInstance } from '../core/bridge/build.ts'
@@ -29,6 +30,20 @@ test('an imported persistent instance follows remote changes and outlives the br
   expect(findService(built.member.registry.snapshot, ORDERS)?.instances.list).toMatchObject([
     { ip: '10.0.0.2', kind: 'persistent', weight: 7, enabled: false },
     { ip: '10.0.0.3', kind: 'persistent', weight: 1, enabled: true },
+  ])
+})
+
+test('instances that an owner manages follow neither changes nor deregistrations', async () => {
+  const built = await imported('follow')
+  const owned = { kind: 'persistent', metadata: new Map([[OWNER_KEY, 'shop']]) } as const
+  for (const n of [1, 2]) void built.member.naming.register(toWrite(ORDERS), instance(n, owned))
+  await pass(built, 5 * SECOND)
+  built.other.set(ORDERS, remoteInstance(2, { ...PERSISTENT, weight: 7 }))
+  await pass(built, 5 * SECOND)
+  expect(findService(built.member.registry.snapshot, ORDERS)?.instances.list).toMatchObject([
+    { ip: '10.0.0.1', kind: 'persistent' },
+    { ip: '10.0.0.2', kind: 'persistent', weight: 1 },
+    { ip: '10.0.0.3' },
   ])
 })
 

@@ -1,6 +1,7 @@
 import { persistentChanges, type PersistentChange } from '../../core/bridge/persistent-changes.ts'
 import type { RemoteInstance } from '../../core/bridge/remote-instance.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
+import { OWNER_KEY } from '../../core/registry/owners.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
 import { errorMessage } from '../../kernel/errors.ts'
 import { internalGrant, type Grant } from '../auth/authorizer.ts'
@@ -49,7 +50,7 @@ export class PersistentFollower {
   /** Queues the differences between two consecutive remote lists. */
   record(before: readonly RemoteInstance[], after: readonly RemoteInstance[]): void {
     for (const { key, patch } of persistentChanges(before, after)) {
-      if (this.#deps.registry.find(this.#ref, key) === undefined) continue
+      if (!this.#isFollowed(key)) continue
       this.#pending.set(key, {
         key,
         patch: patch && { ...this.#pending.get(key)?.patch, ...patch },
@@ -64,6 +65,11 @@ export class PersistentFollower {
     let failure: string | undefined
     for (const change of this.#pending.values()) {
       const { key, patch } = change
+      // An owner can take over the instance while its change is queued.
+      if (!this.#isFollowed(key)) {
+        this.#pending.delete(key)
+        continue
+      }
       const naming = this.#deps.naming()
       const grant: Grant<WriteService> = internalGrant({ action: 'write', service: this.#ref })
       try {
@@ -77,5 +83,11 @@ export class PersistentFollower {
     }
     this.#error = failure
     this.#isWriting = false
+  }
+
+  /** Returns true if the instance exists locally and `cairn apply --owner` does not manage it. */
+  #isFollowed(key: InstanceKey): boolean {
+    const instance = this.#deps.registry.find(this.#ref, key)
+    return instance !== undefined && !instance.metadata.has(OWNER_KEY)
   }
 }

@@ -100,7 +100,10 @@ export interface AnswerRecordJson {
 export interface ExplainedInstance {
   readonly host: string
   readonly port: number
+  /** The DNS label of the instance's cluster. */
   readonly cluster: string
+  /** The cluster's name as it was registered. Absent if the registry no longer has the cluster. */
+  readonly clusterName?: string | undefined
   readonly in: boolean
   /**
    * The reason why the server denies the instance's heartbeat requests, such as an expired token.

@@ -177,6 +177,18 @@ test('registration errors use the same messages as other commands', async () => 
   await expect(cairn(at)).rejects.toThrow('cannot connect to')
 })
 
+test('why spells clusters as they were registered, and JSON keeps the DNS label', async () => {
+  for (const [i, cluster] of ['SH', 'Bj', 'BJ'].entries()) {
+    await cairn(`register orders 127.0.0.${i + 1}:80`, { persistent: 'true', cluster })
+  }
+  const table = await cairn('why orders')
+  for (const row of [/\.1:80 +SH /, /\.2:80 +Bj /, /\.3:80 +BJ /]) expect(table).toMatch(row)
+  expect(JSON.parse(await cairn('why orders', { output: 'json' }))).toHaveProperty(
+    'instances',
+    expect.arrayContaining([expect.objectContaining({ cluster: 'sh', clusterName: 'SH' })]),
+  )
+})
+
 test('why shows which instances DNS returns, and drain removes one', async () => {
   await cairn('register orders 10.0.0.7:8080', { persistent: 'true' })
   const why = await cairn('why orders')

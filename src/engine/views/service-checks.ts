@@ -92,6 +92,12 @@ export class ServiceChecksView {
     return conditions
   }
 
+  /** Returns the instances of a service, or none if the grant does not allow reading it. */
+  instances(grant: Pick<Grant<Action>, 'may'>, ref: ServiceRef): readonly Instance[] {
+    if (!grant.may({ verb: 'read', subject: 'naming', ...ref })) return []
+    return findService(this.#deps.registry.snapshot, ref)?.instances.list ?? []
+  }
+
   #local(ref: ServiceRef, keys: readonly InstanceKey[]): Map<InstanceKey, InstanceCheckStatus> {
     const statuses = new Map<InstanceKey, InstanceCheckStatus>()
     for (const key of keys) {

@@ -82,9 +82,10 @@ export function explainEndpoint(deps: HttpDeps): AnyEndpoint {
     const hintCost = UNKNOWN_KINDS.has(explanation.location.kind) ? HINT_COST : 0
     charge(client, 1 + instances.length + rowCost + hintCost)
     const detailsFor = createDetailsLookup(deps, grant, explanation)
+    const clusterNameOf = createClusterNameLookup(deps, grant, explanation)
     const rows = instances
       .slice(0, limit)
-      .map((row) => encodeInstance(row, detailsFor(row.instance)))
+      .map((row) => encodeInstance(row, detailsFor(row.instance), clusterNameOf(row.instance)))
     const head = {
       ...explanationToJson(question, explanation, instances),
       ...routingToJson(deps, grant, explanation),
@@ -241,6 +242,26 @@ function createDetailsLookup(
   }
 }
 
+/** Returns a function that finds the registered name of a row's cluster from its DNS label. */
+function createClusterNameLookup(
+  { serviceChecks }: Pick<HttpDeps, 'serviceChecks'>,
+  grant: Grant<ReadOwnAccount>,
+  { service }: VisibleExplanation,
+): (row: Pick<InstanceRowReader, 'host' | 'port' | 'cluster'>) => string | undefined {
+  const instances = service === undefined ? [] : serviceChecks.instances(grant, refOf(service))
+  const names = new Set(instances.map(({ cluster }) => cluster))
+  const namesByLabel = Map.groupBy(names, (name) => encodeLabel(name, 'cluster'))
+  // Names that differ only in case share a label, so the address has to decide.
+  const nameByKey = new Map(
+    (namesByLabel.size === names.size ? [] : instances).map(({ ip, port, cluster }) => [
+      `${addressKey(ip, port)} ${encodeLabel(cluster, 'cluster')}`,
+      cluster,
+    ]),
+  )
+  return ({ host, port, cluster }) =>
+    nameByKey.get(`${addressKey(host, port)} ${cluster}`) ?? namesByLabel.get(cluster)?.[0]
+}
+
 type InstanceDetails = Pick<
   ExplainedInstance,
   'override' | 'copiedFrom' | 'cause' | 'role' | 'error'
@@ -257,12 +278,14 @@ function addressKey(host: string, port: number): string {
 function encodeInstance(
   { instance, isIncluded, reason, noCname }: InstanceExplanation,
   details: InstanceDetails,
+  clusterName: string | undefined,
 ): ExplainedInstance {
   const { host, port, cluster, weight, since } = instance
   return {
     host,
     port,
     cluster,
+    clusterName,
     weight,
     in: isIncluded,
     reason,

@@ -35,13 +35,14 @@ export async function runWhy(
   const address = await explainAddress(args, url, explanation)
   if (args.output === 'json') write(formatJson({ ...explanation, address }))
   else {
-    const rows = formatRows(rowsOf(explanation, address), args.output, INSTANCE_HEADINGS)
+    const isTable = args.output === 'table'
+    const rows = formatRows(rowsOf(explanation, address, isTable), args.output, INSTANCE_HEADINGS)
     const details = [
       ...(address === undefined ? [] : [addressLine(address)]),
       ...routeLines(explanation.rcode === 'SERVFAIL' ? undefined : explanation.route),
       ...invalidMetadataLines(explanation.invalidMetadata),
     ]
-    const lines = [headline(explanation), ...(args.output === 'table' ? details : [])]
+    const lines = [headline(explanation), ...(isTable ? details : [])]
     write(`${lines.join('\n')}\n${rows}`)
   }
   const isKnown = explanation.service !== undefined || isHidden(explanation)
@@ -89,11 +90,13 @@ export function explainName(
 
 /**
  * Returns the table rows for `cairn why`: one per instance if the DNS answer was built from a
- * service's instances, otherwise one per DNS record.
+ * service's instances, otherwise one per DNS record. A table shows each cluster as `--cluster`
+ * expects it. The formats for programs keep the DNS label.
  */
 function rowsOf(
   explanation: RawExplanation,
   address: RawExplanation | undefined,
+  isTable: boolean,
 ): readonly OutputRow[] {
   if (explanation.decided === undefined) {
     return asObjects<AnswerRecordJson>(explanation.answer).map(({ name, ttl, type, data }) => {
@@ -110,7 +113,11 @@ function rowsOf(
     if (note === undefined) return instance
     return { ...instance, text: `${asString(instance.text)}; in SRV but not in A: ${note}` }
   })
-  return instanceRows(instances)
+  return instanceRows(
+    isTable
+      ? instances.map((row) => ({ ...row, cluster: row.clusterName ?? row.cluster }))
+      : instances,
+  )
 }
 
 function instanceId({ host, port, cluster }: Unvalidated<ExplainedInstance>): string {

@@ -1,6 +1,6 @@
 import { closestName } from '../../../kernel/edit-distance.ts'
 import { DEFAULT_GROUP, splitGroupedName, PUBLIC_NAMESPACE } from '../../registry/ids.ts'
-import type { Namespace, Snapshot } from '../../registry/state.ts'
+import type { Namespace, ServiceRef, Snapshot } from '../../registry/state.ts'
 import { canonicalLabels, decodeLabel, displayName, type LabelAliases } from '../labels.ts'
 
 /**
@@ -8,6 +8,8 @@ import { canonicalLabels, decodeLabel, displayName, type LabelAliases } from '..
  * its neighbours in sort order are compared.
  */
 const COMPARED_MAX = 500
+/** Maximum number of service names, in all namespaces together, to test for equality. */
+const ELSEWHERE_MAX = 5_000
 /** Maximum edit distance of a suggestion. Larger distances cost more to search. */
 const DISTANCE_MAX = 4
 /**
@@ -38,8 +40,9 @@ export function suggestName(
   name: string,
   zones: readonly string[],
   { namespaces }: Snapshot,
-  { aliases, mayRead, isHidden }: SuggestionDeps,
+  deps: SuggestionDeps,
 ): NameSuggestion | undefined {
+  const { aliases, mayRead, isHidden } = deps
   const absolute = `${name.toLowerCase().replace(/\.$/, '')}.`
   const zone = zones.find((candidate) => absolute.endsWith(`.${candidate}`))
   if (zone === undefined) return suggestZone(absolute, zones)
@@ -61,15 +64,49 @@ export function suggestName(
   ]
   const hint = `no service ${serviceName} in ${namespaceId} / ${groupName}`
   const namespace = [...namespaces].find(([key]) => key.toLowerCase() === namespaceId)
-  if (!mayRead(namespace?.[0] ?? namespaceId)) return { hint }
-  if (namespace === undefined)
-    return { hint: `${hint}: the namespace does not exist or has no services` }
-  if (isHidden(namespace[0])) return { hint: `${hint} for this client: ${RESTRICTED_HINT}` }
-  const best = findSimilarService(namespace[1], serviceName, groupName)
-  if (best === undefined) return { hint }
-  const ref = { namespace: namespace[0], ...splitGroupedName(best) }
-  const suggestion = `${displayName(ref)}.${zone}`
-  return { hint: `${hint}, did you mean ${suggestion}?`, suggestion }
+  const isReadable = mayRead(namespace?.[0] ?? namespaceId)
+  let similar: ServiceRef | undefined
+  if (isReadable && namespace !== undefined) {
+    if (isHidden(namespace[0])) return { hint: `${hint} for this client: ${RESTRICTED_HINT}` }
+    const best = findSimilarService(namespace[1], serviceName, groupName)
+    if (best !== undefined) similar = { namespace: namespace[0], ...splitGroupedName(best) }
+  }
+  const isSameName = similar?.name.toLowerCase() === serviceName
+  const ref = isSameName
+    ? similar
+    : (findInAnyNamespace(namespaces, serviceName, groupName, deps) ?? similar)
+  if (ref !== undefined) {
+    const suggestion = `${displayName(ref)}.${zone}`
+    return { hint: `${hint}, did you mean ${suggestion}?`, suggestion }
+  }
+  const isMissing = isReadable && namespace === undefined
+  return { hint: isMissing ? `${hint}: the namespace does not exist or has no services` : hint }
+}
+
+/** Finds a service named `serviceName`, in any group of a namespace that the caller may see. */
+function findInAnyNamespace(
+  namespaces: Snapshot['namespaces'],
+  serviceName: string,
+  group: string,
+  { mayRead, isHidden }: SuggestionDeps,
+): ServiceRef | undefined {
+  const visible = [...namespaces].filter(([id]) => mayRead(id) && !isHidden(id))
+  const count = Math.ceil(ELSEWHERE_MAX / visible.length)
+  for (const [id, namespace] of visible) {
+    const matches = namesAround(namespace, `${group}@@${serviceName}`, count)
+      .map((name) => splitGroupedName(name))
+      .filter(({ name }) => name.toLowerCase() === serviceName)
+    const match = matches.find((candidate) => candidate.group === group) ?? matches[0]
+    if (match !== undefined) return { namespace: id, ...match }
+  }
+  return undefined
+}
+
+/** Returns up to `count` of a namespace's service names that are near `grouped` in sort order. */
+function namesAround({ names }: Namespace, grouped: string, count: number): readonly string[] {
+  const rank = names.rankOf(grouped)
+  const from = Math.max(0, Math.min(rank - Math.floor(count / 2), names.size - count))
+  return names.slice(from, from + count)
 }
 
 /** Suggests a correction for a name whose suffix looks like a misspelled service zone. */
@@ -100,17 +137,12 @@ function decodeWithDefault(label: string, defaultName: string): string {
  * `group@@service`, or undefined if none is close enough.
  */
 function findSimilarService(
-  { names }: Namespace,
+  namespace: Namespace,
   serviceName: string,
   group: string,
 ): string | undefined {
-  const rank = names.rankOf(`${group}@@${serviceName}`)
-  const from = Math.max(0, Math.min(rank - COMPARED_MAX / 2, names.size - COMPARED_MAX))
-  const grouped = new Map(
-    names
-      .slice(from, from + COMPARED_MAX)
-      .map((name) => [splitGroupedName(name).name.toLowerCase(), name]),
-  )
+  const names = namesAround(namespace, `${group}@@${serviceName}`, COMPARED_MAX)
+  const grouped = new Map(names.map((name) => [splitGroupedName(name).name.toLowerCase(), name]))
   const maxDistance = Math.min(DISTANCE_MAX, Math.max(1, Math.floor(serviceName.length / 3)))
   const best = closestName(serviceName, [...grouped.keys()], maxDistance)
   return best === undefined ? undefined : grouped.get(best)

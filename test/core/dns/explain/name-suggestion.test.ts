@@ -14,6 +14,8 @@ const SERVICES = [
   '/shop/orders',
   'prod/DEFAULT_GROUP/Stock.Web',
   '/DEFAULT_GROUP/UserAPI',
+  'prod/billing/pays',
+  'prod/DEFAULT_GROUP/orders',
 ]
 
 const { snapshot } = applyChanges(
@@ -79,4 +81,15 @@ test('with read permission, the hint reports a client outside the namespace netw
   expect(hintFor('stock.default.prod.nacos', { ...hidden, mayRead: () => false })).toBe(
     'no service stock in prod / DEFAULT_GROUP',
   )
+})
+
+test('a service of the same name in another namespace is suggested before a similar name', () => {
+  const hint = 'no service pays in public / DEFAULT_GROUP, did you mean'
+  expect(hintFor('pays.nacos')).toBe(`${hint} pays.billing.prod.nacos.?`)
+  expect(hintFor('pays.nacos', { mayRead: (id) => id === 'prod' })).toBe(
+    `${hint} pays.billing.prod.nacos.?`,
+  )
+  expect(hintFor('pays.default.dev.nacos')).toContain('did you mean pays.billing.prod.nacos.?')
+  expect(hintFor('pays.nacos', { mayRead: (id) => id !== 'prod' })).toBe(`${hint} pay.nacos.?`)
+  expect(hintFor('pays.nacos', { isHidden: (id) => id === 'prod' })).toBe(`${hint} pay.nacos.?`)
 })

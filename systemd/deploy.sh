@@ -109,6 +109,8 @@ put() {
   # Removing a package keeps the settings file but deletes this directory if it is empty.
   mkdir -p /etc/cairn/zones
   output=$($lib.new/cairn server --check-config -c $settings 2>&1) || fail "$output"
+  # A running service has its own user and variables.
+  output=$(sh $lib.new/check-settings.sh 2>&1) || fail "$output"
   trap - EXIT
   rm $lib.new.tgz
   emit ready

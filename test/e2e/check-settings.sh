@@ -30,3 +30,15 @@ install -m 640 -g 61236 /dev/null '/etc/cairn/conf.d/my dns.toml'
 check 'a group of the service can read it'
 chmod 700 /etc/cairn/conf.d
 check 'only root can read conf.d'
+
+tar -czf "$folder/tree.tgz" -C "$folder" cairn check-settings.sh
+mkdir /usr/lib/cairn
+touch /usr/lib/cairn/node
+deploy() {
+  echo "# deploy: $1"
+  PATH="$folder/bin:$PATH" sh "$root/systemd/deploy.sh" put "$(sha256sum <"$folder/tree.tgz" | cut -c 1-64)" \
+    <"$folder/tree.tgz" 2>&1 || echo "exit $?"
+}
+deploy 'only root can read conf.d'
+chmod 755 /etc/cairn/conf.d
+deploy 'the service can read it'

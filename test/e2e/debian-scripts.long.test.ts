@@ -43,5 +43,10 @@ cairn server --check-config with 5300
 # only root can read conf.d
 /etc/cairn/conf.d: the service's user cannot read it
 exit 78
+# deploy: only root can read conf.d
+failed /etc/cairn/conf.d: the service's user cannot read it
+exit 1
+# deploy: the service can read it
+ready
 `)
 })

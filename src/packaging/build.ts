@@ -65,7 +65,9 @@ const PACKAGE = {
   type,
   bin: { cairn: 'cairn' },
   man: ['cairn.1'],
-  os: ['darwin', 'linux'],
+  // npm prints this list when it rejects a platform, which it does before it runs any script. The
+  // last entry matches no platform and is the only way to advise users of Windows.
+  os: ['darwin', 'linux', 'on Windows use WSL 2'],
   cpu: ['arm64', 'x64'],
   engines,
   optionalDependencies,

@@ -88,6 +88,23 @@ test('npm installs a command that starts the server', async () => {
   expectDocumentation(join(modules, 'cairn/doc'))
 })
 
+test('npm names WSL when it rejects the package on Windows', () => {
+  const cwd = join(folder, 'windows')
+  mkdirSync(cwd)
+  writeFileSync(join(cwd, 'package.json'), '{}')
+  // Only npm's platform check sees Windows, because the rest of npm would use Windows paths.
+  const preload = `const { platform } = process
+    const isCheck = () => new Error().stack.includes('npm-install-checks')
+    Object.defineProperty(process, 'platform', { get: () => (isCheck() ? 'win32' : platform) })`
+  writeFileSync(join(cwd, 'windows.cjs'), preload)
+  const npm = ['-r', './windows.cjs', join(RUNTIME, 'npm/bin/npm-cli.js')]
+  const args = [...npm, 'install', '--offline', '--omit=optional', built(/\.tgz$/)]
+  expect(spawnSync(process.execPath, args, { cwd, encoding: 'utf8' })).toMatchObject({
+    status: 1,
+    stderr: expect.stringMatching(/Valid os: .*on Windows use WSL 2/),
+  })
+})
+
 test.skipIf(!hasDpkg)(
   'the Debian package starts the server (skipped without dpkg-deb)',
   async () => {
@@ -161,6 +178,10 @@ systemctl start cairn.service
 settings ok (/etc/cairn/cairn.toml), no zone files in /etc/cairn/zones
 cairn: Cairn is installed as an RPM; run: dnf remove cairn
 # upgrade
+systemctl daemon-reload
+systemctl restart cairn.service
+systemctl daemon-reload
+# upgrade during a start
 systemctl daemon-reload
 systemctl restart cairn.service
 systemctl daemon-reload

@@ -9,6 +9,7 @@ rm -f /usr/bin/systemctl
 cat >/usr/bin/systemctl <<'MOCK'
 #!/bin/sh
 case "$*" in
+*ActiveState*) [ ! -e /run/activating ] || echo activating; exit 0 ;;
 show*) [ ! -e /run/active ] || echo $PPID; exit 0 ;;
 *is-active*) exec test -e /run/active ;;
 *is-enabled*) exec test -e /run/enabled ;;
@@ -32,6 +33,9 @@ echo '# Mine.' >>/etc/cairn/cairn.toml
 sh /usr/lib/cairn/uninstall.sh 2>&1 || true
 # A reinstallation runs the same scripts with the same arguments as an upgrade.
 step upgrade --reinstall "$server"
+mv /run/active /run/activating
+step 'upgrade during a start' --reinstall "$server"
+mv /run/activating /run/active
 echo 'dns.prot = 53' >/etc/cairn/conf.d/a.toml
 step 'upgrade with invalid settings' --reinstall "$server"
 step remove -e cairn

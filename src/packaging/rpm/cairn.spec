@@ -14,6 +14,10 @@ fi
 systemctl daemon-reload
 if systemctl --quiet is-active cairn.service; then
   systemctl restart cairn.service
+elif [ "$(systemctl show -p ActiveState --value cairn.service)" = activating ]; then
+  # `start` would only wait for the previous version. The service may also be between failed
+  # starts, which must not fail the upgrade.
+  systemctl restart cairn.service || true
 elif systemctl --quiet is-enabled cairn.service; then
   systemctl start cairn.service || true
 fi

@@ -23,6 +23,8 @@ export interface Me {
   readonly zone: string
   /** The server's DNS address, used in example commands. */
   readonly dns: { readonly address: string; readonly port: number }
+  /** False if `grpc.port` is `off`. */
+  readonly hasGrpc: boolean
 }
 /** A namespace in which the caller may read at least something. */
 export interface VisibleNamespace {

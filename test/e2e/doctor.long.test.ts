@@ -127,6 +127,15 @@ describe.skipIf(!CAN_RUN)('cairn doctor', () => {
     expectFailure({}, /^fail grpc: gRPC port 10.0.0.53:9848 does not respond.*Allow TCP port 9848/)
   })
 
+  test('only warns if gRPC is disabled', async () => {
+    await using on = await Machine.start('--dns.port=53', '--dns.warm-up=0s', '--grpc.port=off')
+    on.write('/etc/resolv.conf', `nameserver ${ADDRESS}\n`)
+    expect(doctor({ on, args: ['--outside=off'] })).toMatchObject({
+      code: 0,
+      problems: [expect.stringMatching(/^warn grpc: gRPC is disabled/)],
+    })
+  })
+
   test('reports a blocked HTTP port, and still checks DNS', () => {
     drop('tcp dport 8848')
     expectFailure({}, /^fail http: .*does not respond.*allow TCP port 8848/)
@@ -187,7 +196,7 @@ describe.skipIf(!CAN_RUN)('cairn doctor', () => {
 
   test('reports a resolver that is not running', () => {
     machine.write('/etc/resolv.conf', `nameserver ${ADDRESS_2}\n`)
-    expectFailure({ args: ['--outside=off'] }, /^fail resolver: resolver 10.0.0.54 is closed/)
+    expectFailure({}, /^fail resolver: resolver 10.0.0.54 is closed/)
   })
 
   test('only warns about a fallback resolver that does not know the zone', () => {

@@ -220,6 +220,8 @@ export interface HttpDeps extends Pick<Engine, UseCase>, Omit<Views, 'notifier'>
   readonly cluster: ClusterView
   /** Returns false if a majority of members is unreachable, so that durable writes fail. */
   canWrite(): boolean
+  /** False if `grpc.port` is `off`. */
+  readonly hasGrpc: boolean
   /** Returns the current problems of the server itself, such as a full disk, most severe first. */
   problems(): readonly ServerProblem[]
   zones(): readonly ZoneInfo[]

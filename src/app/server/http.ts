@@ -304,6 +304,7 @@ export class HttpListeners {
         log.setLevel(level)
       },
       canWrite: () => this.#canSave,
+      hasGrpc: settings.grpc.port !== 'off',
       problems: () => this.#warnings(),
       zones: () => this.#options.zones(),
       ...this.#dnsStats,

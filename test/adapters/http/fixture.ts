@@ -264,6 +264,7 @@ export class HttpFixture implements AsyncDisposable {
       readConsole: () => Promise.resolve(CONSOLE),
       selfAddress: () => '127.0.0.1:8848',
       canWrite: () => this.canSave,
+      hasGrpc: true,
       problems: () => this.concerns,
       hostStats: {
         list: async () => MACHINES,

@@ -131,5 +131,6 @@ async function describeCaller(deps: HttpDeps, grant: Grant<ReadOwnAccount>): Pro
     canSave: deps.canWrite(),
     zone,
     dns: { address, port },
+    hasGrpc: deps.hasGrpc,
   }
 }

@@ -20,6 +20,13 @@ export interface HttpAddress extends HostAndPort {
   readonly isTls: boolean
 }
 
+/** The finding for a server that reports that it has no gRPC port. */
+export const GRPC_OFF: Finding = warn(
+  'grpc',
+  'gRPC is disabled (grpc.port = "off")',
+  'Nacos 2 and 3 clients cannot connect. If you use such clients, remove the setting.',
+)
+
 /** Sends the first request of every Nacos 2 and 3 client to the port that such a client uses. */
 export async function checkGrpc(server: HttpAddress): Promise<Finding> {
   const port = server.port + GRPC_OFFSET

@@ -186,6 +186,10 @@ export async function checkOutside(setup: DnsSetup, chosen: string | undefined):
   if (result === undefined) return skip('outside', 'the host has no resolver')
   const { resolver, response } = result
   if (response.rcode === 'NOERROR') return ok('outside', `${nameOf(resolver)} resolves ${name}`)
+  // The check `resolver` reports a closed port. The upstream servers are not the cause.
+  if (results.every((each) => each.response.cause === 'ECONNREFUSED')) {
+    return skip('outside', 'no resolver is running')
+  }
   const message = `${nameOf(resolver)} returns ${describeResponse(response)} for ${name}`
   const otherwise = 'In a network without outside DNS, use --outside off.'
   if (final !== undefined || !isCairn(resolver, setup)) {

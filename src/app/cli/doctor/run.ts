@@ -10,7 +10,7 @@ import { checkDnsPort, checkName, probeName, type Probe } from './direct-checks.
 import { hasRecords, type DnsAddress } from './dns-query.ts'
 import { fail, type Finding } from './finding.ts'
 import { readHostConfig } from './host-config.ts'
-import { checkCertificate, checkGrpc, type HttpAddress } from './port-checks.ts'
+import { checkCertificate, checkGrpc, GRPC_OFF, type HttpAddress } from './port-checks.ts'
 import { checkHost, checkOutside, checkResolvers, type DnsSetup } from './resolver-checks.ts'
 import { checkServer, getJson } from './server-checks.ts'
 import type { DoctorArgs } from './usage.ts'
@@ -28,7 +28,8 @@ export async function runDoctor(args: DoctorArgs, context: CommandContext): Prom
     checkGrpc(http),
   ])
   const dns = await checkDns(args, context, server.me)
-  const findings = [...server.findings, ...certificate, grpc, ...dns]
+  const isGrpcOff = server.me?.hasGrpc === false
+  const findings = [...server.findings, ...certificate, isGrpcOff ? GRPC_OFF : grpc, ...dns]
   const rows = findings.map((finding) => ({ ...finding }))
   context.write(args.output === 'table' ? formatReport(findings) : formatRows(rows, args.output))
   return findings.some(({ status }) => status === 'fail') ? EXIT.FAILED : 0

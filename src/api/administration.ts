@@ -25,6 +25,8 @@ export interface Me {
   readonly dns: { readonly address: string; readonly port: number }
   /** False if `grpc.port` is `off`. */
   readonly hasGrpc: boolean
+  /** Whether the caller may read the service in `serviceName`. Absent without that parameter. */
+  readonly mayReadService?: boolean
 }
 /** A namespace in which the caller may read at least something. */
 export interface VisibleNamespace {

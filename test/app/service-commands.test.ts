@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text as readBody } from 'node:stream/consumers'
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { fetchWithKey } from '../../src/app/remote/api-client.ts'
 import { runServiceCommand } from '../../src/app/cli/services/commands.ts'
 import { parseServiceCommand, SERVICE_VERBS } from '../../src/app/cli/services/usage.ts'
@@ -543,4 +543,19 @@ test('drain warns only when no instance remains', async () => {
   for (const port of [80, 81]) await cairn(`register web :${port}`, PERSISTENT)
   expect(await cairn('drain web :80')).not.toContain('note:')
   expect(await cairn('drain web :81')).toContain('note: every instance of the service is drained')
+})
+
+test('why retries while explanations are rate-limited', async () => {
+  await cairn('register orders 10.0.0.7:8080', { persistent: 'true' })
+  const explain = 'GET /cairn/v1/dns/explain?name=unknown.nacos'
+  for (let i = 0; i < 10; i++) await fixture.request(explain)
+  expect(await fixture.text(explain)).toMatch(/^503 /)
+  const send = fetch
+  using spy = vi.spyOn(globalThis, 'fetch').mockImplementationOnce(async (target, init) => {
+    const response = await send(target, init)
+    fixture.clock.pass(1_000)
+    return response
+  })
+  expect(await cairn('why orders')).toContain('10.0.0.7:8080')
+  expect(spy.mock.settledResults[0]).toMatchObject({ value: { status: 503 } })
 })

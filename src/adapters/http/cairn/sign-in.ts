@@ -2,6 +2,7 @@ import type { Me } from '../../../api/administration.ts'
 import { ANONYMOUS } from '../../../core/auth/ids.ts'
 import { splitConsoleToken } from '../../../core/auth/tokens.ts'
 import { optionalParam } from '../../../core/nacos/params.ts'
+import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
 import type { Grant } from '../../../engine/auth/authorizer.ts'
 import type { Session } from '../../../engine/auth/sessions.ts'
 import type { ReadOwnAccount } from '../../../engine/auth/actions.ts'
@@ -112,9 +113,16 @@ function withCookie(reply: HttpReply, value: string, isSecure: boolean): HttpRep
 export function meEndpoint(deps: HttpDeps): AnyEndpoint {
   return endpoint({
     route: 'GET /me',
-    parse: () => undefined,
+    parse: ({ params }) => ({
+      ref: optionalParam(params, 'serviceName') === '' ? undefined : parseServiceRef(params),
+    }),
     access: readsOwnAccount,
-    handle: async (_, grant) => jsonReply(await describeCaller(deps, grant)),
+    async handle({ ref }, grant) {
+      const me = await describeCaller(deps, grant)
+      if (ref === undefined) return jsonReply(me)
+      const mayReadService = grant.may({ verb: 'read', subject: 'naming', ...ref })
+      return jsonReply({ ...me, mayReadService } satisfies Me)
+    },
   })
 }
 

@@ -8,6 +8,7 @@ import { parseIpBytes } from '../../../kernel/ip.ts'
 import { getCairnApi, requestData, type Form } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { instanceParams } from './instance-params.ts'
+import { mayReadService } from './lookups.ts'
 import type { ServiceArgs } from './usage.ts'
 import { routeUrl } from '../../remote/server-url.ts'
 
@@ -39,7 +40,7 @@ export async function deregister(
   const form = instanceParams(args)
   const kinds = selectKinds(args.flags.get('persistent'))
   const instance = describeInstance(form)
-  const found = await findRegistrations(url, form)
+  const found = (await mayReadService(url, form)) ? await findRegistrations(url, form) : undefined
   const cluster = args.flags.get('cluster') || selectCluster(found ?? [])
   const targets = found?.filter((entry) => entry.cluster === cluster && kinds.includes(entry.kind))
 

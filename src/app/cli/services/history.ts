@@ -14,8 +14,9 @@ import { getCairnApi } from '../../remote/api-client.ts'
 import { formatJson, formatRows, type OutputRow } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { parseTimeFlag } from './flag-validation.ts'
+import { serviceParams } from './instance-params.ts'
+import { mayReadService } from './lookups.ts'
 import { findRemovedService } from './removed-service.ts'
-import { mayReadPublic } from './resolve-service.ts'
 import { routeLines } from './route-text.ts'
 import type { ServiceArgs } from './usage.ts'
 import { explainName, INSTANCE_HEADINGS, instanceRows } from './why.ts'
@@ -62,10 +63,10 @@ async function findHistory(
   context: ClientCommandContext,
   bounds: Bounds,
 ): Promise<{ readonly found: RawHistory; readonly hint: string }> {
-  // A caller without access to `public` can only mean a DNS name.
+  // A caller who may not read a service of this name can only mean a DNS name.
   const mayBeDnsName =
     args.name.includes('.') && !args.flags.has('namespace') && !args.flags.has('group')
-  const isDnsName = mayBeDnsName && !(await mayReadPublic(context.url))
+  const isDnsName = mayBeDnsName && !(await mayReadService(context.url, serviceParams(args)))
   const found = isDnsName ? {} : await fetchHistory(args, context.url, bounds)
   if (args.name === '' || hasHistory(found)) return { found, hint: '' }
   const { service, hint, place, route } = await explainName(args, context)

@@ -19,6 +19,7 @@ import type { ServiceRef } from '../../../core/registry/state.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { tryParse } from '../../../kernel/try-parse.ts'
 import { getCairnApi, fetchVisibleNamespaces } from '../../remote/api-client.ts'
+import { mayReadService } from './lookups.ts'
 
 /** Maximum number of history pages, of 1,000 changes each, that are searched per namespace. */
 const PAGES_MAX = 20
@@ -93,6 +94,7 @@ function parseService({ namespace, group, name }: Unvalidated<ChangeJson>): Serv
 
 async function hasHistory(url: string, { namespace, group, name }: ServiceRef): Promise<boolean> {
   const query = { namespaceId: namespace, groupName: group, serviceName: name, limit: '1' }
+  if (!(await mayReadService(url, query))) return false
   for await (const _change of readChanges(url, 'service/history', query)) return true
   return false
 }

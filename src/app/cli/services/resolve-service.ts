@@ -2,16 +2,12 @@ import type { DnsExplainResponse } from '../../../api/dns.ts'
 import type { ServiceResponse } from '../../../api/services.ts'
 import { displayName } from '../../../core/dns/labels.ts'
 import { parseGroupName, parseNamespaceId, parseServiceName } from '../../../core/registry/ids.ts'
-import { CairnError, invalid } from '../../../kernel/errors.ts'
+import { invalid } from '../../../kernel/errors.ts'
 import { asObject, asString, type Unvalidated } from '../../../kernel/json.ts'
-import {
-  callCairnApi,
-  fetchVisibleNamespaces,
-  getCairnApi,
-  type Form,
-} from '../../remote/api-client.ts'
+import { callCairnApi, getCairnApi, type Form } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { serviceParams } from './instance-params.ts'
+import { hasCode, mayReadService, requestExplanation } from './lookups.ts'
 import { decodeServiceName } from './removed-service.ts'
 import type { ServiceArgs } from './usage.ts'
 
@@ -32,7 +28,7 @@ export async function resolveService<Args extends ServiceName>(
   const { name, flags } = args
   if (!/^[^@]+\.[^@]*$/.test(name) || flags.has('namespace') || flags.has('group')) return args
   const params = { ...serviceParams(args), limit: '1' }
-  if ((await mayReadPublic(url)) && (await findService(url, params)) !== undefined) return args
+  if ((await findService(url, params)) !== undefined) return args
   const { service, route, place } = await explain(url, name)
   const owner = asObject<DnsExplainResponse['service']>(service)
   const withScope = (namespace: string, group: string, serviceName: string): Args => {
@@ -70,6 +66,7 @@ export async function rejectShadowing(args: ServiceArgs, url: string): Promise<v
   const signal = AbortSignal.timeout(LOOKUP_MS)
   const get = (path: string, query: Form): Promise<unknown> =>
     callCairnApi(url, 'GET', path, { ...query, limit: '1' }, signal)
+  if (!(await mayReadService(url, serviceParams(args), signal).catch(() => false))) return
   // An explanation is rate-limited, so it is requested only for a new service.
   const isNew = await get('service', serviceParams(args)).then(
     () => false,
@@ -92,25 +89,12 @@ export function relativeDnsName({ name, flags }: ServiceName): string {
   return displayName({ namespace, group: parseGroupName(group), name: parseServiceName(service) })
 }
 
-/**
- * Returns false if the caller may read nothing in the namespace `public`. Check this before an
- * optional lookup, because the server would count and log the denied request.
- */
-export async function mayReadPublic(url: string): Promise<boolean> {
-  try {
-    const visible = await fetchVisibleNamespaces(url)
-    return visible.some(({ id }) => parseNamespaceId(id) === parseNamespaceId(''))
-  } catch (error) {
-    if (hasCode(error, 'not_found', 'permission_denied')) return true
-    throw error
-  }
-}
-
 /** Fetches a service. Returns undefined if it does not exist or the caller may not read it. */
 export async function findService(
   url: string,
   params: Form,
 ): Promise<Unvalidated<ServiceResponse> | undefined> {
+  if (!(await mayReadService(url, params))) return undefined
   try {
     return asObject<ServiceResponse>(await getCairnApi(url, 'service', params))
   } catch (error) {
@@ -121,14 +105,10 @@ export async function findService(
 
 async function explain(url: string, name: string): Promise<Unvalidated<DnsExplainResponse>> {
   try {
-    return asObject(await getCairnApi(url, 'dns/explain', { name, type: 'SRV', forward: 'false' }))
+    return await requestExplanation(url, { name, type: 'SRV', forward: 'false' })
   } catch (error) {
     // A service name need not be a valid DNS name.
     if (hasCode(error, 'invalid_argument', 'permission_denied')) return {}
     throw error
   }
-}
-
-function hasCode(error: unknown, ...codes: readonly CairnError['code'][]): boolean {
-  return error instanceof CairnError && codes.includes(error.code)
 }

@@ -6,9 +6,10 @@ import { asObjects, asObject, asString } from '../../../kernel/json.ts'
 import { hashLabel, displayName } from '../../../core/dns/labels.ts'
 import { parseGroupName, parseNamespaceId, parseServiceName } from '../../../core/registry/ids.ts'
 import { groupedName } from '../../../core/registry/state.ts'
-import { getCairnApi, type Form } from '../../remote/api-client.ts'
+import type { Form } from '../../remote/api-client.ts'
 import { formatJson, formatRows, type Headings, type OutputRow } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
+import { requestExplanation } from './lookups.ts'
 import { invalidMetadataLines, routeLines } from './route-text.ts'
 import type { ServiceArgs } from './usage.ts'
 
@@ -247,11 +248,11 @@ async function explain(args: ServiceArgs, url: string): Promise<RawExplanation> 
   return isFinal ? explanation : fetchExplanation(args, url, { type: 'A', ...typed })
 }
 
-async function fetchExplanation(
+function fetchExplanation(
   { flags }: ServiceArgs,
   url: string,
   query: Form,
 ): Promise<RawExplanation> {
   const defaults = { type: flags.get('type') ?? 'SRV', client: flags.get('client') ?? '' }
-  return asObject(await getCairnApi(url, 'dns/explain', { ...defaults, ...query }))
+  return requestExplanation(url, { ...defaults, ...query })
 }

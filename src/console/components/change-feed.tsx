@@ -64,6 +64,8 @@ export function ChangeSentence({ change, isNamed }: { change: ChangeJson; isName
 }
 
 function describeChange({ subject, what, instance, count, edits }: ChangeJson): string {
+  // A change of a gray release has the same type as a formal release.
+  if (subject === 'config' && edits !== undefined) return describeEdits(edits)
   const text =
     subject === 'instance' ? instanceTexts()[what](count, instance) : subjectTexts()[what]
   return edits === undefined ? text : feedTexts().withEdits(text, describeEdits(edits))
@@ -93,6 +95,7 @@ function mergePublishes(changes: readonly ChangeJson[]): readonly ChangeJson[] {
 
 function isSameBatch(a: ChangeJson, b: ChangeJson): boolean {
   const isPublished = a.subject === 'config' && a.what === 'published' && a.name !== ''
+  if (a.edits !== undefined || b.edits !== undefined) return false
   const fields = ['subject', 'what', 'namespace', 'by'] as const
   return isPublished && b.name !== '' && fields.every((field) => a[field] === b[field])
 }

@@ -120,7 +120,7 @@ export class RecordWriter {
 
   /** Writes a config or member record. */
   other(head: RecordHeader, subject: 'config' | 'member', by?: string): void {
-    this.#end(this.#begin(head, subject), by)
+    this.#end(this.#begin(head, subject), by, undefined, undefined, head.edits)
   }
 
   /** Writes a record's header and returns its start offset. */

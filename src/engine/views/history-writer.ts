@@ -190,8 +190,9 @@ export class HistoryWriter implements Disposable {
     action: ChangeType,
     names: Names,
     by: string | undefined,
+    edits?: readonly FieldEdit[],
   ): void {
-    this.#writer.other(this.#headOf('news', action, names), subject, by)
+    this.#writer.other({ ...this.#headOf('news', action, names), edits }, subject, by)
     this.#scheduleFlush()
   }
 

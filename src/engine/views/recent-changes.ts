@@ -29,6 +29,13 @@ export interface RecentChangesQuery {
 }
 
 const ROLES_EDIT = [{ field: 'roles', from: '', to: '' }]
+const GRAY_EDIT = [{ field: 'gray', from: '', to: '' }]
+
+interface EventDetails {
+  readonly by?: string | undefined
+  readonly version?: string
+  readonly edits?: RecentChange['edits']
+}
 
 interface Deps {
   readonly registry: Registry
@@ -153,19 +160,19 @@ export class RecentChangeLog {
     // The config may have been written through another member.
     const by = writer ?? (config?.formal?.by || undefined)
     const version = versionsOf(config ?? before)
-    this.#addEvent('config', action, { namespace, group, name }, by, version)
+    const edits = config?.formal?.version === before?.formal?.version ? GRAY_EDIT : undefined
+    this.#addEvent('config', action, { namespace, group, name }, { by, version, edits })
   }
 
   #addEvent(
     subject: 'config' | 'member',
     action: RecentChange['what'],
     names: Pick<RecentChange, 'namespace' | 'group' | 'name'>,
-    by?: string,
-    version?: string,
+    { by, version, edits }: EventDetails = {},
   ): void {
-    this.#deps.historyWriter?.recordEvent(subject, action, names, by)
+    this.#deps.historyWriter?.recordEvent(subject, action, names, by, edits)
     this.#deps.notifier?.recordEvent(subject, action, names, { by, version })
-    this.#add({ subject, what: action }, names, undefined, by)
+    this.#add({ subject, what: action, edits }, names, undefined, by)
   }
 
   /**

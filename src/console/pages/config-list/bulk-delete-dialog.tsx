@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks'
 import type { ConfigRow } from '../../../api/configs.ts'
 import { apiSend } from '../../api/client.ts'
 import { isClustered } from '../../api/me.ts'
+import { userErrorMessage } from '../../shell/error-toast.ts'
 import { namespaceId } from '../../shell/router.ts'
 import { toast } from '../../shell/toast.tsx'
 import { FormField, FormDialog } from '../../components/form-dialog.tsx'
@@ -9,6 +10,7 @@ import { hasGrayReleases } from './gray-releases.ts'
 import { sendGrayStop } from './publish.ts'
 import { clearConfigSelection } from './selection.ts'
 import { configRowKey } from './sort-and-filter.ts'
+import { stopThenDelete } from './stop-then-delete.ts'
 import { configsTexts } from './texts.ts'
 
 /**
@@ -33,15 +35,18 @@ export function BulkDeleteDialog({
   const clients = isClustered.value ? undefined : rows.reduce((sum, row) => sum + row.clients, 0)
   const remove = async (): Promise<void> => {
     const nsId = namespaceId.value
-    for (const { group, name, hasTrial, tags } of rows) {
+    const releases = rows.flatMap(({ group, name, hasTrial, tags }) => {
       const configId = { namespaceId: nsId, groupName: group, dataId: name }
-      if (hasTrial) await sendGrayStop(configId, { addresses: [] })
-      for (const tag of tags) await sendGrayStop(configId, { tag })
-    }
-    for (let at = 0; at < rows.length; at += BATCH_SIZE) {
-      const ids = rows.slice(at, at + BATCH_SIZE).map(({ id }) => id)
-      const params = { namespaceId: nsId, ids: ids.join(',') }
-      await apiSend('DELETE', 'nacos/v3/admin/cs/config/batch', params)
+      const targets = [...(hasTrial ? [{ addresses: [] }] : []), ...tags.map((tag) => ({ tag }))]
+      return targets.map((target) => ({ configId, target }))
+    })
+    const { stopped, failure } = await stopThenDelete(
+      releases,
+      ({ configId, target }) => sendGrayStop(configId, target).then(() => [target]),
+      () => deleteInBatches(nsId, rows),
+    )
+    if (failure !== undefined) {
+      throw new Error(texts.failedAfterStop(stopped.length, userErrorMessage(failure.error)))
     }
     clearConfigSelection()
     toast(texts.removedMany(rows.length))
@@ -71,4 +76,12 @@ export function BulkDeleteDialog({
       />
     </FormDialog>
   )
+}
+
+async function deleteInBatches(nsId: string, rows: readonly ConfigRow[]): Promise<void> {
+  for (let at = 0; at < rows.length; at += BATCH_SIZE) {
+    const ids = rows.slice(at, at + BATCH_SIZE).map(({ id }) => id)
+    const params = { namespaceId: nsId, ids: ids.join(',') }
+    await apiSend('DELETE', 'nacos/v3/admin/cs/config/batch', params)
+  }
 }

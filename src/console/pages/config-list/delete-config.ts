@@ -1,11 +1,12 @@
 import type { ConfigResponse, ConfigClientsResponse } from '../../../api/configs.ts'
 import { apiGet } from '../../api/client.ts'
-import { toastOnError } from '../../shell/error-toast.ts'
+import { toastOnError, userErrorMessage } from '../../shell/error-toast.ts'
 import { confirmDialog } from '../../shell/confirm-dialog.tsx'
 import { toast } from '../../shell/toast.tsx'
 import { grayReleasesOf, stopGrayReleases, type SavedGrayRelease } from './gray-releases.ts'
 import { CONFIG_API, fetchConfig, sendConfigDelete, type ConfigIdParams } from './publish.ts'
 import { restartGrayReleases, revertConfig } from './revert.ts'
+import { stopThenDelete } from './stop-then-delete.ts'
 import { configsTexts } from './texts.ts'
 
 /**
@@ -25,14 +26,23 @@ export async function confirmAndDeleteConfig(
     confirmText: texts.remove,
   })
   if (!isConfirmed) return false
-  const remove = async (): Promise<void> => {
+  const remove = async (): Promise<boolean> => {
     const before = await fetchConfig(configId)
-    // The server deletes only the formal release, and would keep serving the gray releases.
-    const stopped = await stopGrayReleases(configId, grayReleasesOf(before))
-    await sendConfigDelete(configId)
-    toast(texts.removed(name), () => void toastOnError(restore(configId, before, stopped)))
+    const { stopped, failure } = await stopThenDelete(
+      grayReleasesOf(before),
+      (release) => stopGrayReleases(configId, [release]),
+      () => sendConfigDelete(configId),
+    )
+    if (failure === undefined) {
+      toast(texts.removed(name), () => void toastOnError(restore(configId, before, stopped)))
+      return true
+    }
+    const undo = (): void => void toastOnError(restartGrayReleases(configId, before, stopped))
+    toast(texts.failedAfterStop(stopped.length, userErrorMessage(failure.error)), undo)
+    return false
   }
-  return toastOnError(remove())
+  const removal = remove()
+  return (await toastOnError(removal)) && removal
 }
 
 /**

@@ -79,6 +79,8 @@ export const configsTexts = defineTexts(
     removeText: (clients: number | undefined) =>
       `${describeImpact(clients, 'this config')} You can restore it from its history.`,
     stopsGray: 'Gray releases are stopped as well.',
+    failedAfterStop: (count: number, reason: string) =>
+      `Deletion failed after stopping ${count} gray release${count === 1 ? '' : 's'}. ${reason}`,
     removed: (name: string) => `${name} deleted`,
     restored: (name: string) => `${name} restored`,
     undone: 'Undo deletion',
@@ -145,6 +147,7 @@ export const configsTexts = defineTexts(
     removeText: (clients) =>
       `${describeImpactInChinese(clients, '此配置')}历史版本会保留，可用于恢复。`,
     stopsGray: '灰度发布也会一并停止。',
+    failedAfterStop: (count, reason) => `删除失败，但已停止 ${count} 个灰度发布。${reason}`,
     removed: (name) => `已删除 ${name}`,
     restored: (name) => `已恢复 ${name}`,
     undone: '撤销删除',

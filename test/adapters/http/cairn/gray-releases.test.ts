@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { md5 } from '../../../../src/kernel/hash.ts'
+import { asObjects } from '../../../../src/kernel/json.ts'
 import { eventually } from '../../../eventually.ts'
 import { HttpFixture } from '../fixture.ts'
 
@@ -71,5 +72,21 @@ test('the AI routes of Nacos report that they are not supported', async () => {
   await using fixture = new HttpFixture()
   for (const route of ['GET /nacos/v3/client/ai/skills', 'POST /nacos/v3/admin/ai/mcp']) {
     expect(await fixture.text(route)).toMatch(/^501 .*Cairn does not support the AI registries/)
+  }
+})
+
+test('changes that affect only gray releases are marked', async () => {
+  await using fixture = new HttpFixture()
+  await fixture.text(PUBLISH, `${APP}&content=old`)
+  await fixture.text(PUBLISH, `${APP}&content=red&tag=red`)
+  await fixture.text(`DELETE /nacos/v3/admin/cs/config?${APP}&tag=red`)
+  const gray = [{ field: 'gray', from: '', to: '' }]
+  for (const route of ['changes', 'history']) {
+    const { changes } = await fixture.json(`GET /cairn/v1/${route}`)
+    const configs = asObjects(changes).filter(({ subject }) => subject === 'config')
+    expect(
+      configs.map(({ edits }) => edits),
+      route,
+    ).toEqual([gray, gray, undefined])
   }
 })

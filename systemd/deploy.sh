@@ -194,7 +194,7 @@ exchange() {
   is_new=
   [ -e /etc/cairn/cairn.toml ] || is_new=yes
   logger -t cairn-deploy "$2 replaces '$before' with '$(version "$other")'"
-  if [ -n "$before" ] && ! is_on is-enabled && ! is_on is-active; then
+  if [ -n "$before" ] && ! is_on is-enabled && ! is_started; then
     swap
     systemctl daemon-reload
     emit 'the service was stopped and disabled, so it is not started'
@@ -223,13 +223,15 @@ exchange() {
 }
 
 is_on() { systemctl --quiet "$1" cairn.service; }
+# `is-active` fails while the server is still loading its data.
+is_started() { is_on is-active || [ "$(systemctl show -p ActiveState --value cairn.service)" = activating ]; }
 
 # Prints whichever tree has swap.sh, which earlier versions lack.
 swap_tree() { if [ -e $lib/swap.sh ]; then emit $lib; else emit "$other"; fi; }
 swap() { sh "$(swap_tree)/swap.sh" "$other"; }
 
 save() {
-  is_on is-active || return 0
+  is_started || return 0
   emit 'backing up the data'
   for _ in 1 2 3; do
     if timeout 60 $lib/cairn backup /var/lib/cairn/before-update.backup >/dev/null; then return 0; fi

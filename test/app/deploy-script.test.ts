@@ -15,12 +15,16 @@ beforeEach(() => {
   // The service is inactive, so only files change.
   const programs = { systemctl: 'case "$*" in *is-*) exit 1 ;; esac', logger: ':' }
   for (const [name, text] of Object.entries(programs)) {
-    writeFileSync(join(dir, 'bin', name), `#!/bin/sh\n${text}\n`, { mode: 0o755 })
+    addScript(join(dir, 'bin', name), text)
   }
 })
 afterEach(() => rmSync(dir, { recursive: true }))
 
 const treeAt = (ending: string): string => join(dir, `usr/lib/cairn${ending}`)
+
+function addScript(path: string, text: string): void {
+  writeFileSync(path, `#!/bin/sh\n${text}\n`, { mode: 0o755 })
+}
 
 function addTree(ending: string, version: string): void {
   mkdirSync(treeAt(ending))
@@ -73,4 +77,15 @@ test('a swap interrupted by a power failure does not affect the next one', () =>
   exchange('.new')
   expect([versionAt(''), versionAt('.old')]).toEqual(['3', '2'])
   expect(() => versionAt('.before')).toThrow('ENOENT')
+})
+
+test('a service that is still starting is backed up and restarted', () => {
+  addTree('', '2')
+  addTree('.new', '3')
+  const states = '*is-*) exit 1 ;; *ActiveState*) echo activating ;; *NRestarts*) echo 0 ;;'
+  addScript(join(dir, 'bin/systemctl'), `case "$*" in ${states} esac`)
+  addScript(join(dir, 'bin/sleep'), ':')
+  addScript(join(treeAt(''), 'cairn'), 'echo "old $1" >&2')
+  addScript(join(treeAt('.new'), 'cairn'), ':')
+  expect(exchange('.new')).toMatch(/^old backup$[^]*^starting 3$[^]*^end done$/m)
 })

@@ -25,7 +25,7 @@ import { isLoopbackOnly } from './listen-addresses.ts'
 import { answerPolicy } from './dns/settings.ts'
 import { HttpListeners } from './http.ts'
 import { BackupManager } from './backups.ts'
-import type { BridgeSubsystem } from './bridges.ts'
+import { createBridgeLoader } from './bridge-loader.ts'
 import { ClusterSubsystem } from './cluster.ts'
 import { DnsSubsystem } from './dns.ts'
 import { GrpcSubsystem } from './grpc.ts'
@@ -135,7 +135,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     await stop(false)
     throw error
   }
-  const reloadBridges = createBridgeLoader(engine, options.log)
+  const reloadBridges = createBridgeLoader(engine.bridges, options.log)
   let isStopping = false
   const loaded = loading.then(async () => {
     if (!isStopping) await reloadBridges(settings)
@@ -175,21 +175,6 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       await Promise.all([setTimeout(settings.server.drainMs), engine.bridges.handOver()])
       await stop(true)
     },
-  }
-}
-
-/** Returns a function that applies the bridge settings. It loads the code with the first bridge. */
-function createBridgeLoader(engine: Engine, log: Log): (settings: Settings) => Promise<void> {
-  let loading: Promise<BridgeSubsystem> | undefined
-  return async (settings) => {
-    if (loading === undefined && settings.bridge.length === 0) {
-      // Removes the instances that former bridges imported.
-      engine.bridges.retain(new Set())
-      return
-    }
-    loading ??= import('./bridges.ts').then((code) => new code.BridgeSubsystem(engine.bridges, log))
-    const bridges = await loading
-    bridges.reload(settings)
   }
 }
 

@@ -64,6 +64,7 @@ export class Audit implements EntryConsumer<AuditRecord | undefined> {
     operation: string,
     subject: string,
     outcome: MaybePromise<Outcome>,
+    details: { readonly query?: string } = {},
   ): MaybePromise<Outcome> {
     const log = (done: Outcome): void => {
       const { account, address: client } = grant
@@ -74,6 +75,7 @@ export class Audit implements EntryConsumer<AuditRecord | undefined> {
         account,
         client,
         result,
+        ...details,
       })
     }
     // The caller handles a rejection.

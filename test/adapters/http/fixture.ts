@@ -100,6 +100,7 @@ export class HttpFixture implements AsyncDisposable {
   readonly observed: string[] = []
   readonly faults: unknown[] = []
   readonly member: Engine
+  readonly telemetry: Record<'event' | 'count', typeof ignore> = { event: ignore, count: ignore }
   readonly admission: HttpAdmission
   readonly pushes: UdpPushes
   readonly server: FastifyInstance
@@ -123,7 +124,7 @@ export class HttpFixture implements AsyncDisposable {
 
   constructor(overrides: Partial<HttpDeps> = {}, store: DurableStore = new MemoryStore()) {
     const zones = new TableZones()
-    const telemetry = { event: ignore, count: ignore }
+    const { telemetry } = this
     this.member = createEngine(
       {
         clock: this.clock,

@@ -151,7 +151,10 @@ function testEndpoint({ checkTests, audit }: HttpDeps): AnyEndpoint {
       const address = request.address === undefined ? '' : ` ${addressOf(request.address)}`
       const subject = `${ref.namespace}/${ref.group}/${ref.name}${address}`
       const pending = checkTests.run(grant, request)
-      const { total, results } = await audit.log(grant, 'check_tested', subject, pending)
+      // A test can run any query with the stored password, and leaves no history entry.
+      const { checker } = request.input
+      const details = checker.type === 'MYSQL' ? { query: checker.command } : {}
+      const { total, results } = await audit.log(grant, 'check_tested', subject, pending, details)
       return jsonReply({
         total,
         results: results.map(({ ip, port, result }) =>

@@ -70,6 +70,15 @@ describe('POST /service/check/test', () => {
     expect(fixture.member.registry.snapshot.revision).toBe(revision)
   })
 
+  test('logs the query of a MySQL test', async () => {
+    await using fixture = new Fixture()
+    await fixture.add('10.0.0.1')
+    const event = vi.spyOn(fixture.telemetry, 'event')
+    await fixture.testCheck({ type: 'mysql', user: 'monitor', query: 'SELECT 2' })
+    const fields = expect.objectContaining({ what: 'check_tested', query: 'SELECT 2' })
+    expect(event).toHaveBeenCalledWith('info', 'audit', fields)
+  })
+
   test('sends a stored password only where the stored check sends it', async () => {
     await using fixture = new Fixture()
     await fixture.add('10.0.0.1')

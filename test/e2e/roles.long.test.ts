@@ -78,9 +78,11 @@ test('a superseded primary is reported, backed up and reinstated, and roles expi
   expect(await cli('why', 'db.nacos')).toMatch(
     / ROLE .*\n(?:.*\n)?.* 127\.0\.0\.1:\d+ .* superseded /,
   )
-  expect(JSON.parse(await cli('services', 'db', '-o', 'json'))).toMatchObject([
-    { healthy: 0, instances: 2 },
-  ])
+  // The second instance counts as healthy until several of its checks have failed.
+  await eventually(async () => {
+    const services: unknown = JSON.parse(await cli('services', 'db', '-o', 'json'))
+    expect(services).toMatchObject([{ healthy: 0, instances: 2 }])
+  })
 
   const backup = join(server.folder, 'backup.jsonl')
   expect(await runCairn(['backup', backup, '--server', server.url])).toMatchObject({ code: 0 })

@@ -214,7 +214,7 @@ function ProblemItem({ problem }: { problem: Problem }) {
   )
 }
 
-/** Returns a link to the details of a problem, or undefined if no page has any. */
+/** Returns the link to the page that explains a problem, or undefined if there is no such page. */
 function detailsLinkOf({ code, namespace, group, name }: Problem): string | undefined {
   if (/^(?:bridge|webhook)_/.test(code)) return linkTo(['integrations'])
   if (code === 'member_silent') return linkTo(['cluster'])

@@ -3,7 +3,7 @@ import { parseAccountName, parseRoleName } from '../../src/core/auth/ids.ts'
 import { parseRight } from '../../src/core/auth/permissions.ts'
 import { parseMemberName } from '../../src/core/cluster/ids.ts'
 import { parseCheck } from '../../src/core/registry/checkers/check-json.ts'
-import { FEATURE_LEVEL } from '../../src/core/registry/features.ts'
+import { FEATURE_LEVEL, LEVELS } from '../../src/core/registry/features.ts'
 import { DEFAULT_CLUSTER } from '../../src/core/registry/ids.ts'
 import { internalGrant } from '../../src/engine/auth/authorizer.ts'
 import { millis } from '../../src/kernel/brand.ts'
@@ -59,6 +59,15 @@ test('settings that an older member ignores are rejected', async () => {
     built.member.naming.updateSettings(DB, (before) => ({ ...before, overrides: [rule] })),
   ).toThrow(OLDER)
   expect(await setCheck(built, { type: 'http', port: 81 })).toMatchObject({ isChanged: true })
+})
+
+test('a member of 0.3.0 blocks only the features of later releases', async () => {
+  const built = await start({ level: LEVELS.V0_3, isUp: true })
+  expect(await setMetadata(built, { 'dns.route': 'a=b' })).toBe('updated')
+  expect(await setCheck(built, { type: 'redis' }, false)).toMatchObject({ isChanged: true })
+  const gate = built.member.featureGate
+  expect([gate?.supports(LEVELS.V0_3), gate?.supports(LEVELS.V0_4)]).toEqual([true, false])
+  expect(() => gate?.checkOperation('do this', LEVELS.V0_4)).toThrow(OLDER)
 })
 
 test('existing settings can be kept and removed while a member is older', async () => {

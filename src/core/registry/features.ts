@@ -6,43 +6,59 @@ import { isRoutingKey, STANDBY_KEY } from './routing.ts'
 import { DEFAULT_SETTINGS, type ServiceSettings } from './state.ts'
 
 /**
- * Identifies the settings that this version applies. Members that announce no level are at 0.
- * Level 1 adds DNS routing, service-level checks, the check types and options that Nacos lacks, and
- * user and role names outside ASCII.
+ * The feature level of each release that added something an older member would ignore or misread.
+ * Members that announce no level are at 0. A feature keeps the level of the release that added it.
  */
-export const FEATURE_LEVEL = 1
+export const LEVELS = {
+  /** DNS routing, service checks, checks that Nacos lacks, and account names outside ASCII. */
+  V0_3: 1,
+  V0_4: 2,
+} as const
+
+export type FeatureLevel = (typeof LEVELS)[keyof typeof LEVELS]
+
+/** The level that this version announces. */
+export const FEATURE_LEVEL: FeatureLevel = LEVELS.V0_4
+
+/** A setting that every member must support before it is stored. */
+export interface Feature {
+  /** Completes "cannot set …". */
+  readonly description: string
+  readonly level: FeatureLevel
+}
 
 const ADDRESS_KEYS: ReadonlySet<string> = new Set(['dns.cname', 'dns.ipv6'])
 
-/**
- * Describes a setting that the change adds or modifies and that a member at level 0 would ignore.
- * Returns undefined if there is none. Removing such a setting does not count.
- */
-export function newFeatureOf(change: AppliedChange): string | undefined {
+/** Returns the features that a change adds or modifies. Removing a feature does not count. */
+export function newFeaturesOf(change: AppliedChange): readonly Feature[] {
   if (change.kind === 'instance_put') {
     // A bridge copies what the remote registry has already accepted.
-    if (change.after.copiedFrom !== undefined) return undefined
+    if (change.after.copiedFrom !== undefined) return []
     const before = change.before?.metadata ?? NO_METADATA
-    return changedKey([STANDBY_KEY], before, change.after.metadata)
+    return changedKeys([STANDBY_KEY], before, change.after.metadata)
   }
-  if (change.kind !== 'service_put') return undefined
+  if (change.kind !== 'service_put') return []
   const { before = DEFAULT_SETTINGS, settings: after } = change
+  const features: Feature[] = []
   if (after.check !== undefined && !isSameChecker(before.check, after.check)) {
-    return 'a check for the whole service'
+    features.push({ description: 'a check for the whole service', level: LEVELS.V0_3 })
+    features.push(...checkFeatures(after.check))
   }
   for (const [name, { checker }] of after.clusters) {
-    if (isNewCheck(checker) && !isSameChecker(before.clusters.get(name)?.checker, checker)) {
-      return `this ${checker.type.toLowerCase()} check`
+    if (!isSameChecker(before.clusters.get(name)?.checker, checker)) {
+      features.push(...checkFeatures(checker))
     }
   }
-  if (after.overrides !== before.overrides) {
-    const existing = standbyOverrides(before)
-    if (!standbyOverrides(after).isSubsetOf(existing)) return `the metadata key ${STANDBY_KEY}`
+  if (
+    after.overrides !== before.overrides &&
+    !standbyOverrides(after).isSubsetOf(standbyOverrides(before))
+  ) {
+    features.push(keyFeature(STANDBY_KEY))
   }
   const keys = [...after.metadata.keys()].filter(
     (key) => isRoutingKey(key) || ADDRESS_KEYS.has(key),
   )
-  return changedKey(keys, before.metadata, after.metadata)
+  return [...features, ...changedKeys(keys, before.metadata, after.metadata)]
 }
 
 /** Identifies the address-scoped overrides that set the standby key, with their values. */
@@ -55,16 +71,21 @@ function standbyOverrides({ overrides = [] }: ServiceSettings): ReadonlySet<stri
   )
 }
 
-function changedKey(
+function changedKeys(
   keys: readonly string[],
   before: Metadata,
   after: Metadata,
-): string | undefined {
-  const key = keys.find((name) => after.has(name) && after.get(name) !== before.get(name))
-  return key && `the metadata key ${key}`
+): readonly Feature[] {
+  return keys.filter((key) => after.has(key) && after.get(key) !== before.get(key)).map(keyFeature)
 }
 
-function isNewCheck(checker: Checker): boolean {
+function keyFeature(key: string): Feature {
+  return { description: `the metadata key ${key}`, level: LEVELS.V0_3 }
+}
+
+function checkFeatures(checker: Checker): readonly Feature[] {
   const { intervalMs, timeoutMs, rise, fall, port } = checker
-  return isExtended(checker) || (intervalMs ?? timeoutMs ?? rise ?? fall ?? port) !== undefined
+  const hasOptions = (intervalMs ?? timeoutMs ?? rise ?? fall ?? port) !== undefined
+  if (!isExtended(checker) && !hasOptions) return []
+  return [{ description: `this ${checker.type.toLowerCase()} check`, level: LEVELS.V0_3 }]
 }

@@ -36,6 +36,7 @@ import {
   type ApiKey,
 } from '../../core/auth/state.ts'
 import type { EntryChange } from '../../core/store/write.ts'
+import { LEVELS, type FeatureLevel } from '../../core/registry/features.ts'
 import { CairnError, invalid } from '../../kernel/errors.ts'
 import type { Grant } from './authorizer.ts'
 import type { AdminAction, ChangePassword } from './actions.ts'
@@ -77,7 +78,9 @@ export interface AccountAdminDeps {
   readonly audit: Pick<Audit, 'write'>
   readonly clock: Pick<EngineClock, 'wall'>
   /** Rejects operations that an older member does not support. Undefined if standalone. */
-  readonly featureGate?: { checkOperation(operation: string): void } | undefined
+  readonly featureGate?:
+    | { checkOperation(operation: string, level: FeatureLevel): void }
+    | undefined
 }
 
 const STAMP_BYTES = 8
@@ -341,7 +344,8 @@ export class AccountAdmin {
   /** Throws `conflict` if an older member could not read a record that holds one of the names. */
   #checkReadable(...names: readonly (AccountName | RoleName)[]): void {
     const name = names.find((candidate) => !isAsciiName(candidate))
-    if (name !== undefined) this.#deps.featureGate?.checkOperation(`use the non-ASCII name ${name}`)
+    if (name === undefined) return
+    this.#deps.featureGate?.checkOperation(`use the non-ASCII name ${name}`, LEVELS.V0_3)
   }
 
   async #hash(password: string): Promise<string> {

@@ -1,4 +1,4 @@
-import { FEATURE_LEVEL, newFeatureOf } from '../../core/registry/features.ts'
+import { newFeaturesOf, type FeatureLevel } from '../../core/registry/features.ts'
 import type { MemberName } from '../../core/cluster/ids.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
 import type { EntryChange } from '../../core/store/write.ts'
@@ -59,28 +59,36 @@ export class FeatureGate implements EntryConsumer<EntryChange>, Disposable {
   /** Throws `conflict`, naming the member, if a change needs a version that a member may lack. */
   check(changes: readonly AppliedChange[]): void {
     for (const change of changes) {
-      const feature = newFeatureOf(change)
-      if (feature === undefined) continue
-      this.checkOperation(`set ${feature}`)
-      return
+      for (const { description, level } of newFeaturesOf(change)) {
+        this.checkOperation(`set ${description}`, level)
+      }
     }
   }
 
-  /** Throws `conflict`, naming the operation and the member, if a member may be older. */
-  checkOperation(operation: string): void {
-    const obstacles = this.#deps.features.others.flatMap((name) => this.#obstacle(name) ?? [])
+  /** Returns true if every member is known to have reached the level. */
+  supports(level: FeatureLevel): boolean {
+    return this.#obstacles(level).length === 0
+  }
+
+  /** Throws `conflict`, naming the operation and the member, if a member may be below the level. */
+  checkOperation(operation: string, level: FeatureLevel): void {
+    const obstacles = this.#obstacles(level)
     if (obstacles.length === 0) return
     throw new CairnError('conflict', `cannot ${operation}: ${obstacles.join('; ')}`)
   }
 
-  #obstacle(name: MemberName): string | undefined {
+  #obstacles(needed: FeatureLevel): readonly string[] {
+    return this.#deps.features.others.flatMap((name) => this.#obstacle(name, needed) ?? [])
+  }
+
+  #obstacle(name: MemberName, needed: FeatureLevel): string | undefined {
     const { features } = this.#deps
     const stored = features.isConnected(name) ? undefined : this.#stored.get(this.prefix + name)
     const levels = [features.featureLevelOf(name), stored].filter((level) => level !== undefined)
     if (levels.length === 0) {
       return `member ${name} is unreachable and may run an older version (start or remove it)`
     }
-    if (Math.min(...levels) >= FEATURE_LEVEL) return undefined
+    if (Math.min(...levels) >= needed) return undefined
     return `member ${name} runs an older version of Cairn (upgrade it first)`
   }
 

@@ -1,7 +1,7 @@
 import type { RegistryService } from '../../registry/state.ts'
 import { BLOCK, BLOCK_FLAG } from '../table/layout.ts'
 import type { BlockBuilder } from './block-builder.ts'
-import { protocolToken } from './candidates.ts'
+import { protocolToken } from './record-targets.ts'
 
 /** The `protocol` of instances whose service follows the rules of `mongodb+srv://`. */
 const PROTOCOL = 'mongodb'

@@ -23,15 +23,8 @@ import {
   type AnswerPolicy,
 } from './answer-policy.ts'
 import type { BlockBuilder } from './block-builder.ts'
-import {
-  chooseCandidates,
-  dnsSideOf,
-  mergeByAddress,
-  protocolToken,
-  type Candidates,
-  type MergedHosts,
-  type WeightedAddresses,
-} from './candidates.ts'
+import { chooseCandidates, dnsSideOf, type Candidates } from './candidates.ts'
+import { mergeByAddress, protocolToken, type MergedHosts, type WeightedAddresses } from './record-targets.ts'
 import { buildCnames, usesMixedCnames, type NamingOptions } from './cname-targets.ts'
 import { buildInstanceRows, type RowOptions } from './instance-rows.ts'
 import { metadataIPv6Of, usesMetadataIPv6 } from './metadata-ipv6.ts'

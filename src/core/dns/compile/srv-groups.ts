@@ -2,7 +2,7 @@ import type { Instance } from '../../registry/instance.ts'
 import { latin1 } from '../name.ts'
 import { SECTION, SRV_SET } from '../table/layout.ts'
 import type { BlockBuilder } from './block-builder.ts'
-import { protocolToken } from './candidates.ts'
+import { protocolToken } from './record-targets.ts'
 
 /**
  * An SRV record that has been written to a service's compiled data. `record` is its offset there.

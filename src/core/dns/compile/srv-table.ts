@@ -4,7 +4,7 @@ import { CLASS, TYPE } from '../protocol.ts'
 import { SECTION, SRV } from '../table/layout.ts'
 import { ipv4ToNumber, isPublishableHost, parseNonIPv4Host } from './address.ts'
 import type { BlockBuilder } from './block-builder.ts'
-import { mergeTargets, srvScale, srvWeight, type SrvTarget } from './candidates.ts'
+import { mergeTargets, srvScale, srvWeight, type SrvTarget } from './record-targets.ts'
 import { buildSrvGroups, fillSrvTable, reserveSrvTable, type SrvRow } from './srv-groups.ts'
 
 /** SRV priority of failover instances in another data centre. */

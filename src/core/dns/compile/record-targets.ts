@@ -1,0 +1,174 @@
+import type { Instance, Metadata } from '../../registry/instance.ts'
+import { LABEL_MAX } from '../name.ts'
+import { ipv4ToNumber, parseNonIPv4Host } from './address.ts'
+import { metadataIPv6Of } from './metadata-ipv6.ts'
+
+/** The distinct addresses of one IP family, each with the summed weight of its instances. */
+export interface WeightedAddresses {
+  /** The addresses, in instance order. */
+  readonly hosts: string[]
+  readonly weights: number[]
+}
+
+export interface MergedHosts {
+  readonly v4: WeightedAddresses
+  readonly v6: WeightedAddresses
+  /** The instances whose host is not an IP address. */
+  readonly named: readonly Instance[]
+}
+
+/**
+ * Groups instances by IP address and sums their weights. `chosen` must be sorted by host, so that
+ * equal IPv4 addresses are adjacent. IPv6 addresses are matched through a map, because one address
+ * can be written in several ways. If `isDualStack`, addresses from `IPv6` metadata count too.
+ */
+export function mergeByAddress(chosen: readonly Instance[], isDualStack: boolean): MergedHosts {
+  const named: Instance[] = []
+  const v4: WeightedAddresses = { hosts: [], weights: [] }
+  const v6: WeightedAddresses = { hosts: [], weights: [] }
+  /** Index of each IPv6 address in `v6`. */
+  let v6Indexes: Map<string, number> | undefined
+  for (const instance of chosen) {
+    const { weight } = instance
+    let ip: string | undefined = instance.ip
+    if (ipv4ToNumber(ip) >= 0) {
+      const last = v4.hosts.length - 1
+      addWeight(v4, v4.hosts[last] === ip ? last : -1, ip, weight)
+      ip = isDualStack ? metadataIPv6Of(instance) : undefined
+      if (ip === undefined) continue
+    }
+    const parsed = parseNonIPv4Host(ip)
+    if (parsed.family !== 6) {
+      named.push(instance)
+      continue
+    }
+    v6Indexes ??= new Map()
+    const existing = v6Indexes.get(parsed.label)
+    if (existing === undefined) v6Indexes.set(parsed.label, v6.hosts.length)
+    addWeight(v6, existing ?? -1, ip, weight)
+  }
+  return { v4, v6, named }
+}
+
+function addWeight(
+  { hosts, weights }: WeightedAddresses,
+  at: number,
+  ip: string,
+  weight: number,
+): void {
+  if (at >= 0) {
+    weights[at] = (weights[at] ?? 0) + weight
+    return
+  }
+  hosts.push(ip)
+  weights.push(weight)
+}
+
+/** One SRV record to build. Its port, protocol and cluster come from the instance. */
+export interface SrvTarget {
+  readonly instance: Instance
+  /** Number that identifies the host. Targets on the same host share it. */
+  readonly hostIndex: number
+  weight: number
+}
+
+/**
+ * Merges instances into one SRV target per host, port and protocol, and sums their weights. Without
+ * merging, resolvers would discard the duplicate records (RFC 2181 §5) and their weight.
+ * `instances` must be sorted, so that duplicates with an IPv4 address are adjacent.
+ */
+export function mergeTargets(instances: readonly Instance[]): readonly SrvTarget[] {
+  const targets: SrvTarget[] = []
+  /**
+   * Targets whose host is an IPv6 address or hostname. The key `host port protocol` finds a
+   * duplicate target, and the key `host` finds the first target on that host.
+   */
+  const byKey = new Map<string, SrvTarget>()
+  for (const instance of instances) {
+    const { ip, port, metadata, weight } = instance
+    const last = targets.at(-1)
+    if (last !== undefined && isSameTarget(last.instance, instance)) {
+      last.weight += weight
+      continue
+    }
+    if (ipv4ToNumber(ip) >= 0) {
+      targets.push({
+        instance,
+        hostIndex: last?.instance.ip === ip ? last.hostIndex : targets.length,
+        weight,
+      })
+      continue
+    }
+    const name = hostId(ip)
+    const id = `${name} ${port} ${protocolToken(metadata) ?? ''}`
+    const existing = byKey.get(id)
+    if (existing !== undefined) {
+      existing.weight += weight
+      continue
+    }
+    const first = byKey.get(name)
+    const target = { instance, hostIndex: first?.hostIndex ?? targets.length, weight }
+    if (first === undefined) byKey.set(name, target)
+    byKey.set(id, target)
+    targets.push(target)
+  }
+  return targets
+}
+
+function isSameTarget(a: Instance, b: Instance): boolean {
+  if (a.ip !== b.ip || a.port !== b.port) return false
+  return protocolToken(a.metadata) === protocolToken(b.metadata)
+}
+
+/**
+ * Returns a key that is equal for hosts that DNS treats as the same: notations of one IPv6 address,
+ * or names that differ in case.
+ */
+function hostId(host: string): string {
+  const parsed = parseNonIPv4Host(host)
+  return parsed.family === 6 ? parsed.label : host.toLowerCase().replace(/\.$/, '')
+}
+
+/** Maximum SRV weight, a 16-bit integer (RFC 2782). */
+const SRV_WEIGHT_MAX = 65_535
+
+/**
+ * Returns the factor that converts Nacos weights to SRV weights. It is the largest of 1, 2, 5, 10,
+ * 20 … that keeps all weights within 16 bits. SRV weights should be large, because HAProxy divides
+ * them by 256 and would otherwise lose their ratios. If all weights are equal, the factor makes
+ * each weight 1.
+ */
+export function srvScale(weights: readonly number[]): number {
+  // Use a loop, because the instance count may exceed the limit on spread arguments.
+  let max = 0
+  for (const weight of weights) max = Math.max(max, weight)
+  if (weights.every((weight) => weight === max)) return 1 / max
+  const largest = SRV_WEIGHT_MAX / max
+  const power = 10 ** Math.floor(Math.log10(largest))
+  return power * ([5, 2].find((step) => step * power <= largest) ?? 1)
+}
+
+/**
+ * Scales an instance weight to an SRV weight. The result is at least 1, because SRV weight 0 means
+ * "almost never" and instances with Nacos weight 0 were already excluded.
+ */
+export function srvWeight(weight: number, scale: number): number {
+  return Math.max(1, Math.min(SRV_WEIGHT_MAX, Math.round(weight * scale)))
+}
+
+/**
+ * Maximum length of a protocol name such as `http`, so that it fits in a DNS label with a leading
+ * `_`.
+ */
+const TOKEN_MAX: number = LABEL_MAX - 1
+
+/**
+ * Returns the lower-case protocol that an instance declares in its metadata. For example, `http`
+ * makes the instance match `_http._tcp` queries. Returns undefined if no protocol is declared or it
+ * is too long for a label.
+ */
+export function protocolToken(metadata: Metadata): string | undefined {
+  if (metadata.size === 0) return undefined
+  const token = metadata.get('protocol') || metadata.get('dns.srv')
+  return token && token.length <= TOKEN_MAX ? token.toLowerCase() : undefined
+}

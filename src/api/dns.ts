@@ -1,6 +1,6 @@
 import type { InvalidMetadataJson, OverrideJson, RouteJson } from './services.ts'
 import type { DenialReason } from '../core/auth/denial-reason.ts'
-import type { InstanceCause, InstanceReason, NoCnameCause } from '../core/dns/why/reasons.ts'
+import type { InstanceCause, InstanceReason, NoCnameCause } from '../core/routing/reasons.ts'
 
 /**
  * Response of `GET dns/explain?name=&type=&client=&typed=&limit=`: the DNS answer that a client

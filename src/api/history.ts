@@ -1,6 +1,6 @@
 import type { ExplainedInstance } from './dns.ts'
 import type { RouteJson } from './services.ts'
-import type { InstanceCause, InstanceReason } from '../core/dns/why/reasons.ts'
+import type { InstanceCause, InstanceReason } from '../core/routing/reasons.ts'
 import type { ChangeType, ChangeSubject, FieldEdit } from '../core/history/change-types.ts'
 
 /**

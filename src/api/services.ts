@@ -1,5 +1,5 @@
 import type { RouteSummary } from '../core/registry/route-summary.ts'
-import type { InstanceReason } from '../core/dns/why/reasons.ts'
+import type { InstanceReason } from '../core/routing/reasons.ts'
 import type { DenialReason } from '../core/auth/denial-reason.ts'
 
 /**

@@ -1,4 +1,4 @@
-import { DEFAULT_POLICY, type AnswerPolicy } from '../core/dns/compile/answer-policy.ts'
+import { DEFAULT_POLICY, type AnswerPolicy } from '../core/routing/answer-policy.ts'
 import type { ServiceRef } from '../core/registry/state.ts'
 import type { Millis } from '../kernel/brand.ts'
 import { Authorizer } from './auth/authorizer.ts'

@@ -12,6 +12,7 @@ export interface Layer {
 
 const KERNEL = 'src/kernel/'
 const REGISTRY = 'src/core/registry/'
+const ROUTING = 'src/core/routing/'
 /** The response types of `/cairn/v1`. */
 const API = 'src/api/'
 const ADAPTER: Layer = { imports: [KERNEL, 'src/core/', 'src/engine/ports.ts'] }
@@ -41,7 +42,7 @@ const DNS = 'src/core/dns/'
 function dns(...folders: readonly string[]): Layer {
   const shared = ['name.ts', 'labels.ts', 'protocol.ts', 'counters.ts']
   const below = [...shared, ...folders.map((folder) => `${folder}/`)]
-  return { imports: [KERNEL, REGISTRY, ...below.map((path) => DNS + path)] }
+  return { imports: [KERNEL, REGISTRY, ROUTING, ...below.map((path) => DNS + path)] }
 }
 
 /** Returns a layer that may import the top-level files of `engine` and the given modules. */
@@ -70,6 +71,7 @@ const HTTP_BASE = ['*', 'messages/']
 export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/kernel/': { imports: [] },
   'src/core/registry/': { imports: [KERNEL] },
+  [ROUTING]: { imports: [KERNEL, REGISTRY] },
   'src/core/store/': { imports: [KERNEL] },
   'src/core/config/': { imports: [KERNEL, REGISTRY, 'src/core/store/'] },
   'src/core/health/': { imports: [KERNEL, REGISTRY] },
@@ -119,18 +121,18 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
     'forward',
     'answer',
   ),
-  'src/core/history/': { imports: [KERNEL, REGISTRY, DNS] },
-  'src/core/notify/': { imports: [KERNEL, REGISTRY, DNS] },
+  'src/core/history/': { imports: [KERNEL, REGISTRY, ROUTING, DNS] },
+  'src/core/notify/': { imports: [KERNEL, REGISTRY, ROUTING, DNS] },
   'src/core/nacos/': {
     imports: [KERNEL, REGISTRY, 'src/core/cluster/', 'src/core/config/'],
   },
-  'src/core/definitions/': { imports: [KERNEL, REGISTRY, DNS, 'src/core/nacos/'] },
+  'src/core/definitions/': { imports: [KERNEL, REGISTRY, ROUTING, DNS, 'src/core/nacos/'] },
   // The console's type check includes these files, so they must not depend on Node.
   [API]: {
     imports: [],
     types: [
       'src/core/auth/denial-reason.ts',
-      'src/core/dns/why/reasons.ts',
+      'src/core/routing/reasons.ts',
       'src/core/history/change-types.ts',
       'src/core/registry/route-summary.ts',
     ],
@@ -175,7 +177,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/adapters/dns/': { ...PROTOCOL_SERVER, imports: [...PROTOCOL_SERVER.imports, LIBC, SYSTEMD] },
   // The data plane, which keeps answering from its own data even if the engine is down.
   'src/adapters/dns/worker.ts': {
-    imports: [KERNEL, REGISTRY, 'src/core/dns/', 'src/adapters/dns/', TLS, LIBC, SYSTEMD],
+    imports: [KERNEL, REGISTRY, ROUTING, 'src/core/dns/', 'src/adapters/dns/', TLS, LIBC, SYSTEMD],
   },
   'src/adapters/http/messages/': http(),
   'src/adapters/http/admission/': http('messages/'),

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { DRAINING_TTL } from '../../src/core/dns/compile/answer-policy.ts'
+import { DRAINING_TTL } from '../../src/core/routing/answer-policy.ts'
 import { DEFAULT_SETTINGS } from '../../src/core/registry/state.ts'
 import { createEngine } from '../../src/engine/engine.ts'
 import type { ZonePublisher } from '../../src/engine/ports.ts'

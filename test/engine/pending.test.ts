@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { chooseCandidates } from '../../src/core/dns/compile/candidates.ts'
+import { chooseCandidates } from '../../src/core/routing/candidates.ts'
 import { parseCheck } from '../../src/core/registry/checkers/check-json.ts'
 import { encodeInstanceRecord, readInstanceRecord } from '../../src/core/registry/records.ts'
 import { isReportedHealthy } from '../../src/core/registry/select.ts'

@@ -2,7 +2,7 @@ import { readMultipartFields, readMultipartParts } from '../../src/adapters/http
 import { urlPathOf } from '../../src/adapters/http/messages/request.ts'
 import { matchesCriteria } from '../../src/core/config/search.ts'
 import { parseNonIPv4Host } from '../../src/core/dns/compile/address.ts'
-import { configuredAnswers, configuredTtl } from '../../src/core/dns/compile/answer-policy.ts'
+import { configuredAnswers, configuredTtl } from '../../src/core/routing/answer-policy.ts'
 import { parseName } from '../../src/core/dns/name.ts'
 import { isStrictUpdater } from '../../src/core/nacos/user-agent.ts'
 import { countJsonValues } from '../../src/core/nacos/json.ts'

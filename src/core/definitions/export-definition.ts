@@ -1,7 +1,7 @@
 import { formatAddress } from '../../kernel/address.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { JsonObject } from '../../kernel/json.ts'
-import { findMetadataErrors } from '../dns/compile/metadata-errors.ts'
+import { findMetadataErrors } from '../routing/metadata-errors.ts'
 import { checkToJson, parseCheck } from '../registry/checkers/check-json.ts'
 import { passwordOf, type Checker } from '../registry/checkers/checker.ts'
 import { ownCheckerOf } from '../registry/clusters.ts'

@@ -4,7 +4,7 @@ import { closestName } from '../../kernel/edit-distance.ts'
 import { CairnError, invalid } from '../../kernel/errors.ts'
 import { parseIpBytes } from '../../kernel/ip.ts'
 import { isObject, type JsonObject } from '../../kernel/json.ts'
-import { findMetadataErrors } from '../dns/compile/metadata-errors.ts'
+import { findMetadataErrors } from '../routing/metadata-errors.ts'
 import { validateMetadata, type MetadataLimits } from '../nacos/parse-metadata.ts'
 import { CHECK_OPTIONS, parseCheck, parseCheckOptions } from '../registry/checkers/check-json.ts'
 import {

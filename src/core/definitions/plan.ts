@@ -1,6 +1,6 @@
 import { formatAddress } from '../../kernel/address.ts'
 import { CairnError, invalid } from '../../kernel/errors.ts'
-import { findRejectedMetadata } from '../dns/compile/metadata-errors.ts'
+import { findRejectedMetadata } from '../routing/metadata-errors.ts'
 import { validateMetadata, type MetadataLimits } from '../nacos/parse-metadata.ts'
 import { hasRoleCheck } from '../registry/clusters.ts'
 import { DEFAULT_CLUSTER, instanceKey, type InstanceKey } from '../registry/ids.ts'

@@ -1,17 +1,12 @@
-import { INSTANCE_REASONS, type InstanceReason } from '../dns/why/reasons.ts'
-import { isProtectionActive } from '../dns/compile/candidates.ts'
-import {
-  planRoute,
-  routedInstances,
-  summarizeRoute,
-  type Routable,
-} from '../dns/compile/route-plan.ts'
+import { INSTANCE_REASONS, type InstanceReason } from '../routing/reasons.ts'
+import { isProtectionActive } from '../routing/candidates.ts'
+import { planRoute, routedInstances, summarizeRoute, type Routable } from '../routing/route-plan.ts'
 import {
   isInclusionReason,
   reasonForInactiveSide,
   reasonForStatus,
 } from '../dns/why/instance-reason.ts'
-import { isCandidate, isHealthy, statusRank } from '../dns/table/instance-status.ts'
+import { isCandidate, isHealthy, statusRank } from '../routing/instance-status.ts'
 import { NO_METADATA } from '../registry/instance.ts'
 import type { InstanceRole } from '../registry/roles.ts'
 import type { RouteSummary } from '../registry/route-summary.ts'

@@ -1,4 +1,4 @@
-import { INSTANCE_STATUS, instanceStatusOf } from '../dns/table/instance-status.ts'
+import { INSTANCE_STATUS, instanceStatusOf } from '../routing/instance-status.ts'
 import { DEFAULT_CLUSTER } from '../registry/ids.ts'
 import { leaseKindOf, type Instance, type Metadata, type Override } from '../registry/instance.ts'
 import {

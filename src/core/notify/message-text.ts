@@ -1,5 +1,5 @@
-import { describeCause } from '../dns/why/cause.ts'
-import type { InstanceCause } from '../dns/why/reasons.ts'
+import { describeCause } from '../routing/cause.ts'
+import type { InstanceCause } from '../routing/reasons.ts'
 import type { EventNotification, NotificationEvent } from './notification.ts'
 
 /** Maximum length of a name in a chat message. */

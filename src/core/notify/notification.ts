@@ -1,4 +1,4 @@
-import type { InstanceCause } from '../dns/why/reasons.ts'
+import type { InstanceCause } from '../routing/reasons.ts'
 
 /** The events that webhooks can subscribe to, as named in the settings. */
 export const NOTIFICATION_EVENTS = [

@@ -1,5 +1,5 @@
 import { asObject, parseJson, asString, type JsonObject } from '../../kernel/json.ts'
-import { readCause } from '../dns/why/cause.ts'
+import { readCause } from '../routing/cause.ts'
 import { readServiceKey, serviceRecordKey } from '../registry/records.ts'
 import type { ServiceRef } from '../registry/state.ts'
 import { NOTIFICATION_EVENTS, type EventNotification } from './notification.ts'

@@ -1,9 +1,5 @@
 import { millis, type Millis } from '../../kernel/brand.ts'
-import {
-  DRAINING_TTL,
-  longestTtl,
-  type AnswerPolicy,
-} from '../../core/dns/compile/answer-policy.ts'
+import { DRAINING_TTL, longestTtl, type AnswerPolicy } from '../../core/routing/answer-policy.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import {

@@ -1,4 +1,4 @@
-import { findRejectedMetadata } from '../../core/dns/compile/metadata-errors.ts'
+import { findRejectedMetadata } from '../../core/routing/metadata-errors.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import type { Metadata } from '../../core/registry/instance.ts'
 import { invalid } from '../../kernel/errors.ts'

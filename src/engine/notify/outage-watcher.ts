@@ -1,5 +1,5 @@
-import { isHealthy, instanceStatusOf } from '../../core/dns/table/instance-status.ts'
-import { causeOfChange } from '../../core/dns/why/cause.ts'
+import { isHealthy, instanceStatusOf } from '../../core/routing/instance-status.ts'
+import { causeOfChange } from '../../core/routing/cause.ts'
 import { FlapDetector } from '../../core/notify/flap-detector.ts'
 import type { EventNotification } from '../../core/notify/notification.ts'
 import { Outages } from '../../core/notify/outage-debouncer.ts'

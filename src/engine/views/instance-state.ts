@@ -1,5 +1,5 @@
 import type { InstanceStateCode, StateReason } from '../../api/services.ts'
-import { instanceStatusOf, INSTANCE_STATUS } from '../../core/dns/table/instance-status.ts'
+import { instanceStatusOf, INSTANCE_STATUS } from '../../core/routing/instance-status.ts'
 import { leaseKindOf, type Instance } from '../../core/registry/instance.ts'
 
 /**

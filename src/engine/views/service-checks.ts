@@ -1,5 +1,5 @@
-import { causeOfInstance } from '../../core/dns/why/cause.ts'
-import type { InstanceCause } from '../../core/dns/why/reasons.ts'
+import { causeOfInstance } from '../../core/routing/cause.ts'
+import type { InstanceCause } from '../../core/routing/reasons.ts'
 import { rolesOf, type InstanceRole } from '../../core/registry/roles.ts'
 import type { CheckResult } from '../../core/health/check-log.ts'
 import type { ProbeResult } from '../../core/health/check.ts'

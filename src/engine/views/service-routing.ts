@@ -1,5 +1,5 @@
 import type { InvalidMetadataJson, RouteJson } from '../../api/services.ts'
-import { findMetadataErrors } from '../../core/dns/compile/metadata-errors.ts'
+import { findMetadataErrors } from '../../core/routing/metadata-errors.ts'
 import { NAME_PREFIX, routingOf } from '../../core/registry/routing.ts'
 import type { RegistryService } from '../../core/registry/state.ts'
 import type { ZonePublisher } from '../ports.ts'

@@ -14,7 +14,7 @@ import {
   buildBloomFilter,
   mightContain,
 } from '../../../src/core/history/bloom-filter.ts'
-import { INSTANCE_STATUS } from '../../../src/core/dns/table/instance-status.ts'
+import { INSTANCE_STATUS } from '../../../src/core/routing/instance-status.ts'
 import { parseBridgeName, parseHost, parseWeight } from '../../../src/core/registry/ids.ts'
 import { millis } from '../../../src/kernel/brand.ts'
 import { instance, ref } from '../registry/build.ts'

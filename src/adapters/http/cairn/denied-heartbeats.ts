@@ -1,8 +1,8 @@
 import { DENIAL_REASONS, type DenialReason } from '../../../core/auth/denial-reason.ts'
 import type { Explanation } from '../../../core/dns/explain/explainer.ts'
 import type { ExplainedInstance } from '../../../api/dns.ts'
-import { REASON_TEXT } from '../../../core/dns/why/reason-text.ts'
-import type { InstanceReason } from '../../../core/dns/why/reasons.ts'
+import { REASON_TEXT } from '../../../core/routing/reason-text.ts'
+import type { InstanceReason } from '../../../core/routing/reasons.ts'
 import { splitGroupedName } from '../../../core/registry/ids.ts'
 import type { DeniedHeartbeats } from '../../../engine/auth/denied-heartbeats.ts'
 

@@ -3,10 +3,10 @@ import {
   causeOfStatus,
   describeCause,
   describeReason,
-} from '../../../core/dns/why/cause.ts'
-import type { InstanceCause } from '../../../core/dns/why/reasons.ts'
+} from '../../../core/routing/cause.ts'
+import type { InstanceCause } from '../../../core/routing/reasons.ts'
 import { reasonForStatus } from '../../../core/dns/why/instance-reason.ts'
-import { isHealthy } from '../../../core/dns/table/instance-status.ts'
+import { isHealthy } from '../../../core/routing/instance-status.ts'
 import type { MergedPastAnswer } from '../../../core/history/merge.ts'
 import type { HistoryRecord, PastInstance } from '../../../core/history/record.ts'
 import { ROLE_FIELD, ROLES_UNKNOWN } from '../../../core/history/routing-fields.ts'

@@ -1,5 +1,5 @@
 import { METADATA_KEYS } from '../../../core/definitions/definition.ts'
-import { findMetadataErrors } from '../../../core/dns/compile/metadata-errors.ts'
+import { findMetadataErrors } from '../../../core/routing/metadata-errors.ts'
 import { NAME_PREFIX } from '../../../core/registry/routing.ts'
 import { invalid } from '../../../kernel/errors.ts'
 import { didYouMean } from '../../settings/suggest.ts'

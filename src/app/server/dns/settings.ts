@@ -3,7 +3,7 @@ import { expandWildcards, localNets } from '../../../adapters/dns/local-addresse
 import type { DnsWorkerPoolOptions } from '../../../adapters/dns/worker-pool.ts'
 import type { UdpSettings } from '../../../adapters/dns/worker-data.ts'
 import { parseIpBytes } from '../../../kernel/ip.ts'
-import type { AnswerPolicy, NamespacePolicy } from '../../../core/dns/compile/answer-policy.ts'
+import type { AnswerPolicy, NamespacePolicy } from '../../../core/routing/answer-policy.ts'
 import type { ZoneTableSettings } from '../../../core/dns/compile/zone-table.ts'
 import { parseName } from '../../../core/dns/name.ts'
 import type { NamespaceId } from '../../../core/registry/ids.ts'

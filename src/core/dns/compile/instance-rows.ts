@@ -1,5 +1,5 @@
 import type { Instance } from '../../registry/instance.ts'
-import { instanceStatusOf } from '../table/instance-status.ts'
+import { instanceStatusOf } from '../../routing/instance-status.ts'
 import { ROW, ROW_EXCLUDED, ROW_FAMILY, ROW_FAILOVER, SERVICE } from '../table/layout.ts'
 import { ipv4ToNumber, parseNonIPv4Host, pushAddress } from './address.ts'
 import type { BlockBuilder } from './block-builder.ts'

@@ -2,9 +2,9 @@ import type { Instance } from '../../registry/instance.ts'
 import { DEFAULT_ROUTE } from '../../registry/routing.ts'
 import type { RegistryService } from '../../registry/state.ts'
 import type { BlockBuilder } from './block-builder.ts'
-import { findMetadataErrors } from './metadata-errors.ts'
+import { findMetadataErrors } from '../../routing/metadata-errors.ts'
 import { pushPair } from './node-block.ts'
-import { summarizeRoute, type RoutePlan } from './route-plan.ts'
+import { summarizeRoute, type RoutePlan } from '../../routing/route-plan.ts'
 
 /**
  * Appends the strings with which `_why` describes a name's routing, preceded by their total length.

@@ -21,10 +21,15 @@ import {
   effectiveTtl,
   configuredLocality,
   type AnswerPolicy,
-} from './answer-policy.ts'
+} from '../../routing/answer-policy.ts'
 import type { BlockBuilder } from './block-builder.ts'
-import { chooseCandidates, dnsSideOf, type Candidates } from './candidates.ts'
-import { mergeByAddress, protocolToken, type MergedHosts, type WeightedAddresses } from './record-targets.ts'
+import { chooseCandidates, dnsSideOf, type Candidates } from '../../routing/candidates.ts'
+import {
+  mergeByAddress,
+  protocolToken,
+  type MergedHosts,
+  type WeightedAddresses,
+} from './record-targets.ts'
 import { buildCnames, usesMixedCnames, type NamingOptions } from './cname-targets.ts'
 import { buildInstanceRows, type RowOptions } from './instance-rows.ts'
 import { metadataIPv6Of, usesMetadataIPv6 } from './metadata-ipv6.ts'
@@ -35,7 +40,7 @@ import {
   planServiceRoute,
   routedInstances,
   type RoutePlan,
-} from './route-plan.ts'
+} from '../../routing/route-plan.ts'
 import { buildRoutingNotes } from './routing-notes.ts'
 import { buildServiceTxt } from './service-txt.ts'
 import { buildSrvs } from './srv-table.ts'

@@ -2,7 +2,7 @@ import type { Metadata } from '../../registry/instance.ts'
 import type { RegistryService } from '../../registry/state.ts'
 import { SERVICE } from '../table/layout.ts'
 import type { BlockBuilder } from './block-builder.ts'
-import type { Candidates } from './candidates.ts'
+import type { Candidates } from '../../routing/candidates.ts'
 import {
   beginTextRecord,
   endTextRecord,

@@ -3,7 +3,7 @@ import type { RouteSummary } from '../../registry/route-summary.ts'
 import { onSide } from '../../registry/select.ts'
 import type { RegistryService } from '../../registry/state.ts'
 import { isPublishableHost } from './address.ts'
-import { chooseCandidates, dnsSideOf } from './candidates.ts'
+import { chooseCandidates, dnsSideOf } from '../../routing/candidates.ts'
 import {
   applySplit,
   lacksRoles,
@@ -11,7 +11,7 @@ import {
   routedInstances,
   summarizeRoute,
   type RoutePlan,
-} from './route-plan.ts'
+} from '../../routing/route-plan.ts'
 import { routeOf } from './service-block.ts'
 
 /**

@@ -9,7 +9,7 @@ import {
 } from '../../registry/state.ts'
 import { formatName, isSubdomain, latin1, lowerName } from '../name.ts'
 import type { TableMemory } from '../table/memory.ts'
-import type { AnswerPolicy } from './answer-policy.ts'
+import type { AnswerPolicy } from '../../routing/answer-policy.ts'
 import { putDynamicApex, putNameServer, type ApexContent, type NameServers } from './apex.ts'
 import type { NamingOptions } from './cname-targets.ts'
 import { IPV6_KEY, usesMetadataIPv6 } from './metadata-ipv6.ts'

@@ -1,4 +1,4 @@
-import { INSTANCE_REASONS, type InstanceReason, type NoCnameCause } from '../why/reasons.ts'
+import { INSTANCE_REASONS, type InstanceReason, type NoCnameCause } from '../../routing/reasons.ts'
 import { invalid } from '../../../kernel/errors.ts'
 import { parseIPv4, parseIPv6 } from '../../../kernel/ip.ts'
 import type { Rng } from '../../../kernel/rng.ts'

@@ -1,6 +1,6 @@
 import { invalid, type CairnError } from '../../../kernel/errors.ts'
 import { parseName, unescapeText } from '../name.ts'
-import { parseSeconds } from './seconds.ts'
+import { parseSeconds } from '../../../kernel/seconds.ts'
 
 /** One token of a zone file, with quotes removed but escapes still unresolved. */
 export interface ZoneToken {

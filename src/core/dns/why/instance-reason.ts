@@ -1,4 +1,4 @@
-import { type InstanceReason, INSTANCE_REASONS, type NoCnameCause } from './reasons.ts'
+import { type InstanceReason, INSTANCE_REASONS, type NoCnameCause } from '../../routing/reasons.ts'
 import { LOCALITY_SCOPE, type SectionSelection } from '../selection/selection.ts'
 import { countCnames, hasCnames } from '../selection/cnames.ts'
 import { equalsTableText } from '../selection/sections.ts'
@@ -18,7 +18,7 @@ import {
   isCandidate,
   isHealthy,
   INSTANCE_STATUS,
-} from '../table/instance-status.ts'
+} from '../../routing/instance-status.ts'
 
 /**
  * Entries of `INSTANCE_REASONS` up to this index are reasons for including an instance in an

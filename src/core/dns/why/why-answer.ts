@@ -1,4 +1,4 @@
-import { INSTANCE_REASONS } from './reasons.ts'
+import { INSTANCE_REASONS } from '../../routing/reasons.ts'
 import { COUNT_CAUSES, type AnswerCount } from '../selection/answer-count.ts'
 import { countCnames } from '../selection/cnames.ts'
 import { LOCALITY_SCOPE } from '../selection/selection.ts'

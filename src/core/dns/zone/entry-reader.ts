@@ -1,7 +1,7 @@
 import { CairnError } from '../../../kernel/errors.ts'
 import { CLASS, TYPE } from '../protocol.ts'
 import { TokenReader, shorten, zoneSyntaxError, type ZoneToken } from '../records/token-reader.ts'
-import { parseSeconds } from '../records/seconds.ts'
+import { parseSeconds } from '../../../kernel/seconds.ts'
 import { isMetaType, typeNumber } from '../records/type-names.ts'
 import { parseRdata } from '../records/rdata.ts'
 import { soaMinimum } from '../records/wire.ts'

@@ -1,4 +1,4 @@
-import type { LocalityMode } from '../../../../core/dns/compile/answer-policy.ts'
+import type { LocalityMode } from '../../../../core/routing/answer-policy.ts'
 import {
   parseClusterName,
   type ClusterName,

@@ -1,8 +1,8 @@
-import type { NamespaceId } from '../../registry/ids.ts'
-import { routingOf } from '../../registry/routing.ts'
-import type { RegistryService } from '../../registry/state.ts'
-import { parseSeconds } from '../records/seconds.ts'
-import { parseDuration } from '../../../kernel/duration.ts'
+import type { NamespaceId } from '../registry/ids.ts'
+import { routingOf } from '../registry/routing.ts'
+import type { RegistryService } from '../registry/state.ts'
+import { parseSeconds } from '../../kernel/seconds.ts'
+import { parseDuration } from '../../kernel/duration.ts'
 
 /**
  * How strongly DNS answers favour instances in the client's own Nacos cluster. `prefer` uses that

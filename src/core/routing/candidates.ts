@@ -1,6 +1,6 @@
-import type { Instance } from '../../registry/instance.ts'
-import { isProtected, selectLocality, type FailoverSide } from '../../registry/select.ts'
-import { isCandidate, isHealthy, statusRank, instanceStatusOf } from '../table/instance-status.ts'
+import type { Instance } from '../registry/instance.ts'
+import { isProtected, selectLocality, type FailoverSide } from '../registry/select.ts'
+import { isCandidate, isHealthy, statusRank, instanceStatusOf } from './instance-status.ts'
 
 /**
  * The instances that DNS returns for a service or one of its clusters, with their health counts.

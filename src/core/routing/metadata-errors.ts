@@ -1,5 +1,5 @@
-import type { Metadata } from '../../registry/instance.ts'
-import { isRoutingKey, routingOf, STANDBY_KEY, type MetadataError } from '../../registry/routing.ts'
+import type { Metadata } from '../registry/instance.ts'
+import { isRoutingKey, routingOf, STANDBY_KEY, type MetadataError } from '../registry/routing.ts'
 import { parseAnswersValue, parseLocalityValue, parseTtlValue } from './answer-policy.ts'
 
 interface KeyRule {

@@ -1,7 +1,7 @@
-import { computedWeight } from '../../registry/ids.ts'
-import type { Instance } from '../../registry/instance.ts'
-import { rolesOf, type InstanceRole } from '../../registry/roles.ts'
-import type { RouteSummary } from '../../registry/route-summary.ts'
+import { computedWeight } from '../registry/ids.ts'
+import type { Instance } from '../registry/instance.ts'
+import { rolesOf, type InstanceRole } from '../registry/roles.ts'
+import type { RouteSummary } from '../registry/route-summary.ts'
 import {
   DEFAULT_ROUTE,
   formatSelector,
@@ -11,9 +11,9 @@ import {
   routingOf,
   type Route,
   type Selectable,
-} from '../../registry/routing.ts'
-import type { RegistryService } from '../../registry/state.ts'
-import { INSTANCE_STATUS, instanceStatusOf, isHealthy } from '../table/instance-status.ts'
+} from '../registry/routing.ts'
+import type { RegistryService } from '../registry/state.ts'
+import { INSTANCE_STATUS, instanceStatusOf, isHealthy } from './instance-status.ts'
 
 /** An instance of the registry or of the history. */
 export type Routable = Selectable & Pick<Instance, 'failure'> & { readonly weight: number }

@@ -1,4 +1,4 @@
-import { parseCompactDuration } from '../../../kernel/duration.ts'
+import { parseCompactDuration } from './duration.ts'
 
 /**
  * Parses a duration such as `90`, `1h30m` or `2W` to whole seconds, at most 2^32 − 1. Returns

@@ -1,10 +1,10 @@
 // Why an instance is out of service. `cairn why`, the history and webhooks all take their codes and
 // texts from this file, so that they agree about an event.
 
-import type { AppliedChange } from '../../registry/changes.ts'
-import { withFailureText } from '../../registry/check-failures.ts'
-import { leaseKindOf, type Instance } from '../../registry/instance.ts'
-import { INSTANCE_STATUS, instanceStatusOf } from '../table/instance-status.ts'
+import type { AppliedChange } from '../registry/changes.ts'
+import { withFailureText } from '../registry/check-failures.ts'
+import { leaseKindOf, type Instance } from '../registry/instance.ts'
+import { INSTANCE_STATUS, instanceStatusOf } from './instance-status.ts'
 import { REASON_TEXT } from './reason-text.ts'
 import { INSTANCE_CAUSES, type InstanceCause, type InstanceReason } from './reasons.ts'
 

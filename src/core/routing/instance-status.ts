@@ -1,4 +1,4 @@
-import type { Instance } from '../../registry/instance.ts'
+import type { Instance } from '../registry/instance.ts'
 
 /**
  * An instance's status as stored in the shared DNS table. Determines whether DNS can return the

@@ -9,6 +9,7 @@ import type { Host, Port } from '../registry/ids.ts'
 import type { Instance } from '../registry/instance.ts'
 import { usesRoles } from '../registry/routing.ts'
 import type { ServiceSettings } from '../registry/state.ts'
+import type { Evidence } from './evidence.ts'
 
 /** The checker types that perform a health check. */
 type CheckedType = Exclude<CheckerType, 'NONE'>
@@ -55,11 +56,23 @@ export interface ProbeResult {
   readonly error: string
   /** The database's role. Absent if the check type reports none or the check could not read it. */
   readonly role?: 'primary' | 'replica'
+  /**
+   * Set if the database itself responded, but rejected the check's login or had no free connection.
+   * The result then has no role. An error of a connection pooler is never a denial.
+   */
+  readonly denial?: 'login' | 'connections'
+  /** True if the role is the decision of a manager with a leader lock, such as Patroni. */
+  readonly isManaged?: true
+  /** Present only under a role route, and only as far as the check's account may read it. */
+  readonly evidence?: Evidence
   /** Wall-clock time in ms at which the instance's TLS certificate expires. */
   readonly certificateExpiresAt?: number
 }
 
 export const PASSED: ProbeResult = { outcome: 'passed', error: '' }
+
+/** The result of a Group Replication or Galera node without a quorum, which claims no role. */
+export const NO_QUORUM: ProbeResult = { outcome: 'failed', error: 'no_quorum' }
 
 /**
  * Returns an instance's health check, or undefined if it is not checked. An instance imported from

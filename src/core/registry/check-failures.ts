@@ -23,6 +23,7 @@ const FAILURE_TEXTS: ReadonlyMap<string, string> = new Map([
   ['no_permission', 'command not permitted'],
   ['loading', 'database is loading'],
   ['replica_disconnected', 'replica not connected to its primary'],
+  ['no_quorum', 'database node has no quorum'],
   ['redis_error', 'Redis error'],
 ])
 

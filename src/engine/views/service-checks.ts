@@ -3,6 +3,7 @@ import type { InstanceCause } from '../../core/routing/reasons.ts'
 import { rolesOf, type InstanceRole } from '../../core/registry/roles.ts'
 import type { CheckResult } from '../../core/health/check-log.ts'
 import type { ProbeResult } from '../../core/health/check.ts'
+import { readEvidence } from '../../core/health/evidence.ts'
 import { parseInstanceKey, type InstanceKey } from '../../core/registry/ids.ts'
 import type { Instance } from '../../core/registry/instance.ts'
 import { readServiceKey, serviceRecordKey } from '../../core/registry/records.ts'
@@ -129,13 +130,17 @@ function parseReply(text: string): ReadonlyMap<string, Results> {
 }
 
 function readResult(json: Readonly<Record<string, unknown>>): CheckResult {
-  const { at, tookMs, outcome, error, role, certificateExpiresAt } = json
+  const { at, tookMs, outcome, error, role, denial, isManaged, certificateExpiresAt } = json
+  const evidence = readEvidence(json['evidence'])
   return {
     at: millis(Number(at) || 0),
     tookMs: Number(tookMs) || 0,
     outcome: OUTCOMES.find((name) => name === outcome) ?? 'untried',
     error: asString(error),
     ...(role === 'primary' || role === 'replica' ? { role } : {}),
+    ...(denial === 'login' || denial === 'connections' ? { denial } : {}),
+    ...(isManaged === true ? { isManaged } : {}),
+    ...(evidence === undefined ? {} : { evidence }),
     ...(typeof certificateExpiresAt === 'number' ? { certificateExpiresAt } : {}),
   }
 }

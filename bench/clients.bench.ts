@@ -1,8 +1,8 @@
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
-import { fetchPackages } from '../test/nacos/client.ts'
-import { CACHE, CLIENTS } from '../test/nacos/clients/list.ts'
-import { TestServer } from '../test/e2e/server.ts'
+import { fetchPackages } from '../test/manual/nacos/client.ts'
+import { CACHE, CLIENTS } from '../test/manual/nacos/clients/list.ts'
+import { TestServer } from '../test/support/server.ts'
 import { formatTable, round } from './dns/report.ts'
 import { cpuSince, describeMachine, readCpu, readRss, sleep } from './process.ts'
 

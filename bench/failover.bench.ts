@@ -11,7 +11,7 @@ import {
   type LabPlan,
   type StepName,
   type StepResult,
-} from '../test/e2e/failover/lab.ts'
+} from '../test/support/failover/lab.ts'
 import { formatTable, median, round, type Row } from './dns/report.ts'
 import { describeMachine } from './process.ts'
 

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
-import { TestServer } from '../test/e2e/server.ts'
+import { TestServer } from '../test/support/server.ts'
 import { buildServer, readMemoryMib } from './built-server.ts'
 import { describeMachine, readCpu, sleep } from './process.ts'
 

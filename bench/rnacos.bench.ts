@@ -5,7 +5,7 @@ import { parseArgs } from 'node:util'
 import { GrpcClient } from '../test/adapters/grpc/client.ts'
 import { of, register, subscribe } from '../test/adapters/grpc/requests.ts'
 import { formatTable, median, round } from './dns/report.ts'
-import { freeHttpPort } from '../test/free-port.ts'
+import { freeHttpPort } from '../test/support/free-port.ts'
 import {
   BenchProcess,
   cpuSince,

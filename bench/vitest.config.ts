@@ -6,7 +6,7 @@ import { defineConfig, type ViteUserConfig } from 'vitest/config'
 const config: ViteUserConfig = defineConfig({
   test: {
     root: new URL('..', import.meta.url).pathname,
-    globalSetup: [new URL('../test/own-run.ts', import.meta.url).pathname],
+    globalSetup: [new URL('../test/support/own-run.ts', import.meta.url).pathname],
     include: ['bench/**/*.test.ts'],
     experimental: { viteModuleRunner: false, nodeLoader: false },
     maxWorkers: 1,

@@ -2,8 +2,8 @@ import { globSync, readFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { defineConfig, type ViteUserConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
-import { HANG_MS } from './eventually.ts'
-import { IS_LONG } from './long.ts'
+import { HANG_MS } from './support/eventually.ts'
+import { IS_LONG } from './support/long.ts'
 
 const E2E = 'test/e2e/**/*.test.ts'
 const LONG = 'test/**/*.long.test.ts'
@@ -12,12 +12,12 @@ const ISOLATED = [
   // These simulate days, so timers left by other tests would fire a million times.
   'test/adapters/schedule/*.test.ts',
   // This forces garbage collections, which are slow on a heap that other tests have filled.
-  'test/app/fetch-backup.test.ts',
+  'test/app/remote/fetch-backup.test.ts',
 ]
 /** `npm run test:dgram` selects its test files explicitly. */
 const HAS_OTHER_ENGINE = process.env['CAIRN_DNS_ENGINE'] !== undefined
 const ROOT = new URL('..', import.meta.url).pathname
-const PROGRAM = new URL('e2e/built-program.ts', import.meta.url).pathname
+const PROGRAM = new URL('support/built-program.ts', import.meta.url).pathname
 
 /** Tests run through Node's own type stripping: what would fail in production fails here. */
 const common = {
@@ -52,7 +52,7 @@ class SlowFirst extends BaseSequencer {
 
 const config: ViteUserConfig = defineConfig({
   test: {
-    globalSetup: [new URL('own-run.ts', import.meta.url).pathname],
+    globalSetup: [new URL('support/own-run.ts', import.meta.url).pathname],
     // Server tests spend half their time waiting, so use more workers than cores.
     maxWorkers: availableParallelism() + 4,
     sequence: { sequencer: SlowFirst },

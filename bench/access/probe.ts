@@ -1,6 +1,6 @@
 import { Agent, request } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { DnsClient } from '../../test/e2e/dns-client.ts'
+import { DnsClient } from '../../test/support/dns-client.ts'
 
 /** Interval between the DNS queries and heartbeats with which this probe measures latency. */
 

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { TestServer } from '../../test/e2e/server.ts'
+import { TestServer } from '../../test/support/server.ts'
 
 /** A server with health checks enabled, driven through its HTTP API. */
 export class CheckBenchFixture implements AsyncDisposable {

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { createServer as createHttp, type ServerResponse } from 'node:http'
 import { createServer, type AddressInfo, type Server } from 'node:net'
-import { MariaDb } from '../../test/databases/mariadb.ts'
+import { MariaDb } from '../../test/support/databases/mariadb.ts'
 import { until, CheckBenchFixture } from './fixture.ts'
 
 const PRIMARY = "show global variables where variable_name='read_only'"

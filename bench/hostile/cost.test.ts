@@ -31,7 +31,7 @@ test('no request costs more than 5 ms of CPU time per 10 KB', async () => {
 
 test('abusive connections cause no lost heartbeats and stay within the memory limit', async () => {
   await using server = await startLarge(SIZE)
-  // Too short for a DNS p99; see `load.ts` and `test/e2e/overload.long.test.ts` for that.
+  // Too short for a DNS p99; see `load.ts` and `test/e2e/limits/overload.long.test.ts` for that.
   const outcome = await measureUnderAbuse(server, { connections: 2_000, beating: 50, seconds: 5 })
   console.info(outcome)
   expect(outcome.peakMb).toBeLessThan(MEMORY_MAX_MB)

@@ -1,5 +1,5 @@
 import { Worker } from 'node:worker_threads'
-import type { TestServer } from '../../test/e2e/server.ts'
+import type { TestServer } from '../../test/support/server.ts'
 import type { FloodKind, FloodOptions } from './flood-client.ts'
 
 export interface RegistrationLatency {

@@ -2,7 +2,7 @@ import { PARAM_LENGTH_MAX } from '../../src/core/nacos/param-names.ts'
 import type { Rng } from '../../src/kernel/rng.ts'
 import { EXAMPLES, type Example } from '../../test/adapters/http/readme-examples.ts'
 import { HttpFixture } from '../../test/adapters/http/fixture.ts'
-import { PIECES } from '../../test/hostile/pieces.ts'
+import { PIECES } from '../../test/fuzz/hostile/pieces.ts'
 import { sendOnce, type HostileRequest } from './send.ts'
 
 /** Sizes within the limits of 64 KiB for request line and headers, and about 81 KiB for a form. */

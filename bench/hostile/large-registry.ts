@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
-import { makeDirectory, TestServer, type StartOptions } from '../../test/e2e/server.ts'
+import { makeDirectory, TestServer, type StartOptions } from '../../test/support/server.ts'
 import type { Target } from './send.ts'
 
 /** Instances of each large service. */

@@ -2,7 +2,7 @@ import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { query } from '../../test/core/dns/answer/fixture.ts'
-import { eventually } from '../../test/e2e/server.ts'
+import { eventually } from '../../test/support/server.ts'
 
 export interface Target {
   readonly pid: number

@@ -3,8 +3,12 @@ import { connect } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, test } from 'vitest'
 import { isBatchEngineAvailable } from '../../test/adapters/dns/udp-batch/availability.ts'
-import { DnsClient } from '../../test/e2e/dns-client.ts'
-import { checkIdleAndFlooded, flood, DnsEngineThread } from '../../test/e2e/dns-engine-thread.ts'
+import { DnsClient } from '../../test/support/dns-client.ts'
+import {
+  checkIdleAndFlooded,
+  flood,
+  DnsEngineThread,
+} from '../../test/e2e/dns/dns-engine-thread.ts'
 
 /** A longer latency means that the thread was not woken and relied on its 250 ms poll. */
 const PROMPT_MS = 100

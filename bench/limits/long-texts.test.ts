@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { CairnError } from '../../src/kernel/errors.ts'
-import { PIECES } from '../../test/hostile/pieces.ts'
-import { READERS } from '../../test/hostile/readers.ts'
+import { PIECES } from '../../test/fuzz/hostile/pieces.ts'
+import { READERS } from '../../test/fuzz/hostile/readers.ts'
 
 /**
  * Input lengths, shortest first, because a million characters at quadratic cost would take hours.

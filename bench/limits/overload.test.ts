@@ -2,9 +2,9 @@ import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
-import { DnsClient } from '../../test/e2e/dns-client.ts'
-import { QUERY, startWithOrders } from '../../test/e2e/orders-server.ts'
-import type { TestServer } from '../../test/e2e/server.ts'
+import { DnsClient } from '../../test/support/dns-client.ts'
+import { QUERY, startWithOrders } from '../../test/e2e/limits/orders-server.ts'
+import type { TestServer } from '../../test/support/server.ts'
 import { CpuStopwatch, threadsOf } from '../cpu-stopwatch.ts'
 
 /** Limit for the p99 DNS latency, with or without a flood. */

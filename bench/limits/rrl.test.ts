@@ -2,9 +2,9 @@ import { encode } from 'dns-packet'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { queryOverTcp } from '../../test/e2e/dns-client.ts'
-import { makeDirectory, TestServer } from '../../test/e2e/server.ts'
-import { FloodSource } from '../../test/e2e/udp-flood.ts'
+import { queryOverTcp } from '../../test/support/dns-client.ts'
+import { makeDirectory, TestServer } from '../../test/support/server.ts'
+import { FloodSource } from '../../test/support/udp-flood.ts'
 
 const ZONE = `$TTL 60
 @ SOA ns hostmaster 1 3600 600 86400 30

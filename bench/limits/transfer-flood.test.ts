@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { floodWithTransfers, startWithTransfers } from '../../test/e2e/axfr-flood.ts'
-import type { TestServer } from '../../test/e2e/server.ts'
+import { floodWithTransfers, startWithTransfers } from '../../test/e2e/dns/axfr-flood.ts'
+import type { TestServer } from '../../test/support/server.ts'
 
 const REQUESTS = 144_000
 

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
-import { DnsClient } from '../../test/e2e/dns-client.ts'
-import { NacosApi } from '../../test/e2e/nacos-api.ts'
-import { TestServer } from '../../test/e2e/server.ts'
+import { DnsClient } from '../../test/support/dns-client.ts'
+import { NacosApi } from '../../test/support/nacos-api.ts'
+import { TestServer } from '../../test/support/server.ts'
 import { mainThreadOf, CpuStopwatch, threadsOf } from '../cpu-stopwatch.ts'
 
 /** Milliseconds from sending a registration to the first UDP answer that shows it. */

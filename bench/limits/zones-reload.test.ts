@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 import { TransferThread } from '../../src/adapters/dns/transfer/transfer-thread.ts'
 import { ZoneFiles } from '../../src/adapters/dns/zone-files.ts'
 import { DnsFixture } from '../../test/core/dns/answer/fixture.ts'
-import { eventually, makeDirectory, TestServer } from '../../test/e2e/server.ts'
+import { eventually, makeDirectory, TestServer } from '../../test/support/server.ts'
 import { mainThreadOf, CpuStopwatch } from '../cpu-stopwatch.ts'
 
 const HEAD = '$TTL 60\n@ SOA ns1 host 1 1h 15m 1w 30\n@ NS ns1\nns1 A 192.0.2.1\n'

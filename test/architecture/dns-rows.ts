@@ -1,4 +1,6 @@
-/** A line of `test/dns-rows.md`, which is a rule or another test of the preceding rule. */
+/**
+ * A line of `test/architecture/dns-rows.md`, which is a rule or another test of the preceding rule.
+ */
 export interface RowLine {
   /** The 1-based line number in the document. */
   readonly line: number

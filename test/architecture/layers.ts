@@ -278,19 +278,10 @@ export const IMPURE_GLOBALS: readonly string[] = [
 /** Tests that may use real time. Each entry states why it needs to. */
 export const REAL_TIME: readonly string[] = [
   'test/e2e/',
-  // Waiting for processes to exit and for asynchronous effects.
-  'test/own-run.ts',
-  'test/eventually.ts',
-  'test/soak/',
-  // Killing real processes and measuring disk costs.
-  'test/durability/',
-  // Real members and clients, partitions and kills.
-  'test/cluster/',
-  // Real etcds that are killed at random while members write, and members that are stopped.
-  'test/etcd/kills.ts',
-  'test/etcd/deletions.ts',
-  // Real servers and clients of Nacos.
-  'test/nacos/',
+  // Starting real servers, and waiting for processes and asynchronous effects.
+  'test/support/',
+  // Real members, clients, partitions and kills, run by hand.
+  'test/manual/',
   // The delay of the event loop is measured by Node, in real time.
   'test/adapters/telemetry/metrics.test.ts',
 ]

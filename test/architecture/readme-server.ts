@@ -1,5 +1,5 @@
-import { HANG_MS } from '../eventually.ts'
-import { freeHttpPort, freePort } from '../free-port.ts'
+import { HANG_MS } from '../support/eventually.ts'
+import { freeHttpPort, freePort } from '../support/free-port.ts'
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'

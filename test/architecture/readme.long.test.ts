@@ -14,7 +14,7 @@ import {
   type ServerPorts,
 } from './readme-examples.ts'
 import { hasProgram, ReadmeServer } from './readme-server.ts'
-import { eventually, HANG_MS } from '../eventually.ts'
+import { eventually, HANG_MS } from '../support/eventually.ts'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 /**

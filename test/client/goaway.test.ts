@@ -13,7 +13,7 @@ import { Nacos } from '../../src/client/index.ts'
 import { findService } from '../../src/core/registry/state.ts'
 import { GrpcFixture } from '../adapters/grpc/fixture.ts'
 import { ref } from '../core/registry/build.ts'
-import { HANG_MS } from '../eventually.ts'
+import { HANG_MS } from '../support/eventually.ts'
 
 /**
  * An HTTP/2 proxy that can send GOAWAY, so that running streams continue and no new streams start.

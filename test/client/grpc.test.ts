@@ -7,7 +7,7 @@ import { Nacos, type Instance } from '../../src/client/index.ts'
 import { ignore } from '../../src/kernel/errors.ts'
 import { md5 } from '../../src/kernel/hash.ts'
 import { GrpcFixture } from '../adapters/grpc/fixture.ts'
-import { HANG_MS } from '../eventually.ts'
+import { HANG_MS } from '../support/eventually.ts'
 
 let fixture: GrpcFixture
 let clients: Nacos[]

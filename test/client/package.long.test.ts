@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { TestServer } from '../e2e/server.ts'
+import { TestServer } from '../support/server.ts'
 
 /** Tests the package as users get it, installed from its tarball into an empty project. */
 

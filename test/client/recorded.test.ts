@@ -3,7 +3,7 @@ import type { TokenProvider } from '../../src/client/token-provider.ts'
 import { GrpcClientConnection } from '../../src/client/grpc/connection.ts'
 import { Nacos } from '../../src/client/index.ts'
 import { parseClientOptions } from '../../src/client/options.ts'
-import { eventually, HANG_MS } from '../eventually.ts'
+import { eventually, HANG_MS } from '../support/eventually.ts'
 import { RecordedServer, type RecordedResponses } from './recorded-server.ts'
 import { TestRuntime } from './fixture.ts'
 

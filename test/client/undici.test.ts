@@ -10,8 +10,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { pickWeighted } from '../../src/client/weighted-pick.ts'
 import { NacosError } from '../../src/client/errors.ts'
 import { fetchWith } from '../../src/client/undici.ts'
-import { makeClusterCertificates, readFiles } from '../cluster-certificates.ts'
-import { freePort } from '../free-port.ts'
+import { makeClusterCertificates, readFiles } from '../support/cluster-certificates.ts'
+import { freePort } from '../support/free-port.ts'
 
 /** The contents of the fake registry. */
 const services = new Map<string, readonly (readonly [port: number, weight: number])[]>()

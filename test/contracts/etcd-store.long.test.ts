@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe } from 'vitest'
-import { EtcdProcess, hasEtcd, NO_ETCD } from '../etcd/etcd-process.ts'
-import { accessTo, emptyEtcd, MemberStore } from '../etcd/etcd-fixture.ts'
+import { EtcdProcess, hasEtcd, NO_ETCD } from '../support/etcd-process.ts'
+import { accessTo, emptyEtcd, MemberStore } from '../support/etcd-fixture.ts'
 import { durableStoreContract } from './durable-store.contract.ts'
 import { newTempDir } from './temp-dir.ts'
 

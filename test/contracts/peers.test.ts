@@ -1,7 +1,7 @@
 import { parseMemberName } from '../../src/core/cluster/ids.ts'
 import type { Peers } from '../../src/engine/ports.ts'
 import { RealPeers } from '../adapters/peers/real-peers.ts'
-import { hasOpenssl } from '../e2e/certificate.ts'
+import { hasOpenssl } from '../support/certificate.ts'
 import { SimRandom } from '../sim/random.ts'
 import { SimClock } from '../sim/clock.ts'
 import { SimNetwork } from '../sim/cluster/network.ts'

@@ -13,11 +13,11 @@ import { find, DEFAULT_CONFIG_LIMITS } from '../engine/build.ts'
 import { AUTHOR, contentOf, publicationOf, refOf, startOn } from '../engine/configs.ts'
 import * as configs from '../engine/configs.ts'
 import { toWrite } from '../engine/grants.ts'
-import { EtcdProcess, hasEtcd, NO_ETCD } from '../etcd/etcd-process.ts'
-import { accessTo, MemberStore } from '../etcd/etcd-fixture.ts'
+import { EtcdProcess, hasEtcd, NO_ETCD } from '../support/etcd-process.ts'
+import { accessTo, MemberStore } from '../support/etcd-fixture.ts'
 import { SimClock } from '../sim/clock.ts'
 import { newTempDir } from './temp-dir.ts'
-import { eventually } from '../eventually.ts'
+import { eventually } from '../support/eventually.ts'
 
 const ORDERS = ref('orders')
 const ONE = instance(1, { kind: 'persistent' })

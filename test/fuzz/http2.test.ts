@@ -9,7 +9,7 @@ import {
 } from '../../src/adapters/http2/lean/protocol-constants.ts'
 import { begin, frame, CLIENT_PREFACE, number } from '../adapters/http2/frames.ts'
 import { MemoryServer } from '../adapters/http2/memory-server.ts'
-import { runCount } from '../long.ts'
+import { runCount } from '../support/long.ts'
 
 /** One in this many frames is mutated. With more, no connection would get far. */
 const CHANGED = 4

@@ -10,7 +10,7 @@ import { unpackConfigs } from '../../../src/adapters/config-archive/unpack.ts'
 import { parseConfigGroup, parseDataId } from '../../../src/core/config/ids.ts'
 import type { ExportedConfig } from '../../../src/core/config/exported-config.ts'
 import { CairnError } from '../../../src/kernel/errors.ts'
-import { runCount } from '../../long.ts'
+import { runCount } from '../../support/long.ts'
 
 /** Generates names, some of which would escape the extraction directory. */
 const name = fc.oneof(

@@ -7,7 +7,7 @@ import { formatName } from '../../../src/core/dns/name.ts'
 import { unpackRecords } from '../../../src/core/dns/zone/packed-records.ts'
 import { InvariantError } from '../../../src/kernel/errors.ts'
 import { DnsFixture } from '../../core/dns/answer/fixture.ts'
-import { eventually } from '../../eventually.ts'
+import { eventually } from '../../support/eventually.ts'
 
 const HEAD = '$TTL 300\n@ SOA ns1 hostmaster 1 3600 600 86400 30\n@ NS ns1\nns1 A 192.0.2.1\n'
 

@@ -5,8 +5,8 @@ import { MEMBER_ADD, MEMBER_LIST, MEMBER_REMOVE } from '../../../src/adapters/et
 import { COMPACT, RANGE, TXN } from '../../../src/adapters/etcd/proto/kv.ts'
 import { readRaftStatus } from '../../../src/adapters/etcd/raft-status.ts'
 import { buildRaftView } from '../../../src/core/cluster/raft-status.ts'
-import { EtcdProcess, hasEtcd, NO_ETCD } from '../../etcd/etcd-process.ts'
-import { eventually } from '../../eventually.ts'
+import { EtcdProcess, hasEtcd, NO_ETCD } from '../../support/etcd-process.ts'
+import { eventually } from '../../support/eventually.ts'
 
 const put = (key: string, value: string) => ({
   compare: [{ key, revision: 0 }],

@@ -11,9 +11,9 @@ import { revision, storeId } from '../../../src/core/store/ids.ts'
 import { writeOf } from '../../contracts/durable-store.contract.ts'
 import { newTempDir } from '../../contracts/temp-dir.ts'
 import { StoreMirror } from '../../contracts/store-mirror.ts'
-import { EtcdProcess, hasEtcd, NO_ETCD } from '../../etcd/etcd-process.ts'
-import { accessTo, MemberStore } from '../../etcd/etcd-fixture.ts'
-import { eventually } from '../../eventually.ts'
+import { EtcdProcess, hasEtcd, NO_ETCD } from '../../support/etcd-process.ts'
+import { accessTo, MemberStore } from '../../support/etcd-fixture.ts'
+import { eventually } from '../../support/eventually.ts'
 
 async function valuesOf({ store }: MemberStore): Promise<Readonly<Record<string, string>>> {
   using mirror = new StoreMirror(store)

@@ -12,9 +12,9 @@ import type { StoreWrite } from '../../../src/core/store/write.ts'
 import { writeOf } from '../../contracts/durable-store.contract.ts'
 import { newTempDir } from '../../contracts/temp-dir.ts'
 import { StoreMirror } from '../../contracts/store-mirror.ts'
-import { EtcdProcess, hasEtcd, NO_ETCD } from '../../etcd/etcd-process.ts'
-import { accessTo, emptyEtcd, MemberStore } from '../../etcd/etcd-fixture.ts'
-import { eventually } from '../../eventually.ts'
+import { EtcdProcess, hasEtcd, NO_ETCD } from '../../support/etcd-process.ts'
+import { accessTo, emptyEtcd, MemberStore } from '../../support/etcd-fixture.ts'
+import { eventually } from '../../support/eventually.ts'
 
 const WAIT_OPTIONS = { timeout: 60_000, interval: 100 }
 

@@ -6,8 +6,8 @@ import { CairnError } from '../../../src/kernel/errors.ts'
 import { writeOf } from '../../contracts/durable-store.contract.ts'
 import { newTempDir } from '../../contracts/temp-dir.ts'
 import { StoreMirror } from '../../contracts/store-mirror.ts'
-import { EtcdProcess, hasEtcd, NO_ETCD } from '../../etcd/etcd-process.ts'
-import { accessTo, MemberStore } from '../../etcd/etcd-fixture.ts'
+import { EtcdProcess, hasEtcd, NO_ETCD } from '../../support/etcd-process.ts'
+import { accessTo, MemberStore } from '../../support/etcd-fixture.ts'
 
 const WAIT_OPTIONS = { timeout: 30_000, interval: 100 }
 const QUOTA_BYTES = 8 * 2 ** 20

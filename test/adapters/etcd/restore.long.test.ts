@@ -6,9 +6,9 @@ import { LEASE_GRANT } from '../../../src/adapters/etcd/proto/lease.ts'
 import { restoreEtcd } from '../../../src/adapters/etcd/restore.ts'
 import type { BackupEntry } from '../../../src/core/store/backup-lines.ts'
 import { revision, storeId } from '../../../src/core/store/ids.ts'
-import { EtcdProcess, hasEtcd, NO_ETCD } from '../../etcd/etcd-process.ts'
-import { accessTo, emptyEtcd } from '../../etcd/etcd-fixture.ts'
-import { eventually } from '../../eventually.ts'
+import { EtcdProcess, hasEtcd, NO_ETCD } from '../../support/etcd-process.ts'
+import { accessTo, emptyEtcd } from '../../support/etcd-fixture.ts'
+import { eventually } from '../../support/eventually.ts'
 
 /** The shortest lease that etcd grants is 2 s. */
 const LOCK_SECONDS = 2

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { encodeGrpcFrame } from '../../../src/adapters/grpc/frame.ts'
 import { millis } from '../../../src/kernel/brand.ts'
-import { hasOpenssl, makeCertificate } from '../../e2e/certificate.ts'
+import { hasOpenssl, makeCertificate } from '../../support/certificate.ts'
 import { register, subscribe } from './requests.ts'
 import { GrpcFixture } from './fixture.ts'
 

@@ -19,7 +19,7 @@ import { PUBLIC_NAMESPACE } from '../../../src/core/registry/ids.ts'
 import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
 import { md5 } from '../../../src/kernel/hash.ts'
 import { HttpFixture } from './fixture.ts'
-import { runCount } from '../../long.ts'
+import { runCount } from '../../support/long.ts'
 
 const V1 = '/nacos/v1/cs/configs'
 const V3 = '/nacos/v3/admin/cs/config'

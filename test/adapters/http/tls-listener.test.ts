@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { TlsListener } from '../../../src/adapters/http/tls-listener.ts'
-import { hasOpenssl, makeCertificate } from '../../e2e/certificate.ts'
+import { hasOpenssl, makeCertificate } from '../../support/certificate.ts'
 
 const SETUP_MAX = 2
 

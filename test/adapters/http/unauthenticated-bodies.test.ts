@@ -4,7 +4,7 @@ import { beforeEach, afterEach, expect, test } from 'vitest'
 import { ANONYMOUS, parseAccountName, parseRoleName } from '../../../src/core/auth/ids.ts'
 import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
 import type { HttpAdmission } from '../../../src/adapters/http/admission/http-admission.ts'
-import { eventually } from '../../eventually.ts'
+import { eventually } from '../../support/eventually.ts'
 import { admissionOf, HttpFixture } from './fixture.ts'
 
 const ADMIN = internalGrant({ action: 'admin' })

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
 import { createHttp2Transport } from '../../../src/adapters/http2/choose-engine.ts'
 import type { StreamHandler, Http2Stream } from '../../../src/adapters/http2/transport.ts'
-import { hasOpenssl, makeCertificate } from '../../e2e/certificate.ts'
+import { hasOpenssl, makeCertificate } from '../../support/certificate.ts'
 import { MemoryServer } from './memory-server.ts'
 
 /** The h2spec conformance suite. `.ci/run` builds it if Go is installed. */

@@ -19,7 +19,7 @@ import {
 } from '../../../src/adapters/http2/lean/protocol-constants.ts'
 import type { Http2Stream } from '../../../src/adapters/http2/transport.ts'
 import { SeededRng } from '../../../src/kernel/rng.ts'
-import { runCount } from '../../long.ts'
+import { runCount } from '../../support/long.ts'
 import { dialog } from './dialog.ts'
 import { begin, block, frame, framesOf, CLIENT_PREFACE, number } from './frames.ts'
 import { MemoryServer } from './memory-server.ts'

@@ -7,8 +7,12 @@ import { parseMemberName } from '../../../src/core/cluster/ids.ts'
 import type { LogFields } from '../../../src/engine/ports.ts'
 import { millis } from '../../../src/kernel/brand.ts'
 import { SeededRng } from '../../../src/kernel/rng.ts'
-import { makeClusterCertificates, readFiles, type MemberFiles } from '../../cluster-certificates.ts'
-import { freePort } from '../../free-port.ts'
+import {
+  makeClusterCertificates,
+  readFiles,
+  type MemberFiles,
+} from '../../support/cluster-certificates.ts'
+import { freePort } from '../../support/free-port.ts'
 
 export interface PeerLogEntry extends LogFields {
   readonly event: string

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import type { PostgresChecker, RedisChecker } from '../../../src/core/registry/checkers/checker.ts'
-import { HAS_MARIADB, MariaDb } from '../../databases/mariadb.ts'
-import { HAS_POSTGRES, Postgres } from '../../databases/postgres.ts'
-import { HAS_REDIS, Redis } from '../../databases/redis.ts'
-import { eventually } from '../../eventually.ts'
+import { HAS_MARIADB, MariaDb } from '../../support/databases/mariadb.ts'
+import { HAS_POSTGRES, Postgres } from '../../support/databases/postgres.ts'
+import { HAS_REDIS, Redis } from '../../support/databases/redis.ts'
+import { eventually } from '../../support/eventually.ts'
 import { runCheck, summarize } from './fixture.ts'
 
 const IS_PRIMARY = "SHOW GLOBAL VARIABLES WHERE variable_name='read_only'"

@@ -3,7 +3,7 @@ import { describe, expect, test, vi } from 'vitest'
 import { readRole } from '../../../src/adapters/probes/mysql.ts'
 import { ProbeThread } from '../../../src/adapters/probes/probe-thread.ts'
 import type { PostgresChecker } from '../../../src/core/registry/checkers/checker.ts'
-import { eventually } from '../../eventually.ts'
+import { eventually } from '../../support/eventually.ts'
 import { listen, loopbackEndpoint, runCheck, summarize } from './fixture.ts'
 
 type Reply = string | ((request: string) => string)

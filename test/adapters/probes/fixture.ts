@@ -9,7 +9,7 @@ import type { Endpoint } from '../../../src/adapters/probes/endpoint.ts'
 import { NetworkProber } from '../../../src/adapters/probes/network-prober.ts'
 import type { HealthCheck, ProbeResult } from '../../../src/core/health/check.ts'
 import { parseHost, parsePort } from '../../../src/core/registry/ids.ts'
-import { makeCertificate } from '../../e2e/certificate.ts'
+import { makeCertificate } from '../../support/certificate.ts'
 import { SimClock } from '../../sim/clock.ts'
 
 /** Long enough for a worker thread to start on a busy machine. */

@@ -3,7 +3,7 @@ import { promisify } from 'node:util'
 import { Server, ServerCredentials } from '@grpc/grpc-js'
 import { HealthImplementation } from 'grpc-health-check'
 import { expect, onTestFinished, test } from 'vitest'
-import { hasOpenssl } from '../../e2e/certificate.ts'
+import { hasOpenssl } from '../../support/certificate.ts'
 import { createKeyPair, runCheck, summarize } from './fixture.ts'
 import { HAS_NGINX, startNginx } from './nginx.ts'
 

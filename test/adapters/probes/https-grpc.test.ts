@@ -6,7 +6,7 @@ import { createServer as createTcp } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { describe, expect, test } from 'vitest'
 import type { HttpsChecker } from '../../../src/core/registry/checkers/checker.ts'
-import { hasOpenssl } from '../../e2e/certificate.ts'
+import { hasOpenssl } from '../../support/certificate.ts'
 import { createKeyPair, listen, runCheck, summarize } from './fixture.ts'
 
 const HTTPS: HttpsChecker = { type: 'HTTPS', path: '/', headers: [], expected: 200 }

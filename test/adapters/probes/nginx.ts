@@ -1,9 +1,9 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { hasProgram, ServerProcess } from '../../databases/process.ts'
-import { hasOpenssl, makeCertificate } from '../../e2e/certificate.ts'
-import { freePort } from '../../free-port.ts'
+import { hasProgram, ServerProcess } from '../../support/databases/process.ts'
+import { hasOpenssl, makeCertificate } from '../../support/certificate.ts'
+import { freePort } from '../../support/free-port.ts'
 
 export const HAS_NGINX: boolean = hasProgram('nginx') && hasOpenssl
 
@@ -13,7 +13,9 @@ interface Nginx extends AsyncDisposable {
   readonly cert: string
 }
 
-/** Starts nginx with TLS on the given addresses. It returns 200 for the host `localhost`, else 421. */
+/**
+ * Starts nginx with TLS on the given addresses. It returns 200 for the host `localhost`, else 421.
+ */
 export async function startNginx(addresses: readonly string[] = ['127.0.0.1']): Promise<Nginx> {
   const dir = mkdtempSync(join(tmpdir(), 'cairn-nginx-'))
   const { cert, key } = makeCertificate(dir)

@@ -14,7 +14,7 @@ import { SqliteStore } from '../../../src/adapters/sqlite/sqlite-store.ts'
 import { writeOf } from '../../contracts/durable-store.contract.ts'
 import { newTempDir } from '../../contracts/temp-dir.ts'
 import { StoreMirror } from '../../contracts/store-mirror.ts'
-import { runCount } from '../../long.ts'
+import { runCount } from '../../support/long.ts'
 
 const TEXT = 'a text that fills some of a page '.repeat(10)
 const ALL = { from: '', to: undefined }

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process'
-import { eventually } from '../../eventually.ts'
+import { eventually } from '../../support/eventually.ts'
 import { expect, test } from 'vitest'
 import {
   countResponse,

@@ -8,7 +8,7 @@ import { ServiceHealthIndex } from '../../../src/engine/views/service-health.ts'
 import { millis } from '../../../src/kernel/brand.ts'
 import { SeededRng } from '../../../src/kernel/rng.ts'
 import { instance, ref } from '../../core/registry/build.ts'
-import { IS_LONG } from '../../long.ts'
+import { IS_LONG } from '../../support/long.ts'
 import { aMember, someSources } from './sources.ts'
 
 const UNHEALTHY = { healthy: false }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { SerialWorker } from '../../../src/adapters/threads/serial-worker.ts'
-import { HANG_MS } from '../../eventually.ts'
+import { HANG_MS } from '../../support/eventually.ts'
 
 test('a thread that fails to start reports the error and returns undefined', async () => {
   const errors: string[] = []

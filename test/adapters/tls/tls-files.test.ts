@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterEach, expect, test, vi } from 'vitest'
 import { TlsFiles } from '../../../src/adapters/tls/tls-files.ts'
 import { newTempDir } from '../../contracts/temp-dir.ts'
-import { BAD_RENEWALS, EXPIRED, GOOD, issue, writeFiles } from '../../tls-fixture.ts'
+import { BAD_RENEWALS, EXPIRED, GOOD, issue, writeFiles } from '../../support/tls-fixture.ts'
 
 afterEach(() => void vi.useRealTimers())
 

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { HttpWebhookSender } from '../../../src/adapters/webhooks/http-sender.ts'
-import { hasOpenssl, makeCertificate } from '../../e2e/certificate.ts'
+import { hasOpenssl, makeCertificate } from '../../support/certificate.ts'
 
 const ADDRESSES: Readonly<Record<string, readonly string[]>> = {
   '127.0.0.1': ['127.0.0.1'],

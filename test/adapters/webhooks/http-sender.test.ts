@@ -10,7 +10,7 @@ import { expect, test, vi } from 'vitest'
 import { HttpWebhookSender } from '../../../src/adapters/webhooks/http-sender.ts'
 import { createWebhookClient } from '../../../src/app/server/webhooks.ts'
 import { resolveSettings } from '../../../src/app/settings/read.ts'
-import { hasOpenssl, makeCertificate } from '../../e2e/certificate.ts'
+import { hasOpenssl, makeCertificate } from '../../support/certificate.ts'
 import { SimClock } from '../../sim/clock.ts'
 
 const EVERYWHERE = ['0.0.0.0/0', '::/0']

@@ -23,7 +23,7 @@ import {
   parseServiceName,
 } from '../../../src/core/registry/ids.ts'
 import type { ServiceRef } from '../../../src/core/registry/state.ts'
-import { runCount } from '../../long.ts'
+import { runCount } from '../../support/long.ts'
 
 const PROD = '6f2b0c1e-1a2b-4c3d-8e9f-001122334455'
 const ALIASES = makeAliases(new Map([['shop', 'my.group']]), new Map([['Prod', PROD]]), false)

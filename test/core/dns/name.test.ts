@@ -1,6 +1,6 @@
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { anyText } from '../../any-text.ts'
+import { anyText } from '../../support/any-text.ts'
 import {
   concatNames,
   formatName,

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { anyText } from '../../any-text.ts'
+import { anyText } from '../../support/any-text.ts'
 import { CairnError } from '../../../src/kernel/errors.ts'
 import { parseClusterName } from '../../../src/core/registry/ids.ts'
 import { metadataJson } from '../../../src/core/nacos/json.ts'

@@ -15,7 +15,7 @@ import {
 import { parseGroupName, PUBLIC_NAMESPACE } from '../../../src/core/registry/ids.ts'
 import { pageOfNames } from '../../../src/core/registry/select.ts'
 import { instance, ref, next } from './build.ts'
-import { runCount } from '../../long.ts'
+import { runCount } from '../../support/long.ts'
 
 const ORDERS = ref('orders')
 

@@ -17,7 +17,7 @@ import {
   type Arbitrary,
 } from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { anyText } from '../../any-text.ts'
+import { anyText } from '../../support/any-text.ts'
 import { SeededRng } from '../../../src/kernel/rng.ts'
 import { millis } from '../../../src/kernel/brand.ts'
 import {

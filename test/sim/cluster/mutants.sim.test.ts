@@ -1,5 +1,5 @@
 import { beforeAll, expect, test } from 'vitest'
-import { IS_LONG, sampleOf } from '../../long.ts'
+import { IS_LONG, sampleOf } from '../../support/long.ts'
 import type { MutantResult } from '../mutants/run.ts'
 import { readMutantResults } from '../mutants/results.ts'
 import { CLUSTER_MUTANTS } from './mutants.ts'

@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, test } from 'vitest'
-import { sampleOf } from '../../long.ts'
+import { sampleOf } from '../../support/long.ts'
 import type { MutantResult } from '../mutants/run.ts'
 import { readMutantResults } from '../mutants/results.ts'
 import { WRITE_MUTANTS } from './write-mutants.ts'

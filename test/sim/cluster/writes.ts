@@ -11,7 +11,7 @@ import {
   formatViolation,
   readOperation,
   type Operation,
-} from '../../linearizability.ts'
+} from '../../support/linearizability.ts'
 import { SimRandom } from '../random.ts'
 import type { SimHost } from './host.ts'
 import { ClusterSimulation } from './simulation.ts'

@@ -1,5 +1,5 @@
 import { beforeAll, expect, test } from 'vitest'
-import { IS_LONG, sampleOf } from '../../long.ts'
+import { IS_LONG, sampleOf } from '../../support/long.ts'
 import { MUTANTS } from './list.ts'
 import type { MutantResult } from './run.ts'
 import { readMutantResults } from './results.ts'

@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
-import { IS_LONG } from '../../long.ts'
+import { IS_LONG } from '../../support/long.ts'
 import type { Mutant } from './list.ts'
 import type { MutantResult } from './run.ts'
 

@@ -7,7 +7,7 @@ import { SendTable } from '../../../../src/adapters/dns/udp-batch/send-table.ts'
 import { LibcProxy } from './libc-proxy.ts'
 import { Wire, type Family } from './wire.ts'
 import { isBatchEngineAvailable } from './availability.ts'
-import { runCount } from '../../../long.ts'
+import { runCount } from '../../../support/long.ts'
 
 const FAMILIES: readonly Family[] = [
   { isV6: false, hasInfo: false },

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { md5 } from '../../../../src/kernel/hash.ts'
-import { eventually } from '../../../eventually.ts'
+import { eventually } from '../../../support/eventually.ts'
 import { HttpFixture } from '../fixture.ts'
 
 const LISTENER = 'POST /nacos/v1/cs/configs/listener'

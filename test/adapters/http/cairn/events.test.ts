@@ -5,9 +5,9 @@ import { parsePort, PUBLIC_NAMESPACE } from '../../../../src/core/registry/ids.t
 import type { ChangeSink } from '../../../../src/engine/views/change-streams.ts'
 import { instance, ref } from '../../../core/registry/build.ts'
 import { toWrite } from '../../../engine/grants.ts'
-import { eventually } from '../../../eventually.ts'
+import { eventually } from '../../../support/eventually.ts'
 import { HttpFixture } from '../fixture.ts'
-import { IS_LONG } from '../../../long.ts'
+import { IS_LONG } from '../../../support/long.ts'
 
 const INSTANCE = '/nacos/v1/ns/instance'
 

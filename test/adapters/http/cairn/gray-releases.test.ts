@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { md5 } from '../../../../src/kernel/hash.ts'
 import { asObjects } from '../../../../src/kernel/json.ts'
-import { eventually } from '../../../eventually.ts'
+import { eventually } from '../../../support/eventually.ts'
 import { HttpFixture } from '../fixture.ts'
 
 const APP = 'groupName=g&dataId=a'

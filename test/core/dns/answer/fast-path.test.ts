@@ -7,7 +7,7 @@ import { createFuzzFixture } from '../../../fuzz/dns-fuzz.ts'
 import { ref } from '../../registry/build.ts'
 import { PathComparator } from './path-comparator.ts'
 import { at, DnsFixture, query, RESPONDER, type TestQueryOptions } from './fixture.ts'
-import { sampleOf } from '../../../long.ts'
+import { sampleOf } from '../../../support/long.ts'
 
 const SETTINGS = { ...RESPONDER, nameAliases: makeNameAliases(new Map(), new Map()) }
 

@@ -5,7 +5,7 @@ import { concatNames, formatName, parseName, prefixName } from '../../../../src/
 import type { ServiceRef } from '../../../../src/core/registry/state.ts'
 import { ref } from '../../registry/build.ts'
 import { at, DnsFixture } from './fixture.ts'
-import { runCount } from '../../../long.ts'
+import { runCount } from '../../../support/long.ts'
 
 const APEX = parseName('nacos.')
 

@@ -3,7 +3,7 @@ import { SeededRng } from '../../../../src/kernel/rng.ts'
 import { WeightedSampler } from '../../../../src/core/dns/selection/weighted-sampler.ts'
 import { ref } from '../../registry/build.ts'
 import { at, DnsFixture } from './fixture.ts'
-import { runCount } from '../../../long.ts'
+import { runCount } from '../../../support/long.ts'
 
 /** Returns the cumulative weights in the layout of the zone table. */
 function sumsOf(weights: readonly number[]): DataView {

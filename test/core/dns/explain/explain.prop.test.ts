@@ -9,7 +9,7 @@ import { INSTANCE_REASONS } from '../../../../src/core/routing/reasons.ts'
 import type { Instance } from '../../../../src/core/registry/instance.ts'
 import { ref } from '../../registry/build.ts'
 import { at, DnsFixture, RESPONDER } from '../answer/fixture.ts'
-import { runCount } from '../../../long.ts'
+import { runCount } from '../../../support/long.ts'
 
 /** Host addresses for the randomly generated services. */
 const HOSTS = ['10.0.0.1', '10.0.0.2', '10.1.0.1', '192.0.2.1', '2001:db8::1', '2001:DB8:0::1']

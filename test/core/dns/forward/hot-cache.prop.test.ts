@@ -1,6 +1,6 @@
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { runCount } from '../../../long.ts'
+import { runCount } from '../../../support/long.ts'
 import { query } from '../answer/fixture.ts'
 import { ForwardFixture, type FakeUpstream } from './forward-fixture.ts'
 

@@ -10,7 +10,7 @@ import { formatRdata, parseRdata } from '../../../../src/core/dns/records/rdata.
 import { soaMinimum } from '../../../../src/core/dns/records/wire.ts'
 import { ZoneDiagnostics } from '../../../../src/core/dns/zone/diagnostics.ts'
 import { tokenize } from '../../../../src/core/dns/zone/tokenize.ts'
-import { IS_LONG, runCount } from '../../../long.ts'
+import { IS_LONG, runCount } from '../../../support/long.ts'
 import { TYPE_CASES } from './type-cases.ts'
 
 /** BIND's record checker. The comparison is skipped if it is not installed. */

@@ -7,7 +7,7 @@ import { ServerCookies } from '../../../../src/core/dns/cookie/cookies.ts'
 import { SeededRng } from '../../../../src/kernel/rng.ts'
 import { createFuzzFixture } from '../../../fuzz/dns-fuzz.ts'
 import { PacketSource } from '../../../fuzz/dns-packets.ts'
-import { runCount } from '../../../long.ts'
+import { runCount } from '../../../support/long.ts'
 import { query, RESPONDER, type DnsFixture } from '../answer/fixture.ts'
 
 /** An untrusted client address in TEST-NET-3. */

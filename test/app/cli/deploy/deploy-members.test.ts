@@ -1,0 +1,24 @@
+import { expect, test } from 'vitest'
+import { leaderLast, downPeers, parseMembers } from '../../../../src/app/cli/deploy/members.ts'
+
+const STATUS = JSON.stringify([
+  { name: 'a', address: '10.0.0.1', server: 'UP', role: 'leader' },
+  { name: 'b', address: '10.0.0.2', server: 'DOWN', role: 'follower' },
+  { name: 'c', address: '10.0.0.3', server: '', role: 'follower' },
+])
+
+test('a member waits for the others, and a witness has no server', () => {
+  const members = parseMembers(STATUS)
+  expect(downPeers(members, ['10.0.0.1'])).toEqual(['b'])
+  expect(downPeers(members, ['127.0.0.1', '10.0.0.2'])).toEqual([])
+})
+
+test('the leader comes last', () => {
+  const [a, b] = [{ addresses: ['10.0.0.1'] }, { addresses: ['10.0.0.2'] }]
+  expect(leaderLast(parseMembers(STATUS), [a, b])).toEqual([b, a])
+  expect(leaderLast([], [a, b])).toEqual([a, b])
+})
+
+test('a standalone or unresponsive server has no members', () => {
+  for (const text of ['', 'cairn: cannot connect', '{}']) expect(parseMembers(text)).toEqual([])
+})

@@ -1,0 +1,142 @@
+import { expect, test } from 'vitest'
+import { parseHostInfo, type RemoteHostInfo } from '../../../../src/app/cli/deploy/host-facts.ts'
+import {
+  actionFor,
+  preflightProblems,
+  type DeployGoal,
+} from '../../../../src/app/cli/deploy/plan.ts'
+import { parseDeployCommand } from '../../../../src/app/cli/deploy/usage.ts'
+
+const NOW = 1_800_000_000
+
+const BARE = `system=Debian GNU/Linux 12 (bookworm)
+machine=x86_64
+libc=glibc 2.36
+clock=${NOW}
+free_mb=4000
+data_mb=4000
+addresses=10.0.0.1 fd00::1 
+systemd=yes
+service=inactive
+enabled=
+socket=tcp 00000000:0016
+socket=udp 3500007F:0035
+socket=tcp 00000000000000000000000000000000:0016
+end
+`
+
+const DESIRED: DeployGoal = {
+  version: '0.2.0 bbbb',
+  isBack: false,
+  isCluster: false,
+  now: NOW,
+  machines: ['x86_64'],
+  sockets: [
+    { kind: 'udp', address: '127.0.0.1', port: 53 },
+    { kind: 'tcp', address: '127.0.0.1', port: 8848 },
+  ],
+}
+
+function facts(...lines: readonly string[]): RemoteHostInfo {
+  const found = parseHostInfo(BARE.replace('end\n', `${lines.join('\n')}\nend\n`))
+  if (found === undefined) throw new Error('no facts')
+  return found
+}
+
+test('host information is parsed completely or not at all', () => {
+  expect(facts()).toMatchObject({
+    glibc: 36,
+    addresses: ['10.0.0.1', 'fd00::1'],
+    installed: undefined,
+    isActive: false,
+    sockets: [
+      { kind: 'tcp', address: '0.0.0.0', port: 22 },
+      { kind: 'udp', address: '127.0.0.53', port: 53 },
+      { kind: 'tcp', address: '::', port: 22 },
+    ],
+  })
+  expect(parseHostInfo(BARE.replace('end\n', ''))).toBeUndefined()
+})
+
+test('chooses the action for a host', () => {
+  const installed = 'installed=0.2.0 bbbb'
+  expect(actionFor(facts(), DESIRED)).toBe('install')
+  expect(actionFor(facts('installed=0.1.0 aaaa'), DESIRED)).toBe('update')
+  expect(actionFor(facts(installed, 'service=active'), DESIRED)).toBe('nothing')
+  expect(actionFor(facts(installed, 'service=failed'), DESIRED)).toBe('update')
+  expect(actionFor(facts(installed), { ...DESIRED, isBack: true })).toBe('back')
+})
+
+test('systemd-resolved does not block port 53 on other addresses', () => {
+  expect(preflightProblems(facts(), DESIRED)).toEqual([])
+  const on = (address: string): readonly string[] =>
+    preflightProblems(facts(), { ...DESIRED, sockets: [{ kind: 'udp', address, port: 53 }] })
+  expect(on('0.0.0.0')).toEqual([])
+  expect(on('127.0.0.53')).toHaveLength(1)
+})
+
+test('a Red Hat host needs tar, no RPM of Cairn, and its own etcd for a cluster', () => {
+  const rocky = ['libc=glibc 2.28', 'no_apt-get=yes']
+  const cluster = { ...DESIRED, isCluster: true }
+  expect(preflightProblems(facts(...rocky), DESIRED)).toEqual([])
+  expect(preflightProblems(facts(...rocky, 'etcd=yes'), cluster)).toEqual([])
+  expect(preflightProblems(facts(...rocky, 'no_tar=yes', 'rpm=cairn'), cluster)).toEqual([
+    'Cairn is installed as an RPM: update it with dnf, or first run `dnf remove cairn`, which keeps settings and data',
+    'tar is not installed; to install it: dnf install tar',
+    'etcd is not installed; copy it from its release archive to /usr/local/bin',
+  ])
+})
+
+test('all problems are found at once', () => {
+  const bad = facts(
+    'libc=glibc 2.24',
+    `clock=${NOW - 3_600}`,
+    'free_mb=12',
+    'data_mb=3',
+    'machine=aarch64',
+    'socket=udp 00000000:0035',
+    'socket=tcp 00000000000000000000000001000000:2290',
+    'socket=tcp 0100007F:2290',
+  )
+  expect(preflightProblems({ ...bad, hasSystemd: false }, DESIRED)).toEqual([
+    'the host does not run systemd',
+    'the CPU architecture is aarch64: pass a Node.js binary for it with --node FILE',
+    'Debian GNU/Linux 12 (bookworm) is too old: Node needs glibc 2.28',
+    '12 MB free in /usr, but 500 MB are required',
+    '3 MB free in /var/lib, but 50 MB are required',
+    "the host's clock is 60 minutes behind the local clock",
+    'port 53 is already in use; choose another port with --settings FILE',
+    'port 8848 is already in use; choose another port with --settings FILE',
+  ])
+})
+
+test('an installed server may hold the ports; a rollback needs a previous version', () => {
+  const taken = facts('installed=0.1.0 aaaa', 'socket=udp 00000000:0035')
+  expect(preflightProblems(taken, DESIRED)).toEqual([])
+  const back = { ...DESIRED, isBack: true }
+  expect(preflightProblems(taken, back)).toEqual([
+    'the host has no previous version to roll back to',
+  ])
+  expect(preflightProblems(facts('before=0.1.0 aaaa'), back)).toEqual([])
+})
+
+test('a rollback is rejected if the previous version would ignore the drop-ins', () => {
+  const back = { ...DESIRED, isBack: true }
+  const problems = (...lines: readonly string[]): readonly string[] =>
+    preflightProblems(facts(...lines), back)
+  expect(problems('before=0.2.0 aaaa', 'drop_ins=yes')).toEqual([
+    expect.stringContaining('does not read /etc/cairn/conf.d'),
+  ])
+  expect(problems('before=0.2.0 aaaa')).toEqual([])
+  expect(problems('before=0.3.0 aaaa', 'drop_ins=yes')).toEqual([])
+})
+
+test('hosts are required and must be unique', () => {
+  expect(parseDeployCommand([], new Map())).toBe('usage: cairn deploy admin@10.0.0.1')
+  expect(parseDeployCommand(['a', 'b', 'a'], new Map())).toBe('a is listed twice')
+  const flags = new Map([['output', 'xml']])
+  expect(parseDeployCommand(['a'], flags)).toBe('--output must be one of table, json')
+  expect(parseDeployCommand(['a'], new Map([['rollback', 'true']]))).toMatchObject({
+    isRollback: true,
+  })
+})

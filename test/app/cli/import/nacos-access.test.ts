@@ -1,0 +1,73 @@
+import { gzipSync } from 'node:zlib'
+import { expect, test } from 'vitest'
+import { unpackConfigs } from '../../../../src/adapters/config-archive/unpack.ts'
+import { parseImportCommand } from '../../../../src/app/cli/import/usage.ts'
+import { NacosHttpSession } from '../../../../src/app/remote/nacos-http.ts'
+import { NacosRegistry } from '../../../../src/app/remote/nacos-registry.ts'
+import { parseConfigGroup, parseDataId } from '../../../../src/core/config/ids.ts'
+import { RemoteNacos } from '../../../../src/adapters/bridge/remote-nacos.ts'
+import { parseNamespaceId, PUBLIC_NAMESPACE } from '../../../../src/core/registry/ids.ts'
+import { ignore } from '../../../../src/kernel/errors.ts'
+import { FakeNacos } from './fake-nacos.ts'
+import { ImportTarget, LOGIN } from './import-target.ts'
+import { ReplayedNacos } from './replayed-nacos.ts'
+
+test('the import logs in to a Nacos 3 whose v1 routes are switched off', async () => {
+  await using nacos = new FakeNacos(3)
+  await using target = await ImportTarget.start()
+  nacos.intercept = (url, response) =>
+    url.includes('/v1/') && Boolean(response.writeHead(410).end())
+  expect(await target.runJson({ url: await nacos.listen() })).toMatchObject({ result: 0 })
+})
+
+test('a bridge sends one config search at a time', async () => {
+  await using nacos = new FakeNacos(3)
+  let [pending, most] = [0, 0]
+  nacos.intercept = (url, response) => {
+    if (!url.includes('cs/config/list')) return false
+    most = Math.max(most, ++pending)
+    setImmediate(() => {
+      pending--
+      response.end('{"data":{"totalCount":1}}')
+    })
+    return true
+  }
+  using registry = new NacosRegistry({ url: await nacos.listen(), ...LOGIN, ca: '' })
+  const counts = Array.from({ length: 16 }, async (_, n) => {
+    using configs = registry.mirrorConfigs(parseNamespaceId(`n${n}`), {
+      opened: ignore,
+      changed: ignore,
+    })
+    return await configs.count()
+  })
+  expect(new Set(await Promise.all(counts))).toEqual(new Set([1]))
+  expect(most).toBe(1)
+})
+
+test('gRPC can be plain and on its own port while HTTPS ends at a proxy', async () => {
+  await using nacos = await ReplayedNacos.start('3.0.3', 'admin')
+  const url = nacos.url.replace('http:', 'https:')
+  const access = { url, username: '', password: '', ca: '', grpcPort: nacos.grpcPort }
+  using remote = new RemoteNacos({ ...access, grpcTls: 'off' })
+  const config = { group: parseConfigGroup('G'), dataId: parseDataId('a') }
+  expect(await remote.queryConfig(PUBLIC_NAMESPACE, config)).toMatch(/=$/)
+})
+
+test("the import's gRPC client logs in at the port of the import's URL", () => {
+  expect(new NacosHttpSession('https://nacos.test/nacos').clientUrl).toBe(
+    'https://nacos.test:443/nacos',
+  )
+})
+
+test('an SQL dump gets advice', async () => {
+  const dump = Buffer.from(
+    `-- MySQL dump 10.13\n${'INSERT INTO `config_info` VALUES (1);\n'.repeat(99)}`,
+  )
+  for (const file of [dump, dump.subarray(20), gzipSync(dump)]) {
+    await expect(unpackConfigs(file)).rejects.toThrow('Start a Nacos on that data')
+  }
+  await expect(unpackConfigs(Buffer.from('a: 1'))).rejects.toThrow('cannot be unpacked')
+  for (const url of ['jdbc:mysql://db:3306/nacos', 'nacos.sql']) {
+    expect(parseImportCommand(['nacos'], new Map([['url', url]]), {})).toContain('Start a Nacos')
+  }
+})

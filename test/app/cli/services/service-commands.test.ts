@@ -1,0 +1,565 @@
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { text as readBody } from 'node:stream/consumers'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { fetchWithKey } from '../../../../src/app/remote/api-client.ts'
+import { runServiceCommand } from '../../../../src/app/cli/services/commands.ts'
+import { parseServiceCommand, SERVICE_VERBS } from '../../../../src/app/cli/services/usage.ts'
+import { hashLabel } from '../../../../src/core/dns/labels.ts'
+import {
+  parseGroupName,
+  parseNamespaceId,
+  parseServiceName,
+} from '../../../../src/core/registry/ids.ts'
+import { HttpFixture } from '../../../adapters/http/fixture.ts'
+
+let fixture: HttpFixture
+let url = ''
+let stop: (isOver: true) => void = () => {}
+beforeEach(async () => {
+  fixture = new HttpFixture()
+  // Otherwise a registration would fail over to these members.
+  fixture.members = []
+  url = await fixture.server.listen({ host: '127.0.0.1', port: 0 })
+})
+afterEach(() => fixture[Symbol.asyncDispose]())
+
+/** Runs a command and returns its output, followed by the exit code if it is not 0. */
+async function cairn(line: string, flags: Readonly<Record<string, string>> = {}): Promise<string> {
+  const [name, ...args] = line.split(' ')
+  const verb = SERVICE_VERBS.find((candidate) => candidate === name)
+  if (verb === undefined) throw new Error(`no command ${name}`)
+  const parsed = parseServiceCommand(verb, args, new Map(Object.entries(flags)))
+  if (typeof parsed === 'string') return parsed
+  let printed = ''
+  const stopped = new Promise<true>((resolve) => (stop = resolve))
+  const write = (text: string): string => (printed += text)
+  const code = await runServiceCommand(parsed, {
+    get url() {
+      return url
+    },
+    zone: 'nacos.',
+    write,
+    writeStderr: (text) => (printed += `note: ${text}`),
+    waitForSignal: () => stopped,
+  })
+  return code === 0 ? printed : `${printed}exit ${code}`
+}
+
+interface Row {
+  readonly dns: string
+  readonly namespace: string
+}
+
+test('services are listed with their health and their names in DNS', async () => {
+  expect(await cairn('services')).toBe('note: no services are registered\n')
+  expect(await cairn('services', { output: 'json' })).toBe('[]\n')
+  await cairn('register orders 10.0.0.7:8080', { persistent: 'true' })
+  await cairn('register pay.ment 10.0.0.8:80', { persistent: 'true', group: 'shop' })
+  expect(await cairn('services')).toBe(
+    'SERVICE   GROUP          HEALTHY  INSTANCES  DNS                          NAMESPACE  OVERRIDDEN\n' +
+      'orders    DEFAULT_GROUP  1        1          orders.nacos.                public     0\n' +
+      'pay.ment  shop           1        1          pay.ment.shop.public.nacos.  public     0\n',
+  )
+  expect(await cairn('services pay*t')).toContain('pay.ment')
+  await expect(cairn('services o*t')).rejects.toThrow('no service matches o*t')
+})
+
+test('services of all namespaces are listed, and why finds one by its namespace', async () => {
+  await cairn('register orders 10.0.0.7:8080', { persistent: 'true' })
+  await cairn('register orders 10.0.0.8:8080', { persistent: 'true', namespace: 'prod' })
+  const dnsOf = async (flags = {}): Promise<readonly string[]> => {
+    const rows = JSON.parse(await cairn('services', { output: 'json', ...flags })) as Row[]
+    return rows.map(({ dns, namespace }) => `${namespace} ${dns}`)
+  }
+  const inProd = 'prod orders.default_group.prod.nacos.'
+  expect(await dnsOf()).toEqual(['public orders.nacos.', inProd])
+  expect(await dnsOf({ namespace: 'prod' })).toEqual([inProd])
+  expect(await cairn('services', { namespace: 'test' })).toContain('in namespace test')
+  const why = await cairn('why orders', { namespace: 'prod' })
+  expect(why).toContain('DEFAULT_GROUP@@orders in prod')
+  expect(why).toContain('10.0.0.8:8080')
+  expect(await cairn('why orders', { group: 'shop' })).toContain('exit 4')
+})
+
+test('why finds a service by namespace when its DNS name collides with another', async () => {
+  await cairn('register billing 10.0.0.8:8080', { persistent: 'true' })
+  await cairn('register Billing 10.0.0.7:8080', { persistent: 'true' })
+  for (const [name, address] of [
+    ['billing', '10.0.0.8'],
+    ['Billing', '10.0.0.7'],
+  ]) {
+    expect(await cairn(`why ${name}`, { namespace: 'public' })).toContain(`${address}:8080`)
+  }
+})
+
+test('a colliding DNS name is shown only for the service that owns it', async () => {
+  // This service would own the name if it had an instance that DNS can return.
+  await fixture.text('POST /nacos/v1/ns/service?serviceName=billing')
+  await cairn('register Billing 10.0.0.7:8080', { persistent: 'true' })
+  const rows = async (): Promise<Record<string, string>> => {
+    const listed = JSON.parse(await cairn('services', { output: 'json' })) as readonly {
+      readonly service: string
+      readonly dns: string
+    }[]
+    return Object.fromEntries(listed.map(({ service, dns }) => [service, dns]))
+  }
+  const hash = expect.stringMatching(/^h--\w{26}\.nacos\.$/)
+  expect(await rows()).toEqual({ billing: hash, Billing: 'billing.nacos.' })
+  await cairn('register billing 10.0.0.8:8080', { persistent: 'true' })
+  const { billing, Billing = '' } = await rows()
+  expect([billing, Billing]).toEqual(['billing.nacos.', hash])
+  expect(await cairn(`why ${Billing}`)).toContain('service DEFAULT_GROUP@@Billing in public')
+})
+
+test('service patterns are case-insensitive', async () => {
+  await cairn('register Pay 10.0.0.7:8080', { persistent: 'true', group: 'Shop' })
+  for (const pattern of ['pay', 'PA', 'p*Y']) {
+    expect(await cairn(`services ${pattern}`, { group: 'shop' })).toMatch(/^Pay +Shop/m)
+  }
+})
+
+test('a registration lasts as long as its command', async () => {
+  const running = cairn('register orders 10.0.0.7:8080', { weight: '2', metadata: 'zone=a,v=' })
+  await expect.poll(() => fixture.hosts('serviceName=orders')).toBe('10.0.0.7:8080/DEFAULT+')
+  const { hosts } = await fixture.json('GET /nacos/v1/ns/instance/list?serviceName=orders')
+  expect(hosts).toMatchObject([{ weight: 2, metadata: { zone: 'a', v: '' } }])
+  stop(true)
+  expect(await running).toBe('registered; press Ctrl+C to deregister\nDNS name: orders.nacos\n')
+  expect(await fixture.hosts('serviceName=orders')).toBe('')
+})
+
+/** Returns the server URL with the operator key or an account key as its password. */
+function withKey(key: string): string {
+  const { origin, host } = new URL(url)
+  return origin.replace(host, `:${key}@${host}`)
+}
+
+test('a registration continues when the server key changes', async () => {
+  const { operatorKey } = fixture.member.logins
+  const open = url
+  const running = cairn('register orders 10.0.0.7:8080')
+  await expect.poll(() => fixture.hosts('serviceName=orders')).toBe('10.0.0.7:8080/DEFAULT+')
+  url = withKey(operatorKey)
+  expect((await fetchWithKey(`${url}/cairn/v1/access/close`, { method: 'POST' })).status).toBe(200)
+  stop(true)
+  expect(await running).toBe('registered; press Ctrl+C to deregister\nDNS name: orders.nacos\n')
+  await fetchWithKey(`${url}/cairn/v1/access/open`, { method: 'POST' })
+  url = open
+  expect(await fixture.hosts('serviceName=orders')).toBe('')
+})
+
+test('a user sees only the services of permitted namespaces', async () => {
+  for (const namespace of ['prod', 'dev', '']) {
+    await cairn('register orders 10.0.0.7:8080', { persistent: 'true', namespace })
+  }
+  url = withKey(fixture.member.logins.operatorKey)
+  const post = async (path: string, form: Record<string, string>): Promise<Response> => {
+    const body = new URLSearchParams(form)
+    return fetchWithKey(`${url}/cairn/v1/${path}`, { method: 'POST', body })
+  }
+  await post('users', { username: 'ann', role: 'reader@prod' })
+  const { key } = (await (await post('users/keys', { username: 'ann' })).json()) as { key: string }
+  await post('access/close', {})
+  url = withKey(key)
+  const rows = JSON.parse(await cairn('services', { output: 'json' })) as Row[]
+  expect(rows.map(({ namespace }) => namespace)).toEqual(['prod'])
+  url = withKey('none')
+  await expect(cairn('services')).rejects.toThrow('the API key in CAIRN_KEY is invalid')
+})
+
+test('registration errors use the same messages as other commands', async () => {
+  const at = 'register orders 10.0.0.7:8080'
+  await fetchWithKey(`${withKey(fixture.member.logins.operatorKey)}/cairn/v1/access/close`, {
+    method: 'POST',
+  })
+  await expect(cairn(at)).rejects.toThrow(
+    'authentication required. Use sudo on the server, or set CAIRN_KEY',
+  )
+  await fixture[Symbol.asyncDispose]()
+  await expect(cairn(at)).rejects.toThrow('cannot connect to')
+})
+
+test('why spells clusters as they were registered, and JSON keeps the DNS label', async () => {
+  for (const [i, cluster] of ['SH', 'Bj', 'BJ'].entries()) {
+    await cairn(`register orders 127.0.0.${i + 1}:80`, { persistent: 'true', cluster })
+  }
+  const table = await cairn('why orders')
+  for (const row of [/\.1:80 +SH /, /\.2:80 +Bj /, /\.3:80 +BJ /]) expect(table).toMatch(row)
+  expect(JSON.parse(await cairn('why orders', { output: 'json' }))).toHaveProperty(
+    'instances',
+    expect.arrayContaining([expect.objectContaining({ cluster: 'sh', clusterName: 'SH' })]),
+  )
+})
+
+test('why shows which instances DNS returns, and drain removes one', async () => {
+  await cairn('register orders 10.0.0.7:8080', { persistent: 'true' })
+  const why = await cairn('why orders')
+  expect(why).toMatch(/^orders\.nacos\. SRV: NOERROR, service DEFAULT_GROUP@@orders in public\n/)
+  expect(why).toMatch(/ A: NOERROR, 10\.0\.0\.7\n.*\nyes +10\.0/)
+  expect(await cairn('drain orders 10.0.0.7:8080')).toMatch(
+    /^DEFAULT_GROUP@@orders 10\.0\.0\.7:8080 is drained; .* DNS caches by \d{4}-.*Z\nnote: .*\n$/,
+  )
+  expect(await cairn('drain orders 10.0.0.7:8080', { undo: 'true' })).toBe(
+    'DEFAULT_GROUP@@orders 10.0.0.7:8080 is no longer drained\n',
+  )
+  await cairn('deregister orders 10.0.0.7:8080', { persistent: 'true' })
+  expect(await cairn('why orders')).toBe(
+    'orders.nacos. SRV: NOERROR, service DEFAULT_GROUP@@orders in public: ' +
+      'the service has no instances. See cairn history orders.nacos\n' +
+      'orders.nacos. A: NOERROR, no records\n',
+  )
+  expect(await cairn('history orders.nacos')).toMatch(/10\.0\.0\.7:8080 +left/)
+  await expect(cairn('drain orders 10.0.0.7:8080', { cluster: 'east' })).rejects.toThrow(
+    'DEFAULT_GROUP@@orders in public has no instance 10.0.0.7:8080 in cluster east',
+  )
+  expect(await cairn('why orderz')).toMatch(/^orderz\.nacos\. SRV: NXDOMAIN.*exit 4$/s)
+})
+
+test('drain and override accept the DNS name of a service', async () => {
+  const scope = { namespace: 'prod', group: 'shop' }
+  const query = 'serviceName=shop@@orders&namespaceId=prod&ip=10.0.0.7&port=80'
+  await fetchWithKey(`${url}/nacos/v1/ns/instance?${query}`, { method: 'POST' })
+  const target = 'orders.shop.prod.nacos 10.0.0.7:80'
+  expect(await cairn(`override ${target}`, { weight: '2' })).toMatch(/^shop@@orders .* overridden/)
+  expect(await cairn(`drain ${target}`)).toMatch(/^shop@@orders 10\.0\.0\.7:80 is drained/)
+  expect(await cairn('why orders', scope)).toMatch(/ 10\.0\.0\.7:80 .*draining.*weight 2/)
+  // Without the zone, or with a group, the argument is only ever a service name.
+  const missing = { code: 'not_found' }
+  await expect(cairn('drain orders.shop.prod 10.0.0.7:80')).rejects.toMatchObject(missing)
+  await expect(cairn(`drain ${target}`, { group: 'other' })).rejects.toMatchObject(missing)
+  await expect(cairn('drain none.nacos 10.0.0.7:80')).rejects.toMatchObject(missing)
+})
+
+test('override replaces client values, why shows both, and --undo removes it', async () => {
+  const client = 'nacos/v1/ns/instance?serviceName=orders&ip=10.0.0.7&port=8080'
+  await fetchWithKey(`${url}/${client}`, { method: 'POST' })
+  const at = 'override orders 10.0.0.7:8080'
+  const orders = 'DEFAULT_GROUP@@orders 10.0.0.7:8080'
+  expect(await cairn(at, { weight: '0.5', metadata: 'zone=b', for: '8h' })).toBe(
+    `${orders} is overridden until 2026-11-20T08:00:00.000Z, or until the instance is removed\n`,
+  )
+  await fetchWithKey(`${url}/${client}`, { method: 'POST' })
+  expect(await cairn('why orders')).toContain(
+    '(overridden, last by 127.0.0.1: weight 0.5 instead of 1 until 2026-11-20T08:00:00.000Z; ' +
+      'metadata {"zone":"b"} instead of {"zone":null} until 2026-11-20T08:00:00.000Z)',
+  )
+  expect(await cairn('services', { output: 'json' })).toContain('"overridden": 1')
+  expect(await cairn(at, { undo: 'true' })).toBe(`${orders}: override removed\n`)
+  expect(await cairn(at, { undo: 'true' })).toBe(`${orders} has no override; nothing changed\n`)
+  expect(await cairn(at, { enabled: 'maybe' })).toBe('--enabled must be one of true, false')
+})
+
+test.each([
+  ['register orders', {}, 'usage: cairn register SERVICE ADDRESS:PORT'],
+  ['register orders 10.0.0.7', {}, '10.0.0.7 is not ADDRESS:PORT: the port is missing'],
+  ['services', { output: 'xml' }, '--output must be one of table, json, yaml'],
+  [
+    'register orders 10.0.0.7:80',
+    { weight: 'much' },
+    '--weight must be a number from 0 to 10000, not "much"',
+  ],
+  [
+    'override orders 10.0.0.7:80',
+    {},
+    'override needs --weight, --enabled or --metadata, or --undo to remove an override',
+  ],
+  [
+    'override orders 10.0.0.7:80',
+    { weight: 'abc' },
+    '--weight must be a number from 0 to 10000, not "abc"',
+  ],
+  [
+    'override orders 10.0.0.7:80',
+    { weight: '2', for: 'soon' },
+    '--for must be a duration such as 90m, 8h or 7d, not "soon"',
+  ],
+  [
+    'override orders 10.0.0.7:80',
+    { metadata: 'zone' },
+    '--metadata must be KEY=VALUE,KEY=VALUE; got zone',
+  ],
+  ['history orders', { limit: '0' }, '--limit must be a positive integer, not "0"'],
+  [
+    'history orders',
+    { at: 'noon' },
+    '--at must be a time such as 14:03 (UTC), 2026-12-24T14:03+01:00 or "20m ago"; got noon',
+  ],
+] as const)('%s %j is rejected: %s', async (line, flags, text) => {
+  expect(await cairn(line, flags)).toBe(text)
+})
+
+test('history shows changes and the DNS answer at a given time', async () => {
+  expect(await cairn('history orders')).toBe('note: no history for orders\nexit 4')
+  await fixture.text(
+    'POST /nacos/v1/ns/instance?serviceName=stock&groupName=shop&ip=10.0.0.9&port=80',
+  )
+  expect(await cairn('history stock.shop.nacos')).toMatch(/10\.0\.0\.9:80 +joined/)
+  await cairn('register orders 10.0.0.7:8080', { persistent: 'true' })
+  await fixture.text('PUT /nacos/v1/ns/instance?serviceName=orders&ip=10.0.0.7&port=8080&weight=2')
+  await cairn('drain orders 10.0.0.7:8080')
+  fixture.clock.pass(60_000)
+  const time = String.raw`2026-11-20T00:00:00.000Z`
+  const rows = [
+    'TIME +INSTANCE +EVENT +REASON +BY',
+    `${time} +10.0.0.7:8080 +draining +127.0.0.1`,
+    `${time} +10.0.0.7:8080 +weight 1 to 2 +127.0.0.1`,
+    `${time} +10.0.0.7:8080 +joined +127.0.0.1`,
+  ]
+  expect(await cairn('history orders')).toMatch(new RegExp(`^${rows.join('\n')}\n$`))
+  expect(await cairn('history')).toMatch(/service +DEFAULT_GROUP +orders +10.0.0.7:8080 +draining/)
+  const then = await cairn('history orders', { at: '2026-12-01 12:00' })
+  expect(then).toMatch(/^orders at 2026-12-01T12:00:00Z: DNS returned 0 of 1 instances\nRETURNED/)
+  expect(then).toMatch(/\nno +10.0.0.7:8080 +DEFAULT +2 +drained/)
+  expect(then).toMatch(/\n\nPreceding changes:\nTIME/)
+  await fixture.text('POST /nacos/v1/ns/instance?serviceName=bills&ip=10.0.0.7&port=80')
+  await cairn('override bills 10.0.0.7:80', { weight: '0.5' })
+  expect(await cairn('history bills', { at: '2026-12-01 12:00' })).toMatch(
+    /healthy \(overridden by 127.0.0.1: weight 0.5 instead of 1\)/,
+  )
+  const none = await cairn('history orders', { at: '2020-01-01 00:00' })
+  expect(none).toContain('the history does not go back that far')
+  const flags = { output: 'json', limit: '1', at: '2026-12-01 12:00' }
+  expect(JSON.parse(await cairn('history orders', flags))).toMatchObject({
+    instances: [{ host: '10.0.0.7', in: false, reason: 'drained' }],
+    changes: [{ what: 'draining' }],
+  })
+})
+
+const PERSISTENT = { persistent: 'true' }
+
+test('deregister removes instances of both kinds and prints what it removed', async () => {
+  await cairn('register orders 10.0.0.7:80', PERSISTENT)
+  await fixture.text('POST /nacos/v1/ns/instance?serviceName=orders&ip=10.0.0.8&port=80')
+  await cairn('register orders [2001:DB8:0::7]:80', { ...PERSISTENT, cluster: 'east' })
+  expect(await cairn('deregister orders 10.0.0.7:80')).toBe(
+    'deregistered orders 10.0.0.7:80 (persistent, cluster DEFAULT)\n',
+  )
+  expect(await cairn('deregister orders 10.0.0.8:80')).toContain('(ephemeral, cluster DEFAULT)')
+  expect(await cairn('deregister orders [2001:db8::7]:80')).toContain('(persistent, cluster east)')
+  expect(await cairn('why orders')).toContain('the service has no instances')
+})
+
+test('deregister of an absent instance succeeds with a note', async () => {
+  await cairn('register orders 10.0.0.7:80', PERSISTENT)
+  for (const instance of ['orders 10.0.0.7:81', 'odrers 10.0.0.7:80']) {
+    expect(await cairn(`deregister ${instance}`)).toBe(
+      `note: ${instance} is not registered; nothing was removed\n`,
+    )
+  }
+  expect(await cairn('deregister orders 10.0.0.7:80', { cluster: 'east' })).toMatch(
+    /nothing was removed.*cluster DEFAULT.*\n$/,
+  )
+})
+
+test('deregister fails if the instance stays registered', async () => {
+  await cairn('register orders 10.0.0.7:80', { ...PERSISTENT, cluster: 'east' })
+  await cairn('register orders 10.0.0.7:80', { ...PERSISTENT, cluster: 'west' })
+  expect(await cairn('deregister orders 10.0.0.7:80')).toMatch(/cluster east.*--cluster.*\nexit 1$/)
+  await fixture.text('POST /nacos/v1/ns/instance?serviceName=pay&ip=10.0.0.8&port=80')
+  expect(await cairn('deregister pay 10.0.0.8:80', PERSISTENT)).toMatch(/ephemeral.*\nexit 1$/)
+})
+
+test.each([
+  ['pay.shop.nacos', 'pay', 'shop', 'public'],
+  ['_all.pay.shop.nacos.', 'pay', 'shop', 'public'],
+  ['http://pay.shop:8080/health', 'pay', 'shop', 'public'],
+  ['pay.nacos', 'pay', 'DEFAULT_GROUP', 'public'],
+  ['pay.v2.default.prod.nacos', 'pay.v2', 'DEFAULT_GROUP', 'prod'],
+  ['payments.shop_group.nacos', 'Payments', 'SHOP_GROUP', 'public'],
+  ['HASH.nacos', 'pay', 'shop', 'public'],
+])('history finds a removed service by its DNS name: %s', async (typed, name, group, namespace) => {
+  const ref = {
+    namespace: parseNamespaceId(namespace),
+    group: parseGroupName(group),
+    name: parseServiceName(name),
+  }
+  const dnsName = typed.replace('HASH', hashLabel(ref))
+  await cairn(`register ${name} 10.0.0.7:80`, { ...PERSISTENT, group, namespace })
+  await cairn(`deregister ${name} 10.0.0.7:80`, { group, namespace })
+  const service = `serviceName=${name}&groupName=${group}&namespaceId=${namespace}`
+  expect(await fixture.text(`DELETE /nacos/v1/ns/service?${service}`)).toBe('ok')
+  expect(await cairn(`why ${dnsName}`)).toContain('exit 4')
+
+  expect(await cairn(`history ${dnsName}`)).toMatch(/10\.0\.0\.7:80 +left/)
+  expect(await cairn('history never.shop.nacos')).toContain('exit 4')
+})
+
+test('register refuses a URL as the address', async () => {
+  expect(await cairn('register web http://10.0.0.7:80', PERSISTENT)).toContain('use ADDRESS:PORT')
+})
+
+test('register reports the change and the DNS name', async () => {
+  const line = 'register web.shop.prod.nacos :8443'
+  const name = 'DNS name: web.shop.prod.nacos\n'
+  expect(await cairn(line, PERSISTENT)).toBe(`registered 127.0.0.1:8443\n${name}`)
+  expect(await cairn(line, PERSISTENT)).toContain('nothing changed')
+  expect(await cairn(line, { ...PERSISTENT, weight: '2' })).toBe(`updated 127.0.0.1:8443\n${name}`)
+  expect(await cairn('services web.shop.prod.nacos')).toMatch(/^web +shop .* prod /m)
+  await cairn('drain web.shop.prod.nacos :8443')
+  expect(await cairn(line, PERSISTENT)).toContain('note: the instance is still drained')
+  expect(await cairn('deregister web.shop.prod.nacos :8443')).toContain('deregistered web')
+  expect(await cairn('register primary.db :5432', PERSISTENT)).toContain('or primary.db.nacos')
+})
+
+test('a service whose name looks like a DNS name keeps that name', async () => {
+  await cairn('register web.nacos :80', { ...PERSISTENT, group: 'DEFAULT_GROUP' })
+  await cairn('register web :80', PERSISTENT)
+  expect(await cairn('drain web.nacos :80')).toMatch(/^DEFAULT_GROUP@@web\.nacos /)
+})
+
+test('an instance registered with a check is pending in why, services and history', async () => {
+  const flags = { ...PERSISTENT, check: 'https:/healthz,interval=5s,rise=2' }
+  expect(await cairn('register web :8443', flags)).toMatch(
+    /^set the check of web to https:\/healthz,interval=5s,rise=2,status=200\nregistered .*pending/s,
+  )
+  expect(await cairn('why web')).toMatch(/A: NOERROR, no records.*\nno +127.0.0.1:8443 .*pending/s)
+  expect(await cairn('services')).toMatch(/PENDING\nweb .* 1\n$/)
+  expect(await cairn('history web')).toMatch(/joined +pending/)
+  expect(await cairn('checks web.nacos')).toMatch(/check: https:.* pending +no result yet/s)
+  fixture.clock.pass(100)
+  expect(await cairn('checks web')).toMatch(/ healthy +1\/1 +passed/)
+  expect(JSON.parse(await cairn('register web :8443', { ...flags, output: 'json' }))).toEqual([
+    { changed: false, outcome: 'unchanged', address: '127.0.0.1:8443', dns: 'web.nacos' },
+  ])
+})
+
+test('policy creates the service, changes single keys and reports what changed', async () => {
+  const line = 'policy db ttl=5s names.db-read=role=replica;role=primary check=postgres,user=m'
+  expect(await cairn(line)).toBe(
+    'created the service db\nset the check of db to postgres,user=m\nset ttl to 5s\n' +
+      'set names.db-read to role=replica;role=primary\n',
+  )
+  expect(await cairn(line)).toBe('no changes\n')
+  expect(await cairn('policy db.nacos ttl= check= fail_open=false')).toBe(
+    'removed the check of db (was postgres,user=m)\nremoved ttl (was 5s)\nset fail_open to false\n',
+  )
+  expect(JSON.parse(await cairn('policy db', { output: 'json' }))).toEqual([
+    { key: 'names.db-read', value: 'role=replica;role=primary' },
+    { key: 'fail_open', value: 'false' },
+  ])
+  await expect(cairn('register db-read.nacos :5432', PERSISTENT)).rejects.toThrow('extra name')
+  await expect(cairn('policy absent ttl=')).rejects.toMatchObject({ code: 'not_found' })
+})
+
+test('drain --wait returns after the caches expire, and fails if the drain is ended', async () => {
+  await cairn('register web :80', PERSISTENT)
+  await cairn('drain web :80', { owner: 'host1' })
+  expect(await cairn('drain web :80', { undo: 'true', owner: 'host2' })).toContain('stays drained')
+  fixture.clock.pass(2_500)
+  const waiting = cairn('drain web :80', { wait: 'true' })
+  const undo = (): Promise<unknown> =>
+    fixture.json('DELETE /cairn/v1/instance/drain?serviceName=web&ip=127.0.0.1&port=80')
+  const revision = fixture.member.registry.snapshot.revision
+  await expect.poll(() => fixture.member.registry.snapshot.revision).not.toBe(revision)
+  await undo()
+  expect(await waiting).toMatch(/was ended.*\nexit 1$/)
+
+  await cairn('drain web :80')
+  fixture.clock.pass(3_000)
+  expect(await cairn('drain web :80', { wait: 'true' })).toMatch(/already drained.*has expired/s)
+})
+
+test.each([
+  ['register web :80', { check: 'htps:/x' }, 'the check type must be one of'],
+  ['register web :80', { check: 'http://web/x' }, 'write it as http:/PATH'],
+  ['register web :80', { check: 'tcp:/x' }, 'tcp has no option "path"'],
+  ['register web :80', { check: 'http,rise=often' }, 'rise must be an integer'],
+  ['register web :80', { check: 'redis,password=x' }, 'use password_file'],
+  ['register web :80', { check: '{"type":' }, 'not valid JSON'],
+  ['drain web :80', { wait: 'true', undo: 'true' }, 'cannot be combined'],
+  ['policy web tll=5s', {}, 'did you mean ttl'],
+  ['policy web ttl=soon', {}, 'ttl: expected a duration'],
+  ['policy web route=role=master', {}, 'role must be primary or replica'],
+  ['policy web ttl=1s ttl=2s', {}, 'ttl is set twice'],
+  ['policy web ttl=1s', { cluster: 'a' }, '--cluster applies only to check='],
+] as const)('%s %j is a usage error: %s', async (line, flags, text) => {
+  expect(await cairn(line, flags)).toContain(text)
+})
+
+test("an extra name cannot be used to register or to change its service's policy", async () => {
+  await cairn('policy db route=role=primary names.db-read=role=replica')
+  const error = 'db-read.nacos is an extra name of the service db'
+  await expect(cairn('policy db-read.nacos route=role=replica')).rejects.toThrow(error)
+  await expect(cairn('register db-read.nacos 10.0.0.7:80', { persistent: 'true' })).rejects.toThrow(
+    error,
+  )
+  expect(await cairn('policy db-read.nacos')).toMatch(/^route +role=primary$/m)
+})
+
+test('an older server accepts a persistent registration and is too old for checks', async () => {
+  const forms: unknown[] = []
+  await using old = createServer((request, response) => {
+    const [path] = (request.url ?? '').split('?')
+    const isKnown = `${request.method} ${path}` === 'POST /nacos/v3/client/ns/instance'
+    void readBody(request).then((body) => {
+      if (isKnown) forms.push(Object.fromEntries(new URLSearchParams(body)))
+      response.writeHead(isKnown ? 200 : 404, { connection: 'close' })
+      return response.end(JSON.stringify(isKnown ? { code: 0, data: 'ok' } : { status: 404, path }))
+    })
+  })
+  await once(old.listen(0, '127.0.0.1'), 'listening')
+  url = `http://127.0.0.1:${(old.address() as AddressInfo).port}`
+  expect(await cairn('register web :80', { ...PERSISTENT, weight: '2' })).toBe(
+    'registered 127.0.0.1:80\nDNS name: web.nacos\n',
+  )
+  const error = 'the server is too old'
+  await expect(cairn('register web :80', { ...PERSISTENT, check: 'tcp' })).rejects.toThrow(error)
+  await expect(cairn('checks web')).rejects.toThrow(error)
+  expect(forms).toMatchObject([{ serviceName: 'web', port: '80', weight: '2', ephemeral: 'false' }])
+})
+
+test.each([{}, { group: 'shop', namespace: 'prod' }] as Record<string, string>[])(
+  'no command creates a service that shadows an extra name, with %j',
+  async (scope) => {
+    await cairn('policy db names.db-read=role=replica', scope)
+    const error = 'db-read is an extra name of the service db'
+    await expect(cairn('policy db-read ttl=5s', scope)).rejects.toThrow(error)
+    for (const flags of [PERSISTENT, { check: 'tcp' }]) {
+      await expect(cairn('register db-read :80', { ...scope, ...flags })).rejects.toThrow(error)
+    }
+    expect(await cairn('services')).not.toContain('db-read')
+    await cairn('policy db names.db-read=', scope)
+    expect(await cairn('policy db-read ttl=5s', scope)).toContain('created the service db-read')
+  },
+)
+
+test.each([{}, { cluster: 'east' }] as Record<string, string>[])(
+  'register --check prints the check that it replaces, with %j',
+  async (scope) => {
+    await cairn('policy web check=http:/up', scope)
+    expect(await cairn('register web :80', { ...PERSISTENT, ...scope, check: 'tcp' })).toMatch(
+      /^set the check of .* to tcp \(was http:\/up,status=200\)\n/,
+    )
+  },
+)
+
+test('policy warns about a split selector that matches no instance', async () => {
+  await cairn('register api :80', { ...PERSISTENT, metadata: 'version=v2' })
+  expect(await cairn('policy api split=version=v2:5')).toBe('set split to version=v2:5\n')
+  expect(await cairn('policy api split=version=v3:5')).toContain(
+    'note: no instance in DNS matches version=v3',
+  )
+})
+
+test('drain warns only when no instance remains', async () => {
+  for (const port of [80, 81]) await cairn(`register web :${port}`, PERSISTENT)
+  expect(await cairn('drain web :80')).not.toContain('note:')
+  expect(await cairn('drain web :81')).toContain('note: every instance of the service is drained')
+})
+
+test('why retries while explanations are rate-limited', async () => {
+  await cairn('register orders 10.0.0.7:8080', { persistent: 'true' })
+  const explain = 'GET /cairn/v1/dns/explain?name=unknown.nacos'
+  for (let i = 0; i < 10; i++) await fixture.request(explain)
+  expect(await fixture.text(explain)).toMatch(/^503 /)
+  const send = fetch
+  using spy = vi.spyOn(globalThis, 'fetch').mockImplementationOnce(async (target, init) => {
+    const response = await send(target, init)
+    fixture.clock.pass(1_000)
+    return response
+  })
+  expect(await cairn('why orders')).toContain('10.0.0.7:8080')
+  expect(spy.mock.settledResults[0]).toMatchObject({ value: { status: 503 } })
+})

@@ -1,0 +1,114 @@
+import { once } from 'node:events'
+import { createServer, type RequestListener } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { expect, onTestFinished, test } from 'vitest'
+import {
+  ConfigApi,
+  getCairnApi,
+  fetchVisibleNamespaces,
+  callCairnApi,
+} from '../../../src/app/remote/api-client.ts'
+
+/** Starts an HTTP server that is not Cairn and returns its URL. */
+async function serve(handler: RequestListener): Promise<string> {
+  const server = createServer(handler).listen(0, '127.0.0.1')
+  onTestFinished(() => {
+    server.close()
+    server.closeAllConnections()
+  })
+  await once(server, 'listening')
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+}
+
+const reset: RequestListener = ({ socket }) => void socket.resetAndDestroy()
+
+test('a connection reset after a small body is reported as an unavailable server', async () => {
+  const url = await serve(reset)
+  for (const form of [{}, { serviceName: 'orders', ip: '10.0.0.7', port: '80' }]) {
+    await expect(callCairnApi(url, 'POST', 'instance/drain', form)).rejects.toMatchObject({
+      code: 'unavailable',
+      message: expect.stringContaining(`cannot connect to ${url}: `) as unknown,
+    })
+  }
+})
+
+test('a connection reset during a large form or file upload names the size limit', async () => {
+  const api = new ConfigApi(await serve(reset), '')
+  const content = 'x'.repeat(100_000)
+  const form = new FormData()
+  form.set('file', new Blob([content]), 'configs.zip')
+  const advice = { code: 'too_large', message: expect.stringContaining('http.body_max') as unknown }
+  await expect(api.post('config', { content })).rejects.toMatchObject(advice)
+  await expect(api.upload('config/import', form)).rejects.toMatchObject(advice)
+})
+
+test.each([
+  ['{"code":"timeout","message":"the write timed out"}', 'the write timed out'],
+  ['upstream request timeout', 'A proxy timed out waiting for Cairn'],
+])('status 504 with the body %s is reported as "%s"', async (body, message) => {
+  const url = await serve((_, response) => void response.writeHead(504).end(body))
+  await expect(callCairnApi(url, 'POST', 'instance/drain')).rejects.toThrow(message)
+})
+
+test('an https URL for a plain HTTP port suggests http', async () => {
+  const url = (await serve((_, response) => void response.end())).replace('http:', 'https:')
+  await expect(getCairnApi(url, 'cluster')).rejects.toThrow(`${url} does not use TLS; try http://`)
+})
+
+test.each([
+  ['', 'unknown user!', 'authentication required. Use sudo'],
+  ['', 'authorization failed!', 'authentication required. Use sudo'],
+  [':key@', 'token invalid!', 'the API key in CAIRN_KEY is invalid'],
+  [':key@', 'token expired!', 'the API key in CAIRN_KEY has expired'],
+  [':key@', 'authorization failed!', 'permission denied for the user of CAIRN_KEY'],
+  ['operator:key@', 'token invalid!', 'the server rejected the operator key'],
+])('with the credentials %j, the denial %j is explained instead', async (user, denial, text) => {
+  const url = await serve((_, response) => void response.writeHead(403).end(denial))
+  const request = getCairnApi(url.replace('//', `//${user}`), 'users')
+  await expect(request).rejects.toThrow(text)
+  await expect(request).rejects.toMatchObject({
+    code: 'permission_denied',
+    message: expect.not.stringContaining(denial) as unknown,
+  })
+})
+
+test('a denial names the namespace of the request, unless an administrator is required', async () => {
+  const url = await serve(
+    (_, response) => void response.writeHead(403).end('authorization failed!'),
+  )
+  const withKey = url.replace('//', '//:key@')
+  await expect(new ConfigApi(withKey, '').get('config', {})).rejects.toThrow('in namespace public.')
+  await expect(new ConfigApi(withKey, 'dev').post('config', {})).rejects.toThrow(
+    'in namespace dev.',
+  )
+  await expect(
+    callCairnApi(withKey, 'POST', 'access/open', { namespaceId: 'dev' }),
+  ).rejects.toThrow('permission denied for the user of CAIRN_KEY. ')
+})
+
+test("Nacos' text for an oversized config is replaced", async () => {
+  const text = 'invalid content, over 5 bytes (config.content_max)'
+  const url = await serve((_, response) => void response.writeHead(413).end(text))
+  await expect(new ConfigApi(url, '').post('config', {})).rejects.toThrow(
+    'the config exceeds the size limit of 5 bytes (config.content_max)',
+  )
+})
+
+test('an HTML response instead of JSON is reported as not being a Cairn server', async () => {
+  const url = await serve((_, response) => void response.end('<html>Please sign in</html>'))
+  const withKey = url.replace('//', '//:secret@')
+  const calls = [
+    () => getCairnApi(withKey, 'cluster'),
+    () => callCairnApi(withKey, 'POST', 'instance/drain'),
+    () => fetchVisibleNamespaces(withKey),
+    () => new ConfigApi(withKey, '').getCairn('versions', { dataId: 'a' }),
+  ]
+  for (const call of calls) {
+    await expect(call()).rejects.toMatchObject({
+      code: 'unavailable',
+      message: expect.stringMatching(
+        `^the response from ${url}/\\S+ .* is not from Cairn`,
+      ) as unknown,
+    })
+  }
+})

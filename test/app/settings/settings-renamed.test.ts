@@ -1,0 +1,130 @@
+import { describe, expect, test } from 'vitest'
+import { readCommand, type Command } from '../../../src/app/cli/parse-command.ts'
+import { Reloader } from '../../../src/app/server/reload.ts'
+import { envAndFlagOf } from '../../../src/app/settings/list.ts'
+import type { Env } from '../../../src/app/settings/read.ts'
+
+const BRIDGE = '[bridge.old]\nurl = "a"\n'
+
+function run(toml: string, argv: readonly string[] = [], env: Env = {}): Command {
+  return readCommand({
+    argv: ['--config=cairn.toml', ...argv],
+    env,
+    host: { name: 'vm1', cores: 4 },
+    baseDir: '',
+    build: { version: '0.1.0', node: '26.0.0', platform: 'linux-x64' },
+    readFile: () => toml,
+    listDirectory: () => [],
+  })
+}
+
+function serve(...input: Parameters<typeof run>): Extract<Command, { kind: 'serve' }> {
+  const command = run(...input)
+  if (command.kind !== 'serve') throw new Error(JSON.stringify(command))
+  expect(command.warnings).toEqual([])
+  return command
+}
+
+function textOf(command: Command): string {
+  return 'text' in command ? command.text : command.kind
+}
+
+describe.each([
+  ['access.open', 'access.allow_unauthenticated', 'true', { access: { open: true } }],
+  ['access.login_life', 'access.token_ttl', '20s', { access: { loginMs: 20_000 } }],
+  [
+    'health.keep_when_cut_off',
+    'health.keep_during_partition',
+    'false',
+    { health: { keepWhenCutOff: false } },
+  ],
+  ['http.answers_max', 'http.responses_max', '1MiB', { http: { answersBytesMax: 2 ** 20 } }],
+])('%s is the old name of %s:', (former, current, value, expected) => {
+  const line = (key: string): string =>
+    `${key} = ${/^(true|false)$/.test(value) ? value : `"${value}"`}\n`
+  const flag = (key: string): string => `--${envAndFlagOf(key).flag}=${value}`
+  const variable = (key: string): Env => ({ [envAndFlagOf(key).env]: value })
+
+  test.each([former, current])('%s works in the file, as a flag and as a variable', (key) => {
+    expect(serve(line(key)).settings).toMatchObject(expected)
+    expect(serve('', [flag(key)]).settings).toMatchObject(expected)
+    expect(serve('', [], variable(key)).settings).toMatchObject(expected)
+  })
+
+  test('both names in one source are an error', () => {
+    for (const command of [
+      run(line(former) + line(current)),
+      run('', [flag(former), flag(current)]),
+      run('', [], { ...variable(former), ...variable(current) }),
+    ]) {
+      expect(command.kind).toBe('fail')
+      expect(textOf(command)).toContain(`${former}: is the old name of ${current}, which is also`)
+    }
+  })
+
+  test('--print-config shows the new name', () => {
+    const text = textOf(run(line(former), ['--print-config']))
+    expect(text).toContain(line(current).trim())
+    expect(text).not.toContain(former)
+  })
+})
+
+test('precedence between sources does not depend on the name', () => {
+  const ttl = (...input: Parameters<typeof run>): number => serve(...input).settings.access.loginMs
+  expect(ttl('access.login_life = "20s"', ['--access.token-ttl=30s'])).toBe(30_000)
+  expect(ttl('access.token_ttl = "20s"', ['--access.login-life=30s'])).toBe(30_000)
+  const { settings } = serve('access.allow_unauthenticated = true', ['--no-access.open'])
+  expect(settings.access.open).toBe(false)
+})
+
+test.each([
+  ['import', 'export'],
+  ['take', 'give'],
+])('a bridge accepts %s and %s', (imports, exports) => {
+  const expected = [{ take: ['a'], give: ['b'] }]
+  const toml = `${BRIDGE}${imports} = ["a"]\n${exports} = ["b"]`
+  expect(serve(toml).settings.bridge).toMatchObject(expected)
+  const env = {
+    [envAndFlagOf(`bridge.old.${imports}`).env]: 'a',
+    [envAndFlagOf(`bridge.old.${exports}`).env]: 'b',
+  }
+  expect(serve(BRIDGE, [], env).settings.bridge).toMatchObject(expected)
+})
+
+test('a bridge with both names gets an error that locates both', () => {
+  expect(textOf(run(`${BRIDGE}give = ["a"]\nexport = ["b"]`))).toContain(
+    'cairn.toml:3:8 bridge.old.give: is the old name of bridge.old.export, ' +
+      'which is also set (cairn.toml:4:10); remove one of them',
+  )
+})
+
+test('an invalid value is reported under the name that was written', () => {
+  expect(textOf(run('access.login_life = "1s"'))).toContain('access.login_life: must be')
+})
+
+test('old names are never suggested', () => {
+  expect(textOf(run('access.login_lif = "20s"'))).not.toContain('login_life')
+  expect(textOf(run('', ['--access.login-lif=20s']))).not.toContain('login-life')
+})
+
+test('a reload ignores a change of name, and logs a change of value under the old key', async () => {
+  const changes: unknown[] = []
+  let toml = `${BRIDGE}export = ["a"]`
+  const reloader = new Reloader({
+    rows: serve(`${BRIDGE}give = ["a"]`).rows,
+    log: {
+      event: (_level, name, fields) => {
+        if (name !== 'reloaded') changes.push(fields)
+      },
+      setLevel: () => {},
+    },
+    read: () => run(toml),
+    loadZones: () => Promise.resolve(),
+    apply: () => {},
+  })
+  await reloader.reload()
+  expect(changes).toEqual([])
+  toml = `${BRIDGE}export = ["b"]`
+  await reloader.reload()
+  expect(changes).toEqual([{ key: 'bridge.old.give', running: '["a"]', wanted: '["b"]' }])
+})

@@ -1,0 +1,48 @@
+import { execFile, spawnSync } from 'node:child_process'
+import { connect } from 'node:net'
+import { once } from 'node:events'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { expect, test } from 'vitest'
+import { makeCertificate } from '../../support/certificate.ts'
+import { TestServer } from '../../support/server.ts'
+
+const run = promisify(execFile)
+const hasPrograms = ['curl', 'openssl'].every(
+  (program) => spawnSync(program, ['version']).error === undefined,
+)
+
+test.skipIf(!hasPrograms)('serves HTTP and HTTPS on one port', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'cairn-https-'))
+  const { cert, key } = makeCertificate(folder)
+  await using server = await TestServer.start({
+    flags: [`--http.tls-cert=${cert}`, `--http.tls-key=${key}`],
+  })
+  const { port } = new URL(server.url)
+  const secure = `https://localhost:${port}`
+  const curl = async (...args: readonly string[]): Promise<string> => {
+    return (await run('curl', ['-sS', '--cacert', cert, ...args])).stdout
+  }
+  expect(await curl(`${secure}/livez`)).toBe('ok')
+  expect(await curl(`${server.url}/livez`)).toBe('ok')
+  const instance = '/nacos/v1/ns/instance?serviceName=a&port=80&ip='
+  // A long form, and a second request on the same connection.
+  const metadata = `metadata={"a":"${'x'.repeat(6_000)}"}`
+  expect(await curl('-d', metadata, `${secure}${instance}10.0.0.1`)).toBe('ok')
+  expect(await curl('-d', metadata, `${server.url}${instance}10.0.0.2`)).toBe('ok')
+  const list = `/nacos/v1/ns/instance/list?serviceName=a`
+  const both = await curl(`${secure}${list}`, `${secure}${list}`)
+  expect(both.match(/"ip":"10\.0\.0\.[12]"/g)).toHaveLength(4)
+  const plain = await curl(`${server.url}${list}`, `${server.url}${list}`)
+  expect(plain.match(/"ip":"10\.0\.0\.[12]"/g)).toHaveLength(4)
+  // Neither HTTP nor TLS.
+  const stranger = connect(Number(port), new URL(server.url).hostname, () =>
+    stranger.end('\u0016xx'),
+  )
+  stranger.on('error', () => undefined)
+  await once(stranger.resume(), 'close')
+  expect(await curl(`${secure}/livez`)).toBe('ok')
+  rmSync(folder, { recursive: true })
+})

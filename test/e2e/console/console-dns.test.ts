@@ -1,0 +1,73 @@
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { HAS_CHROMIUM, TestBrowser } from '../../support/browser.ts'
+import { NacosApi } from '../../support/nacos-api.ts'
+import { makeDirectory, TestServer } from '../../support/server.ts'
+
+const ZONE = '@ 60 IN SOA ns ops 1 60 60 60 60\n@ 60 IN NS ns\nns 60 IN A 10.0.0.999\n'
+const GOOD =
+  '@ 60 IN SOA ns ops 1 60 60 60 60\n@ 60 IN NS ns\nns 60 IN A 10.0.0.9\nwww 60 IN CNAME ns\n'
+const browser = new TestBrowser()
+
+test.skipIf(!HAS_CHROMIUM)(
+  'the DNS page explains an answer, using only the keyboard (skipped without Chromium)',
+  async () => {
+    const folder = makeDirectory()
+    mkdirSync(join(folder, 'zones'))
+    writeFileSync(join(folder, 'zones', 'corp.example.zone'), ZONE)
+    writeFileSync(join(folder, 'zones', 'good.example.zone'), GOOD)
+    await using server = await TestServer.start({}, folder)
+    const api = new NacosApi(server.url)
+    await api.register('orders', '10.0.0.1', 80)
+    await api.register('orders', '10.0.0.2', 80, '&enabled=false')
+    await browser.visit(server.url, async (page) => {
+      await page.getByRole('heading', { level: 1 }).waitFor()
+      await page.keyboard.press('g')
+      await page.keyboard.press('d')
+      await page.getByText('corp.example.zone:3:12').waitFor()
+      await page.keyboard.press('/')
+      await page.keyboard.type('ordres.nacos')
+      await page.keyboard.press('Enter')
+      await page.getByText('No service matches this name').waitFor()
+      await page.getByRole('link', { name: 'orders.nacos' }).press('Enter')
+      const answer = page.getByRole('region', { name: 'Answer' })
+      await answer.getByText('10.0.0.1', { exact: true }).waitFor()
+      await answer.getByText('1 of 2 instances eligible for DNS answers').waitFor()
+      const reasons = page.getByRole('table', { name: 'Instance selection' })
+      const rows = await reasons.getByRole('row', { name: '10.0.0.' }).allInnerTexts()
+      expect(rows.map((row) => row.split(/\s*\t\s*/))).toEqual([
+        ['10.0.0.1:80', 'Yes', 'healthy'],
+        ['10.0.0.2:80', 'No', 'offline'],
+      ])
+      const lookUp = async (text: string): Promise<void> => {
+        await page.keyboard.press('Escape')
+        await page.keyboard.press('/')
+        await page.keyboard.press('ControlOrMeta+a')
+        await page.keyboard.type(text)
+        await page.keyboard.press('Enter')
+      }
+      await lookUp('http://Orders:80/health')
+      await answer.getByText('Orders.nacos', { exact: true }).waitFor()
+      await answer.getByText('10.0.0.1', { exact: true }).waitFor()
+      await lookUp('www.good.example')
+      await answer.getByText('www.good.example is an alias of ns.good.example').waitFor()
+      await answer.getByText('The name is in the local zone good.example').waitFor()
+      await page.getByLabel('Type').selectOption('MX')
+      await page.getByRole('button', { name: 'Query', exact: true }).press('Enter')
+      await answer.getByText('The name has no record of this type').waitFor()
+      await answer.getByRole('link', { name: 'A', exact: true }).press('Enter')
+      await answer.getByText('10.0.0.9', { exact: true }).waitFor()
+      await lookUp('10.0.0.1:80')
+      await answer.getByRole('link', { name: 'Services with 10.0.0.1' }).waitFor()
+      await lookUp('orders.nacos')
+      await answer.getByText('1 of 2 instances eligible for DNS answers').waitFor()
+      await page.getByLabel('Client IP').fill('nobody')
+      await page.keyboard.press('Enter')
+      await page.getByText('client must be an IP address, got nobody').waitFor()
+      await page.goBack()
+      await answer.waitFor()
+      expect(await page.getByLabel('Client IP').inputValue()).toBe('')
+    })
+  },
+)

@@ -1,0 +1,72 @@
+import { describe, expect, test } from 'vitest'
+import { HAS_CHROMIUM, TestBrowser } from '../../support/browser.ts'
+import { OtherUser, write } from './config-page.ts'
+import { NacosApi } from '../../support/nacos-api.ts'
+import { eventually, TestServer } from '../../support/server.ts'
+import { sharedServer } from '../../support/shared-server.ts'
+
+const browser = new TestBrowser()
+const NAME = 'groupName=shop&dataId=orders.yaml'
+
+describe.skipIf(!HAS_CHROMIUM)('drafts of configs (skipped without Chromium)', () => {
+  const server = sharedServer(async () => await TestServer.start())
+  const urlOf = (tab = ''): string => `${server().url}/#/configs/shop/orders.yaml${tab}`
+
+  test('encrypted content keeps its key through restore, beta and full release', async () => {
+    const other = new OtherUser(server().url)
+    const api = new NacosApi(server().url)
+    const published = async (): Promise<unknown> => {
+      const text = await api.call('GET', `/cairn/v1/config?${NAME}`)
+      return (JSON.parse(text) as { published: unknown }).published
+    }
+    await other.publish('one', { type: 'text', encryptedDataKey: 'k1' })
+    await other.publish('two', { type: 'text', encryptedDataKey: 'k2' })
+    await browser.visit(urlOf('/history'), async (page) => {
+      await page.getByRole('button', { name: 'Roll back to version 1' }).click()
+      await page.getByRole('button', { name: 'Gray release…' }).click()
+      await page.getByLabel('Client IP addresses').fill('127.0.0.2')
+      // The page below the dialog would publish to all.
+      await page.keyboard.press('Control+Enter')
+      await page.getByRole('button', { name: 'Start gray release' }).click()
+      await page.getByText('Version 3 is in beta on 127.0.0.2.').waitFor()
+      expect(await published()).toMatchObject({ content: 'two', encryptedDataKey: 'k2' })
+      await page.getByRole('button', { name: 'Discard' }).click()
+      await page.getByRole('button', { name: 'Publish to all' }).click()
+      await page.getByRole('dialog').getByRole('button', { name: 'Publish to all' }).click()
+      await page.getByText('Version 4 published').waitFor()
+      expect(await published()).toMatchObject({ content: 'one', encryptedDataKey: 'k1' })
+    })
+  })
+
+  test('after a conflict the type is the one that was chosen last', async () => {
+    const other = new OtherUser(server().url)
+    await other.publish('a: 1\n')
+    await browser.visit(urlOf(), async (page) => {
+      await write(page, 'a: 2\n')
+      await other.publish('a: 3\n', { type: 'properties' })
+      await page.getByRole('radio', { name: 'Yours' }).check()
+      await page.getByRole('button', { name: 'Resolve conflicts' }).click()
+      expect(await page.getByRole('combobox', { name: 'Format' }).inputValue()).toBe('properties')
+    })
+  })
+
+  test('the selection in one archive does not carry over to the next', async () => {
+    const other = new OtherUser(server().url)
+    const exported = async (content: string): Promise<Buffer> => {
+      await other.publish(content)
+      const answer = await fetch(`${server().url}/cairn/v1/configs/export`, { method: 'POST' })
+      return Buffer.from(await answer.arrayBuffer())
+    }
+    const archives = [await exported('a: 1\n'), await exported('a: 2\n')]
+    await other.publish('a: 3\n')
+    await browser.visit(`${server().url}/#/configs/import`, async (page) => {
+      const tick = page.getByRole('checkbox', { name: 'Select orders.yaml' })
+      for (const buffer of archives) {
+        const file = { name: 'configs.zip', mimeType: 'application/zip', buffer }
+        await page.getByLabel('Select ZIP file').setInputFiles(file)
+        await eventually(async () => expect(await tick.isChecked()).toBe(false))
+        await tick.check()
+      }
+    })
+  })
+})

@@ -1,0 +1,309 @@
+import type { Locator, Page } from 'playwright-core'
+import { describe, expect, test } from 'vitest'
+import { HAS_REDIS, Redis } from '../../support/databases/redis.ts'
+import { HAS_CHROMIUM, TestBrowser } from '../../support/browser.ts'
+import { DnsClient } from '../../support/dns-client.ts'
+import { EPHEMERAL, NacosApi } from '../../support/nacos-api.ts'
+import { auditPage, LOCALES } from './page-audit.ts'
+import {
+  DUBBO_SERVICE,
+  loadRealisticData,
+  LONG_GROUP,
+  routeOf,
+  SHARED_HOST,
+  SPRING_SERVICE,
+} from './realistic-data.ts'
+import { eventually, TestServer } from '../../support/server.ts'
+import { sharedServer } from '../../support/shared-server.ts'
+
+const browser = new TestBrowser()
+
+const button = (within: Page | Locator, name: string): Locator =>
+  within.getByRole('button', { name, exact: true })
+const waitForShare = (within: Page | Locator, last: number, text: string): Promise<void> =>
+  within
+    .getByRole('row', { name: `127.0.1.${last}:80` })
+    .getByText(text, { exact: true })
+    .waitFor()
+const encode = (value: unknown): string => encodeURIComponent(JSON.stringify(value))
+
+/** Clicks a button of the open dialog and waits until the dialog has closed. */
+async function submit(page: Page, name: string): Promise<void> {
+  await button(page.getByRole('dialog'), name).click()
+  await page.getByRole('dialog').waitFor({ state: 'detached' })
+}
+
+test.skipIf(!HAS_CHROMIUM || !HAS_REDIS)(
+  'a database is put into DNS and fails over (skipped without Chromium and Redis)',
+  async () => {
+    const flags = ['--health.checks=true', '--health.check_never=127.0.0.3/32']
+    await using server = await TestServer.start({ flags })
+    await using first = await Redis.start()
+    await using second = await first.startReplica({ host: '127.0.0.2' })
+    await using prohibited = await Redis.start({ host: '127.0.0.3' })
+    const account = ['monitor', 'on', '>secret', '+ping', '+role']
+    for (const redis of [first, second]) await redis.run('ACL', 'SETUSER', ...account)
+    using dns = new DnsClient(server.dns)
+    const resolves = (...ips: readonly string[]): Promise<void> =>
+      eventually(async () => expect(await dns.addresses('db.nacos')).toEqual(ips))
+    await browser.visit(`${server.url}/#/services`, async (page) => {
+      const dialog = page.getByRole('dialog')
+      const row = ({ host, port }: Redis): Locator =>
+        page.getByRole('row', { name: `${host}:${port}` })
+      await button(page, 'Create service').click()
+      await dialog.getByLabel('Service name').fill('db')
+      await dialog.getByLabel('DNS returns only the primary').check()
+      await submit(page, 'Create')
+      await button(page, 'Edit check').waitFor()
+      await page.getByRole('link', { name: /^Instances/ }).click()
+      for (const { host, port } of [first, second]) {
+        await button(page, 'Add instance').click()
+        await dialog.getByText('For MySQL, set up the health check first.').waitFor()
+        await dialog.getByLabel('IP address or host name').fill(host)
+        await dialog.getByLabel('Port').fill(`${port}`)
+        await submit(page, 'Add')
+      }
+      await page.getByRole('link', { name: 'Set up the check' }).click()
+      await button(page, 'Edit check').click()
+      await dialog.getByLabel('Check type').selectOption('Redis')
+      await dialog.getByLabel('User').fill('monitor')
+      await dialog.getByLabel('Password').fill('wrong')
+      await button(dialog, 'Test now').click()
+      await dialog.getByText('authentication failed').nth(1).waitFor()
+      await dialog.getByLabel('Password').fill('secret')
+      await dialog.getByText('authentication failed').first().waitFor({ state: 'detached' })
+      await dialog.getByLabel('Address to test').fill(`${prohibited.host}:${prohibited.port}`)
+      await dialog.getByLabel('Address to test').press('Enter')
+      await dialog.getByText('not run: the server may not connect to this address').waitFor()
+      await dialog.getByLabel('Address to test').clear()
+      await button(dialog, 'Test now').click()
+      await dialog
+        .getByRole('listitem')
+        .filter({ hasText: /127.0.0.2.*passed.*replica/ })
+        .waitFor()
+      expect(await auditPage(page, 'check-test')).toEqual([])
+      await resolves()
+      await submit(page, 'Save')
+      await resolves(first.host)
+      await row(second).getByText('replica').nth(2).waitFor()
+      expect(await auditPage(page, 'check-results')).toEqual([])
+
+      await page.getByRole('link', { name: /^Instances/ }).click()
+      await row(first).getByText('primary', { exact: true }).waitFor()
+      await first.kill()
+      await page.getByText('Cairn does not promote replicas').waitFor()
+      await second.promote()
+      await row(second).getByText('primary', { exact: true }).waitFor()
+      await resolves(second.host)
+      await first.start('--user', ...account)
+      await button(page, `Details of ${first.host}:${first.port}`).click()
+      await page.getByText('another instance has replaced it').waitFor()
+      expect(await auditPage(page, 'superseded')).toEqual([])
+      await second.kill()
+      await resolves()
+      await button(page, 'Reinstate').click()
+      await submit(page, 'Reinstate')
+      await resolves(first.host)
+
+      await button(page, 'Delete service').click()
+      await dialog.getByText('2 persistent instances are removed').waitFor()
+      await submit(page, 'Delete')
+      await page.getByText('Service db deleted.').waitFor()
+    })
+  },
+)
+
+describe.skipIf(!HAS_CHROMIUM)('service administration (skipped without Chromium)', () => {
+  const server = sharedServer(async () => {
+    const started = await TestServer.start()
+    await loadRealisticData(started.url)
+    return started
+  })
+  const api = (): NacosApi => new NacosApi(server().url)
+  const urlOf = (name: string, tab = ''): string =>
+    `${server().url}/${routeOf('services', 'DEFAULT_GROUP', name)}/${tab}`
+  const read = async (path: string): Promise<unknown> =>
+    JSON.parse(await api().call('GET', `/cairn/v1/${path}`))
+  const restartApp = async (): Promise<unknown> => {
+    await api().call('DELETE', '/nacos/v1/ns/instance?serviceName=app&ip=127.0.4.1&port=80')
+    await api().register('app', '127.0.4.1', 80, EPHEMERAL)
+    return read('service?serviceName=app')
+  }
+  const hostCounts = (): Promise<unknown> => read(`hosts?search=${SHARED_HOST}`)
+  const apply = (name: string, definition: unknown): Promise<string> =>
+    api().call(
+      'PUT',
+      `/cairn/v1/service/definition?serviceName=${name}&owner=shop&definition=${encode(definition)}`,
+    )
+
+  test('a 5% canary is previewed, started and undone', async () => {
+    for (const [i, version] of ['v1', 'v1', 'v2'].entries()) {
+      await api().register('web', `127.0.1.${i + 1}`, 80, `&metadata=version=${version}`)
+    }
+    await browser.visit(urlOf('web', 'routing'), async (page) => {
+      const dialog = page.getByRole('dialog')
+      await button(page, 'Start a canary').click()
+      await waitForShare(dialog, 3, '5%')
+      await dialog.getByLabel('Selector 1').clear()
+      await dialog.getByRole('button', { name: 'Save', disabled: true }).waitFor()
+      await dialog.getByLabel('Selector 1').fill('version=v3')
+      await dialog.getByText('No healthy instance receives the share of version=v3.').waitFor()
+      await dialog.getByLabel('Percentage 1').fill('101')
+      await dialog.getByText('add up to more than 100').waitFor()
+      await dialog.getByLabel('Selector 1').fill('version=v2')
+      await dialog.getByLabel('Percentage 1').fill('5%')
+      await submit(page, 'Save')
+      await waitForShare(page, 1, '47.5%')
+      await page.getByRole('button', { name: 'Undo' }).click()
+      await waitForShare(page, 1, '33.3%')
+      await page.getByLabel('Use 127.0.1.3:80 as a standby').click()
+      await waitForShare(page, 1, '50%')
+    })
+  })
+
+  test('edits of what a service file owns carry a warning, and keep a password', async () => {
+    const check = { type: 'postgres', user: 'monitor', password: 'secret' }
+    await apply('owned', { check, protect_threshold: 0.3, instances: ['127.0.2.1:5432'] })
+    await browser.visit(urlOf('owned'), async (page) => {
+      const dialog = page.getByRole('dialog')
+      const warning = dialog.getByText('The next cairn apply overwrites changes made here.')
+      await button(page, 'Edit protection threshold').click()
+      await warning.waitFor()
+      await dialog.getByRole('spinbutton').fill('0.5')
+      await submit(page, 'Save')
+      expect(await read('service?serviceName=owned')).toMatchObject({ protectThreshold: 0.5 })
+      await page.getByRole('link', { name: 'Health checks' }).click()
+      await button(page, 'Edit check').click()
+      await warning.waitFor()
+      await dialog.getByLabel('User').fill('other')
+      await dialog.getByText('Saving deletes the stored password.').waitFor()
+      await dialog.getByLabel('User').fill('monitor')
+      await dialog.getByLabel('Interval').fill('9s')
+      await submit(page, 'Save')
+      const checks = (): Promise<unknown> => read('service/checks?serviceName=owned')
+      expect(await checks()).toMatchObject({ check: { interval: '9s' }, hasPassword: true })
+      await page.getByRole('button', { name: 'Undo' }).click()
+      await page.getByText('Health check restored.').waitFor()
+      expect(await checks()).toMatchObject({ hasPassword: true })
+      expect(await checks()).not.toHaveProperty('check.interval')
+    })
+  })
+
+  test('an instance is neither replaced nor removed without a warning', async () => {
+    await api().register('only', '127.0.3.1', 80, '&weight=7')
+    await browser.visit(urlOf('only'), async (page) => {
+      const dialog = page.getByRole('dialog')
+      await button(page, 'Add instance').click()
+      await dialog.getByLabel('IP address or host name').fill('127.0.3.1')
+      await dialog.getByLabel('Cluster').fill(' ')
+      await button(dialog, 'Add').click()
+      await dialog.getByText('127.0.3.1:80 is already registered').waitFor()
+      await submit(page, 'Cancel')
+      for (const choice of ['Cancel', 'Remove now']) {
+        expect(await read('service?serviceName=only')).toMatchObject({ instances: [{ weight: 7 }] })
+        await button(page, 'More actions for 127.0.3.1:80').click()
+        await button(page, 'Remove now').click()
+        await dialog.getByText('No healthy instance would remain.').waitFor()
+        await submit(page, choice)
+      }
+      await page.getByText('127.0.3.1:80 removed.').waitFor()
+    })
+  })
+
+  test('an ephemeral instance can be kept offline across restarts', async () => {
+    for (const ip of ['127.0.4.1', '127.0.4.2']) await api().register('app', ip, 80, EPHEMERAL)
+    await browser.visit(urlOf('app'), async (page) => {
+      await button(page, 'More actions for 127.0.4.1:80').click()
+      await button(page, 'Take offline').click()
+      // A click below a menu that has just closed would count as half of a double click.
+      await button(page, 'Keep offline after restarts').press('Enter')
+      await page.getByText('even if the application restarts').waitFor()
+      expect(await restartApp()).toMatchObject({ off: 1 })
+      await button(page, 'Bring online').click()
+      await page.getByText('127.0.4.1:80 is online.').waitFor()
+      expect(await restartApp()).toMatchObject({ off: 0, overrides: [] })
+    })
+  })
+
+  test('a host is drained in all namespaces, and only that drain is ended', async () => {
+    await api().register('parked', SHARED_HOST, 81, '&enabled=false')
+    await api().register('single', SHARED_HOST, 82)
+    await browser.visit(`${server().url}/#/hosts`, async (page) => {
+      await page.getByRole('link', { name: SHARED_HOST }).click()
+      await button(page, 'Drain host').click()
+      await page.getByText('No healthy instance would remain for single.').waitFor()
+      await submit(page, 'Drain host')
+      await page.getByText('5 instances taken out of traffic.').waitFor()
+      expect(await api().listed(SPRING_SERVICE)).not.toContain(SHARED_HOST)
+      await page.getByText('All instances are out of traffic.').waitFor()
+      await page.getByText('1 instance went offline without a drain').waitFor()
+      expect(await hostCounts()).toMatchObject({ hosts: [{ well: 0, off: 6 }] })
+      expect(await auditPage(page, 'drained-host')).toEqual([])
+      await page.reload()
+      await button(page, 'Return to service').click()
+      await page.getByText('5 instances returned to service. 1 instance drained or').waitFor()
+      expect(await hostCounts()).toMatchObject({ hosts: [{ well: 5, draining: 0, off: 1 }] })
+    })
+  })
+
+  test('the host page reports only what is true of the whole host', async () => {
+    const host = '127.0.5.1'
+    await api().register('leaving', host, 80)
+    await api().register('staying', host, 81)
+    await api().call('POST', `/cairn/v1/instance/drain?serviceName=leaving&ip=${host}&port=80`)
+    await browser.visit(`${server().url}/#/hosts/${host}`, async (page) => {
+      const drain = async (): Promise<void> => {
+        await button(page, 'Drain host').click()
+        await submit(page, 'Drain host')
+        await page.getByText('2 instances taken out of traffic.').waitFor()
+      }
+      await drain()
+      await page.getByRole('button', { name: 'Undo' }).click()
+      await page.getByText('1 instance returned to service. 1 instance drained or').waitFor()
+      await drain()
+      await page.getByText('All instances are out of traffic.').waitFor()
+      await api().register('late', host, 82, '&namespaceId=elsewhere')
+      await page.getByText('Not safe to stop: 1 instance').waitFor()
+      const late = `serviceName=late&ip=${host}&port=82&namespaceId=elsewhere&ephemeral=false`
+      await api().call('DELETE', `/nacos/v1/ns/instance?${late}`)
+      await page.route('**/cairn/v1/me', async (route) => {
+        const response = await route.fetch()
+        await route.fulfill({ response, json: { ...(await response.json()), isAdmin: false } })
+      })
+      await page.reload()
+      await page.getByText('The host may have others').waitFor()
+    })
+  })
+
+  test.for(LOCALES)('details and dialogs fit the screen and pass axe: %s', async (locale) => {
+    await apply(DUBBO_SERVICE, {
+      check: { type: 'https', path: '/actuator/health', server_name: 'settlement.example.com' },
+      split: { 'release=3.2.11': 5 },
+      names: { 'international-order-settlement-provider': 'side=provider' },
+    })
+    const views = [
+      ['details', urlOf(DUBBO_SERVICE), /^Details of|的详情$/],
+      [
+        'unhealthy',
+        `${server().url}/${routeOf('services', LONG_GROUP, DUBBO_SERVICE)}`,
+        /^Details of|的详情$/,
+      ],
+      ['add', urlOf(DUBBO_SERVICE), /^(?:Add instance|添加实例)$/],
+      ['metadata', urlOf(DUBBO_SERVICE), /^(?:Edit|编辑)$/],
+      ['check', urlOf(DUBBO_SERVICE, 'checks'), /^(?:Edit check|编辑检查)$/],
+      ['routing', urlOf(DUBBO_SERVICE, 'routing'), /^(?:Edit routing|编辑路由)$/],
+      ['create', `${server().url}/#/services`, /^(?:Create service|创建服务)$/],
+    ] as const
+    const defects: string[] = []
+    for (const [label, url, name] of views) {
+      const audit = async (page: Page): Promise<void> => {
+        await page.getByRole('button', { name }).first().click()
+        const content = label === 'routing' ? 'dialog table' : 'dialog, .more dl'
+        await page.locator(content).waitFor()
+        defects.push(...(await auditPage(page, label)))
+      }
+      await browser.visit(url, audit, { locale })
+    }
+    expect(defects).toEqual([])
+  })
+})

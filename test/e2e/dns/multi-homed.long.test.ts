@@ -1,0 +1,157 @@
+import { spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { eventually, makeDirectory, TestServer } from '../../support/server.ts'
+import { sharedServer } from '../../support/shared-server.ts'
+
+/**
+ * Simulates a multi-homed host with a network namespace that has several loopback addresses. dig
+ * reports the responding address and rejects responses from any other. The server polls for new
+ * addresses every 5 s.
+ */
+const SET_UP = `
+  ip link set lo up
+  ip addr add 10.99.0.1/32 dev lo && ip addr add 10.99.0.2/32 dev lo
+  ip addr add fd99::1/128 dev lo && ip addr add fd99::2/128 dev lo
+`
+const canUnshare =
+  process.getuid?.() === 0 &&
+  spawnSync('unshare', ['-n', 'sh', '-ec', `${SET_UP} command -v dig nsenter`]).status === 0
+if (!canUnshare) console.warn('no root, unshare, ip or dig: no host with several addresses')
+
+const PORT = 5300
+
+class Host {
+  readonly server: TestServer
+
+  constructor(server: TestServer) {
+    this.server = server
+  }
+
+  /** Starts a server after running the shell script `before` on the host. */
+  static async start(before: string, ...flags: readonly string[]): Promise<TestServer> {
+    const folder = makeDirectory()
+    mkdirSync(join(folder, 'zones'))
+    const wrapper = ['unshare', '-n', 'sh', '-ec', `${SET_UP} ${before} exec "$@"`, 'sh']
+    const given = [`--dns.port=${PORT}`, '--dns.workers=2', ...flags]
+    return await TestServer.start({ wrapper, flags: given }, folder)
+  }
+
+  inside(script: string): string {
+    const args = ['-t', String(this.server.pid), '-n', 'sh', '-c', script]
+    return spawnSync('nsenter', args, { encoding: 'utf8' }).stdout
+  }
+
+  /** Returns the source address of the response, as reported by dig. */
+  answerer(address: string, ...more: readonly string[]): string | undefined {
+    const command = `dig @${address} -p ${PORT} nacos SOA +tries=1 +time=60 ${more.join(' ')}`
+    return /;; SERVER: (\S+)#/.exec(this.inside(command))?.[1]
+  }
+}
+
+/**
+ * Returns a server on all addresses, shared by the engine's tests. Each test adds its own
+ * addresses.
+ */
+function listening(engine: string): () => TestServer {
+  return sharedServer(() => Host.start('', '--server.listen=0.0.0.0,::', `--dns.engine=${engine}`))
+}
+const batch = listening('batch')
+const dgram = listening('dgram')
+
+test.skipIf(!canUnshare).each([
+  ['batch', batch],
+  ['dgram', dgram],
+])('responds from the queried address, including one added later (%s)', async (_, server) => {
+  const host = new Host(server())
+  for (const address of ['127.0.0.1', '::1', '10.99.0.1', '10.99.0.2', 'fd99::1', 'fd99::2']) {
+    for (const transport of ['+notcp', '+tcp']) {
+      expect([address, transport, host.answerer(address, transport)]).toEqual([
+        address,
+        transport,
+        address,
+      ])
+    }
+  }
+  expect(host.answerer('10.99.0.3')).toBeUndefined()
+  host.inside('ip addr add 10.99.0.3/32 dev lo; ip addr add fd99::3/128 dev lo')
+  host.inside('ip addr del 10.99.0.2/32 dev lo')
+  await eventually(() => {
+    expect(host.answerer('10.99.0.3')).toBe('10.99.0.3')
+    expect(host.answerer('fd99::3', '+tcp')).toBe('fd99::3')
+  })
+  expect(host.answerer('10.99.0.2')).toBeUndefined()
+  expect(host.answerer('10.99.0.1')).toBe('10.99.0.1')
+  expect(host.server.log.filter(({ event }) => event === 'dns_address_not_bound')).toEqual([])
+})
+
+test.skipIf(!canUnshare)(
+  'a single wildcard socket responds from any loopback or newly added address',
+  async () => {
+    const host = new Host(batch())
+    expect(host.answerer('127.9.9.9')).toBe('127.9.9.9')
+    expect(host.answerer('127.9.9.9', '+tcp')).toBe('127.9.9.9')
+    host.inside('ip addr add 10.99.0.7/32 dev lo; ip addr add fd99::7/128 dev lo nodad')
+    expect(host.answerer('10.99.0.7')).toBe('10.99.0.7')
+    expect(host.answerer('fd99::7')).toBe('fd99::7')
+    expect(host.answerer('fd99::7', '+tcp')).toBe('fd99::7')
+    const sockets = host.inside(`ss -Hlun sport = :${PORT}`).trim().split('\n')
+    // Two workers, two families.
+    expect(sockets).toHaveLength(4)
+  },
+)
+
+test.skipIf(!canUnshare)(
+  'serves the other addresses when another process holds the port on one',
+  async () => {
+    const held = `require('node:dgram').createSocket('udp4').bind(${PORT}, '10.99.0.9')`
+    const hold = `
+      ip addr add 10.99.0.9/32 dev lo
+      ${process.execPath} -e "${held}" & holder=$!
+      until ss -Hlun | grep -q 10.99.0.9; do sleep 0.1; done
+      ip addr del 10.99.0.9/32 dev lo
+      (tail --pid=$$ -f /dev/null; kill $holder) &
+    `
+    await using server = await Host.start(hold, '--server.listen=0.0.0.0', '--dns.engine=batch')
+    const host = new Host(server)
+    expect(host.answerer('10.99.0.1')).toBe('10.99.0.1')
+    expect(host.answerer('10.99.0.2')).toBe('10.99.0.2')
+    // No wildcard could be bound at first.
+    expect(host.inside(`ss -Hlun sport = :${PORT}`)).toContain(`127.0.0.1:${PORT}`)
+  },
+)
+
+test.skipIf(!canUnshare)(
+  'an address in use blocks no others, is logged once and is bound when free',
+  async () => {
+    const host = new Host(dgram())
+    // Bind the address before it exists, so that the server cannot bind it first.
+    const script = `
+      const socket = require('node:dgram').createSocket('udp4')
+      socket.bind({ port: ${PORT}, address: '10.99.0.5', exclusive: true }, () => console.log('held'))
+    `
+    const free = 'echo 1 >/proc/sys/net/ipv4/ip_nonlocal_bind; exec "$@"'
+    const enter = ['-t', String(host.server.pid), '-n', 'sh', '-c', free, 'sh']
+    const holder = spawn('nsenter', [...enter, process.execPath, '-e', script])
+    try {
+      await once(holder.stdout, 'data')
+      host.inside('ip addr add 10.99.0.5/32 dev lo; ip addr add 10.99.0.6/32 dev lo')
+      await eventually(() => expect(host.answerer('10.99.0.6')).toBe('10.99.0.6'))
+      expect(await host.server.logged('dns_address_not_bound')).toMatchObject({
+        level: 'warn',
+        address: '10.99.0.5',
+        port: PORT,
+        code: 'EADDRINUSE',
+      })
+    } finally {
+      const gone = once(holder, 'exit')
+      holder.kill('SIGKILL')
+      await gone
+    }
+    await eventually(() => expect(host.answerer('10.99.0.5')).toBe('10.99.0.5'))
+    const warnings = host.server.log.filter(({ event }) => event === 'dns_address_not_bound')
+    expect(warnings).toHaveLength(1)
+  },
+)

@@ -1,0 +1,119 @@
+import { execFile, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { cpSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { freePort } from '../../support/free-port.ts'
+
+/** Each test runs the host's npm as the first command in a fresh clone. Needs an npm registry. */
+const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
+const SLOW = { timeout: 900_000 }
+const INHERITED = /^(npm_(?!config_(registry|cache)$)|ESBUILD_|NODE_(ENV|COMPILE)|INIT_CWD|CAIRN_)/
+const root = mkdtempSync(join(tmpdir(), 'cairn-fresh-clone-'))
+const origin = join(root, 'origin')
+
+/** A user's environment: without the pinned Node and without what `npm test` exports. */
+const env = {
+  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !INHERITED.test(name))),
+  PATH: (process.env['PATH'] ?? '')
+    .split(':')
+    .filter((directory) => !directory.startsWith(ROOT))
+    .join(':'),
+  npm_config_prefer_offline: 'true',
+  npm_config_audit: 'false',
+}
+
+async function run(cwd: string, program: string, ...args: readonly string[]): Promise<string> {
+  const { stdout } = await promisify(execFile)(program, args, { cwd, env })
+  return stdout
+}
+
+// The origin holds the working tree, so that uncommitted changes are tested too.
+beforeAll(async () => {
+  const files = await run(ROOT, 'git', 'ls-files', '-z', '-co', '--exclude-standard')
+  for (const file of files.split('\0')) {
+    if (file !== '' && existsSync(join(ROOT, file))) cpSync(join(ROOT, file), join(origin, file))
+  }
+  await run(origin, 'git', 'init', '-q')
+  await run(origin, 'git', 'add', '-A')
+  await run(
+    origin,
+    'git',
+    '-c',
+    'user.name=test',
+    '-c',
+    'user.email=test@localhost',
+    'commit',
+    '-qm.',
+  )
+}, SLOW.timeout)
+afterAll(() => rmSync(root, { recursive: true }), SLOW.timeout)
+
+async function freshClone(): Promise<string> {
+  const clone = mkdtempSync(join(root, 'clone-'))
+  await run(root, 'git', 'clone', '-q', origin, clone)
+  return clone
+}
+
+/** Installs `spec` in an empty project and returns the path of the command. */
+async function install(spec: string): Promise<string> {
+  const project = mkdtempSync(join(root, 'project-'))
+  writeFileSync(join(project, 'package.json'), '{}')
+  await run(project, 'npm', 'install', spec)
+  return join(project, 'node_modules/.bin/cairn')
+}
+
+async function expectDnsAnswer(command: string): Promise<void> {
+  const cwd = mkdtempSync(join(root, 'server-'))
+  const port = String(await freePort())
+  const flags = ['--server.listen=127.0.0.1', '--http.port=0', `--dns.port=${port}`]
+  const server = spawn(command, ['server', ...flags, `--server.data-dir=${cwd}/data`], {
+    cwd,
+    env,
+    stdio: ['ignore', 'pipe', 'inherit'],
+  })
+  const exited = once(server, 'exit')
+  try {
+    const [banner]: unknown[] = await Promise.race([once(server.stdout, 'data'), exited])
+    const [, url] = /(http:\S+)\/metrics/.exec(String(banner)) ?? []
+    const instance = 'serviceName=web&ip=127.0.0.7&port=80'
+    await fetch(`${url}/nacos/v1/ns/instance?${instance}`, { method: 'POST' })
+    const dig = (): Promise<string> =>
+      run(cwd, 'dig', '+short', '@127.0.0.1', '-p', port, 'web.nacos')
+    await expect.poll(dig, { timeout: 10_000 }).toBe('127.0.0.7\n')
+  } finally {
+    server.kill('SIGTERM')
+    await exited
+  }
+}
+
+test('npm pack makes a tarball that installs and answers DNS', SLOW, async () => {
+  const clone = await freshClone()
+  await run(clone, 'npm', 'pack')
+  const tarball = readdirSync(clone).find((name) => name.endsWith('.tgz')) ?? 'missing.tgz'
+  await expectDnsAnswer(await install(join(clone, tarball)))
+})
+
+test('npm install PATH builds the clone and links a command that answers DNS', SLOW, async () => {
+  await expectDnsAnswer(await install(await freshClone()))
+})
+
+test('a git URL installs and answers DNS', SLOW, async () => {
+  await expectDnsAnswer(await install(`git+file://${origin}`))
+})
+
+test('npm run build makes a command that answers DNS', SLOW, async () => {
+  const clone = await freshClone()
+  await run(clone, 'npm', 'run', 'build')
+  await expectDnsAnswer(join(clone, 'dist/cairn'))
+})
+
+test('npm ci installs dependencies and builds nothing', SLOW, async () => {
+  const clone = await freshClone()
+  await run(clone, 'npm', 'ci')
+  expect(existsSync(join(clone, 'node_modules/fastify'))).toBe(true)
+  expect(existsSync(join(clone, 'dist'))).toBe(false)
+})

@@ -1,0 +1,58 @@
+import { X509Certificate } from 'node:crypto'
+import { once } from 'node:events'
+import { rmSync } from 'node:fs'
+import { connect } from 'node:tls'
+import { expect, test } from 'vitest'
+import { CA, EXPIRED, GOOD, writeFiles } from '../../support/tls-fixture.ts'
+import { portIn } from '../../support/dot-doh-client.ts'
+import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
+
+const SECTIONS = ['http', 'grpc', 'dns']
+
+async function servedSerial(port: number): Promise<string | undefined> {
+  const socket = connect({ host: '127.0.0.1', port, ca: CA.cert })
+  await once(socket, 'secureConnect')
+  const serial = socket.getPeerX509Certificate()?.serialNumber
+  socket.destroy()
+  return serial
+}
+
+test('every listener keeps its certificate through failed renewals', async () => {
+  const folder = makeDirectory()
+  writeFiles(folder, GOOD)
+  const flags = SECTIONS.flatMap((name) => [`--${name}.tls-cert=cert`, `--${name}.tls-key=key`])
+  await using server = await TestServer.start({ flags: [...flags, '--dns.dot-port=0'] }, folder)
+  for (const [files, cause] of [
+    [{ cert: '' }, 'is empty'],
+    [EXPIRED, 'expired at'],
+  ] as const) {
+    writeFiles(folder, files)
+    server.signal('SIGHUP')
+    await eventually(() => {
+      const refusals = server.log.filter(({ event }) => event === 'tls_certificate_refused')
+      const messages = refusals.map(({ message }) => message)
+      for (const name of SECTIONS) {
+        expect(messages).toContainEqual(expect.stringContaining(`${name}.tls_cert cert ${cause}`))
+      }
+    })
+  }
+  const { serialNumber, validToDate } = new X509Certificate(GOOD.cert)
+  const ports = [server.http, server.grpc, portIn(server.banner, 'tls')]
+  expect(await Promise.all(ports.map(servedSerial))).toEqual(ports.map(() => serialNumber))
+  const metrics = await (await fetch(`${server.url}/metrics`)).text()
+  for (const name of SECTIONS) {
+    const series = `cairn_tls_certificate_expiry_timestamp_seconds{setting="${name}.tls_cert"}`
+    expect(metrics).toContain(`${series} ${validToDate.getTime() / 1_000}\n`)
+  }
+})
+
+test.each(SECTIONS)('an empty %s certificate stops startup with its cause', async (name) => {
+  const folder = makeDirectory()
+  writeFiles(folder, { ...GOOD, cert: '' })
+  const ports = ['--http.port=0', '--dns.port=0', ...(name === 'dns' ? ['--dns.dot-port=0'] : [])]
+  const tls = [`--${name}.tls-cert=cert`, `--${name}.tls-key=key`]
+  const { code, stderr } = await runCairn([...ports, ...tls], { folder })
+  rmSync(folder, { recursive: true })
+  expect(stderr).toContain(`${name}.tls_cert cert is empty`)
+  expect(code).toBe(78)
+})

@@ -1,0 +1,83 @@
+import { spawnSync } from 'node:child_process'
+import { appendFileSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { DnsClient } from '../../support/dns-client.ts'
+import { EPHEMERAL, NacosApi } from '../../support/nacos-api.ts'
+import { eventually, TestServer } from '../../support/server.ts'
+
+const MOUNT = 'mkdir -p data && mount -t tmpfs -o size=16m none data'
+const inOwnMounts = (command: string): readonly string[] => ['unshare', '-m', 'sh', '-c', command]
+const canMount = spawnSync('unshare', ['-m', 'mount', '-t', 'tmpfs', 'none', '/mnt']).status === 0
+const INSTANCE = '/nacos/v1/ns/instance'
+
+/** Returns the path of a filler file in the data directory, inside the server's mount namespace. */
+function fillerOf(server: TestServer): string {
+  return join(`/proc/${server.pid}/root`, server.folder, 'data/filler')
+}
+
+function fill(path: string): void {
+  const piece = 'x'.repeat(4_096)
+  try {
+    for (;;) appendFileSync(path, piece)
+  } catch {
+    // ENOSPC is expected.
+  }
+}
+
+/**
+ * Registers persistent instances with long metadata until one is rejected, and returns the error.
+ */
+async function untilRefused(url: string): Promise<string> {
+  const metadata = `metadata=${'k'.repeat(100)}=${'v'.repeat(7_000)}`
+  for (let i = 0; i < 5_000; i++) {
+    const query = `serviceName=kept&ip=10.1.${i >> 8}.${i & 255}&port=80&ephemeral=false`
+    const response = await fetch(`${url}${INSTANCE}?${query}&${metadata}`, { method: 'POST' })
+    const text = await response.text()
+    if (text !== 'ok') return `${response.status} ${text}`
+  }
+  return 'all were taken'
+}
+
+test.skipIf(!canMount)(
+  'a full disk rejects only durable writes, until there is space again',
+  async () => {
+    const wrapper = [...inOwnMounts(`${MOUNT} && exec "$@"`), 'sh']
+    await using server = await TestServer.start({ wrapper })
+    const api = new NacosApi(server.url)
+    const page = (path: string): Promise<string> => api.call('GET', path)
+    await api.register('orders', '10.0.0.1', 80, EPHEMERAL)
+    fill(fillerOf(server))
+    expect(await untilRefused(server.url)).toBe('503 the disk is full: nothing was written')
+
+    await api.register('orders', '10.0.0.2', 80, EPHEMERAL)
+    const beat = 'serviceName=orders&ip=10.0.0.1&port=80'
+    expect(await api.call('PUT', `${INSTANCE}/beat?${beat}`)).toContain('"code":10200')
+    expect(await api.listed('orders')).toEqual(['10.0.0.1', '10.0.0.2'])
+    using dns = new DnsClient(server.dns)
+    await eventually(async () => {
+      expect((await dns.addresses('orders.nacos')).toSorted()).toEqual(['10.0.0.1', '10.0.0.2'])
+    })
+    expect(await page('/readyz')).toBe('ok')
+    expect(await page('/readyz?verbose')).toContain('[-] the disk is full')
+    expect(await page('/metrics')).toContain('cairn_storage_full{file="durable"} 1\n')
+    const full = await server.logged('disk_full')
+    expect(full['folder']).toBe(join(server.folder, 'data'))
+    // Write more than the last page of the history file holds. History drops these changes, and
+    // nothing else is affected.
+    for (let i = 0; i < 150; i++) await api.register('many', `10.3.0.${i}`, 80, EPHEMERAL)
+    await server.logged('history_failed')
+
+    rmSync(fillerOf(server))
+    // Recovery needs no client write.
+    await server.logged('disk_has_space')
+    await eventually(async () => {
+      expect(await page('/metrics')).toContain('cairn_storage_full{file="durable"} 0\n')
+    })
+    await api.register('kept', '10.2.0.1', 80, '&ephemeral=false')
+    expect(await api.listed('kept')).toContain('10.2.0.1')
+    await server.logged('history_works')
+    const past = await page('/cairn/v1/service/history?serviceName=kept&limit=1')
+    expect(past).toContain('10.2.0.1:80')
+  },
+)

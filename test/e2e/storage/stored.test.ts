@@ -1,0 +1,55 @@
+import { execFileSync } from 'node:child_process'
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { describe, expect, test } from 'vitest'
+import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
+
+const RELEASED = fileURLToPath(new URL('../../released/', import.meta.url))
+/** The releases that have stored data. */
+const RELEASES = readdirSync(RELEASED).filter((name) => {
+  return !name.includes('.') && readdirSync(join(RELEASED, name)).includes('stored.tar.gz')
+})
+const FLAGS = ['--config.history-days=36500', '--history.days=3650']
+
+/** Checks each line of `found.txt`: the data source, a request path and part of the response. */
+async function expectAll(server: TestServer, release: string, place: string): Promise<void> {
+  const lines = readFileSync(join(RELEASED, release, 'found.txt'), 'utf8')
+    .trimEnd()
+    .split('\n')
+  for (const line of lines) {
+    const [, where = '', path = '', expectedJson = ''] = /^(\S+) (\S+) (.*)$/.exec(line) ?? []
+    if (where !== 'both' && where !== place) continue
+    const expected: unknown = JSON.parse(expectedJson)
+    // An instance that drops out of the answers does so shortly after startup.
+    await eventually(async () => {
+      const text = await (await fetch(server.url + path)).text()
+      const answer: unknown = typeof expected === 'string' ? text : JSON.parse(text)
+      expect({ path, answer }).toMatchObject({ path, answer: expected })
+    })
+  }
+  expect(server.log.filter(({ event }) => event === 'entry_unreadable')).toEqual([])
+}
+
+describe.each(RELEASES)('data stored by %s is fully restored from', (release) => {
+  const unpack = (folder: string): void => {
+    execFileSync('tar', ['xzf', join(RELEASED, release, 'stored.tar.gz'), '-C', folder])
+  }
+
+  test('its data directory', async () => {
+    const folder = makeDirectory()
+    unpack(folder)
+    await using server = await TestServer.start({ flags: FLAGS }, folder)
+    await expectAll(server, release, 'folder')
+  })
+
+  test('its backup', async () => {
+    const folder = makeDirectory()
+    unpack(folder)
+    const restored = ['--server.data-dir=restored']
+    const done = await runCairn(['restore', 'cairn.backup', ...restored], { folder })
+    expect(done).toMatchObject({ code: 0, stderr: '' })
+    await using server = await TestServer.start({ flags: [...FLAGS, ...restored] }, folder)
+    await expectAll(server, release, 'backup')
+  })
+})

@@ -1,0 +1,103 @@
+import { expect, test } from 'vitest'
+import { CLOSED, GONE, OPEN } from '../../../src/core/distro/record.ts'
+import { parseMemberName } from '../../../src/core/cluster/ids.ts'
+import { connectionId, parseWeight, type ConnectionId } from '../../../src/core/registry/ids.ts'
+import { encodeInstanceRecord } from '../../../src/core/registry/records.ts'
+import { findService } from '../../../src/core/registry/state.ts'
+import { instance, ref } from '../../core/registry/build.ts'
+import { ofKind, OTHER, startClustered } from '../clustered.ts'
+import { toWrite } from '../grants.ts'
+
+const ORDERS = ref('orders')
+
+/** Registers an instance over the connection. The returned `record` is the one sent to the peer. */
+async function startWith(id: ConnectionId) {
+  const clustered = await startClustered()
+  const { member, clock, sent } = clustered
+  const sample = instance(1, { connection: id })
+  member.connections.open(id, { id, ip: sample.ip, port: 1, agent: '', app: '' })
+  void member.naming.register(toWrite(ORDERS), sample)
+  clock.pass(100)
+  const record = ofKind(sent, 'records').at(-1)?.records[0]
+  if (record === undefined) throw new Error('nothing was sent')
+  return { ...clustered, one: sample, record }
+}
+
+test('corrects a peer that considers an open connection closed', async () => {
+  const id = connectionId('c1')
+  const { member, clock, sent, deliver, one, record } = await startWith(id)
+  if (record.holder === undefined) throw new Error('nothing was sent')
+  sent.length = 0
+  // An operator changed the instance on the peer, which only has an earlier connection on record.
+  const changed = {
+    ...record,
+    at: record.at + 50,
+    by: OTHER,
+    stage: CLOSED,
+    holder: { ...record.holder, since: record.at - 50 },
+  } as const
+  deliver({ kind: 'records', records: [changed] })
+  clock.pass(100)
+  expect(findService(member.registry.snapshot, ORDERS)?.instances.get(one.key)?.healthy).toBe(true)
+  const [answer] = ofKind(sent, 'records').flatMap(({ records }) => records)
+  expect(answer).toMatchObject({ stage: 0, by: 'a' })
+  expect(answer?.at).toBeGreaterThan(changed.at)
+  member[Symbol.dispose]()
+})
+
+test("a change via a member unaware of the client's new connection keeps it healthy", async () => {
+  const [old, now] = [connectionId('c1'), connectionId('c2')]
+  const { member, clock, sent, deliver, one, record } = await startWith(old)
+  member.connections.close(old)
+  const at = record.at + 50
+  const holder = { member: OTHER, start: 0, since: at }
+  const there = encodeInstanceRecord({ ...one, connection: now })
+  deliver({ kind: 'records', records: [{ ...record, at, by: OTHER, holder, value: there }] })
+  const amended = encodeInstanceRecord({ ...one, weight: parseWeight(7) })
+  const late = { ...record, at: at + 50, by: parseMemberName('c'), value: amended }
+  deliver({ kind: 'records', records: [late] })
+  const stored = findService(member.registry.snapshot, ORDERS)?.instances.get(one.key)
+  expect(stored).toMatchObject({ connection: now, weight: 7, healthy: true })
+  clock.pass(100)
+  const answer = ofKind(sent, 'records').at(-1)?.records[0]
+  expect(answer).toMatchObject({ stage: OPEN, by: 'a', holder })
+  expect(answer?.at).toBeGreaterThan(late.at)
+  member[Symbol.dispose]()
+})
+
+test('an active old connection regains its instance if the new owner is unreachable', async () => {
+  const id = connectionId('c1')
+  const { member, clock, deliver, one, record } = await startWith(id)
+  const at = record.at + 50
+  const alive = { start: 5, sequence: 1, latest: 0, members: [], heartbeats: [], decisions: [] }
+  deliver({ kind: 'report', origin: OTHER, ...alive })
+  const holder = { member: OTHER, start: 5, since: at }
+  const value = encodeInstanceRecord({ ...one, connection: connectionId('c2') })
+  deliver({ kind: 'records', records: [{ ...record, at, by: OTHER, holder, value }] })
+  const stored = () => findService(member.registry.snapshot, ORDERS)?.instances.get(one.key)
+  member.connections.recordActivity(id)
+  expect(stored()?.connection).toBe('c2')
+  clock.pass(15_000)
+  member.connections.recordActivity(id)
+  expect(stored()).toMatchObject({ connection: id, healthy: true })
+  member[Symbol.dispose]()
+})
+
+test("a removal caused by the client's earlier connection is ignored", async () => {
+  const id = connectionId('c2')
+  const { member, clock, sent, deliver, one, record } = await startWith(id)
+  const at = record.at + 50
+  const ended = { ...record, at, by: OTHER, stage: GONE, value: '0' } as const
+  const stored = () => findService(member.registry.snapshot, ORDERS)?.instances.get(one.key)
+  const holder = { member: OTHER, start: 0, since: record.at - 50 }
+  deliver({ kind: 'records', records: [{ ...ended, holder }] })
+  expect(stored()?.healthy).toBe(true)
+  clock.pass(100)
+  const answer = ofKind(sent, 'records').at(-1)?.records[0]
+  expect(answer).toMatchObject({ stage: OPEN, by: 'a' })
+  expect(answer?.at).toBeGreaterThan(at)
+  // An explicit deregistration does remove the instance.
+  deliver({ kind: 'records', records: [{ ...ended, at: at + 1_000, holder: undefined }] })
+  expect(stored()).toBeUndefined()
+  member[Symbol.dispose]()
+})

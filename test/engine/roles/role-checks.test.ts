@@ -1,0 +1,131 @@
+import { expect, test, vi } from 'vitest'
+import { PASSED, type ProbeResult } from '../../../src/core/health/check.ts'
+import { parseCheck } from '../../../src/core/registry/checkers/check-json.ts'
+import { parseClusterName } from '../../../src/core/registry/ids.ts'
+import { DEFAULT_SETTINGS, findService, type ServiceRef } from '../../../src/core/registry/state.ts'
+import { instance, ref } from '../../core/registry/build.ts'
+import { LOST } from '../../sim/prober.ts'
+import { build, HEALTH, type EngineFixture } from '../build.ts'
+import { toWrite } from '../grants.ts'
+
+const [DB, OTHER] = [ref('db'), ref('other')]
+const PRIMARY: ProbeResult = { ...PASSED, role: 'primary' }
+const REPLICA: ProbeResult = { ...PASSED, role: 'replica' }
+const REFUSED: ProbeResult = { outcome: 'failed', error: 'refused' }
+const UNTRIED: ProbeResult = { outcome: 'untried', error: 'unknown_name' }
+const LOADING: ProbeResult = { outcome: 'failed', error: 'loading', role: 'primary' }
+
+function address(n: number): string {
+  const { ip, port } = instance(n)
+  return `${ip}:${port}`
+}
+
+function range(from: number, count: number): readonly number[] {
+  return Array.from({ length: count }, (_, i) => from + i)
+}
+
+async function setCheck({ member }: EngineFixture, of: ServiceRef, options = {}): Promise<void> {
+  const input = parseCheck({ type: 'redis', ...options })
+  await member.naming.setCheck(toWrite(of), { cluster: undefined, input, isDryRun: false })
+}
+
+async function addDatabase(
+  built: EngineFixture,
+  of: ServiceRef,
+  hosts: readonly number[],
+  options = {},
+): Promise<void> {
+  const { naming } = built.member
+  await naming.createService(toWrite(of), {
+    ...DEFAULT_SETTINGS,
+    metadata: new Map([['dns.route', 'role=primary']]),
+  })
+  await setCheck(built, of, options)
+  for (const n of hosts) await naming.register(toWrite(of), instance(n, { kind: 'persistent' }))
+}
+
+/** Sets the results of the instances 1, 2, … and returns the roles of `DB` after `ms`. */
+async function rolesAfter(
+  { clock, prober, member }: EngineFixture,
+  ms: number,
+  results: readonly ProbeResult[] = [],
+): Promise<readonly unknown[]> {
+  for (const [i, finding] of results.entries()) {
+    prober.targets.set(address(i + 1), { afterMs: 1, finding })
+  }
+  for (let passed = 0; passed < ms; passed += 50) {
+    clock.pass(50)
+    await new Promise(setImmediate)
+  }
+  const service = findService(member.registry.snapshot, DB)
+  return service?.instances.list.map(({ key }) => service.roles?.get(key)) ?? []
+}
+
+test('a primary that fails its check but reports its role is neither returned nor stored', async () => {
+  const built = build()
+  await addDatabase(built, DB, [1, 2], { fall: 10 })
+  expect(await rolesAfter(built, 1_100, [PRIMARY, REPLICA])).toEqual(['primary', 'replica'])
+  expect(await rolesAfter(built, 1_100, [LOADING])).toEqual([undefined, 'replica'])
+  expect(await rolesAfter(built, 2_100, [REFUSED, LOADING])).toEqual([undefined, undefined])
+  expect(await rolesAfter(built, 1_100, [PRIMARY, REPLICA])).toEqual(['primary', 'replica'])
+  expect(await rolesAfter(built, 2_100, [LOADING, PRIMARY])).toEqual(['contested', 'contested'])
+})
+
+test('a role expires by the current interval after the check was replaced', async () => {
+  const built = build()
+  await addDatabase(built, DB, [1], { interval: '1h' })
+  expect(await rolesAfter(built, 500, [PRIMARY])).toEqual(['primary'])
+  await setCheck(built, DB)
+  expect(await rolesAfter(built, 3_000, [UNTRIED])).toEqual([undefined])
+})
+
+test('a database that is registered twice is no primary once a check finds a replica', async () => {
+  const built = build()
+  const { naming } = built.member
+  await addDatabase(built, DB, [1], { interval: '1m' })
+  expect(await rolesAfter(built, 500, [PRIMARY])).toEqual(['primary'])
+  await naming.register(
+    toWrite(DB),
+    instance(1, { kind: 'persistent', cluster: parseClusterName('east') }),
+  )
+  expect(await rolesAfter(built, 500, [REPLICA])).not.toContain('primary')
+})
+
+test('an instance that cannot be checked does not delay a promotion', async () => {
+  const built = build()
+  await addDatabase(built, DB, [1, 2, 3], { interval: '10s' })
+  await rolesAfter(built, 500, [PRIMARY, REPLICA, UNTRIED])
+  const roles = await rolesAfter(built, 10_000, [REFUSED, PRIMARY])
+  expect(roles).toEqual([undefined, 'primary', undefined])
+})
+
+test('a promotion that waits for an instance does not check it in a loop', async () => {
+  const built = build()
+  await addDatabase(built, DB, [1, 2], { interval: '10s' })
+  await rolesAfter(built, 500, [PRIMARY, REPLICA])
+  expect(await rolesAfter(built, 15_000, [UNTRIED, PRIMARY])).toEqual([undefined, undefined])
+  expect(built.prober.checked.length).toBeLessThan(10)
+})
+
+test('the results of a large service are decided in batches', async () => {
+  const built = build()
+  const hosts = range(1, 200)
+  await addDatabase(built, DB, hosts)
+  const lookups = vi.spyOn(built.member.probes, 'find')
+  const results = hosts.map((n) => (n === 1 ? PRIMARY : REPLICA))
+  expect(await rolesAfter(built, 1_000, results)).toContain('primary')
+  expect(lookups.mock.calls.length).toBeLessThan(20 * hosts.length)
+})
+
+test('hung checks with a long timeout leave slots for other services', async () => {
+  const built = build({ checks: { ...HEALTH.checks, concurrentMax: 8 } })
+  await addDatabase(built, DB, [1])
+  expect(await rolesAfter(built, 500, [PRIMARY])).toEqual(['primary'])
+  const hung = range(10, 20)
+  for (const n of hung) built.prober.targets.set(address(n), LOST)
+  await addDatabase(built, OTHER, hung, { timeout: '30s' })
+  expect(await rolesAfter(built, 10_000)).toEqual(['primary'])
+  // Every instance of the slow service still gets its turn.
+  built.clock.pass(330_000)
+  expect(new Set(built.prober.checked.map(({ what }) => what)).size).toBe(21)
+})

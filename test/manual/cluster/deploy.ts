@@ -1,0 +1,79 @@
+// Tests `cairn deploy` against minimal Debian machines with real systemd and sshd. Requires root,
+// debootstrap and systemd-container. Usage: `deploy.ts [BASE]`, where BASE is a debootstrap tree
+// that is not modified.
+import assert from 'node:assert/strict'
+import { eventually } from '../../support/eventually.ts'
+import { BootedMachines } from './booted.ts'
+import { stubAptGet, Versions } from './operator.ts'
+import { logStep } from './set-up.ts'
+
+/** Code that a faulty version runs instead of the server. Its other commands still work. */
+const FAULTS = {
+  broken: "console.error('this version is broken'); process.exit(70)",
+  deaf: 'setInterval(() => {}, 1_000); await new Promise(() => {})',
+}
+
+const HOSTS = ['a', 'b', 'c'].map((name, at) => ({ name, address: `10.0.0.${at + 1}` }))
+
+await using machines = new BootedMachines(process.argv[2])
+for (const { name, address } of HOSTS) {
+  await machines.add(name, address)
+  machines.operate(`ssh-keyscan ${address} 2>/dev/null >>/root/.ssh/known_hosts`)
+}
+logStep('three minimal hosts are running')
+const versions = new Versions(machines.directory)
+const cairn = versions.first
+
+/** Files that the machine writes on its own, namely logs and the sudo marker. */
+const others = '-path "/var/l*/systemd/*" -o -path "/var/log/*" -o -name ".sudo_as*"'
+machines.do('a', 'touch /tmp/mark')
+assert.match(machines.operate(`${cairn} deploy admin@10.0.0.1 --dry-run`), /install: 0\.3\.0/)
+assert.equal(machines.do('a', `find / -xdev -newer /tmp/mark -type f -not '(' ${others} ')'`), '')
+logStep('the dry run changed no file')
+
+machines.operate(`${cairn} deploy admin@10.0.0.1 --yes`)
+machines.do('a', 'cairn register db 10.0.0.7:80 --persistent')
+logStep('Cairn is installed')
+
+machines.operate(`${versions.add('good')} deploy admin@10.0.0.1 --yes`)
+assert.match(machines.do('a', 'cairn services'), /^db /m)
+logStep('Cairn is updated')
+
+for (const [name, fault] of Object.entries(FAULTS)) {
+  const { status, stdout, stderr } = machines.attempt(
+    `${versions.add(name, fault)} deploy admin@10.0.0.1 --yes`,
+  )
+  assert.equal(status, 1)
+  assert.match(stdout, /0\.3\.0 good +0\.3\.0 good +failed, rolled back/)
+  if (name === 'broken') assert.match(stderr, /this version is broken/)
+  assert.match(machines.do('a', 'cairn services'), /^db /m)
+  logStep(`the ${name} version was rolled back`)
+}
+
+machines.operate(`${cairn} deploy admin@10.0.0.1 --back --yes`)
+assert.doesNotMatch(machines.do('a', 'cat /usr/lib/cairn/package.json'), /good/)
+assert.match(machines.do('a', 'cairn services'), /^db /m)
+logStep('rolled back to the first version')
+
+const programs = stubAptGet(machines.directory)
+const all = HOSTS.map(({ address }) => `admin@${address}`).join(' ')
+machines.operate(`PATH=${programs}:$PATH ${cairn} deploy ${all} --cluster --yes`)
+machines.do('a', 'cairn register orders 10.9.0.7:80 --persistent')
+await eventually(() => assert.match(machines.do('c', 'cairn services'), /^orders /m))
+logStep('the hosts form a cluster')
+
+const { stderr } = machines.attempt(`${versions.add('next')} deploy ${all} --yes & sleep 5
+  ${cairn} deploy admin@10.0.0.3 --yes; wait`)
+assert.match(stderr, /admin@10\.0\.0\.3: another deployment is running: \S+ since \d\d:\d\d UTC/)
+for (const { name } of HOSTS) {
+  assert.match(machines.do(name, 'cat /usr/lib/cairn/package.json'), /"build": "next"/)
+}
+logStep('members are updated one at a time, and a concurrent deployment is rejected')
+
+// Whenever the deploy command is killed, each server keeps a complete version and no lock remains.
+for (const seconds of [1, 3, 5, 8, 12]) {
+  machines.attempt(`timeout -s KILL ${seconds} ${versions.add(`v${seconds}`)} deploy ${all} --yes`)
+  const last = machines.attempt(`${cairn} deploy ${all} --yes`)
+  assert.equal(last.status, 0, last.stderr)
+  logStep(`killed after ${seconds} s, and deployed again`)
+}

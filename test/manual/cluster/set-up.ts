@@ -1,0 +1,88 @@
+import { readFileSync } from 'node:fs'
+import { retry, type Machines } from './machines.ts'
+
+const ROOT = new URL('../../..', import.meta.url)
+export const HOSTS = { a: '10.0.0.1', b: '10.0.0.2', c: '10.0.0.3' } as const
+export type Name = keyof typeof HOSTS
+export const NAMES: readonly Name[] = ['a', 'b', 'c']
+
+/** Prints a progress message with the elapsed time. */
+export function logStep(message: string): void {
+  console.log(`${(performance.now() / 1_000).toFixed(1).padStart(6)} s  ${message}`)
+}
+
+/**
+ * Starts three standalone servers and then runs the cluster setup from
+ * `docs/operations/cluster.md`.
+ */
+export function setUp(machines: Machines, installed: string): void {
+  for (const name of NAMES) {
+    machines.add(name, HOSTS[name], installed)
+    machines.do(name, 'systemctl enable --now cairn')
+  }
+  logStep('three fresh hosts, each with a standalone server')
+  register(machines, 'a', 'before', '10.9.0.1', '127.0.0.1')
+  runBlock(machines, commands())
+}
+
+/**
+ * Returns the shell block of `docs/operations/cluster.md`, including the comments that name the
+ * host.
+ */
+function commands(): string {
+  const text = readFileSync(new URL('docs/operations/cluster.md', ROOT), 'utf8')
+  const found = /```sh\n(# on a\n[^]*?)```/.exec(text)?.[1]
+  if (found === undefined) throw new Error('docs/operations/cluster.md has no cluster setup block')
+  return found
+}
+
+/**
+ * Runs each part of the block on the hosts named by its comment: `# on a`, `# on each`, or
+ * otherwise b and c.
+ */
+function runBlock(machines: Machines, block: string): void {
+  for (const part of block.split(/^(?=# )/m)) {
+    const [where = '', ...lines] = part.split('\n')
+    const script = lines.join('\n')
+    if (where === '# on a') machines.do('a', script)
+    else if (where === '# on each') for (const name of NAMES) machines.do(name, script)
+    else {
+      machines.do('b', script)
+      machines.do('c', script.replaceAll('b.cairn', 'c.cairn'))
+    }
+    logStep(where.slice(2))
+  }
+}
+
+/** Registers a persistent instance, retrying until the server accepts it. */
+export function register(
+  machines: Machines,
+  name: Name,
+  service: string,
+  ip: string,
+  server: string = HOSTS[name],
+): void {
+  const instance = `serviceName=${service}&ip=${ip}&port=8080&ephemeral=false`
+  const url = `http://${server}:8848/nacos/v1/ns/instance?${instance}`
+  retry(() => machines.do(name, `curl -sf -X POST '${url}'`), 60_000)
+  logStep(`${service} is registered on ${name}`)
+}
+
+/**
+ * Waits until DNS on each named host resolves the service to `ip`. An empty `ip` expects no answer.
+ */
+export function expectAnswer(
+  machines: Machines,
+  names: readonly Name[],
+  service: string,
+  ip: string,
+): void {
+  for (const name of names) {
+    retry(() => {
+      const answer = machines.do(name, `dig +short @127.0.0.1 ${service}.nacos`).trim()
+      if (answer !== ip)
+        throw new Error(`${name} returns "${answer}" for ${service}, expected "${ip}"`)
+    }, 90_000)
+  }
+  logStep(`${service} is "${ip}" on ${names.join(', ')}`)
+}

@@ -1,0 +1,75 @@
+import { eventually, makeDirectory, type TestServer } from '../../../support/server.ts'
+import { LOGIN, startSecured } from '../operator.ts'
+import { CACHE, shell } from '../clients/list.ts'
+import { Application, type RegistryEndpoint } from './application.ts'
+import type { ApplicationCheck } from './list.ts'
+import { inDns, ms } from './times.ts'
+
+const JARS = `${CACHE}dubbo-3.3`
+/** The line that a consumer prints after a successful call. */
+export const HELLO: string = 'hello Dubbo'
+const ROLE = 'client@public'
+
+/** A provider and a consumer, whose registry is `nacos://` and the address of the server. */
+export const DUBBO: ApplicationCheck = {
+  name: 'Dubbo 3.3.6',
+  prepare: shell(
+    `cd ../applications
+    mvn -B -q -f dubbo.pom.xml dependency:copy-dependencies -DoutputDirectory='${JARS}'
+    javac -proc:none -d '${JARS}/classes' -cp '${JARS}/*' Greeter.java`,
+  ),
+  needs: `${JARS}/classes`,
+  run: tryDubbo,
+}
+
+/**
+ * Starts a Dubbo application. `settings` are Dubbo properties such as
+ * `application.register-mode=instance`.
+ */
+export function startDubbo(
+  name: string,
+  { address, login }: RegistryEndpoint,
+  folder: string,
+  settings: readonly string[] = [],
+): Application {
+  const user = login === undefined ? '' : `${login.username}:${login.password}@`
+  const options = settings.map((setting) => `-Ddubbo.${setting}`)
+  const program = ['java', ...options, '-cp', `${JARS}/classes:${JARS}/*`, 'shop.Greeter']
+  return new Application([...program, name, user + address], folder)
+}
+
+function start(name: string, { http }: TestServer, folder: string): Application {
+  return startDubbo(name, { address: `127.0.0.1:${http}`, login: LOGIN }, folder)
+}
+
+async function tryDubbo(): Promise<readonly string[]> {
+  const first = await startSecured({}, ROLE)
+  const folder = makeDirectory()
+  using provider = start('greeter', first, folder)
+  const found = await inDns(first, 'greeter', 1)
+  const registered = await provider.waitForLine('registered')
+  using consumer = start('consumer', first, folder)
+  await consumer.waitForLine(HELLO)
+  const shown = [`in DNS ${ms(registered, found.at)} after it registered; its consumer calls it`]
+
+  // The new server starts empty and gets all its state from the clients.
+  await first.stop('SIGKILL')
+  await using again = await startSecured({ flags: [`--http.port=${first.http}`] }, ROLE)
+  const started = performance.now()
+  const back = await inDns(again, 'greeter', 1)
+  shown.push(`registered ${ms(started, back.at)} after a new server was started`)
+
+  const stopped = performance.now()
+  provider.stop('SIGTERM')
+  const gone = await inDns(again, 'greeter', 0)
+  shown.push(`stopped: removed from DNS after ${ms(stopped, gone.at)}`)
+  using another = start('greeter', again, folder)
+  const there = await another.waitForLine('registered')
+  const called = await eventually(async () => {
+    const at = await consumer.waitForLine(HELLO)
+    if (at < stopped) throw new Error('the consumer has not called the new provider')
+    return at
+  }, 60_000)
+  shown.push(`the consumer calls a new provider ${ms(there, called)} after it registered`)
+  return shown
+}

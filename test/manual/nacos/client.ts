@@ -1,0 +1,111 @@
+import { spawn, spawnSync, type ChildProcess } from 'node:child_process'
+import { existsSync, rmSync } from 'node:fs'
+import { createInterface } from 'node:readline'
+import { fileURLToPath } from 'node:url'
+import { makeCertificate, type CertificateFiles } from '../../support/certificate.ts'
+import { eventually, makeDirectory } from '../../support/server.ts'
+import type { ClientProgram, Packages } from './clients/list.ts'
+
+/** Command-line filters. Only clients whose name contains one are run, or all if there are none. */
+const FILTERS = process.argv.slice(2)
+const HERE = fileURLToPath(new URL('clients', import.meta.url))
+export const NAMESPACE: string = 'dev'
+
+/** The certificate and key that clients and server use if `TLS=1` is set. */
+const TLS = process.env['TLS'] === '1' ? ownCertificate() : undefined
+export const TLS_FLAGS: readonly string[] =
+  TLS === undefined ? [] : [`--grpc.tls_cert=${TLS.cert}`, `--grpc.tls_key=${TLS.key}`]
+const JAVA_TLS =
+  '-Dnacos.remote.client.rpc.tls.enable=true -Dnacos.remote.client.rpc.tls.trustAll=true'
+
+function ownCertificate(): CertificateFiles {
+  const folder = makeDirectory()
+  process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
+  return makeCertificate(folder)
+}
+
+/** A client process that implements the line protocol described in the README. */
+export class ClientProcess implements Disposable {
+  readonly #child: ChildProcess
+  readonly #answers: string[] = []
+  /** The client's temporary directory, removed on disposal. */
+  readonly folder: string = makeDirectory()
+  /** The time at which the client reported each event. */
+  readonly events: Map<string, number> = new Map()
+
+  /** Starts the client. `login` is the user name and password. */
+  constructor(
+    program: ClientProgram,
+    server: string,
+    login: readonly string[] = [],
+    speaksTls: boolean = TLS !== undefined,
+  ) {
+    const tls = speaksTls ? TLS : undefined
+    const [file = '', ...args] = program.run(HERE)
+    // Use a separate process group, because some clients spawn children.
+    this.#child = spawn(file, [...args, server, NAMESPACE, ...login], {
+      cwd: this.folder,
+      detached: true,
+      env: {
+        ...process.env,
+        HOME: this.folder,
+        JAVA_TOOL_OPTIONS: `-Duser.home=${this.folder} ${tls === undefined ? '' : JAVA_TLS}`,
+        CLIENT_CERT: tls?.cert,
+        CLIENT_KEY: tls?.key,
+      },
+      stdio: ['pipe', 'pipe', 'ignore'],
+    })
+    const { stdout } = this.#child
+    if (stdout !== null) createInterface({ input: stdout }).on('line', (line) => this.#onLine(line))
+  }
+
+  /** Waits until the client reports the event and returns the time of the report. */
+  async waitForEvent(event: string, withinMs = 60_000): Promise<number> {
+    return eventually(() => {
+      const at = this.events.get(event)
+      if (at === undefined) throw new Error(`${event} was not received`)
+      return at
+    }, withinMs)
+  }
+
+  /** Returns the client's next response. The first one is `ready`. */
+  async answer(): Promise<string> {
+    return eventually(() => {
+      const [answer] = this.#answers.splice(0, 1)
+      if (answer === undefined) throw new Error('no response')
+      return answer
+    }, 60_000)
+  }
+
+  request(...args: readonly string[]): Promise<string> {
+    this.#child.stdin?.write(`${args.join(' ')}\n`)
+    return this.answer()
+  }
+
+  #onLine(line: string): void {
+    const [, what] = /^received (.*)/.exec(line) ?? []
+    if (what === undefined) this.#answers.push(line)
+    else this.events.set(what, performance.now())
+  }
+
+  [Symbol.dispose](): void {
+    const { pid, exitCode } = this.#child
+    // Some clients exit by themselves if their password is wrong.
+    if (pid !== undefined && exitCode === null) process.kill(-pid, 'SIGKILL')
+    // The client may still be writing files.
+    rmSync(this.folder, { recursive: true, force: true, maxRetries: 5, retryDelay: 100 })
+  }
+}
+
+export function fetchPackages({ prepare: [file = '', ...args], needs }: Packages): void {
+  if (existsSync(needs)) return
+  spawnSync(file, args, { cwd: HERE, stdio: ['ignore', 'ignore', 'inherit'] })
+}
+
+export function matchesFilter({ name }: { readonly name: string }): boolean {
+  return FILTERS.length === 0 || FILTERS.some((word) => name.includes(word))
+}
+
+export function printRow(cells: readonly string[]): void {
+  console.log(`| ${cells.join(' | ')} |`)
+}

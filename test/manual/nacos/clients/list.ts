@@ -1,0 +1,113 @@
+import { fileURLToPath } from 'node:url'
+
+/** Cache directory for downloaded client packages. */
+export const CACHE: string = fileURLToPath(new URL('../../../../.cache/clients/', import.meta.url))
+
+export interface Packages {
+  /** Command that fetches the packages if `needs` is missing. Runs in this file's directory. */
+  readonly prepare: readonly string[]
+  readonly needs: string
+}
+
+/** An unmodified client of Nacos, and the program that drives it. */
+export interface ClientProgram extends Packages {
+  readonly name: string
+  /** Returns the command line, given the drivers' directory. SERVER and NAMESPACE are appended. */
+  run(folder: string): readonly string[]
+  /** Whether the driver also supports naming commands. */
+  readonly hasNaming?: boolean
+  /** The client can be shut down while its program lives on. */
+  readonly canLeave?: boolean
+  /** Whether the client uses gRPC and so receives pushed changes. */
+  readonly isConnected?: boolean
+  readonly lacksTls?: boolean
+}
+
+const PYTHON = `${CACHE}python-2.0`
+const GO = `${CACHE}go-2.3`
+const PYTHON_3 = `${CACHE}python-3.2`
+const RUST = `${CACHE}rust-0.8`
+
+export function shell(script: string): readonly string[] {
+  return ['sh', '-ec', script]
+}
+
+export function java(version: string): ClientProgram {
+  const jars = `${CACHE}java-${version}`
+  const copy = `dependency:copy-dependencies -DoutputDirectory='${jars}'`
+  return {
+    name: `Java nacos-client ${version}`,
+    prepare: shell(`mvn -B -q -f java.pom.xml -Dnacos=${version} ${copy}`),
+    needs: jars,
+    run: (folder) => ['java', '-cp', `${jars}/*`, `${folder}/java.java`],
+    hasNaming: true,
+    canLeave: true,
+    isConnected: !version.startsWith('1.'),
+  }
+}
+
+export const CLIENTS: readonly ClientProgram[] = [
+  {
+    name: 'Node.js, Cairn client',
+    prepare: [],
+    needs: fileURLToPath(new URL('../../../../src/client', import.meta.url)),
+    run: (folder) => [process.execPath, `${folder}/cairn.mjs`],
+    hasNaming: true,
+    canLeave: true,
+    isConnected: true,
+    // Its login would use TLS too, but the test server enables TLS only for gRPC.
+    lacksTls: true,
+  },
+  java('1.4.8'),
+  java('2.5.1'),
+  java('3.0.3'),
+  {
+    name: 'Python nacos-sdk-python 2.0.11',
+    prepare: shell(
+      `python3 -m venv '${PYTHON}'; '${PYTHON}/bin/pip' install -q nacos-sdk-python==2.0.11`,
+    ),
+    needs: PYTHON,
+    run: (folder) => [`${PYTHON}/bin/python3`, `${folder}/python-2.0.py`],
+  },
+  {
+    name: 'Python nacos-sdk-python 3.2.0',
+    prepare: shell(
+      `python3 -m venv '${PYTHON_3}'; '${PYTHON_3}/bin/pip' install -q nacos-sdk-python==3.2.0`,
+    ),
+    needs: PYTHON_3,
+    run: (folder) => [`${PYTHON_3}/bin/python3`, `${folder}/python-3.py`],
+    hasNaming: true,
+    canLeave: true,
+    isConnected: true,
+  },
+  {
+    name: 'Go nacos-sdk-go 2.3.5',
+    prepare: shell(
+      `mkdir -p '${GO}'; cp go.go '${GO}/main.go'; cd '${GO}'; go mod init client
+      go get github.com/nacos-group/nacos-sdk-go/v2@v2.3.5; go mod tidy; go build -o client .`,
+    ),
+    needs: `${GO}/client`,
+    run: () => [`${GO}/client`],
+    hasNaming: true,
+    canLeave: true,
+    isConnected: true,
+  },
+  {
+    name: 'Node.js nacos 2.6.3',
+    prepare: [],
+    needs: fileURLToPath(new URL('../../../../node_modules/nacos', import.meta.url)),
+    run: (folder) => [process.execPath, `${folder}/node-2.6.mjs`],
+    hasNaming: true,
+  },
+  {
+    name: 'Rust nacos-sdk-rust-binding-node 0.8.0',
+    prepare: shell(
+      `npm install --silent --ignore-scripts --prefix '${RUST}' nacos-sdk-rust-binding-node@0.8.0`,
+    ),
+    needs: RUST,
+    run: (folder) => [process.execPath, `${folder}/rust-0.8.mjs`, RUST],
+    hasNaming: true,
+    isConnected: true,
+    lacksTls: true,
+  },
+]

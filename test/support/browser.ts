@@ -1,0 +1,54 @@
+import { existsSync } from 'node:fs'
+import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core'
+import { afterAll, expect } from 'vitest'
+import { HANG_MS } from './eventually.ts'
+
+/**
+ * Path of the browser. Debian's chromium-headless-shell is preferred: the full browser builds a
+ * window with its toolbars for every context, which takes several times as much CPU time.
+ */
+const PROGRAM = ['/usr/bin/chromium-headless-shell', '/usr/bin/chromium'].find(existsSync)
+export const HAS_CHROMIUM: boolean = PROGRAM !== undefined
+
+/** One browser shared by all tests of a file. Each page has its own browser context. */
+export class TestBrowser {
+  #browser: Promise<Browser> | undefined
+
+  constructor() {
+    afterAll(async () => await (await this.#browser)?.close())
+  }
+
+  /**
+   * Runs `job` on the page at `url`. Page and console errors, including CSP violations, fail the
+   * test.
+   */
+  async visit(
+    url: string,
+    job: (page: Page) => Promise<void>,
+    options: BrowserContextOptions = {},
+  ): Promise<void> {
+    // Chromium's sandbox does not work as root.
+    const args = process.getuid?.() === 0 ? ['--no-sandbox'] : []
+    this.#browser ??= chromium.launch({ executablePath: PROGRAM ?? '', args })
+    const browser = await this.#browser
+    const context = await browser.newContext({ locale: 'en-GB', ...options })
+    context.setDefaultTimeout(HANG_MS)
+    const errors: string[] = []
+    try {
+      const page = await context.newPage()
+      page.on('pageerror', (error) => errors.push(error.message))
+      page.on('console', (message) => {
+        // Each test checks rejected requests itself.
+        const isRefusal = message.text().startsWith('Failed to load resource')
+        if (message.type() === 'error' && !isRefusal) errors.push(message.text())
+      })
+      await page.goto(url)
+      await job(page)
+      expect(errors).toEqual([])
+    } finally {
+      // An intercepted request may still be in flight.
+      for (const page of context.pages()) await page.unrouteAll({ behavior: 'ignoreErrors' })
+      await context.close()
+    }
+  }
+}

@@ -1,0 +1,148 @@
+import { writeFileSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { makeClusterCertificates } from '../cluster-certificates.ts'
+import { startEtcds, type EtcdProcess } from '../etcd-process.ts'
+import { eventually, makeDirectory, TestServer } from '../server.ts'
+
+const NAMES = ['a', 'b', 'c']
+
+interface Member {
+  readonly name: string
+  readonly host: string
+  readonly flags: readonly string[]
+  readonly directory: string
+  readonly etcd: EtcdProcess | undefined
+  server: TestServer | undefined
+}
+
+/**
+ * A standalone Cairn, or a cluster of three members with one etcd each. The servers listen on port
+ * 53 and are the name servers in the lab's /etc/resolv.conf.
+ */
+export class NameServers {
+  readonly #members: readonly Member[]
+
+  private constructor(members: readonly Member[]) {
+    this.#members = members
+  }
+
+  static async start(isCluster: boolean, resolvConf: string): Promise<NameServers> {
+    const etcds = isCluster ? await startEtcds(NAMES) : []
+    await Promise.all(etcds.map((etcd) => etcd.waitUntilReady()))
+    const certificates = isCluster ? makeClusterCertificates(makeDirectory(), NAMES) : undefined
+    const members = NAMES.slice(0, isCluster ? 3 : 1).map((name, index): Member => {
+      const host = hostOf(name)
+      const flags = [`--server.name=${name}`, `--server.listen=${host}`, '--http.port=8848']
+      flags.push('--dns.port=53', '--dns.warm-up=15s', '--health.checks=true')
+      const files = certificates?.get(name)
+      if (files !== undefined) {
+        flags.push(
+          `--cluster.members=${NAMES.map((peer) => `${peer}=${hostOf(peer)}:7848`).join(',')}`,
+          `--cluster.etcd=${etcds.map(({ url }) => url).join(',')}`,
+          ...Object.entries(files).map(([key, path]) => `--cluster.${key}=${path}`),
+        )
+      }
+      const directory = makeDirectory()
+      return { name, host, flags, directory, etcd: etcds[index], server: undefined }
+    })
+    writeFileSync(resolvConf, members.map(({ host }) => `nameserver ${host}\n`).join(''))
+    const servers = new NameServers(members)
+    await servers.startStopped()
+    return servers
+  }
+
+  /** Sends a request to a running member, with retries, and returns the response body. */
+  request(method: string, path: string, fields: Readonly<Record<string, string>>): Promise<string> {
+    const query = new URLSearchParams(fields).toString()
+    return eventually(() => send(this.#running[0], `${path}?${query}`, method))
+  }
+
+  /**
+   * Waits until all running members agree which of them checks a service, and returns its name.
+   * They disagree for a moment after a member has returned.
+   */
+  waitForOwner(serviceName: string): Promise<string> {
+    const path = `/cairn/v1/service/checks?serviceName=${serviceName}`
+    return eventually(async () => {
+      const bodies = await Promise.all(this.#running.map((member) => send(member, path)))
+      const owners = new Set(bodies.map((body) => (JSON.parse(body) as { owner: string }).owner))
+      const [owner] = owners
+      if (owner === undefined || owners.size > 1) throw new Error(`owners: ${[...owners].join()}`)
+      return owner
+    })
+  }
+
+  /** Kills the member that checks a service, together with its etcd, as a host failure does. */
+  async killOwner(serviceName: string): Promise<void> {
+    const owner = await this.waitForOwner(serviceName)
+    const member = this.#running.find(({ name }) => name === owner)
+    if (member === undefined) throw new Error(`the owner ${owner} is not running`)
+    await Promise.all([kill(member), member.etcd?.kill()])
+  }
+
+  /** Kills all Cairn processes, and starts them again with their data. */
+  async restart(): Promise<void> {
+    await Promise.all(this.#running.map(kill))
+    await this.startStopped()
+  }
+
+  /** Starts the members that are not running, and waits until all members are ready. */
+  async startStopped(): Promise<void> {
+    await Promise.all(
+      this.#members.map(async (member) => {
+        if (member.etcd?.pid === undefined) member.etcd?.start()
+        member.server ??= await TestServer.start({ flags: member.flags }, member.directory)
+        await eventually(() => send(member, '/readyz'))
+      }),
+    )
+  }
+
+  /** Waits until every running member knows the roles and reports `host` with `role`. */
+  async waitForRole(serviceName: string, host: string, role: string | undefined): Promise<void> {
+    await this.#waitForAll(`/cairn/v1/service/checks?serviceName=${serviceName}`, (text) => {
+      const { rolesKnown, instances } = JSON.parse(text) as {
+        rolesKnown: boolean
+        instances: { ip: string; role?: string | null }[]
+      }
+      return rolesKnown && (instances.find(({ ip }) => ip === host)?.role ?? undefined) === role
+    })
+  }
+
+  /** Waits until every running member meets the condition of the alert CairnSupersededPrimary. */
+  async waitForSupersededAlert(): Promise<void> {
+    const series = /^cairn_role_conflicts\{.*kind="superseded".*\} [1-9]/m
+    await this.#waitForAll('/metrics', (text) => series.test(text))
+  }
+
+  get #running(): readonly Member[] {
+    return this.#members.filter(({ server }) => server !== undefined)
+  }
+
+  async #waitForAll(path: string, isExpected: (body: string) => boolean): Promise<void> {
+    await eventually(async () => {
+      for (const member of this.#running) {
+        const body = await send(member, path)
+        if (isExpected(body)) continue
+        await sleep(100)
+        throw new Error(`unexpected response of ${member.name} to ${path}: ${body.slice(0, 4_000)}`)
+      }
+    })
+  }
+}
+
+function hostOf(name: string): string {
+  return `127.0.2.${NAMES.indexOf(name) + 1}`
+}
+
+async function kill(member: Member): Promise<void> {
+  const { server } = member
+  member.server = undefined
+  await server?.stop('SIGKILL')
+}
+
+async function send(member: Member | undefined, path: string, method = 'GET'): Promise<string> {
+  const response = await fetch(`http://${member?.host}:8848${path}`, { method })
+  const body = await response.text()
+  if (!response.ok) throw new Error(`${method} ${path}: ${response.status} ${body}`)
+  return body
+}

@@ -70,6 +70,11 @@ export interface RegistryService {
   readonly yields?: true | undefined
   /** This member's view of the database roles, which is never stored. Read it with `rolesOf`. */
   readonly roles?: ServiceRoles | undefined
+  /**
+   * True while the `primary` in `roles` rejects the check's login or has no free connection, and
+   * keeps its role and health by the login rule. A failover would go unseen.
+   */
+  readonly isPrimaryKept?: boolean | undefined
 }
 
 /**

@@ -1,5 +1,6 @@
 import type { Dispatcher } from 'undici'
 import { pickWeighted, type Weighted } from './weighted-pick.ts'
+import { formatAddress } from '../kernel/address.ts'
 
 interface Target extends Weighted {
   readonly ip: string
@@ -133,5 +134,5 @@ const NOT_SENT: Dispatcher.DispatchController = {
 }
 
 function addressOf({ ip, port }: { readonly ip: string; readonly port: number | string }): string {
-  return `${ip.includes(':') ? `[${ip}]` : ip}:${port}`
+  return formatAddress(ip, port)
 }

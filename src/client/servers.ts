@@ -1,5 +1,6 @@
 import { parseIPv6 } from '../kernel/ip.ts'
 import { NacosError } from './errors.ts'
+import { formatAddress } from '../kernel/address.ts'
 
 /** The address of one registry server. */
 export interface NacosServerAddress {
@@ -46,7 +47,7 @@ export function parseServers(input: string | readonly string[]): ServerList {
 
 /** Formats a server as `host:port`. */
 export function formatServer({ host, port }: NacosServerAddress): string {
-  return `${host.includes(':') ? `[${host}]` : host}:${port}`
+  return formatAddress(host, port)
 }
 
 /**

@@ -1,4 +1,5 @@
 import { systemErrorCode } from './errors.ts'
+import { formatAddress } from './address.ts'
 
 /** Failure to bind a port. Names the setting that configured the port. */
 export class PortError extends Error {
@@ -11,7 +12,7 @@ export class PortError extends Error {
 
   constructor(setting: string, address: string, port: number, cause: unknown) {
     const code = systemErrorCode(cause)
-    super(`${setting}: ${address}:${port}: ${code}`, { cause })
+    super(`${setting}: ${formatAddress(address, port)}: ${code}`, { cause })
     this.name = 'PortError'
     this.setting = setting
     this.address = address

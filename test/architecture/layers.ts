@@ -198,7 +198,10 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
     types: [API],
   },
   'src/packaging/': { imports: ['src/app/', 'src/adapters/bundler/', 'package.json', KERNEL] },
-  'src/console/': { imports: [], types: [API, 'src/core/auth/denial-reason.ts'] },
+  'src/console/': {
+    imports: ['src/kernel/address.ts'],
+    types: [API, 'src/core/auth/denial-reason.ts'],
+  },
   'src/main.ts': { imports: ['src/app/'] },
 }
 

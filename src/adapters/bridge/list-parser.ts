@@ -3,6 +3,7 @@ import { parseRemoteInstance, type RemoteInstance } from '../../core/bridge/remo
 import { serviceId, type ServiceRef } from '../../core/registry/state.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import { keyOf } from './list-corrector.ts'
+import { formatAddress } from '../../kernel/address.ts'
 
 /**
  * Validates remote instance lists. A persistent instance that becomes invalid keeps its last valid
@@ -44,7 +45,7 @@ function parseInstance(instance: Instance, errors: string[]): RemoteInstance | u
     return parseRemoteInstance(instance)
   } catch (error) {
     if (!(error instanceof CairnError)) throw error
-    errors.push(`${instance.ip}:${instance.port}: ${error.message.trim()}`)
+    errors.push(`${formatAddress(instance.ip, instance.port)}: ${error.message.trim()}`)
     return undefined
   }
 }

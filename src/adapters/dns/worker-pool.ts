@@ -28,6 +28,7 @@ import type {
   ToWorker,
   DnsWorkerData,
 } from './worker-data.ts'
+import { formatAddress } from '../../kernel/address.ts'
 
 /** Delay before a dead worker is replaced. */
 const RESTART_MS = 100
@@ -420,5 +421,8 @@ function wallMs(): number {
 }
 
 function portError({ address, port, code }: BindFailure): CairnError {
-  return new CairnError('unavailable', `dns: cannot listen on ${address}:${port}: ${code}`)
+  return new CairnError(
+    'unavailable',
+    `dns: cannot listen on ${formatAddress(address, port)}: ${code}`,
+  )
 }

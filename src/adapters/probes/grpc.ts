@@ -1,10 +1,10 @@
 import { connect, type IncomingHttpHeaders } from 'node:http2'
-import { isIPv6 } from 'node:net'
 import { PASSED } from '../../core/health/check.ts'
 import type { GrpcChecker } from '../../core/registry/checkers/checker.ts'
 import type { ProbeAttempt } from '../../engine/ports.ts'
 import { ProbeConnection } from './connection.ts'
 import type { Endpoint, ResultCallback } from './endpoint.ts'
+import { formatAddress } from '../../kernel/address.ts'
 
 /** Maximum bytes read during a check, including HTTP/2 framing. */
 const RESPONSE_BYTES_MAX = 65_536
@@ -22,8 +22,7 @@ export function probeGrpc(
 ): ProbeAttempt {
   const connection = new ProbeConnection(endpoint, onResult)
   const tls = checker.tls === true ? { ...checker, protocols: ['h2'] } : undefined
-  const host = checker.serverName ?? endpoint.host
-  const authority = `${isIPv6(host) ? `[${host}]` : host}:${endpoint.port}`
+  const authority = formatAddress(checker.serverName ?? endpoint.host, endpoint.port)
   const origin = `${tls === undefined ? 'http' : 'https'}://${authority}`
   return connection.open(tls, () => callCheck(connection, origin, checker.service))
 }

@@ -1,5 +1,5 @@
 import { parseIpBytes } from '../../kernel/ip.ts'
-import { formatAddress } from './address-text.ts'
+import { formatIpBytes } from './address-text.ts'
 
 // Parses the header of the PROXY protocol, versions 1 (text) and 2 (binary).
 
@@ -65,7 +65,7 @@ function parseV1(bytes: Buffer): ProxyHeaderResult {
   if (address === undefined || address.length !== V1_ADDRESS_BYTES.get(family)) return MALFORMED
   if (parseIpBytes(destination) === undefined) return MALFORMED
   if (ports.length !== 2 || !ports.every(isPort)) return MALFORMED
-  const client = { address: formatAddress(address), port: Number(ports[0]) }
+  const client = { address: formatIpBytes(address), port: Number(ports[0]) }
   return { kind: 'complete', length, client }
 }
 
@@ -87,7 +87,7 @@ function parseV2(bytes: Buffer): ProxyHeaderResult {
   // The source and destination addresses are followed by the source and destination ports.
   const size = V2_ADDRESS_BYTES[family]
   if (size === undefined || length < V2_FIXED_BYTES + 2 * size + 4) return MALFORMED
-  const address = formatAddress(bytes.subarray(V2_FIXED_BYTES, V2_FIXED_BYTES + size))
+  const address = formatIpBytes(bytes.subarray(V2_FIXED_BYTES, V2_FIXED_BYTES + size))
   const port = bytes.readUInt16BE(V2_FIXED_BYTES + 2 * size)
   return { kind: 'complete', length, client: { address, port } }
 }

@@ -16,6 +16,7 @@ import { SshAuthenticator } from './auth-methods.ts'
 import type { RemoteHost } from './remote-host.ts'
 import { readHostConfig, type HostConfig } from './ssh-config.ts'
 import { Ssh2Remote } from './ssh2-remote.ts'
+import { formatAddress } from '../../kernel/address.ts'
 
 /** Time allowed for an SSH server to present its host key. */
 const HOST_KEY_TIMEOUT_MS = 15_000
@@ -264,7 +265,7 @@ async function forward(client: Client, { host, port }: HostConfig): Promise<Dupl
       reject(
         new CairnError(
           'unavailable',
-          `the jump host cannot reach ${host}:${port}: ${error.message}`,
+          `the jump host cannot reach ${formatAddress(host, port)}: ${error.message}`,
         ),
       )
   })
@@ -289,5 +290,5 @@ function connectionError(config: HostConfig, error: unknown): CairnError {
 }
 
 function hostLabel({ host, port }: HostConfig): string {
-  return port === 22 ? host : `${host}:${port}`
+  return port === 22 ? host : formatAddress(host, port)
 }

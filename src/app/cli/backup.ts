@@ -31,6 +31,7 @@ import { DURABLE_DB_FILE } from '../server/storage.ts'
 import type { Settings } from '../settings/settings.ts'
 import { routeUrl } from '../remote/server-url.ts'
 import { rejectForeignResponse } from '../remote/foreign-response.ts'
+import { formatAddress } from '../../kernel/address.ts'
 
 interface BackupArgs {
   readonly settings: Settings
@@ -263,7 +264,7 @@ async function restoreCluster(
 export function localServerUrl({ server, http }: Settings): string {
   const [address = ''] = server.listen
   const host = { '0.0.0.0': '127.0.0.1', '::': '::1' }[address] ?? address
-  return `http://${host.includes(':') ? `[${host}]` : host}:${http.port}`
+  return `http://${formatAddress(host, http.port)}`
 }
 
 /**

@@ -3,6 +3,7 @@ import { CairnError, systemErrorCode, type ErrorCode, errorMessage } from '../..
 import { PortError } from '../../kernel/port-error.ts'
 import { findPortOwner } from './port-owner.ts'
 import type { Settings } from '../settings/settings.ts'
+import { formatAddress } from '../../kernel/address.ts'
 
 /**
  * Process exit codes. Those from 70 up come from sysexits.h: EX_SOFTWARE, EX_TEMPFAIL, EX_NOPERM
@@ -79,7 +80,7 @@ function needsRoot(error: unknown): boolean {
 }
 
 function describePortError({ address, port, setting, code, protocol }: PortError): Failure {
-  const endpoint = address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`
+  const endpoint = formatAddress(address, port)
   const advice = `choose another port with --${setting} (${setting})`
   switch (code) {
     case 'EADDRINUSE': {

@@ -1,3 +1,5 @@
+import { formatAddress } from '../../kernel/address.ts'
+
 /**
  * The server details that the startup banner prints. A port configured as 0 appears as the port
  * actually bound.
@@ -97,11 +99,11 @@ function exampleCommands({ http, dns }: BannerInfo): readonly string[] {
 }
 
 function boundAddress(listening: BoundAddresses): string {
-  return `${bracketed(listening.addresses[0] ?? '')}:${listening.port}`
+  return formatAddress(listening.addresses[0] ?? '', listening.port)
 }
 
 function endpoint(listening: BoundAddresses, name: string): string {
-  return `${bracketed(reachable(listening, name))}:${listening.port}`
+  return formatAddress(reachable(listening, name), listening.port)
 }
 
 /**
@@ -111,8 +113,4 @@ function endpoint(listening: BoundAddresses, name: string): string {
 function reachable({ addresses }: BoundAddresses, fallback: string): string {
   const first = addresses[0] ?? ''
   return first === '0.0.0.0' || first === '::' ? fallback : first
-}
-
-function bracketed(address: string): string {
-  return address.includes(':') ? `[${address}]` : address
 }

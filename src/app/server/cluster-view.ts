@@ -9,6 +9,7 @@ import {
 import type { Membership } from '../../engine/distro/membership.ts'
 import type { EngineClock, MemberAddress } from '../../engine/ports.ts'
 import { millis } from '../../kernel/brand.ts'
+import { formatAddress } from '../../kernel/address.ts'
 
 /** The difference between Nacos' HTTP port and its peer port. */
 const PEER_PORT_OFFSET = 1_000
@@ -106,5 +107,5 @@ const STATES = { alive: 'UP', suspect: 'SUSPICIOUS', dead: 'DOWN' } satisfies Re
 function addressOf({ peers }: ClusterViewDeps, { name, host, port }: MemberAddress): string {
   const advertised = peers?.infoOf(name)?.http ?? 0
   const http = advertised === 0 ? port + PEER_PORT_OFFSET : advertised
-  return host.includes(':') ? `[${host}]:${http}` : `${host}:${http}`
+  return formatAddress(host, http)
 }

@@ -54,6 +54,7 @@ import { advertisedHost } from './advertised-host.ts'
 import { releasedKeyOf, type EffectiveSetting } from '../settings/read.ts'
 import type { Settings } from '../settings/settings.ts'
 import { createProxyProtocolReader } from './proxy-protocol.ts'
+import { formatAddress } from '../../kernel/address.ts'
 
 const ARCHIVES = {
   pack: packConfigs,
@@ -365,8 +366,7 @@ export class HttpListeners {
   }
 
   #selfAddress(): string {
-    const host = this.#selfHost()
-    return host.includes(':') ? `[${host}]:${this.#port}` : `${host}:${this.#port}`
+    return formatAddress(this.#selfHost(), this.#port)
   }
 
   get #canSave(): boolean {

@@ -10,6 +10,7 @@ import type { NotifySettings } from '../settings/sections/notify.ts'
 import type { Settings } from '../settings/settings.ts'
 import { isLoopbackOnly } from './listen-addresses.ts'
 import { readCaFile } from './bridge-credentials.ts'
+import { formatAddress } from '../../kernel/address.ts'
 
 /**
  * Creates the HTTP client for webhooks. The egress restrictions of health checks apply to it too.
@@ -44,8 +45,8 @@ function consoleUrlOf({ server, http }: Pick<Settings, 'server' | 'http'>): stri
   const address =
     server.listen.find((candidate) => !isLoopbackOnly([candidate])) ?? server.listen[0] ?? ''
   const isWildcard = address === '0.0.0.0' || address === '::'
-  const host = isWildcard ? hostname() : address.includes(':') ? `[${address}]` : address
-  return URL.parse(`${http.tlsCert === '' ? 'http' : 'https'}://${host}:${http.port}/`)?.href
+  const host = formatAddress(isWildcard ? hostname() : address, http.port)
+  return URL.parse(`${http.tlsCert === '' ? 'http' : 'https'}://${host}/`)?.href
 }
 
 /**

@@ -1,5 +1,5 @@
 import { domainToASCII } from 'node:url'
-import { splitHostAndPort } from '../../kernel/address.ts'
+import { formatAddress, splitHostAndPort } from '../../kernel/address.ts'
 import { isIPv4, parseIpBytes } from '../../kernel/ip.ts'
 
 const DEFAULT_PORT = 8848
@@ -19,7 +19,7 @@ export function parseServerUrl(text: string): string | undefined {
   if (host === undefined || /[?#\\]/.test(host) || (/^[\d.]+$/.test(host) && !isIPv4(host))) {
     return undefined
   }
-  const url = `http://${userInfo}${host.includes(':') ? `[${host}]` : host}:${port}${path}`
+  const url = `http://${userInfo}${formatAddress(host, port)}${path}`
   return URL.canParse(url) ? url : undefined
 }
 

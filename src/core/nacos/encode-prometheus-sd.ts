@@ -1,5 +1,6 @@
 import type { Instance, Metadata } from '../registry/instance.ts'
 import { jsonString } from './json.ts'
+import { formatAddress } from '../../kernel/address.ts'
 
 /**
  * Matches characters that are invalid in a Prometheus label name. One invalid name makes Prometheus
@@ -19,9 +20,8 @@ export function labeledTargetJson(
   port: number,
   labels: ReadonlyMap<string, string>,
 ): string {
-  const host = ip.includes(':') ? `[${ip}]` : ip
   const pairs = Array.from(labels, ([name, value]) => `${jsonString(name)}:${jsonString(value)}`)
-  return `{"targets":[${jsonString(`${host}:${port}`)}],"labels":{${pairs.join(',')}}}`
+  return `{"targets":[${jsonString(formatAddress(ip, port))}],"labels":{${pairs.join(',')}}}`
 }
 
 /** Adds metadata as Prometheus labels. If keys map to the same label name, the first wins. */

@@ -1,4 +1,5 @@
 import type { RaftMember, RaftView } from '../cluster/raft-status.ts'
+import { formatAddress } from '../../kernel/address.ts'
 
 /** etcd's configured Raft election timeout. */
 const ELECTION_MS = 1_000
@@ -49,7 +50,6 @@ function stateOf({ role }: RaftMember): 'LEADER' | 'FOLLOWER' | 'CANDIDATE' {
  * `selfAddress`.
  */
 function addressOf({ host }: RaftMember, selfAddress: string): string {
-  const port = selfAddress.slice(selfAddress.lastIndexOf(':'))
-  if (host === '') return selfAddress
-  return (host.includes(':') ? `[${host}]` : host) + port
+  const port = selfAddress.slice(selfAddress.lastIndexOf(':') + 1)
+  return host === '' ? selfAddress : formatAddress(host, port)
 }

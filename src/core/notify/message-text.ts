@@ -1,6 +1,7 @@
 import { describeCause } from '../routing/cause.ts'
 import type { InstanceCause } from '../routing/reasons.ts'
 import type { EventNotification, NotificationEvent } from './notification.ts'
+import { formatAddress } from '../../kernel/address.ts'
 
 /** Maximum length of a name in a chat message. */
 const NAME_MAX = 100
@@ -23,7 +24,7 @@ const TEXTS: Readonly<Record<NotificationEvent, (item: EventNotification) => str
       item.since === undefined
         ? 'has no healthy instance'
         : `has had no healthy instance since ${minuteOf(item.since)}`
-    const last = item.trigger === undefined ? '' : ` (last: ${formatAddress(item.trigger)})`
+    const last = item.trigger === undefined ? '' : ` (last: ${addressText(item.trigger)})`
     const author = item.by === undefined ? '' : `,${authorOf(item)}`
     return `${displayName(item)} ${state}${last}${causeText(item)}${author}`
   },
@@ -106,12 +107,12 @@ function displayName({ namespace, group, name }: EventNotification): string {
 }
 
 function instanceName(item: EventNotification): string {
-  return `${formatAddress(item.instance)} of ${displayName(item)}`
+  return `${addressText(item.instance)} of ${displayName(item)}`
 }
 
-function formatAddress(address: EventNotification['instance']): string {
+function addressText(address: EventNotification['instance']): string {
   const { ip = '', port = 0 } = address ?? {}
-  return `${ip.includes(':') ? `[${sanitize(ip)}]` : sanitize(ip)}:${port}`
+  return formatAddress(sanitize(ip), port)
 }
 
 function causeText(item: EventNotification): string {

@@ -3,6 +3,7 @@ import { asString, asStrings, parseRecordJson, requireNumber } from '../../kerne
 import type { Instance } from '../registry/instance.ts'
 import { SERVICE_PREFIX, serviceRecordKey } from '../registry/records.ts'
 import type { ServiceRef } from '../registry/state.ts'
+import { formatAddress } from '../../kernel/address.ts'
 
 /** Key prefix of primary records in the durable store. Releases without roles ignore it. */
 export const PRIMARY_PREFIX = 'primary/'
@@ -23,8 +24,8 @@ export interface PrimaryRecord {
 /** Returns `host:port` in canonical spelling, with an IPv6 address in brackets. */
 export function addressOf({ ip, port }: Pick<Instance, 'ip' | 'port'>): string {
   const v6 = ip.includes(':') ? parseIPv6(ip) : undefined
-  const host = v6 === undefined ? ip.toLowerCase().replace(/\.$/, '') : `[${formatIPv6(v6)}]`
-  return `${host}:${port}`
+  const host = v6 === undefined ? ip.toLowerCase().replace(/\.$/, '') : formatIPv6(v6)
+  return formatAddress(host, port)
 }
 
 export function primaryRecordKey(ref: ServiceRef): string {

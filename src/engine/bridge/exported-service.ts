@@ -12,6 +12,7 @@ import type { EngineClock, RemoteConnection } from '../ports.ts'
 import type { DubboConfigs } from './dubbo-configs.ts'
 import { isRejected } from './errors.ts'
 import { exportAccepted, type ExportResult } from './partial-export.ts'
+import { formatAddress } from '../../kernel/address.ts'
 
 /** Minimum delay between two exports of one service. */
 const MIN_INTERVAL_MS = 500
@@ -214,7 +215,7 @@ export class ExportedService {
     const more = rejected.length > 1 ? ` and ${rejected.length - 1} more` : ''
     this.#rejected = {
       keys: new Set([...(this.#rejected?.keys ?? []), ...rejected.map(exportKey)]),
-      message: `${first.ip}:${first.port}${more}: ${reason}`,
+      message: `${formatAddress(first.ip, first.port)}${more}: ${reason}`,
       retryAt: this.#rejected?.retryAt ?? this.#deps.clock.now() + RETRY_MS,
     }
   }

@@ -3,6 +3,7 @@ import { splitInstanceKey, type BridgeName, type InstanceKey } from '../../core/
 import type { Instance } from '../../core/registry/instance.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
 import { CairnError } from '../../kernel/errors.ts'
+import { formatAddress } from '../../kernel/address.ts'
 
 export function partialUpdateError(): CairnError {
   const problem =
@@ -65,12 +66,14 @@ export interface ImportStatus {
 }
 
 function importedMessage({ ip, port, copiedFrom }: Instance): string {
-  return `${ip}:${port} is imported by bridge.${copiedFrom}: change it in the remote registry`
+  const address = formatAddress(ip, port)
+  return `${address} is imported by bridge.${copiedFrom}: change it in the remote registry`
 }
 
 export function weightConflictError(key: InstanceKey): CairnError {
   const { ip, port } = splitInstanceKey(key)
-  const problem = `${ip}:${port} was removed, or its weight has changed since you read it`
+  const address = formatAddress(ip, port)
+  const problem = `${address} was removed, or its weight has changed since you read it`
   return new CairnError('conflict', `${problem}: nothing was changed`)
 }
 

@@ -3,6 +3,7 @@ import { findMetadataErrors } from '../../core/routing/metadata-errors.ts'
 import { NAME_PREFIX, routingOf } from '../../core/registry/routing.ts'
 import type { RegistryService } from '../../core/registry/state.ts'
 import type { ZonePublisher } from '../ports.ts'
+import { formatAddress } from '../../kernel/address.ts'
 
 /** Maximum number of invalid metadata entries reported for one service. */
 const INVALID_MAX = 20
@@ -28,7 +29,7 @@ export function listInvalidMetadata(
   for (const { ip, port, metadata } of instances.list) {
     if (errors.length >= INVALID_MAX) break
     if (metadata.size === 0) continue
-    const instance = ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`
+    const instance = formatAddress(ip, port)
     for (const { key, message } of findMetadataErrors(metadata, 'instance')) {
       errors.push({ key, message, instance })
     }

@@ -11,6 +11,7 @@ import type { ApiRequest } from '../messages/request.ts'
 import { seesChanges } from '../auth-actions.ts'
 import { parseListLimit } from './limit-param.ts'
 import { jsonReply } from './json-replies.ts'
+import { formatAddress } from '../../../kernel/address.ts'
 
 /** Returns the endpoint that lists recent changes, newest first, optionally for one service. */
 export function changesEndpoint({ recentChanges }: HttpDeps): AnyEndpoint {
@@ -53,15 +54,11 @@ export function changeEventToJson(change: RecentChange, count: number, id?: stri
     namespace,
     group,
     name,
-    instance: instance === undefined ? null : instanceHostPort(instance),
+    instance: instance === undefined ? null : formatAddress(instance.ip, instance.port),
     count,
     by: by ?? null,
     edits,
   }
-}
-
-export function instanceHostPort({ ip, port }: NonNullable<RecentChange['instance']>): string {
-  return ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`
 }
 
 /** Delay before a browser reconnects to the event stream. */

@@ -4,6 +4,7 @@ import type { InstanceAddress } from '../../../core/nacos/parse-instance.ts'
 import type { Instance } from '../../../core/registry/instance.ts'
 import { groupedName, type RegistryService, type ServiceRef } from '../../../core/registry/state.ts'
 import { CairnError } from '../../../kernel/errors.ts'
+import { formatAddress } from '../../../kernel/address.ts'
 
 type InstanceSelector = Pick<InstanceAddress, 'ref' | 'ip' | 'port' | 'cluster'>
 type InstanceLocation = Pick<Instance, 'ip' | 'port' | 'cluster'>
@@ -11,13 +12,13 @@ type InstanceLocation = Pick<Instance, 'ip' | 'port' | 'cluster'>
 export function instanceNotFound({ ref, ip, port, cluster }: InstanceSelector): CairnError {
   const inCluster = cluster === undefined ? '' : ` in cluster ${cluster}`
   const service = `${groupedName(ref)} in ${ref.namespace}`
-  const message = `${service} has no instance ${ip}:${port}${inCluster}`
+  const message = `${service} has no instance ${formatAddress(ip, port)}${inCluster}`
   return new CairnError('not_found', message)
 }
 
 /** Formats an instance for the audit log as `namespace/group/service ip:port`. */
 export function instanceAuditName(ref: ServiceRef, { ip, port }: InstanceLocation): string {
-  return `${ref.namespace}/${ref.group}/${ref.name} ${ip}:${port}`
+  return `${ref.namespace}/${ref.group}/${ref.name} ${formatAddress(ip, port)}`
 }
 
 export function instanceIdentityToJson(

@@ -3,7 +3,7 @@ import type { DegradedService } from '../../../engine/views/overviews.ts'
 import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { ServerProblem, HttpDeps } from '../dependencies.ts'
 import { listsNamespaces } from '../auth-actions.ts'
-import { instanceHostPort } from './changes.ts'
+import { formatAddress } from '../../../kernel/address.ts'
 import { parseListLimit } from './limit-param.ts'
 import { isoDateOrNull, jsonReply } from './json-replies.ts'
 
@@ -66,7 +66,7 @@ function serviceProblemToJson(service: DegradedService): ProblemJson {
     code,
     level: LEVELS[code],
     ...ref,
-    instance: last === undefined ? null : instanceHostPort(last),
+    instance: last === undefined ? null : formatAddress(last.ip, last.port),
     refused,
     dnsAnswer: code === 'no_healthy' || code === 'unhealthy' ? service.dnsAnswer : undefined,
     count: code === 'all_drained' ? draining + off : unhealthy,

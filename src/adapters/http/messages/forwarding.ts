@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { parseIpBytes } from '../../../kernel/ip.ts'
-import { formatAddress } from '../../proxy/address-text.ts'
+import { formatIpBytes } from '../../proxy/address-text.ts'
 import { ProxyNetworks } from '../../proxy/proxy-networks.ts'
 
 /** The headers that may identify the client, in order of precedence. */
@@ -90,5 +90,5 @@ function parameterOf(element: string, name: string): string {
 function parseHop(hop: string): string | undefined {
   const host = (/^\[([^\]]*)\](?::[\w.-]+)?$/.exec(hop)?.[1] ?? hop).replace(/%[\w.-]+$/, '')
   const bytes = parseIpBytes(host) ?? parseIpBytes(host.replace(/:(?:\d{1,5}|_[\w.-]+)$/, ''))
-  return bytes && formatAddress(bytes)
+  return bytes && formatIpBytes(bytes)
 }

@@ -32,6 +32,7 @@ import type { ImportArgs } from './usage.ts'
 import { copyUsers } from './users.ts'
 import { verifyNamespace, type NamespaceTally, type ServiceTally } from './verify.ts'
 import { routeUrl } from '../../remote/server-url.ts'
+import { formatAddress } from '../../../kernel/address.ts'
 
 /** The number of items that are compared and written concurrently. */
 const CONCURRENCY = 8
@@ -352,5 +353,5 @@ function distinct<T>(items: readonly T[], keyOf: (item: T) => string): readonly 
 }
 
 function instanceLabel({ ip, port, clusterName }: Form): string {
-  return `${ip}:${port} in ${clusterName}`
+  return `${formatAddress(ip ?? '', port ?? '')} in ${clusterName}`
 }

@@ -8,6 +8,7 @@ import { instanceParams, serviceParams } from './instance-params.ts'
 import { stringifyFields } from './override.ts'
 import { findService } from './resolve-service.ts'
 import type { ServiceArgs } from './usage.ts'
+import { formatAddress } from '../../../kernel/address.ts'
 
 type RawDrain = Unvalidated<DrainResponse>
 
@@ -23,7 +24,8 @@ export async function runDrain(args: ServiceArgs, context: ClientCommandContext)
   )
   const { changed: _changed, clearInMs: _clearInMs, ...fields } = response
   const writeText = output === 'table' ? context.write : context.writeStderr
-  const instance = `${asString(response.service)} ${asString(response.ip)}:${Number(response.port)}`
+  const { service, ip, port } = response
+  const instance = `${asString(service)} ${formatAddress(asString(ip), Number(port))}`
   if (output !== 'table') context.write(formatRows([stringifyFields(fields)], output))
   if (output === 'table' || response.changed === false)
     writeText(`${instance} ${describeDrain(response)}\n`)

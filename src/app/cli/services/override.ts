@@ -7,6 +7,7 @@ import type { ClientCommandContext } from '../command-types.ts'
 import { instanceParams } from './instance-params.ts'
 import { OVERRIDE_FLAGS, type ServiceArgs } from './usage.ts'
 import { parseMetadataFlag } from './flag-validation.ts'
+import { formatAddress } from '../../../kernel/address.ts'
 
 /**
  * Runs `cairn override`, which overrides the values that an instance's client registered, or
@@ -47,7 +48,7 @@ function describeResult(
   result: unknown,
   flags: ServiceArgs['flags'],
 ): string {
-  const instance = `${asString(service)} ${asString(ip)}:${Number(port)}`
+  const instance = `${asString(service)} ${formatAddress(asString(ip), Number(port))}`
   if (result === 'ended') return `${instance}: override removed`
   if (result === null || typeof result === 'string') return `${instance} has no override`
   const { ends, scope } = asObject<OverrideJson>(result)

@@ -12,6 +12,7 @@ import type { ClientCommandContext } from '../command-types.ts'
 import { requestExplanation } from './lookups.ts'
 import { invalidMetadataLines, routeLines } from './route-text.ts'
 import type { ServiceArgs } from './usage.ts'
+import { formatAddress } from '../../../kernel/address.ts'
 
 export const INSTANCE_HEADINGS: Headings = { answered: 'returned', why: 'reason' }
 
@@ -141,7 +142,7 @@ function rowOf(
   const { host, port, cluster, weight, text, since, override, copiedFrom } = instance
   return {
     answered: instance.in === true ? 'yes' : 'no',
-    address: `${asString(host)}:${Number(port)}`,
+    address: formatAddress(asString(host), Number(port)),
     cluster: asString(cluster),
     weight: Number(weight),
     ...(hasRoles && { role: asString(instance.role) }),

@@ -4,6 +4,7 @@ import { digCommand } from '../../components/cli-command.ts'
 import { Copyable } from '../../components/copyable.tsx'
 import { explanationSteps, withoutDot } from './explanation-steps.tsx'
 import { dnsTexts } from './texts.tsx'
+import { formatAddress } from '../../../kernel/address.ts'
 
 /**
  * Shows the records of a DNS answer, followed by a step-by-step explanation of how the server chose
@@ -14,7 +15,7 @@ export function DnsAnswerPanel({ explanation }: { explanation: DnsExplainRespons
   const { name, type, rcode, answer, hidden } = explanation
   const { address = '127.0.0.1', port = 53 } = me.value?.dns ?? {}
   const bareName = withoutDot(name)
-  const server = `${address.includes(':') ? `[${address}]` : address}:${port}`
+  const server = formatAddress(address, port)
   return (
     <section class="panel" aria-label={texts.answer}>
       <header>

@@ -6,6 +6,7 @@ import { DataTable } from '../../components/table.tsx'
 import { withCheckError } from '../../components/check-error-texts.ts'
 import { answerReasonTexts, noCnameTexts } from './reason-texts.ts'
 import { dnsTexts } from './texts.tsx'
+import { formatAddress } from '../../../kernel/address.ts'
 
 /** Lists each instance of the service, whether it is in the DNS answer, and why. */
 export function InstanceReasons({ explanation }: { explanation: DnsExplainResponse }) {
@@ -57,7 +58,7 @@ function describeReason({ reason, refused, error, noCname }: ExplainedInstance):
 
 function Row(instance: ExplainedInstance) {
   const { host, port } = instance
-  const address = host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
+  const address = formatAddress(host, port)
   const [icon, textKey] = STATUS_BY_RANK[rankOf(instance)]
   return (
     <tr>

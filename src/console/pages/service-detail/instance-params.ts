@@ -5,6 +5,7 @@ import type {
   ServiceClientsResponse,
 } from '../../../api/services.ts'
 import type { ApiParams } from '../../api/client.ts'
+import { formatAddress } from '../../../kernel/address.ts'
 
 /** Identifies a service, in the form of request parameters. */
 export interface ServiceIdParams {
@@ -48,7 +49,7 @@ export function instanceParamsOf(serviceId: ServiceIdParams, instance: InstanceI
 }
 
 export function formatInstanceEndpoint({ ip, port }: Pick<InstanceJson, 'ip' | 'port'>): string {
-  return ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`
+  return formatAddress(ip, port)
 }
 
 /**

@@ -7,6 +7,7 @@ import { SegmentedControl } from '../../components/select.tsx'
 import { Icon } from '../../components/icon.tsx'
 import { sideTexts } from './texts.tsx'
 import type { ServiceIdParams } from './instance-params.ts'
+import { formatAddress } from '../../../kernel/address.ts'
 
 const TOOLS = ['dig', 'curl', 'Spring', 'nginx'] as const
 type Tool = (typeof TOOLS)[number]
@@ -82,7 +83,7 @@ function exampleFor(
     return lines.map(([command, note]) => `${command.padEnd(width)}# ${note}`).join('\n')
   }
   if (tool === 'curl') {
-    const at = port === 53 ? address : `${address}:${port}`
+    const at = port === 53 ? address : formatAddress(address, port)
     const url = `http://${dns}:${instancePort}/`
     return `curl ${url}\n\n# ${texts.notNameServer}\ncurl --dns-servers ${at} ${url}`
   }
@@ -95,7 +96,7 @@ function exampleFor(
       ...(isPublic(namespaceId) ? [] : [`spring.cloud.nacos.discovery.namespace=${namespaceId}`]),
     ].join('\n')
   }
-  const at = port === 53 ? address : `${address}:${port}`
+  const at = port === 53 ? address : formatAddress(address, port)
   return `resolver ${at} ipv6=off;
 location / {
     set $service _all.${dns};

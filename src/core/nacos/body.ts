@@ -2,8 +2,9 @@ import { CairnError } from '../../kernel/errors.ts'
 import { NO_METADATA, type Metadata } from '../registry/instance.ts'
 import { parseJson, type JsonObject } from '../../kernel/json.ts'
 import { countJsonValues, isJsonObject, fieldMapOf, scalarText } from './json.ts'
-import { detachString, parseDecimal, parseFlag, parseInteger } from './params.ts'
+import { parseDecimal, parseFlag, parseInteger } from './params.ts'
 import { metadataFromJson, type MetadataLimits } from './parse-metadata.ts'
+import { detach } from '../../kernel/intern.ts'
 
 /**
  * Maximum length in characters of a stored client-supplied identifier, tag or digest. Longer values
@@ -16,7 +17,7 @@ const SHORT_TEXT = 128
  * garbage-collected.
  */
 export function truncateClientText(text: string): string {
-  return detachString(text.slice(0, SHORT_TEXT))
+  return detach(text.slice(0, SHORT_TEXT))
 }
 
 /** Maximum number of JSON values in a request. Parsing this many takes about 20 ms. */

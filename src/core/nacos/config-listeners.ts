@@ -2,10 +2,10 @@ import { CairnError } from '../../kernel/errors.ts'
 import { parseConfigGroup, parseDataId } from '../config/ids.ts'
 import { configPath } from '../config/keys.ts'
 import type { ConfigRef } from '../config/state.ts'
-import { detachString } from './params.ts'
 import { PUBLIC_NAMESPACE } from '../registry/ids.ts'
 import { parseTenant } from './parse-config.ts'
 import { decodeFormText } from './percent-decode.ts'
+import { detach } from '../../kernel/intern.ts'
 
 // Nacos' config listening format. A request is a sequence of `dataId 02 group 02 md5 [02 tenant]
 // 01` records. The response lists changed configs as `dataId 02 group [02 tenant] 01`.
@@ -64,9 +64,7 @@ export function encodeChangedConfigs(
  */
 function parseRecord(record: string): ListenedConfig | undefined {
   // Copy the fields, which may be retained for minutes and must not pin the whole body.
-  const [dataId = '', group = '', md5, tenant = ''] = record
-    .split(FIELD_SEPARATOR, 4)
-    .map(detachString)
+  const [dataId = '', group = '', md5, tenant = ''] = record.split(FIELD_SEPARATOR, 4).map(detach)
   if (md5 === undefined) throw new CairnError('invalid_argument', 'invalid probeModify')
   try {
     const ref = {

@@ -4,6 +4,7 @@ import { decodeFormText, UTF8_FORM, type FormEncoding } from './percent-decode.t
 import { MissingParamError } from './result.ts'
 import * as messages from './error-messages.ts'
 import { parseBoolean } from '../../kernel/keywords.ts'
+import { detach } from '../../kernel/intern.ts'
 
 /**
  * A request's parameters by name. Values are trimmed, except for config content, and are within
@@ -161,13 +162,5 @@ function normalizeValue(name: ParamName, raw: string): string {
   const max = PARAM_LENGTH_MAX[name]
   const text = name === 'content' ? raw : raw.trim()
   if (text.length > max) throw new CairnError('invalid_argument', messages.tooLong(name, max))
-  return detachString(text)
-}
-
-/**
- * Returns a copy of a string that does not retain its parent. V8 stores slices of 13 or more
- * characters as views, so a stored value would otherwise keep the whole request in memory.
- */
-export function detachString(text: string): string {
-  return text.length < 13 ? text : ` ${text}`.slice(1)
+  return detach(text)
 }

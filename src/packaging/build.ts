@@ -8,7 +8,7 @@ import about from '../../package.json' with { type: 'json' }
 import { completionScript } from '../app/cli/completion.ts'
 import { COMMAND_SPECS } from '../app/cli/command-table.ts'
 import { listDocumentation } from './documentation.ts'
-import { readGitCommit } from '../app/git-commit.ts'
+import { readGitCommit } from '../app/build.ts'
 import { leanBuiltins, omitUnused } from './lean-bundle.ts'
 import { licencesOf } from './licences.ts'
 import { renderManPage } from './manual.ts'

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempDisposableSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { readGitCommit } from '../../src/app/git-commit.ts'
+import { readGitCommit } from '../../src/app/build.ts'
 
 function git(cwd: string, ...args: readonly string[]): string {
   const identity = ['-c', 'user.name=Test', '-c', 'user.email=test@example.test']

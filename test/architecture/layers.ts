@@ -60,6 +60,13 @@ function http(...modules: readonly string[]): Layer {
   return { ...PROTOCOL_SERVER, imports: [...PROTOCOL_SERVER.imports, ...below] }
 }
 
+/** Returns a layer that may import the lower layers, the settings and the given `app` modules. */
+function app(...modules: readonly string[]): Layer {
+  const below = ['*', ...modules].map((layer) => `src/app/${layer}`)
+  const layers = [KERNEL, 'src/core/', 'src/engine/', 'src/adapters/', 'src/client/']
+  return { imports: [...layers, ...below], types: [API] }
+}
+
 /** The shared base of the HTTP route modules, which must not import each other. */
 const HTTP_BASE = ['*', 'messages/']
 
@@ -193,10 +200,11 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/adapters/grpc/': { ...PROTOCOL_SERVER, imports: [...PROTOCOL_SERVER.imports, HTTP2] },
   'src/client/': { imports: [KERNEL, 'src/core/nacos/'] },
   'src/adapters/bridge/': { imports: [...ADAPTER.imports, 'src/client/'] },
-  'src/app/': {
-    imports: [KERNEL, 'src/core/', 'src/engine/', 'src/adapters/', 'src/client/'],
-    types: [API],
-  },
+  'src/app/': app(),
+  'src/app/remote/': app(),
+  'src/app/server/': app('remote/'),
+  'src/app/cli/': app('remote/', 'server/'),
+  'src/app/run.ts': app(''),
   'src/packaging/': { imports: ['src/app/', 'src/adapters/bundler/', 'package.json', KERNEL] },
   'src/console/': {
     imports: ['src/kernel/address.ts'],

@@ -23,6 +23,7 @@ import type { Settings } from '../settings/settings.ts'
 import type { HostFacts } from '../settings/define-setting.ts'
 import { COMMAND_SPECS } from './command-table.ts'
 import { parseServerUrl } from '../settings/urls.ts'
+import type { Build } from '../build.ts'
 
 /** The process inputs needed to parse the command line, injected by the caller. */
 export interface CliContext extends SettingsFileSystem {
@@ -33,16 +34,6 @@ export interface CliContext extends SettingsFileSystem {
   readonly build: Build
   /** The directory against which relative paths are resolved. Empty means the working directory. */
   readonly baseDir: string
-}
-
-export interface Build {
-  readonly version: string
-  /** The abbreviated Git commit. Absent if the source is not a clone, such as a tar archive. */
-  readonly commit?: string | undefined
-  /** The Node.js version without the leading "v". */
-  readonly node: string
-  /** The operating system and architecture, such as `linux-x64`. */
-  readonly platform: string
 }
 
 /**

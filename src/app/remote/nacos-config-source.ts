@@ -7,7 +7,7 @@ import { parsePublication } from '../../core/nacos/parse-config.ts'
 import { PUBLIC_NAMESPACE, type NamespaceId } from '../../core/registry/ids.ts'
 import type { ConfigMirrorListener, ConfigMirrorSource } from '../../engine/ports.ts'
 import { tryParse } from '../../kernel/try-parse.ts'
-import type { QueryContent } from '../cli/import/encrypted-configs.ts'
+import type { QueryContent } from './encrypted-configs.ts'
 import type { NacosReadApi } from './nacos-http.ts'
 import { undefinedIfDenied, undefinedIfNotFound } from './nacos-http.ts'
 

@@ -8,7 +8,7 @@ import {
   type ResponseErrorMapper,
   type Form,
 } from './api-client.ts'
-import { withStoredContent, type QueryContent } from '../cli/import/encrypted-configs.ts'
+import { withStoredContent, type QueryContent } from './encrypted-configs.ts'
 import {
   clusterForm,
   configForm,

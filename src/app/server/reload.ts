@@ -1,6 +1,5 @@
 import type { ServiceStatus } from '../../adapters/systemd/service-status.ts'
 import type { Log } from '../../adapters/telemetry/log.ts'
-import type { Command } from '../cli/parse-command.ts'
 import { NAMED_SECTIONS } from '../settings/named-sections.ts'
 import { releasedKeyOf, type EffectiveSetting } from '../settings/read.ts'
 import type { Settings } from '../settings/settings.ts'
@@ -8,12 +7,17 @@ import type { Settings } from '../settings/settings.ts'
 /** The settings that take effect on reload, without a restart. */
 export const RELOADABLE_SETTINGS: ReadonlySet<string> = new Set(['log.level', 'dns.cookie_secret'])
 
+/** The settings that were read, or else the text of their errors. */
+type ReadResult =
+  | { readonly settings: Settings; readonly rows: readonly EffectiveSetting[] }
+  | { readonly kind: string; readonly text?: string }
+
 export interface ReloaderOptions {
   /** The effective settings at process start. */
   readonly rows: readonly EffectiveSetting[]
   readonly log: Pick<Log, 'event' | 'setLevel'>
   /** Re-reads the command line, the environment and the settings file. */
-  readonly read: () => Command
+  readonly read: () => ReadResult
   /**
    * Keys of the settings that this server can change without a restart, in addition to
    * `RELOADABLE_SETTINGS`.
@@ -61,12 +65,10 @@ export class Reloader {
     const { read, log, loadZones, apply, status } = this.#options
     status?.reloading()
     const command = read()
-    if (command.kind === 'fail') {
-      for (const message of command.text.trimEnd().split('\n')) {
+    if (!('settings' in command)) {
+      for (const message of command.text?.trimEnd().split('\n') ?? []) {
         log.event('error', 'reload_refused', { message })
       }
-    }
-    if (command.kind !== 'serve') {
       status?.ready('Serving; the last reload failed because the settings are invalid')
       return
     }

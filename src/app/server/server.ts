@@ -19,7 +19,7 @@ import { createMetrics, type Metrics } from '../../adapters/telemetry/metrics.ts
 import { createTelemetry } from '../../adapters/telemetry/telemetry.ts'
 import type { CertificateExpiries } from '../../adapters/tls/pem-files.ts'
 import type { BoundAddresses } from './banner.ts'
-import type { Build } from '../cli/parse-command.ts'
+import type { Build } from '../build.ts'
 import { publishMembersToDns } from './cluster-view.ts'
 import { isLoopbackOnly } from './listen-addresses.ts'
 import { answerPolicy } from './dns/settings.ts'

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { readGitCommit } from '../../../src/app/git-commit.ts'
+import { readGitCommit } from '../../../src/app/build.ts'
 import { checkLinks } from '../../architecture/documents.ts'
 import { HAS_OVERLAY, runInOverlay } from './overlay-root.ts'
 

@@ -8,7 +8,7 @@ import { ContentChecker } from '../../../adapters/config-syntax/content-checker.
 import { typeFromExtension } from '../../../core/config/content-type.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { assert } from '../../../kernel/assert.ts'
-import { isCipherId } from '../import/encrypted-configs.ts'
+import { isCipherId } from '../../remote/encrypted-configs.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { fetchAllPages, ConfigApi, type Form } from '../../remote/api-client.ts'
 import { readBytes, readUtf8File, writeBytes } from './files.ts'

@@ -8,7 +8,7 @@ import { errorWithAdvice, userName, type Form } from '../../remote/api-client.ts
 import { readBytes } from '../config/files.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { forEachConcurrent } from '../for-each-concurrent.ts'
-import { failFast, isCipherId, type QueryContent } from './encrypted-configs.ts'
+import { failFast, isCipherId, type QueryContent } from '../../remote/encrypted-configs.ts'
 import {
   withoutPassword,
   hasChecks,

@@ -7,7 +7,7 @@ import type { AnswerPolicy, NamespacePolicy } from '../../../core/routing/answer
 import type { ZoneTableSettings } from '../../../core/dns/compile/zone-table.ts'
 import { parseName } from '../../../core/dns/name.ts'
 import type { NamespaceId } from '../../../core/registry/ids.ts'
-import type { Build } from '../../cli/parse-command.ts'
+import type { Build } from '../../build.ts'
 import { transferAccess } from './transfer-acl.ts'
 import { dnsViewsOf } from '../../settings/dns-views.ts'
 import { forwardData } from './forward-settings.ts'

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { asString, type JsonObject } from '../../../kernel/json.ts'
-import { CairnError, errorMessage } from '../../../kernel/errors.ts'
-import { md5 } from '../../../kernel/hash.ts'
-import type { RemoteConfigName } from '../../remote/nacos-forms.ts'
+import { asString, type JsonObject } from '../../kernel/json.ts'
+import { CairnError, errorMessage } from '../../kernel/errors.ts'
+import { md5 } from '../../kernel/hash.ts'
+import type { RemoteConfigName } from './nacos-forms.ts'
 
 /**
  * Maximum number of attempts to read a config's ciphertext over gRPC. Nacos serves these reads from

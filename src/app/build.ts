@@ -1,6 +1,16 @@
 import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 
+export interface Build {
+  readonly version: string
+  /** The abbreviated Git commit. Absent if the source is not a clone, such as a tar archive. */
+  readonly commit?: string | undefined
+  /** The Node.js version without the leading "v". */
+  readonly node: string
+  /** The operating system and architecture, such as `linux-x64`. */
+  readonly platform: string
+}
+
 const HASH = /^[\da-f]{40,64}$/
 const ABBREVIATED_LENGTH = 8
 

@@ -1,5 +1,6 @@
 import { whileBusy } from './dns/background-load.ts'
-import { generate, type DnsMeasurement } from './dns/generator.ts'
+import { generate } from './dns/generator.ts'
+import type { DnsMeasurement } from './dns/load-types.ts'
 import { measureUndisturbed } from './dns/meter.ts'
 import { canUseRealtime, NativeTools } from './dns/native.ts'
 import { pinThreads } from './dns/placement.ts'

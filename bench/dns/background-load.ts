@@ -1,4 +1,4 @@
-import type { DnsLoad, DnsMeasurement } from './generator.ts'
+import type { DnsLoad, DnsMeasurement } from './load-types.ts'
 import type { Churning } from './plan.ts'
 
 /** Longer than the generator needs to start and to drain. */

@@ -6,7 +6,7 @@ import { findFreePort, findProgram, BenchProcess } from '../process.ts'
 import { addressOf, nameService } from './packets.ts'
 import { READY_WITHIN_MS } from './peers.ts'
 import { servesLast } from './ready.ts'
-import type { DnsSubject, DnsServerSetup } from './subjects.ts'
+import type { DnsSubject, DnsServerSetup } from './subject-types.ts'
 
 /**
  * dnsmasq with a file of hosts, which it keeps hashed. Its SRV records are a list that it walks,

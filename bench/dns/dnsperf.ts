@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
 import { run } from '../process.ts'
-import type { DnsLoad, DnsMeasurement } from './generator.ts'
+import type { DnsLoad, DnsMeasurement } from './load-types.ts'
 import { Meter, type Metered } from './meter.ts'
 import { questionsOf } from './packets.ts'
 

@@ -5,8 +5,9 @@ import { fileURLToPath } from 'node:url'
 
 import { CLIENT_CORE, processTree, run } from '../process.ts'
 import type { ChurnResult } from './churn.ts'
-import type { DnsLoad, DnsMeasurement } from './generator.ts'
+import type { DnsLoad, DnsMeasurement } from './load-types.ts'
 import { otherProcessShare, measuredCores } from './meter.ts'
+import type { NativeLoad } from './load-types.ts'
 
 /**
  * Compilers to try for the C programs: a generator cheaper than any server, and an echo server as
@@ -72,13 +73,6 @@ interface BlastOutput extends Omit<DnsMeasurement, 'tool' | 'disturbed' | 'stall
   readonly idleNs: number
   readonly octets: number
   readonly churn?: ChurnResult
-}
-
-export interface NativeLoad {
-  readonly blast: string
-  /** The files of packets-file.ts. */
-  readonly packets: string
-  readonly changes?: string
 }
 
 /** At 60,000 queries per second a burst leaves every 100 µs. */

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 
 import { findFreePort, findProgram, BenchProcess } from '../process.ts'
 import { servesAll, READY_WITHIN_MS } from './peers.ts'
-import type { DnsSubject, DnsServerSetup } from './subjects.ts'
+import type { DnsSubject, DnsServerSetup } from './subject-types.ts'
 import { writeZone, zonesOf } from './zones.ts'
 
 /**

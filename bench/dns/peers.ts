@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { CLIENT_CORE, findFreePort, findProgram, BenchProcess } from '../process.ts'
 import { FORWARDED_ZONE } from './packets.ts'
 import { kindsOf, servesLast, warm } from './ready.ts'
-import type { DnsSubject, DnsServerSetup } from './subjects.ts'
+import type { DnsSubject, DnsServerSetup } from './subject-types.ts'
 import { plainZone, writeLocalData, writeZone, type Zone, zonesOf } from './zones.ts'
 
 /** Starts third-party DNS servers as packaged, with defaults unless they affect performance. */

@@ -9,7 +9,7 @@ import {
   questionsAbout,
   questionsOf,
 } from './packets.ts'
-import type { DnsServerSetup } from './subjects.ts'
+import type { DnsServerSetup } from './subject-types.ts'
 
 /** Readiness checks, run before measuring starts. */
 

@@ -1,4 +1,4 @@
-import type { DnsMeasurement } from './generator.ts'
+import type { DnsMeasurement } from './load-types.ts'
 import { DISTURBED_MAX } from './meter.ts'
 import { isStream } from './packets.ts'
 import { type Cell, hasChurn, isOpen, OPEN_WINDOW, type DnsBenchPlan } from './plan.ts'

@@ -15,23 +15,9 @@ import { isStream, type Mix, STATIC_ZONE } from './packets.ts'
 import { startKnot, startUnbound, startUnboundCache } from './peers.ts'
 import { servesLast, waitForLast, waitForIdle, warm } from './ready.ts'
 import { plainZone, writeZone } from './zones.ts'
+import type { DnsServerSetup, DnsSubject } from './subject-types.ts'
 
 /** The servers that are compared: each on one core, each with the same names. */
-
-export interface DnsSubject {
-  readonly subject: BenchProcess
-  readonly dnsPort: number
-  /** DNS over TLS, where a certificate was given. */
-  readonly dotPort?: number
-  /** MB, before it was given any name. */
-  readonly emptyRss?: number
-  /** The control port of commit-preload.ts. */
-  readonly controlPort?: number
-  /** Cairn's HTTP port. */
-  readonly httpPort?: number
-  /** Where a peer's counters are read: Knot's socket, unbound's configuration. */
-  readonly control?: string
-}
 
 /**
  * The servers that can be compared. `cairn` uses the batch engine, `cairn-realtime` adds real-time
@@ -51,22 +37,6 @@ export const SUBJECTS = [
   'toy',
 ] as const
 export type SubjectName = (typeof SUBJECTS)[number]
-
-export interface DnsServerSetup {
-  readonly names: number
-  /** Instances of each of the registry's names. */
-  readonly instances: number
-  readonly workers: number
-  readonly cores: readonly number[]
-  /** Whether the static zone is served, too. */
-  readonly hasStatic: boolean
-  readonly withCounters: boolean
-  /** Whether Cairn can change its registry from inside the process. */
-  readonly isInside?: boolean
-  readonly isRealtime?: boolean
-  readonly certificate?: Certificate
-  readonly native?: NativeTools
-}
 
 /**
  * Returns whether the subject is an echo server, which returns each query with some extra bytes.

@@ -2,21 +2,15 @@ import { join } from 'node:path'
 
 import { readRss, serverCores, processTree } from '../process.ts'
 import { Certificate } from './certificate.ts'
-import type { DnsLoad } from './generator.ts'
-import type { NativeTools, NativeLoad } from './native.ts'
+import type { DnsLoad } from './load-types.ts'
+import type { NativeTools } from './native.ts'
+import type { NativeLoad } from './load-types.ts'
 import { buildPackets, INSTANCES, isStream, type Mix, questionsOf } from './packets.ts'
 import { writeChanges, writePackets } from './packets-file.ts'
 import { startUpstream } from './peers.ts'
 import { type Cell, hasChurn, OPEN_WINDOW, type DnsBenchPlan, WARMUP_SECONDS } from './plan.ts'
-import {
-  canServe,
-  type DnsSubject,
-  isEcho,
-  type DnsServerSetup,
-  startCache,
-  startDns,
-  type SubjectName,
-} from './subjects.ts'
+import { canServe, isEcho, startCache, startDns, type SubjectName } from './subjects.ts'
+import type { DnsSubject, DnsServerSetup } from './subject-types.ts'
 
 /**
  * A paused server of one testbed. Caches are separate servers, so that forwarding adds no cost to

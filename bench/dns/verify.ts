@@ -1,6 +1,7 @@
 import { run, sleep } from '../process.ts'
-import { type DnsLoad, generate } from './generator.ts'
-import type { DnsSubject } from './subjects.ts'
+import { generate } from './generator.ts'
+import type { DnsLoad } from './load-types.ts'
+import type { DnsSubject } from './subject-types.ts'
 
 /**
  * The result of checking the generator against a server's counters. The server's count must lie

@@ -1,5 +1,5 @@
 import { addressOf, INSTANCES, nameService, STATIC_ZONE } from './packets.ts'
-import type { DnsServerSetup } from './subjects.ts'
+import type { DnsServerSetup } from './subject-types.ts'
 
 /** The benchmark data as zones, for servers without a registry. */
 

@@ -57,7 +57,7 @@ export function checkPackages(dependencies: readonly string[]): readonly string[
 
 /** Returns one line per import cycle, including cycles through type imports. */
 export function checkCycles(root: string): readonly string[] {
-  const files = new Map(readSources(root, ['src']).map((file) => [file.path, file]))
+  const files = new Map(readSources(root, ['src', 'bench']).map((file) => [file.path, file]))
   const found: string[] = []
   const done = new Set<string>()
   const visit = (path: string, way: readonly string[]): void => {

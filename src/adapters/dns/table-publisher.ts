@@ -16,7 +16,7 @@ import type { Telemetry, ZonePublisher } from '../../engine/ports.ts'
 const HEAVY_MS = 0.2
 /**
  * Pause after compiling a slow service into the zone table, as a multiple of the time that the
- * compilation took. Limits slow services to a third of the main thread's time.
+ * compilation took. Compilations of up to 50 ms thus get a third of the main thread's time.
  */
 const COOLDOWN_FACTOR = 2
 const COOLDOWN_MAX_MS = 100
@@ -64,8 +64,8 @@ interface Dirty {
 
 /**
  * Compiles changed services into the DNS zone table at the end of the event-loop tick, coalescing
- * all changes to a service. Services that are slow to compile are throttled to a third of the
- * thread's time in total, and their changes accumulate meanwhile.
+ * all changes to a service. After a slow compilation, all slow services wait twice as long as it
+ * took, but at most `COOLDOWN_MAX_MS`, and their changes accumulate meanwhile.
  */
 export class TablePublisher implements ZonePublisher {
   readonly #options: PublisherOptions

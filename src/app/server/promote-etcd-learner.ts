@@ -36,8 +36,8 @@ export function promoteLearner({ settings, raft, clock, telemetry }: LearnerOpti
 }
 
 /**
- * Promotes a non-voting etcd member (a learner) to a voting member. Returns false if the learner
- * has not caught up yet or there is no quorum.
+ * Promotes a non-voting etcd member (a learner) to a voting member. Returns false without access
+ * to etcd, or if the call fails, as it does without a quorum or until the learner has caught up.
  */
 async function promote(self: RaftMember, access: EtcdClientOptions | undefined): Promise<boolean> {
   if (access === undefined) return false

@@ -17,7 +17,7 @@ import {
 } from './record.ts'
 import type { ReplicaRecord } from './replicas.ts'
 
-/** Records that would expire within this time are not accepted from peers. */
+/** Live updates from peers are rejected if the record would expire within this time. */
 const MARGIN_MS = 5_000
 
 /** This member's current state for the instance that an incoming record describes. */

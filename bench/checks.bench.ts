@@ -1,5 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
+import { runFairness } from './checks/fairness.ts'
 import { runHttpsLoad } from './checks/https.ts'
 import { runCheckLoad } from './checks/load.ts'
 import { runPartition } from './checks/partition.ts'
@@ -11,10 +12,11 @@ function runApart(what: string): void {
   process.exitCode = spawnSync('unshare', ['-n', ...program], { stdio: 'inherit' }).status ?? 1
 }
 
-const [what = 'targets'] = process.argv.slice(2)
+const [what = 'targets', scale = '1'] = process.argv.slice(2)
 if (what === 'targets') await runTargets()
 else if (what === 'load') await runCheckLoad()
+else if (what === 'fairness') await runFairness(Number(scale))
 else if (what === 'https') await runHttpsLoad()
 else if (what === 'partition') runApart('partition-inside')
 else if (what === 'partition-inside') await runPartition()
-else console.error('one of: targets, load, https, partition')
+else console.error('one of: targets, load, fairness [SCALE], https, partition')

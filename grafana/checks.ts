@@ -46,7 +46,14 @@ export const CHECKS: Section = {
       kind: 'timeseries',
       unit: 's',
       width: 6,
-      queries: [{ expr: quantile(0.99, 'cairn_check_late_seconds'), legend: 'p99' }],
+      queries: [
+        { expr: quantile(0.99, 'cairn_check_late_seconds'), legend: 'p99' },
+        {
+          expr: 'sum by (namespace) (cairn_check_late_services{$S})',
+          legend: 'late services in {{namespace}}',
+          unit: 'short',
+        },
+      ],
     },
     {
       title: 'Certificates of instances',

@@ -126,6 +126,13 @@ groups:
         annotations:
           summary: 'Health checks from {{ $labels.instance }} are timing out on many hosts. The server may have lost its network.'
           runbook_url: docs/operations/alerts.md#cairncheckscutoff
+      - alert: CairnChecksLate
+        expr: sum by (job, namespace) (cairn_check_late_services) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The health checks of {{ $value }} services in namespace {{ $labels.namespace }} run late. DNS follows their instances slowly.'
+          runbook_url: docs/operations/alerts.md#cairncheckslate
       - alert: CairnInstanceCertificateExpiring
         expr: min by (job, namespace, group, service) (cairn_check_certificate_expiry_timestamp_seconds) - time() < 14 * 86400
         labels: { severity: warning }

@@ -179,6 +179,29 @@ tests:
             exp_annotations:
               summary: Health checks from a are timing out on many hosts. The server may have lost its network.
               runbook_url: docs/operations/alerts.md#cairncheckscutoff
+  - name: the checks of one namespace stay late on two members, and those of another briefly
+    interval: 30s
+    input_series:
+      - series: 'cairn_check_late_services{job="c",instance="a",namespace="prod"}'
+        values: '3x8 stale'
+      - series: 'cairn_check_late_services{job="c",instance="b",namespace="prod"}'
+        values: '2x8 stale'
+      - series: 'cairn_check_late_services{job="c",instance="a",namespace="dev"}'
+        values: '1x2 stale'
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: CairnChecksLate
+        exp_alerts: []
+      - eval_time: 3m
+        alertname: CairnChecksLate
+        exp_alerts:
+          - exp_labels: { severity: warning, job: c, namespace: prod }
+            exp_annotations:
+              summary: The health checks of 5 services in namespace prod run late. DNS follows their instances slowly.
+              runbook_url: docs/operations/alerts.md#cairncheckslate
+      - eval_time: 6m
+        alertname: CairnChecksLate
+        exp_alerts: []
   - name: the certificate of a checked instance expires within two weeks
     interval: 1m
     input_series:

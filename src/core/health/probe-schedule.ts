@@ -77,24 +77,19 @@ export class ProbeSchedule<Target extends ScheduledProbe> {
     this.#slots[Math.min(slot, this.#cursor + SLOTS - 1) % SLOTS]?.push(target)
   }
 
-  /** Removes and returns up to `max` due targets. The rest remain for the next call. */
-  takeDue(now: Millis, max: number): readonly Target[] {
+  /** Removes and returns the due targets. */
+  takeDue(now: Millis): readonly Target[] {
     const due: Target[] = []
     const last = slotOf(now)
     // After a long pause, one rotation of the wheel covers all targets.
     this.#cursor = Math.max(this.#cursor, last - SLOTS + 1)
     while (this.#cursor <= last) {
-      const slot = this.#slots[this.#cursor % SLOTS] ?? []
-      const batch = slot.splice(0, max - due.length)
+      const batch = this.#slots[this.#cursor % SLOTS]?.splice(0) ?? []
       this.#size -= batch.length
       for (const target of batch) {
         if (target.isCancelled) continue
         if (target.dueAt > now) this.addAt(target, target.dueAt)
         else due.push(target)
-      }
-      if (slot.length > 0) {
-        if (due.length >= max) return due
-        continue
       }
       if (this.#cursor === last) return due
       this.#cursor++

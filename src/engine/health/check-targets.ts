@@ -33,6 +33,10 @@ export interface ProbeTarget extends ScheduledProbe {
   started: number
   /** When the latest check started. */
   startedAt: number
+  /** Whether the latest check that ran took at least half of its timeout. */
+  wasSlow: boolean
+  /** Number of consecutive checks that the prober skipped because of overload. */
+  skipped: number
   /** When the instance stopped responding to checks. Undefined if it responded to the last one. */
   unresponsiveSince: number | undefined
   /** The instance's current health in the registry. */
@@ -71,7 +75,6 @@ export class CheckTargets {
   readonly #targets = new Map<string, ProbeTarget>()
   readonly #released: InstanceRef[] = []
   readonly #certificates = new Map<ProbeTarget, number>()
-  #roleChecks = 0
 
   /**
    * `onAdded` is called for each new target, including an instance whose check settings have
@@ -98,11 +101,6 @@ export class CheckTargets {
 
   get size(): number {
     return this.#targets.size
-  }
-
-  /** Number of targets whose service routes by role. */
-  get roleChecks(): number {
-    return this.#roleChecks
   }
 
   find(ref: ServiceRef, key: InstanceKey): ProbeTarget | undefined {
@@ -217,6 +215,8 @@ export class CheckTargets {
       log: new CheckLog(),
       started: 0,
       startedAt: Number.NEGATIVE_INFINITY,
+      wasSlow: false,
+      skipped: 0,
       isHealthy: false,
       isOwned: false,
       wasReached: false,
@@ -225,7 +225,6 @@ export class CheckTargets {
     }
     this.#targets.set(idOf(fields.ref, fields.key), target)
     this.#set(target, status)
-    if (target.check.reportsRole === true) this.#roleChecks++
     return target
   }
 
@@ -238,7 +237,6 @@ export class CheckTargets {
     target.isCancelled = true
     this.#targets.delete(id)
     this.#certificates.delete(target)
-    if (target.check.reportsRole === true) this.#roleChecks--
   }
 
   #set(target: ProbeTarget, status: Partial<TargetStatus>): void {

@@ -1,5 +1,6 @@
 import { millis, type Millis } from '../../kernel/brand.ts'
 import type { CheckResult } from '../../core/health/check-log.ts'
+import { CheckQueue, type CheckPath } from '../../core/health/check-queue.ts'
 import {
   checkTimeoutMs,
   thresholdsOf,
@@ -19,6 +20,7 @@ import { readFailure } from '../../core/registry/check-failures.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import type { Instance } from '../../core/registry/instance.ts'
 import { serviceId, type ServiceRef } from '../../core/registry/state.ts'
+import { CheckLateness } from './check-lateness.ts'
 import { CheckCounts, type CheckDelayHistogram } from './check-metrics.ts'
 import { CheckTargets, type UnverifiedPredicate, type ProbeTarget } from './check-targets.ts'
 import type { Registry } from '../registry.ts'
@@ -30,12 +32,10 @@ import type { SwitchStore } from './switches.ts'
 const SWEEP_MS = 50
 /** Minimum interval between two runs of the check scheduler. */
 const MIN_INTERVAL_MS = 10
-/** The share of the rate and concurrency limits that role checks may claim before other checks. */
-const ROLE_SHARE = 0.75
-/** A check with a longer timeout than any default is slow. */
-const SLOW_MS = 1_500
-/** The share of the concurrency limit that the slow checks of one service may occupy. */
-const SLOW_SHARE = 0.25
+/** The errors of checks that the prober skips because it, or the instance's host, is overloaded. */
+const OVERLOAD_ERRORS: ReadonlySet<string> = new Set(['busy', 'too_many_on_host'])
+/** A service is late once this many consecutive checks of an instance were skipped for overload. */
+const SKIPS_MAX = 3
 /** Maximum delay before a check that could not start is tried again. */
 const RETRY_MS = 1_000
 /** The share of the concurrency limit that tests of unsaved checks may occupy. */
@@ -54,7 +54,14 @@ interface RunningCheck {
   readonly attempt: ProbeAttempt
   readonly startedAt: Millis
   readonly at: Millis
+  readonly freeSlot: () => void
   endsAt: number
+}
+
+interface WaitingCheck {
+  readonly target: ProbeTarget
+  readonly path: CheckPath
+  readonly since: Millis
 }
 
 interface ProbeDriverDeps extends Pick<
@@ -99,17 +106,18 @@ export interface ProbeStats {
   readonly isIsolated: boolean
   readonly results: Iterable<readonly [type: string, outcome: string, count: number]>
   readonly delays: CheckDelayHistogram
+  readonly lateServices: CheckLateness['counts']
   readonly certificates: CheckTargets['certificates']
 }
 
 /** Schedules active health checks of instances and commits the resulting health changes. */
 export class ProbeDriver implements Disposable {
+  readonly lateness: CheckLateness
   readonly #deps: ProbeDriverDeps
   readonly #options: ProbeOptions
   readonly #keepWhenIsolated: boolean
   readonly #schedule: ProbeSchedule<ProbeTarget>
-  /** The checks of services that route by role. They start first, because roles expire quickly. */
-  readonly #roleSchedule: ProbeSchedule<ProbeTarget>
+  readonly #queue = new CheckQueue<WaitingCheck>()
   readonly #listeners: ((event: CheckEvent) => void)[] = []
   readonly #reach = new HostReachability()
   readonly #counts = new CheckCounts()
@@ -117,8 +125,6 @@ export class ProbeDriver implements Disposable {
   readonly #running = new Map<ProbeTarget, RunningCheck>()
   /** The running tests of unsaved checks. */
   readonly #tests = new Set<SingleCheck>()
-  /** Number of running slow checks, by service ID. */
-  readonly #slowCounts = new Map<string, number>()
   /** Token-bucket balance of checks that may start, last refilled at `#allowedAt`. */
   #allowance = 0
   #allowedAt = 0
@@ -145,14 +151,16 @@ export class ProbeDriver implements Disposable {
     this.#keepWhenIsolated = keepWhenIsolated && deps.peers !== undefined
     const { registry, clock, rng } = deps
     this.#schedule = new ProbeSchedule(clock.now())
-    this.#roleSchedule = new ProbeSchedule(clock.now())
+    this.lateness = new CheckLateness(deps, () =>
+      Array.from(this.#queue.oldest(), ({ target, since }) => ({ ref: target.ref, since })),
+    )
     const isUnverified: UnverifiedPredicate = (ref, imported) =>
       this.imports?.isUnverified(ref, imported) === true
     const targetOptions = { isEnabled: options.isEnabled, isUnverified }
     this.#targets = new CheckTargets(registry, this.#reach, targetOptions, (target, isChanged) => {
       const isPending = registry.find(target.ref, target.key)?.pending === true
       const delayMs = isPending ? 0 : firstCheckDelay(target.check, isChanged, rng)
-      this.#scheduleAt(target, clock.now() + delayMs)
+      this.#schedule.addAt(target, clock.now() + delayMs)
     })
     registry.onCommit(() => this.#arm())
   }
@@ -172,6 +180,7 @@ export class ProbeDriver implements Disposable {
       isIsolated: this.#reach.isIsolated,
       results: this.#counts.results(),
       delays: this.#counts.delays,
+      lateServices: this.lateness.counts,
       certificates: this.#targets.certificates,
     }
   }
@@ -201,14 +210,17 @@ export class ProbeDriver implements Disposable {
     const target = this.#targets.find(ref, key)
     const running = target && this.#running.get(target)
     if (target === undefined || target.startedAt >= since) return
+    if (!this.#deps.switches.current.healthCheckEnabled) return
     const now = this.#deps.clock.now()
     this.#refill(now)
-    const isFull = running === undefined && this.#usedSlots >= this.#options.concurrentMax
-    if (this.#allowance < 1 || isFull || (running === undefined && !this.#hasSlot(target))) return
+    // A decision waits for the result, so the check does not count as hanging.
+    const path = { ...pathOf(target), isHanging: false }
+    const hasSlot = running !== undefined || this.#queue.hasRoom(path, this.#freeSlots)
+    if (this.#allowance < 1 || !hasSlot) return
     this.#allowance--
     running?.attempt.abort()
     this.#release(target)
-    this.#probe(target, now)
+    this.#probe(target, now, path)
     this.#arm()
   }
 
@@ -223,8 +235,7 @@ export class ProbeDriver implements Disposable {
       return untriedResult('checks_disabled', clock.wall())
     }
     this.#refill(clock.now())
-    const isFull =
-      this.#usedSlots >= concurrentMax || this.#tests.size >= concurrentMax * TEST_SHARE
+    const isFull = this.#freeSlots <= 0 || this.#tests.size >= concurrentMax * TEST_SHARE
     if (isFull || this.#allowance < 1) return untriedResult('busy', clock.wall())
     this.#allowance--
     const run = new SingleCheck({ clock, prober }, check)
@@ -234,29 +245,21 @@ export class ProbeDriver implements Disposable {
 
   [Symbol.dispose](): void {
     for (const run of this.#tests) run.abort()
+    this.lateness[Symbol.dispose]()
     this.#timer?.[Symbol.dispose]()
     for (const { attempt } of this.#running.values()) attempt.abort()
     this.#running.clear()
   }
 
-  get #usedSlots(): number {
-    return this.#running.size + this.#tests.size
-  }
-
-  #scheduleAt(target: ProbeTarget, dueAt: number): void {
-    const schedule = target.check.reportsRole === true ? this.#roleSchedule : this.#schedule
-    schedule.addAt(target, dueAt)
+  get #freeSlots(): number {
+    return this.#options.concurrentMax - this.#running.size - this.#tests.size
   }
 
   /** Sets the single timer for the next due check or timeout sweep. */
   #arm(): void {
     const now = this.#deps.clock.now()
-    const soonest = this.#targets.hasReleased ? now : Number.POSITIVE_INFINITY
-    const next = Math.min(
-      soonest,
-      this.#schedule.nextDueAt(now) ?? Number.POSITIVE_INFINITY,
-      this.#roleSchedule.nextDueAt(now) ?? Number.POSITIVE_INFINITY,
-    )
+    const hasWork = this.#targets.hasReleased || !this.#queue.isEmpty
+    const next = hasWork ? now : (this.#schedule.nextDueAt(now) ?? Number.POSITIVE_INFINITY)
     const sweep = this.#running.size > 0 ? now + SWEEP_MS : Number.POSITIVE_INFINITY
     const wakeAt = Math.max(Math.min(next, sweep), now + MIN_INTERVAL_MS)
     if (wakeAt >= this.#wakeAt) return
@@ -271,43 +274,46 @@ export class ProbeDriver implements Disposable {
     this.#wakeAt = Number.POSITIVE_INFINITY
     this.#restoreReleased()
     this.#sweep(now, lateMs)
-    this.#startDue(now)
+    this.#queueDue(now)
+    this.#startWaiting(now)
     this.#arm()
   }
 
-  /**
-   * Starts the checks that are due, up to the rate and concurrency limits. Instances that a peer
-   * checks are skipped and do not count against the limits.
-   */
-  #startDue(now: Millis): void {
-    const { concurrentMax } = this.#options
-    this.#refill(now)
-    const capacity = (slots: number): number =>
-      Math.max(0, Math.min(Math.floor(this.#allowance), slots - this.#usedSlots))
-    this.#startFrom(this.#roleSchedule, Math.ceil(capacity(concurrentMax) * ROLE_SHARE), now)
-    // Checks with long timeouts must not occupy the slots that role checks will need.
-    const reserved = Math.min(this.#targets.roleChecks, Math.floor(concurrentMax / 2))
-    this.#startFrom(this.#schedule, capacity(concurrentMax - reserved), now)
+  #queueDue(now: Millis): void {
+    for (const target of this.#schedule.takeDue(now)) {
+      if (!this.#isStartable(target, now)) continue
+      const path = pathOf(target)
+      this.#queue.add(path, { target, path, since: now })
+    }
   }
 
-  #startFrom(schedule: ProbeSchedule<ProbeTarget>, max: number, now: Millis): void {
+  /** Starts waiting checks, up to the rate and concurrency limits. */
+  #startWaiting(now: Millis): void {
+    this.#refill(now)
+    const freeSlots = (): number => (this.#allowance < 1 ? 0 : this.#freeSlots)
+    for (const { target, path, since } of this.#queue.admit(freeSlots)) {
+      // The target or its owner may have changed while the check waited.
+      if (since < now && !this.#isStartable(target, now)) continue
+      this.#allowance--
+      this.#counts.recordDelay(now - target.dueAt)
+      this.#scheduleNext(target, now)
+      this.#probe(target, now, path)
+    }
+    if (!this.#queue.isEmpty) this.lateness.watch()
+  }
+
+  /**
+   * Returns true if only the limits can keep a due check from starting. Otherwise reschedules the
+   * target, which then does not count against the limits.
+   */
+  #isStartable(target: ProbeTarget, now: Millis): boolean {
+    if (target.isCancelled || !this.#claim(target, now)) return false
+    const { registry, switches, rng } = this.#deps
     // The saved health would overwrite a result, and history and webhooks start after the load.
-    const { isLoading } = this.#deps.registry.load
-    let budget = max
-    let due: readonly ProbeTarget[]
-    do {
-      due = schedule.takeDue(now, budget)
-      for (const target of due) {
-        if (!this.#claim(target, now)) continue
-        if (isLoading || (!this.#running.has(target) && !this.#hasSlot(target))) {
-          this.#scheduleAt(target, now + this.#deps.rng.f64() * RETRY_MS)
-          continue
-        }
-        this.#start(target, now)
-        budget--
-        this.#allowance--
-      }
-    } while (due.length > 0)
+    if (registry.load.isLoading) this.#schedule.addAt(target, now + rng.f64() * RETRY_MS)
+    else if (switches.current.healthCheckEnabled && !this.#running.has(target)) return true
+    else this.#scheduleNext(target, now)
+    return false
   }
 
   /**
@@ -320,26 +326,13 @@ export class ProbeDriver implements Disposable {
     this.#targets.setOwned(target, isOwned)
     if (isOwned) return true
     target.streak.passed = target.streak.failed = target.started = 0
-    this.#scheduleAt(target, now + takeoverPollMs(target.check))
+    this.#schedule.addAt(target, now + takeoverPollMs(target.check))
     return false
   }
 
-  /** Returns false if the check is slow and its service already occupies its share of the slots. */
-  #hasSlot({ ref, check }: ProbeTarget): boolean {
-    if (checkTimeoutMs(check) <= SLOW_MS) return true
-    return (this.#slowCounts.get(serviceId(ref)) ?? 0) < this.#options.concurrentMax * SLOW_SHARE
-  }
-
-  #countSlow({ ref, check }: ProbeTarget, change: 1 | -1): void {
-    if (checkTimeoutMs(check) <= SLOW_MS) return
-    const id = serviceId(ref)
-    const count = (this.#slowCounts.get(id) ?? 0) + change
-    if (count === 0) this.#slowCounts.delete(id)
-    else this.#slowCounts.set(id, count)
-  }
-
   #release(target: ProbeTarget): void {
-    if (this.#running.delete(target)) this.#countSlow(target, -1)
+    this.#running.get(target)?.freeSlot()
+    this.#running.delete(target)
   }
 
   #restoreReleased(): void {
@@ -359,27 +352,23 @@ export class ProbeDriver implements Disposable {
     this.#allowedAt = now
   }
 
-  #start(target: ProbeTarget, startedAt: Millis): void {
+  #scheduleNext(target: ProbeTarget, startedAt: Millis): void {
     const { rng } = this.#deps
     const lateMs = startedAt - target.dueAt
     const delayMs = nextCheckDelay(target.check, ++target.started, rng)
     // A fixed interval counts from the due time, so that small delays do not add up.
     const isOnTime = target.check.intervalMs !== undefined && lateMs < delayMs / 2
-    this.#scheduleAt(target, (isOnTime ? target.dueAt : startedAt) + delayMs)
-    this.#counts.recordDelay(lateMs)
-    this.#probe(target, startedAt)
+    this.#schedule.addAt(target, (isOnTime ? target.dueAt : startedAt) + delayMs)
   }
 
-  #probe(target: ProbeTarget, startedAt: Millis): void {
-    const { clock, prober, switches } = this.#deps
-    // Skip if an operator disabled checks, or if the previous check is still running after a stall.
-    if (!switches.current.healthCheckEnabled || this.#running.has(target)) return
+  #probe(target: ProbeTarget, startedAt: Millis, path: CheckPath): void {
+    const { clock, prober } = this.#deps
     const attempt = prober.probe(target.check, (result) => this.#onResult(run, result))
     const endsAt = startedAt + checkTimeoutMs(target.check)
-    const run: RunningCheck = { target, attempt, startedAt, at: clock.wall(), endsAt }
+    const freeSlot = this.#queue.occupy(path)
+    const run: RunningCheck = { target, attempt, startedAt, at: clock.wall(), freeSlot, endsAt }
     target.startedAt = startedAt
     this.#running.set(target, run)
-    this.#countSlow(target, 1)
   }
 
   /**
@@ -402,6 +391,9 @@ export class ProbeDriver implements Disposable {
     target.log.add({ ...result, at, tookMs: Math.round(now - startedAt) })
     this.#targets.recordCertificate(target, result)
     const { ref, key, check } = target
+    if (result.outcome !== 'untried') target.wasSlow = now - startedAt >= checkTimeoutMs(check) / 2
+    target.skipped = OVERLOAD_ERRORS.has(result.error) ? target.skipped + 1 : 0
+    if (target.skipped >= SKIPS_MAX) this.lateness.report(ref)
     for (const listener of this.#listeners) listener({ ref, key, check, result, startedAt, at })
     this.#recordReachability(target, result, now)
     if (this.#mayBeIsolated(target, result, now)) return
@@ -449,6 +441,15 @@ export class ProbeDriver implements Disposable {
 
   #commitResult(ref: ServiceRef, before: Instance, hasPassed: boolean, failure?: string): void {
     this.#deps.registry.commit([this.#deps.health.changeForCheck(ref, before, hasPassed, failure)])
+  }
+}
+
+function pathOf({ ref, check, isHealthy, wasSlow }: ProbeTarget): CheckPath {
+  return {
+    namespace: ref.namespace,
+    service: serviceId(ref),
+    reportsRole: check.reportsRole === true,
+    isHanging: wasSlow && !isHealthy,
   }
 }
 

@@ -25,7 +25,7 @@ test('each probe is due once per period: never early, and at most 40 ms late', (
   const { schedule, all, rng } = filled(1_000)
   const seen = new Map<ScheduledProbe, number>()
   for (let now = START; now < 60_000; now = millis(now + 7)) {
-    for (const probe of schedule.takeDue(now, 1_000)) {
+    for (const probe of schedule.takeDue(now)) {
       expect(now - probe.dueAt).toBeGreaterThanOrEqual(0)
       expect(now - probe.dueAt).toBeLessThanOrEqual(47)
       seen.set(probe, (seen.get(probe) ?? 0) + 1)
@@ -39,11 +39,10 @@ test('each probe is due once per period: never early, and at most 40 ms late', (
   }
 })
 
-test('probes over the limit are deferred, and none is lost after a long sleep', () => {
+test('no probe is lost after a long sleep', () => {
   const { schedule } = filled(100)
   const late = millis(3_600_000)
-  const found = [30, 30, 30, 30].map((max) => schedule.takeDue(late, max).length)
-  expect(found).toEqual([30, 30, 30, 10])
+  expect(schedule.takeDue(late).length).toBe(100)
   expect(schedule.nextDueAt(late)).toBeUndefined()
 })
 
@@ -53,7 +52,7 @@ test('a cancelled probe is never due, and the next poll is at the first due time
   expect(schedule.nextDueAt(START)).toBeGreaterThanOrEqual(first?.dueAt ?? 0)
   expect(schedule.nextDueAt(START)).toBeLessThanOrEqual((first?.dueAt ?? 0) + 40)
   for (const probe of all) probe.isCancelled = true
-  expect(schedule.takeDue(millis(8_000), 10)).toEqual([])
+  expect(schedule.takeDue(millis(8_000))).toEqual([])
 })
 
 function filled(size: number) {

@@ -28,6 +28,12 @@ export function declareCheckMetrics({
     'type',
     'result',
   )
+  gauge(
+    'cairn_check_late_services',
+    'Services whose health checks run late because a limit is reached, by namespace.',
+    ({ lateServices }) => lateServices,
+    'namespace',
+  )
   histogram(
     'cairn_check_late_seconds',
     'Delay between the scheduled and the actual start of a health check.',

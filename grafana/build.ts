@@ -1,4 +1,3 @@
-import { writeFileSync } from 'node:fs'
 import { CLUSTER } from './cluster.ts'
 import { renderDashboard, type Dashboard } from './dashboard.ts'
 import { DNS } from './dns.ts'
@@ -8,14 +7,6 @@ import { SERVICES } from './services.ts'
 /** All dashboards. Each is written to `dashboards/<uid>.json`. */
 export const DASHBOARDS: readonly Dashboard[] = [OVERVIEW, SERVICES, DNS, CLUSTER]
 
-export function fileOf(dashboard: Dashboard): URL {
-  return new URL(`dashboards/${dashboard.uid}.json`, import.meta.url)
-}
-
 export function textOf(dashboard: Dashboard): string {
   return `${JSON.stringify(renderDashboard(dashboard), undefined, 2)}\n`
-}
-
-if (import.meta.main) {
-  for (const dashboard of DASHBOARDS) writeFileSync(fileOf(dashboard), textOf(dashboard))
 }

@@ -1,9 +1,5 @@
 /** Response types for accounts, permissions, namespaces, settings and backups. */
 
-/**
- * Response of `GET me` and of `POST /login` (form: username, password, session), which sets the
- * session cookie. `DELETE /login` ends the session.
- */
 export interface Me {
   /** The user's name, or null if not signed in. */
   readonly name: string | null
@@ -57,19 +53,15 @@ export interface User {
   }[]
 }
 
-/** Response of `POST users/keys`. */
 export type NewKeyResponse = { readonly key: string; readonly ends: string | null }
 
-/** An entry in the response of `GET namespaces`. */
 export type NamespaceJson = { readonly namespace: string; readonly services: number }
 
-/** Response of `GET access/changes`: the audit log. */
 export type AuditResponse = { readonly changes: readonly AuditRecordJson[] }
 export type AuditRecordJson = Readonly<
   Record<'at' | 'account' | 'address' | 'what' | 'subject', string>
 >
 
-/** An entry in the response of `GET roles`: a role with its permissions and users. */
 export interface RoleJson {
   readonly role: string
   readonly rights: readonly PermissionJson[]
@@ -84,7 +76,6 @@ export interface PermissionJson {
   readonly except?: readonly string[] | undefined
 }
 
-/** Response of `GET access`: the authentication mode and recent anonymous and denied requests. */
 export interface AccessResponse {
   readonly now: string
   /** True if authentication is disabled. */
@@ -115,7 +106,6 @@ export interface AccessRecordJson {
   readonly last: string
 }
 
-/** Response of `GET settings`: all settings of this server. */
 export interface SettingsResponse {
   readonly settings: readonly {
     readonly name: string
@@ -128,9 +118,6 @@ export interface SettingsResponse {
   }[]
 }
 
-/**
- * Response of `GET backups?limit=`: this server's automatic backups. `backup?name=` downloads one.
- */
 export interface BackupsResponse {
   readonly folder: string
   /** The number of backups retained. */

@@ -1,4 +1,3 @@
-/** An entry in the response of `GET bridges`. */
 export interface BridgeJson {
   readonly name: string
   /** The member that runs the bridge, if it is another member. */
@@ -25,7 +24,6 @@ export interface BridgeJson {
   readonly leftOut: number
 }
 
-/** An entry in the response of `GET bridges/subscribers`. */
 export interface BridgeSubscribersJson {
   readonly name: string
   readonly fault: string | null

@@ -1,9 +1,5 @@
 /** Response types for configs. */
 
-/**
- * Response of `POST config/check` (form: dataId, type, content): the syntax errors in a config's
- * content. A namespace that enforces valid syntax rejects content with these errors.
- */
 export interface SyntaxCheckResponse {
   /** False if the content is too long to check or its type has no syntax rules. */
   readonly isChecked: boolean
@@ -16,10 +12,6 @@ export interface SyntaxCheckResponse {
   }[]
 }
 
-/**
- * Response of `GET config/clients?namespaceId=&dataId=&groupName=`: the clients of a config, and
- * whether each has the current content.
- */
 export interface ConfigClientsResponse {
   readonly md5: string
   /**
@@ -48,10 +40,6 @@ export interface ConfigClientsResponse {
   }[]
 }
 
-/**
- * Response of `GET configs/listened?namespaceId=&ip=`: the configs that the clients at an address
- * listen to. A config appears once per client.
- */
 export interface ListenedConfigsResponse {
   /** False if a cluster member did not respond or has more than 5,000 entries. */
   readonly isWhole: boolean
@@ -66,16 +54,11 @@ export interface ListenedConfigsResponse {
   }[]
 }
 
-/**
- * Response of `GET configs?search=&keyword=&text=&groupName=&appName=&configTags=&limit=`: the
- * matching configs.
- */
 export interface ConfigListResponse {
   readonly count: number
   readonly configs: readonly ConfigRow[]
 }
 
-/** Response of `POST config/promote`: the MD5 of the new formal release. */
 export interface PromotionResponse {
   readonly md5: string
 }
@@ -110,7 +93,6 @@ export interface ConfigRow extends ReleaseInfo {
   readonly match?: { readonly line: number; readonly text: string } | undefined
 }
 
-/** Response of `POST configs/unpack`: the contents of an uploaded archive. Nothing is published. */
 export interface UnpackResponse {
   readonly configs: readonly (Pick<ConfigText, 'type' | 'md5' | 'bytes' | 'content'> & {
     readonly group: string
@@ -121,10 +103,6 @@ export interface UnpackResponse {
   readonly others: readonly string[]
 }
 
-/**
- * Response of `GET config?groupName=&dataId=`: a config's metadata (`about`), formal release
- * (`published`) and beta release (`trial`). Each is null if it does not exist.
- */
 export interface ConfigResponse {
   readonly group: string
   readonly name: string
@@ -146,10 +124,6 @@ export interface ConfigText extends ReleaseInfo {
   readonly encryptedDataKey: string
 }
 
-/**
- * Response of `GET config/versions?groupName=&dataId=&limit=`, newest first. Also works for a
- * deleted config.
- */
 export interface ConfigVersions {
   readonly count: number
   readonly versions: readonly ConfigVersion[]
@@ -169,7 +143,6 @@ export interface ConfigVersion extends Omit<ReleaseInfo, 'md5' | 'number' | 'typ
   readonly of: string
 }
 
-/** Response of `GET config/version?groupName=&dataId=&number=`. */
 export interface ConfigVersionResponse extends ConfigVersion {
   readonly content: string
   readonly encryptedDataKey: string | undefined

@@ -9,7 +9,6 @@ export interface DifferenceJson {
   readonly passwordChanged?: true | undefined
 }
 
-/** The response of PUT and DELETE /service/definition. */
 export interface ApplyResponse {
   readonly namespace: string
   readonly service: string
@@ -20,7 +19,6 @@ export interface ApplyResponse {
   readonly notes: readonly string[]
 }
 
-/** The response of GET /service/definition. */
 export interface DefinitionResponse {
   /** The service's table in a service file. */
   readonly definition: Readonly<Record<string, unknown>>

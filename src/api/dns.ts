@@ -2,11 +2,6 @@ import type { InvalidMetadataJson, OverrideJson, RouteJson } from './services.ts
 import type { DenialReason } from '../core/auth/denial-reason.ts'
 import type { InstanceCause, InstanceReason, NoCnameCause } from '../core/routing/reasons.ts'
 
-/**
- * Response of `GET dns/explain?name=&type=&client=&typed=&limit=`: the DNS answer that a client
- * would get, and why. The `typed` parameter marks `name` as raw user input, such as a URL or an
- * address. `limit` is the maximum number of instances listed.
- */
 export interface DnsExplainResponse {
   readonly name: string
   readonly type: string
@@ -64,6 +59,9 @@ export interface DnsExplainResponse {
     | undefined
   readonly decided?:
     | {
+        readonly ttl: number
+        readonly healthy: number
+        readonly total: number
         /** The number of records eligible for the answer. */
         readonly candidates: number
         readonly answered: number

@@ -3,10 +3,6 @@ import type { RouteJson } from './services.ts'
 import type { InstanceCause, InstanceReason } from '../core/routing/reasons.ts'
 import type { ChangeType, ChangeSubject, FieldEdit } from '../core/history/change-types.ts'
 
-/**
- * Response of `GET service/history?groupName=&serviceName=&at=&limit=`: the state of a service at
- * the time `at`. With `extraName=LABEL`, the answers are those for that extra name.
- */
 export interface ServiceHistoryResponse extends HistoryResponse {
   /**
    * The state of the service at the requested time. `strict` is the normal state. `fail_open` means
@@ -20,7 +16,6 @@ export interface ServiceHistoryResponse extends HistoryResponse {
   readonly at: string
 }
 
-/** Response of `GET history`, and of `GET service/history` without `at`. */
 export interface HistoryResponse {
   /** The changes up to the requested time, newest first. */
   readonly changes: readonly PastChangeJson[]
@@ -61,7 +56,6 @@ export interface ChangeJson {
   readonly error?: string | undefined
 }
 
-/** Response of `GET changes?namespaceId=&serviceName=&groupName=&before=&limit=`, newest first. */
 export interface ChangesResponse {
   readonly changes: readonly ChangeJson[]
 }

@@ -1,6 +1,5 @@
 import type { InstanceJson, InstanceStateCode } from './services.ts'
 
-/** Response of `GET hosts?search=&limit=`: the addresses that have instances. */
 export interface HostListResponse {
   /** The number of matching hosts, including those beyond the limit. */
   readonly count: number
@@ -11,7 +10,6 @@ interface HostSummaryJson extends Readonly<Record<InstanceStateCode, number>> {
   readonly ip: string
 }
 
-/** Response of `GET host?ip=&limit=`: the instances on one address, in all readable namespaces. */
 export interface HostResponse {
   /** The number of instances, including those beyond the limit. */
   readonly count: number

@@ -1,9 +1,5 @@
 import type { DenialReason } from '../core/auth/denial-reason.ts'
 
-/**
- * Response of `GET overview`: totals and problems, most severe first. The console supplies the
- * wording.
- */
 export interface OverviewResponse {
   readonly services: number
   /** The number of services that are resolvable and not degraded. */
@@ -56,10 +52,6 @@ export interface ProblemJson {
   readonly since: string | null
 }
 
-/**
- * Response of `GET dns/busiest?limit=`: the most queried names on all members in the last one to
- * two minutes.
- */
 export interface TopNamesResponse {
   readonly seconds: number
   readonly names: readonly {
@@ -76,14 +68,12 @@ export interface TopNamesResponse {
   readonly silentMembers: readonly string[]
 }
 
-/**
- * Response of `GET series?minutes=60`: a cluster-wide time series in 10 s steps, oldest first.
- * Steps without data are null.
- */
+/** A cluster-wide time series in 10 s steps, oldest first. Steps without data are null. */
 export interface SeriesResponse {
   readonly from: string
   readonly stepSeconds: number
   readonly answers: readonly (number | null)[]
+  readonly failed: readonly (number | null)[]
   readonly tookMs: readonly (number | null)[]
   readonly delayMs: readonly (number | null)[]
   /**

@@ -2,10 +2,6 @@ import type { RouteSummary } from '../core/registry/route-summary.ts'
 import type { InstanceReason } from '../core/routing/reasons.ts'
 import type { DenialReason } from '../core/auth/denial-reason.ts'
 
-/**
- * Response of `GET services?search=&state=&groupName=&limit=`, degraded services first. The `state`
- * parameter filters the list: `trouble`, `unhealthy`, `draining`, `off` or `empty`.
- */
 export interface ServiceListResponse {
   readonly count: number
   readonly services: readonly ServiceSummaryJson[]
@@ -31,15 +27,10 @@ export interface ServiceSummaryJson {
   readonly copiedFrom?: readonly string[] | undefined
 }
 
-/** Response of `GET services/search?search=&exceptNamespaceId=&limit=`. */
 export interface ServiceSearchResponse {
   readonly services: readonly Readonly<Record<'namespace' | 'group' | 'name', string>>[]
 }
 
-/**
- * Response of `GET service?namespaceId=&groupName=&serviceName=&limit=`: one service with its DNS
- * names and instances.
- */
 export interface ServiceResponse extends ServiceSummaryJson {
   readonly metadata: Readonly<Record<string, string>>
   readonly protectThreshold: number
@@ -163,25 +154,21 @@ export interface OverriddenFields {
   readonly metadata?: Readonly<Record<string, string | null>> | undefined
 }
 
-/**
- * JSON body of `PUT service/weights`, which changes instance weights and responds with the service.
- * Each entry gives the expected current weight (`from`) and the new weight (`to`). If any `from` is
- * outdated, nothing changes and the status is 409.
- */
-export interface SaveWeightsBody {
-  readonly namespaceId: string
-  readonly groupName: string
-  readonly serviceName: string
-  readonly weights: readonly {
-    readonly ip: string
-    readonly port: number
-    readonly cluster: string
-    readonly from: number
-    readonly to: number
-  }[]
+export interface SaveWeightsBody extends ServiceSelector {
+  readonly weights: readonly (InstanceSelector & Edit<number>)[]
 }
+export interface SaveMetadataBody extends ServiceSelector, Edit<ServiceResponse['metadata']> {
+  readonly instance?: InstanceSelector
+}
+interface ServiceSelector {
+  readonly namespaceId?: string
+  readonly groupName?: string
+  readonly serviceName: string
+}
+type InstanceSelector = { readonly ip: string; readonly port: number; readonly cluster?: string }
+/** The expected current value and the new value. */
+type Edit<Value> = { readonly from: Value; readonly to: Value }
 
-/** Response of `GET service/routing`: how each DNS name of a service divides its answers. */
 export interface RoutingResponse {
   /** The service's own name, followed by its extra names. */
   readonly names: readonly {
@@ -201,7 +188,6 @@ export interface RoutingResponse {
   })[]
 }
 
-/** Response of `PUT service/threshold`. */
 export interface ThresholdResponse {
   readonly protectThreshold: number
 }
@@ -211,7 +197,6 @@ export interface InstanceIdentityJson extends Pick<InstanceJson, 'ip' | 'port' |
   readonly namespace: string
   readonly service: string
 }
-/** Response of `PUT instance`. */
 export interface RegisterResponse extends InstanceIdentityJson {
   readonly outcome: 'registered' | 'updated' | 'unchanged'
   readonly changed: boolean
@@ -232,7 +217,6 @@ export interface OverrideResponse extends InstanceIdentityJson {
   readonly changed?: boolean
 }
 
-/** Response of `GET instance/checks`: the latest health check results of an instance. */
 export interface ChecksResponse {
   /** The health checker type, or `NONE` if the instance is not checked. */
   readonly checker: string
@@ -250,9 +234,10 @@ export interface ChecksResponse {
   }[]
 }
 
+export type InstanceChecksResponse = ChecksResponse &
+  Omit<ServiceChecksResponse['instances'][number], 'ip' | 'port' | 'cluster' | 'role' | 'checks'>
 export type CheckResultJson = ChecksResponse['results'][number]
 
-/** Response of `POST service/check/test`. */
 export interface CheckTestResponse {
   /** The number of instances that the check applies to, including those that were not tested. */
   readonly total: number
@@ -265,7 +250,6 @@ export interface CheckSettingJson {
   readonly hasPassword: boolean
 }
 
-/** Response of `PUT` and `DELETE service/check`. A dry run reports what would change. */
 export interface CheckUpdateResponse extends CheckSettingJson {
   readonly namespace: string
   readonly service: string
@@ -275,7 +259,6 @@ export interface CheckUpdateResponse extends CheckSettingJson {
   readonly passwordChanged: boolean
 }
 
-/** Response of `DELETE service/superseded`. */
 export interface ReinstateResponse {
   readonly namespace: string
   readonly service: string
@@ -284,7 +267,6 @@ export interface ReinstateResponse {
   readonly changed: boolean
 }
 
-/** Response of `GET service/checks`. `check` is the check of the whole service. */
 export interface ServiceChecksResponse extends CheckSettingJson {
   readonly namespace: string
   readonly service: string
@@ -318,10 +300,6 @@ export interface ServiceChecksResponse extends CheckSettingJson {
   }[]
 }
 
-/**
- * Response of `GET service/clients?namespaceId=&groupName=&serviceName=`: the subscribers of a
- * service.
- */
 export interface ServiceClientsResponse {
   /**
    * False if some subscribers are missing from the list, because a cluster member did not respond

@@ -1,4 +1,3 @@
-/** Response of `GET webhooks`. */
 export interface WebhooksResponse {
   readonly webhooks: readonly WebhookJson[]
   readonly silentMembers: readonly string[]
@@ -22,5 +21,8 @@ export interface WebhookJson {
   readonly fault: { readonly at: string; readonly reason: string } | null
 }
 
-/** Response of `POST webhooks/test`. `taken` is true if the delivery succeeded. */
 export type WebhookTestResponse = { readonly taken: boolean; readonly fault: string | null }
+
+export type SaveWebhookBody = { name: string; url?: string; secret?: string } & Partial<
+  Pick<WebhookJson, 'template' | 'events' | 'namespaces' | 'names' | 'remind'>
+>

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Registry } from 'prom-client'
 import { expect, test, vi } from 'vitest'
-import { DASHBOARDS, fileOf, textOf } from '../../grafana/build.ts'
+import { DASHBOARDS, textOf } from '../../grafana/build.ts'
 import { exprOf } from '../../grafana/dashboard.ts'
 import { createMetrics } from '../../src/adapters/telemetry/metrics.ts'
 import { DEPRECATED_METRICS } from '../../src/adapters/telemetry/metrics/deprecated.ts'
@@ -87,10 +87,6 @@ test('the log event reference lists exactly the warning and error log events', (
   const rows = page.matchAll(/^\| `([a-z_]+)` \| (?:warn|error)/gm)
   const named = [...rows].map(([, name = '']) => name)
   expect(named.toSorted()).toEqual([...new Set(logged)].toSorted())
-})
-
-test.each(DASHBOARDS)('the file of $uid is up to date (node grafana/build.ts)', (dashboard) => {
-  expect(readFileSync(fileOf(dashboard), 'utf8')).toBe(textOf(dashboard))
 })
 
 test.each(DASHBOARDS)('$uid can be provisioned as it is', (dashboard) => {

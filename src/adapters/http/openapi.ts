@@ -39,7 +39,7 @@ const TEXT_ROUTES: ReadonlySet<string> = new Set([
 const MIXED_ROUTE = 'GET /nacos/v1/cs/configs'
 
 const TEXT = { 'text/plain': { schema: { type: 'string' } } }
-const JSON_VALUE = { 'application/json': { schema: {} } }
+const jsonContent = (schema: Schema): Schema => ({ 'application/json': { schema } })
 
 /**
  * An endpoint with its method, full path and response format, as input for the OpenAPI document.
@@ -67,11 +67,14 @@ export function openapiEndpoint(routes: () => Iterable<DescribedRoute>): AnyEndp
 
 type Schema = Readonly<Record<string, unknown>>
 
+/** The generated part of an operation of Cairn's own API. A download has no `response`. */
+type Details = { readonly description: string; readonly body?: Schema; readonly response?: Schema }
+
 const INTEGER: Schema = { type: 'integer' }
 const NUMBER: Schema = { type: 'number' }
 const BOOLEAN: Schema = { type: 'boolean' }
 
-/** OpenAPI types of request parameters. Parameters that are not listed are strings. */
+/** OpenAPI types of request parameters. Others are flags of `booleanParam`, or strings. */
 const TYPES: Partial<Readonly<Record<ParamName, Schema>>> = {
   port: INTEGER,
   weight: NUMBER,
@@ -105,10 +108,6 @@ const TYPES: Partial<Readonly<Record<ParamName, Schema>>> = {
   limit: INTEGER,
   minutes: INTEGER,
   days: INTEGER,
-  tcp: BOOLEAN,
-  typed: BOOLEAN,
-  forward: BOOLEAN,
-  admin: BOOLEAN,
 }
 
 const RESULT = { $ref: '#/components/schemas/Result' }
@@ -136,13 +135,16 @@ const COMPONENTS = {
 
 /** Builds the document in OpenAPI 3.0, the version that client generators support best. */
 async function describeApi(routes: Iterable<DescribedRoute>): Promise<Schema> {
+  const { default: own } = await import('./api-description.json', { with: { type: 'json' } })
+  const details: Readonly<Record<string, Details>> = own.operations
   const paths: Record<string, Record<string, Schema>> = {}
   let count = 0
   for (const route of routes) {
     if (++count % ROUTES_PER_TICK === 0) await nextTurn()
     const path = toPathTemplate(route.path)
     const operations = (paths[path] ??= {})
-    operations[route.method.toLowerCase()] = describeOperation(route, path)
+    const { method } = route
+    operations[method.toLowerCase()] = describeOperation(route, path, details[`${method} ${path}`])
   }
   return {
     openapi: '3.0.3',
@@ -150,7 +152,7 @@ async function describeApi(routes: Iterable<DescribedRoute>): Promise<Schema> {
     servers: [{ url: '/' }],
     security: [{}, { key: [] }, { accessToken: [] }],
     paths,
-    components: COMPONENTS,
+    components: { ...COMPONENTS, schemas: { ...own.schemas, ...COMPONENTS.schemas } },
   }
 }
 
@@ -162,7 +164,8 @@ function toPathTemplate(path: string): string {
   return path.replaceAll(/([^/]+)\/:name/g, '$1/{$1}')
 }
 
-function describeOperation({ method, endpoint, style }: DescribedRoute, path: string): Schema {
+function describeOperation(route: DescribedRoute, path: string, details?: Details): Schema {
+  const { method, endpoint, style } = route
   const inputs = discoverInputs(endpoint)
   const pathParams = [...path.matchAll(/\{([^}]+)\}/g)].map(([, name]) => {
     return { name, in: 'path', required: true, schema: { type: 'string' } }
@@ -174,30 +177,29 @@ function describeOperation({ method, endpoint, style }: DescribedRoute, path: st
   const query = hasForm ? [] : [...inputs.params].map((name) => queryParameter(name, inputs))
   return {
     operationId: toOperationId(method, path),
+    description: details?.description,
     tags: [path.split('/')[1]],
     parameters: [...pathParams, ...query, ...headers],
-    ...bodyOf(inputs, hasForm),
-    responses: responsesOf(style, endpoint, unwrappedContentTypes(method, path)),
+    ...bodyOf(inputs, hasForm, details?.body),
+    responses: responsesOf(style, endpoint, unwrappedContentTypes(method, path, details)),
   }
 }
 
-function queryParameter(name: ParamName, { required }: EndpointInputs): Schema {
-  return { name, in: 'query', required: required.has(name), schema: schemaOf(name) }
+function queryParameter(name: ParamName, inputs: EndpointInputs): Schema {
+  return { name, in: 'query', required: inputs.required.has(name), schema: schemaOf(name, inputs) }
 }
 
-function schemaOf(name: ParamName): Schema {
-  const schema = TYPES[name]
+function schemaOf(name: ParamName, { flags }: EndpointInputs): Schema {
+  const schema = flags.has(name) ? BOOLEAN : TYPES[name]
   if (schema !== undefined) return schema
   const max = PARAM_LENGTH_MAX[name]
   return { type: 'string', ...(Number.isFinite(max) ? { maxLength: max } : {}) }
 }
 
-function bodyOf(inputs: EndpointInputs, hasForm: boolean): Schema {
-  if (inputs.isJson) {
-    return { requestBody: { content: { 'application/json': { schema: {} } } } }
-  }
+function bodyOf(inputs: EndpointInputs, hasForm: boolean, body: Schema = {}): Schema {
+  if (inputs.isJson) return { requestBody: { content: jsonContent(body) } }
   if (!hasForm || inputs.params.size + inputs.parts.size === 0) return {}
-  const fields = [...inputs.params].map((name) => [name, schemaOf(name)] as const)
+  const fields = [...inputs.params].map((name) => [name, schemaOf(name, inputs)] as const)
   const files = [...inputs.parts].map((name) => {
     return [name, { type: 'string', ...(name === 'file' ? { format: 'binary' } : {}) }] as const
   })
@@ -226,13 +228,9 @@ function responsesOf(
   { files, isBare }: DescribedRoute['endpoint'],
   unwrapped: object,
 ): Schema {
-  const enveloped = { 'application/json': { schema: RESULT } }
+  const enveloped = jsonContent(RESULT)
   const success = style === 'result' && !isBare ? enveloped : unwrapped
-  const errorContent = {
-    result: enveloped,
-    own: { 'application/json': { schema: ERROR } },
-    plain: TEXT,
-  }
+  const errorContent = { result: enveloped, own: jsonContent(ERROR), plain: TEXT }
   const fileContent = Object.fromEntries(files.map((type) => [type, FILE]))
   return {
     200: { description: 'Success', content: { ...success, ...fileContent } },
@@ -244,8 +242,9 @@ function responsesOf(
  * Returns the OpenAPI content types of a route whose response is not wrapped in the Nacos `{code,
  * message, data}` envelope. The order matters, because many clients use only the first type.
  */
-function unwrappedContentTypes(method: string, path: string): object {
+function unwrappedContentTypes(method: string, path: string, details?: Details): object {
+  if (details !== undefined) return details.response ? jsonContent(details.response) : {}
   const route = `${method} ${path}`
-  if (route === MIXED_ROUTE) return { ...TEXT, ...JSON_VALUE }
-  return TEXT_ROUTES.has(route) ? TEXT : JSON_VALUE
+  if (route === MIXED_ROUTE) return { ...TEXT, ...jsonContent({}) }
+  return TEXT_ROUTES.has(route) ? TEXT : jsonContent({})
 }

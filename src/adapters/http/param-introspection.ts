@@ -1,8 +1,8 @@
 import { IncomingMessage, ServerResponse } from 'node:http'
 import { Socket } from 'node:net'
 import type { ParamName } from '../../core/nacos/param-names.ts'
-import type { RequestParams } from '../../core/nacos/params.ts'
-import { CairnError } from '../../kernel/errors.ts'
+import { notABoolean, type RequestParams } from '../../core/nacos/params.ts'
+import { CairnError, errorMessage } from '../../kernel/errors.ts'
 import type { AnyEndpoint } from './endpoint.ts'
 import { fastPathExchange, type HttpExchange } from './messages/exchange.ts'
 import { ApiRequest } from './messages/request.ts'
@@ -13,6 +13,8 @@ export interface EndpointInputs {
   readonly params: ReadonlySet<ParamName>
   /** Parameters without which the request is rejected. */
   readonly required: ReadonlySet<ParamName>
+  /** Parameters that are rejected unless they are booleans. */
+  readonly flags: ReadonlySet<ParamName>
   readonly headers: ReadonlySet<string>
   /** Names of the multipart form parts that the endpoint reads. */
   readonly parts: ReadonlySet<string>
@@ -74,6 +76,7 @@ export function discoverInputs({ readers }: Pick<AnyEndpoint, 'readers'>): Endpo
   return {
     params: new Set(all.flatMap(({ params }) => [...params])),
     required: new Set(required),
+    flags: new Set(all.flatMap(({ flags }) => [...flags])),
     headers: new Set(all.flatMap(({ headers }) => [...headers])),
     parts: new Set(all.flatMap(({ parts }) => [...parts])),
     isJson: all.every(({ isJson }) => isJson),
@@ -87,7 +90,7 @@ function probeParser(read: (request: ApiRequest) => unknown): EndpointInputs {
     for (let tries = 0; tries < TRIES_MAX; tries++) {
       try {
         read(request)
-        return { ...request.inputs, required: strictlyRequired(read, body, request.inputs) }
+        return { ...request.inputs, ...classifyParams(read, body, request.inputs) }
       } catch (error) {
         if (!(error instanceof CairnError)) throw error
         lastError = error
@@ -100,25 +103,30 @@ function probeParser(read: (request: ApiRequest) => unknown): EndpointInputs {
 }
 
 /**
- * Returns the parameters that are required unconditionally: the parser `read` fails without them
- * even when all other parameters are supplied.
+ * Finds the flags, and the parameters that are required unconditionally: the parser `read` fails
+ * without them even when all other parameters are supplied.
  */
-function strictlyRequired(
+function classifyParams(
   read: (request: ApiRequest) => unknown,
   body: string,
-  { params, required }: EndpointInputs,
-): ReadonlySet<ParamName> {
-  const isNeeded = (name: ParamName): boolean => {
+  { params, required }: RecordingRequest['inputs'],
+): Pick<EndpointInputs, 'required' | 'flags'> {
+  const errorWith = (others: Iterable<ParamName>, name: ParamName, value: string): string => {
     const request = new RecordingRequest(body)
-    for (const other of params) if (other !== name) request.supply(other)
+    for (const other of others) request.supply(other)
+    request.supply(name, value)
     try {
       read(request)
-      return false
-    } catch {
-      return true
+      return ''
+    } catch (error) {
+      return errorMessage(error)
     }
   }
-  return new Set([...required].filter(isNeeded))
+  const isFlag = (name: ParamName): boolean => errorWith(required, name, '?') === notABoolean(name)
+  return {
+    required: new Set([...required].filter((name) => errorWith(params, name, '') !== '')),
+    flags: new Set([...params].filter(isFlag)),
+  }
 }
 
 /** A fake request that records which parameters, headers and parts a parser reads. */
@@ -135,7 +143,7 @@ class RecordingRequest extends ApiRequest {
     this.#body = body
   }
 
-  get inputs(): EndpointInputs {
+  get inputs(): Omit<EndpointInputs, 'flags'> {
     return {
       params: this.#params.readKeys,
       required: this.#required,
@@ -157,8 +165,10 @@ class RecordingRequest extends ApiRequest {
     return true
   }
 
-  supply(name: ParamName): void {
-    this.#params.set(name, EXAMPLES[name] ?? '1')
+  /** Sets a parameter, or removes it if `value` is empty. */
+  supply(name: ParamName, value: string = EXAMPLES[name] ?? '1'): void {
+    if (value === '') this.#params.delete(name)
+    else this.#params.set(name, value)
   }
 
   override get path(): string {

@@ -45,6 +45,7 @@ import { SimClock } from '../../sim/clock.ts'
 import { SimPasswords } from '../../sim/passwords.ts'
 import { SimProber } from '../../sim/prober.ts'
 import { ReverseProxies } from '../../../src/adapters/http/messages/forwarding.ts'
+import { checkAgainstSchema } from '../../support/api-schemas.ts'
 
 /** The defaults from the settings. */
 export const DEFAULT_ADMISSION_LIMITS: HttpAdmissionLimits = {
@@ -166,7 +167,7 @@ export class HttpFixture implements AsyncDisposable {
     this.endpoints = endpoints
   }
 
-  /** Injects a request such as `GET /path`. `form` is the form body. */
+  /** Injects a request such as `GET /path`, and checks the response against its OpenAPI schema. */
   async request(
     request: string,
     form?: string,
@@ -180,6 +181,7 @@ export class HttpFixture implements AsyncDisposable {
       headers: { ...(form === undefined ? {} : type), ...headers },
       ...(form === undefined ? {} : { payload: form }),
     })
+    if (answer.statusCode === 200) checkAgainstSchema(request, 'response', answer.payload)
     return { status: answer.statusCode, text: answer.payload, headers: answer.headers }
   }
 

@@ -55,3 +55,9 @@ export interface PeerLivenessJson {
   readonly state: 'alive' | 'suspect' | 'dead'
   readonly silentMs: number
 }
+
+/** Response of `GET cluster/shared-settings`. Requires the operator key. */
+export interface SharedSettingsResponse {
+  /** The member's shared settings and zone files, in a format that only Cairn reads. */
+  readonly packed: string
+}

@@ -28,7 +28,7 @@ export const PUBLIC_FILE_MODE = 0o644
  * Writes a file atomically. When run as root, keeps an existing file's owner and gives a new file
  * its directory's owner, because the server runs as another user.
  */
-export function writeOwnedFile(path: string, text: string, mode: number): void {
+export function writeOwnedFile(path: string, text: string | Uint8Array, mode: number): void {
   makeOwnedDir(dirname(path))
   const tempPath = `${path}.part`
   rmSync(tempPath, { force: true })

@@ -1,3 +1,4 @@
+import { relative } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { CairnError, InvariantError, errorMessage } from '../../kernel/errors.ts'
 import { makeUnreadyImage } from '../../core/dns/compile/zone-image.ts'
@@ -25,6 +26,17 @@ export interface ZoneFilesOptions {
   readonly onChange?: (apex: Uint8Array, records: Uint8Array<ArrayBuffer> | undefined) => void
 }
 
+/** The files of a zone. */
+export interface ZoneSource {
+  readonly zone: string
+  /** The zone file and the files that it includes, relative to the directory. */
+  readonly files: readonly string[]
+  /** The digest of the version that is served. Undefined if the zone has never loaded. */
+  readonly digest: string | undefined
+  /** True if the files have errors, so that they are not the version that is served. */
+  readonly isBroken: boolean
+}
+
 /**
  * Loads and serves the zone files in a directory. The file `example.test.zone` holds the zone
  * `example.test.`
@@ -40,6 +52,7 @@ export class ZoneFiles implements Disposable {
   readonly #included = new Map<string, readonly string[]>()
   /** The source file of each zone. */
   readonly #sources = new Map<string, string>()
+  readonly #digests = new Map<string, string | undefined>()
   /**
    * Promise chain that runs zone file loads one after another, because the zone table can install
    * only one zone at a time.
@@ -61,6 +74,16 @@ export class ZoneFiles implements Disposable {
 
   get states(): Iterable<ZoneState> {
     return this.#states.values()
+  }
+
+  get sources(): readonly ZoneSource[] {
+    const { directory } = this.#options
+    return [...this.#states.values()].map(({ zone, errors }) => {
+      const file = this.#sources.get(zone) ?? ''
+      const included = (this.#included.get(file) ?? []).map((path) => relative(directory, path))
+      const digest = this.#digests.get(zone)
+      return { zone, files: [file, ...included], digest, isBroken: errors > 0 }
+    })
   }
 
   /** Returns the first errors of a zone's last load, each with its location. */
@@ -103,7 +126,7 @@ export class ZoneFiles implements Disposable {
       // No change has been reported for this new file yet, so it may be partly written.
       if (only?.includes(file) === false && !loadedFiles.has(file)) continue
       const apex = apexOf(file)
-      const zone = apex instanceof Error ? file : formatName(apex)
+      const zone = zoneNameOf(file)
       const first = present.get(zone)
       const name = first === undefined ? zone : file
       present.set(name, file)
@@ -171,6 +194,7 @@ export class ZoneFiles implements Disposable {
     const records = result.image?.recordCount ?? 0
     if (result.records !== undefined) onChange?.(apex, result.records)
     this.#states.set(zone, { zone, records, errors: 0 })
+    this.#digests.set(zone, result.digest)
     telemetry.event('info', 'zone_loaded', { zone, records })
   }
 
@@ -194,6 +218,7 @@ export class ZoneFiles implements Disposable {
     this.#states.delete(zone)
     this.#errors.delete(zone)
     this.#sources.delete(zone)
+    this.#digests.delete(zone)
     // A file with an invalid zone name has a state but nothing to unload.
     if (!isZoneName(zone)) return
     await runInSlices(table.removeStatic(parseName(zone)))
@@ -240,6 +265,12 @@ async function runInSlices(steps: Generator<undefined, void>): Promise<void> {
     await setImmediate()
     started = performance.now()
   }
+}
+
+/** Returns the zone that a file name stands for, or the file name if it is invalid. */
+export function zoneNameOf(file: string): string {
+  const apex = apexOf(file)
+  return apex instanceof Error ? file : formatName(apex)
 }
 
 function apexOf(file: string): Uint8Array | CairnError {

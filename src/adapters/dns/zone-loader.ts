@@ -1,4 +1,5 @@
 import { isUtf8 } from 'node:buffer'
+import { createHash } from 'node:crypto'
 import { realpathSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join, relative, resolve, sep } from 'node:path'
 import { CairnError } from '../../kernel/errors.ts'
@@ -34,6 +35,8 @@ export interface ZoneLoadResult {
   readonly warnings: readonly string[]
   /** Paths of all files that the zone includes, even unreadable ones. */
   readonly included: readonly string[]
+  /** The SHA-256 of the text of the file and its included files. Absent if the file has errors. */
+  readonly digest?: string
 }
 
 /** Reads and compiles a zone file synchronously. */
@@ -41,14 +44,19 @@ export function loadZoneFile(request: ZoneLoadRequest, text?: string): ZoneLoadR
   const { directory, file, apex, wantsRecords } = request
   const included: string[] = []
   try {
-    const parsed = readZone(text ?? readZoneText(join(directory, file)), file, apex, (path, from) =>
-      readInclude(directory, path, from ?? file, included),
-    )
+    const main = text ?? readZoneText(join(directory, file))
+    const hash = createHash('sha256').update(main)
+    const parsed = readZone(main, file, apex, (path, from) => {
+      const include = readInclude(directory, path, from ?? file, included)
+      hash.update('\0').update(include.text)
+      return include
+    })
     const errors = parsed.errors.map(formatZoneError)
     const warnings = parsed.warnings.map(formatZoneError)
     if (errors.length > 0) return { errors, warnings, included }
     const records = wantsRecords ? { records: packRecords(parsed.records) } : {}
-    return { image: compileZoneImage(apex, parsed.records), ...records, errors, warnings, included }
+    const image = compileZoneImage(apex, parsed.records)
+    return { image, ...records, errors, warnings, included, digest: hash.digest('base64') }
   } catch (error) {
     if (!(error instanceof CairnError) && !isSystemError(error)) throw error
     return { errors: [`${file}: ${error.message}`], warnings: [], included }

@@ -148,11 +148,15 @@ export class ZoneWatcher implements Disposable {
 export async function listZoneFiles(directory: string): Promise<readonly string[] | undefined> {
   try {
     const names = await readdir(directory)
-    return names.filter((name) => name.endsWith(ZONE_SUFFIX) && !name.startsWith('.')).toSorted()
+    return names.filter(isZoneFile).toSorted()
   } catch (error) {
     if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined
     throw error
   }
+}
+
+export function isZoneFile(name: string): boolean {
+  return name.endsWith(ZONE_SUFFIX) && !name.startsWith('.')
 }
 
 /** Returns a file's modification time, size and inode. The inode reveals a replaced file. */

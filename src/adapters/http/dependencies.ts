@@ -239,6 +239,10 @@ export interface HttpDeps extends Pick<Engine, UseCase>, Omit<Views, 'notifier'>
    */
   raft(): Promise<RaftView>
   readonly hostStats: Pick<HostStatsView, 'list'>
+  readonly sharedSettings: {
+    /** Returns another member's shared settings and zone files. Requires the operator key. */
+    fetch(grant: Grant<AdminAction>, member: string): Promise<string>
+  }
   /** Returns access to the gRPC clients, or undefined if the gRPC server has not started. */
   grpcClients(): GrpcClientAdmin | undefined
   /** Sets the global log level until the next restart or reload. */

@@ -29,7 +29,8 @@ export function createCommandContext(
 ): CommandContext {
   // Resolve now, because the command may change the working directory.
   const server = { ...settings.server, dataDir: resolve(settings.server.dataDir) }
-  const local: LocalSettings = { settings: { ...settings, server }, rows, file }
+  const dns = { ...settings.dns, zonesDir: resolve(settings.dns.zonesDir) }
+  const local: LocalSettings = { settings: { ...settings, server, dns }, rows, file }
   const isAddressValid = mistakes.every(isUnrelatedToAddress)
   const target = url ?? localServerUrl(settings)
   const [zone = ''] = settings.dns.zone

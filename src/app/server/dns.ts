@@ -9,7 +9,7 @@ import { TablePublisher } from '../../adapters/dns/table-publisher.ts'
 import type { CertificateExpiries } from '../../adapters/tls/pem-files.ts'
 import type { TlsFiles } from '../../adapters/tls/tls-files.ts'
 import type { TransferThread } from '../../adapters/dns/transfer/transfer-thread.ts'
-import { ZoneFiles } from '../../adapters/dns/zone-files.ts'
+import { ZoneFiles, type ZoneSource } from '../../adapters/dns/zone-files.ts'
 import type { DnsStats } from '../../adapters/telemetry/metrics/dns-stats.ts'
 import { makeNameAliases } from '../../core/dns/answer/name-variants.ts'
 import type { DnsMember } from '../../core/dns/compile/members.ts'
@@ -188,6 +188,10 @@ export class DnsSubsystem {
       const mistakes = this.#zones.errorsOf(state)
       return { zone: state.zone, records: state.records, errors: state.errors, mistakes }
     })
+  }
+
+  get zoneSources(): readonly ZoneSource[] {
+    return this.#zones.sources
   }
 
   read(): DnsStats {

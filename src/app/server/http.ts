@@ -47,6 +47,7 @@ import type { BackupManager } from './backups.ts'
 import { serverWarnings as serverConcernsOf } from './health-warnings.ts'
 import type { DnsTimeSeries } from './dns-time-series.ts'
 import type { RaftStatusReader } from './raft-status.ts'
+import type { SharedSettingsSource } from './shared-settings.ts'
 import type { Storage } from './storage.ts'
 import { createHostStats } from './host-stats.ts'
 import { readOperatorCounts } from './operator-metrics.ts'
@@ -99,6 +100,7 @@ export interface HttpListenersOptions {
   /** The peer network, or undefined in standalone mode. */
   readonly peers: PeerNetwork | undefined
   readonly certificates: () => CertificateExpiries
+  readonly sharedSettings: SharedSettingsSource
   readonly raft: Pick<RaftStatusReader, 'read'>
   /**
    * Returns the interface for listing and redirecting gRPC clients, or undefined if the gRPC
@@ -299,6 +301,7 @@ export class HttpListeners {
       cluster: this.cluster,
       raft: () => this.#options.raft.read(),
       hostStats: this.#machines,
+      sharedSettings: this.#options.sharedSettings,
       grpcClients: () => this.#options.callers(),
       setLogLevel: (grant, level) => {
         void engine.audit.log(grant, 'log_level_set', level, 'done')

@@ -5,7 +5,11 @@ import { releasedKeyOf, type EffectiveSetting } from '../settings/read.ts'
 import type { Settings } from '../settings/settings.ts'
 
 /** The settings that take effect on reload, without a restart. */
-export const RELOADABLE_SETTINGS: ReadonlySet<string> = new Set(['log.level', 'dns.cookie_secret'])
+export const RELOADABLE_SETTINGS: ReadonlySet<string> = new Set([
+  'log.level',
+  'dns.cookie_secret',
+  'cluster.may_differ',
+])
 
 /** The settings that were read, or else the text of their errors. */
 type ReadResult =
@@ -24,8 +28,11 @@ export interface ReloaderOptions {
    */
   readonly extraReloadable?: readonly string[]
   readonly loadZones: () => Promise<void>
-  /** Applies the reloaded settings, including certificates and secrets. */
-  readonly apply: (settings: Settings) => void
+  /**
+   * Applies the reloaded settings, including certificates and secrets. `running` has the values
+   * that are now in effect, so it omits the changes that need a restart.
+   */
+  readonly apply: (settings: Settings, running: readonly EffectiveSetting[]) => void
   /** Receives the beginning and the result of each reload. */
   readonly status?: Pick<ServiceStatus, 'reloading' | 'ready'> | undefined
 }
@@ -73,7 +80,7 @@ export class Reloader {
       return
     }
     this.#applyChanges(command.settings, command.rows)
-    apply(command.settings)
+    apply(command.settings, [...this.#running.values()])
     await loadZones()
     log.event('info', 'reloaded', {})
     status?.ready('Serving')

@@ -31,6 +31,7 @@ import { DnsSubsystem } from './dns.ts'
 import { GrpcSubsystem } from './grpc.ts'
 import { promoteLearner } from './promote-etcd-learner.ts'
 import { RaftStatusReader } from './raft-status.ts'
+import { SharedSettingsSource } from './shared-settings.ts'
 import type { Storage } from './storage.ts'
 import type { Systemd } from './systemd.ts'
 import { createWebhookClient, loadWebhooks } from './webhooks.ts'
@@ -75,7 +76,7 @@ export interface RunningServer {
   /** Reloads the zone files. */
   readonly loadZones: () => Promise<void>
   /** Applies the reloadable settings and re-reads certificates and secrets. */
-  readonly reload: (settings: Settings) => void
+  readonly reload: (settings: Settings, running: readonly EffectiveSetting[]) => void
   /**
    * Shuts down gracefully. The server reports not ready, keeps serving for the drain period,
    * finishes in-flight requests and closes.
@@ -92,6 +93,7 @@ interface Subsystems {
   readonly checks: ContentChecker
   readonly passwords: PasswordHasher
   readonly pushes: UdpPushes
+  readonly sharedSettings: SharedSettingsSource
 }
 
 /**
@@ -156,7 +158,8 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     isResponsive: () =>
       dns.workers.isAlive(performance.timeOrigin + performance.now(), WORKER_HUNG_MS),
     loadZones: () => dns.loadZones(),
-    reload: (next) => {
+    reload: (next, running) => {
+      subsystems.sharedSettings.reload(next, running)
       dns.reload(next)
       grpc.reload()
       http.reload()
@@ -284,7 +287,9 @@ function createSubsystems(
     limits: settings.http,
     addresses: settings.server.listen,
   }))
+  const sharedSettings = new SharedSettingsSource({ settings, rows, dns, engine })
   const http = (subsystems.http = new HttpListeners({
+    sharedSettings,
     settings,
     rows,
     build,
@@ -309,7 +314,7 @@ function createSubsystems(
   }))
   const grpcOptions = { settings, log, onFatalError, engine, clock, scheduler, metrics }
   const grpc = (subsystems.grpc = new GrpcSubsystem(grpcOptions))
-  return { engine, dns, http, grpc, cluster, checks, passwords, pushes }
+  return { engine, dns, http, grpc, cluster, checks, passwords, pushes, sharedSettings }
 }
 
 /** The subsystems that have been constructed so far. */

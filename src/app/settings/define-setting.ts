@@ -12,7 +12,15 @@ export interface SettingOptions {
    * file, the environment and flags, and remains the setting's key in API responses and log events.
    */
   readonly formerKey?: string
+  /**
+   * Set if the setting decides answers or access, and must therefore be the same on all cluster
+   * members. Its default must not depend on the host.
+   */
+  readonly mustMatch?: MatchRule
 }
+
+/** What cluster members compare and copy: the value, or the contents of the file that it names. */
+export type MatchRule = 'value' | 'contents'
 
 /**
  * A callback that is called once per setting, with the setting's definition, and returns the

@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { invalid } from '../../kernel/errors.ts'
+import { asObject, isObject } from '../../kernel/json.ts'
 import { dropInDirectory, listDropIns } from './files.ts'
 import { locateValues } from './toml-positions.ts'
 import { parseToml } from './toml.ts'
@@ -9,25 +10,33 @@ import { parseToml } from './toml.ts'
 /** Maps a setting key such as `cluster.members` to its new value in TOML syntax. */
 export type SettingEdits = Readonly<Record<string, string>>
 
+/** Like `SettingEdits`, but undefined removes a setting or a section such as `notify.team`. */
+export type SettingChanges = Readonly<Record<string, string | undefined>>
+
 /**
  * Returns the new text of each file that `edits` change, by path, and writes nothing. A setting is
  * edited in the last file that sets it, so that no other file overrides the edit. Other settings go
- * to the drop-in `dropInName` if conf.d exists, and to the main file otherwise.
+ * to the drop-in `dropInName` if conf.d exists, and to the main file otherwise. A removal applies
+ * to all files.
  */
 export function planSettingEdits(
   mainFile: string,
   dropInName: string,
-  edits: SettingEdits,
+  edits: SettingChanges,
 ): ReadonlyMap<string, string> {
   const paths = [mainFile, ...listDropIns(mainFile)]
   const before = new Map(paths.map((path) => [path, readFileSync(path, 'utf8')]))
   const directory = dropInDirectory(mainFile)
   const hasDirectory = directory !== undefined && existsSync(directory)
   const fallback = hasDirectory ? join(directory, dropInName) : mainFile
-  const targetOf = ([key]: readonly [string, string]): string =>
-    paths.findLast((path) => isSetIn(path, before.get(path) ?? '', key)) ?? fallback
+  const targeted = Object.entries(edits).flatMap((entry) => {
+    const holders = paths.filter((path) => isSetIn(path, before.get(path) ?? '', entry[0]))
+    const targets = entry[1] === undefined ? holders : [holders.at(-1) ?? fallback]
+    return targets.map((path) => ({ path, entry }))
+  })
   const after = new Map<string, string>()
-  for (const [path, entries] of Map.groupBy(Object.entries(edits), targetOf)) {
+  for (const [path, group] of Map.groupBy(targeted, (item) => item.path)) {
+    const entries = group.map(({ entry }) => entry)
     const text = editSettings(path, before.get(path) ?? '', Object.fromEntries(entries))
     if (text !== before.get(path)) after.set(path, text)
   }
@@ -37,9 +46,11 @@ export function planSettingEdits(
 function isSetIn(path: string, text: string, key: string): boolean {
   const file = parseToml(path, text)
   if ('what' in file) throw invalid(`${file.where} ${file.what}`)
-  const [section = '', name = ''] = key.split('.')
-  const table = file.tables[section]
-  return typeof table === 'object' && table !== null && Object.hasOwn(table, name)
+  return key.split('.').reduce<unknown>(fieldOf, file.tables) !== undefined
+}
+
+function fieldOf(table: unknown, name: string): unknown {
+  return isObject(table) && Object.hasOwn(table, name) ? table[name] : undefined
 }
 
 /**
@@ -47,7 +58,7 @@ function isSetIn(path: string, text: string, key: string): boolean {
  * comments, is preserved. If a setting appears only as a commented-out line such as `# port =
  * 8848`, that line is replaced.
  */
-export function editSettings(path: string, text: string, edits: SettingEdits): string {
+export function editSettings(path: string, text: string, edits: SettingChanges): string {
   if (text.includes('\uFFFD')) {
     throw invalid(`${path} is not UTF-8 text; save it as UTF-8`)
   }
@@ -57,17 +68,47 @@ export function editSettings(path: string, text: string, edits: SettingEdits): s
   )
   const [before, after] = [parseToml(path, text), parseToml(path, edited)]
   if ('what' in before) throw invalid(`${before.where} ${before.what}`)
-  const expected = merge(before.tables, edits)
+  const expected = Object.entries(edits).reduce<unknown>(
+    (tables, [key, value]) => withValue(tables, key.split('.'), parseValue(value)),
+    before.tables,
+  )
   if ('tables' in after && isDeepStrictEqual(plain(after.tables), plain(expected))) return edited
-  const lines = Object.entries(edits).map(([key, value]) => `${key} = ${value}`)
-  throw invalid(`${path} cannot be edited automatically; set ${lines.join(', ')} yourself`)
+  const steps = Object.entries(edits).map(([key, value]) =>
+    value === undefined ? `no ${key}` : `${key} = ${value}`,
+  )
+  throw invalid(`${path} cannot be edited automatically; set ${steps.join(', ')} yourself`)
 }
 
-function edit(text: string, key: string, value: string): string {
-  const [section = '', name = ''] = key.split('.')
+function edit(text: string, key: string, value: string | undefined): string {
+  const span = locateValues(text).get(key)
+  if (value !== undefined && span !== undefined && span.from < span.to) {
+    return text.slice(0, span.from) + value + text.slice(span.to)
+  }
+  // A table may have a header of its own, such as `[dns.forward_zones]`.
+  const rest = remove(text, key)
+  return value === undefined ? rest : add(rest, key, value)
+}
+
+/** Removes the lines that set `key` or a key below it. */
+function remove(text: string, key: string): string {
+  let rest = text
+  for (;;) {
+    const [, span] =
+      [...locateValues(rest)].find(([path]) => `${path}.`.startsWith(`${key}.`)) ?? []
+    if (span === undefined) return rest
+    const end = rest.indexOf('\n', span.to)
+    const from = rest.lastIndexOf('\n', span.from - 1) + 1
+    let to = end === -1 ? rest.length : end + 1
+    // Without its header, the keys of a table would belong to the previous table.
+    if (span.from === span.to) to += /^[ \t]*\[/m.exec(rest.slice(to))?.index ?? rest.length
+    rest = rest.slice(0, from) + rest.slice(to)
+  }
+}
+
+function add(text: string, key: string, value: string): string {
+  const at = key.lastIndexOf('.')
+  const [section, name] = [key.slice(0, at), key.slice(at + 1)]
   const spans = locateValues(text)
-  const span = spans.get(key)
-  if (span !== undefined) return text.slice(0, span.from) + value + text.slice(span.to)
   const header = spans.get(section)
   if (header === undefined)
     return `${text.trimEnd()}\n\n[${section}]\n${name} = ${value}\n`.trimStart()
@@ -80,30 +121,29 @@ function edit(text: string, key: string, value: string): string {
 }
 
 /**
- * Copies parsed TOML into plain objects, so that a strict deep comparison is not affected by the
- * prototypes that the TOML parser uses.
+ * Copies parsed TOML into plain objects without empty tables, so that a strict deep comparison is
+ * affected neither by the prototypes that the TOML parser uses nor by a header without keys.
  */
-function plain(tables: Tables): Tables {
-  return structuredClone(tables)
+function plain(value: unknown): unknown {
+  if (!isObject(value) || Array.isArray(value) || value instanceof Date) {
+    return structuredClone(value)
+  }
+  const entries = Object.entries(value)
+    .map(([name, field]) => [name, plain(field)] as const)
+    .filter(([, field]) => field !== undefined)
+  return entries.length === 0 ? undefined : Object.fromEntries(entries)
 }
 
-type Tables = Readonly<Record<string, unknown>>
+function parseValue(value: string | undefined): unknown {
+  const parsed = parseToml('', value === undefined ? '' : `value = ${value}`)
+  return 'tables' in parsed ? parsed.tables['value'] : undefined
+}
 
 /**
- * Applies `edits` to the parsed TOML tables. The result is used to verify that editing the file's
- * text changed nothing else.
+ * Returns parsed TOML tables with the value at `path` replaced. The result is used to verify that
+ * editing the file's text changed nothing else.
  */
-function merge(tables: Tables, edits: SettingEdits): Tables {
-  const merged: Record<string, unknown> = { ...tables }
-  for (const [key, value] of Object.entries(edits)) {
-    const [section = '', name = ''] = key.split('.')
-    const parsed = parseToml('', `value = ${value}`)
-    const table = merged[section]
-    const existing = typeof table === 'object' && table !== null ? table : {}
-    merged[section] = {
-      ...existing,
-      [name]: 'tables' in parsed ? parsed.tables['value'] : undefined,
-    }
-  }
-  return merged
+function withValue(tables: unknown, [name, ...rest]: readonly string[], value: unknown): unknown {
+  if (name === undefined) return value
+  return { ...asObject(tables), [name]: withValue(fieldOf(tables, name), rest, value) }
 }

@@ -8,7 +8,7 @@ import { deprecationMessage, DEPRECATED_SETTINGS } from './deprecated.ts'
 import { didYouMean } from './suggest.ts'
 import { NAMED_SECTIONS } from './named-sections.ts'
 import { describeSettings } from './settings.ts'
-import type { HostFacts, SettingOptions } from './define-setting.ts'
+import type { HostFacts, MatchRule, SettingOptions } from './define-setting.ts'
 import type { Settings } from './settings.ts'
 import type { SettingsError, TomlFile } from './toml.ts'
 import { isServiceLink } from './service-links.ts'
@@ -44,6 +44,8 @@ export interface EffectiveSetting {
   readonly isSecret: boolean
   /** The source of the value: `default`, `file:line:column`, an environment variable or a flag. */
   readonly origin: string
+  /** Present if the setting must be the same on all cluster members. */
+  readonly shared?: { readonly rule: MatchRule; readonly isDefault: boolean }
 }
 
 /** Returns the key that identifies a setting in API responses and log events. */
@@ -136,7 +138,10 @@ class SettingsResolver {
       this.warnings.push({ where: origin, what: `${key}: ${TILDE_WARNING}`, isSuspicious: true })
     }
     const isSecret = options.secret ?? false
-    const row = { key, formatted: kind.format(value), isSecret, origin }
+    const formatted = kind.format(value)
+    const { mustMatch: rule } = options
+    const shared = rule && { shared: { rule, isDefault: formatted === kind.format(defaultValue) } }
+    const row = { key, formatted, isSecret, origin, ...shared }
     this.rows.push(formerKey === undefined ? row : { ...row, formerKey })
     return value
   }

@@ -7,7 +7,7 @@ import {
 } from '../../core/distro/cluster-query.ts'
 import type { MemberName } from '../../core/cluster/ids.ts'
 import { CairnError } from '../../kernel/errors.ts'
-import { millis } from '../../kernel/brand.ts'
+import { millis, type Millis } from '../../kernel/brand.ts'
 import type { EngineClock, MemberAddress, Peers, Telemetry } from '../ports.ts'
 
 /** How long to wait for replies from peers. Kept short because a user is waiting for the result. */
@@ -23,6 +23,11 @@ export interface ClusterReplies {
   readonly answers: readonly string[]
   /** Members that did not reply in time. */
   readonly silent: readonly MemberName[]
+}
+
+interface QueryOptions {
+  readonly to?: readonly MemberName[]
+  readonly timeoutMs?: Millis
 }
 
 /** Produces this member's reply to a cluster query, or undefined for a one-way message. */
@@ -90,8 +95,15 @@ export class ClusterQueries implements Peers {
     this.send(to, encodeClusterQuery({ kind: 'ask', id: 0, text: `${topic} ${text}` }))
   }
 
-  /** Sends a query to all other members and returns the replies that arrive within one second. */
-  async query(topic: string, query: string): Promise<ClusterReplies> {
+  /**
+   * Sends a query and returns the replies that arrive in time. By default, the query goes to all
+   * other members, which have one second to reply.
+   */
+  async query(
+    topic: string,
+    query: string,
+    { to = this.others, timeoutMs = REPLY_TIMEOUT_MS }: QueryOptions = {},
+  ): Promise<ClusterReplies> {
     const sameTopic = this.#pending.values().filter((other) => other.topic === topic)
     if (sameTopic.toArray().length >= PENDING_MAX) {
       throw new CairnError('overloaded', 'too many queries to other members are in progress')
@@ -109,14 +121,14 @@ export class ClusterQueries implements Peers {
       finish,
     }
     this.#pending.set(id, pending)
-    pending.recipientCount = this.others.filter((other) => this.send(other, message)).length
+    pending.recipientCount = to.filter((other) => this.send(other, message)).length
     if (replies.size < pending.recipientCount) {
-      const timer = this.#ports.clock.after(REPLY_TIMEOUT_MS, done.resolve)
+      const timer = this.#ports.clock.after(timeoutMs, done.resolve)
       await done.promise
       timer[Symbol.dispose]()
     }
     this.#pending.delete(id)
-    const silent = this.others.filter((other) => !replies.has(other))
+    const silent = to.filter((other) => !replies.has(other))
     return { answers: [...replies.values()], silent }
   }
 

@@ -269,6 +269,7 @@ export class HttpFixture implements AsyncDisposable {
       canWrite: () => this.canSave,
       hasGrpc: true,
       problems: () => this.concerns,
+      sharedSettings: { fetch: async () => '' },
       hostStats: {
         list: async () => MACHINES,
       },

@@ -27,7 +27,7 @@ import {
   weightsEndpoint,
 } from './service-details.ts'
 import { serviceSearchEndpoint, servicesEndpoint } from './service-list.ts'
-import { settingsEndpoint } from './settings.ts'
+import { settingsEndpoint, sharedSettingsEndpoint } from './settings.ts'
 import { meEndpoint, signInEndpoints } from './sign-in.ts'
 import { cairnUserEndpoints } from './users.ts'
 import { webhookEndpoints } from './webhooks.ts'
@@ -62,6 +62,7 @@ export function cairnRoutes(routes: HttpRouter, deps: HttpDeps): void {
     strictModeEndpoint(deps),
     namespacesEndpoint(deps),
     clusterEndpoint(deps),
+    sharedSettingsEndpoint(deps),
     bridgesEndpoint(deps),
     bridgeSubscribersEndpoint(deps),
     ...healthCheckEndpoints(deps),

@@ -1,5 +1,6 @@
 import type { SettingsResponse } from '../../../api/administration.ts'
-import { simpleGet, type AnyEndpoint } from '../endpoint.ts'
+import type { SharedSettingsResponse } from '../../../api/cluster.ts'
+import { endpoint, simpleGet, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { admin } from '../auth-actions.ts'
 import { jsonReply } from './json-replies.ts'
@@ -23,4 +24,17 @@ export function settingsEndpoint(deps: Pick<HttpDeps, 'settings'>): AnyEndpoint 
     () => jsonReply({ settings: rows() } satisfies SettingsResponse),
     admin,
   )
+}
+
+/** Returns the endpoint behind `cairn cluster sync`. */
+export function sharedSettingsEndpoint(deps: Pick<HttpDeps, 'sharedSettings'>): AnyEndpoint {
+  return endpoint({
+    route: 'GET /cluster/shared-settings',
+    parse: ({ params }) => params.get('name') ?? '',
+    access: admin,
+    async handle(member, grant) {
+      const packed = await deps.sharedSettings.fetch(grant, member)
+      return jsonReply({ packed } satisfies SharedSettingsResponse)
+    },
+  })
 }

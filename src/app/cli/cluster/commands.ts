@@ -27,6 +27,8 @@ import { withSources } from './plan.ts'
 import { requireNoQuorum, forceNewCluster, readSurvivingState } from './rescue.ts'
 import { checkSourceAddresses, localSourceAddresses } from './source-addresses.ts'
 import { showOwner, showClusterStatus } from './status.ts'
+import { syncSharedSettings } from './sync.ts'
+import { sharedSettingsNotice } from './install-shared-settings.ts'
 import type { ClusterArgs } from './usage.ts'
 
 /** Prints one line for the operator. */
@@ -42,6 +44,7 @@ export async function runCluster(args: ClusterArgs, context: CommandContext): Pr
   const print: PrintLine = (line) => context.write(`${line}\n`)
   if (args.verb === 'status') return showClusterStatus(args, context)
   if (args.verb === 'owner') return showOwner(args, context)
+  if (args.verb === 'sync') return syncSharedSettings(args.name, context)
   const { settings } = context.local
   const home = homeOf(context.local)
   if (args.verb === 'init') return init(args, home, print)
@@ -147,6 +150,8 @@ function distributeFiles(files: readonly MemberFile[], home: LocalInstall, print
       print(`Member file for ${file.name}: ${saveMemberFile(file)} (contains a private key)`)
   }
   print('Copy each file to its host and run there: cairn cluster join FILE')
+  const notice = sharedSettingsNotice(home.rows, own?.name ?? 'MEMBER')
+  if (notice !== undefined) print(notice)
 }
 
 async function joinCluster(

@@ -9,7 +9,17 @@ import {
 import type { CommandUsage } from '../command-types.ts'
 import { parseMemberSetting, type MemberSetting } from '../../settings/sections/cluster.ts'
 
-const VERBS = ['init', 'join', 'status', 'owner', 'add', 'remove', 'renew', 'rescue'] as const
+const VERBS = [
+  'init',
+  'join',
+  'status',
+  'owner',
+  'add',
+  'remove',
+  'renew',
+  'rescue',
+  'sync',
+] as const
 
 export const CLUSTER_USAGE: CommandUsage = {
   usage: 'cluster SUBCOMMAND ...',
@@ -18,6 +28,7 @@ export const CLUSTER_USAGE: CommandUsage = {
   flags: {
     witness: undefined,
     discard: BOOLEAN_VALUES,
+    strict: BOOLEAN_VALUES,
     output: FORMATS,
     namespace: undefined,
     group: undefined,
@@ -28,8 +39,11 @@ export const CLUSTER_USAGE: CommandUsage = {
   join FILE
             make this host a member, using the member file that init wrote for it
               --discard              back up and replace this host's existing data
-  status    list the members with their state, version, Raft role and replication lag
+  status    show the cluster's health, its problems and the state of each member
+              --strict               exit with 1 if there is any problem
               -o table|json|yaml
+  sync MEMBER
+            copy the shared settings and zone files of that member to this host
   owner SERVICE
             show which member runs the heartbeat and health checks of a service
               --namespace ID, --group NAME
@@ -48,7 +62,8 @@ export const CLUSTER_USAGE: CommandUsage = {
 export type ClusterArgs =
   | { readonly verb: 'init'; readonly members: InitialMembers }
   | { readonly verb: 'join'; readonly file: string; readonly discard: boolean }
-  | { readonly verb: 'status'; readonly output: Format }
+  | { readonly verb: 'status'; readonly output: Format; readonly strict: boolean }
+  | { readonly verb: 'sync'; readonly name: string }
   | {
       readonly verb: 'owner'
       readonly service: string
@@ -88,12 +103,12 @@ export function parseClusterCommand(
   if (verb === 'status' || verb === 'rescue') {
     if (first !== undefined) return `usage: cairn cluster ${verb}`
     if (verb === 'rescue') return { verb, discard }
-    return { verb, output: formatIn(flags) }
+    return { verb, output: formatIn(flags), strict: flags.get('strict') === 'true' }
   }
   if (first === undefined || more.length > 0)
     return `usage: cairn cluster ${verb} ${SYNOPSES[verb]}`
   if (verb === 'join') return { verb, file: first, discard }
-  if (verb === 'remove') return { verb, name: first }
+  if (verb === 'remove' || verb === 'sync') return { verb, name: first }
   if (verb === 'owner') {
     const [namespace = '', group = ''] = [flags.get('namespace'), flags.get('group')]
     return { verb, service: first, namespace, group }
@@ -102,7 +117,13 @@ export function parseClusterCommand(
   return member === undefined ? invalidMemberMessage(first) : { verb, member }
 }
 
-const SYNOPSES = { join: 'FILE', owner: 'SERVICE', add: 'NAME=ADDRESS', remove: 'NAME' } as const
+const SYNOPSES = {
+  join: 'FILE',
+  owner: 'SERVICE',
+  add: 'NAME=ADDRESS',
+  remove: 'NAME',
+  sync: 'MEMBER',
+} as const
 
 function parseInit(
   positionals: readonly string[],

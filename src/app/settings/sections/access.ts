@@ -29,14 +29,17 @@ export function describeAccess(define: DefineSetting): AccessSettings {
     }),
     loginMs: define('access.token_ttl', duration('10s', '4h'), millis(3_600_000), {
       doc: 'Token lifetime reported to clients. Many log in again only when it expires.',
+      mustMatch: 'value',
       formerKey: 'access.login_life',
     }),
     consoleSession: {
       idleTimeoutMs: define('access.console_idle_timeout', duration('5s', '24h'), idleTimeoutMs, {
         doc: 'A console session expires after this time without keyboard or mouse input.',
+        mustMatch: 'value',
       }),
       lifetimeMs: define('access.console_lifetime', duration('1m', '24h'), lifetimeMs, {
         doc: 'A console session expires this long after sign-in, even while in use.',
+        mustMatch: 'value',
       }),
     },
   }

@@ -82,53 +82,69 @@ function describeBridge(define: DefineSetting, name: BridgeName): BridgeSettings
     name,
     url: define(`${section}.url`, SERVERS, '', {
       doc: "URLs of the remote registry's servers, separated by commas.",
+      mustMatch: 'value',
     }),
     username: define(`${section}.username`, OPTIONAL_NAME, '', {
       doc: 'User name for the remote registry, if it requires authentication.',
+      mustMatch: 'value',
     }),
     passwordFile: define(`${section}.password_file`, OPTIONAL_PATH, '', {
       doc: 'File that contains the password for the remote registry.',
+      mustMatch: 'contents',
     }),
     ca: define(`${section}.ca`, OPTIONAL_PATH, '', {
       doc: 'CA certificate file (PEM) that verifies the remote registry. Empty: public CAs.',
+      mustMatch: 'contents',
     }),
     grpcPort: define(`${section}.grpc_port`, integer(0, 65_535), 0, {
       doc: 'gRPC port of the remote servers. 0: the HTTP port plus 1000.',
+      mustMatch: 'value',
     }),
     grpcTls: define(`${section}.grpc_tls`, choice(GRPC_TLS_MODES), 'auto', {
       doc: 'Whether gRPC uses TLS. auto: if the URLs begin with https:// or ca is set.',
+      mustMatch: 'value',
     }),
     namespaces: define(`${section}.namespaces`, listType(NAMESPACE, 0), [], {
       doc: 'IDs of the namespaces to bridge. Empty: all.',
+      mustMatch: 'value',
     }),
     take: define(`${section}.import`, listType(textType('a name or pattern', 700), 1), ['*'], {
       doc: 'Remote services to import: "orders", "order-*", "GROUP@@*".',
+      mustMatch: 'value',
       formerKey: `${section}.take`,
     }),
     give: define(`${section}.export`, listType(textType('a name or pattern', 700), 0), [], {
       doc: 'Local services to register in the remote registry: "orders", "order-*", "GROUP@@*".',
+      mustMatch: 'value',
       formerKey: `${section}.give`,
     }),
     place: define(`${section}.place`, choice(['near', 'far']), 'near', {
       doc: 'near: return imported and local instances. far: imported ones only as a failover.',
+      mustMatch: 'value',
     }),
     configs: define(`${section}.configs`, choice(['no', 'follow']), 'no', {
       doc: 'follow: mirror the remote configs. Mirrored configs are read-only in Cairn.',
+      mustMatch: 'value',
     }),
     persistent: define(`${section}.persistent`, choice(['no', 'follow']), 'no', {
       doc: 'follow: apply remote changes and deregistrations to local persistent instances.',
+      mustMatch: 'value',
     }),
     keepMs: define(`${section}.keep`, duration('1m', '720h'), HOUR, {
       doc: 'After an outage of this length, imported instances that are unreachable are removed.',
+      mustMatch: 'value',
     }),
     servicesMax: define(`${section}.services_max`, integer(1, 100_000), 10_000, {
       doc: 'Maximum number of imported services.',
+      mustMatch: 'value',
     }),
     instancesMax: define(`${section}.instances_max`, integer(1, 1_000_000), 100_000, {
       doc: 'Maximum number of imported instances.',
+      mustMatch: 'value',
     }),
     requestsMax: define(`${section}.requests_max`, integer(1, 100), 8, {
       doc: 'Maximum concurrent requests to the remote registry.',
+      mustMatch: 'value',
     }),
   }
 }

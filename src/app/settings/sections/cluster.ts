@@ -6,6 +6,7 @@ import {
   OPTIONAL_PATH,
   formatTomlString,
   stringType,
+  textType,
   type SettingType,
 } from '../value-types.ts'
 import { listType } from '../collection-types.ts'
@@ -24,6 +25,8 @@ export interface ClusterSection {
   /** The etcd user name. Empty if etcd requires no password. */
   readonly etcdUser: string
   readonly etcdPasswordFile: string
+  /** The settings, named sections and zones in which this member may differ from the others. */
+  readonly mayDiffer: readonly string[]
 }
 
 export interface MemberSetting {
@@ -87,6 +90,9 @@ export function describeCluster(define: DefineSetting): ClusterSection {
     }),
     etcdPasswordFile: define('cluster.etcd_password_file', OPTIONAL_PATH, '', {
       doc: 'File that contains the password of cluster.etcd_user.',
+    }),
+    mayDiffer: define('cluster.may_differ', listType(textType('a setting or zone', 255), 0), [], {
+      doc: 'Settings and zones that this member neither compares nor copies: "dns.forward".',
     }),
   }
 }

@@ -25,6 +25,7 @@ export function describeHealth(define: DefineSetting): HealthSettings {
   return {
     checks: define('health.checks', BOOLEAN, true, {
       doc: 'Run active health checks. false: checked instances keep their current health.',
+      mustMatch: 'value',
     }),
     checksAtOnceMax: define('health.checks_at_once', integer(1, 20_000), 2_000, {
       doc: 'Maximum concurrent health checks. Further checks are queued.',
@@ -37,13 +38,16 @@ export function describeHealth(define: DefineSetting): HealthSettings {
     }),
     keepWhenCutOff: define('health.keep_during_partition', BOOLEAN, true, {
       doc: 'Keep instances for up to 10 minutes if all clients become unreachable at once.',
+      mustMatch: 'value',
       formerKey: 'health.keep_when_cut_off',
     }),
     checkNetworks: define('health.check_networks', listType(NETWORK, 0), ALL_NETWORKS, {
       doc: 'Networks that health checks may connect to.',
+      mustMatch: 'value',
     }),
     checkNever: define('health.check_never', listType(NETWORK, 0), METADATA_NETWORKS, {
       doc: 'Networks that health checks never connect to. Overrides health.check_networks.',
+      mustMatch: 'value',
     }),
   }
 }

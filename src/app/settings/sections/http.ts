@@ -62,18 +62,22 @@ export function describeHttp(define: DefineSetting, memory: MemoryDefaults): Htt
     }),
     proxies: define('http.proxies', listType(NETWORK, 0), [], {
       doc: 'Trusted reverse proxies. Their forwarding headers identify the client.',
+      mustMatch: 'value',
     }),
     clientHeader: define('http.client_header', HEADER_NAME, '', {
       doc: 'Header that identifies the client. Empty: X-Forwarded-For, Forwarded or X-Real-IP.',
+      mustMatch: 'value',
     }),
     proxyProtocolFrom: define('http.proxy_protocol_from', listType(NETWORK, 0), [], {
       doc: 'TCP proxies that must send a PROXY protocol header (v1 or v2) to this port.',
     }),
     contextPath: define('http.context_path', CONTEXT_PATH, NACOS_CONTEXT_PATH, {
       doc: 'Context path that Nacos clients use, such as "/" or "/registry". /nacos always works.',
+      mustMatch: 'value',
     }),
     consoleUrl: define('http.console_url', CONSOLE_URL, '', {
       doc: 'Console URL for links in notifications. Empty: the address of this server.',
+      mustMatch: 'value',
     }),
     ...describeBodies(define, memory),
     answersBytesMax: define('http.responses_max', size('1MiB', '16GiB'), memory.size(256 * MIB), {

@@ -19,22 +19,25 @@ export function describeNaming(define: DefineSetting, memory: MemoryDefaults): N
       // The DNS responder indexes a service's instances with 16 bits.
       integer(1, 65_535),
       10_000,
-      { doc: 'Maximum number of instances per service.' },
+      { doc: 'Maximum number of instances per service.', mustMatch: 'value' },
     ),
     servicesPerNamespaceMax: define(
       'naming.services_per_namespace_max',
       integer(1, 10_000_000),
       50_000,
-      { doc: 'Maximum number of services per namespace.' },
+      { doc: 'Maximum number of services per namespace.', mustMatch: 'value' },
     ),
     clustersPerServiceMax: define('naming.clusters_per_service_max', integer(1, 65_535), 100, {
       doc: 'Maximum number of clusters per service.',
+      mustMatch: 'value',
     }),
     namespacesMax: define('naming.namespaces_max', integer(1, 1_000_000), 1_000, {
       doc: 'Maximum number of namespaces with services.',
+      mustMatch: 'value',
     }),
     metadataKeysMax: define('naming.metadata_keys_max', integer(0, METADATA_KEYS_MAX), 64, {
       doc: 'Maximum number of metadata keys per instance.',
+      mustMatch: 'value',
     }),
     metadataBytesMax: define(
       'naming.metadata_bytes_max',
@@ -42,6 +45,7 @@ export function describeNaming(define: DefineSetting, memory: MemoryDefaults): N
       8 * 1_024,
       {
         doc: 'Maximum metadata size per instance, counting keys and values.',
+        mustMatch: 'value',
       },
     ),
     metadataPerServiceMax: define(
@@ -50,19 +54,23 @@ export function describeNaming(define: DefineSetting, memory: MemoryDefaults): N
       16 * MIB,
       {
         doc: 'Maximum total metadata size of one service and its instances.',
+        mustMatch: 'value',
       },
     ),
     metadataTotalMax: define('naming.metadata_total_max', size('1KiB', '64GiB'), 256 * MIB, {
       doc: 'Maximum total metadata size of all services and instances.',
+      mustMatch: 'value',
     }),
     memoryMax: define('naming.memory_max', size('1MiB', '64GiB'), memory.registryBytes, {
       doc: 'Memory for services and instances. Default: a quarter of server.memory.',
     }),
     expireInstances: define('naming.expire_instances', BOOLEAN, true, {
       doc: 'Remove ephemeral instances whose heartbeats stop. false: only mark them unhealthy.',
+      mustMatch: 'value',
     }),
     emptyServiceMs: define('naming.empty_service', duration('1s', '24h'), millis(60_000), {
       doc: 'Services without instances are removed after this time, unless created explicitly.',
+      mustMatch: 'value',
     }),
   }
 }

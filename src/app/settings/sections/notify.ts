@@ -69,19 +69,24 @@ export function describeNotify(
       name,
       url: define(`${section}.url`, WEBHOOK_URL, '', {
         doc: 'URL that receives notifications as POST requests.',
+        mustMatch: 'value',
         secret: true,
       }),
       template: define(`${section}.template`, choice(WEBHOOK_TEMPLATES), 'json', {
         doc: 'Payload format: json, or the format of a chat service.',
+        mustMatch: 'value',
       }),
       secretFile: define(`${section}.secret_file`, OPTIONAL_PATH, '', {
         doc: 'File that contains the secret for signing notifications.',
+        mustMatch: 'contents',
       }),
       events: define(`${section}.events`, listType(choice(NOTIFICATION_EVENTS), 1), ALERT_EVENTS, {
         doc: 'Events that trigger a notification.',
+        mustMatch: 'value',
       }),
       namespaces: define(`${section}.namespaces`, listType(NAMESPACE, 0), [], {
         doc: 'IDs of the namespaces to notify about. Empty: all.',
+        mustMatch: 'value',
       }),
       names: define(
         `${section}.names`,
@@ -89,23 +94,29 @@ export function describeNotify(
         [],
         {
           doc: 'Services and configs to notify about: "orders", "order-*", "GROUP@@*". Empty: all.',
+          mustMatch: 'value',
         },
       ),
       remind: define(`${section}.remind`, REMIND, 'off', {
         doc: 'Interval between reminders that a service is still down, such as "4h".',
+        mustMatch: 'value',
       }),
       networks: define(`${section}.networks`, listType(NETWORK, 1), checkNetworks, {
         doc: 'Networks that the webhook URL may resolve to.',
+        mustMatch: 'value',
       }),
       caFile: define(`${section}.ca`, OPTIONAL_PATH, '', {
         doc: 'CA certificates (PEM) to trust for an https URL. Empty: the default CAs.',
+        mustMatch: 'contents',
       }),
       proxy: define(`${section}.proxy`, PROXY_URL, '', {
         doc: 'HTTP proxy for this webhook, as http://[USER:PASSWORD@]HOST:PORT. Empty: none.',
+        mustMatch: 'value',
         secret: true,
       }),
       proxyResolves: define(`${section}.proxy_resolves`, BOOLEAN, false, {
         doc: 'Let the proxy resolve names that this server cannot. Skips the networks check.',
+        mustMatch: 'value',
       }),
     }
   })

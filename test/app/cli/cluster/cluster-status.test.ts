@@ -10,7 +10,10 @@ test('the status shows the commit of each member that reports one', async () => 
   const url = await fixture.server.listen({ host: '127.0.0.1', port: 0 })
   const status = async (output: 'table' | 'json'): Promise<string> => {
     let printed = ''
-    await showClusterStatus({ verb: 'status', output }, { url, write: (text) => (printed += text) })
+    await showClusterStatus(
+      { verb: 'status', strict: false, output },
+      { url, write: (text) => (printed += text) },
+    )
     return printed
   }
   expect(await status('table')).toMatch(

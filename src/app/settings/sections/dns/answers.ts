@@ -88,36 +88,45 @@ export function describeDnsAnswers(define: DefineSetting, name: string): DnsAnsw
   return {
     zone: define('dns.zone', listType(ZONE_NAME, 1), ['nacos.'], {
       doc: 'DNS zones for registered services.',
+      mustMatch: 'value',
     }),
     zonesDir: define('dns.zones_dir', PATH, './zones', {
       doc: 'Directory of zone files. The file example.test.zone defines the zone example.test.',
     }),
     ttlSeconds: define('dns.ttl', wholeSeconds('0s', '3600s'), 0, {
       doc: 'TTL of service records. 0s prevents caching, so that weights apply to every query.',
+      mustMatch: 'value',
     }),
     negativeTtlSeconds: define('dns.negative_ttl', wholeSeconds('0s', '3600s'), 5, {
       doc: 'How long resolvers may cache NXDOMAIN and NODATA responses (RFC 2308).',
+      mustMatch: 'value',
     }),
     warmUpMs: define('dns.warm_up', duration('0s', '10m'), millis(15_000), {
       doc: 'Time after startup during which unknown services return SERVFAIL, not NXDOMAIN.',
     }),
     failOpen: define('dns.fail_open', BOOLEAN, true, {
       doc: 'Return unhealthy instances if a service has no healthy instance.',
+      mustMatch: 'value',
     }),
     answers: define('dns.answers', ANSWER_COUNT, 'auto', {
       doc: 'Instances per answer: auto, all or a maximum number.',
+      mustMatch: 'value',
     }),
     reverseZones: define('dns.reverse_zones', listType(REVERSE_ZONE, 0), [], {
       doc: 'Reverse zones in which instances have PTR records, such as 10.in-addr.arpa.',
+      mustMatch: 'value',
     }),
     namespaceAliases: define('dns.namespace_aliases', tableType(LABEL, NAMESPACE), new Map(), {
       doc: 'DNS labels for namespaces: prod = "6f2b0c1e-1a2b-4c3d-8e9f-001122334455".',
+      mustMatch: 'value',
     }),
     groupAliases: define('dns.group_aliases', tableType(LABEL, GROUP), new Map(), {
       doc: 'DNS labels for groups: shop = "SHOP_GROUP".',
+      mustMatch: 'value',
     }),
     strictSrv: define('dns.strict_srv', BOOLEAN, false, {
       doc: 'Return nothing for SRV _NAME._tcp if no instance declares a protocol. false: all.',
+      mustMatch: 'value',
     }),
     nsid: define('dns.nsid', textType('a name', 255), name, {
       doc: 'Server identifier returned for NSID queries (RFC 5001). Default: server.name.',

@@ -133,27 +133,34 @@ export function describeDnsForward(
   return {
     forward: define('dns.forward', listType(UPSTREAM, 0), [], {
       doc: 'Upstream servers for names outside the local zones. Empty: refuse such queries.',
+      mustMatch: 'value',
     }),
     forwardZones: define('dns.forward_zones', tableType(ZONE, SERVERS), new Map(), {
       doc: 'Upstream servers for specific domains: "corp.example." = ["10.0.0.2"].',
+      mustMatch: 'value',
     }),
     resolvConf: define('dns.resolv_conf', PATH_OR_OFF, undefined, {
       doc: 'Also forward to the name servers in this resolv.conf. Reloaded when it changes.',
+      mustMatch: 'value',
     }),
     forwardTrusted: define('dns.forward_trusted', listType(UPSTREAM, 0), [], {
       doc: 'Upstream servers whose AD bit (DNSSEC validated) is passed on to clients.',
+      mustMatch: 'value',
     }),
     recursionAllow: define('dns.recursion_allow', listType(CLIENTS, 0), DEFAULT_RECURSION_ALLOW, {
       doc: 'Client networks whose queries may be forwarded to upstream servers.',
+      mustMatch: 'value',
     }),
     forwardMixedCase: define('dns.forward_mixed_case', BOOLEAN, true, {
       doc: 'Randomize the case of forwarded names (0x20) to protect against spoofed responses.',
     }),
     forwardSingleLabels: define('dns.forward_single_labels', BOOLEAN, true, {
       doc: 'Forward queries for names without a dot. false: return NXDOMAIN.',
+      mustMatch: 'value',
     }),
     forwardPrivateReverse: define('dns.forward_private_reverse', BOOLEAN, true, {
       doc: 'Forward PTR queries for private addresses. false: return NXDOMAIN.',
+      mustMatch: 'value',
     }),
     forwardInFlightMax: define('dns.forward_in_flight_max', integer(1, 65_535), 1_000, {
       doc: 'Maximum concurrent forwarded queries. The same number can wait in a queue.',
@@ -166,12 +173,15 @@ export function describeDnsForward(
     }),
     cacheTtlMax: define('dns.cache_ttl_max', wholeSeconds('0s', '168h'), 86_400, {
       doc: 'Maximum time to cache a forwarded answer.',
+      mustMatch: 'value',
     }),
     cacheNegativeTtlMax: define('dns.cache_negative_ttl_max', wholeSeconds('0s', '24h'), 3_600, {
       doc: 'Maximum time to cache a negative answer, such as NXDOMAIN, from an upstream server.',
+      mustMatch: 'value',
     }),
     serveStaleMs: define('dns.serve_stale', duration('0s', '168h'), millis(86_400_000), {
       doc: 'How long to serve expired answers while upstream servers are unavailable (RFC 8767).',
+      mustMatch: 'value',
     }),
   }
 }

@@ -47,6 +47,7 @@ export function describeDnsLocality(define: DefineSetting): DnsLocalitySettings 
   return {
     localities: define('dns.localities', listType(LOCALITY, 0), [], {
       doc: 'Maps client networks to their nearest Nacos cluster. The longest prefix wins.',
+      mustMatch: 'value',
     }),
     localityMode: define(
       'dns.locality_mode',
@@ -54,10 +55,12 @@ export function describeDnsLocality(define: DefineSetting): DnsLocalitySettings 
       'prefer',
       {
         doc: "How answers favour the client's own cluster. dns.locality metadata overrides it.",
+        mustMatch: 'value',
       },
     ),
     ecsTrusted: define('dns.ecs_trusted', listType(NETWORK, 0), [], {
       doc: 'Resolvers whose EDNS Client Subnet option is trusted (RFC 7871).',
+      mustMatch: 'value',
     }),
     namespaceTtl: define(
       'dns.namespace_ttl',
@@ -65,6 +68,7 @@ export function describeDnsLocality(define: DefineSetting): DnsLocalitySettings 
       new Map(),
       {
         doc: 'Record TTL per namespace: staging = "0s". dns.ttl metadata overrides it.',
+        mustMatch: 'value',
       },
     ),
     namespaceAnswers: define(
@@ -73,6 +77,7 @@ export function describeDnsLocality(define: DefineSetting): DnsLocalitySettings 
       new Map(),
       {
         doc: 'Instances per answer for each namespace. dns.answers metadata overrides it.',
+        mustMatch: 'value',
       },
     ),
     namespaceNetworks: define(
@@ -81,6 +86,7 @@ export function describeDnsLocality(define: DefineSetting): DnsLocalitySettings 
       new Map(),
       {
         doc: 'Restricts the DNS names of a namespace to client networks: prod = ["10.1.0.0/16"].',
+        mustMatch: 'value',
       },
     ),
   }

@@ -41,19 +41,24 @@ export function describeDnsAbuse(define: DefineSetting): DnsAbuseSettings {
   return {
     rrlPerSecond: define('dns.rrl_per_second', integer(0, 100_000), 100, {
       doc: 'Maximum identical UDP responses per second per network (/24 or /56). 0: no limit.',
+      mustMatch: 'value',
     }),
     rrlSlip: define('dns.rrl_slip', integer(0, 10), 2, {
       doc: 'Truncate (TC=1) one in N rate-limited responses and drop the rest. 0: drop all.',
+      mustMatch: 'value',
     }),
     rrlExempt: define('dns.rrl_exempt', listType(NETWORK, 0), PRIVATE_NETWORKS, {
       doc: 'Networks exempt from rate limiting. Their SRV and MX responses include addresses.',
+      mustMatch: 'value',
     }),
     cookieSecrets: define('dns.cookie_secret', listType(COOKIE_SECRET, 0), [], {
       doc: 'Secrets for DNS cookies; new cookies use the first. Default: random at each start.',
+      mustMatch: 'value',
       secret: true,
     }),
     badCookie: define('dns.bad_cookie', choice(['auto', 'always', 'never']), 'auto', {
       doc: 'When to return BADCOOKIE for an invalid cookie over UDP. auto: when rate limiting.',
+      mustMatch: 'value',
     }),
   }
 }

@@ -92,16 +92,20 @@ export function describeDnsTransfer(define: DefineSetting): DnsTransferSettings 
   return {
     transferAllow: define('dns.transfer_allow', listType(NETWORK, 0), [], {
       doc: 'Networks that may transfer file-based zones (AXFR and IXFR). Empty: none.',
+      mustMatch: 'value',
     }),
     tsigKeys: define('dns.tsig_keys', tableType(LABEL, SECRET), new Map(), {
       doc: 'TSIG keys (hmac-sha256) as name = secret. If any exist, transfers must be signed.',
+      mustMatch: 'value',
       secret: true,
     }),
     tsigKeysFile: define('dns.tsig_keys_file', OPTIONAL_PATH, '', {
       doc: 'File with additional TSIG keys, one name and secret per line.',
+      mustMatch: 'contents',
     }),
     secondaries: define('dns.secondaries', listType(SECONDARY, 0), [], {
       doc: 'Secondaries that receive NOTIFY and may transfer zones: "192.0.2.1:53 KEY_NAME".',
+      mustMatch: 'value',
     }),
     journalMax: define('dns.journal_max', integer(0, 1_000_000), 10_000, {
       doc: 'Changes kept per zone for IXFR. A secondary further behind gets a full transfer.',

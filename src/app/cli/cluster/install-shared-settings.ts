@@ -1,0 +1,187 @@
+/**
+ * Makes this host's shared settings and zone files equal to another member's. Root writes what an
+ * unprivileged server sent, so only shared settings and paths within `dns.zones_dir` are accepted.
+ */
+import { existsSync, readFileSync, renameSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { zoneNameOf } from '../../../adapters/dns/zone-files.ts'
+import { isZoneFile } from '../../../adapters/dns/zone-watcher.ts'
+import { isExempt } from '../../../core/cluster/differences.ts'
+import { CairnError, invalid } from '../../../kernel/errors.ts'
+import { readHostFacts } from '../../host-facts.ts'
+import {
+  PRIVATE_FILE_MODE,
+  PUBLIC_FILE_MODE,
+  replaceFile,
+  writeOwnedFile,
+} from '../../owned-files.ts'
+import { readNamedFile } from '../../server/shared-settings.ts'
+import { planSettingEdits, type SettingChanges } from '../../settings/edit.ts'
+import { listDirectory, listDropIns } from '../../settings/files.ts'
+import { resolveSettings, type EffectiveSetting, type SettingsResult } from '../../settings/read.ts'
+import { unpackBundle, type SharedBundle } from '../../settings/shared-bundle.ts'
+import { parseToml } from '../../settings/toml.ts'
+import type { LocalSettings } from '../command-types.ts'
+
+/** The drop-in for copied settings that no file sets yet. */
+const DROP_IN = 'shared.toml'
+/** The directory, within the data directory, for the copies of files that settings name. */
+const FILES_DIRECTORY = 'shared-files'
+/** The suffix of the previous version of a zone file, with which the server ignores the file. */
+const REPLACED = '.replaced'
+
+type IsKept = (subject: string) => boolean
+
+/**
+ * Installs the result of `SharedSettingsSource.pack`, and returns one line for each change. Writes
+ * nothing if the resulting settings would be invalid.
+ */
+export function installSharedSettings(packed: string, local: LocalSettings): readonly string[] {
+  const { settings, rows, file } = local
+  if (file === undefined) {
+    throw new CairnError('not_found', 'there is no settings file to change: use --config FILE')
+  }
+  const bundle = unpackBundle(packed)
+  const omitted = [...bundle.omitted, ...settings.cluster.mayDiffer]
+  const isKept: IsKept = (subject) => isExempt(subject, omitted)
+  const pathOf = (key: string): string => join(settings.server.dataDir, FILES_DIRECTORY, key)
+  const edits = planEdits(bundle, rows, isKept, pathOf)
+  const texts = planSettingEdits(file, DROP_IN, edits)
+  const after = validate(file, texts, edits, bundle)
+  const lines: string[] = []
+  for (const [key, base64] of Object.entries(bundle.contents)) {
+    if (edits[key] === undefined) continue
+    writeOwnedFile(pathOf(key), Buffer.from(base64, 'base64'), PRIVATE_FILE_MODE)
+  }
+  for (const [path, text] of texts) {
+    if (existsSync(path)) replaceFile(path, text)
+    else writeOwnedFile(path, text, PUBLIC_FILE_MODE)
+  }
+  for (const key of Object.keys(edits)) lines.push(...describeChange(key, rows, after))
+  return [...lines, ...installZones(bundle, settings.dns.zonesDir, isKept)]
+}
+
+/**
+ * Returns a reminder that member files do not contain the shared settings, or undefined if this
+ * host has only default values and no zone files.
+ */
+export function sharedSettingsNotice(
+  rows: readonly EffectiveSetting[],
+  ownName: string,
+): string | undefined {
+  const subjects = rows.filter(({ shared }) => shared?.isDefault === false).map(({ key }) => key)
+  const directory: unknown = JSON.parse(rowOf(rows, 'dns.zones_dir')?.formatted ?? '""')
+  if (listDirectory(String(directory)).some(isZoneFile)) subjects.push('zone files')
+  if (subjects.length === 0) return undefined
+  return (
+    `Member files do not contain these, which must match on all members: ${subjects.join(', ')}\n` +
+    `When a new member runs, copy them there: cairn cluster sync ${ownName}`
+  )
+}
+
+function rowOf(rows: readonly EffectiveSetting[], key: string): EffectiveSetting | undefined {
+  return rows.find((row) => row.key === key)
+}
+
+function planEdits(
+  { values, contents }: SharedBundle,
+  rows: readonly EffectiveSetting[],
+  isKept: IsKept,
+  pathOf: (key: string) => string,
+): SettingChanges {
+  const edits = new Map<string, string | undefined>()
+  const keys = Object.keys({ ...values, ...contents })
+  for (const { key, shared } of rows) {
+    if (shared?.isDefault !== false || keys.includes(key) || isKept(key)) continue
+    // Even an empty `[notify.NAME]` section declares a webhook.
+    const [section = key] = /^[^.]+\.[^.]+/.exec(key) ?? []
+    edits.set(keys.some((other) => other.startsWith(`${section}.`)) ? key : section, undefined)
+  }
+  for (const [key, value] of Object.entries(values)) {
+    if (!isKept(key) && rowOf(rows, key)?.formatted !== value) edits.set(key, value)
+  }
+  for (const [key, base64] of Object.entries(contents)) {
+    const isSame = readNamedFile(rowOf(rows, key)?.formatted ?? '') === base64
+    if (!isKept(key) && !isSame) edits.set(key, JSON.stringify(pathOf(key)))
+  }
+  for (const { key, formerKey } of rows) {
+    if (formerKey !== undefined && edits.has(key)) edits.set(formerKey, undefined)
+  }
+  return Object.fromEntries(edits)
+}
+
+/** Returns the settings that the edited files would yield. Throws if the edits are unacceptable. */
+function validate(
+  file: string,
+  texts: ReadonlyMap<string, string>,
+  edits: SettingChanges,
+  { contents }: SharedBundle,
+): readonly EffectiveSetting[] {
+  // The command's flags are unknown here, so the files alone may be invalid even before the edits.
+  const known = new Set(resolveFiles(file, new Map()).mistakes.map(({ what }) => what))
+  const { rows, mistakes } = resolveFiles(file, texts)
+  const problems = mistakes.map(({ what }) => what).filter((what) => !known.has(what))
+  for (const [key, value] of Object.entries(edits)) {
+    const rule = Object.hasOwn(contents, key) ? 'contents' : 'value'
+    const isShared = rowOf(rows, key)?.shared?.rule === rule
+    if (value !== undefined && !isShared) problems.push(`${key} is not a shared setting`)
+  }
+  if (problems.length === 0) return rows
+  throw invalid(`the copied settings are invalid on this host: ${problems.join('; ')}`)
+}
+
+function resolveFiles(file: string, texts: ReadonlyMap<string, string>): SettingsResult {
+  const dropIns = new Set([...listDropIns(file), ...texts.keys()].filter((path) => path !== file))
+  const [main, ...others] = [file, ...[...dropIns].toSorted()].map((path) => {
+    const parsed = parseToml(path, texts.get(path) ?? readFileSync(path, 'utf8'))
+    if ('what' in parsed) throw invalid(`${parsed.where} ${parsed.what}`)
+    return parsed
+  })
+  return resolveSettings({ file: main, dropIns: others, env: {}, flags: [] }, readHostFacts())
+}
+
+function describeChange(
+  key: string,
+  before: readonly EffectiveSetting[],
+  after: readonly EffectiveSetting[],
+): readonly string[] {
+  const [old, row] = [rowOf(before, key), rowOf(after, key)]
+  if (row === undefined) {
+    return before.some(({ formerKey }) => formerKey === key) ? [] : [`[${key}] removed`]
+  }
+  const path = row.origin.replace(/:\d+:\d+$/, '')
+  if (row.origin === 'default') {
+    return [`${key} reset to its default${row.isSecret ? '' : `   (was ${old?.formatted})`}`]
+  }
+  if (row.isSecret) {
+    const isPublic = (statSync(path).mode & 0o004) !== 0
+    return [`${key} = (secret) in ${path}${isPublic ? ', which all local users can read' : ''}`]
+  }
+  const was = old === undefined || old.origin === 'default' ? '' : `   (was ${old.formatted})`
+  return [`${key} = ${row.formatted} in ${path}${was}`]
+}
+
+/** Writes the zone files. Replaced files and the files of other zones are kept under a new name. */
+function installZones({ zones }: SharedBundle, directory: string, isKept: IsKept): string[] {
+  const copied = zones.filter(({ zone }) => !isKept(zone))
+  // Included files come first, so that a running server never loads a zone without them.
+  const files = new Map(copied.flatMap((zone) => Object.entries(zone.files).toReversed()))
+  const lines: string[] = []
+  for (const [name, base64] of files) {
+    const path = join(directory, name)
+    const bytes = Buffer.from(base64, 'base64')
+    const old = existsSync(path) ? readFileSync(path) : undefined
+    if (old?.equals(bytes) === true) continue
+    const mode = old === undefined ? PUBLIC_FILE_MODE : statSync(path).mode & 0o777
+    if (old !== undefined) writeOwnedFile(path + REPLACED, old, mode)
+    writeOwnedFile(path, bytes, mode)
+    lines.push(`${path} written${old === undefined ? '' : `   (was ${name}${REPLACED})`}`)
+  }
+  for (const name of listDirectory(directory).filter(isZoneFile)) {
+    if (files.has(name) || isKept(zoneNameOf(name))) continue
+    const path = join(directory, name)
+    renameSync(path, path + REPLACED)
+    lines.push(`${path} removed   (was ${name}${REPLACED})`)
+  }
+  return lines
+}

@@ -1,0 +1,25 @@
+import type { SharedSettingsResponse } from '../../../api/cluster.ts'
+import { CairnError } from '../../../kernel/errors.ts'
+import { asObject, asString } from '../../../kernel/json.ts'
+import { getCairnApi } from '../../remote/api-client.ts'
+import { isLocalServerUrl } from '../../server/operator-key.ts'
+import type { CommandContext } from '../command-types.ts'
+import { installSharedSettings } from './install-shared-settings.ts'
+
+/** Runs `cairn cluster sync`, which fetches a member's shared settings through the local server. */
+export async function syncSharedSettings(member: string, context: CommandContext): Promise<number> {
+  const { url, local, write } = context
+  if (!isLocalServerUrl(url)) {
+    const message = 'run this as root on the receiving member, without --server or CAIRN_SERVER'
+    throw new CairnError('permission_denied', message)
+  }
+  const response = await getCairnApi(url, 'cluster/shared-settings', { name: member })
+  const { packed } = asObject<SharedSettingsResponse>(response)
+  const changes = installSharedSettings(asString(packed), local)
+  const heading =
+    changes.length === 0 ? `The files already match ${member}.` : `Copied from ${member}:`
+  const lines = [heading, ...changes.map((change) => `  ${change}`)]
+  lines.push('Zone files apply at once. To apply changed settings: systemctl restart cairn')
+  write(`${lines.join('\n')}\n`)
+  return 0
+}

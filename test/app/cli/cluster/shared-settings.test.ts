@@ -1,0 +1,169 @@
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { ZoneFiles } from '../../../../src/adapters/dns/zone-files.ts'
+import {
+  installSharedSettings,
+  sharedSettingsNotice,
+} from '../../../../src/app/cli/cluster/install-shared-settings.ts'
+import { zoneTableSettings } from '../../../../src/app/server/dns/settings.ts'
+import { SharedSettingsSource } from '../../../../src/app/server/shared-settings.ts'
+import { listDirectory, readSettingsFiles } from '../../../../src/app/settings/files.ts'
+import { resolveSettings } from '../../../../src/app/settings/read.ts'
+import { packBundle, type SharedBundle } from '../../../../src/app/settings/shared-bundle.ts'
+import { ZoneTable } from '../../../../src/core/dns/compile/zone-table.ts'
+import { createTable } from '../../../../src/core/dns/table/memory.ts'
+
+const ZONE = '$TTL 60\n@ SOA ns hostmaster 1 60 60 60 60\n@ NS ns\nns A 10.0.0.1\n'
+const EMPTY: SharedBundle = { values: {}, contents: {}, zones: [], omitted: [] }
+
+/** A settings directory. In the text of its files, DIR stands for its path. */
+class Host {
+  readonly dir = mkdtempSync(join(tmpdir(), 'cairn-shared-'))
+
+  constructor(files: Readonly<Record<string, string>> = {}) {
+    onTestFinished(() => rmSync(this.dir, { recursive: true }))
+    const main = '[server]\ndata_dir = "DIR/data"\n[dns]\nzones_dir = "DIR/zones"\n'
+    const all = { ...files, 'cairn.toml': main + (files['cairn.toml'] ?? '') }
+    for (const [name, text] of Object.entries(all)) {
+      mkdirSync(dirname(join(this.dir, name)), { recursive: true })
+      writeFileSync(join(this.dir, name), text.replaceAll('DIR', this.dir))
+    }
+  }
+
+  get local() {
+    const file = join(this.dir, 'cairn.toml')
+    const files = readSettingsFiles(
+      { readFile: (path) => readFileSync(path, 'utf8'), listDirectory },
+      file,
+    )
+    const host = { name: 'vm1', cores: 2 }
+    const { settings, rows, mistakes } = resolveSettings({ ...files, env: {}, flags: [] }, host)
+    expect([...files.errors, ...mistakes]).toEqual([])
+    return { settings, rows, file }
+  }
+
+  read(name: string): string {
+    return readFileSync(join(this.dir, name), 'utf8')
+  }
+
+  /** Returns the shared settings of a server that starts with the current files. */
+  async start(): Promise<SharedSettingsSource> {
+    const { settings, rows } = this.local
+    const table = new ZoneTable(createTable(2 ** 22, 0, 0), zoneTableSettings(settings))
+    const telemetry = { event: () => undefined }
+    using zones = new ZoneFiles({ directory: settings.dns.zonesDir, table, telemetry })
+    await zones.load()
+    const dns = { zoneSources: zones.sources }
+    return new SharedSettingsSource({ settings, rows, dns, engine: {} as never })
+  }
+
+  async copyFrom(source: Host): Promise<string> {
+    return installSharedSettings(await (await source.start()).pack(), this.local).join('\n')
+  }
+}
+
+async function expectMatch(a: Host, b: Host): Promise<void> {
+  expect((await b.start()).digests()).toEqual((await a.start()).digests())
+}
+
+test('a copy makes settings, secret files and zones match, and a second copy changes nothing', async () => {
+  const a = new Host({
+    'cairn.toml': `forward = ["10.0.0.2"]\nworkers = 7\nlocalities = ["10.1.0.0/16=bj"]
+      [dns.forward_zones]\n"corp.example." = ["10.0.0.3"]
+      [notify.team]\nurl = "https://hooks.example/s3cret"\nsecret_file = "DIR/secret"\n`,
+    secret: 'hunter2\n',
+    'zones/a.test.zone': `${ZONE}$INCLUDE parts/hosts\n`,
+    'zones/parts/hosts': 'www A 10.0.0.8\n',
+  })
+  const b = new Host({ 'conf.d/other.toml': '' })
+  const printed = await b.copyFrom(a)
+  await expectMatch(a, b)
+  const { dns, notify } = b.local.settings
+  expect(dns).toMatchObject({ forward: ['10.0.0.2:53'], workers: 1 })
+  expect(readFileSync(notify[0]?.secretFile ?? '', 'utf8')).toBe('hunter2\n')
+  expect(statSync(notify[0]?.secretFile ?? '').mode & 0o777).toBe(0o600)
+  expect(b.read('zones/parts/hosts')).toBe('www A 10.0.0.8\n')
+  expect(printed).toContain('dns.forward = ["10.0.0.2:53"]')
+  expect(printed).not.toMatch(/s3cret|hunter2/)
+  expect(await b.copyFrom(a)).toBe('')
+})
+
+test('a copy removes what the source lacks, in every form, and keeps old zone files', async () => {
+  const a = new Host({
+    'cairn.toml': 'forward_zones = { "x.test." = ["10.0.0.4"] }\n[access]\ntoken_ttl = "2h"\n',
+    'zones/a.test.zone': ZONE,
+  })
+  const b = new Host({
+    'cairn.toml': `ttl = "9s" # short\nforward = [\n"10.0.0.9",\n]
+      [dns.forward_zones]\n"corp.example." = ["10.0.0.3"]
+      [notify.old]\nurl = "https://hooks.example/"\n[log]\nlevel = "warn" # keep\n`,
+    'conf.d/x.toml': 'dns.ttl = "8s"\n[access]\nlogin_life = "3h"\n',
+    'zones/a.test.zone': `${ZONE}old A 10.0.0.2\n`,
+    'zones/b.test.zone': ZONE,
+  })
+  await b.copyFrom(a)
+  await expectMatch(a, b)
+  expect(b.local.settings.notify).toEqual([])
+  expect(b.read('cairn.toml')).toContain('level = "warn" # keep')
+  expect(b.read('zones/a.test.zone.replaced')).toContain('old A')
+  expect(b.read('zones/b.test.zone.replaced')).toBe(ZONE)
+})
+
+test('a change in an included file changes the digest of the zone', async () => {
+  const [a, b] = ['1', '2'].map(
+    (last) =>
+      new Host({ 'zones/a.test.zone': `${ZONE}$INCLUDE x\n`, 'zones/x': `w A 10.0.0.${last}` }),
+  )
+  expect((await a?.start())?.digests().zones).not.toEqual((await b?.start())?.digests().zones)
+})
+
+test('a broken zone and whatever either member lists in cluster.may_differ are not copied', async () => {
+  const a = new Host({
+    'cairn.toml': 'ttl = "1s"\nforward = ["10.0.0.1"]\n[cluster]\nmay_differ = ["dns.ttl"]\n',
+    'zones/a.test.zone': 'nonsense',
+  })
+  const b = new Host({
+    'cairn.toml': 'ttl = "2s"\n[cluster]\nmay_differ = ["dns.forward", "b.test"]\n',
+    'zones/a.test.zone': ZONE,
+    'zones/b.test.zone': ZONE,
+  })
+  expect(await b.copyFrom(a)).toBe('')
+})
+
+describe('nothing is written if the copy has', () => {
+  const zone = (path: string) => ({ zones: [{ zone: 'a.test.', files: { [path]: '' } }] })
+  test.each<[string, Partial<SharedBundle>, string]>([
+    ['a setting that is not shared', { values: { 'backup.keep': '1' } }, 'not a shared setting'],
+    ['an unknown setting', { values: { 'dns.future': '1' } }, 'unknown key'],
+    ['an invalid value', { values: { 'dns.ttl': '"9h"' } }, 'dns.ttl: must be'],
+    ['two settings in one value', { values: { 'dns.ttl': '1\nport = 1' } }, 'cannot be edited'],
+    ['a path in place of contents', { values: { 'dns.tsig_keys_file': '"x"' } }, 'not a shared'],
+    ['a path as a key', { contents: { '../x': '' } }, 'is not a setting'],
+    ['a parent directory', zone('../cairn.toml'), 'outside dns.zones_dir'],
+    ['an absolute path', zone('/a.test.zone'), 'outside dns.zones_dir'],
+  ])('%s', async (_, part, message) => {
+    const b = new Host()
+    const before = b.read('cairn.toml')
+    const packed = await packBundle({ ...EMPTY, ...zone('a.test.zone'), ...part })
+    expect(() => installSharedSettings(packed, b.local)).toThrow(message)
+    expect(b.read('cairn.toml')).toBe(before)
+    expect(existsSync(join(b.dir, 'zones'))).toBe(false)
+  })
+})
+
+test('no shared setting has a default that depends on the host', () => {
+  const sharedOn = (name: string, cores: number, memoryBytes: number) => {
+    const sources = { file: undefined, env: {}, flags: [] }
+    return resolveSettings(sources, { name, cores, memoryBytes }).rows.filter((row) => row.shared)
+  }
+  expect(sharedOn('a', 1, 2 ** 29)).toEqual(sharedOn('b', 64, 2 ** 36))
+})
+
+test('the notice for member files names what they lack', () => {
+  expect(sharedSettingsNotice(new Host().local.rows, 'a')).toBeUndefined()
+  const a = new Host({ 'cairn.toml': 'forward = ["10.0.0.2"]\n', 'zones/a.test.zone': ZONE })
+  expect(sharedSettingsNotice(a.local.rows, 'a')).toMatch(/dns.forward, zone files\n.* sync a$/)
+})

@@ -18,6 +18,7 @@ import {
 import { parseInstanceKey, parseNamespaceId } from '../../src/core/registry/ids.ts'
 import { encodeNamespace, readNamespace } from '../../src/core/registry/namespaces.ts'
 import * as registry from '../../src/core/registry/records.ts'
+import { readPrimaryRecord } from '../../src/core/roles/primary-record.ts'
 
 const INSTANCE_KEY = parseInstanceKey('10.0.0.7#8080#east#e')
 
@@ -26,6 +27,7 @@ export const ROUND_TRIPS: Readonly<Record<string, (encoded: string) => string | 
   service: (value) => registry.encodeServiceSettings(registry.readServiceSettings(value)),
   instance: (value) =>
     registry.encodeInstanceRecord(registry.readInstanceRecord(INSTANCE_KEY, value)),
+  primary: (value) => JSON.stringify(readPrimaryRecord(value)),
   namespace: (value) => encodeNamespace(readNamespace(parseNamespaceId('prod'), value)),
   config: (value) => {
     const head = config.readConfigHead({ key: 'config/prod/SHOP/app.yaml', value })

@@ -18,16 +18,21 @@ git -C "$here/../.." archive "$commit" | tar x -C "$work/release"
 cd "$work/release"
 run="sh src/launcher/node --disable-warning=ExperimentalWarning src/main.ts"
 $run --version
-$run --server.data-dir="$work/stored/data" --http.port="$port" --grpc.port=off \
-  --dns.port=$((port + 1)) --health.checks=false >"$work/log" 2>&1 &
-server=$!
-until curl -sf "http://127.0.0.1:$port/readyz" >/dev/null; do sleep 0.2; done
+url=http://127.0.0.1:$port
+start() {
+  $run --server.data-dir="$work/stored/data" --http.port="$port" --grpc.port=off \
+    --dns.port=$((port + 1)) "$@" >"$work/log" 2>&1 &
+  server=$!
+  until curl -sf "$url/readyz" >/dev/null; do sleep 0.2; done
+}
+[ ! -e "$here/$commit/failover.sh" ] || . "$here/$commit/failover.sh"
+start --health.checks=false
 while read -r method path form header; do
-  answer=$(curl -sS -X "$method" "http://127.0.0.1:$port$path" ${form:+--data "$form"} \
+  answer=$(curl -sS -X "$method" "$url$path" ${form:+--data "$form"} \
     ${header:+--header "$header"} -w ' %{http_code}')
   echo "$method $path: $answer"
   [ "${answer##* }" = 200 ] || exit 1
 done <"$here/$commit/store.txt"
-$run backup "$work/stored/cairn.backup" --server="http://127.0.0.1:$port"
+$run backup "$work/stored/cairn.backup" --server="$url"
 end
 tar czf "$here/$commit/stored.tar.gz" -C "$work/stored" .

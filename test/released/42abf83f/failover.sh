@@ -1,0 +1,16 @@
+# Sourced by store.sh before the requests. A failover between two Redis servers stores a primary record.
+start
+redis() { redis-server --bind "$1" --port 6379 --save '' --dir "$work" >/dev/null & }
+await_primary() {
+  until curl -s "$url/cairn/v1/service/checks?serviceName=cache" | grep -q "\"recordedPrimary\":\"$1"; do sleep 0.2; done
+}
+redis 127.0.2.1
+first=$!
+curl -fsS -X PUT "$url/cairn/v1/service/definition?serviceName=cache&owner=shop" --data-urlencode \
+  'definition={"instances":["127.0.2.1:6379","127.0.2.2:6379"],"check":{"type":"redis","interval":"1s"},"route":"role=primary"}'
+await_primary 127.0.2.1
+kill $first
+redis 127.0.2.2
+await_primary 127.0.2.2
+kill $!
+end

@@ -1,4 +1,4 @@
-import { Resolver, TIMEOUT } from 'node:dns/promises'
+import { NOTIMP, REFUSED, Resolver, SERVFAIL, TIMEOUT } from 'node:dns/promises'
 import { readFile } from 'node:fs/promises'
 import { isIP, type LookupFunction } from 'node:net'
 import { hostname } from 'node:os'
@@ -15,6 +15,8 @@ const RESOLUTION_DELAY_MS = 50
 const LOOKUPS_MAX = 2_000
 /** Maximum number of addresses per name and address family. */
 const ADDRESSES_MAX = 8
+/** The responses after which glibc asks the next name server. c-ares does not. */
+const SERVER_ERRORS: ReadonlySet<unknown> = new Set([SERVFAIL, REFUSED, NOTIMP])
 
 /** Where the resolver's configuration comes from. */
 export interface ResolverSources {
@@ -31,7 +33,8 @@ interface ResolverConfig {
   readonly resolvText: string
   readonly hosts: ReadonlyMap<string, readonly string[]>
   readonly search: SearchRules
-  readonly dns: Resolver
+  /** A resolver for all name servers, one for all but the first, and so on. */
+  readonly dns: readonly Resolver[]
 }
 
 /**
@@ -89,8 +92,7 @@ export class HostResolver {
       readFile(resolvConf, 'utf8').catch(() => previous?.resolvText ?? ''),
     ])
     if (hostsText === previous?.hostsText && resolvText === previous.resolvText) return previous
-    const dns = new Resolver(QUERY_OPTIONS)
-    if (servers !== undefined) dns.setServers(servers)
+    const dns = createResolvers(servers)
     const search = parseSearchRules(resolvText, hostname())
     return { hostsText, resolvText, hosts: parseHosts(hostsText), search, dns }
   }
@@ -106,8 +108,18 @@ export function fixedLookup(addresses: readonly string[]): LookupFunction {
   return (_host, _options, callback) => process.nextTick(callback, null, entries)
 }
 
+function createResolvers(servers: readonly string[] | undefined): readonly Resolver[] {
+  const resolver = new Resolver(QUERY_OPTIONS)
+  if (servers !== undefined) resolver.setServers(servers)
+  const remaining = resolver.getServers().slice(1)
+  return [resolver, ...(remaining.length === 0 ? [] : createResolvers(remaining))]
+}
+
 /** Returns the addresses of the first name that has any. Like glibc, it stops at a timeout. */
-async function queryNames(dns: Resolver, names: readonly string[]): Promise<readonly string[]> {
+async function queryNames(
+  dns: readonly Resolver[],
+  names: readonly string[],
+): Promise<readonly string[]> {
   for (const name of names) {
     const pendingV6 = queryAddresses(dns, name, 'resolve6')
     const v4 = await queryAddresses(dns, name, 'resolve4')
@@ -121,14 +133,16 @@ async function queryNames(dns: Resolver, names: readonly string[]): Promise<read
 
 /** Returns undefined if the query times out, and an empty list after any other error. */
 async function queryAddresses(
-  dns: Resolver,
+  [dns, ...remaining]: readonly Resolver[],
   name: string,
   method: 'resolve4' | 'resolve6',
 ): Promise<readonly string[] | undefined> {
   try {
-    return await dns[method](name)
+    return (await dns?.[method](name)) ?? []
   } catch (error) {
-    return error instanceof Error && 'code' in error && error.code === TIMEOUT ? undefined : []
+    const code = error instanceof Error && 'code' in error ? error.code : undefined
+    if (SERVER_ERRORS.has(code)) return queryAddresses(remaining, name, method)
+    return code === TIMEOUT ? undefined : []
   }
 }
 

@@ -9,7 +9,7 @@ import { expandName, parseSearchRules } from '../../../src/adapters/resolver/hos
 import { HostResolver } from '../../../src/adapters/resolver/host-resolver.ts'
 import { SimClock } from '../../sim/clock.ts'
 
-const NXDOMAIN = 3
+const [SERVFAIL, NXDOMAIN, REFUSED] = [2, 3, 5]
 
 /** Creates a resolver with its own files and name server, which ignores queries matching `drop`. */
 async function setUp(records: Readonly<Record<string, readonly string[]>>, drop = /^$/) {
@@ -36,7 +36,7 @@ async function setUp(records: Readonly<Record<string, readonly string[]>>, drop 
   const clock = new SimClock()
   const servers = [`127.0.0.1:${socket.address().port}`]
   const resolver = new HostResolver(clock, { hostsFile, resolvConf, servers })
-  return { resolver, queries, clock, hostsFile }
+  return { resolver, queries, clock, hostsFile, resolvConf, servers }
 }
 
 test.each([
@@ -83,4 +83,17 @@ test('unanswered queries do not delay other lookups', async () => {
   const { resolver } = await setUp({ 'db.test': ['127.0.0.2'] }, /^slow|AAAA$/)
   const slow = Array.from({ length: 20 }, (_, n) => resolver.resolve(`slow${n}.test`))
   expect(await Promise.race([...slow, resolver.resolve('db.test')])).toEqual(['127.0.0.2'])
+})
+
+test.each([SERVFAIL, REFUSED])('the next name server is asked after the code %i', async (flags) => {
+  const { clock, servers, ...files } = await setUp({ 'db.test': ['127.0.0.2'] })
+  const broken = createSocket('udp4', (packet, { address, port }) => {
+    const { id, questions } = decode(packet)
+    broken.send(encode({ type: 'response', id, flags, questions }), port, address)
+  })
+  await once(broken.bind(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => void broken.close())
+  const first = `127.0.0.1:${broken.address().port}`
+  const resolver = new HostResolver(clock, { ...files, servers: [first, ...servers] })
+  expect(await resolver.resolve('db.test')).toEqual(['127.0.0.2'])
 })

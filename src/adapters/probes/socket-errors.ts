@@ -28,6 +28,5 @@ export function socketErrorResult(error: Error): ProbeResult {
     if (best !== undefined) return best
   }
   const code = 'code' in error ? String(error.code) : error.name
-  if (code.startsWith('HPE_')) return { outcome: 'failed', error: 'no_http' }
   return RESULTS[code] ?? { outcome: 'untried', error: code.toLowerCase() }
 }

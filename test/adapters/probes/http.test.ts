@@ -10,6 +10,7 @@ import { loopbackEndpoint } from './fixture.ts'
 type Handler = (request: IncomingMessage, response: ServerResponse) => void
 
 const CHECKER: HttpChecker = { type: 'HTTP', path: '/up', headers: [['X-Key', 'a']], expected: 200 }
+const CARELESS = `A b : c;\r\n d\r\n${'Content-Length: 2\r\n'.repeat(2_000)}`
 
 /** Runs a health check against a server with the given handler and returns the result. */
 async function runCheck(handler: Handler, checker: HttpChecker = CHECKER): Promise<ProbeResult> {
@@ -36,7 +37,12 @@ test.each<[string, Handler, string]>([
   ['200 and a body without end', (_, response) => response.write('x'.repeat(100_000)), ''],
   ['200 after early hints', (_, response) => hint(response, 3), ''],
   ['hundreds of early hints', (_, response) => hint(response, 300), 'no_http'],
-  ['headers without end', (_, response) => endless(response), 'no_http'],
+  ['headers without end', (_, response) => endless(response), 'too_long'],
+  ['line feeds alone', ({ socket }) => socket.write('HTTP/1.1 200 OK\nA: b\n\n'), ''],
+  ['careless headers', ({ socket }) => socket.write(`HTTP/1.0 200\r\n${CARELESS}\r\n`), ''],
+  ['no blank line before it closes', ({ socket }) => socket.end('HTTP/1.1 200 OK\n'), ''],
+  ['half a status', ({ socket }) => socket.end('HTTP/1.1 20'), 'reset'],
+  ['a status of four digits', ({ socket }) => socket.write('HTTP/1.1 2000\n\n'), 'no_http'],
   ['in another protocol', ({ socket }) => socket.write('hello\r\n'), 'no_http'],
 ])('an instance that responds with %s', async (_, handler, error) => {
   const outcome = error === '' ? 'passed' : 'failed'
@@ -50,7 +56,7 @@ function hint({ socket }: ServerResponse, times: number): void {
 
 function endless({ socket }: ServerResponse): void {
   socket?.write('HTTP/1.1 200 OK\r\n')
-  for (let i = 0; i < 1_000; i++) socket?.write(`X-${i}: ${'x'.repeat(100)}\r\n`)
+  for (let i = 0; i < 4_000; i++) socket?.write(`X-${i}: ${'x'.repeat(100)}\r\n`)
 }
 
 test('uses the path, headers and expected status of the checker', async () => {
@@ -77,15 +83,6 @@ test.each(['Trailer', 'Transfer-Encoding', 'Content-Length', 'Upgrade', 'Expect'
     expect(outcome).toBeOneOf(['passed', 'failed', 'untried'])
   },
 )
-
-test('a checker with a header combination that Node rejects does not crash', async () => {
-  const headers: HttpChecker['headers'] = [
-    ['Expect', '100-continue'],
-    ['Trailer', 'x'],
-  ]
-  const { outcome } = await runCheck((_, response) => response.end(), { ...CHECKER, headers })
-  expect(outcome).toBeOneOf(['failed', 'untried'])
-})
 
 test('an instance that accepts the request but never responds fails with no_answer', async () => {
   const server = createServer(() => {})

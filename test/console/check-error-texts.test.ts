@@ -1,6 +1,7 @@
 import { afterEach, expect, test } from 'vitest'
 import { setLanguage } from '../../src/console/i18n.ts'
 import { describeCheckError } from '../../src/console/components/check-error-texts.ts'
+import { DATABASE_ERRORS, describeFailure } from '../../src/core/registry/check-failures.ts'
 
 afterEach(() => setLanguage('en'))
 
@@ -9,10 +10,20 @@ test('health check errors are described in words, and unknown codes are shown un
   const codes = ['status_503', 'mysql_1045', 'refused', 'new_code']
   expect(codes.map(describeCheckError)).toEqual([
     'HTTP 503',
-    'MySQL 1045',
+    'MySQL 1045: wrong user or password',
     'connection refused',
     'new_code',
   ])
   setLanguage('zh')
   expect(describeCheckError('refused')).toBe('连接被拒绝')
 })
+
+test.each(DATABASE_ERRORS)(
+  'the console and the commands explain "%s" alike',
+  (meaning, ...codes) => {
+    for (const code of codes) {
+      expect(describeCheckError(code).split(': ')[1]).toBe(meaning)
+      expect(describeFailure(code)?.split(': ')[1]).toBe(meaning)
+    }
+  },
+)

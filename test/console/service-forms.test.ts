@@ -16,7 +16,7 @@ import {
   parseCheck,
 } from '../../src/core/registry/checkers/check-json.ts'
 
-const CA = '-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n'
+const CA = '-----BEGIN CERTIFICATE-----\nMAMCAQE=\n-----END CERTIFICATE-----\n'
 
 test.each(Object.entries(CHECK_OPTIONS))('the form has every option of %s', (type, options) => {
   expect(optionsOf(toCheckType(type.toLowerCase())).toSorted()).toEqual(options.toSorted())

@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import type { ProbeResult } from '../../core/health/check.ts'
+import { readEvidence, type Evidence } from '../../core/health/evidence.ts'
 import type { ProbeAttempt } from '../../engine/ports.ts'
 import { connectTo, type Endpoint, type ResultCallback } from './endpoint.ts'
 import { socketErrorResult } from './socket-errors.ts'
@@ -8,6 +9,14 @@ import { certificateError, certificateExpiry, startTls, type TlsHandshake } from
 
 /** How long an instance has to close its side after an orderly shutdown. */
 const LINGER_MS = 500
+/** How long optional queries may delay a result. A role expires if its checks take too long. */
+const OPTIONAL_MS = 500
+
+/** What a check has read from a database. */
+export type Findings = Pick<ProbeResult, 'role' | 'isManaged' | 'replication'> & {
+  /** The unvalidated fields of `Evidence`. */
+  readonly evidence?: { readonly [Field in keyof Evidence]: unknown }
+}
 
 /** The connection of one health check. It reports exactly one result, unless it is aborted. */
 export class ProbeConnection implements ProbeAttempt {
@@ -16,7 +25,8 @@ export class ProbeConnection implements ProbeAttempt {
   #socket: Socket
   #state: 'connecting' | 'handshake' | 'open' | 'done' = 'connecting'
   /** What the check has read so far. It is part of any result, including a failure. */
-  readonly #findings: { role?: 'primary' | 'replica'; certificateExpiresAt?: number } = {}
+  readonly #findings: { -readonly [Field in keyof ProbeResult]?: ProbeResult[Field] } = {}
+  #settled: ProbeResult | undefined
 
   constructor(endpoint: Endpoint, onResult: ResultCallback) {
     this.#host = endpoint.host
@@ -87,8 +97,18 @@ export class ProbeConnection implements ProbeAttempt {
     return stream
   }
 
-  setRole(role: 'primary' | 'replica'): void {
-    this.#findings.role = role
+  /** Adds findings to the result. */
+  record({ evidence: source, ...findings }: Findings): void {
+    const evidence = source && readEvidence({ ...this.#findings.evidence, ...source })
+    Object.assign(this.#findings, findings, evidence && { evidence })
+  }
+
+  /** Fixes the result, so that optional queries cannot fail the check by an error or a timeout. */
+  settle(result: ProbeResult): void {
+    if (this.#settled !== undefined || this.#state === 'done') return
+    this.#settled = result
+    const timer = setTimeout(() => this.finish(result), OPTIONAL_MS)
+    this.#socket.once('close', () => clearTimeout(timer))
   }
 
   /** Reports the result and closes the connection at once. */
@@ -96,7 +116,7 @@ export class ProbeConnection implements ProbeAttempt {
     if (this.#state === 'done') return
     this.#state = 'done'
     this.#socket.destroy()
-    this.#onResult({ ...result, ...this.#findings })
+    this.#onResult(this.#complete(result))
   }
 
   fail(error: string): void {
@@ -115,7 +135,7 @@ export class ProbeConnection implements ProbeAttempt {
     socket.once('close', () => clearTimeout(timer))
     if (quit === undefined) socket.end()
     else quit()
-    this.#onResult({ ...result, ...this.#findings })
+    this.#onResult(this.#complete(result))
   }
 
   abort(): ProbeResult {
@@ -123,8 +143,12 @@ export class ProbeConnection implements ProbeAttempt {
     this.#state = 'done'
     this.#socket.destroy()
     return isConnected
-      ? { outcome: 'failed', error: 'no_answer', ...this.#findings }
+      ? this.#complete({ outcome: 'failed', error: 'no_answer' })
       : { outcome: 'silent', error: 'timeout' }
+  }
+
+  #complete(result: ProbeResult): ProbeResult {
+    return { ...(this.#settled ?? result), ...this.#findings }
   }
 
   #watch(socket: Socket): Socket {

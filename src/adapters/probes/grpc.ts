@@ -24,10 +24,14 @@ export function probeGrpc(
   const tls = checker.tls === true ? { ...checker, protocols: ['h2'] } : undefined
   const authority = formatAddress(checker.serverName ?? endpoint.host, endpoint.port)
   const origin = `${tls === undefined ? 'http' : 'https'}://${authority}`
-  return connection.open(tls, () => callCheck(connection, origin, checker.service))
+  return connection.open(tls, () => callCheck(connection, origin, checker))
 }
 
-function callCheck(connection: ProbeConnection, origin: string, service: string): void {
+function callCheck(
+  connection: ProbeConnection,
+  origin: string,
+  { service, authority }: GrpcChecker,
+): void {
   const session = connect(origin, {
     createConnection: () => connection.createStream(RESPONSE_BYTES_MAX),
     settings: { enablePush: false },
@@ -35,6 +39,7 @@ function callCheck(connection: ProbeConnection, origin: string, service: string)
   session.on('error', () => connection.fail('protocol'))
   const call = session.request({
     ':method': 'POST',
+    ...(authority === undefined ? {} : { ':authority': authority }),
     ':path': '/grpc.health.v1.Health/Check',
     'content-type': 'application/grpc',
     'user-agent': 'cairn-check',

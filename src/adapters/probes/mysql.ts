@@ -1,10 +1,20 @@
 import { Socket } from 'node:net'
-import { createConnection, type Connection, type QueryError, type SslOptions } from 'mysql2'
+import { createConnection, type Connection, type SslOptions } from 'mysql2'
 import { PASSED, type ProbeResult } from '../../core/health/check.ts'
 import type { MysqlChecker } from '../../core/registry/checkers/checker.ts'
 import type { ProbeAttempt } from '../../engine/ports.ts'
+import { asObject, asString, isObject } from '../../kernel/json.ts'
 import { ProbeConnection } from './connection.ts'
+import { DeniedQueries } from './denied-queries.ts'
 import type { Endpoint, ResultCallback } from './endpoint.ts'
+import {
+  checkRole,
+  isReadOnly,
+  readProgress,
+  readState,
+  type MysqlSession,
+  type Row,
+} from './mysql-role.ts'
 import { socketErrorResult } from './socket-errors.ts'
 
 /** Maximum bytes read from a database during a check. A longer response fails the check. */
@@ -16,6 +26,30 @@ const RESPONSE_BYTES_MAX = 1_048_576
  */
 const READ_ONLY_QUERY = "show global variables where variable_name='read_only'"
 const READ_ONLY: ProbeResult = { outcome: 'failed', error: 'read_only' }
+const UNSUPPORTED_LOGIN: ProbeResult = { outcome: 'failed', error: 'login_method', denial: 'login' }
+
+const PASSWORD_EXPIRED = 1820
+/** The errors with which a running server refuses a login. `check-failures.ts` describes them. */
+const DENIALS: ReadonlyMap<number, ProbeResult['denial']> = new Map([
+  ...[1040, 1135, 1203, 1226].map((number) => [number, 'connections'] as const),
+  ...[1044, 1045, 1129, 1130, 1251, 1698, PASSWORD_EXPIRED, 1862, 3118, 3159, 3955, 4150, 4151].map(
+    (number) => [number, 'login'] as const,
+  ),
+])
+/** The errors for a missing privilege, table or variable, and for unknown syntax. */
+const QUERY_DENIED: ReadonlySet<number> = new Set([1044, 1045, 1064, 1142, 1143, 1146, 1193, 1227])
+
+/**
+ * Well-formed but wrong replies for the login plugins that checks do not support, by the length of
+ * each reply. A server counts an abandoned login towards `max_connect_errors`, and then blocks
+ * every program on this host. It does not count a wrong password.
+ */
+const WRONG_REPLIES: Readonly<Record<string, readonly number[]>> = {
+  client_ed25519: [64],
+  parsec: [0, 96],
+  mysql_clear_password: [1],
+  dialog: [1],
+}
 
 /**
  * TLS options for MySQL health checks that accept any certificate and the old TLS versions of MySQL
@@ -31,7 +65,7 @@ const ANY_TLS: SslOptions = {
 
 /**
  * Runs a MySQL health check by logging in and executing the checker's query. If `needsRole` is set,
- * the check reads `read_only` first.
+ * the check reads the role first.
  */
 export function probeMysql(
   endpoint: Endpoint,
@@ -50,8 +84,12 @@ export function probeMysql(
   }
   socket.once('data', (greeting: Buffer) => {
     socket.unshift(greeting)
-    const client = logIn(socket, checker, offersTls(greeting))
-    client.on('error', (error) => connection.finish(queryErrorResult(error)))
+    let login: 'running' | 'unsupported' | 'done' = 'running'
+    const client = logIn(socket, checker, offersTls(greeting), () => (login = 'unsupported'))
+    const resultOf = (error: unknown): ProbeResult =>
+      login === 'unsupported' ? UNSUPPORTED_LOGIN : errorResult(error, login === 'done')
+    client.once('connect', () => (login = 'done'))
+    client.on('error', (error) => connection.finish(resultOf(error)))
     socket.once('close', () => client.destroy())
     limitBytes(socket)
     // After the greeting, mysql2 may switch to a TLS stream.
@@ -59,22 +97,39 @@ export function probeMysql(
       const stream: unknown = Reflect.get(client, 'stream')
       if (stream !== socket && stream instanceof Socket) limitBytes(stream)
     })
-    const { command } = checker
-    const queries = needsRole && !isReadOnlyQuery(command) ? [READ_ONLY_QUERY, command] : [command]
-    runQueries(client, queries, connection)
+    const queries = createSession(client, new DeniedQueries(endpoint, checker.user))
+    void runQueries({ connection, checker, ...queries }, needsRole)
+      .catch(resultOf)
+      // Without COM_QUIT, the server logs an aborted connection.
+      .then((result) => connection.end(result, () => client.end(() => {})))
   })
   return connection.open(undefined, () => {})
 }
 
 /**
  * Logs in over an existing socket. The server is untrusted, so code generation and local file
- * requests are disabled.
+ * requests are disabled. Without TLS, `caching_sha2_password` needs the server's RSA key, which is
+ * no less trustworthy than the unverified certificate of a login with TLS.
  */
-function logIn(stream: Socket, { user, password }: MysqlChecker, isTls: boolean): Connection {
+function logIn(
+  stream: Socket,
+  { user, password }: MysqlChecker,
+  isTls: boolean,
+  onUnsupported: () => void,
+): Connection {
   const hardening = { disableEval: true, flags: ['-LOCAL_FILES'] }
   const { remoteAddress: host = '', remotePort: port = 0 } = stream
-  const tls = isTls ? { host, port, ssl: ANY_TLS } : {}
-  return createConnection({ stream, user, password, ...hardening, ...tls })
+  const transport = isTls ? { host, port, ssl: ANY_TLS } : { allowPublicKeyRetrieval: true }
+  const plugins = Object.entries(WRONG_REPLIES).map(([name, lengths]) => {
+    let step = 0
+    const reply = (): Buffer => {
+      onUnsupported()
+      return Buffer.alloc(lengths[step++] ?? 1)
+    }
+    return [name, () => reply] as const
+  })
+  const authPlugins = Object.fromEntries(plugins)
+  return createConnection({ stream, user, password, authPlugins, ...hardening, ...transport })
 }
 
 /**
@@ -95,41 +150,74 @@ function offersTls(greeting: Buffer): boolean {
   return at + 2 <= greeting.length && (greeting.readUInt16LE(at) & CLIENT_SSL) !== 0
 }
 
-/** Runs the queries in order. The last one is the checker's own and decides the result. */
-function runQueries(
+/** Reads the role if the check needs one, and runs the checker's query. */
+async function runQueries(session: MysqlSession, needsRole: boolean): Promise<ProbeResult> {
+  const { connection, checker } = session
+  const needsWritable = checker.command.trim().toLowerCase() === READ_ONLY_QUERY
+  if (!needsRole && !needsWritable) return session.query(checker.command).then(() => PASSED)
+  const state = await readState(session)
+  const result = await checkRole(session, state)
+  if (needsWritable && isReadOnly(state)) return { ...result, ...READ_ONLY }
+  if (result.outcome !== 'passed') return result
+  if (result.role !== undefined) connection.record({ role: result.role })
+  if (!needsWritable) await session.query(checker.command)
+  if (needsRole) await readProgress(session, state)
+  return PASSED
+}
+
+function createSession(
   client: Connection,
-  [sql = '', ...remaining]: readonly string[],
-  connection: ProbeConnection,
-): void {
-  client.query({ sql, rowsAsArray: true }, (error, rows) => {
-    const role = error === null && isReadOnlyQuery(sql) ? readRole(rows) : undefined
-    if (role !== undefined) connection.setRole(role)
-    if (error === null && remaining.length > 0) return runQueries(client, remaining, connection)
-    const result = role === 'replica' ? READ_ONLY : PASSED
-    // Without COM_QUIT, the server logs an aborted connection.
-    connection.end(error === null ? result : queryErrorResult(error), () => client.end(() => {}))
-  })
+  denied: DeniedQueries,
+): Pick<MysqlSession, 'query' | 'queryIfAllowed'> {
+  const query = (sql: string): Promise<readonly Row[]> =>
+    new Promise((resolve, reject) => {
+      client.query({ sql, rowsAsArray: true }, (error, rows, fields) => {
+        if (error === null)
+          resolve(Array.isArray(rows) ? rows.map((row) => toRow(row, fields)) : [])
+        else reject(error)
+      })
+    })
+  const queryIfAllowed = async (sql: string): Promise<readonly Row[] | undefined> => {
+    try {
+      return denied.has(sql) ? undefined : await query(sql)
+    } catch (error) {
+      if (!QUERY_DENIED.has(errorNumberOf(error))) throw error
+      denied.add(sql)
+      return undefined
+    }
+  }
+  return { query, queryIfAllowed }
 }
 
-function isReadOnlyQuery(sql: string): boolean {
-  return sql.trim().toLowerCase() === READ_ONLY_QUERY
+/** The checker's own query may be a procedure call, whose rows and fields have another shape. */
+function toRow(values: unknown, fields: readonly unknown[] = []): Row {
+  const columns: readonly unknown[] = Array.isArray(values) ? values : []
+  return Object.fromEntries(
+    columns.map((value, index) => {
+      return [asString(asObject(fields[index])['name']).toLowerCase(), asString(value)]
+    }),
+  )
 }
 
-/** Returns the role that the rows of the read-only query show, or undefined if there are none. */
-export function readRole(rows: unknown): ProbeResult['role'] {
-  const first: unknown = Array.isArray(rows) ? rows[0] : undefined
-  if (!Array.isArray(first)) return undefined
-  // MariaDB 12 has several read-only values: ON, NO_LOCK and NO_LOCK_NO_ADMIN.
-  return first[1] === 'OFF' ? 'primary' : 'replica'
+/** Returns the number of an error that the server sent, or 0 for any other error. */
+function errorNumberOf(error: unknown): number {
+  const number = isObject(error) ? error['errno'] : undefined
+  return typeof number === 'number' && number >= 1_000 ? number : 0
 }
 
-/**
- * Converts a query error to a check result. Only the MySQL error number is reported, never the
- * message.
- */
-function queryErrorResult(error: Error | QueryError): ProbeResult {
-  const number = 'errno' in error && typeof error.errno === 'number' ? error.errno : 0
-  if (number >= 1_000) return { outcome: 'failed', error: `mysql_${number}` }
+/** Converts an error to a check result. Only the error number is reported, never the message. */
+function errorResult(error: unknown, isLoggedIn: boolean): ProbeResult {
+  const number = errorNumberOf(error)
+  if (number > 0) {
+    // A rejected query of the checker is no rejected login, but an expired password is.
+    const denial = isLoggedIn && number !== PASSWORD_EXPIRED ? undefined : DENIALS.get(number)
+    return { outcome: 'failed', error: `mysql_${number}`, ...(denial && { denial }) }
+  }
+  if (!(error instanceof Error)) return { outcome: 'failed', error: 'protocol' }
+  if (error.message.includes('unknown plugin')) return UNSUPPORTED_LOGIN
   const result = socketErrorResult(error)
-  return result.outcome === 'untried' ? { outcome: 'failed', error: 'no_answer' } : result
+  if (result.outcome !== 'untried') return result
+  if (result.error === 'handshake_ssl_error') return { outcome: 'failed', error: 'tls_handshake' }
+  const isClosed = result.error === 'protocol_connection_lost'
+  return { outcome: 'failed', error: isClosed ? 'reset' : 'protocol' }
 }

@@ -3,7 +3,9 @@ import { PASSED, type ProbeResult } from '../../core/health/check.ts'
 import type { PostgresChecker } from '../../core/registry/checkers/checker.ts'
 import type { ProbeAttempt } from '../../engine/ports.ts'
 import { ProbeConnection } from './connection.ts'
+import { DeniedQueries } from './denied-queries.ts'
 import type { Endpoint, ResultCallback } from './endpoint.ts'
+import { checkRole } from './postgres-role.ts'
 
 /** Maximum bytes read during a check. A login takes less than 1 KiB. */
 const RESPONSE_BYTES_MAX = 65_536
@@ -15,50 +17,92 @@ const DEFAULT_NAME = 'postgres'
 const SSL_REQUEST = Buffer.from('0000000804d2162f', 'hex')
 /** SQLSTATEs that reject the user or the database, after the server accepted the connection. */
 const LOGIN_REJECTED = /^(?:28...|3D000)$/
+/** The SQLSTATE `too_many_connections`, also for the limit of a user or a database. */
+const NO_CONNECTION = '53300'
+/** PgBouncer gives its own errors the SQLSTATE 08P01, so only the message tells them apart. */
+const POOLER_ERRORS: readonly (readonly [message: RegExp, error: string])[] = [
+  [/authentication failed|^no such (?:user|database)|login rejected/, 'pooler_login'],
+  [/^no more connections allowed|too many (?:clients|connections)/, 'pooler_full'],
+  [
+    /server login has been failing|server conn crashed|cannot connect|query_wait/,
+    'pooler_no_server',
+  ],
+]
+
+interface PostgresCheck {
+  readonly endpoint: Endpoint
+  readonly checker: PostgresChecker
+  readonly needsRole: boolean
+  /** Called before the result is reported, if `pg_hba.conf` rejects a connection with TLS. */
+  readonly onTlsRejected?: () => void
+}
 
 /**
  * Runs a PostgreSQL health check. Without a password, a request for one passes the check, as with
  * `pg_isready`. The role is known only after a login. This function negotiates TLS itself, because
- * `pg` has no equivalent of `sslmode=prefer`.
+ * `pg` has no equivalent of `sslmode=prefer`, which also tries again without TLS.
  */
 export function probePostgres(
   endpoint: Endpoint,
   checker: PostgresChecker,
+  needsRole: boolean,
   onResult: ResultCallback,
 ): ProbeAttempt {
+  let isTlsRejected = false
+  const onTlsRejected = (): void => void (isTlsRejected = true)
+  let attempt = connect({ endpoint, checker, needsRole, onTlsRejected }, (result) => {
+    if (!isTlsRejected || checker.tls !== undefined || result.outcome === 'passed') onResult(result)
+    else attempt = connect({ endpoint, checker: { ...checker, tls: false }, needsRole }, onResult)
+  })
+  return { abort: () => attempt.abort() }
+}
+
+function connect(check: PostgresCheck, onResult: ResultCallback): ProbeAttempt {
+  const { endpoint, checker } = check
   const connection = new ProbeConnection(endpoint, onResult)
   return connection.open(undefined, () => {
-    if (checker.tls === false) return logIn(connection, checker, false)
+    if (checker.tls === false) return logIn(connection, check, false)
     connection.socket.once('data', (reply: Buffer) => {
       // Bytes after the `S` would not be protected by TLS.
       const answer = reply.toString('latin1', 0, 2)
-      if (answer === 'S') connection.startTls(checker, () => logIn(connection, checker, true))
+      if (answer === 'S') connection.startTls(checker, () => logIn(connection, check, true))
+      else if (answer.startsWith('E')) connection.fail(earlyError(reply.toString('latin1')))
       else if (answer !== 'N') connection.fail('protocol')
       else if (checker.tls === true) connection.fail('tls_unavailable')
-      else logIn(connection, checker, false)
+      else logIn(connection, check, false)
     })
     connection.socket.write(SSL_REQUEST)
   })
 }
 
-function logIn(connection: ProbeConnection, checker: PostgresChecker, isEncrypted: boolean): void {
+/** Returns the code for an error message that arrives in place of the answer about TLS. */
+function earlyError(reply: string): string {
+  return (
+    poolerError(
+      reply
+        .split('\0')
+        .find((field) => field.startsWith('M'))
+        ?.slice(1),
+    ) ?? 'protocol'
+  )
+}
+
+function logIn(connection: ProbeConnection, check: PostgresCheck, isEncrypted: boolean): void {
+  const { endpoint, checker, needsRole } = check
   const client = createClient(connection, checker)
-  const onError = (error: unknown): void => connection.end(errorResult(error, checker))
+  const onError = (error: unknown): void => {
+    const isByHba = error instanceof DatabaseError && error.routine === 'ClientAuthentication'
+    if (isEncrypted && isByHba) check.onTlsRejected?.()
+    connection.end(errorResult(error, checker))
+  }
   client.on('error', onError)
   restrictAuthentication(client, connection, checker.password, isEncrypted)
-  let standby: unknown
-  client.connection.on('parameterStatus', (status: Readonly<Record<string, unknown>>) => {
-    if (status['parameterName'] === 'in_hot_standby') standby = status['parameterValue']
-  })
-  const readRole = async (): Promise<void> => {
-    await client.connect()
-    // Servers before version 14 do not report `in_hot_standby`.
-    standby ??= await queryRecovery(client)
-    if (standby !== 'on' && standby !== 'off') return connection.fail('protocol')
-    connection.setRole(standby === 'on' ? 'replica' : 'primary')
-    connection.end(PASSED, () => client.end(() => {}))
-  }
-  readRole().catch(onError)
+  const denied = new DeniedQueries(endpoint, checker.user)
+  client
+    .connect()
+    .then(() => checkRole({ client, connection, checker, denied }, needsRole))
+    .then((result) => connection.end(result, () => client.end(() => {})))
+    .catch(onError)
 }
 
 /**
@@ -106,19 +150,24 @@ function restrictAuthentication(
   }
 }
 
-async function queryRecovery(client: Client): Promise<unknown> {
-  const text = "select case when pg_is_in_recovery() then 'on' else 'off' end"
-  const { rows } = await client.query<unknown[]>({ text, rowMode: 'array' })
-  return rows[0]?.[0]
-}
-
 /** Converts an error to a check result. Only the SQLSTATE is reported, never the message. */
 function errorResult(error: unknown, { user, password, database }: PostgresChecker): ProbeResult {
   if (!(error instanceof DatabaseError)) {
     const isScram = error instanceof Error && error.message.startsWith('SASL')
     return { outcome: 'failed', error: isScram ? 'authentication' : 'protocol' }
   }
-  const { code = '' } = error
-  if (user + password + database === '' && LOGIN_REJECTED.test(code)) return PASSED
-  return { outcome: 'failed', error: /^[\dA-Z]{5}$/.test(code) ? `postgres_${code}` : 'protocol' }
+  const { code = '', routine, message } = error
+  // PostgreSQL names the routine of every error. A pooler does not, even if it copies the SQLSTATE.
+  const isFromDatabase = routine !== undefined
+  const isRejected = LOGIN_REJECTED.test(code)
+  const denial = isRejected ? 'login' : code === NO_CONNECTION ? 'connections' : undefined
+  const fields = isFromDatabase && denial !== undefined ? ({ denial } as const) : {}
+  if (user + password + database === '' && isRejected) return { ...PASSED, ...fields }
+  const ofPooler = isFromDatabase || code !== '08P01' ? undefined : poolerError(message)
+  const cause = ofPooler ?? (/^[\dA-Z]{5}$/.test(code) ? `postgres_${code}` : 'protocol')
+  return { outcome: 'failed', error: cause, ...fields }
+}
+
+function poolerError(message: string = ''): string | undefined {
+  return POOLER_ERRORS.find(([pattern]) => pattern.test(message))?.[1]
 }

@@ -2,27 +2,37 @@ import { PASSED, type ProbeResult } from '../../core/health/check.ts'
 import type { RedisChecker } from '../../core/registry/checkers/checker.ts'
 import type { ProbeAttempt } from '../../engine/ports.ts'
 import { ProbeConnection } from './connection.ts'
+import { DeniedQueries } from './denied-queries.ts'
 import type { Endpoint, ResultCallback } from './endpoint.ts'
+import { singleStream } from './log-positions.ts'
+import { encodeCommand, parseReplies, type Reply } from './redis-replies.ts'
 
-/** Maximum bytes read during a check. A primary's reply to ROLE has about 50 bytes per replica. */
+/** Maximum bytes read during a check. ROLE and INFO have about 130 bytes per replica. */
 const RESPONSE_BYTES_MAX = 16_384
+const INFO = 'INFO'
 
-/** Maps the prefix of an error reply to an error code. */
-const ERRORS: ReadonlyMap<string, string> = new Map([
-  ['-NOAUTH', 'authentication'],
-  ['-WRONGPASS', 'authentication'],
-  ['-DENIED', 'authentication'],
-  ['-NOPERM', 'no_permission'],
-  ['-LOADING', 'loading'],
-  ['-MASTERDOWN', 'replica_disconnected'],
-])
+const REJECTED_LOGIN: ProbeResult = { ...failure('authentication'), denial: 'login' }
+const NO_CONNECTION: ProbeResult = { ...failure('too_many_connections'), denial: 'connections' }
 
-/** The index of the link state among the lines of a replica's reply to ROLE. */
-const LINK_STATE_LINE = 7
+/** Maps the start of an error reply to a result. */
+const ERRORS: readonly (readonly [RegExp, ProbeResult])[] = [
+  [/^-(?:NOAUTH|WRONGPASS|DENIED)/, REJECTED_LOGIN],
+  [/^-ERR max number of clients/, NO_CONNECTION],
+  [/^-NOPERM/, { ...failure('no_permission'), denial: 'login' }],
+  [/^-LOADING/, failure('loading')],
+  [/^-MASTERDOWN/, failure('replica_disconnected')],
+]
+
+interface RedisCheck {
+  readonly connection: ProbeConnection
+  readonly checker: RedisChecker
+  readonly needsRole: boolean
+}
 
 /**
  * Runs a Redis health check with AUTH, PING and ROLE. PING is needed because ROLE also succeeds
  * while the server loads its data. ROLE may be forbidden or disabled unless `needsRole` is set.
+ * INFO only supplies evidence, and may always be forbidden.
  */
 export function probeRedis(
   endpoint: Endpoint,
@@ -35,60 +45,79 @@ export function probeRedis(
   const hasLogin = user !== '' || password !== ''
   const commands = [...(hasLogin ? [login] : []), ['PING'], ['ROLE']]
   const connection = new ProbeConnection(endpoint, onResult)
+  const denied = new DeniedQueries(endpoint, user)
   return connection.open(checker.tls === true ? checker : undefined, () => {
-    const lines: string[] = []
-    let partial = ''
+    let text = hasLogin ? '' : '+OK\r\n'
+    let hasSentInfo = false
     connection.read(RESPONSE_BYTES_MAX, (chunk) => {
-      const received = (partial + chunk.toString('latin1')).split('\r\n')
-      partial = received.pop() ?? ''
-      lines.push(...received)
-      const result = evaluateReplies(lines, hasLogin, needsRole)
-      if (result !== undefined) connection.end(result)
+      text += chunk.toString('latin1')
+      const replies = parseReplies(text)
+      const result = evaluateReplies({ connection, checker, needsRole }, replies)
+      if (result === undefined) return
+      const info = replies[3]
+      if (info !== undefined) {
+        if (isError(info)) denied.add(INFO)
+        const systemId = /^master_replid:(\w+)/m.exec(String(info))?.[1]
+        connection.record({ evidence: { systemId } })
+        connection.end(result)
+      } else if (!needsRole || result.outcome !== 'passed' || denied.has(INFO)) {
+        connection.end(result)
+      } else if (!hasSentInfo) {
+        hasSentInfo = true
+        connection.settle(result)
+        connection.socket.write(encodeCommand([INFO, 'replication']))
+      }
     })
     connection.socket.write(commands.map(encodeCommand).join(''))
   })
 }
 
-/** Encodes a command as an array of bulk strings, so that no argument can start another one. */
-function encodeCommand(args: readonly string[]): string {
-  const strings = args.map((arg) => `$${Buffer.byteLength(arg)}\r\n${arg}\r\n`)
-  return `*${args.length}\r\n${strings.join('')}`
-}
-
-/** Returns the result of the check, or undefined if more lines are needed. */
+/** Returns the result of the check, or undefined if more replies are needed. */
 function evaluateReplies(
-  lines: readonly string[],
-  hasLogin: boolean,
-  needsRole: boolean,
+  check: RedisCheck,
+  [login, ping, role]: readonly Reply[],
 ): ProbeResult | undefined {
-  const [login, ping, ...roleLines] = hasLogin ? lines : ['+OK', ...lines]
   if (login === undefined) return undefined
-  if (login !== '+OK') return failure(login.startsWith('-') ? 'authentication' : 'protocol')
+  if (login !== '+OK')
+    return isError(login) ? errorResult(login, REJECTED_LOGIN) : failure('protocol')
   if (ping === undefined) return undefined
-  if (ping !== '+PONG' && !ping.startsWith('-')) return failure('protocol')
-  const pingFailure = ping === '+PONG' ? undefined : errorReplyResult(ping)
+  if (ping !== '+PONG' && !isError(ping)) return failure('protocol')
+  const pingFailure = ping === '+PONG' ? undefined : errorResult(ping)
   // A server that rejects a connection closes it after one error reply.
-  if (/^-(?:DENIED|ERR)/.test(ping)) return pingFailure
-  const result = evaluateRole(roleLines, needsRole)
-  return result && { ...result, ...pingFailure }
-}
-
-function evaluateRole(lines: readonly string[], needsRole: boolean): ProbeResult | undefined {
-  const [head, , role] = lines
-  if (head === undefined) return undefined
-  if (head.startsWith('-')) return needsRole ? errorReplyResult(head) : PASSED
-  if (!/^\*[2-9]$/.test(head)) return failure('protocol')
+  if (/^-(?:DENIED|ERR)/.test(String(ping))) return pingFailure
   if (role === undefined) return undefined
-  if (role === 'master') return { ...PASSED, role: 'primary' }
-  if (role === 'sentinel') return PASSED
-  if (role !== 'slave') return failure('protocol')
-  const link = lines[LINK_STATE_LINE]
-  if (link === undefined) return undefined
-  return { ...(link === 'connected' ? PASSED : failure('replica_disconnected')), role: 'replica' }
+  const result = evaluateRole(check, role)
+  if (pingFailure === undefined) return result
+  // An account that may read the role has not been rejected.
+  return result.role === undefined
+    ? pingFailure
+    : { ...failure(pingFailure.error), role: result.role }
 }
 
-function errorReplyResult(line: string): ProbeResult {
-  return failure(ERRORS.get(line.split(' ', 1)[0] ?? '') ?? 'redis_error')
+function evaluateRole({ connection, checker, needsRole }: RedisCheck, reply: Reply): ProbeResult {
+  if (isError(reply)) return needsRole ? errorResult(reply) : PASSED
+  if (typeof reply === 'string') return failure('protocol')
+  const [role, written, , link, applied] = reply
+  if (role === 'sentinel') return PASSED
+  if (role !== 'master' && role !== 'slave') return failure('protocol')
+  const offset = Number(String(role === 'master' ? written : applied).slice(1))
+  const isConnected = role === 'master' ? undefined : link === 'connected'
+  if (needsRole) {
+    const replication = { position: singleStream(offset), isConnected }
+    connection.record({ evidence: { position: offset }, replication })
+  }
+  if (role === 'master') return { ...PASSED, role: 'primary' }
+  // With `max_lag`, a lost connection counts only while the service has a primary.
+  const isPassed = isConnected === true || (needsRole && checker.maxLagMs !== undefined)
+  return { ...(isPassed ? PASSED : failure('replica_disconnected')), role: 'replica' }
+}
+
+function isError(reply: Reply): boolean {
+  return typeof reply === 'string' && reply.startsWith('-')
+}
+
+function errorResult(reply: Reply, otherwise: ProbeResult = failure('redis_error')): ProbeResult {
+  return ERRORS.find(([start]) => start.test(String(reply)))?.[1] ?? otherwise
 }
 
 function failure(error: string): ProbeResult {

@@ -6,7 +6,7 @@ import type { Endpoint, ResultCallback } from './endpoint.ts'
 
 export interface ThreadCheck {
   readonly endpoint: Endpoint
-  readonly checker: Checker<'HTTPS' | 'GRPC' | 'MYSQL' | 'POSTGRES' | 'REDIS'>
+  readonly checker: Checker<'HTTPS' | 'GRPC' | 'MYSQL' | 'POSTGRES' | 'REDIS' | 'PATRONI'>
   readonly needsRole: boolean
 }
 
@@ -50,6 +50,7 @@ const MODULES = {
   MYSQL: lazy(() => import('./mysql.ts')),
   POSTGRES: lazy(() => import('./postgres.ts')),
   REDIS: lazy(() => import('./redis.ts')),
+  PATRONI: lazy(() => import('./patroni.ts')),
 }
 
 /** Loads the code for a check's type, and returns a function that starts the check. */
@@ -59,7 +60,10 @@ async function prepare(check: ThreadCheck): Promise<(onResult: ResultCallback) =
     return (await MODULES.HTTPS()).probeHttp.bind(null, endpoint, checker)
   if (checker.type === 'GRPC') return (await MODULES.GRPC()).probeGrpc.bind(null, endpoint, checker)
   if (checker.type === 'POSTGRES') {
-    return (await MODULES.POSTGRES()).probePostgres.bind(null, endpoint, checker)
+    return (await MODULES.POSTGRES()).probePostgres.bind(null, endpoint, checker, needsRole)
+  }
+  if (checker.type === 'PATRONI') {
+    return (await MODULES.PATRONI()).probePatroni.bind(null, endpoint, checker)
   }
   if (checker.type === 'MYSQL') {
     return (await MODULES.MYSQL()).probeMysql.bind(null, endpoint, checker, needsRole)

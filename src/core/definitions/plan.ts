@@ -104,7 +104,9 @@ class Planner {
     const pruned = this.#prunePolicy(declared, removals.length)
     if (declared.metadata !== before.metadata) validateMetadata(pruned.metadata, limits)
     if (definition !== undefined && usesRoles(pruned) && !hasRoleCheck(pruned)) {
-      this.#notes.push('routing by role returns nothing without a postgres, mysql or redis check')
+      this.#notes.push(
+        'routing by role returns nothing without a postgres, mysql, redis or patroni check',
+      )
     }
     if (this.#differences.length === 0 && pruned !== before) {
       const action = definition === undefined ? 'remove' : 'change'

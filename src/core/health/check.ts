@@ -41,6 +41,20 @@ const TIMEOUTS_MS: Readonly<Record<CheckedType, number>> = {
   MYSQL: 1_500,
   POSTGRES: 1_500,
   REDIS: 1_500,
+  PATRONI: 1_500,
+}
+
+/**
+ * A position in a database's log, as a counter for each stream. PostgreSQL and Redis have one
+ * stream. MySQL has one for each source of transactions, and MariaDB one for each domain.
+ */
+export type LogPosition = Readonly<Record<string, number>>
+
+export interface Replication {
+  /** How far a primary has written, or how far a replica has applied the log. */
+  readonly position?: LogPosition | undefined
+  /** Whether a replica receives the log. Undefined if the check cannot tell. */
+  readonly isConnected?: boolean | undefined
 }
 
 /** The result of one health check. */
@@ -65,6 +79,8 @@ export interface ProbeResult {
   readonly isManaged?: true
   /** Present only under a role route, and only as far as the check's account may read it. */
   readonly evidence?: Evidence
+  /** Present only under a role route, and only as far as the check's account may read it. */
+  readonly replication?: Replication
   /** Wall-clock time in ms at which the instance's TLS certificate expires. */
   readonly certificateExpiresAt?: number
 }

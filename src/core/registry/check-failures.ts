@@ -24,6 +24,15 @@ const FAILURE_TEXTS: ReadonlyMap<string, string> = new Map([
   ['loading', 'database is loading'],
   ['replica_disconnected', 'replica not connected to its primary'],
   ['no_quorum', 'database node has no quorum'],
+  ['no_leader_lock', 'primary without the Patroni leader lock'],
+  ['not_running', 'Patroni reports that PostgreSQL is not running'],
+  ['no_load_balance', 'replica has the Patroni tag noloadbalance'],
+  ['replica_lagging', 'replica lags by more than max_lag'],
+  ['too_many_connections', 'no free connection'],
+  ['login_method', 'login plugin not supported'],
+  ['pooler_login', 'connection pooler rejected the login'],
+  ['pooler_full', 'connection pooler has no free connection'],
+  ['pooler_no_server', 'connection pooler cannot reach the database'],
   ['redis_error', 'Redis error'],
 ])
 
@@ -35,12 +44,42 @@ const NUMBERED_FAILURES: readonly (readonly [pattern: RegExp, label: string])[] 
   [/^postgres_([\dA-Z]{5})$/i, 'PostgreSQL error'],
 ]
 
+/** The meanings of the database errors that checks commonly meet, each with its codes. */
+export const DATABASE_ERRORS: readonly (readonly [meaning: string, ...codes: string[]])[] = [
+  ['wrong user or password', 'postgres_28P01', 'mysql_1045', 'mysql_1698'],
+  ['login not allowed for this user or host', 'postgres_28000', 'mysql_1130'],
+  ['database does not exist', 'postgres_3D000', 'mysql_1049'],
+  ['permission denied', 'postgres_42501', 'mysql_1044', 'mysql_1142', 'mysql_1227'],
+  ['no free connection', 'postgres_53300', 'mysql_1040', 'mysql_1135', 'mysql_1203'],
+  ['account has reached a resource limit', 'mysql_1226'],
+  [
+    'starting, stopping or recovering',
+    'postgres_57P01',
+    'postgres_57P02',
+    'postgres_57P03',
+    'mysql_1053',
+  ],
+  ['out of memory', 'postgres_53200', 'mysql_1041'],
+  ['protocol violation or error of a pooler', 'postgres_08P01'],
+  ['node not ready for queries', 'mysql_1047'],
+  ['syntax error in the query', 'mysql_1064'],
+  ['table does not exist', 'mysql_1146'],
+  ['blocked after too many errors', 'mysql_1129', 'mysql_3955', 'mysql_4150'],
+  ['login plugin not supported', 'mysql_1251', 'mysql_1524'],
+  ['password expired', 'mysql_1820', 'mysql_1862'],
+  ['server is in offline mode', 'mysql_3032'],
+  ['account locked', 'mysql_3118', 'mysql_4151'],
+  ['server requires TLS', 'mysql_3159'],
+]
+
 /** Describes a cause, such as `HTTP 503` for `status_503`. Returns undefined if it is unknown. */
 export function describeFailure(code: string | undefined): string | undefined {
   if (code === undefined) return undefined
   for (const [pattern, label] of NUMBERED_FAILURES) {
     const number = pattern.exec(code)?.[1]
-    if (number !== undefined) return `${label} ${number.toUpperCase()}`
+    if (number === undefined) continue
+    const meaning = DATABASE_ERRORS.find((row) => row.includes(code))?.[0]
+    return `${label} ${number.toUpperCase()}${meaning === undefined ? '' : `: ${meaning}`}`
   }
   return FAILURE_TEXTS.get(code)
 }

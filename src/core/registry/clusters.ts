@@ -81,6 +81,7 @@ const ROLE_CHECK_TYPES: ReadonlySet<Checker['type'] | undefined> = new Set([
   'POSTGRES',
   'MYSQL',
   'REDIS',
+  'PATRONI',
 ])
 
 /** Returns true if the service or one of its clusters has a check that can read database roles. */

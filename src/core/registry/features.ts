@@ -1,5 +1,5 @@
 import type { AppliedChange } from './changes.ts'
-import { isSameChecker, type Checker } from './checkers/checker.ts'
+import { isSameChecker, maxLagOf, type Checker } from './checkers/checker.ts'
 import { isExtended } from './checkers/stored-checker.ts'
 import { NO_METADATA, type Metadata } from './instance.ts'
 import { isRoutingKey, STANDBY_KEY } from './routing.ts'
@@ -84,6 +84,10 @@ function keyFeature(key: string): Feature {
 }
 
 function checkFeatures(checker: Checker): readonly Feature[] {
+  const level = LEVELS.V0_4
+  if (checker.type === 'PATRONI') return [{ description: 'a patroni check', level }]
+  if (maxLagOf(checker) !== undefined) return [{ description: 'the check option max_lag', level }]
+  if ('authority' in checker) return [{ description: 'the check option authority', level }]
   const { intervalMs, timeoutMs, rise, fall, port } = checker
   const hasOptions = (intervalMs ?? timeoutMs ?? rise ?? fall ?? port) !== undefined
   if (!isExtended(checker) && !hasOptions) return []

@@ -23,6 +23,7 @@ import { serviceId, type ServiceRef } from '../../core/registry/state.ts'
 import { CheckLateness } from './check-lateness.ts'
 import { CheckCounts, type CheckDelayHistogram } from './check-metrics.ts'
 import { CheckTargets, type UnverifiedPredicate, type ProbeTarget } from './check-targets.ts'
+import { LagTracker } from './lag-tracker.ts'
 import type { Registry } from '../registry.ts'
 import type { ProbeAttempt, EnginePorts } from '../ports.ts'
 import { SingleCheck, untriedResult } from './single-check.ts'
@@ -122,6 +123,7 @@ export class ProbeDriver implements Disposable {
   readonly #reach = new HostReachability()
   readonly #counts = new CheckCounts()
   readonly #targets: CheckTargets
+  readonly #lag: LagTracker
   readonly #running = new Map<ProbeTarget, RunningCheck>()
   /** The running tests of unsaved checks. */
   readonly #tests = new Set<SingleCheck>()
@@ -162,6 +164,7 @@ export class ProbeDriver implements Disposable {
       const delayMs = isPending ? 0 : firstCheckDelay(target.check, isChanged, rng)
       this.#schedule.addAt(target, clock.now() + delayMs)
     })
+    this.#lag = new LagTracker(registry, this.#targets)
     registry.onCommit(() => this.#arm())
   }
 
@@ -383,9 +386,10 @@ export class ProbeDriver implements Disposable {
     }
   }
 
-  #onResult({ target, startedAt, at }: RunningCheck, result: ProbeResult): void {
+  #onResult({ target, startedAt, at }: RunningCheck, found: ProbeResult): void {
     this.#release(target)
     const now = this.#deps.clock.now()
+    const result = this.#lag.judge(target, found, startedAt, now)
     this.#counts.add(target.check.checker.type, result)
     if (target.isCancelled) return
     target.log.add({ ...result, at, tookMs: Math.round(now - startedAt) })

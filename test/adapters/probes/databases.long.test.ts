@@ -42,12 +42,16 @@ test.skipIf(!HAS_POSTGRES)(
     expect(await checkPostgres(primary.port, { user: 'cleartext' })).toBe(
       'failed cleartext_password',
     )
-    expect(await checkPostgres(primary.port, { database: 'none' })).toBe('failed postgres_3D000')
+    expect(await checkPostgres(primary.port, { database: 'none' })).toBe(
+      'failed postgres_3D000 login',
+    )
     await eventually(() => expect(primary.log).toContain('database "none" does not exist'))
     expect(primary.log.split('ready to accept connections\n')[1]).toMatch(
       /^(?:.*(?:checkpoint|"none").*\n)+$/,
     )
-    expect(await checkPostgres(primary.port, { password: 'wrong' })).toBe('failed postgres_28P01')
+    expect(await checkPostgres(primary.port, { password: 'wrong' })).toBe(
+      'failed postgres_28P01 login',
+    )
     await primary.kill()
     expect(await checkPostgres(primary.port)).toBe('failed refused')
     await replica.promote()
@@ -76,13 +80,15 @@ test.skipIf(!HAS_REDIS)(
     const login = { user: 'check', password: 'ü "a"\r\nSHUTDOWN' }
     await primary.run('ACL', 'SETUSER', 'check', 'on', `>${login.password}`, '+ping')
     expect(await checkRedis(primary.port, login, false)).toBe('passed')
-    expect(await checkRedis(primary.port, login)).toBe('failed no_permission')
+    expect(await checkRedis(primary.port, login)).toBe('failed no_permission login')
     await primary.run('ACL', 'SETUSER', 'check', '+role')
     await primary.run('CONFIG', 'SET', 'requirepass', 'secret')
     expect(await checkRedis(primary.port, login)).toBe('passed primary')
     expect(await checkRedis(primary.port, { password: 'secret' })).toBe('passed primary')
-    expect(await checkRedis(primary.port, { password: 'wrong' })).toBe('failed authentication')
-    expect(await checkRedis(primary.port)).toBe('failed authentication')
+    expect(await checkRedis(primary.port, { password: 'wrong' })).toBe(
+      'failed authentication login',
+    )
+    expect(await checkRedis(primary.port)).toBe('failed authentication login')
     await primary.kill()
     await eventually(async () => {
       expect(await checkRedis(replica.port)).toBe('failed replica_disconnected replica')
@@ -115,7 +121,7 @@ test.skipIf(!HAS_MARIADB)(
     expect(await checkMysql(port, 'select 1', true)).toBe('passed primary')
     await expectNoAbortedConnections(database)
     const wrong = { ...LOGIN, password: 'wrong' }
-    expect(await checkMysql(port, 'select 1', false, wrong)).toBe('failed mysql_1045')
+    expect(await checkMysql(port, 'select 1', false, wrong)).toBe('failed mysql_1045 login')
     // An oversized result is not read completely.
     expect(await checkMysql(port, "select repeat('x', 5000000)")).toBe('failed too_long')
     await database.stop()
@@ -124,7 +130,7 @@ test.skipIf(!HAS_MARIADB)(
     await database.startWithTls()
     expect(await checkMysql(port, IS_PRIMARY)).toBe('passed primary')
     await expectNoAbortedConnections(database)
-    expect(await checkMysql(port, 'select 1', false, wrong)).toBe('failed mysql_1045')
+    expect(await checkMysql(port, 'select 1', false, wrong)).toBe('failed mysql_1045 login')
     expect(await checkMysql(port, "select repeat('x', 5000000)")).toBe('failed too_long')
   },
 )

@@ -1,6 +1,6 @@
 import { createServer, type Socket } from 'node:net'
 import { describe, expect, test, vi } from 'vitest'
-import { readRole } from '../../../src/adapters/probes/mysql.ts'
+import { checkRole } from '../../../src/adapters/probes/mysql-role.ts'
 import { ProbeThread } from '../../../src/adapters/probes/probe-thread.ts'
 import type { PostgresChecker } from '../../../src/core/registry/checkers/checker.ts'
 import { eventually } from '../../support/eventually.ts'
@@ -36,7 +36,8 @@ function message(type: string, body: string): string {
 describe('PostgreSQL', () => {
   const CHECKER: PostgresChecker = { type: 'POSTGRES', user: 'u', password: 'secret', database: '' }
   const auth = (code: number, data = ''): string => message('R', int32(code) + data)
-  const error = (code: string): string => message('E', `SFATAL\0C${code}\0Mtext\0\0`)
+  const error = (code: string, fields = ''): string =>
+    message('E', `SFATAL\0C${code}\0Mtext\0${fields}\0`)
   const READY = message('Z', 'I')
   const LOGGED_IN = auth(0) + message('S', 'in_hot_standby\0off\0') + READY
   const SCRAM = auth(10, 'SCRAM-SHA-256\0\0')
@@ -44,14 +45,27 @@ describe('PostgreSQL', () => {
     return (request) =>
       auth(11, `r=${request.split('r=')[1]}x,s=c2FsdA==,i=${rounds}`).repeat(times)
   }
-  const RECOVERY_ROW =
-    message('T', `\0\x01case\0${int32(0)}\0\0${int32(25)}\0\0${int32(0)}\0\0`) +
-    message('D', `\0\x01${int32(2)}on`) +
-    message('C', 'SELECT 1\0')
+  /** The response to a query whose one row has a boolean and then texts. */
+  const row = (...values: readonly string[]): string => {
+    const count = int32(values.length).slice(2)
+    const columns = values.map(
+      (_, i) => `c\0${int32(0)}\0\0${int32(i ? 25 : 16)}\0\0${int32(0)}\0\0`,
+    )
+    const data = values.map((value) => int32(value.length) + value)
+    const rows = message('T', count + columns.join('')) + message('D', count + data.join(''))
+    return rows + message('C', 'SELECT 1\0') + READY
+  }
 
   test.each<[string, readonly Reply[], string]>([
-    ['reports its role at login', ['N', LOGGED_IN], 'passed primary'],
-    ['is older than version 14', ['N', auth(0) + READY, RECOVERY_ROW + READY], 'passed replica'],
+    ['is not in recovery', ['N', LOGGED_IN, row('f')], 'passed primary'],
+    ['repeats an old role at login', ['N', LOGGED_IN, row('t')], 'passed replica'],
+    [
+      'rejects the password',
+      ['N', error('28P01', 'Rauth_failed\0')],
+      'failed postgres_28P01 login',
+    ],
+    ['is full', ['N', error('53300', 'RInitProcess\0')], 'failed postgres_53300 connections'],
+    ['is a pooler that copies an SQLSTATE', ['N', error('53300')], 'failed postgres_53300'],
     ['is starting up', ['N', error('57P03')], 'failed postgres_57P03'],
     [
       'rejects the user after AuthenticationOk',
@@ -63,7 +77,7 @@ describe('PostgreSQL', () => {
     ['sends plain text after accepting TLS', [`S${LOGGED_IN}`], 'failed protocol'],
     ['accepts TLS but does not use it', ['S', LOGGED_IN], 'failed tls_handshake'],
     ['makes the parser throw', ['N', auth(99)], 'failed protocol'],
-    ['sends a row without a query', ['N', RECOVERY_ROW], 'failed protocol'],
+    ['sends a row without a query', ['N', row('t')], 'failed protocol'],
     [
       'sends an endless message',
       ['N', `S${int32(2 ** 30)}${'x'.repeat(200_000)}`],
@@ -78,6 +92,15 @@ describe('PostgreSQL', () => {
   ])('a server that %s', async (_, replies, expected) => {
     const { port } = await startMock(...replies)
     expect(summarize(await runCheck(port, CHECKER))).toBe(expected)
+  })
+
+  test.each([
+    ['is denied', [error('42501') + READY, error('42501') + READY]],
+    ['hangs', []],
+    ['breaks the protocol', [auth(99)]],
+  ])('a primary passes although the query for its evidence %s', async (_, replies) => {
+    const { port } = await startMock('N', LOGGED_IN, row('f', 'off'), ...replies)
+    expect(summarize(await runCheck(port, CHECKER, { reportsRole: true }))).toBe('passed primary')
   })
 
   test('a cleartext password is never sent without TLS', async () => {
@@ -98,7 +121,7 @@ describe('PostgreSQL', () => {
   test('PG* environment variables have no effect', async ({ onTestFinished }) => {
     onTestFinished(() => void vi.unstubAllEnvs())
     for (const name of ['PGOPTIONS', 'PGREPLICATION', 'PGPASSWORD']) vi.stubEnv(name, 'inherited')
-    const { port, received } = await startMock('N', LOGGED_IN)
+    const { port, received } = await startMock('N', LOGGED_IN, row('f'))
     const check = { endpoint: loopbackEndpoint(port), checker: CHECKER, needsRole: false }
     await new Promise((resolve) => void new ProbeThread('test').probe(check, resolve))
     expect(await received).toContain('cairn-check')
@@ -123,7 +146,7 @@ describe('PostgreSQL', () => {
   })
 
   test('preparing a thread waits for its worker, once for each type of check', async () => {
-    const { port } = await startMock('N', LOGGED_IN)
+    const { port } = await startMock('N', LOGGED_IN, row('f'))
     const thread = new ProbeThread('prepared')
     const preparation = thread.prepare('POSTGRES')
     expect(thread.prepare('POSTGRES')).toBe(preparation)
@@ -151,13 +174,28 @@ describe('Redis', () => {
     ['is loading', `-LOADING text\r\n${MASTER}`, 'failed loading primary'],
     ['is a sentinel', '+PONG\r\n*2\r\n$8\r\nsentinel\r\n*0\r\n', 'passed'],
     ['has disabled ROLE', '+PONG\r\n-ERR unknown command\r\n', 'passed'],
-    ['has too many clients', '-ERR max number of clients reached\r\n', 'failed redis_error'],
-    ['reports an unknown role', '+PONG\r\n*3\r\n$1\r\nx\r\n', 'failed protocol'],
+    [
+      'has too many clients',
+      '-ERR max number of clients reached\r\n',
+      'failed too_many_connections connections',
+    ],
+    ['wants a login', '-NOAUTH text\r\n-NOAUTH text\r\n', 'failed authentication login'],
+    ['nests arrays without end', `+PONG\r\n${'*1\r\n'.repeat(999)}`, 'failed protocol'],
+    ['reports an unknown role', '+PONG\r\n*1\r\n$1\r\nx\r\n', 'failed protocol'],
     ['responds with HTTP', 'HTTP/1.1 400 Bad Request\r\n\r\n', 'failed protocol'],
     ['sends an endless line', 'x'.repeat(100_000), 'failed too_long'],
   ])('a server that %s', async (_, reply, expected) => {
     const { port } = await startMock(reply)
     expect(summarize(await runCheck(port, CHECKER))).toBe(expected)
+  })
+
+  test('a denied INFO is not repeated with the next check', async () => {
+    const { port } = await startMock(`+PONG\r\n${MASTER}`, () => `-NOPERM ${++denials}\r\n`)
+    let denials = 0
+    for (const _ of [1, 2]) {
+      expect(summarize(await runCheck(port, CHECKER, { reportsRole: true }))).toBe('passed primary')
+    }
+    expect(denials).toBe(1)
   })
 
   test('a line break in the password does not start a command', async () => {
@@ -168,13 +206,29 @@ describe('Redis', () => {
 })
 
 describe('MySQL', () => {
-  test.each([
-    ['OFF', 'primary'],
-    ['ON', 'replica'],
-    ['NO_LOCK', 'replica'],
-    ['NO_LOCK_NO_ADMIN', 'replica'],
-  ])('a database whose read_only is %s, as in MariaDB 12, is a %s', (value, expected) => {
-    expect(readRole([['read_only', value]])).toBe(expected)
+  const GROUP = { group_replication_group_name: 'g', server_uuid: '0' }
+
+  test.each<[Record<string, string>, string | undefined, string]>([
+    [{}, undefined, 'passed primary'],
+    [{ read_only: 'ON' }, undefined, 'passed replica'],
+    [{ read_only: 'NO_LOCK_NO_ADMIN' }, undefined, 'passed replica'],
+    [{ super_read_only: 'ON' }, undefined, 'passed replica'],
+    [{ innodb_read_only: 'ON' }, undefined, 'passed replica'],
+    [{ transaction_read_only: 'ON' }, undefined, 'failed read_only'],
+    [{ wsrep_cluster_status: 'non-Primary' }, undefined, 'failed no_quorum'],
+    [{ wsrep_cluster_status: 'Primary', wsrep_ready: 'OFF' }, undefined, 'failed loading'],
+    [GROUP, undefined, 'passed primary'],
+    [GROUP, 'OFFLINE', 'passed primary'],
+    [GROUP, 'ONLINE RECOVERING UNREACHABLE', 'passed primary'],
+    [GROUP, 'ONLINE UNREACHABLE', 'failed no_quorum'],
+    [{ ...GROUP, read_only: 'ON' }, 'ERROR', 'failed no_quorum'],
+  ])('a server with %j and the group members %s is %s', async (variables, states, expected) => {
+    const members = states
+      ?.split(' ')
+      .map((state, i) => ({ member_id: `${i}`, member_state: state }))
+    const state = new Map(Object.entries({ read_only: 'OFF', ...variables }))
+    const session = { queryIfAllowed: () => Promise.resolve(members) }
+    expect(summarize(await checkRole(session, state))).toBe(expected)
   })
 
   test('a server that responds with HTTP fails the check', async () => {

@@ -33,8 +33,8 @@ export function runCheck(
 }
 
 /** Formats a result without its certificate, for example as `failed read_only replica`. */
-export function summarize({ outcome, error, role }: ProbeResult): string {
-  return [outcome, error, role].filter(Boolean).join(' ')
+export function summarize({ outcome, error, role, denial }: ProbeResult): string {
+  return [outcome, error, role, denial].filter(Boolean).join(' ')
 }
 
 export function loopbackEndpoint(port: number): Endpoint {

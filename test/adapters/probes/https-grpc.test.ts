@@ -111,6 +111,15 @@ describe('gRPC', () => {
     expect(summarize(await runCheck(await listen(server), GRPC))).toBe(expected)
   })
 
+  test('the option authority selects a virtual host', async () => {
+    const server = createHttp2().on('stream', (stream: ServerHttp2Stream, headers) => {
+      if (headers[':authority'] === 'orders.test') respond('00000000020801')(stream)
+      else stream.respond({ ':status': 404 })
+    })
+    const checker = { ...GRPC, authority: 'orders.test' }
+    expect(summarize(await runCheck(await listen(server), checker))).toBe('passed')
+  })
+
   test('a server that responds with HTTP/1.1 fails', async () => {
     const server = createTcp((socket) => socket.resume().end('HTTP/1.1 400 Bad Request\r\n\r\n'))
     expect(await runCheck(await listen(server), GRPC)).toMatchObject({ outcome: 'failed' })

@@ -65,6 +65,14 @@ test('a member of 0.3.0 blocks only the features of later releases', async () =>
   const built = await start({ level: LEVELS.V0_3, isUp: true })
   expect(await setMetadata(built, { 'dns.route': 'a=b' })).toBe('updated')
   expect(await setCheck(built, { type: 'redis' }, false)).toMatchObject({ isChanged: true })
+  for (const check of [
+    { type: 'patroni' },
+    { type: 'mysql', max_lag: '5s' },
+    { type: 'grpc', authority: 'a.test' },
+  ]) {
+    await expect(setCheck(built, check)).rejects.toThrow(OLDER)
+    await expect(setCheck(built, check, false)).rejects.toThrow(OLDER)
+  }
   const gate = built.member.featureGate
   expect([gate?.supports(LEVELS.V0_3), gate?.supports(LEVELS.V0_4)]).toEqual([true, false])
   expect(() => gate?.checkOperation('do this', LEVELS.V0_4)).toThrow(OLDER)

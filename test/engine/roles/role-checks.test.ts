@@ -129,3 +129,43 @@ test('hung checks with a long timeout leave slots for other services', async () 
   built.clock.pass(330_000)
   expect(new Set(built.prober.checked.map(({ what }) => what)).size).toBe(21)
 })
+
+function at(result: ProbeResult, log: number, isConnected?: boolean): ProbeResult {
+  return { ...result, replication: { position: { log }, isConnected } }
+}
+
+/** Returns the cause of each unhealthy instance of `DB`, and `ok` for each healthy one. */
+function healthOf({ member }: EngineFixture): readonly unknown[] {
+  const instances = findService(member.registry.snapshot, DB)?.instances.list ?? []
+  return instances.map(({ healthy, failure }) => (healthy ? 'ok' : failure))
+}
+
+test('a replica that lags keeps its role, and its verdict while there is no primary', async () => {
+  const built = build()
+  await addDatabase(built, DB, [1, 2, 3], { type: 'postgres', max_lag: '5s' })
+  await rolesAfter(built, 9_000, [at(PRIMARY, 1), at(REPLICA, 1), at(REPLICA, 1)])
+  await rolesAfter(built, 5_000, [at(PRIMARY, 2), at(REPLICA, 2)])
+  expect(healthOf(built)).toEqual(['ok', 'ok', 'ok'])
+  expect(await rolesAfter(built, 5_000)).toEqual(['primary', 'replica', 'replica'])
+  expect(healthOf(built)).toEqual(['ok', 'ok', 'replica_lagging'])
+  await rolesAfter(built, 9_000, [REFUSED, at(REPLICA, 2, false), at(REPLICA, 2, false)])
+  expect(healthOf(built)).toEqual(['refused', 'ok', 'replica_lagging'])
+  // A new check starts without any state, as after a restart or on another member.
+  await setCheck(built, DB, { type: 'postgres', max_lag: '6s' })
+  await rolesAfter(built, 9_000)
+  expect(healthOf(built)).toEqual(['refused', 'ok', 'replica_lagging'])
+  await rolesAfter(built, 9_000, [at(PRIMARY, 2), at(REPLICA, 2, false), at(REPLICA, 2, true)])
+  expect(healthOf(built)).toEqual(['ok', 'replica_disconnected', 'ok'])
+  await setCheck(built, DB, { type: 'postgres' })
+  await rolesAfter(built, 9_000, [at(PRIMARY, 3)])
+  expect(healthOf(built)).toEqual(['ok', 'ok', 'ok'])
+})
+
+test('a Redis replica that restarts without a primary stays out until it connects', async () => {
+  const built = build()
+  await addDatabase(built, DB, [1], { max_lag: '5s' })
+  await rolesAfter(built, 2_000, [at(REPLICA, 1, true)])
+  await rolesAfter(built, 1_100, [REFUSED])
+  await rolesAfter(built, 4_000, [at(REPLICA, 0, false)])
+  expect(healthOf(built)).toEqual(['replica_disconnected'])
+})

@@ -29,7 +29,7 @@ export type ServiceVerb = (typeof SERVICE_VERBS)[number]
 
 const CHECK_HELP = `  CHECK is TYPE[:PATH][,OPTION=VALUE...] or a JSON object. Examples:
     tcp    https:/healthz,interval=5s    postgres,user=monitor,password_file=FILE
-  TYPE is tcp, http, https, grpc, mysql, postgres, redis or none.
+  TYPE is tcp, http, https, grpc, mysql, postgres, redis, patroni or none.
 `
 
 export const SERVICE_HELP: Readonly<Record<ServiceVerb, CommandHelp>> = {

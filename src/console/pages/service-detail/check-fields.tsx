@@ -9,6 +9,8 @@ const EXAMPLES: Partial<Readonly<Record<CheckOption, string>>> = {
   path: '/actuator/health',
   status: '200, 3xx',
   headers: 'Host: shop.example.com',
+  authority: 'orders.example.com',
+  max_lag: '10s',
   interval: '5s',
   timeout: '500ms',
   rise: '3',
@@ -55,10 +57,11 @@ function OptionField({ name, form, onChange, keepsPassword }: Props & { name: Ch
   if (name === 'tls' || name === 'verify') {
     return <SelectField label={label} options={texts.flags} value={value} onSelect={set} />
   }
+  const defaultPort = form.type === 'patroni' ? '8008' : texts.instancePort
   const example = EXAMPLES[name]
   const field = {
     value,
-    placeholder: name === 'port' ? texts.instancePort : example && texts.example(example),
+    placeholder: name === 'port' ? defaultPort : example && texts.example(example),
     spellcheck: false,
     onInput: ({ currentTarget }: { currentTarget: { value: string } }) => set(currentTarget.value),
   }

@@ -13,10 +13,11 @@ const TYPE_OPTIONS = {
   tcp: [],
   http: REQUEST,
   https: [...REQUEST, ...TLS],
-  grpc: ['service', 'tls', ...TLS],
-  mysql: [...LOGIN, 'query'],
-  postgres: [...LOGIN, 'database', 'tls', ...TLS],
-  redis: [...LOGIN, 'tls', ...TLS],
+  grpc: ['service', 'authority', 'tls', ...TLS],
+  mysql: [...LOGIN, 'query', 'max_lag'],
+  postgres: [...LOGIN, 'database', 'max_lag', 'tls', ...TLS],
+  redis: [...LOGIN, 'max_lag', 'tls', ...TLS],
+  patroni: ['max_lag', 'tls', ...TLS],
   none: [],
 } as const
 

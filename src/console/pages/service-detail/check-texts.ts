@@ -8,6 +8,7 @@ const TYPES = {
   mysql: 'MySQL / MariaDB',
   postgres: 'PostgreSQL',
   redis: 'Redis',
+  patroni: 'Patroni',
 }
 
 export const checkTexts = defineTexts(
@@ -18,6 +19,8 @@ export const checkTexts = defineTexts(
       status: 'Expected statuses',
       headers: 'Request headers, one per line',
       service: 'gRPC service name',
+      authority: 'gRPC authority',
+      max_lag: 'Maximum replica lag',
       user: 'User',
       password: 'Password',
       database: 'Database',
@@ -79,6 +82,8 @@ export const checkTexts = defineTexts(
       status: '期望的状态码',
       headers: '请求头，每行一个',
       service: 'gRPC 服务名',
+      authority: 'gRPC 目标主机（authority）',
+      max_lag: '副本最大延迟',
       user: '用户名',
       password: '密码',
       database: '数据库',

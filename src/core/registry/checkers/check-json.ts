@@ -1,7 +1,8 @@
 import { parseDuration } from '../../../kernel/duration.ts'
 import { invalid } from '../../../kernel/errors.ts'
 import { isObject, type JsonObject } from '../../../kernel/json.ts'
-import type { Checker, CheckerType } from './checker.ts'
+import { parseCertificates } from './certificates.ts'
+import { MAX_LAG_MAX_MS, type Checker, type CheckerType } from './checker.ts'
 import { loadChecker } from './stored-checker.ts'
 import { parseBoolean } from '../../../kernel/keywords.ts'
 
@@ -24,10 +25,11 @@ const STATUSES_MAX = 16
 /** RFC 9110 §5.5, without `|`, which separates headers in Nacos' form. */
 const [HEADER_NAME, HEADER_VALUE] = [/^[\w!#$%&'*+.^`~-]+$/, /^[\t -{}~]*$/]
 const NO_CONTROLS = /^\P{Cc}*$/u
-/** Only certificates, because the API returns this option and must not return a private key. */
-const CERTIFICATES = /^\s*(?:-----BEGIN CERTIFICATE-----[\s\w+/=]+-----END CERTIFICATE-----\s*)+$/
 /** SNI does not allow IP addresses (RFC 6066 §3). */
 const SERVER_NAME = /^(?![\d.]+$)[\w-]+(?:\.[\w-]+)*$/
+const AUTHORITY = /^(?:[\w.-]+|\[[\da-f:.]+\])(?::\d{1,5})?$/i
+/** The default port of Patroni's REST API. */
+const PATRONI_PORT = 8008
 
 const OPTIONS = {
   interval: duration('intervalMs', 1_000, 3_600_000),
@@ -50,13 +52,19 @@ const OPTIONS = {
   },
   tls: flag('tls'),
   server_name: text('serverName', 'a host name', SERVER_NAME, 253),
-  ca: text('ca', 'PEM certificates', CERTIFICATES, 16_384),
+  ca: {
+    field: 'ca',
+    expects: 'PEM certificates',
+    parse: (value) => (typeof value === 'string' ? parseCertificates(value) : undefined),
+  },
   verify: flag('verify'),
   service: text('service', 'one line of text', NO_CONTROLS, 256),
+  authority: text('authority', 'a host with an optional port', AUTHORITY, 260),
   user: text('user', 'one line of text', NO_CONTROLS, 256),
   password: text('password', 'one line of text', NO_CONTROLS, 1_024),
   database: text('database', 'one line of text', NO_CONTROLS, 256),
   query: text('command', 'an SQL query', /\S/, 4_096),
+  max_lag: duration('maxLagMs', 1_000, MAX_LAG_MAX_MS),
 } satisfies Record<string, CheckOption>
 
 type OptionName = keyof typeof OPTIONS
@@ -70,10 +78,11 @@ const OPTIONS_OF: Readonly<Record<CheckerType, readonly OptionName[]>> = {
   TCP: COMMON,
   HTTP: [...COMMON, ...REQUEST],
   HTTPS: [...COMMON, ...REQUEST, ...TLS],
-  GRPC: [...COMMON, 'service', 'tls', ...TLS],
-  MYSQL: [...COMMON, 'user', 'password', 'query'],
-  POSTGRES: [...COMMON, 'user', 'password', 'database', 'tls', ...TLS],
-  REDIS: [...COMMON, 'user', 'password', 'tls', ...TLS],
+  GRPC: [...COMMON, 'service', 'authority', 'tls', ...TLS],
+  MYSQL: [...COMMON, 'user', 'password', 'query', 'max_lag'],
+  POSTGRES: [...COMMON, 'user', 'password', 'database', 'max_lag', 'tls', ...TLS],
+  REDIS: [...COMMON, 'user', 'password', 'max_lag', 'tls', ...TLS],
+  PATRONI: [...COMMON, 'max_lag', 'tls', ...TLS],
 }
 
 /** The option names of each type of check. */
@@ -163,10 +172,11 @@ function derivedFields(type: CheckerType, fields: JsonObject): JsonObject {
     const isSingle = list.length === 1 && Number(list[0]) === expected
     return { expected, statuses: isSingle ? undefined : list }
   }
+  const defaults = type === 'PATRONI' ? { port: fields['port'] ?? PATRONI_PORT } : {}
   const tlsOption = TLS.find((name) => OPTIONS[name].field in fields)
-  if (tlsOption === undefined) return {}
+  if (tlsOption === undefined) return defaults
   if (fields['tls'] === false) throw invalid(`the check option ${tlsOption} requires tls`)
-  return { tls: true }
+  return { ...defaults, tls: true }
 }
 
 function parseStatuses(value: unknown): readonly string[] | undefined {

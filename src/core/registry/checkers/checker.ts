@@ -37,6 +37,14 @@ interface Credentials {
   readonly password: string
 }
 
+/** The largest value of `maxLagMs`. */
+export const MAX_LAG_MAX_MS = 3_600_000
+
+interface DatabaseOptions extends CommonOptions {
+  /** Under a role route, a replica fails the check if it is disconnected or lags by more. */
+  readonly maxLagMs?: number
+}
+
 interface HttpOptions extends CommonOptions {
   /** The request path, including any query string. It is empty or starts with a slash. */
   readonly path: string
@@ -60,24 +68,31 @@ export interface GrpcChecker extends CommonOptions, OptionalTls {
   readonly type: 'GRPC'
   /** The service name for `grpc.health.v1`. Empty for the whole server. */
   readonly service: string
+  /** The `:authority` of the request. The default is the server name or host, with the port. */
+  readonly authority?: string
 }
 
-export interface MysqlChecker extends CommonOptions, Credentials {
+export interface MysqlChecker extends DatabaseOptions, Credentials {
   readonly type: 'MYSQL'
   /** The SQL query that the health check runs. */
   readonly command: string
 }
 
 /** If `tls` is absent, the check uses TLS where the server offers it. */
-export interface PostgresChecker extends CommonOptions, Credentials, OptionalTls {
+export interface PostgresChecker extends DatabaseOptions, Credentials, OptionalTls {
   readonly type: 'POSTGRES'
   /** Empty if not set. */
   readonly database: string
 }
 
 /** Without `tls`, the check uses plain TCP. */
-export interface RedisChecker extends CommonOptions, Credentials, OptionalTls {
+export interface RedisChecker extends DatabaseOptions, Credentials, OptionalTls {
   readonly type: 'REDIS'
+}
+
+/** Without `tls`, the check uses plain HTTP. */
+export interface PatroniChecker extends DatabaseOptions, OptionalTls {
+  readonly type: 'PATRONI'
 }
 
 interface Checkers {
@@ -88,6 +103,7 @@ interface Checkers {
   readonly MYSQL: MysqlChecker
   readonly POSTGRES: PostgresChecker
   readonly REDIS: RedisChecker
+  readonly PATRONI: PatroniChecker
   readonly NONE: CommonOptions & { readonly type: 'NONE' }
 }
 
@@ -121,6 +137,11 @@ export function nacosTypeOf({ type }: Checker): 'TCP' | 'HTTP' | 'MYSQL' | 'NONE
 /** Returns a check's password, or '' if it has none. */
 export function passwordOf(checker: Checker | undefined): string {
   return checker !== undefined && 'password' in checker ? checker.password : ''
+}
+
+/** Returns a check's `max_lag` in ms, or undefined if it has none. */
+export function maxLagOf(checker: Checker): number | undefined {
+  return 'maxLagMs' in checker ? checker.maxLagMs : undefined
 }
 
 /** Compares two checks by value, regardless of the order of their properties. */

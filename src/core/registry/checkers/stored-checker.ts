@@ -33,7 +33,7 @@ export function loadChecker(stored: JsonObject): Checker {
 
 /** Returns undefined if the type is unknown. */
 function readChecker(stored: JsonObject): Checker | undefined {
-  for (const name of ['intervalMs', 'timeoutMs', 'rise', 'fall', 'port']) {
+  for (const name of ['intervalMs', 'timeoutMs', 'rise', 'fall', 'port', 'maxLagMs']) {
     if (stored[name] !== undefined) requireNumber(stored[name])
   }
   const text = (name: string): string => asString(stored[name])
@@ -42,6 +42,7 @@ function readChecker(stored: JsonObject): Checker | undefined {
   switch (type) {
     case 'TCP':
     case 'NONE':
+    case 'PATRONI':
       return { ...stored, type }
     case 'HTTP':
     case 'HTTPS': {

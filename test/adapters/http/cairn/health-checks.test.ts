@@ -18,7 +18,7 @@ import { HttpFixture } from '../fixture.ts'
 const CHECK = '/cairn/v1/service/check?serviceName=db'
 const ONE = 'serviceName=db&ip=10.0.0.1&port=5432'
 const OWN = '&clusterName=DEFAULT'
-const CA = '-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n'
+const CA = '-----BEGIN CERTIFICATE-----\nMAMCAQE=\n-----END CERTIFICATE-----\n'
 const POSTGRES = { type: 'postgres', user: 'monitor', password: 'secret' }
 
 class Fixture extends HttpFixture {
@@ -98,7 +98,10 @@ describe('PUT /service/check', () => {
     [{ type: 'http', path: 'https://a/up' }, 'path must be'],
     [{ type: 'http', headers: { a: 'b\r\nc: d' } }, 'headers must be'],
     [{ type: 'https', server_name: '10.0.0.1' }, 'server_name must be'],
-    [{ type: 'https', ca: CA.replaceAll('CERTIFICATE', 'PRIVATE KEY') }, 'ca must be'],
+    [
+      { type: 'https', ca: CA.replaceAll('CERTIFICATE', 'PRIVATE KEY') },
+      'ca contains a private key',
+    ],
     [{ type: 'redis', tls: false, verify: true }, 'verify requires tls'],
     [{ type: 'postgres', user: 'a\0b' }, 'user must be'],
   ])('rejects %j', async (check, message) => {

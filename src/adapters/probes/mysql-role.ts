@@ -1,0 +1,139 @@
+import { NO_QUORUM, PASSED, type ProbeResult } from '../../core/health/check.ts'
+import type { MysqlChecker } from '../../core/registry/checkers/checker.ts'
+import type { ProbeConnection } from './connection.ts'
+import { parseGtidPosition, parseGtidSet, singleStream } from './log-positions.ts'
+
+/** Each of these variables makes a server reject writes. Aurora's readers set only the last. */
+const READ_ONLY_VARIABLES = ['read_only', 'super_read_only', 'innodb_read_only']
+/** These variables make transactions read-only by default. The second is the older name. */
+const DEFAULT_VARIABLES = ['transaction_read_only', 'tx_read_only']
+const OTHER_VARIABLES = [
+  'wsrep_on',
+  'group_replication_group_name',
+  'server_uuid',
+  'gtid_mode',
+  'gtid_current_pos',
+]
+/** SHOW skips the variables that a server lacks, and needs no grant. */
+const VARIABLES = show('variables', [
+  ...READ_ONLY_VARIABLES,
+  ...DEFAULT_VARIABLES,
+  ...OTHER_VARIABLES,
+])
+const GALERA_STATUS = show('status', [
+  'wsrep_cluster_status',
+  'wsrep_ready',
+  'wsrep_cluster_state_uuid',
+  'wsrep_last_committed',
+])
+const GROUP_MEMBERS =
+  'select member_id, member_state from performance_schema.replication_group_members'
+/** SHOW would cut a long set. */
+const GTID_SET = 'select @@global.gtid_executed as gtids'
+const MYSQL_CHANNELS = 'select service_state from performance_schema.replication_connection_status'
+const MARIADB_CHANNELS = 'show all slaves status'
+
+const READ_ONLY: ProbeResult = { outcome: 'failed', error: 'read_only' }
+
+/** A row whose column names are in lower case. */
+export type Row = Readonly<Record<string, string>>
+
+export interface MysqlSession {
+  readonly connection: Pick<ProbeConnection, 'record' | 'settle'>
+  readonly checker: MysqlChecker
+  query(sql: string): Promise<readonly Row[]>
+  /** Returns undefined if the account may not run the query, or the server does not support it. */
+  queryIfAllowed(sql: string): Promise<readonly Row[] | undefined>
+}
+
+/** The global variables of a server, and its Galera status if it has one. */
+export type ServerState = ReadonlyMap<string, string>
+
+export async function readState(session: MysqlSession): Promise<ServerState> {
+  const variables = toEntries(await session.query(VARIABLES))
+  const isGalera = new Map(variables).get('wsrep_on') === 'ON'
+  return new Map([...variables, ...(isGalera ? toEntries(await session.query(GALERA_STATUS)) : [])])
+}
+
+/** Returns a passed result with the server's role, or the reason why the server has no role. */
+export async function checkRole(
+  session: Pick<MysqlSession, 'queryIfAllowed'>,
+  state: ServerState,
+): Promise<ProbeResult> {
+  if (!state.has('read_only')) return PASSED
+  if ((state.get('wsrep_cluster_status') ?? 'Primary') !== 'Primary') return NO_QUORUM
+  if (state.get('wsrep_ready') === 'OFF') return { outcome: 'failed', error: 'loading' }
+  if (state.get('group_replication_group_name')) {
+    const members = await session.queryIfAllowed(GROUP_MEMBERS)
+    if (members !== undefined && lacksQuorum(members, state.get('server_uuid'))) return NO_QUORUM
+  }
+  if (isReadOnly(state)) return { ...PASSED, role: 'replica' }
+  // A primary that was fenced in this way has stale data, so it is no replica either.
+  return isAnyOn(state, DEFAULT_VARIABLES) ? READ_ONLY : { ...PASSED, role: 'primary' }
+}
+
+export function isReadOnly(state: ServerState): boolean {
+  return isAnyOn(state, READ_ONLY_VARIABLES)
+}
+
+/** Records the evidence and the replication state of a server that has passed its check. */
+export async function readProgress(session: MysqlSession, state: ServerState): Promise<void> {
+  const { connection, checker } = session
+  const needsLag = isReadOnly(state) && checker.maxLagMs !== undefined
+  if (!needsLag) connection.settle(PASSED)
+  const committed = state.get('wsrep_last_committed')
+  if (committed !== undefined) {
+    const evidence = { systemId: state.get('wsrep_cluster_state_uuid'), position: committed }
+    return connection.record({
+      evidence,
+      replication: { position: singleStream(Number(committed)) },
+    })
+  }
+  const systemId = state.get('server_uuid')
+  // Such a server shares the writer's storage, and applies no log.
+  if (state.get('innodb_read_only') === 'ON') return connection.record({ evidence: { systemId } })
+  const ofMariaDb = state.get('gtid_current_pos')
+  const rows = state.get('gtid_mode') === 'ON' ? await session.queryIfAllowed(GTID_SET) : undefined
+  const gtids = (ofMariaDb ?? rows?.[0]?.['gtids'])?.replaceAll(/\s/g, '')
+  const parse = ofMariaDb === undefined ? parseGtidSet : parseGtidPosition
+  connection.record({
+    evidence: { systemId, position: gtids },
+    replication: {
+      position: gtids === undefined ? undefined : parse(gtids),
+      isConnected: needsLag ? await isReceiving(session, ofMariaDb !== undefined) : undefined,
+    },
+  })
+}
+
+/** Returns true if any replication channel is connected, or undefined without the grant. */
+async function isReceiving(
+  session: MysqlSession,
+  isMariaDb: boolean,
+): Promise<boolean | undefined> {
+  const channels = await session.queryIfAllowed(isMariaDb ? MARIADB_CHANNELS : MYSQL_CHANNELS)
+  return channels?.some((row) => row['slave_io_running'] === 'Yes' || row['service_state'] === 'ON')
+}
+
+/**
+ * Returns true if a node has been expelled from its group, or reaches at most half of the members.
+ * A node whose Group Replication is stopped is an ordinary server.
+ */
+function lacksQuorum(members: readonly Row[], self: string | undefined): boolean {
+  if (members.some((row) => row['member_id'] === self && row['member_state'] === 'ERROR'))
+    return true
+  const unreachable = members.filter((row) => row['member_state'] === 'UNREACHABLE').length
+  return unreachable > 0 && unreachable * 2 >= members.length
+}
+
+/** MariaDB 12 has several values besides OFF: ON, NO_LOCK and NO_LOCK_NO_ADMIN. */
+function isAnyOn(state: ServerState, names: readonly string[]): boolean {
+  return names.some((name) => (state.get(name) ?? 'OFF') !== 'OFF')
+}
+
+function show(kind: 'variables' | 'status', names: readonly string[]): string {
+  return `show global ${kind} where variable_name in ('${names.join("', '")}')`
+}
+
+function toEntries(rows: readonly Row[]): readonly (readonly [string, string])[] {
+  return rows.map(({ variable_name: name = '', value = '' }) => [name.toLowerCase(), value])
+}

@@ -1,0 +1,76 @@
+import type { ProbeResult } from '../../core/health/check.ts'
+import { maxLagOf } from '../../core/registry/checkers/checker.ts'
+import type { Instance } from '../../core/registry/instance.ts'
+import { rolesOf } from '../../core/registry/roles.ts'
+import { findService, type ServiceRef } from '../../core/registry/state.ts'
+import {
+  advancePrimary,
+  judgeReplica,
+  LAG_FAILURES,
+  type PrimaryProgress,
+  type ReplicaState,
+} from '../../core/roles/lag.ts'
+import type { Registry } from '../registry.ts'
+import type { CheckTargets, ProbeTarget } from './check-targets.ts'
+
+/**
+ * Applies `max_lag` by failing the checks of a replica that is behind. The replica keeps its role
+ * and becomes unhealthy, so the verdict is stored, replicated and reported as any other failure is.
+ */
+export class LagTracker {
+  readonly #registry: Pick<Registry, 'snapshot' | 'find'>
+  readonly #targets: Pick<CheckTargets, 'find'>
+  /** Has an entry for a primary once a replica with `max_lag` has needed its progress. */
+  readonly #primaries = new WeakMap<ProbeTarget, PrimaryProgress | undefined>()
+  readonly #replicas = new WeakMap<ProbeTarget, ReplicaState>()
+
+  constructor(registry: Pick<Registry, 'snapshot' | 'find'>, targets: Pick<CheckTargets, 'find'>) {
+    this.#registry = registry
+    this.#targets = targets
+  }
+
+  /** Records a check's result, and returns it with the verdict on the instance's lag. */
+  judge(target: ProbeTarget, found: ProbeResult, startedAt: number, now: number): ProbeResult {
+    if (target.check.reportsRole !== true || found.outcome === 'untried') return found
+    const { replication, ...result } = found
+    const reading = { ...replication, startedAt, now }
+    const { checker } = target.check
+    if (result.role === 'primary') {
+      this.#replicas.delete(target)
+      if (this.#primaries.has(target)) {
+        this.#primaries.set(target, advancePrimary(this.#primaries.get(target), reading))
+      }
+      return result
+    }
+    if (result.role === 'replica') this.#primaries.delete(target)
+    // Redis may come back from a restart without its data.
+    else if (checker.type === 'REDIS') this.#replicas.set(target, { verdict: undefined })
+    const maxLagMs = maxLagOf(checker)
+    if (maxLagMs === undefined || result.role !== 'replica' || result.outcome !== 'passed') {
+      return result
+    }
+    const before =
+      this.#replicas.get(target) ?? stateOf(this.#registry.find(target.ref, target.key))
+    const after = judgeReplica(before, reading, this.#progressOf(target.ref), maxLagMs)
+    this.#replicas.set(target, after)
+    const error = LAG_FAILURES.find((code) => code === after.verdict)
+    return error === undefined ? result : { ...result, outcome: 'failed', error }
+  }
+
+  /** Returns the progress of a service's confirmed primary, and starts to track that primary. */
+  #progressOf(ref: ServiceRef): PrimaryProgress | undefined {
+    const service = findService(this.#registry.snapshot, ref)
+    const roles = service && rolesOf(service)
+    const key = roles?.entries().find(([, role]) => role === 'primary')?.[0]
+    const primary = key === undefined ? undefined : this.#targets.find(ref, key)
+    if (primary === undefined) return undefined
+    if (!this.#primaries.has(primary)) this.#primaries.set(primary, undefined)
+    return this.#primaries.get(primary)
+  }
+}
+
+/** Returns the last verdict from before a restart or a change of the check. */
+function stateOf(instance: Instance | undefined): ReplicaState {
+  if (instance?.healthy === true) return { verdict: 'current' }
+  return { verdict: LAG_FAILURES.find((code) => code === instance?.failure) }
+}

@@ -81,6 +81,10 @@ export const CHECKS: Section = {
           expr: 'max by (namespace, group, service, kind) (cairn_role_conflicts{$S})',
           legend: '{{service}} {{kind}}',
         },
+        {
+          expr: 'max by (namespace, group, service) (cairn_primary_unconfirmed{$S})',
+          legend: '{{service}} unconfirmed',
+        },
         { expr: 'cairn_roles_unknown{$S}', legend: '{{instance}} unknown' },
       ],
     },

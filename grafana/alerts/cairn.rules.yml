@@ -149,8 +149,15 @@ groups:
         expr: max by (job, namespace, group, service) (cairn_role_conflicts{kind="contested"}) > 0
         labels: { severity: critical }
         annotations:
-          summary: '{{ $value }} instances of {{ $labels.service }} in namespace {{ $labels.namespace }} claim to be primary. DNS returns none of them.'
+          summary: '{{ $value }} instances of {{ $labels.service }} in namespace {{ $labels.namespace }} have claimed to be primary. DNS returns none of them until you decide with cairn primary.'
           runbook_url: docs/operations/alerts.md#cairncontestedprimary
+      - alert: CairnPrimaryUnconfirmed
+        expr: max by (job, namespace, group, service) (cairn_primary_unconfirmed) > 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: 'The primary of {{ $labels.service }} in namespace {{ $labels.namespace }} rejects the login of its health check or has no free connection. A failover would go unseen.'
+          runbook_url: docs/operations/alerts.md#cairnprimaryunconfirmed
       - alert: CairnRolesUnknown
         expr: cairn_roles_unknown > 0
         for: 1m

@@ -235,7 +235,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: c, namespace: prod, group: g, service: kv }
             exp_annotations:
-              summary: 2 instances of kv in namespace prod claim to be primary. DNS returns none of them.
+              summary: 2 instances of kv in namespace prod have claimed to be primary. DNS returns none of them until you decide with cairn primary.
               runbook_url: docs/operations/alerts.md#cairncontestedprimary
       - eval_time: 3m
         alertname: CairnSupersededPrimary
@@ -247,6 +247,22 @@ tests:
       - eval_time: 3m
         alertname: CairnContestedPrimary
         exp_alerts: []
+  - name: a primary is kept without a login, briefly and then for long
+    interval: 30s
+    input_series:
+      - series: 'cairn_primary_unconfirmed{job="c",instance="a",namespace="prod",group="g",service="db"}'
+        values: '1 stale _ _ 1x6'
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: CairnPrimaryUnconfirmed
+        exp_alerts: []
+      - eval_time: 4m
+        alertname: CairnPrimaryUnconfirmed
+        exp_alerts:
+          - exp_labels: { severity: critical, job: c, namespace: prod, group: g, service: db }
+            exp_annotations:
+              summary: The primary of db in namespace prod rejects the login of its health check or has no free connection. A failover would go unseen.
+              runbook_url: docs/operations/alerts.md#cairnprimaryunconfirmed
   - name: roles stay unknown for longer than a takeover
     interval: 30s
     input_series:

@@ -7,6 +7,7 @@ import type * as dns from './dns.ts'
 import type * as history from './history.ts'
 import type * as hosts from './hosts.ts'
 import type * as overview from './overview.ts'
+import type * as primary from './primary.ts'
 import type * as services from './services.ts'
 import type * as webhooks from './webhooks.ts'
 
@@ -38,6 +39,8 @@ export interface ApiResponses {
   'PUT /service/definition': definitions.ApplyResponse
   'GET /service/definition': definitions.DefinitionResponse
   'DELETE /service/definition': definitions.ApplyResponse
+  'GET /service/primary': primary.PrimaryResponse
+  'PUT /service/primary': primary.NamePrimaryResponse
   'DELETE /service/superseded': services.ReinstateResponse
   'GET /instance/checks': services.InstanceChecksResponse
   'PUT /instance': services.RegisterResponse

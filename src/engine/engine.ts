@@ -46,6 +46,7 @@ import { ProbeDriver } from './health/probe-driver.ts'
 import { StallDetector } from './stall-detector.ts'
 import type { EnginePorts } from './ports.ts'
 import { logRoleConflicts } from './roles/conflict-logger.ts'
+import { PrimaryRecords } from './roles/primary-records.ts'
 import { RoleDriver } from './roles/role-driver.ts'
 import { AnonymousAccess } from './auth/anonymous-access.ts'
 import { Sessions, type ConsoleSessionLimits } from './auth/sessions.ts'
@@ -72,6 +73,8 @@ export interface EngineSettings extends ViewSettings {
   readonly consoleSession?: ConsoleSessionLimits
   /** Registry changes that are logged individually per second. Unlimited if 0 or absent. */
   readonly loggedChangesMax?: number
+  /** How long a primary that does not admit its health check keeps its role. Default: an hour. */
+  readonly keepPrimaryMs?: Millis
 }
 
 /**
@@ -228,7 +231,9 @@ export function createEngine(
   const changeLogger = new ChangeLogger(telemetry, clock, settings.loggedChangesMax ?? 0)
   registry.onCommit((changes) => changeLogger.log(changes))
   syncRegistryFromStore(durable, registry)
+  const primaries = new PrimaryRecords({ ...ports, registry, durable, audit, featureGate })
   const naming = new Naming({
+    primaries,
     clock,
     registry,
     durable,
@@ -241,7 +246,10 @@ export function createEngine(
     cluster: distro,
   })
   const overrides = new InstanceOverrides({ registry, clock, expiryClock, builder, naming })
-  const roles = new RoleDriver({ ...ports, registry, durable, audit, probes, stalls, cluster })
+  const roles = new RoleDriver(
+    { ...ports, registry, durable, records: primaries, featureGate, probes, stalls, cluster },
+    settings.keepPrimaryMs,
+  )
   logRoleConflicts(registry, telemetry)
 
   // Timers
@@ -277,6 +285,7 @@ export function createEngine(
       subscriptions,
       health,
       probes,
+      primaries,
       cluster,
       namespaces,
       configs,
@@ -332,7 +341,7 @@ export function createEngine(
     bridgeStatuses: new BridgeStatuses({ bridges, queries: cluster?.queries }),
     overrides,
     metadataEdits,
-    definitions: new Definitions({ registry, durable, builder, collisions }),
+    definitions: new Definitions({ registry, durable, builder, collisions, primaries }),
     catalog,
     configs,
     copies,

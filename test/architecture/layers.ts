@@ -156,7 +156,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/engine/notify/': engine('auth', 'distro'),
   'src/engine/views/': {
     ...engine('auth', 'push', 'health', 'naming', 'config', 'distro', 'notify'),
-    types: [API, 'src/engine/bridge/'],
+    types: [API, 'src/engine/bridge/', 'src/engine/roles/'],
   },
   'src/engine/engine.ts': { imports: [KERNEL, 'src/core/', 'src/engine/'] },
   'src/adapters/threads/': ADAPTER,

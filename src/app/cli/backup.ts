@@ -28,6 +28,7 @@ import { errorWithAdvice, fetchWithKey } from '../remote/api-client.ts'
 import { readEtcdAccess } from '../server/etcd-credentials.ts'
 import { renameStore } from '../server/standalone-migration.ts'
 import { DURABLE_DB_FILE } from '../server/storage.ts'
+import { planRestoredPrimaries } from './restore-primaries.ts'
 import type { Settings } from '../settings/settings.ts'
 import { routeUrl } from '../remote/server-url.ts'
 import { rejectForeignResponse } from '../remote/foreign-response.ts'
@@ -200,9 +201,9 @@ async function saveReplacedData(dataDir: string, print: PrintLine): Promise<stri
 
 /**
  * Restores a backup, keeping authentication enabled if the server currently requires it. Adds the
- * necessary auth records to the backup's entries and passes all of them to `replace`, so that they
- * are written atomically. `kept` is the path of a backup of the current data, from which the
- * current auth records are read.
+ * necessary auth and primary records to the backup's entries and passes all of them to `replace`,
+ * so that they are written atomically. `kept` is the path of a backup of the current data, from
+ * which the current records are read.
  */
 async function restoreKeepingAuth(
   { settings, target }: BackupArgs,
@@ -216,13 +217,16 @@ async function restoreKeepingAuth(
   const assumeClosed = mode === undefined ? hasOperatorKey(dataDir) : mode === 'closed'
   const current = kept === undefined ? new Map<string, string>() : await readAccessRecords(kept)
   const plan = planRestoredAccess(current, await readAccessRecords(target), assumeClosed)
+  const primaries = await planRestoredPrimaries(target, kept)
   async function* entries(): AsyncGenerator<BackupEntry, void> {
     yield* readBackup(target)
-    for (const change of plan.changes) yield { ...change, revision: revision(1) }
+    for (const change of [...plan.changes, ...primaries.changes])
+      yield { ...change, revision: revision(1) }
   }
   await replace(entries())
   if (plan.requiresAuth) saveAccessMode(dataDir, 'closed')
   if (plan.warning !== undefined) print(plan.warning)
+  for (const warning of primaries.warnings) print(warning)
 }
 
 async function readAccessRecords(backup: string): Promise<AccessRecords> {

@@ -380,7 +380,7 @@ function engineSettings(settings: Settings): EngineSettings {
   const { eventStreamsMax } = settings.http
   const hookNetworks = settings.health.checkNetworks.map(({ text }) => text)
   const answers = answerPolicy(settings)
-  const dns = { answers, failOpen, aliases }
+  const dns = { answers, failOpen, aliases, keepPrimaryMs: settings.health.keepPrimaryMs }
   const logins = { loginMs, consoleSession }
   const bounds = { limits, eventStreamsMax, loggedChangesMax: settings.log.changesPerSecondMax }
   return { ...bounds, configs: config, health, ...dns, hookNetworks, ...logins }

@@ -36,6 +36,8 @@ export interface DefinitionRequest {
   readonly isPrune: boolean
   /** Whether to take over conflicting instances and policy from other owners. */
   readonly isForce: boolean
+  /** True if the instances' own unit sends the request, so that a removal decides no contest. */
+  readonly isByOwnUnit?: boolean
   /** The limits of the service's metadata, which includes the keys that the definition omits. */
   readonly limits: MetadataLimits
 }

@@ -157,7 +157,7 @@ type CheckParam = 'check' | 'dryRun' | 'pending' | 'owner'
 /** Cairn-specific parameters for an override's scope and duration. */
 type OverrideParam = 'scope' | 'for'
 
-type DefinitionParam = 'definition' | 'prune' | 'force'
+type DefinitionParam = 'definition' | 'prune' | 'force' | 'ownUnit'
 
 /** Maximum length of a flag or number. Valid values are shorter. */
 const SHORT = 40
@@ -216,6 +216,7 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   force: SHORT,
   pending: SHORT,
   owner: 128,
+  ownUnit: SHORT,
   valid: SHORT,
   // 64 names with their commas.
   clusters: 64 * 65,

@@ -33,11 +33,15 @@ const TEXTS: Readonly<Record<NotificationEvent, (item: EventNotification) => str
   role_conflict: (item) =>
     item.reason === 'superseded'
       ? `${instanceName(item)} was superseded but claims to be primary`
-      : `${displayName(item)} has several primaries, so DNS returns none of them`,
+      : `${displayName(item)} has several primaries, so DNS returns none; see cairn primary`,
   role_conflict_ended: (item) =>
     item.reason === 'superseded'
       ? `no superseded instance of ${displayName(item)} claims to be primary any more`
       : `${displayName(item)} no longer has several primaries`,
+  primary_changed: (item) => {
+    const change = `from ${addressText(item.previous)} to ${addressText(item.instance)}`
+    return `the primary of ${displayName(item)} was changed ${change}${authorOf(item)}`
+  },
   member_lost: ({ name }) => `member ${sanitize(name)} is unreachable`,
   member_back: ({ name }) => `member ${sanitize(name)} is reachable again`,
   config_published: (item) => `config ${displayName(item)} was published${authorOf(item)}`,
@@ -51,6 +55,7 @@ const PLURALS: Readonly<Record<NotificationEvent, string>> = {
   instance_flapping: 'instances flapping',
   role_conflict: 'role conflicts',
   role_conflict_ended: 'role conflicts ended',
+  primary_changed: 'primaries changed',
   member_lost: 'members unreachable',
   member_back: 'members reachable again',
   config_published: 'configs published',

@@ -7,6 +7,7 @@ export const NOTIFICATION_EVENTS = [
   'instance_flapping',
   'role_conflict',
   'role_conflict_ended',
+  'primary_changed',
   'member_lost',
   'member_back',
   'config_published',
@@ -34,6 +35,8 @@ export interface EventNotification {
    * identify the event, because members can apply changes in different orders.
    */
   readonly trigger?: EventNotification['instance']
+  /** The former primary in a `primary_changed` event, whose `instance` is the new one. */
+  readonly previous?: EventNotification['instance']
   /** Why the instance went out of service. Notifications of older releases lack it. */
   readonly cause?: InstanceCause | undefined
   /** The bridge that imported that instance. */
@@ -46,7 +49,7 @@ export interface EventNotification {
   readonly since?: number | undefined
   /** The author of the change. Undefined if it was automatic or the author is unknown. */
   readonly by?: string | undefined
-  /** Distinguishes notifications about one subject: a config's version or a conflict's kind. */
+  /** Distinguishes notifications about one subject: a version, a conflict's kind or a term. */
   readonly version?: string | undefined
   /**
    * True if this server detected the event right after it started. The event may then be old, and

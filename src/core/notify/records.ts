@@ -105,6 +105,7 @@ function readAbout(json: JsonObject): Omit<EventNotification, 'event'> {
     name: asString(name),
     instance: readAddress(instance),
     trigger: readAddress(trigger),
+    previous: readAddress(json['previous']),
     cause: readCause(cause),
     isOld: isOld === true,
   }

@@ -171,6 +171,7 @@ function eventOf(notification: EventNotification): Body {
     group,
     ...named,
     ...(instance ?? notification.trigger),
+    previous: notification.previous,
     cause: notification.cause,
     reason,
     error,

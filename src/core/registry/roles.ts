@@ -3,8 +3,8 @@ import type { RegistryService, ServiceRef, ServiceRoles } from './state.ts'
 
 /**
  * The role that routes see. A `superseded` instance claims to be primary after another instance has
- * replaced it. A `contested` instance is a rival in an undecided contest for the role, even while it
- * is down or no longer registered. Neither matches `role=primary` or `role=replica`.
+ * replaced it. A `contested` instance is a rival in an undecided contest for the role, even while
+ * it is down or no longer registered. Neither matches `role=primary` or `role=replica`.
  */
 export type InstanceRole = NonNullable<ReturnType<ServiceRoles['get']>>
 

@@ -1,41 +1,55 @@
-// The safety rules for database roles, as pure functions. All times are monotonic.
+// The safety rules for database roles, as a pure function of check results and the stored record.
+// Times are monotonic unless they are called wall-clock times.
 
-import type { ProbeResult } from '../health/check.ts'
+import { DEFAULT_CLUSTER, instanceKey, parseHost, parsePort } from '../registry/ids.ts'
 import type { InstanceKey } from '../registry/ids.ts'
 import type { InstanceRole } from '../registry/roles.ts'
-import type { PrimaryRecord } from './primary-record.ts'
+import {
+  claimantsAmong,
+  claimsOverlap,
+  isDemoted,
+  EXPIRY_INTERVALS,
+  type Candidate,
+  type Claimant,
+} from './observation.ts'
+import {
+  distinctRivals,
+  splitRecordedAddress,
+  withPrimary,
+  withRivals,
+  type Contest,
+  type PrimaryRecord,
+  type Rival,
+} from './primary-record.ts'
 
-/** A role expires unless a check confirms it within this many intervals. */
-export const EXPIRY_INTERVALS = 3
 /** Maximum number of superseded marks for addresses that are no longer registered. */
 const ABSENT_MARKS_MAX = 32
+/** A shorter lockout is not stored, so that a busy database does not cause a write per check. */
+const STORED_LOCKOUT_MS = 2_000
 
-/** The latest check result of an instance. */
-export interface Observation {
-  readonly role: ProbeResult['role']
-  /** True if the check failed. A claim of a failing instance only blocks other claimants. */
-  readonly hasFailed: boolean
-  /** When the check started. The database had the role at some later moment. */
-  readonly startedAt: number
-  /** When the first of the consecutive results with this role arrived. */
-  readonly since: number
-  readonly expiresAt: number
+/** What the login rule reads. */
+export interface LoginRuleInput {
+  readonly record: PrimaryRecord
+  readonly now: number
+  /** The wall-clock time. */
+  readonly wall: number
+  /** For how long the login rule keeps a primary. */
+  readonly keepMs: number
+  /**
+   * False while a member may be too old for the login rule and for stored contests. A contest or a
+   * restore that is already in the record counts nevertheless.
+   */
+  readonly isUpgraded: boolean
 }
 
-export interface Candidate {
-  readonly key: InstanceKey
-  readonly address: string
-  /** Undefined if this member has no result yet. */
-  readonly seen: Observation | undefined
-}
-
-export interface RoleInput {
-  /** The instances that have a health check. */
+export interface RoleInput extends LoginRuleInput {
   readonly candidates: readonly Candidate[]
-  readonly record: PrimaryRecord | undefined
   /** When this member applied `record`. Earlier results must not change the record. */
   readonly recordSince: number
-  readonly now: number
+  /** The shortest interval of the service's checks. */
+  readonly intervalMs: number
+  /** The `contest` of the previous decision. It counts until the store has it or a later term. */
+  readonly knownContest: Contest | undefined
 }
 
 export interface TimedRole {
@@ -46,60 +60,117 @@ export interface TimedRole {
 export interface RoleDecision {
   /** The roles under the stored record. A primary appears only after `write` has been applied. */
   readonly roles: ReadonlyMap<InstanceKey, TimedRole>
+  /** True if the primary in `roles` has its role only by the login rule. */
+  readonly isPrimaryKept: boolean
+  /** The undecided contest, whether it is stored yet or not. */
+  readonly contest: Contest | undefined
   /** The record to store, or undefined if it stays as it is. */
   readonly write: PrimaryRecord | undefined
-  /** Instances whose results predate the latest claim. They need a check that starts at `since`. */
+  /** Instances whose results are too old to decide. They need a check that starts at `since`. */
   readonly outdated: readonly InstanceKey[]
   readonly since: number
 }
 
-interface Claimant extends Candidate {
-  readonly seen: Observation
-}
-
-/** Returns an instance's observation after a check result. */
-export function observe(
-  before: Observation | undefined,
-  result: ProbeResult,
-  times: { readonly startedAt: number; readonly now: number; readonly intervalMs: number },
-): Observation {
-  const { startedAt, now, intervalMs } = times
-  const isCurrent = before !== undefined && before.expiresAt > now
-  // A check that could not run implies nothing about the instance, so its role stands.
-  if (result.outcome === 'untried' && isCurrent && before.role !== undefined) return before
-  const { role } = result
-  const since = isCurrent && before.role === role ? before.since : now
-  const hasFailed = result.outcome !== 'passed'
-  return { role, hasFailed, startedAt, since, expiresAt: startedAt + EXPIRY_INTERVALS * intervalMs }
-}
-
-/** Applies the current interval to a result of a check that may have had a longer one. */
-export function limitExpiry(seen: Observation, intervalMs: number): Observation {
-  const expiresAt = seen.startedAt + EXPIRY_INTERVALS * intervalMs
-  return expiresAt < seen.expiresAt ? { ...seen, expiresAt } : seen
-}
-
 /** Decides the roles of a service's instances, and how its primary record must change. */
-export function decideRoles(input: RoleInput): RoleDecision {
-  const { candidates, record, recordSince, now } = input
-  const marks = new Set(record?.superseded)
-  const eligible = candidates.filter(({ address }) => !marks.has(address))
+export function decideRoles(checked: RoleInput): RoleDecision {
+  const candidates = checked.candidates.map((candidate) => withLockoutAsClaim(candidate, checked))
+  const input = { ...checked, candidates }
   // An expired claim still blocks other claimants, until a result withdraws it.
-  const claimants = eligible.filter(isClaimant).toSorted((a, b) => a.seen.since - b.seen.since)
+  const claimants = claimantsAmong(candidates)
+  const leaders = claimants.filter(({ seen }) => seen.isManaged === true)
+  // A leader lock overrules other claims, superseded marks, a contest and a backup.
+  if (leaders.length > 0) return decideSuccession(input, leaders, leaders)
+  const eligible = candidates.filter(({ address }) => !input.record.superseded.includes(address))
+  const unmarked = claimantsAmong(eligible)
+  // The marks in a backup may be out of date.
+  const rivals = input.record.restored === undefined ? unmarked : claimants
+  return decideContest(input, rivals) ?? decideSuccession(input, unmarked, eligible)
+}
+
+/**
+ * Returns true if the login rule keeps an instance: it is the recorded primary, its last result
+ * before the lockout confirmed that, and the time limit has not passed. A member that has no
+ * earlier result relies on the record.
+ */
+export function isKeptByLoginRule({ address, seen }: Candidate, input: LoginRuleInput): boolean {
+  const { record, now, wall, keepMs, isUpgraded } = input
+  if (!isUpgraded || address !== record.primary || seen?.lockout === undefined) return false
+  const { since, after } = seen.lockout
+  const wasConfirmed =
+    after === 'primary' || (after === 'nothing' && record.keptSince !== undefined)
+  return wasConfirmed && Math.max(now - since, wall - (record.keptSince ?? wall)) < keepMs
+}
+
+/**
+ * Treats a lockout of the recorded primary as a claim. If the login rule does not keep the primary,
+ * the claim still blocks others: a copy that has the old password must not win by default.
+ */
+function withLockoutAsClaim(candidate: Candidate, input: RoleInput): Candidate {
+  const { address, seen } = candidate
+  if (!input.isUpgraded || address !== input.record.primary) return candidate
+  if (seen?.lockout === undefined || seen.lockout.after === 'replica') return candidate
+  const hasFailed = !isKeptByLoginRule(candidate, input)
+  return { ...candidate, seen: { ...seen, role: 'primary', hasFailed, since: seen.lockout.since } }
+}
+
+/** Decides while a contest or a restore is unresolved. Returns undefined if neither is. */
+function decideContest(input: RoleInput, claimants: readonly Claimant[]): RoleDecision | undefined {
+  const { candidates, record, recordSince, knownContest, wall } = input
+  const standing = knownContest?.term === record.term + 1 ? knownContest : record.contest
+  const isRestored = record.restored !== undefined
+  const isNew = input.isUpgraded && claimsOverlap(claimants)
+  if (standing === undefined && !isRestored && !isNew) return undefined
+
+  const outdated = keysCheckedBefore(candidates, recordSince)
+  const waiting = { isPrimaryKept: false, outdated, since: recordSince }
+  const claims = claimants.map(({ address, seen }) => ({ address, evidence: seen.evidence }))
+  const isRecorded = ({ address }: Rival): boolean => address === record.primary
+  if (standing === undefined && isRestored && (outdated.length > 0 || claims.every(isRecorded))) {
+    const isConfirmed = outdated.length === 0 && claimants.some(({ seen }) => !seen.hasFailed)
+    const write = isConfirmed ? { ...record, restored: undefined } : undefined
+    return { ...waiting, roles: rolesOfOthers(input, []), contest: undefined, write }
+  }
+
+  const founders = isRestored ? [{ address: record.primary }] : claims.filter(isRecorded)
+  const joined = distinctRivals([...(standing?.rivals ?? founders), ...claims])
+  // Only a replica leaves. A server that fails, restarts or disappears has decided nothing.
+  const rivals = joined.filter(({ address }) => outdated.length > 0 || !isReplica(address, input))
+  const isStored = record.contest !== undefined || isRestored
+  if (!isStored && rivals.every(isRecorded)) return undefined
+  const isSame = isSameRivals(rivals, record.contest?.rivals ?? [])
+  const next = isSame && rivals.length > 1 ? record : withRivals(record, rivals, wall)
+  const contest = next.contest ?? standing
+  return {
+    ...waiting,
+    roles: rolesOfOthers(input, contest?.rivals ?? []),
+    contest,
+    write: next === record ? undefined : withCurrentMarks(next, input),
+  }
+}
+
+/**
+ * Decides while there is no stored contest. `eligible` are the instances that could oppose a
+ * promotion, and `claimants` those of them that claim the role.
+ */
+function decideSuccession(
+  input: RoleInput,
+  claimants: readonly Claimant[],
+  eligible: readonly Candidate[],
+): RoleDecision {
+  const { candidates, record, recordSince, now } = input
   const [first] = claimants
   const rival = claimants.find(({ address }) => address !== first?.address)
   const isUnopposed = first !== undefined && rival === undefined
   const isUsable = isUnopposed && !first.seen.hasFailed && !isDemoted(first, candidates)
-  const isRecorded = isUnopposed && first.address === record?.primary
-  const isContested = first !== undefined && rival !== undefined && overlap(first.seen, rival.seen)
+  const isRecorded = isUnopposed && isUndisputedPrimary(record, first.address)
+  const isContested = claimsOverlap(claimants)
 
-  const roles = new Map<InstanceKey, TimedRole>()
-  for (const { key, address, seen } of candidates) {
-    if (seen?.role === undefined || seen.expiresAt <= now) continue
+  const roles = rolesOfOthers(input, [])
+  for (const { key, seen } of claimants) {
+    roles.delete(key)
     const until = seen.expiresAt
-    if (seen.role === 'replica') roles.set(key, { role: 'replica', until })
-    else if (marks.has(address)) roles.set(key, { role: 'superseded', until })
-    else if (isContested) roles.set(key, { role: 'contested', until })
+    if (until <= now) continue
+    if (isContested) roles.set(key, { role: 'contested', until })
     else if (isUsable && isRecorded && key === first.key) roles.set(key, { role: 'primary', until })
   }
 
@@ -112,52 +183,79 @@ export function decideRoles(input: RoleInput): RoleDecision {
     })
     .map(({ key }) => key)
   const isAccepted = isUsable && !isRecorded && outdated.length === 0 && first.seen.expiresAt > now
-  return {
-    roles,
-    write: nextRecord(input, isAccepted ? first.address : undefined),
-    outdated,
-    since,
+  const lockout = isUsable && isRecorded ? first.seen.lockout : undefined
+  const promoted = isAccepted ? withPrimary(record, first.address) : undefined
+  const next = withCurrentMarks(promoted ?? withLockout(input, lockout?.since), input)
+  const write = next === record ? undefined : next
+  return { roles, isPrimaryKept: lockout !== undefined, contest: undefined, write, outdated, since }
+}
+
+function isUndisputedPrimary(record: PrimaryRecord, address: string): boolean {
+  const isDisputed = (record.contest ?? record.restored) !== undefined
+  return address === record.primary && !isDisputed && !record.superseded.includes(address)
+}
+
+/** Returns the roles of the replicas, of the superseded claimants and of `rivals`. */
+function rolesOfOthers(input: RoleInput, rivals: readonly Rival[]): Map<InstanceKey, TimedRole> {
+  const { candidates, record, now, intervalMs } = input
+  const roles = new Map<InstanceKey, TimedRole>()
+  for (const { key, address, seen } of candidates) {
+    if (seen?.role === undefined || seen.expiresAt <= now) continue
+    const until = seen.expiresAt
+    if (seen.role === 'replica') roles.set(key, { role: 'replica', until })
+    else if (record.superseded.includes(address)) roles.set(key, { role: 'superseded', until })
+  }
+  const contested = { role: 'contested', until: now + EXPIRY_INTERVALS * intervalMs } as const
+  for (const { address } of rivals) {
+    const keys = candidates.filter((other) => other.address === address).map(({ key }) => key)
+    for (const key of keys.length > 0 ? keys : keysOfAbsentRival(address)) {
+      if (roles.get(key)?.role !== 'replica') roles.set(key, contested)
+    }
+  }
+  return roles
+}
+
+/** Returns a key for a rival that is not registered, so that alerts last as long as the contest. */
+function keysOfAbsentRival(address: string): readonly InstanceKey[] {
+  const { ip, port } = splitRecordedAddress(address)
+  try {
+    return [instanceKey('persistent', parseHost(ip), parsePort(`${port}`), DEFAULT_CLUSTER)]
+  } catch {
+    // The address in the record is damaged. The contest stands nevertheless.
+    return []
   }
 }
 
-/** Returns true if a later check of the same address, in another cluster, found a replica. */
-function isDemoted(claimant: Claimant, candidates: readonly Candidate[]): boolean {
-  return candidates.some(({ address, seen }) => {
-    const isLater = seen !== undefined && seen.startedAt >= claimant.seen.startedAt
-    return isLater && address === claimant.address && seen.role === 'replica'
-  })
+function keysCheckedBefore(candidates: readonly Candidate[], time: number): readonly InstanceKey[] {
+  return candidates.filter(({ seen }) => !seen || seen.startedAt < time).map(({ key }) => key)
 }
 
-function isClaimant(candidate: Candidate): candidate is Claimant {
-  return candidate.seen?.role === 'primary'
+/** Returns true if a check since the record was applied found a replica, and none a primary. */
+function isReplica(address: string, { candidates, recordSince }: RoleInput): boolean {
+  const results = candidates.filter((other) => other.address === address).map(({ seen }) => seen)
+  if (results.some((seen) => seen?.role === 'primary')) return false
+  return results.some((seen) => seen?.role === 'replica' && seen.startedAt >= recordSince)
 }
 
-/**
- * Returns true if each instance confirmed its claim after the other's began. In a planned
- * switchover, the old primary's last result only looks like a second claim.
- */
-function overlap(a: Observation, b: Observation): boolean {
-  return a.startedAt >= b.since && b.startedAt >= a.since
+function isSameRivals(a: readonly Rival[], b: readonly Rival[]): boolean {
+  return a.length === b.length && a.every(({ address }, i) => address === b[i]?.address)
 }
 
-/** Returns the record with `promoted` as primary and current marks, or undefined if unchanged. */
-function nextRecord(
-  { candidates, record, recordSince }: RoleInput,
-  promoted: string | undefined,
-): PrimaryRecord | undefined {
-  if (record === undefined) {
-    return promoted === undefined ? undefined : { primary: promoted, term: 1, superseded: [] }
-  }
-  const marks = new Set(record.superseded)
-  if (promoted !== undefined) marks.add(record.primary)
-  for (const { address, seen } of candidates) {
-    if (seen?.role === 'replica' && seen.startedAt >= recordSince) marks.delete(address)
-  }
-  if (promoted === undefined) {
-    return marks.size < record.superseded.length ? { ...record, superseded: [...marks] } : undefined
-  }
-  const registered = new Set(candidates.map(({ address }) => address))
-  const absent = [...marks].filter((address) => !registered.has(address))
-  for (const address of absent.slice(0, -ABSENT_MARKS_MAX)) marks.delete(address)
-  return { ...record, primary: promoted, term: record.term + 1, superseded: [...marks] }
+/** Returns the record with the start of the login rule, which is undefined if it keeps nobody. */
+function withLockout({ record, now, wall }: RoleInput, since: number | undefined): PrimaryRecord {
+  const isStored = record.keptSince !== undefined
+  if (since === undefined) return isStored ? { ...record, keptSince: undefined } : record
+  if (isStored || now - since < STORED_LOCKOUT_MS) return record
+  return { ...record, keptSince: Math.floor(wall - (now - since)) }
+}
+
+/** Returns the record without the marks of replicas and the oldest marks of absent addresses. */
+function withCurrentMarks(record: PrimaryRecord, input: RoleInput): PrimaryRecord {
+  const registered = new Set(input.candidates.map(({ address }) => address))
+  const absent = record.superseded.filter((address) => !registered.has(address))
+  const dropped = new Set(absent.slice(0, -ABSENT_MARKS_MAX))
+  const superseded = record.superseded.filter(
+    (address) => !dropped.has(address) && !isReplica(address, input),
+  )
+  return superseded.length === record.superseded.length ? record : { ...record, superseded }
 }

@@ -1,31 +1,89 @@
 import { formatIPv6, parseIPv6 } from '../../kernel/ip.ts'
-import { asString, asStrings, parseRecordJson, requireNumber } from '../../kernel/json.ts'
-import type { Instance } from '../registry/instance.ts'
+import {
+  asObject,
+  asString,
+  asStrings,
+  objectsIn,
+  parseRecordJson,
+  requireNumber,
+} from '../../kernel/json.ts'
+import { readEvidence, type Evidence } from '../health/evidence.ts'
 import { SERVICE_PREFIX, serviceRecordKey } from '../registry/records.ts'
 import type { ServiceRef } from '../registry/state.ts'
 import { formatAddress } from '../../kernel/address.ts'
 
 /** Key prefix of primary records in the durable store. Releases without roles ignore it. */
 export const PRIMARY_PREFIX = 'primary/'
+/** Maximum number of stored rivals. Further claimants join when there is room. */
+const RIVALS_MAX = 32
 
 /**
  * The stored primary of a service and its superseded predecessors. It holds addresses instead of
  * instance keys, so registering a database again, in any cluster, does not remove its mark.
+ *
+ * Release 0.3.0 copies the fields that it does not know into its next record. The fields that name
+ * a term therefore count only in that term.
  */
 export interface PrimaryRecord {
-  /** The address of the last accepted primary. It stays while that instance is down or absent. */
+  /**
+   * The address of the last accepted primary. It stays while that instance is down or absent. It is
+   * empty if a contest began before there was a primary.
+   */
   readonly primary: string
-  /** Increases by one whenever `primary` changes. */
+  /** Increases by one whenever the primary or the contest changes. */
   readonly term: number
   /** Former primaries that no check has seen as a replica since, oldest first. */
   readonly superseded: readonly string[]
+  /** While a contest is stored, there is no primary. */
+  readonly contest?: Contest | undefined
+  /** Set if the record comes from a backup and has not been compared with the servers' claims. */
+  readonly restored?: { readonly term: number } | undefined
+  /** Set if an operator chose the primary. `by` is empty if the operator is unknown. */
+  readonly named?: { readonly term: number; readonly by: string } | undefined
+  /** Wall-clock time since which the login rule has kept the primary. */
+  readonly keptSince?: number | undefined
 }
 
+export interface Contest {
+  readonly term: number
+  /** Wall-clock time at which the contest began. */
+  readonly since: number
+  /** At least two servers, in the order in which they were primary. */
+  readonly rivals: readonly Rival[]
+}
+
+export interface Rival {
+  readonly address: string
+  /** What the server reported when it joined the contest. It may be down when someone decides. */
+  readonly evidence?: Evidence | undefined
+}
+
+/** A change of a service's recorded primary. */
+export interface PrimaryChange {
+  readonly ref: ServiceRef
+  /** The address of the former primary, or empty if there was none. */
+  readonly from: string
+  readonly to: string
+  readonly term: number
+  /** The operator who named the new primary. */
+  readonly by: string | undefined
+}
+
+/** Stands for the record of a service that has none. */
+export const NO_RECORD: PrimaryRecord = { primary: '', term: 0, superseded: [] }
+
 /** Returns `host:port` in canonical spelling, with an IPv6 address in brackets. */
-export function addressOf({ ip, port }: Pick<Instance, 'ip' | 'port'>): string {
+export function addressOf({ ip, port }: { readonly ip: string; readonly port: number }): string {
   const v6 = ip.includes(':') ? parseIPv6(ip) : undefined
   const host = v6 === undefined ? ip.toLowerCase().replace(/\.$/, '') : formatIPv6(v6)
   return formatAddress(host, port)
+}
+
+/** Splits a result of `addressOf`. */
+export function splitRecordedAddress(address: string): { ip: string; port: number } {
+  const at = address.lastIndexOf(':')
+  const ip = address.slice(0, at).replace(/^\[(.*)\]$/, '$1')
+  return { ip, port: Number(address.slice(at + 1)) }
 }
 
 export function primaryRecordKey(ref: ServiceRef): string {
@@ -40,10 +98,69 @@ export function serviceKeyOf(primaryKey: string): string {
 /** Decodes a record, keeping the fields of newer versions. */
 export function readPrimaryRecord(value: string): PrimaryRecord {
   const json = parseRecordJson(value)
+  const term = requireNumber(json['term'])
+  const contest = asObject<Contest>(json['contest'])
+  const named = asObject<PrimaryRecord['named']>(json['named'])
+  const rivals = objectsIn(contest.rivals).map(({ address, evidence }) => {
+    return { address: asString(address), evidence: readEvidence(evidence) }
+  })
   return {
     ...json,
     primary: asString(json['primary']),
-    term: requireNumber(json['term']),
-    superseded: asStrings(json['superseded']),
+    term,
+    superseded: asStrings(json['superseded']).filter((address) => address !== ''),
+    contest:
+      contest.term === term ? { term, since: requireNumber(contest.since), rivals } : undefined,
+    restored: asObject(json['restored'])['term'] === term ? { term } : undefined,
+    named: named.term === term ? { term, by: asString(named.by) } : undefined,
+    keptSince: typeof json['keptSince'] === 'number' ? json['keptSince'] : undefined,
   }
+}
+
+/** Returns the next record, in which `winner` supersedes the former primary and `losers`. */
+export function withPrimary(
+  record: PrimaryRecord,
+  winner: string,
+  losers: readonly string[] = [],
+): PrimaryRecord {
+  const marks = new Set([...record.superseded, record.primary, ...losers])
+  const superseded = [...marks].filter((address) => address !== winner && address !== '')
+  return { ...nextTerm(record), primary: winner, superseded }
+}
+
+/**
+ * Returns the next record, in which exactly `rivals` compete for the role. A single rival has won.
+ * `wall` is the wall-clock time, which becomes the start of a new contest.
+ */
+export function withRivals(
+  record: PrimaryRecord,
+  rivals: readonly Rival[],
+  wall: number,
+): PrimaryRecord {
+  const [first, second] = rivals
+  if (first === undefined) return nextTerm(record)
+  if (second === undefined) return withPrimary(record, first.address)
+  const next = nextTerm(record)
+  const { term } = next
+  return {
+    ...next,
+    superseded: record.superseded.filter((mark) => !rivals.some(({ address }) => address === mark)),
+    contest: { term, since: record.contest?.since ?? Math.floor(wall), rivals },
+    restored: record.restored && { term },
+  }
+}
+
+/** Returns the first rival with each address, up to the limit. */
+export function distinctRivals(rivals: readonly Rival[]): readonly Rival[] {
+  const byAddress = new Map<string, Rival>()
+  for (const { address, evidence } of rivals) {
+    if (address === '') continue
+    byAddress.set(address, { address, evidence: byAddress.get(address)?.evidence ?? evidence })
+  }
+  return byAddress.values().take(RIVALS_MAX).toArray()
+}
+
+function nextTerm(record: PrimaryRecord): PrimaryRecord {
+  const ended = { contest: undefined, restored: undefined, named: undefined, keptSince: undefined }
+  return { ...record, ...ended, term: record.term + 1 }
 }

@@ -21,6 +21,8 @@ export interface RoleView {
   /** When the whole view expires. It is never later than the expiry of the primary. */
   readonly until: number
   readonly roles: ReadonlyMap<InstanceKey, TimedRole>
+  /** True if the primary has its role only by the login rule. */
+  readonly isPrimaryKept: boolean
 }
 
 export interface RoleHeader {
@@ -43,7 +45,8 @@ export function encodeRoleView(service: string, view: RoleView, now: number): st
   const roles = Array.from(view.roles, ([key, { role, until }]) => {
     return { key, role, ms: Math.floor(until - now) }
   })
-  return JSON.stringify({ service, term: view.term, ms: Math.floor(view.until - now), roles })
+  const { term, isPrimaryKept: kept } = view
+  return JSON.stringify({ service, term, ms: Math.floor(view.until - now), roles, kept })
 }
 
 export function encodeRoleMessage(header: RoleHeader, views: readonly string[]): string {
@@ -81,5 +84,6 @@ function readView(json: JsonObject, sentAt: number): RoleView {
     const until = sentAt + requireNumber(entry['ms'])
     if (role !== undefined) roles.set(parseInstanceKey(asString(entry['key'])), { role, until })
   }
-  return { term: requireNumber(json['term']), until: sentAt + requireNumber(json['ms']), roles }
+  const until = sentAt + requireNumber(json['ms'])
+  return { term: requireNumber(json['term']), until, roles, isPrimaryKept: json['kept'] === true }
 }

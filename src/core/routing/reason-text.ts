@@ -34,7 +34,9 @@ export const REASON_TEXT: Readonly<Record<InstanceReason, string>> = {
   later_step: 'fallback: an earlier step of the route has a healthy instance',
   standby: 'standby: used only if no other instance is healthy',
   zero_share: 'its part of the split has 0% of the traffic',
-  no_role: 'no role is confirmed; a mysql, postgres or redis check must log in to read it',
-  superseded: 'claims to be primary, but another instance has replaced it',
-  contested: 'claims to be primary, and so does another instance',
+  no_role:
+    'no role is confirmed: no check has read one, or it is not stored yet; see cairn primary',
+  superseded:
+    'claims to be primary, but another instance has replaced it; see cairn primary and reinstate',
+  contested: 'contests the primary role with another instance; decide with cairn primary',
 }

@@ -138,6 +138,8 @@ export class ProbeDriver implements Disposable {
    * reported.
    */
   imports: { isUnverified: UnverifiedPredicate } | undefined
+  /** Returns true if an instance's failed checks must not make it unhealthy at present. */
+  isExcused: (ref: ServiceRef, key: InstanceKey) => boolean = () => false
 
   /**
    * If `keepWhenIsolated` is set, check timeouts do not mark instances unhealthy while this cluster
@@ -404,6 +406,7 @@ export class ProbeDriver implements Disposable {
     updateStreak(target.streak, result)
     const instance = this.#deps.registry.find(ref, key)
     if (instance === undefined || result.outcome === 'untried') return
+    if (result.denial !== undefined && this.isExcused(ref, key)) return
     const decision = healthChangeOf(target.streak, instance, thresholdsOf(check))
     if (decision === 'up') this.#commitResult(ref, instance, true)
     else if (decision === 'down' || hasNewFailure(instance, result)) {

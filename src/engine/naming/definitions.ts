@@ -16,7 +16,7 @@ const BATCH_MAX = CHANGES_PER_WRITE_MAX / 2
 /** Maximum characters of metadata in a batch of several instances. */
 const BATCH_LENGTH_MAX = 200_000
 
-type Deps = Pick<NamingDeps, 'registry' | 'durable' | 'builder' | 'collisions'>
+type Deps = Pick<NamingDeps, 'registry' | 'durable' | 'builder' | 'collisions' | 'primaries'>
 
 /**
  * Brings services to their definitions. A plan may need several store writes. Each write is planned
@@ -41,7 +41,7 @@ export class Definitions {
 
   /** Carries out a request and returns its initial plan. Writes only the differences. */
   async apply(grant: Grant<WriteService>, request: DefinitionRequest): Promise<Plan> {
-    const { durable } = this.#deps
+    const { durable, primaries } = this.#deps
     const plan = await this.preview(grant, request)
     if (plan.differences.length === 0) return plan
     // Another client that keeps reverting the changes must not keep this request running.
@@ -50,7 +50,13 @@ export class Definitions {
       const isDone = await durable.write(grant, () => {
         const [changes = [], next] = this.#batches(grant, this.#plan(grant, request))
         this.#check(grant, changes)
-        return { changes: registryEntriesOf(changes, durable), outcome: next === undefined }
+        const removed = changes.flatMap((each) =>
+          each.kind === 'instance_removed' ? each.key : [],
+        )
+        const contest =
+          request.isByOwnUnit === true ? [] : primaries.entriesForRemoval(grant, removed)
+        const entries = [...registryEntriesOf(changes, durable), ...contest]
+        return { changes: entries, outcome: next === undefined }
       })
       if (isDone) return plan
     }

@@ -1,5 +1,5 @@
 import { ignore } from '../../kernel/errors.ts'
-import { CHANGES_PER_WRITE_MAX } from '../../core/store/write.ts'
+import { CHANGES_PER_WRITE_MAX, type EntryChange } from '../../core/store/write.ts'
 import { targetsEphemeral } from '../../core/nacos/find-instance.ts'
 import type { InstanceAddress } from '../../core/nacos/parse-instance.ts'
 import type { RegistryChange, PutReason } from '../../core/registry/changes.ts'
@@ -75,6 +75,13 @@ export interface NamingDeps {
   readonly collisions: NameCollisions
   readonly connections: ClientConnections
   readonly bridges: ImportStatus
+  readonly primaries: {
+    /** Returns the store writes with which removed instances leave a contest for the primary. */
+    entriesForRemoval(
+      grant: Grant<WriteService>,
+      keys: readonly InstanceKey[],
+    ): readonly EntryChange[]
+  }
   /** The cluster's replication layer. Undefined on a standalone server. */
   readonly cluster: NamingCluster | undefined
 }
@@ -157,9 +164,14 @@ export class Naming {
 
   /**
    * Deregisters an instance. Returns false if it did not exist, which is not an error for Nacos
-   * clients.
+   * clients. Removing a persistent instance ends its part in a contest for the primary role, unless
+   * `isByOwnUnit` is set.
    */
-  deregister(grant: Grant<WriteService>, key: InstanceKey): MaybePromise<boolean> {
+  deregister(
+    grant: Grant<WriteService>,
+    key: InstanceKey,
+    isByOwnUnit = false,
+  ): MaybePromise<boolean> {
     const ref = grant.action.service
     return this.#decide(grant, splitInstanceKey(key).kind, () => {
       if (removableOrThrow(ref, this.#find(ref, key), this.#deps.bridges) === undefined) {
@@ -168,7 +180,8 @@ export class Naming {
         return { outcome: false }
       }
       const change: RegistryChange = { kind: 'instance_removed', ref, key, reason: 'deregistered' }
-      return { changes: [change], outcome: true }
+      const entries = isByOwnUnit ? [] : this.#deps.primaries.entriesForRemoval(grant, [key])
+      return { changes: [change], entries, outcome: true }
     })
   }
 
@@ -466,9 +479,9 @@ export class Naming {
     const check = (step: ApplyResult): void => this.#deps.builder.check(grant.action.service, step)
     if (kind === 'persistent') {
       return this.#deps.durable.write(grant, () => {
-        const { changes = [], outcome } = decide()
+        const { changes = [], entries = [], outcome } = decide()
         if (changes.length > 0) check(applyChanges(this.#deps.registry.snapshot, changes))
-        return { changes: registryEntriesOf(changes, this.#deps.durable), outcome }
+        return { changes: [...registryEntriesOf(changes, this.#deps.durable), ...entries], outcome }
       })
     }
     this.#deps.cluster?.checkReady()
@@ -511,6 +524,8 @@ export interface CheckRequest {
 
 interface NamingDecision<Outcome> {
   readonly changes?: readonly RegistryChange[]
+  /** Further entries to store with a durable change. An ephemeral change ignores them. */
+  readonly entries?: readonly EntryChange[]
   readonly outcome: Outcome
 }
 

@@ -9,6 +9,7 @@ import type { AppliedChange } from '../../core/registry/changes.ts'
 import { splitInstanceKey } from '../../core/registry/ids.ts'
 import { findConflicts, ROLE_CONFLICTS, type RolesChange } from '../../core/registry/roles.ts'
 import { serviceId } from '../../core/registry/state.ts'
+import { splitRecordedAddress, type PrimaryChange } from '../../core/roles/primary-record.ts'
 import { millis } from '../../kernel/brand.ts'
 import type { Registry } from '../registry.ts'
 import type { ClusterQueries } from '../distro/cluster-queries.ts'
@@ -138,6 +139,14 @@ export class WebhookNotifier implements Disposable {
   /** Handles a registry change. `by` is its author, if known. */
   onRegistryChange(change: AppliedChange, by: string | undefined): void {
     if (this.#senders.size > 0) this.#services.onChange(change, by)
+  }
+
+  /** Reports a new primary. The first primary of a service replaces none and is not reported. */
+  onPrimaryChange({ ref, from, to, term, by }: PrimaryChange): void {
+    if (from === '') return
+    const addresses = { instance: splitRecordedAddress(to), previous: splitRecordedAddress(from) }
+    const at = this.#deps.clock.wall()
+    this.#enqueue({ ...ref, ...addresses, event: 'primary_changed', at, by, version: `${term}` })
   }
 
   /** Handles a config or membership event. */

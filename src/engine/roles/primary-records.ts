@@ -1,23 +1,42 @@
 import { CairnError } from '../../kernel/errors.ts'
 import { md5 } from '../../kernel/hash.ts'
+import { healthCheckOf } from '../../core/health/check.ts'
+import { LEVELS } from '../../core/registry/features.ts'
+import type { InstanceKey } from '../../core/registry/ids.ts'
 import type { Instance } from '../../core/registry/instance.ts'
+import { rolesOf } from '../../core/registry/roles.ts'
 import { readServiceKey, serviceRecordKey } from '../../core/registry/records.ts'
-import { findService, groupedName, type ServiceRef } from '../../core/registry/state.ts'
+import { usesRoles } from '../../core/registry/routing.ts'
+import {
+  findService,
+  groupedName,
+  type RegistryService,
+  type ServiceRef,
+} from '../../core/registry/state.ts'
+import {
+  nameWinner,
+  withoutRivals,
+  type WinnerRefusal,
+} from '../../core/roles/operator-decisions.ts'
 import {
   addressOf,
   primaryRecordKey,
   readPrimaryRecord,
   serviceKeyOf,
+  NO_RECORD,
   PRIMARY_PREFIX,
+  type PrimaryChange,
   type PrimaryRecord,
 } from '../../core/roles/primary-record.ts'
 import type { EntryChange } from '../../core/store/write.ts'
 import type { WriteService } from '../auth/actions.ts'
 import type { Audit } from '../auth/audit.ts'
 import type { Grant } from '../auth/authorizer.ts'
+import type { FeatureGate } from '../distro/feature-gate.ts'
 import type { EnginePorts, LogFields } from '../ports.ts'
 import type { Registry } from '../registry.ts'
 import {
+  authorOf,
   INTERNAL_WRITE,
   type EntryConsumer,
   type MaybePromise,
@@ -42,6 +61,7 @@ interface PrimaryRecordsDeps extends Pick<EnginePorts, 'clock' | 'telemetry'> {
   readonly registry: Pick<Registry, 'snapshot'>
   readonly durable: StoreClient
   readonly audit: Pick<Audit, 'write'>
+  readonly featureGate: Pick<FeatureGate, 'checkOperation'> | undefined
 }
 
 /** This member's replica of the primary records, and all writes to them. */
@@ -51,6 +71,7 @@ export class PrimaryRecords implements EntryConsumer<RecordChange> {
   onChange: (ref: ServiceRef) => void = () => {}
   readonly #deps: PrimaryRecordsDeps
   readonly #records = new Map<string, AppliedRecord>()
+  readonly #listeners: ((change: PrimaryChange) => void)[] = []
   readonly #writing = new Set<string>()
   /** Whether the last write failed. An outage of the store is logged once. */
   #isFailing = false
@@ -68,6 +89,11 @@ export class PrimaryRecords implements EntryConsumer<RecordChange> {
 
   find(ref: ServiceRef): AppliedRecord | undefined {
     return this.#records.get(primaryRecordKey(ref))
+  }
+
+  /** Adds a listener for new primaries. It is not called for the records loaded at startup. */
+  onPrimaryChange(listener: (change: PrimaryChange) => void): void {
+    this.#listeners.push(listener)
   }
 
   /**
@@ -112,6 +138,60 @@ export class PrimaryRecords implements EntryConsumer<RecordChange> {
     })
   }
 
+  /**
+   * Makes an address the primary and supersedes the other claimants. Throws `conflict` if that is
+   * not possible, or if it would replace a working or named primary and `isForced` is false.
+   */
+  name(
+    grant: Grant<WriteService>,
+    instance: Pick<Instance, 'ip' | 'port'>,
+    isForced: boolean,
+  ): MaybePromise<'named' | 'unchanged' | 'not_found'> {
+    const { audit, registry, featureGate } = this.#deps
+    const ref = grant.action.service
+    const address = addressOf(instance)
+    const subject = `${ref.namespace}/${ref.group}/${ref.name} ${address}`
+    return audit.write(grant, 'primary_named', subject, () => {
+      const service = findService(registry.snapshot, ref)
+      if (service === undefined) return { changes: [], outcome: 'not_found' }
+      const record = this.find(ref)?.record ?? NO_RECORD
+      // A stored contest must have a way out, and older members understand the resulting record.
+      if (record.contest === undefined) featureGate?.checkOperation('name a primary', LEVELS.V0_4)
+      const request = {
+        address,
+        by: authorOf(grant) ?? '',
+        isForced,
+        roles: checkedRoles(service, record),
+      }
+      const next = nameWinner(record, request)
+      if (typeof next === 'string') throw refusalError(next, address, record)
+      if (next === record) return { changes: [], outcome: 'unchanged' }
+      const value = JSON.stringify(next)
+      return { changes: [{ key: primaryRecordKey(ref), value }], outcome: 'named' }
+    })
+  }
+
+  /**
+   * Returns the store writes that must accompany an operator's removal of instances, so that the
+   * instances leave a contest. A server that removes itself decides nothing.
+   */
+  entriesForRemoval(
+    grant: Grant<WriteService>,
+    keys: readonly InstanceKey[],
+  ): readonly EntryChange[] {
+    const ref = grant.action.service
+    const record = this.find(ref)?.record
+    if (record?.contest === undefined) return []
+    const instances = findService(this.#deps.registry.snapshot, ref)?.instances.list ?? []
+    const remaining = new Set(instances.filter(({ key }) => !keys.includes(key)).map(addressOf))
+    const removed = instances
+      .filter(({ ip, port }) => addressOf({ ip, port }) !== addressOf({ ip: grant.address, port }))
+      .map(addressOf)
+      .filter((address) => !remaining.has(address))
+    const next = withoutRivals(record, removed)
+    return next === record ? [] : [{ key: primaryRecordKey(ref), value: JSON.stringify(next) }]
+  }
+
   read({ key, value }: EntryChange, isLive: boolean): RecordChange {
     const ref = readServiceKey(serviceKeyOf(key))
     if (value === undefined) return { key, ref, applied: undefined, isLive }
@@ -126,16 +206,21 @@ export class PrimaryRecords implements EntryConsumer<RecordChange> {
       this.#digest ^= (before?.hash ?? 0) ^ (applied?.hash ?? 0)
       if (applied === undefined) this.#records.delete(key)
       else this.#records.set(key, applied)
-      if (isLive && applied !== undefined) this.#logChange(ref, before?.record, applied.record)
+      // A member that reloads the store learns of changes that it has missed.
+      const isNews = isLive || before !== undefined
+      if (isNews && applied !== undefined) this.#report(ref, before?.record, applied.record)
       this.onChange(ref)
     }
   }
 
-  #logChange(ref: ServiceRef, before: PrimaryRecord | undefined, after: PrimaryRecord): void {
-    const { primary, superseded } = after
-    if (primary === before?.primary) return
-    const fields = { primary, previous: before?.primary ?? '', superseded: superseded.join(',') }
+  #report(ref: ServiceRef, before: PrimaryRecord | undefined, after: PrimaryRecord): void {
+    const { primary, superseded, term, named } = after
+    const previous = before?.primary ?? ''
+    if (primary === previous || primary === '') return
+    const fields = { primary, previous, superseded: superseded.join(',') }
     this.#deps.telemetry.event('info', 'primary_changed', { ...serviceFields(ref), ...fields })
+    const change = { ref, from: previous, to: primary, term, by: named?.by || undefined }
+    for (const listener of this.#listeners) listener(change)
   }
 
   async #write(key: string, decide: () => readonly EntryChange[]): Promise<void> {
@@ -153,6 +238,39 @@ export class PrimaryRecords implements EntryConsumer<RecordChange> {
       this.#writing.delete(key)
     }
   }
+}
+
+/** Returns the role of each checked address. Throws `conflict` if operators have no say. */
+function checkedRoles(
+  service: RegistryService,
+  { contest }: PrimaryRecord,
+): ReadonlyMap<string, string | undefined> {
+  if (!usesRoles(service.settings)) {
+    throw new CairnError('conflict', 'the service has no route that selects by role')
+  }
+  const roles = new Map<string, string | undefined>()
+  for (const instance of service.instances.list) {
+    const type: string | undefined = healthCheckOf(instance, service.settings)?.checker.type
+    // A contest under Patroni means that nobody holds the leader lock.
+    if (type === 'PATRONI' && contest === undefined) {
+      throw new CairnError('conflict', 'Patroni decides who leads: use patronictl switchover')
+    }
+    const address = addressOf(instance)
+    if (type !== undefined)
+      roles.set(address, roles.get(address) ?? rolesOf(service)?.get(instance.key))
+  }
+  return roles
+}
+
+function refusalError(refusal: WinnerRefusal, address: string, record: PrimaryRecord): CairnError {
+  const operator = record.named?.by || 'an operator'
+  const messages: Readonly<Record<WinnerRefusal, string>> = {
+    not_checked: `${address} is not a checked instance of the service`,
+    replica: `${address} is a replica, and Cairn does not promote: promote it first`,
+    already_named: `${operator} has already named ${record.primary}; to replace it, use --force`,
+    primary_works: `${record.primary} is the working primary; to replace it, use --force`,
+  }
+  return new CairnError('conflict', messages[refusal])
 }
 
 export function serviceFields(ref: ServiceRef): LogFields {

@@ -1,6 +1,7 @@
-import { millis } from '../../kernel/brand.ts'
+import { millis, type Millis } from '../../kernel/brand.ts'
 import { ROLE_INTERVAL_MS } from '../../core/health/check.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
+import { LEVELS } from '../../core/registry/features.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import type { InstanceRole, RolesChange } from '../../core/registry/roles.ts'
 import { usesRoles } from '../../core/registry/routing.ts'
@@ -13,26 +14,32 @@ import {
 } from '../../core/registry/state.ts'
 import {
   decideRoles,
+  isKeptByLoginRule,
+  type LoginRuleInput,
+  type RoleDecision,
+} from '../../core/roles/decide-roles.ts'
+import {
   limitExpiry,
   observe,
   EXPIRY_INTERVALS,
   type Candidate,
   type Observation,
-  type RoleDecision,
-} from '../../core/roles/decide-roles.ts'
-import { addressOf } from '../../core/roles/primary-record.ts'
+} from '../../core/roles/observation.ts'
+import { addressOf, NO_RECORD, type Contest } from '../../core/roles/primary-record.ts'
 import type { RoleView } from '../../core/roles/role-messages.ts'
-import type { Audit } from '../auth/audit.ts'
 import type { ClusterQueries } from '../distro/cluster-queries.ts'
+import type { FeatureGate } from '../distro/feature-gate.ts'
 import type { Membership } from '../distro/membership.ts'
 import type { CheckEvent, ProbeDriver } from '../health/probe-driver.ts'
 import type { EnginePorts } from '../ports.ts'
 import type { Registry } from '../registry.ts'
 import type { StallDetector } from '../stall-detector.ts'
 import type { StoreClient } from '../store-client.ts'
-import { PrimaryRecords } from './primary-records.ts'
+import type { PrimaryRecords } from './primary-records.ts'
 import { isNewer, RoleExchange, type ViewOrigin } from './role-exchange.ts'
 
+/** The default time for which the login rule keeps a primary. */
+export const KEEP_PRIMARY_MS: Millis = millis(3_600_000)
 const TICK_MS = millis(50)
 /** How long changes are collected before they are sent or published together. */
 const BATCH_MS = millis(5)
@@ -46,8 +53,9 @@ const ORPHANS_MS = millis(60_000)
 interface RoleDriverDeps extends Pick<EnginePorts, 'clock' | 'rng' | 'telemetry' | 'zones'> {
   readonly registry: Registry
   readonly durable: StoreClient
-  readonly audit: Pick<Audit, 'write'>
-  readonly probes: Pick<ProbeDriver, 'onResult' | 'find' | 'checkNow'>
+  readonly records: PrimaryRecords
+  readonly featureGate: Pick<FeatureGate, 'supports'> | undefined
+  readonly probes: Pick<ProbeDriver, 'onResult' | 'find' | 'checkNow' | 'isExcused'>
   readonly stalls: Pick<StallDetector, 'onStall' | 'lastStall'>
   readonly cluster:
     | { readonly membership: Membership; readonly queries: ClusterQueries }
@@ -64,12 +72,20 @@ interface Tenure {
   isWaiting: boolean
 }
 
+/** The checked instances of a service and the shortest of their intervals. */
+interface CheckedInstances {
+  readonly candidates: readonly Candidate[]
+  readonly intervalMs: number
+}
+
 interface RoleService {
   readonly ref: ServiceRef
   readonly id: string
   /** Undefined while another member owns the service. */
   tenure: Tenure | undefined
   view: RoleView | undefined
+  /** The contest that this member has seen. It outlasts the claims while the store is down. */
+  contest: Contest | undefined
   /** The sender of the last view that a peer supplied. */
   origin: ViewOrigin | undefined
   /** When the first of the published roles expires. */
@@ -86,6 +102,7 @@ interface RoleService {
 export class RoleDriver implements Disposable {
   readonly records: PrimaryRecords
   readonly #deps: RoleDriverDeps
+  readonly #keepMs: number
   readonly #exchange: RoleExchange | undefined
   readonly #services = new Map<string, RoleService>()
   #living: Membership['living'] | undefined
@@ -94,22 +111,24 @@ export class RoleDriver implements Disposable {
   #orphanTimer: Disposable | undefined
   #isRunning = false
 
-  constructor(deps: RoleDriverDeps) {
+  /** `keepMs` is the time for which the login rule keeps a primary. */
+  constructor(deps: RoleDriverDeps, keepMs: number = KEEP_PRIMARY_MS) {
     this.#deps = deps
-    this.records = new PrimaryRecords(deps)
+    this.#keepMs = keepMs
+    this.records = deps.records
     this.records.onChange = (ref) => this.#onRecord(ref)
     this.#exchange =
       deps.cluster &&
       new RoleExchange({
         ...deps,
         queries: deps.cluster.queries,
-        records: this.records,
         onView: (id, view, origin) => this.#onView(id, view, origin),
       })
     deps.registry.onCommit((changes) => {
       for (const change of changes) this.#onChange(change)
     })
     deps.probes.onResult((event) => this.#onResult(event))
+    deps.probes.isExcused = (ref, key) => this.#isKept(ref, key)
     deps.stalls.onStall(() => this.#onStall())
   }
 
@@ -150,7 +169,7 @@ export class RoleDriver implements Disposable {
       if (change.kind === 'instance_removed') state.tenure?.seen.delete(change.key)
       state.dueAt = 0
     } else if (change.kind === 'service_put' && usesRoles(change.settings)) {
-      const empty = { tenure: undefined, view: undefined, origin: undefined }
+      const empty = { tenure: undefined, view: undefined, contest: undefined, origin: undefined }
       const added = { ref, id, ...empty, expiresAt: Number.POSITIVE_INFINITY, dueAt: 0 }
       this.#services.set(id, added)
       this.#trackOwner(added)
@@ -161,6 +180,10 @@ export class RoleDriver implements Disposable {
   #onRecord(ref: ServiceRef): void {
     const state = this.#services.get(serviceId(ref))
     if (state === undefined) return
+    // A restore may bring back an earlier term, which must not revive a decided contest.
+    if ((this.records.find(ref)?.record.term ?? 0) + 1 !== state.contest?.term) {
+      state.contest = undefined
+    }
     state.dueAt = 0
     this.#tickSoon()
   }
@@ -185,11 +208,22 @@ export class RoleDriver implements Disposable {
     const before = tenure.seen.get(key)
     const after = observe(before, result, { startedAt, now: this.#deps.clock.now(), intervalMs })
     tenure.seen.set(key, after)
-    const isChanged = after.role !== before?.role || after.hasFailed !== before?.hasFailed
+    const isChanged =
+      after.role !== before?.role ||
+      after.hasFailed !== before?.hasFailed ||
+      after.lockout !== before?.lockout
     if (!(isChanged || tenure.isWaiting) || !this.#isRunning) return
     if ((findService(this.#deps.registry.snapshot, ref)?.instances.size ?? 0) > IMMEDIATE_MAX) {
       state.dueAt = 0
     } else if (this.#publish([state])) this.#tickSoon()
+  }
+
+  /** Returns true if the login rule keeps an instance, so that its failed checks do not count. */
+  #isKept(ref: ServiceRef, key: InstanceKey): boolean {
+    const seen = this.#services.get(serviceId(ref))?.tenure?.seen.get(key)
+    const instance = seen?.lockout && this.#deps.registry.find(ref, key)
+    if (instance === undefined) return false
+    return isKeptByLoginRule({ key, address: addressOf(instance), seen }, this.#ruleInputOf(ref))
   }
 
   #onView(id: string, view: RoleView, origin: ViewOrigin): void {
@@ -276,13 +310,16 @@ export class RoleDriver implements Disposable {
     }
     if (view !== undefined) state.expiresAt = Math.min(state.expiresAt, view.until)
     state.dueAt = Math.min(state.dueAt, state.expiresAt - MARGIN_MS)
-    return isSameRoles(service.roles, roles) ? [] : [{ ref, roles }]
+    const isPrimaryKept = view?.isPrimaryKept === true && new Set(roles?.values()).has('primary')
+    const isSameRule = isPrimaryKept === (service.isPrimaryKept === true)
+    return isSameRule && isSameRoles(service.roles, roles) ? [] : [{ ref, roles, isPrimaryKept }]
   }
 
   #decide(state: RoleService, tenure: Tenure, service: RegistryService): void {
     const { ref, id } = state
     const now = this.#deps.clock.now()
-    const { candidates, intervalMs } = this.#candidatesOf(service, tenure)
+    const checked = this.#candidatesOf(service, tenure)
+    const { candidates, intervalMs } = checked
     const missing = candidates.filter(({ seen }) => seen === undefined).map(({ key }) => key)
     tenure.isInformed ||= missing.length === 0
     state.dueAt = now + intervalMs / 2
@@ -294,7 +331,7 @@ export class RoleDriver implements Disposable {
       this.#exchange?.send(id, state.view)
       return
     }
-    const { roles, write, outdated, since } = this.#decisionOf(ref, candidates)
+    const { roles, isPrimaryKept, write, outdated, since } = this.#decisionOf(state, checked)
     tenure.isWaiting = outdated.length > 0
     for (const key of outdated) this.#deps.probes.checkNow(ref, key, since)
     if (write !== undefined) this.records.update(ref, () => this.#recordToStore(state, tenure))
@@ -302,7 +339,7 @@ export class RoleDriver implements Disposable {
     const primary = roles.values().find(({ role }) => role === 'primary')
     const until = Math.min(syncedAt + EXPIRY_INTERVALS * intervalMs, primary?.until ?? Infinity)
     const term = this.records.find(ref)?.record.term ?? 0
-    state.view = { term, until: Math.max(until, now), roles }
+    state.view = { term, until: Math.max(until, now), roles, isPrimaryKept }
     this.#exchange?.send(id, state.view)
   }
 
@@ -311,20 +348,34 @@ export class RoleDriver implements Disposable {
     this.#refreshOwners()
     const service = findService(this.#deps.registry.snapshot, state.ref)
     if (state.tenure !== tenure || service === undefined) return undefined
-    return this.#decisionOf(state.ref, this.#candidatesOf(service, tenure).candidates).write
+    return this.#decisionOf(state, this.#candidatesOf(service, tenure)).write
   }
 
-  #decisionOf(ref: ServiceRef, candidates: readonly Candidate[]): RoleDecision {
-    const { record, since: recordSince = Number.NEGATIVE_INFINITY } = this.records.find(ref) ?? {}
-    const now = this.#deps.clock.now() + MARGIN_MS
-    return decideRoles({ candidates, record, recordSince, now })
+  #decisionOf(state: RoleService, checked: CheckedInstances): RoleDecision {
+    const { ref, contest: knownContest } = state
+    const recordSince = this.records.find(ref)?.since ?? Number.NEGATIVE_INFINITY
+    const decision = decideRoles({
+      ...this.#ruleInputOf(ref),
+      ...checked,
+      recordSince,
+      knownContest,
+    })
+    state.contest = decision.contest
+    return decision
   }
 
-  /** Returns the checked instances of a service and the shortest of their intervals. */
-  #candidatesOf(
-    { ref, instances }: RegistryService,
-    { seen }: Tenure,
-  ): { readonly candidates: readonly Candidate[]; readonly intervalMs: number } {
+  #ruleInputOf(ref: ServiceRef): LoginRuleInput {
+    const { clock, featureGate } = this.#deps
+    return {
+      record: this.records.find(ref)?.record ?? NO_RECORD,
+      now: clock.now() + MARGIN_MS,
+      wall: clock.wall() + MARGIN_MS,
+      keepMs: this.#keepMs,
+      isUpgraded: featureGate?.supports(LEVELS.V0_4) ?? true,
+    }
+  }
+
+  #candidatesOf({ ref, instances }: RegistryService, { seen }: Tenure): CheckedInstances {
     const candidates: Candidate[] = []
     let shortestMs: number | undefined
     for (const instance of instances.list) {
@@ -348,7 +399,9 @@ export class RoleDriver implements Disposable {
 function contradicts(candidates: readonly Candidate[], view: RoleView): boolean {
   return candidates.some(({ key, seen }) => {
     const { role = 'replica' } = view.roles.get(key) ?? {}
-    return seen !== undefined && (seen.role === 'primary') !== (role !== 'replica')
+    if (seen === undefined || role === 'contested') return false
+    const isKept = role === 'primary' && view.isPrimaryKept && seen.lockout !== undefined
+    return (seen.role === 'primary' || isKept) !== (role !== 'replica')
   })
 }
 

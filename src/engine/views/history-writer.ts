@@ -144,7 +144,7 @@ export class HistoryWriter implements Disposable {
     this.#scheduleFlush()
   }
 
-  /** Records this member's new view of a service's roles. An instance's new role is listed. */
+  /** Records this member's new view of a service's roles. A new or lost role is listed. */
   onRoles(ref: ServiceRef): void {
     const service = findService(this.#deps.registry.snapshot, ref)
     if (service === undefined || this.#pulse === undefined) return
@@ -157,13 +157,22 @@ export class HistoryWriter implements Disposable {
       if (before && roles && before.get(instance.key) === role) continue
       const edit = { field: ROLE_FIELD, from: before?.get(instance.key) ?? '', to: role ?? '' }
       const head =
-        role === undefined
+        roles === undefined || edit.from === edit.to
           ? this.#headOf('state', 'changed', ref)
           : this.#headOf('news', 'changed', ref, [edit])
       const routing = instanceRoutingFields(service, instance)
       this.#writer.instance(head, instance, undefined, undefined, routing)
       this.#scheduleFlush()
     }
+  }
+
+  /** Lists a change of a service that leaves its settings as they are, such as a new primary. */
+  onServiceEvent(ref: ServiceRef, edits: readonly FieldEdit[], by: string | undefined): void {
+    const settings = findService(this.#deps.registry.snapshot, ref)?.settings
+    if (settings === undefined) return
+    const head = this.#headOf('news', 'changed', ref, edits)
+    this.#writer.service(head, settings.protectThreshold, by, serviceRoutingFields(settings))
+    this.#scheduleFlush()
   }
 
   /** Writes a service record. New routes read other fields, so all instances are recorded again. */

@@ -4,12 +4,14 @@ import { editsOf } from '../../core/history/field-edits.ts'
 import { REQUESTED_REASONS, type AppliedChange } from '../../core/registry/changes.ts'
 import type { Instance } from '../../core/registry/instance.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
+import type { PrimaryChange } from '../../core/roles/primary-record.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { BrowseChanges } from '../auth/actions.ts'
 import type { Registry } from '../registry.ts'
 import type { ConfigStore } from '../config/store.ts'
 import type { Membership } from '../distro/membership.ts'
 import type { WebhookNotifier } from '../notify/notifier.ts'
+import type { PrimaryRecords } from '../roles/primary-records.ts'
 import { authorOf, type StoreClient } from '../store-client.ts'
 import type { EngineClock } from '../ports.ts'
 import { entryKeyOf } from '../registry-entries.ts'
@@ -40,12 +42,15 @@ interface EventDetails {
 interface Deps {
   readonly registry: Registry
   readonly configs: ConfigStore
+  readonly primaries: Pick<PrimaryRecords, 'onPrimaryChange'>
   readonly durable: Pick<StoreClient, 'contextFor'>
   readonly clock: Pick<EngineClock, 'wall'>
   /** Persists changes for days. Undefined if history is disabled. */
   readonly historyWriter: HistoryWriter | undefined
   /** Sends changes to webhooks. Undefined if webhooks are unavailable. */
-  readonly notifier: Pick<WebhookNotifier, 'onRegistryChange' | 'recordEvent'> | undefined
+  readonly notifier:
+    | Pick<WebhookNotifier, 'onRegistryChange' | 'onPrimaryChange' | 'recordEvent'>
+    | undefined
 }
 
 /** In-memory log of the latest changes. State restored at startup is not logged. */
@@ -65,6 +70,7 @@ export class RecentChangeLog {
     this.#epoch = deps.clock.wall().toString(36)
     deps.registry.onCommit((changes) => this.#onCommit(changes))
     deps.registry.onRoles(({ ref }) => this.#onRoles(ref))
+    deps.primaries.onPrimaryChange((change) => this.#onPrimaryChange(change))
     deps.configs.onChange((ref, config, before) => this.#onConfigChange(ref, config, before))
   }
 
@@ -127,6 +133,15 @@ export class RecentChangeLog {
     if (!this.#hasStarted) return
     this.#deps.historyWriter?.onRoles(ref)
     this.#add({ subject: 'service', what: 'changed', edits: ROLES_EDIT }, ref)
+  }
+
+  #onPrimaryChange(change: PrimaryChange): void {
+    if (!this.#hasStarted) return
+    const { ref, from, to, by } = change
+    const edits = [{ field: 'primary', from, to }]
+    this.#deps.historyWriter?.onServiceEvent(ref, edits, by)
+    this.#deps.notifier?.onPrimaryChange(change)
+    this.#add({ subject: 'service', what: 'changed', edits }, ref, undefined, by)
   }
 
   #onCommit(changes: readonly AppliedChange[]): void {

@@ -26,7 +26,7 @@ test('a webhook needs only its URL, which is never printed', () => {
       url: 'https://hooks.example.com/secret',
       template: 'json',
       secretFile: '',
-      events: NOTIFICATION_EVENTS.slice(0, 7),
+      events: NOTIFICATION_EVENTS.slice(0, 8),
       namespaces: [],
       names: [],
       networks: [{ text: '0.0.0.0/0' }, { text: '::/0' }],

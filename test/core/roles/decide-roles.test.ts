@@ -3,16 +3,17 @@ import { PASSED } from '../../../src/core/health/check.ts'
 import { parseHost, parsePort } from '../../../src/core/registry/ids.ts'
 import {
   decideRoles,
-  observe,
-  type Candidate,
-  type Observation,
   type RoleDecision,
+  type RoleInput,
 } from '../../../src/core/roles/decide-roles.ts'
+import { observe, type Candidate, type Observation } from '../../../src/core/roles/observation.ts'
 import {
   addressOf,
+  NO_RECORD,
   readPrimaryRecord,
   type PrimaryRecord,
 } from '../../../src/core/roles/primary-record.ts'
+import { restoredRecord } from '../../../src/core/roles/operator-decisions.ts'
 import { instance } from '../registry/build.ts'
 
 const RECORD: PrimaryRecord = { primary: 'db1', term: 4, superseded: [] }
@@ -23,8 +24,20 @@ function seen(n: number, role: Observation['role'], startedAt: number, since = 0
   return { key: instance(n).key, address: `db${n}`, seen: observation }
 }
 
-function decide(record: PrimaryRecord | undefined, ...candidates: Candidate[]): RoleDecision {
-  return decideRoles({ candidates, record, recordSince: 100, now: 2_000 })
+const INPUT: RoleInput = {
+  candidates: [],
+  record: RECORD,
+  recordSince: 100,
+  now: 2_000,
+  wall: 50_000,
+  keepMs: 10_000,
+  intervalMs: 1_000,
+  isUpgraded: true,
+  knownContest: undefined,
+}
+
+function decide(record: PrimaryRecord, ...candidates: Candidate[]): RoleDecision {
+  return decideRoles({ ...INPUT, candidates, record })
 }
 
 function at(now: number): Parameters<typeof observe>[2] {
@@ -56,16 +69,26 @@ test('a planned switchover is neither contested nor leaves a mark', () => {
   expect(decide(RECORD, seen(1, 'replica', 1_510), promoted).write?.superseded).toEqual([])
 })
 
-test.each([RECORD, undefined])('two confirmed claims are contested, with record %o', (record) => {
-  const decision = decide(record, seen(1, 'primary', 1_510), seen(2, 'primary', 1_500, 1_500))
+test.each([RECORD, NO_RECORD])('two confirmed claims are a contest, with record %o', (record) => {
+  const candidates = [seen(1, 'primary', 1_510), seen(2, 'primary', 1_500, 1_500)]
+  const decision = decide(record, ...candidates)
   expect(rolesIn(decision)).toEqual(['contested', 'contested'])
-  expect(decision.write).toBeUndefined()
+  expect(decision.write).toMatchObject({
+    primary: record.primary,
+    contest: { since: 50_000, rivals: [{ address: 'db1' }, { address: 'db2' }] },
+  })
+  const withOlderMember = decideRoles({ ...INPUT, candidates, record, isUpgraded: false })
+  expect(rolesIn(withOlderMember)).toEqual(['contested', 'contested'])
+  expect(withOlderMember.write).toBeUndefined()
 })
 
 test('an expired claim is not returned or stored, but still blocks another claimant', () => {
   const expired = seen(2, 'primary', -1_000, -2_000)
-  expect(rolesIn(decide(RECORD, seen(1, 'primary', 1_500, -5_000), expired))).toEqual(['contested'])
-  const input = { candidates: [expired], record: undefined, recordSince: -Infinity, now: 2_000 }
+  expect(rolesIn(decide(RECORD, seen(1, 'primary', 1_500, -5_000), expired))).toEqual([
+    'contested',
+    'contested',
+  ])
+  const input = { ...INPUT, candidates: [expired], record: NO_RECORD, recordSince: -Infinity }
   expect(decideRoles(input)).toMatchObject({ write: undefined, roles: new Map() })
 })
 
@@ -99,4 +122,68 @@ test.each([
   ['2001:DB8:0::7', '[2001:db8::7]:5432'],
 ])('another spelling of %s has the same mark', (host, address) => {
   expect(addressOf({ ip: parseHost(host), port: parsePort('5432') })).toBe(address)
+})
+
+const CONTEST = { term: 4, since: 1, rivals: [{ address: 'db1' }, { address: 'db2' }] }
+
+function withFields(candidate: Candidate, fields: Partial<Observation>): Candidate {
+  return { ...candidate, seen: candidate.seen && { ...candidate.seen, ...fields } }
+}
+
+test('a contest that the store has not accepted yet outlasts a failed check', () => {
+  const candidates = [seen(1, undefined, 1_500), seen(2, 'primary', 1_500)]
+  const decision = decideRoles({ ...INPUT, candidates, knownContest: { ...CONTEST, term: 5 } })
+  expect(decision.write).toMatchObject({ primary: 'db1', contest: { rivals: CONTEST.rivals } })
+})
+
+test('a stored contest counts beside an older member, unless that member has ended its term', () => {
+  const candidates = [seen(1, undefined, 1_500), seen(2, 'primary', 1_500)]
+  const record = { ...RECORD, contest: CONTEST }
+  const decision = decideRoles({ ...INPUT, record, candidates, isUpgraded: false })
+  expect(decision.write).toBeUndefined()
+  const rewritten = JSON.stringify({ ...record, restored: { term: 4 }, term: 5 })
+  expect(readPrimaryRecord(rewritten)).toEqual({ ...RECORD, term: 5 })
+})
+
+test('the login rule waits for all members, and the setting can turn it off', () => {
+  const lockout = { since: 1_000, after: 'primary' } as const
+  const input = { ...INPUT, candidates: [withFields(seen(1, undefined, 1_500), { lockout })] }
+  expect(rolesIn(decideRoles(input))).toEqual(['primary'])
+  expect(rolesIn(decideRoles({ ...input, isUpgraded: false }))).toEqual([])
+  expect(rolesIn(decideRoles({ ...input, keepMs: 0 }))).toEqual([])
+})
+
+test('the holder of a leader lock wins at once, despite a mark, a contest or another claim', () => {
+  const leader = withFields(seen(2, 'primary', 1_500, 1_510), { isManaged: true })
+  for (const record of [
+    { ...RECORD, superseded: ['db2'] },
+    { ...RECORD, contest: CONTEST },
+  ]) {
+    const { write } = decide(record, seen(1, 'primary', 1_520), leader, seen(3, undefined, 0))
+    expect(write).toEqual({ primary: 'db2', term: 5, superseded: ['db1'] })
+  }
+})
+
+test.each([
+  ['agrees', ['primary', 'replica'], { primary: 'db1', restored: undefined }],
+  ['predates a failback', ['replica', 'primary'], { primary: 'db2', superseded: [] }],
+  ['names a dead server', [undefined, 'primary'], { contest: { rivals: CONTEST.rivals } }],
+  ['has marked a claimant', ['primary', 'primary'], { contest: { rivals: CONTEST.rivals } }],
+] as const)('a restored record that %s is compared with the claims', (_, roles, expected) => {
+  const record = restoredRecord({ ...RECORD, superseded: ['db2'] }, undefined, 0)
+  const decision = decide(record, seen(1, roles[0], 1_500), seen(2, roles[1], 1_500))
+  expect(rolesIn(decision)).not.toContain('primary')
+  expect(decision.write).toMatchObject(expected)
+})
+
+test('a restore keeps a later record of the same primary, and contests another primary', () => {
+  const later = { ...RECORD, term: 6, superseded: ['db2'] }
+  expect(restoredRecord(RECORD, later, 0)).toBe(later)
+  expect(restoredRecord(RECORD, { primary: 'db2', term: 5, superseded: ['db1'] }, 0)).toMatchObject(
+    {
+      primary: 'db2',
+      superseded: [],
+      contest: { term: 6, rivals: CONTEST.rivals },
+    },
+  )
 })

@@ -313,7 +313,7 @@ test('reports a role conflict once per cluster, and unknown roles do not end it'
   await setRole('replica')
   expect(textsOf(fixture).slice(1)).toEqual([
     'no superseded instance of orders claims to be primary any more',
-    'orders has several primaries, so DNS returns none of them',
+    'orders has several primaries, so DNS returns none; see cairn primary',
     'orders no longer has several primaries',
   ])
 })

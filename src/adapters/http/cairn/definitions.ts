@@ -52,6 +52,7 @@ function applyEndpoint(deps: HttpDeps, method: 'PUT' | 'DELETE'): AnyEndpoint {
     parse: ({ params }) => ({
       ref: parseServiceRef(params),
       isDryRun: booleanParam(params, 'dryRun', false),
+      isByOwnUnit: booleanParam(params, 'ownUnit', false),
       ...(isPut ? parsePut(params) : parseDelete(params)),
     }),
     access: writesService,

@@ -3,7 +3,6 @@ import type {
   ChecksResponse,
   CheckTestResponse,
   CheckUpdateResponse,
-  ReinstateResponse,
   ServiceChecksResponse,
 } from '../../../api/services.ts'
 import type { CheckResult } from '../../../core/health/check-log.ts'
@@ -49,7 +48,6 @@ export function healthCheckEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
     updateEndpoint(deps, 'PUT', parseCheckParam),
     updateEndpoint(deps, 'DELETE', () => undefined),
     testEndpoint(deps),
-    reinstateEndpoint(deps),
   ]
 }
 
@@ -91,7 +89,7 @@ function serviceChecksEndpoint(deps: HttpDeps): AnyEndpoint {
         owner,
         isCurrent,
         rolesKnown: roles !== undefined,
-        recordedPrimary: record?.primary ?? null,
+        recordedPrimary: record?.primary || null,
         superseded: record?.superseded ?? [],
         total: list.length,
         instances: listed.map((instance) =>
@@ -161,27 +159,6 @@ function testEndpoint({ checkTests, audit }: HttpDeps): AnyEndpoint {
           Object.assign({ ip, port }, resultToJson(result)),
         ),
       } satisfies CheckTestResponse)
-    },
-  })
-}
-
-function reinstateEndpoint({ roles }: HttpDeps): AnyEndpoint {
-  return endpoint({
-    route: 'DELETE /service/superseded',
-    parse: ({ params }) => ({
-      ref: parseServiceRef(params),
-      ip: parseHost(requiredParam(params, 'ip')),
-      port: parsePort(requiredParam(params, 'port')),
-    }),
-    access: writesService,
-    async handle({ ref, ...address }, grant) {
-      const outcome = await roles.records.reinstate(grant, address)
-      if (outcome === 'not_found') throw new CairnError('not_found', 'no such service')
-      return jsonReply({
-        ...serviceToJson(ref),
-        address: addressOf(address),
-        changed: outcome === 'cleared',
-      } satisfies ReinstateResponse)
     },
   })
 }

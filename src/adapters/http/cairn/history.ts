@@ -119,18 +119,20 @@ function historyToJson({ changes, next, silent: silentMembers }: HistoryPage): H
 
 function recordToJson(record: HistoryRecord): PastChangeJson {
   const { instance, weightBefore } = record
-  const healthy = instance === undefined || isHealthy(instance.standing)
+  const roleEdit = record.edits?.find(({ field }) => field === ROLE_FIELD)
+  // A check changes the role before the health, so the health in such a record is out of date.
+  const healthy = instance === undefined || roleEdit !== undefined || isHealthy(instance.standing)
   const reason = healthy ? null : reasonForStatus(instance.standing, false, 1)
-  const cause = causeOfRecord(record)
+  const cause = roleEdit === undefined ? causeOfRecord(record) : undefined
   return {
     ...changeEventToJson(record, 1),
     edits: allEdits(record),
     weight: instance?.weight ?? null,
     weightBefore: weightBefore ?? null,
     reason,
-    error: instance?.failure,
+    error: roleEdit === undefined ? instance?.failure : undefined,
     cause,
-    text: recordText(record, cause),
+    text: roleEdit?.to === '' ? `role lost (was ${roleEdit.from})` : recordText(record, cause),
   }
 }
 

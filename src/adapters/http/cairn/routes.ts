@@ -26,6 +26,7 @@ import {
   serviceEndpoint,
   weightsEndpoint,
 } from './service-details.ts'
+import { primaryEndpoints } from './primary.ts'
 import { serviceSearchEndpoint, servicesEndpoint } from './service-list.ts'
 import { settingsEndpoint, sharedSettingsEndpoint } from './settings.ts'
 import { meEndpoint, signInEndpoints } from './sign-in.ts'
@@ -66,6 +67,7 @@ export function cairnRoutes(routes: HttpRouter, deps: HttpDeps): void {
     bridgesEndpoint(deps),
     bridgeSubscribersEndpoint(deps),
     ...healthCheckEndpoints(deps),
+    ...primaryEndpoints(deps),
     ...definitionEndpoints(deps),
     ...backupEndpoints(deps),
     ...consoleConfigEndpoints(deps),

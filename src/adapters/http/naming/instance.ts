@@ -5,6 +5,7 @@ import {
   findInstance,
   resolveInstanceKey,
 } from '../../../core/nacos/find-instance.ts'
+import { optionalParam } from '../../../core/nacos/params.ts'
 import { parseInstanceUpdate } from '../../../core/nacos/parse-batch.ts'
 import {
   parseInstance,
@@ -49,12 +50,16 @@ export function deregisterEndpoint(
 ): AnyEndpoint {
   return endpoint({
     route: 'DELETE /instance',
-    parse: ({ params }) => parseInstanceAddress(params, defaultInstanceKind(switches.current)),
+    parse: ({ params }) => ({
+      ...parseInstanceAddress(params, defaultInstanceKind(switches.current)),
+      // Nacos has no such parameter, and ignores it.
+      isByOwnUnit: optionalParam(params, 'ownUnit') === 'true',
+    }),
     access: writesService,
     handle: (address, grant) =>
       naming.withTargets(grant, [address], (service) => {
         const key = resolveInstanceKey(service, address)
-        return mapMaybePromise(naming.deregister(grant, key), () => success)
+        return mapMaybePromise(naming.deregister(grant, key, address.isByOwnUnit), () => success)
       }),
   })
 }

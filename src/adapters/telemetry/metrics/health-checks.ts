@@ -67,6 +67,14 @@ export function declareServiceMetrics({ gauge }: MetricCollectors<Engine>): void
     'kind',
   )
   gauge(
+    'cairn_primary_unconfirmed',
+    '1 while DNS keeps a primary that rejects the login of its check or is full, by service.',
+    keptPrimaries,
+    'namespace',
+    'group',
+    'service',
+  )
+  gauge(
     'cairn_roles_unknown',
     'Services whose role routes answer SERVFAIL because this server cannot know the roles.',
     ({ roles }) => [...roles.services()].filter((service) => rolesOf(service) === undefined).length,
@@ -78,6 +86,16 @@ type ServiceLabels = readonly [namespace: string, group: string, service: string
 function serviceLabels({ access }: Engine, ref: ServiceRef): ServiceLabels {
   const { namespace, group, name } = ref
   return access.mayNameInMetrics(ref) ? [namespace, group, name] : [namespace, HIDDEN, HIDDEN]
+}
+
+function keptPrimaries(engine: Engine): readonly MetricRow[] {
+  const kept = [...engine.roles.services()].filter(({ isPrimaryKept }) => isPrimaryKept === true)
+  // Hidden services share their labels, and a series must not appear twice.
+  const labels = kept.map(({ ref }) => serviceLabels(engine, ref))
+  return Array.from(new Map(labels.map((each) => [each.join('\n'), each])).values(), (each) => [
+    ...each,
+    1,
+  ])
 }
 
 function earliestExpiries(engine: Engine): readonly MetricRow[] {

@@ -142,6 +142,7 @@ async function send({ ref, json }: Target, args: ApplyArgs, url: string): Promis
     serviceName: groupedName(ref),
     owner: args.owner ?? '',
     dryRun: String(args.isDryRun),
+    ...(args.isByOwnUnit === true && { ownUnit: 'true' }),
   }
   const options = { prune: String(args.isPrune), force: String(args.isForce) }
   const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS)

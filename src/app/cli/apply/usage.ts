@@ -49,6 +49,8 @@ export interface ApplyArgs {
   readonly owner: string | undefined
   readonly isPrune: boolean
   readonly isForce: boolean
+  /** True if `cairn unit` applies the file, so that a removal decides no contest. */
+  readonly isByOwnUnit?: boolean
   readonly isDryRun: boolean
   readonly output: Format
 }

@@ -112,7 +112,7 @@ function summaryLines(response: RawChecks, shown: number): readonly string[] {
     typeof recordedPrimary === 'string' &&
       response.rolesKnown === false &&
       'this member does not know which instances are currently primary or replica',
-    superseded !== '' && `superseded: ${superseded} (see cairn help reinstate)`,
+    superseded !== '' && `superseded: ${superseded} (see cairn primary)`,
     shown === 0 && 'the service has no instances',
     shown < Number(total) && `showing ${shown} of ${Number(total)} instances, unhealthy first`,
   ]

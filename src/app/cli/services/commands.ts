@@ -12,6 +12,7 @@ import { listServices } from './list.ts'
 import { localAddressFor } from './local-address.ts'
 import { runOverride, stringifyFields } from './override.ts'
 import { runPolicy } from './policy.ts'
+import { runPrimary } from './primary.ts'
 import { runRegister } from './register.ts'
 import { resolveService } from './resolve-service.ts'
 import type { ServiceArgs, ServiceVerb } from './usage.ts'
@@ -37,6 +38,7 @@ const HANDLERS: Readonly<Record<ServiceVerb, VerbHandler>> = {
   drain: resolving(runDrain),
   override: resolving(runOverride),
   policy: resolving(runPolicy),
+  primary: resolving(runPrimary),
   reinstate: resolving(reinstate),
 }
 
@@ -62,5 +64,8 @@ async function reinstate(args: ServiceArgs, context: ClientCommandContext): Prom
   context.write(
     isTable ? `${instance} is ${state}\n` : formatRows([stringifyFields(response)], args.output),
   )
+  if (isTable && response.changed !== true) {
+    context.writeStderr('To decide a contest between primaries, use cairn primary.\n')
+  }
   return 0
 }

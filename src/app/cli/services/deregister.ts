@@ -101,6 +101,8 @@ function remove(url: string, form: Form, kind: InstanceKind): Promise<unknown> {
   target.search = new URLSearchParams({
     ...form,
     ephemeral: String(kind === 'ephemeral'),
+    // systemd sets this variable for the commands that stop a unit. They decide no contest.
+    ...(process.env['SERVICE_RESULT'] !== undefined && { ownUnit: 'true' }),
   }).toString()
   return requestData(target, { method: 'DELETE', signal: AbortSignal.timeout(RESPONSE_MS) })
 }

@@ -23,6 +23,7 @@ export const SERVICE_VERBS = [
   'drain',
   'override',
   'policy',
+  'primary',
   'reinstate',
 ] as const
 export type ServiceVerb = (typeof SERVICE_VERBS)[number]
@@ -159,6 +160,19 @@ ${CHECK_HELP}`,
 
 ${CHECK_HELP}`,
   },
+  primary: {
+    usage: 'primary SERVICE [ADDRESS:PORT]',
+    summary: 'show which database is the primary, or name the winner of a contest',
+    details: `  SERVICE is a service name or a DNS name. Without an address, shows each server's
+  role, timeline and write position, and which server was primary first. With an
+  address, makes that server the primary in DNS and supersedes the other claimants.
+  The command changes nothing in the databases.
+
+  --force                        replace a primary that works or that an operator named
+  --namespace ID, --group NAME   default: public and DEFAULT_GROUP
+  -o, --output table|json|yaml
+`,
+  },
   reinstate: {
     usage: 'reinstate SERVICE ADDRESS:PORT',
     summary: 'allow a superseded database to be the primary again',
@@ -204,6 +218,7 @@ export const SERVICE_FLAGS: Readonly<Record<ServiceVerb, Flags>> = {
     ...OUTPUT,
   },
   policy: { ...INSTANCE, ...OUTPUT },
+  primary: { ...SCOPE, force: BOOLEAN_VALUES, ...OUTPUT },
   reinstate: { ...SCOPE, ...OUTPUT },
 }
 

@@ -88,7 +88,7 @@ async function register(
   const { services } = await readServiceFiles(paths, () => Promise.resolve(localAddress))
   if (waitsForPorts) await requireListening(services, localAddress)
   const options = { isPrune: true, isForce: false, isDryRun: false, output: 'table' } as const
-  const exitCode = await runApply({ paths, owner, ...options }, context)
+  const exitCode = await runApply({ paths, owner, isByOwnUnit: true, ...options }, context)
   const listed = listInstances(services)
   if (exitCode === 0) {
     saveInstances(listed, args)

@@ -1,4 +1,6 @@
-import { BOOLEAN, integer } from '../value-types.ts'
+import { KEEP_PRIMARY_MS } from '../../../engine/roles/role-driver.ts'
+import type { Millis } from '../../../kernel/brand.ts'
+import { BOOLEAN, duration, integer } from '../value-types.ts'
 import { listType } from '../collection-types.ts'
 import { NETWORK, parseNetworks, type Network } from '../network.ts'
 import type { DefineSetting } from '../define-setting.ts'
@@ -9,6 +11,7 @@ export interface HealthSettings {
   readonly checksPerSecondMax: number
   readonly checksPerHostMax: number
   readonly keepWhenCutOff: boolean
+  readonly keepPrimaryMs: Millis
   readonly checkNetworks: readonly Network[]
   readonly checkNever: readonly Network[]
 }
@@ -40,6 +43,9 @@ export function describeHealth(define: DefineSetting): HealthSettings {
       doc: 'Keep instances for up to 10 minutes if all clients become unreachable at once.',
       mustMatch: 'value',
       formerKey: 'health.keep_when_cut_off',
+    }),
+    keepPrimaryMs: define('health.keep_primary', duration('0s', '24h'), KEEP_PRIMARY_MS, {
+      doc: 'How long DNS keeps a primary that rejects the login of its check or is full.',
     }),
     checkNetworks: define('health.check_networks', listType(NETWORK, 0), ALL_NETWORKS, {
       doc: 'Networks that health checks may connect to.',

@@ -28,9 +28,11 @@ export const answerReasonTexts = defineTexts<Readonly<Record<ExplainedInstance['
     later_step: 'fallback: an earlier step of the route has a healthy instance',
     standby: 'standby: used only if no other instance is healthy',
     zero_share: 'its part of the split has 0% of the traffic',
-    no_role: 'no role is confirmed; a mysql, postgres or redis check must log in to read it',
-    superseded: 'claims to be primary, but another instance has replaced it',
-    contested: 'claims to be primary, and so does another instance',
+    no_role:
+      'no role is confirmed: no check has read one, or it is not stored yet; see cairn primary',
+    superseded:
+      'claims to be primary, but another instance has replaced it; see cairn primary and reinstate',
+    contested: 'contests the primary role with another instance; decide with cairn primary',
   },
   {
     healthy: '健康',
@@ -57,9 +59,9 @@ export const answerReasonTexts = defineTexts<Readonly<Record<ExplainedInstance['
     later_step: '后备实例：路由中靠前的步骤有健康实例',
     standby: '备用实例：仅在其他实例均不健康时使用',
     zero_share: '所在分流部分的比例为 0%',
-    no_role: '角色未确认；mysql、postgres 或 redis 检查须登录后才能读取角色',
-    superseded: '自称主库，但已被其他实例取代',
-    contested: '与另一实例同时自称主库',
+    no_role: '角色未确认：检查尚未读到角色，或角色尚未保存；参见 cairn primary',
+    superseded: '自称主库，但已被其他实例取代；参见 cairn primary 和 cairn reinstate',
+    contested: '多个实例都曾自称主库；请用 cairn primary 指定主库',
   },
 )
 

@@ -1,0 +1,168 @@
+import type {
+  NamePrimaryResponse,
+  PrimaryResponse,
+  PrimaryServerJson,
+} from '../../../api/primary.ts'
+import type { ReinstateResponse } from '../../../api/services.ts'
+import type { CheckResult } from '../../../core/health/check-log.ts'
+import { booleanParam, requiredParam, type RequestParams } from '../../../core/nacos/params.ts'
+import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
+import { parseHost, parsePort } from '../../../core/registry/ids.ts'
+import type { Instance } from '../../../core/registry/instance.ts'
+import { rolesOf, type InstanceRole } from '../../../core/registry/roles.ts'
+import { usesRoles } from '../../../core/registry/routing.ts'
+import { groupedName, type RegistryService, type ServiceRef } from '../../../core/registry/state.ts'
+import { addressOf, NO_RECORD, type PrimaryRecord } from '../../../core/roles/primary-record.ts'
+import { CairnError } from '../../../kernel/errors.ts'
+import { readsService, writesService } from '../auth-actions.ts'
+import type { HttpDeps } from '../dependencies.ts'
+import { endpoint, type AnyEndpoint } from '../endpoint.ts'
+import { isoDate, jsonReply } from './json-replies.ts'
+
+const SERVERS_MAX = 1_000
+
+/** Returns the endpoints behind `cairn primary` and `cairn reinstate`. */
+export function primaryEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
+  return [showEndpoint(deps), nameEndpoint(deps), reinstateEndpoint(deps)]
+}
+
+function showEndpoint({ naming, serviceChecks, roles }: HttpDeps): AnyEndpoint {
+  return endpoint({
+    route: 'GET /service/primary',
+    parse: ({ params }) => ({ ref: parseServiceRef(params) }),
+    access: readsService,
+    async handle({ ref }, grant) {
+      const found = naming.find(grant)
+      if (found === undefined) throw new CairnError('not_found', 'no such service')
+      if (!usesRoles(found.settings)) {
+        throw new CairnError('not_found', 'the service has no route that selects by role')
+      }
+      const instances = Map.groupBy(found.instances.list, addressOf)
+      const recordOf = (): PrimaryRecord => roles.records.find(ref)?.record ?? NO_RECORD
+      const listKeys = listAddresses(recordOf(), instances).flatMap((address) => {
+        return instances.get(address)?.[0]?.key ?? []
+      })
+      const { isCurrent, statuses } = await serviceChecks.get(grant, listKeys)
+      const [service, record] = [naming.find(grant) ?? found, recordOf()]
+      const servers = listAddresses(record, instances).map((address) => {
+        const keys = instances.get(address)?.map(({ key }) => key) ?? []
+        const role = keys.map((key) => rolesOf(service)?.get(key)).find(Boolean)
+        const results = keys.flatMap((key) => statuses.get(key)?.results ?? [])
+        return serverToJson(record, { address, isRegistered: keys.length > 0, role, results })
+      })
+      const since = record.contest?.since ?? record.keptSince
+      return jsonReply({
+        namespace: ref.namespace,
+        service: groupedName(ref),
+        state: stateOf(service, servers),
+        recordedPrimary: record.primary || null,
+        namedBy: record.named?.by || null,
+        since: since === undefined ? null : isoDate(since),
+        isCurrent,
+        servers,
+      } satisfies PrimaryResponse)
+    },
+  })
+}
+
+function listAddresses(
+  record: PrimaryRecord,
+  instances: ReadonlyMap<string, unknown>,
+): readonly string[] {
+  const rivals = record.contest?.rivals.map(({ address }) => address) ?? []
+  const addresses = new Set([...rivals, record.primary, ...instances.keys()])
+  return [...addresses].filter((address) => address !== '').slice(0, SERVERS_MAX)
+}
+
+interface DatabaseServer {
+  readonly address: string
+  readonly isRegistered: boolean
+  readonly role: InstanceRole | undefined
+  /** The latest check results, newest first. */
+  readonly results: readonly CheckResult[]
+}
+
+function serverToJson(
+  { contest, superseded }: PrimaryRecord,
+  server: DatabaseServer,
+): PrimaryServerJson {
+  const { address, isRegistered, role, results } = server
+  const index = contest?.rivals.findIndex((rival) => rival.address === address) ?? -1
+  const stored = { evidence: contest?.rivals[index]?.evidence, at: contest?.since ?? 0 }
+  const { evidence, at } = results.find((result) => result.evidence !== undefined) ?? stored
+  const recorded = index >= 0 ? 'contested' : superseded.includes(address) ? 'superseded' : null
+  return {
+    address,
+    isRegistered,
+    role: role ?? recorded,
+    reports: results[0]?.role ?? null,
+    error: results[0]?.error || null,
+    order: index < 0 ? null : index + 1,
+    timeline: evidence?.timeline ?? null,
+    systemId: evidence?.systemId ?? null,
+    position: evidence?.position ?? null,
+    evidenceAt: evidence === undefined ? null : isoDate(at),
+  }
+}
+
+function stateOf(
+  service: RegistryService,
+  servers: readonly PrimaryServerJson[],
+): PrimaryResponse['state'] {
+  if (servers.some(({ role }) => role === 'contested')) return 'contested'
+  if (rolesOf(service) === undefined) return 'unknown'
+  if (service.isPrimaryKept === true) return 'unconfirmed'
+  if (servers.some(({ role }) => role === 'primary')) return 'confirmed'
+  const claimants = servers.filter(({ reports, error }) => reports === 'primary' && error === null)
+  return claimants.some(({ role }) => role === null) ? 'pending' : 'none'
+}
+
+function nameEndpoint({ roles }: HttpDeps): AnyEndpoint {
+  return endpoint({
+    route: 'PUT /service/primary',
+    parse: ({ params }) => ({
+      ...parseServer(params),
+      isForced: booleanParam(params, 'force', false),
+    }),
+    access: writesService,
+    async handle({ ref, isForced, ...address }, grant) {
+      const outcome = await roles.records.name(grant, address, isForced)
+      if (outcome === 'not_found') throw new CairnError('not_found', 'no such service')
+      return jsonReply({
+        namespace: ref.namespace,
+        service: groupedName(ref),
+        primary: addressOf(address),
+        changed: outcome === 'named',
+        superseded: roles.records.find(ref)?.record.superseded ?? [],
+      } satisfies NamePrimaryResponse)
+    },
+  })
+}
+
+function reinstateEndpoint({ roles }: HttpDeps): AnyEndpoint {
+  return endpoint({
+    route: 'DELETE /service/superseded',
+    parse: ({ params }) => parseServer(params),
+    access: writesService,
+    async handle({ ref, ...address }, grant) {
+      const outcome = await roles.records.reinstate(grant, address)
+      if (outcome === 'not_found') throw new CairnError('not_found', 'no such service')
+      return jsonReply({
+        namespace: ref.namespace,
+        service: groupedName(ref),
+        address: addressOf(address),
+        changed: outcome === 'cleared',
+      } satisfies ReinstateResponse)
+    },
+  })
+}
+
+function parseServer(
+  params: RequestParams,
+): Pick<Instance, 'ip' | 'port'> & { readonly ref: ServiceRef } {
+  return {
+    ref: parseServiceRef(params),
+    ip: parseHost(requiredParam(params, 'ip')),
+    port: parsePort(requiredParam(params, 'port')),
+  }
+}

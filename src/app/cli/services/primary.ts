@@ -1,0 +1,134 @@
+import type {
+  NamePrimaryResponse,
+  PrimaryResponse,
+  PrimaryServerJson,
+} from '../../../api/primary.ts'
+import { describeFailure } from '../../../core/registry/check-failures.ts'
+import { asObject, asObjects, asString, asStrings, type Unvalidated } from '../../../kernel/json.ts'
+import { callCairnApi, getCairnApi } from '../../remote/api-client.ts'
+import type { ClientCommandContext } from '../command-types.ts'
+import { formatJson, formatRows, sanitizeForTerminal, type OutputRow } from '../format-output.ts'
+import { instanceParams, serviceParams } from './instance-params.ts'
+import type { ServiceArgs } from './usage.ts'
+
+const HEADINGS = { order: 'was primary', last: 'last check', systemId: 'id', evidenceAt: 'as of' }
+
+/** Runs `cairn primary`, which shows the evidence about the primary or names the primary. */
+export async function runPrimary(
+  args: ServiceArgs,
+  context: ClientCommandContext,
+): Promise<number> {
+  if (args.address !== undefined) return namePrimary(args, context)
+  const response = asObject<PrimaryResponse>(
+    await getCairnApi(context.url, 'service/primary', serviceParams(args)),
+  )
+  const rows = asObjects<PrimaryServerJson>(response.servers).map(serverRow)
+  if (args.output === 'json') context.write(formatJson(response))
+  else if (args.output === 'yaml') context.write(formatRows(rows, 'yaml'))
+  else {
+    const [summary = '', ...advice] = describeState(response, commandFor(args))
+    const isSilent = response.isCurrent === false
+    const notes = isSilent ? ['the checking member did not respond, so results are missing'] : []
+    const table = formatRows(rows, 'table', HEADINGS)
+    context.write(formatLines([summary, ...notes]) + table + formatLines(advice))
+  }
+  return 0
+}
+
+async function namePrimary(
+  args: ServiceArgs,
+  { url, write }: ClientCommandContext,
+): Promise<number> {
+  const form = { ...instanceParams(args), force: args.flags.get('force') ?? 'false' }
+  const response = asObject<NamePrimaryResponse>(
+    await callCairnApi(url, 'PUT', 'service/primary', form),
+  )
+  const [service, primary] = [asString(response.service), asString(response.primary)]
+  const [changed, superseded] = [response.changed === true, asStrings(response.superseded)]
+  if (args.output === 'json') write(formatJson(response))
+  else if (args.output === 'yaml')
+    write(formatRows([{ service, primary, changed, superseded }], 'yaml'))
+  else {
+    const outcome = `${primary} is ${changed ? 'now' : 'already'} the primary of ${service}`
+    const losers = `superseded: ${superseded.join(', ')} (stop them, or rebuild them as replicas)`
+    write(formatLines(superseded.length === 0 ? [outcome] : [outcome, losers]))
+  }
+  return 0
+}
+
+/** Returns the command that names a primary of the same service. */
+function commandFor({ name, flags }: ServiceArgs): string {
+  const scope = ['namespace', 'group'].flatMap((flag) => {
+    return flags.get(flag) ? [`--${flag}`, flags.get(flag)] : []
+  })
+  return ['cairn primary', name, 'ADDRESS:PORT', ...scope].join(' ')
+}
+
+/** Returns a summary of the state, followed by the lines that tell the operator what to do. */
+function describeState(response: Unvalidated<PrimaryResponse>, command: string): readonly string[] {
+  const [service, primary] = [asString(response.service), asString(response.recordedPrimary)]
+  const since = typeof response.since === 'string' ? ` since ${response.since}` : ''
+  const named = typeof response.namedBy === 'string' ? `, named by ${response.namedBy}` : ''
+  const hasSuperseded = asObjects<PrimaryServerJson>(response.servers).some(
+    ({ role, reports }) => role === 'superseded' && reports === 'primary',
+  )
+  switch (response.state) {
+    case 'confirmed':
+      return [
+        `the primary of ${service} is ${primary}${named}`,
+        ...(hasSuperseded
+          ? [
+              'A superseded server still accepts writes. Stop it, or rebuild it as a replica.',
+              `If it has the data to keep instead, run: ${command} --force`,
+            ]
+          : []),
+      ]
+    case 'unconfirmed':
+      return [
+        `the primary of ${service} is ${primary}, but no check has confirmed that${since}`,
+        'DNS keeps it for a limited time (health.keep_primary), and would miss a failover.',
+        "Repair the check's login, or free a connection.",
+      ]
+    case 'contested':
+      return [
+        `the primary of ${service} is contested${since}, so DNS returns none`,
+        'Restarting or stopping a server decides nothing, and neither does the evidence alone.',
+        `Choose the server that has the data to keep, and run: ${command}`,
+      ]
+    case 'pending':
+      return [
+        `a server claims to be the primary of ${service}, but Cairn has not stored that yet`,
+        'If this lasts, the store rejects writes: look for primary_not_stored in the log.',
+      ]
+    case 'none':
+      return [
+        `${service} has no primary${primary === '' ? '' : `; the last one was ${primary}${named}`}`,
+        hasSuperseded
+          ? `Only a superseded server claims the role. If it has the data to keep, run: ${command}`
+          : 'Start the primary, repair its check, or promote a replica. Cairn does not promote.',
+      ]
+    default:
+      return [`this member cannot know the roles of ${service}: ask another member`]
+  }
+}
+
+function serverRow(server: Unvalidated<PrimaryServerJson>): OutputRow {
+  const { order, reports, isRegistered } = server
+  const error = asString(server.error)
+  const claim = typeof reports === 'string' ? `reports ${reports}` : ''
+  const result = [claim, describeFailure(error) ?? error].filter((text) => text !== '').join('; ')
+  return {
+    address: asString(server.address),
+    role: asString(server.role),
+    order: typeof order === 'number' ? (order === 1 ? 'first' : 'later') : '',
+    last: isRegistered === false ? 'not registered' : result || 'no role',
+    timeline: asString(server.timeline),
+    position: asString(server.position),
+    systemId: asString(server.systemId),
+    evidenceAt: asString(server.evidenceAt),
+  }
+}
+
+function formatLines(lines: readonly string[]): string {
+  return lines.map((line) => `${sanitizeForTerminal(line)}\n`).join('')
+}

@@ -1,0 +1,107 @@
+// What a member knows of one instance from its own checks. All times are monotonic.
+
+import type { ProbeResult } from '../health/check.ts'
+import type { Evidence } from '../health/evidence.ts'
+import type { InstanceKey } from '../registry/ids.ts'
+
+/** A role expires unless a check confirms it within this many intervals. */
+export const EXPIRY_INTERVALS = 3
+
+/** The latest check result of an instance. */
+export interface Observation {
+  readonly role: ProbeResult['role']
+  /** True if the check failed. A claim of a failing instance only blocks other claimants. */
+  readonly hasFailed: boolean
+  /** When the check started. The database had the role at some later moment. */
+  readonly startedAt: number
+  /** When the first of the consecutive results with this role arrived. */
+  readonly since: number
+  readonly expiresAt: number
+  /** True if a manager with a leader lock decided the role. */
+  readonly isManaged?: boolean | undefined
+  readonly evidence?: Evidence | undefined
+  readonly lockout?: Lockout | undefined
+}
+
+/** Consecutive checks to which the database responded, but did not admit the check's account. */
+interface Lockout {
+  /** When the first of those results arrived. */
+  readonly since: number
+  /** The result before them. It is `nothing` if they are this member's first results. */
+  readonly after: 'primary' | 'replica' | 'failure' | 'nothing'
+}
+
+/** An instance that has a health check. */
+export interface Candidate {
+  readonly key: InstanceKey
+  readonly address: string
+  /** Undefined if this member has no result yet. */
+  readonly seen: Observation | undefined
+}
+
+export interface Claimant extends Candidate {
+  readonly seen: Observation
+}
+
+/** Returns an instance's observation after a check result. */
+export function observe(
+  before: Observation | undefined,
+  result: ProbeResult,
+  times: { readonly startedAt: number; readonly now: number; readonly intervalMs: number },
+): Observation {
+  const { startedAt, now, intervalMs } = times
+  const isCurrent = before !== undefined && before.expiresAt > now
+  const isInformative = (before?.role ?? before?.lockout) !== undefined
+  // A check that could not run implies nothing about the instance, so its role stands.
+  if (result.outcome === 'untried' && isCurrent && isInformative) return before
+  const { role, isManaged, evidence, denial } = result
+  return {
+    role,
+    hasFailed: result.outcome !== 'passed',
+    startedAt,
+    since: isCurrent && before.role === role ? before.since : now,
+    expiresAt: startedAt + EXPIRY_INTERVALS * intervalMs,
+    isManaged,
+    evidence,
+    lockout: denial && (before?.lockout ?? { since: now, after: resultKindOf(before) }),
+  }
+}
+
+function resultKindOf(seen: Observation | undefined): Lockout['after'] {
+  if (seen === undefined) return 'nothing'
+  if (seen.role === 'replica') return 'replica'
+  return seen.role === 'primary' && !seen.hasFailed ? 'primary' : 'failure'
+}
+
+/** Applies the current interval to a result of a check that may have had a longer one. */
+export function limitExpiry(seen: Observation, intervalMs: number): Observation {
+  const expiresAt = seen.startedAt + EXPIRY_INTERVALS * intervalMs
+  return expiresAt < seen.expiresAt ? { ...seen, expiresAt } : seen
+}
+
+/** Returns the instances that claim to be primary, in the order in which their claims began. */
+export function claimantsAmong(candidates: readonly Candidate[]): readonly Claimant[] {
+  return candidates
+    .filter((candidate): candidate is Claimant => candidate.seen?.role === 'primary')
+    .toSorted((a, b) => a.seen.since - b.seen.since)
+}
+
+/**
+ * Returns true if two addresses each confirmed their claim after the other's began. In a planned
+ * switchover, the old primary's last result only looks like a second claim.
+ */
+export function claimsOverlap(claimants: readonly Claimant[]): boolean {
+  return claimants.some((a) =>
+    claimants.some(({ address, seen: b }) => {
+      return address !== a.address && a.seen.startedAt >= b.since && b.startedAt >= a.seen.since
+    }),
+  )
+}
+
+/** Returns true if a later check of the same address, in another cluster, found a replica. */
+export function isDemoted(claimant: Claimant, candidates: readonly Candidate[]): boolean {
+  return candidates.some(({ address, seen }) => {
+    const isLater = seen !== undefined && seen.startedAt >= claimant.seen.startedAt
+    return isLater && address === claimant.address && seen.role === 'replica'
+  })
+}

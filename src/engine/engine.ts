@@ -60,6 +60,7 @@ import { BridgeStatuses } from './views/bridge-statuses.ts'
 import { CheckTests } from './naming/check-tests.ts'
 import { createViews, type Views, type ViewSettings } from './views/views.ts'
 import { BackgroundIterator } from './push/background-iterator.ts'
+import { PendingRecords } from './naming/pending-records.ts'
 
 export interface EngineSettings extends ViewSettings {
   readonly limits: NamingLimits
@@ -230,6 +231,7 @@ export function createEngine(
   builder.featureGate = featureGate
   const changeLogger = new ChangeLogger(telemetry, clock, settings.loggedChangesMax ?? 0)
   registry.onCommit((changes) => changeLogger.log(changes))
+  const pendingRecords = new PendingRecords({ registry, durable, clock, isOwnedByPeer })
   syncRegistryFromStore(durable, registry)
   const primaries = new PrimaryRecords({ ...ports, registry, durable, audit, featureGate })
   const naming = new Naming({
@@ -305,6 +307,7 @@ export function createEngine(
     registry.load.finish(registry.snapshot)
     await distro?.start()
     roles.start()
+    pendingRecords.start()
     views.recentChanges.start(cluster?.membership)
   }
 
@@ -320,6 +323,7 @@ export function createEngine(
       overrides,
       probes,
       roles,
+      pendingRecords,
       history,
       durable,
       views.notifier,

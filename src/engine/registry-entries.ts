@@ -67,7 +67,7 @@ export function syncRegistryFromStore(durable: StoreClient, registry: Registry):
       parsedKey = readInstanceKey(key, parsedKey)
       return instanceChange(registry, parsedKey, value, isLive)
     },
-    apply: (changes) => registry.commit(changes),
+    apply: (changes) => registry.commit(changes.filter((change) => change !== undefined)),
   })
 }
 
@@ -95,25 +95,29 @@ function serviceChange(
   return { kind: 'service_put', ref, settings: DEFAULT_SETTINGS, declared: false }
 }
 
+/** Returns undefined if a write only stores the state that this member already has. */
 function instanceChange(
   registry: Registry,
   { ref, key }: ParsedInstanceKey,
   value: string | undefined,
   isLive: boolean,
-): RegistryChange {
+): RegistryChange | undefined {
   if (value === undefined) return { kind: 'instance_removed', ref, key, reason: 'deregistered' }
   const before = registry.find(ref, key)
   const after = withCurrentHealth(readInstanceRecord(key, value), before)
   if (!isLive) return { kind: 'instance_put', ref, after, reason: 'restored' }
+  if (before && encodeInstanceRecord(before) === encodeInstanceRecord(after)) return undefined
   return { kind: 'instance_put', ref, after, reason: before ? 'updated' : 'registered' }
 }
 
 /**
  * Returns the stored instance with the health of `current`, because the stored health may predate
- * the latest health check. Keeps the stored health if an operator has set it in the meantime.
+ * the latest health check. Keeps the stored health if an operator has set it in the meantime, or
+ * if it records the end of the pending state.
  */
 export function withCurrentHealth(stored: Instance, current: Instance | undefined): Instance {
   if (current === undefined || current.healthSaid !== stored.healthSaid) return stored
+  if (current.pending === true && stored.pending !== true) return stored
   const { healthy, down, failure, pending } = current
   const after = { ...stored, healthy, down, failure, pending }
   return hasSameStatus(current, after) ? { ...after, since: current.since } : after

@@ -7,6 +7,10 @@ import { instance, ref } from '../../core/registry/build.ts'
 import { HEALTHY_TARGET, REFUSED } from '../../sim/prober.ts'
 import { build, find, type EngineFixture } from '../build.ts'
 import { toWrite } from '../grants.ts'
+import { CairnError } from '../../../src/kernel/errors.ts'
+import { pass } from '../bridged.ts'
+import { MemoryEphemeralStore } from '../memory-ephemeral-store.ts'
+import { MemoryStore } from '../memory-store.ts'
 
 const WEB = ref('web')
 const ONE = instance(1, { kind: 'persistent', pending: true })
@@ -86,4 +90,42 @@ test('metadata makes an ephemeral instance pending, and heartbeats do not end th
 test('a record that an older release made healthy is not pending', () => {
   const text = encodeInstanceRecord({ ...ONE, healthy: true, down: undefined })
   expect(readInstanceRecord(ONE.key, text).pending).toBeUndefined()
+})
+
+test.each([
+  ['at once', 0],
+  ['after the store has recovered', 3_000],
+])('the end of the pending state is stored %s, so it needs no saved results', async (_, failMs) => {
+  const built = await withRefusing()
+  const { member, prober, store } = built
+  const restore = (): unknown => {
+    const restored = build({}, undefined, store).member
+    restored[Symbol.dispose]()
+    return find(restored, WEB, ONE)
+  }
+  await pass(built, 1_000)
+  expect(restore()).toMatchObject({ healthy: false, pending: true })
+  if (failMs > 0) store.fault = new CairnError('unavailable', 'no quorum')
+  prober.targets.set(ADDRESS, HEALTHY_TARGET)
+  await pass(built, 8_000 + failMs)
+  const { revision } = member.registry.snapshot
+  store.fault = undefined
+  await pass(built, 2 * failMs)
+  expect(restore()).toMatchObject({ healthy: true, pending: undefined })
+  expect(member.registry.snapshot.revision).toBe(revision)
+})
+
+test('a record that an older release left pending is corrected from the saved results', async () => {
+  const copy = new MemoryEphemeralStore()
+  const { member, clock, store } = build({}, copy)
+  await member.naming.register(toWrite(WEB), ONE)
+  const pendingRecords = new Map(store.entries)
+  clock.pass(100)
+  member[Symbol.dispose]()
+  const older = new MemoryStore()
+  for (const [key, entry] of pendingRecords) older.entries.set(key, entry)
+  const upgraded = build({}, copy, older)
+  upgraded.prober.targets.set(ADDRESS, REFUSED)
+  await pass(upgraded, 1_000)
+  expect(find(build({}, undefined, older).member, WEB, ONE)).toMatchObject({ pending: undefined })
 })

@@ -18,7 +18,11 @@ export const ROUTE_POLICY_KEY: string = METADATA + ROUTE_KEY
 
 export function policyKeyOf(entry: PolicyEntry): string {
   if (entry.kind === 'check') return checkPolicyKey(entry.cluster)
-  return entry.kind === 'metadata' ? METADATA + entry.key : 'threshold'
+  return entry.kind === 'metadata' ? metadataPolicyKey(entry.key) : 'threshold'
+}
+
+export function metadataPolicyKey(key: string): string {
+  return METADATA + key
 }
 
 export function checkPolicyKey(cluster: ClusterName | undefined): string {

@@ -57,6 +57,7 @@ import {
   type ImportStatus,
 } from './write-errors.ts'
 import { registryEntriesOf } from '../registry-entries.ts'
+import { withKeptMetadata } from '../../core/definitions/kept-metadata.ts'
 
 /** The result of a heartbeat, as returned to the client. */
 type HeartbeatOutcome =
@@ -358,6 +359,16 @@ export class Naming {
     return this.updateSettings(grant, (before) => {
       check?.(before)
       return { ...before, ...fields }
+    })
+  }
+
+  /** Updates a service for Nacos' API, which cannot remove every key (`withKeptMetadata`). */
+  replaceService(
+    grant: Grant<WriteService>,
+    fields: ServiceFields,
+  ): MaybePromise<'updated' | 'not_found'> {
+    return this.updateSettings(grant, (before) => {
+      return { ...before, ...fields, metadata: withKeptMetadata(before, fields.metadata) }
     })
   }
 

@@ -40,7 +40,7 @@ export function serviceEndpoints(
     },
     access: writesService,
     handle: ({ ref, settings }, grant) =>
-      mapMaybePromise(naming.updateService(grant, settings), (outcome) => {
+      mapMaybePromise(naming.replaceService(grant, settings), (outcome) => {
         return outcome === 'updated' ? success : missing(ref)
       }),
   })

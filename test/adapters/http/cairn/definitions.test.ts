@@ -248,8 +248,11 @@ describe('owners', () => {
   test('a manual edit of shared policy is reverted without a conflict', async () => {
     await using http = new Fixture()
     for (const owner of 'ab') await http.apply({ ttl: 5 }, `owner=${owner}`)
-    await http.text('PUT /nacos/v1/ns/service', 'serviceName=db&protectThreshold=0')
-    expect(await http.apply({ ttl: 5 }, 'owner=b')).toEqual(['add ttl'])
+    await http.text(
+      'PUT /nacos/v1/ns/service',
+      'serviceName=db&protectThreshold=0&metadata=dns.ttl=9',
+    )
+    expect(await http.apply({ ttl: 5 }, 'owner=b')).toEqual(['change ttl'])
   })
 
   test('concurrent requests keep every owner', async () => {

@@ -18,6 +18,7 @@ import type { GroupName, NamespaceId } from '../core/registry/ids.ts'
 import type { NamespaceInfo } from '../core/registry/namespaces.ts'
 import type { ServiceRef, Snapshot } from '../core/registry/state.ts'
 import type { WebhookTransport } from '../core/notify/webhook.ts'
+import type { Metadata } from '../core/registry/instance.ts'
 
 /** The source of time and timers. In simulation, time advances only when the simulator steps it. */
 export interface EngineClock {
@@ -284,6 +285,8 @@ export interface RemoteRegistry extends Disposable {
   services(namespace: NamespaceId): Promise<readonly CatalogCounts[]>
   /** Counts the services that have instances, which is cheaper than listing them. */
   countServices(namespace: NamespaceId): Promise<number>
+  /** Reads a service's metadata if the remote registry is a Cairn. Otherwise returns undefined. */
+  cairnMetadata(service: ServiceRef): Promise<Metadata | undefined>
   /** Opens a connection for one namespace, and reconnects whenever it is lost. */
   connect(namespace: NamespaceId, listener: RemoteListener): RemoteConnection
   /** Lists the remote clients that subscribe to a service, excluding bridges. */

@@ -83,7 +83,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/core/config/': { imports: [KERNEL, REGISTRY, 'src/core/store/'] },
   'src/core/health/': { imports: [KERNEL, REGISTRY] },
   'src/core/roles/': { imports: [KERNEL, REGISTRY, 'src/core/health/'] },
-  'src/core/bridge/': { imports: [KERNEL, REGISTRY, 'src/core/config/'] },
+  'src/core/bridge/': { imports: [KERNEL, REGISTRY, ROUTING, 'src/core/config/'] },
   'src/core/cluster/': { imports: [KERNEL] },
   'src/core/distro/': {
     imports: [KERNEL, REGISTRY, 'src/core/cluster/', 'src/core/health/'],
@@ -131,7 +131,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/core/history/': { imports: [KERNEL, REGISTRY, ROUTING, DNS] },
   'src/core/notify/': { imports: [KERNEL, REGISTRY, ROUTING, DNS] },
   'src/core/nacos/': {
-    imports: [KERNEL, REGISTRY, 'src/core/cluster/', 'src/core/config/'],
+    imports: [KERNEL, REGISTRY, ROUTING, 'src/core/cluster/', 'src/core/config/'],
   },
   'src/core/definitions/': { imports: [KERNEL, REGISTRY, ROUTING, DNS, 'src/core/nacos/'] },
   // The console's type check includes these files, so they must not depend on Node.

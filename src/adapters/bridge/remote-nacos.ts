@@ -23,6 +23,7 @@ import { RemoteConfigWatcher } from './config-watcher.ts'
 import { NacosConfigs } from './nacos-configs.ts'
 import { NacosConnection, type NacosConnectionDeps } from './nacos-connection.ts'
 import { mapNacosError } from './error-mapping.ts'
+import { BRIDGE_APP_NAME } from '../../core/bridge/remote-instance.ts'
 
 /** Timeout for one request. */
 const TIMEOUT_MS = 5_000
@@ -33,12 +34,6 @@ const TIMEOUT_MS = 5_000
 const PAGE_TIMEOUT_MS = 15_000
 /** HTTP statuses meaning that the server does not have a route. */
 const NOT_FOUND_STATUSES = [404, 410]
-
-/**
- * The application name that a bridge reports to the remote registry, so that it can be
- * distinguished from users' applications.
- */
-export const BRIDGE_APP_NAME = 'cairn-bridge'
 
 export const GRPC_TLS_MODES = ['auto', 'on', 'off'] as const
 

@@ -9,6 +9,7 @@ import { millis, type Millis } from '../../kernel/brand.ts'
 import type { GrpcConnection } from './connection.ts'
 import { encodeGrpcFrame } from './frame.ts'
 import { nextPushId, type Push } from './push.ts'
+import { BRIDGE_APP_NAME } from '../../core/bridge/remote-instance.ts'
 
 /**
  * Maximum number of encoded push frames cached for one version of a service. Each distinct set of
@@ -20,6 +21,10 @@ const FILTERS_MAX = 16
 type ClusterFilter = Pick<InstanceListQuery, 'clusters' | 'clustersText'>
 
 const ALL: ClusterFilter = { clusters: new Set(), clustersText: '' }
+
+export function isBridge({ clientInfo }: GrpcConnection): boolean {
+  return clientInfo.app === BRIDGE_APP_NAME
+}
 
 /** One connection's subscription to a service. Kept small because there are very many. */
 class ListSubscriber implements ServiceSubscriber {
@@ -91,22 +96,23 @@ export class ListPushes {
     filter: ClusterFilter,
     end: PushCallback,
   ): void {
-    connection.push(this.#pushOf(service, filter), this.#clock.now(), end)
+    connection.push(this.#pushOf(service, filter, isBridge(connection)), this.#clock.now(), end)
   }
 
-  #pushOf(service: RegistryService, filter: ClusterFilter): Push {
+  #pushOf(service: RegistryService, filter: ClusterFilter, isForBridge: boolean): Push {
     if (service !== this.#service) {
       this.#service = service
       this.#pushes.clear()
     }
-    const cached = this.#pushes.get(filter.clustersText)
+    const variant = `${isForBridge ? 'b' : 'c'}${filter.clustersText}`
+    const cached = this.#pushes.get(variant)
     if (cached !== undefined) return cached
     const id = nextPushId()
-    const query = { ...filter, ref: service.ref, healthyOnly: false }
+    const query = { ...filter, ref: service.ref, healthyOnly: false, isForBridge }
     const info = encodeServiceInfo(service, query, this.now())
     const body = `{"headers":{},"requestId":"${id}","module":"naming","serviceInfo":${info}}`
     const push = { id, frame: encodeGrpcFrame('NotifySubscriberRequest', body) }
-    if (this.#pushes.size < FILTERS_MAX) this.#pushes.set(filter.clustersText, push)
+    if (this.#pushes.size < FILTERS_MAX) this.#pushes.set(variant, push)
     return push
   }
 }

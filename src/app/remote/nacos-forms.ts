@@ -3,6 +3,7 @@ import { parsePath } from '../../core/registry/checkers/check-json.ts'
 import { asObjects, asObject, parseJson, asString, type JsonObject } from '../../kernel/json.ts'
 import { parseConfigType } from '../../core/nacos/parse-config.ts'
 import type { Form } from './api-client.ts'
+import { ROLE_KEY } from '../../core/routing/listed-instances.ts'
 
 export interface RemoteConfigName {
   readonly tenant: string
@@ -139,7 +140,7 @@ export function instanceForms(name: RemoteServiceName, json: unknown): readonly 
       weight: String(instance['weight']),
       enabled: String(instance['enabled']),
       healthy: String(instance['healthy'] !== false),
-      metadata: metadataOf(instance),
+      metadata: instanceMetadataOf(instance),
     }))
 }
 
@@ -154,7 +155,13 @@ function metadataOf({ metadata }: JsonObject): string {
   return sortedJson(metadata)
 }
 
-function sortedJson(fields: unknown): string {
+/** Omits the role, which a Cairn adds to the stored metadata in its lists. */
+function instanceMetadataOf({ metadata }: JsonObject): string {
+  const { [ROLE_KEY]: _role, ...stored } = asObject(metadata)
+  return sortedJson(stored)
+}
+
+export function sortedJson(fields: unknown): string {
   const pairs = Object.entries(asObject(fields)).toSorted(([a], [b]) => (a < b ? -1 : 1))
   return JSON.stringify(Object.fromEntries(pairs))
 }

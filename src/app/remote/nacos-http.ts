@@ -240,6 +240,19 @@ export async function openNacos(server: NacosHttpReader): Promise<NacosReadApi> 
   return usesV1 ? new NacosV1(server) : new NacosV3(server)
 }
 
+/** Returns true if the server is a Cairn. Rejects if the server cannot be reached. */
+export async function isCairn(api: NacosReadApi, server: NacosHttpReader): Promise<boolean> {
+  if (!(api instanceof NacosV1)) return false
+  try {
+    // Every caller may read this route.
+    return 'isAdmin' in asObject(await server.read('/cairn/v1/me', {}))
+  } catch (error) {
+    if (error instanceof CairnError && !['unavailable', 'timeout'].includes(error.code))
+      return false
+    throw error
+  }
+}
+
 /** Returns true if the server has an API path, even if the caller is not permitted to read it. */
 async function hasPath(server: NacosHttpReader, path: string): Promise<boolean> {
   try {

@@ -1,8 +1,4 @@
-import {
-  BRIDGE_APP_NAME,
-  RemoteNacos,
-  type RemoteNacosOptions,
-} from '../../adapters/bridge/remote-nacos.ts'
+import { RemoteNacos, type RemoteNacosOptions } from '../../adapters/bridge/remote-nacos.ts'
 import { instanceFromHost } from '../../client/json.ts'
 import type { CatalogCounts } from '../../core/bridge/service-count-check.ts'
 import { parseDataId, type DataId } from '../../core/config/ids.ts'
@@ -13,7 +9,7 @@ import {
   type GroupName,
   type NamespaceId,
 } from '../../core/registry/ids.ts'
-import { asString } from '../../kernel/json.ts'
+import { asObject, asString } from '../../kernel/json.ts'
 import { groupedName, type ServiceRef } from '../../core/registry/state.ts'
 import type {
   ConfigMirrorListener,
@@ -27,12 +23,16 @@ import { CairnError, ignore } from '../../kernel/errors.ts'
 import { tryParse } from '../../kernel/try-parse.ts'
 import type { RemoteServiceName } from './nacos-forms.ts'
 import {
+  isCairn,
   NAMESPACE_LIST_RESOURCE,
   openNacos,
   undefinedIfDenied,
+  undefinedIfNotFound,
   type NacosReadApi,
 } from './nacos-http.ts'
 import { NacosConfigSource } from './nacos-config-source.ts'
+import { BRIDGE_APP_NAME } from '../../core/bridge/remote-instance.ts'
+import type { Metadata } from '../../core/registry/instance.ts'
 
 const NAMESPACES_ADVICE = 'set namespaces = ["public", "ID", ...] in [bridge.NAME]'
 
@@ -44,6 +44,7 @@ export class NacosRegistry implements RemoteRegistry {
   readonly #server: RemoteNacos
   readonly #hasLogin: boolean
   #nacos: Promise<NacosReadApi> | undefined
+  #isCairn: Promise<boolean> | undefined
   /** The last config search in the queue. Undefined if no search is running. */
   #lastSearch: Promise<unknown> | undefined
 
@@ -81,6 +82,18 @@ export class NacosRegistry implements RemoteRegistry {
 
   countServices(namespace: NamespaceId): Promise<number> {
     return this.#request((nacos) => nacos.countNonEmptyServices(idOf(namespace)))
+  }
+
+  async cairnMetadata(ref: ServiceRef): Promise<Metadata | undefined> {
+    this.#isCairn ??= this.#request((nacos) => isCairn(nacos, this.#server))
+    const isRemoteCairn = await this.#isCairn.catch((error: unknown) => {
+      this.#isCairn = undefined
+      throw error
+    })
+    if (!isRemoteCairn) return undefined
+    const response = this.#server.read('/v1/ns/service', { ...remoteNameOf(ref) })
+    const { metadata } = asObject(await response.catch(undefinedIfNotFound))
+    return new Map(Object.entries(asObject(metadata)).map(([key, text]) => [key, asString(text)]))
   }
 
   connect(namespace: NamespaceId, listener: RemoteListener): RemoteConnection {
@@ -171,6 +184,7 @@ export function unavailableRegistry(reason: string): RemoteRegistry {
     namespaces: fail,
     services: fail,
     countServices: fail,
+    cairnMetadata: fail,
     subscribers: fail,
     mirrorConfigs: () => ({
       about: fail,

@@ -42,6 +42,7 @@ interface Subscription {
 /** Registers and polls services over the Nacos 1.x HTTP API. */
 export class HttpNaming extends BaseConnection<HttpClientConnection> implements NamingConnection {
   readonly #namespace: string
+  readonly #app: string | undefined
   readonly #listener: NamingConnectionListener
   readonly #isForeign: IsForeignInstance | undefined
   /** Registrations by service key, then by instance address. */
@@ -62,6 +63,7 @@ export class HttpNaming extends BaseConnection<HttpClientConnection> implements 
   ) {
     super(new HttpClientConnection(server, localAddress, deps, listener))
     this.#namespace = deps.settings.namespace || 'public'
+    this.#app = deps.settings.app
     this.#listener = listener
     this.#isForeign = isForeign
   }
@@ -144,7 +146,8 @@ export class HttpNaming extends BaseConnection<HttpClientConnection> implements 
     query: Record<string, string>
   } {
     const query = { namespaceId: this.#namespace, serviceName: groupedKeyOf(service) }
-    return { method: 'GET', path: `${PATH}/list`, query }
+    const app = this.#app === undefined ? {} : { app: this.#app }
+    return { method: 'GET', path: `${PATH}/list`, query: { ...query, ...app } }
   }
 
   /** Delivers an instance list to the listener. Returns the delay until the next poll, in ms. */

@@ -1,9 +1,13 @@
-import type { Instance } from '../registry/instance.ts'
+import { DRAIN_KEY, type Instance } from '../registry/instance.ts'
 import { instanceAddress } from './address.ts'
 import { ORIGIN_KEY, type RemoteInstance } from './remote-instance.ts'
+import { routingOf } from '../registry/routing.ts'
+import type { RegistryService } from '../registry/state.ts'
+import { listedInstance, listedInstances } from '../routing/listed-instances.ts'
+import { planServiceRoute } from '../routing/route-plan.ts'
 
 /** A local instance in the form in which it is registered in the remote registry. */
-export type ExportedInstance = Omit<RemoteInstance, 'times' | 'persistent'>
+export type ExportedInstance = Omit<RemoteInstance, 'times' | 'persistent' | 'verdict'>
 
 /**
  * Value of the `cairn.origin` metadata key on exported instances. Marks them in the remote registry
@@ -48,6 +52,21 @@ export function selectExports({
       const marks = new Map(metadata).set(ORIGIN_KEY, CAIRN)
       return { ip, port, cluster, weight, enabled, healthy, metadata: marks }
     })
+}
+
+/**
+ * Returns a service's instances as Nacos clients see them. If the service's name routes by role,
+ * the instances that it does not return ask to be drained, so that a remote Cairn omits them too.
+ */
+export function exportableInstances(service: RegistryService): readonly Instance[] {
+  const { route } = routingOf(service.settings)
+  if (!route.isByRole) return listedInstances(service)
+  const { excluded } = planServiceRoute(service, route, false)
+  return service.instances.list.map((instance) => {
+    const listed = listedInstance(service, instance)
+    if (instance.healthy && !excluded.has(instance)) return listed
+    return { ...listed, metadata: new Map(listed.metadata).set(DRAIN_KEY, 'true') }
+  })
 }
 
 function isLocalOrigin({ copiedFrom, metadata }: Instance): boolean {

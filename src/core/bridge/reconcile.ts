@@ -10,6 +10,7 @@ import {
   type ImportedInstance,
   type RemoteInstance,
 } from './remote-instance.ts'
+import { withoutSourceRole } from '../routing/source-verdict.ts'
 
 /**
  * An imported instance that the remote registry no longer lists is removed after at most this time,
@@ -42,6 +43,8 @@ export interface ImportState {
    * its lists can be trusted to be complete. See `InitialImport`.
    */
   readonly areListsComplete: boolean
+  /** True if `remote` is too old to tell the instances' roles. */
+  readonly areRolesStale?: boolean
   /** Addresses (see `instanceAddress`) that this server has exported to the remote registry. */
   readonly exported: ReadonlySet<string>
   /**
@@ -82,18 +85,24 @@ export function planImport(state: ImportState): ReconcilePlan {
     const address = instanceAddress(instance)
     if (instance.metadata.has(ORIGIN_KEY) || shadowed.has(address) || exported.has(address))
       continue
+    const copy = toImportedInstance(instance, bridge, place)
     desired.set(
       instanceKey('ephemeral', instance.ip, instance.port, instance.cluster),
-      toImportedInstance(instance, bridge, place),
+      state.areRolesStale === true ? withoutSourceRole(copy) : copy,
     )
   }
   const removals: InstanceKey[] = []
+  const unconfirmed: Instance[] = []
   const missing = new Map<InstanceKey, Millis>()
   for (const [key, copy] of copies) {
     if (desired.has(key)) continue
     const since = state.missing.get(key) ?? state.now
-    if (shadowed.has(instanceAddress(copy)) || shouldRemove(copy, since, state)) removals.push(key)
-    else if (remote !== undefined || state.missing.has(key)) missing.set(key, since)
+    if (shadowed.has(instanceAddress(copy)) || shouldRemove(copy, since, state)) {
+      removals.push(key)
+      continue
+    }
+    unconfirmed.push(copy)
+    if (remote !== undefined || state.missing.has(key)) missing.set(key, since)
   }
   const fresh = [...desired].filter(([key]) => !copies.has(key)).map(([, copy]) => copy)
   const changed = [...desired].flatMap(([key, copy]) => {
@@ -104,12 +113,17 @@ export function planImport(state: ImportState): ReconcilePlan {
   })
   const added = fresh.slice(0, Math.max(0, capacity + removals.length))
   return {
-    puts: [...changed, ...added],
+    puts: [...changed, ...withdrawRoles(unconfirmed), ...added],
     removals,
     confirmed: remote === undefined ? state.confirmed : new Set(desired.keys()),
     missing,
     skipped: fresh.length - added.length,
   }
+}
+
+/** Returns new versions, without a role, of the imported instances that still have one. */
+export function withdrawRoles(copies: readonly Instance[]): readonly Instance[] {
+  return copies.map(withoutSourceRole).filter((after, i) => after !== copies[i])
 }
 
 /**

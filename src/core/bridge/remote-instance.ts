@@ -6,9 +6,16 @@ import {
   parseWeight,
   type BridgeName,
 } from '../registry/ids.ts'
-import { NO_METADATA, type Instance } from '../registry/instance.ts'
+import { DRAIN_KEY, NO_METADATA, type Instance } from '../registry/instance.ts'
 import { metadataCharCount } from '../registry/instances.ts'
 import { parseLeaseTimes } from '../registry/lease-times.ts'
+import { ROLE_KEY } from '../routing/listed-instances.ts'
+import {
+  PLAIN_VERDICT,
+  readVerdict,
+  VERDICT_KEY,
+  type SourceVerdict,
+} from '../routing/source-verdict.ts'
 
 /**
  * Maximum metadata size in characters. A larger record might be too long to replicate to other
@@ -22,6 +29,12 @@ const METADATA_MAX = 2 ** 18
  */
 export const ORIGIN_KEY = 'cairn.origin'
 
+/**
+ * The application name that a bridge reports to the remote registry, so that it can be
+ * distinguished from users' applications.
+ */
+export const BRIDGE_APP_NAME = 'cairn-bridge'
+
 type SharedFields = Pick<
   Instance,
   'ip' | 'port' | 'cluster' | 'weight' | 'enabled' | 'healthy' | 'metadata' | 'times'
@@ -31,6 +44,8 @@ type SharedFields = Pick<
 export interface RemoteInstance extends SharedFields {
   /** True if the instance is persistent in the remote registry. */
   readonly persistent: boolean
+  /** How the remote registry's DNS treats the instance. Absent for Nacos and Cairn 0.3. */
+  readonly verdict?: SourceVerdict | undefined
 }
 
 /** An instance from the remote registry, before validation. */
@@ -51,7 +66,8 @@ export function parseRemoteInstance({
   healthy,
   ...raw
 }: RawRemoteInstance): RemoteInstance {
-  const pairs = Object.entries(raw.metadata)
+  const { [VERDICT_KEY]: verdict, [ROLE_KEY]: _role, ...own } = raw.metadata
+  const pairs = Object.entries(own)
   const metadata = pairs.length === 0 ? NO_METADATA : new Map(pairs)
   if (metadataCharCount(metadata) > METADATA_MAX)
     throw invalid('the instance metadata is too large')
@@ -65,6 +81,7 @@ export function parseRemoteInstance({
     metadata,
     times: parseLeaseTimes(metadata),
     persistent: raw.persistent === true,
+    ...(verdict !== undefined && { verdict: readVerdict(verdict) }),
   }
 }
 
@@ -84,8 +101,11 @@ export function toImportedInstance(
   bridge: BridgeName,
   place: BridgePlace = 'near',
 ): ImportedInstance {
-  const { ip, port, cluster, weight, enabled, healthy, times } = remote
+  const { ip, port, cluster, weight, enabled, healthy, times, verdict = {} } = remote
   const metadata = new Map(remote.metadata).set(ORIGIN_KEY, bridge)
+  const text = JSON.stringify(verdict)
+  if (text !== PLAIN_VERDICT) metadata.set(VERDICT_KEY, text)
+  if (verdict.isDraining === true) metadata.set(DRAIN_KEY, 'true')
   const shared = { ip, port, cluster, weight, enabled, healthy, metadata, times }
   const far = place === 'far' || undefined
   return { ...shared, kind: 'ephemeral', copiedFrom: bridge, far }

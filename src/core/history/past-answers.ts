@@ -13,7 +13,7 @@ import type { RouteSummary } from '../registry/route-summary.ts'
 import { routingOf } from '../registry/routing.ts'
 import { isOnSide, onSide, selectLocality } from '../registry/select.ts'
 import type { HistoryRecord, PastInstance } from './record.ts'
-import { ROLE_FIELD, ROLES_UNKNOWN } from './routing-fields.ts'
+import { ROLE_FIELD, ROLES_UNKNOWN, WITHHELD_FIELD } from './routing-fields.ts'
 import type { PastServiceState } from './service-at.ts'
 
 /** An instance at a past time, and whether DNS returned it. */
@@ -47,8 +47,12 @@ export function reconstructAnswers(
   const routing = routingOf({ metadata: serviceRecord?.routing ?? NO_METADATA })
   const route = name === undefined ? routing.route : routing.names.get(name)
   if (route === undefined) return undefined
-  const items = records.flatMap(({ instance, routing: metadata = NO_METADATA }): RoutableRecord[] =>
-    instance === undefined ? [] : [{ ...instance, metadata, instance }],
+  const items = records.flatMap(
+    ({ instance, routing: metadata = NO_METADATA }): RoutableRecord[] => {
+      if (instance === undefined) return []
+      const withheld = name === undefined ? metadata.get(WITHHELD_FIELD) : undefined
+      return [{ ...instance, standing: Number(withheld ?? instance.standing), metadata, instance }]
+    },
   )
   const plan = planRoute(items, {
     route,

@@ -1,5 +1,4 @@
 import type { Instance, Metadata } from '../registry/instance.ts'
-import { rolesOf } from '../registry/roles.ts'
 import {
   DEFAULT_ROUTE,
   DEFAULT_ROUTING,
@@ -14,11 +13,14 @@ import {
   type Route,
 } from '../registry/routing.ts'
 import type { RegistryService, ServiceSettings } from '../registry/state.ts'
+import { allRolesOf, withheldStatusOf } from '../routing/imported-routes.ts'
 
 /** Holds an instance's role among its routing fields. Selectors never read it from metadata. */
 export const ROLE_FIELD = 'role'
 /** The value of `ROLE_FIELD` while the member did not know the roles. */
 export const ROLES_UNKNOWN = 'unknown'
+/** Holds the status with which the source of an imported instance omits it from the main name. */
+export const WITHHELD_FIELD = 'cairn.withheld'
 
 /**
  * Returns the metadata that the history needs to reproduce a service's routing, or undefined if the
@@ -51,13 +53,16 @@ export function instanceRoutingFields(
   instance: Instance,
 ): Metadata | undefined {
   const routing = service === undefined ? DEFAULT_ROUTING : routingOf(service.settings)
-  if (routing === DEFAULT_ROUTING && !isStandby(instance)) return undefined
+  const withheld = service && withheldStatusOf(service, instance)
+  if (routing === DEFAULT_ROUTING && !isStandby(instance) && withheld === undefined)
+    return undefined
   const fields = new Map(
     routing.pairs.filter(([key, value]) => instance.metadata.get(key) === value),
   )
   if (isStandby(instance)) fields.set(STANDBY_KEY, 'true')
+  if (withheld !== undefined) fields.set(WITHHELD_FIELD, String(withheld))
   if (service !== undefined && routing.usesRoles) {
-    const roles = rolesOf(service)
+    const roles = allRolesOf(service)
     const role = roles === undefined ? ROLES_UNKNOWN : roles.get(instance.key)
     if (role !== undefined) fields.set(ROLE_FIELD, role)
   }

@@ -7,6 +7,8 @@ import { clusterJson } from './encode-cluster.ts'
 import { clustersOf } from './encode-service.ts'
 import { javaDouble, metadataJson, jsonString } from './json.ts'
 import { memoizeList } from './list-cache.ts'
+import { listedInstances } from '../routing/listed-instances.ts'
+import { allRolesOf } from '../routing/imported-routes.ts'
 
 /**
  * Cache of each service's JSON summary, since one catalog page may need 500 of them. Entries never
@@ -25,7 +27,11 @@ export function serviceSummaryJson(service: RegistryService): string {
 
 function encodeSummary(service: RegistryService): string {
   const { ref, settings, instances } = service
-  const { size, healthyCount: healthy, clusters } = instances
+  const { size, clusters } = instances
+  const healthy =
+    allRolesOf(service) === undefined
+      ? instances.healthyCount
+      : listedInstances(service).filter((instance) => instance.healthy).length
   const clusterCount = settings.clusters.size === 0 ? clusters.size : clustersOf(service).length
   return (
     `{"name":${jsonString(ref.name)},"groupName":${jsonString(ref.group)},` +
@@ -41,10 +47,10 @@ export function serviceWithInstancesJson(service: RegistryService): string {
 }
 
 function encodeAll(service: RegistryService): string {
-  const { ref, settings, instances } = service
+  const { ref, settings } = service
   const grouped = groupedName(ref)
   const clusters = Array.from(
-    Map.groupBy(instances.list, ({ cluster }) => cluster),
+    Map.groupBy(listedInstances(service), ({ cluster }) => cluster),
     (entry) => {
       const [name, members] = entry
       const hosts = members.map((instance) => hostJson(instance, grouped, instance.healthy))
@@ -91,7 +97,7 @@ export function updatedJson(changed: readonly Instance[]): string {
 
 /** Encodes the response of GET /instance/statuses. */
 export function statusesJson(service: RegistryService | undefined): string {
-  const all = service?.instances.list ?? []
+  const all = service === undefined ? [] : listedInstances(service)
   const ips = all.map(({ ip, port, healthy }) => `${ip}:${port}_${healthy}`)
   return `{"ips":${JSON.stringify(ips)}}`
 }

@@ -11,6 +11,7 @@ import { hostJson } from './encode-instance.ts'
 import { metadataJson, jsonString } from './json.ts'
 import { memoizeList, type EncodedList } from './list-cache.ts'
 import type { InstanceListQuery } from './parse-service.ts'
+import { listedInstances } from '../routing/listed-instances.ts'
 
 /**
  * Encodes the response of GET /instance/list, with the fields of both Nacos 1.x and 2.x. An unknown
@@ -47,7 +48,8 @@ export function encodeHosts(
 }
 
 function cachedList(service: RegistryService, query: InstanceListQuery): EncodedList {
-  const variant = `${query.healthyOnly ? 'h' : 'a'}${query.clustersText}`
+  const flags = `${query.healthyOnly ? 'h' : 'a'}${query.isForBridge ? 'b' : 'c'}`
+  const variant = `${flags}${query.clustersText}`
   return memoizeList(service, variant, () => encodeService(service, query))
 }
 
@@ -57,7 +59,8 @@ function cachedList(service: RegistryService, query: InstanceListQuery): Encoded
  * instance is listed as healthy, even for a healthy-only query.
  */
 function encodeService(service: RegistryService, query: InstanceListQuery): EncodedList {
-  const all = preferredInstances(inClusters(service.instances.list, query.clusters))
+  const instances = listedInstances(service, query.isForBridge)
+  const all = preferredInstances(inClusters(instances, query.clusters))
   const healthy = all.reduce((count, instance) => count + (instance.healthy ? 1 : 0), 0)
   const isProtectedNow = isProtected(healthy, all.length, service.settings.protectThreshold)
   const isUp = (instance: Instance): boolean => isReportedHealthy(instance, isProtectedNow)

@@ -10,6 +10,7 @@ export type ParamName =
   | 'clusters'
   | 'healthyOnly'
   | 'udpPort'
+  | 'app'
   | 'pageNo'
   | 'pageSize'
   | 'verbose'
@@ -222,6 +223,7 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   clusters: 64 * 65,
   healthyOnly: SHORT,
   udpPort: SHORT,
+  app: 4_096,
   pageNo: SHORT,
   pageSize: SHORT,
   verbose: SHORT,

@@ -105,6 +105,8 @@ export interface InstanceListQuery {
    */
   readonly clustersText: string
   readonly healthyOnly: boolean
+  /** True if the client is a bridge, which also gets the verdict of DNS on each instance. */
+  readonly isForBridge?: boolean
 }
 
 const ALL_CLUSTERS: ReadonlySet<ClusterName> = new Set()

@@ -23,6 +23,7 @@ export class Instances {
   /** Estimated bytes of memory for instance keys and metadata map entries. */
   readonly indexBytes: number
   #healthyCount: number | undefined
+  #hasImports: boolean | undefined
   #clusters: ReadonlySet<ClusterName> | undefined
 
   /** `list` must be sorted by key and must not be modified afterwards. */
@@ -42,6 +43,12 @@ export class Instances {
       0,
     )
     return this.#healthyCount
+  }
+
+  /** Whether a bridge has imported any of the instances. */
+  get hasImports(): boolean {
+    this.#hasImports ??= this.list.some(({ copiedFrom }) => copiedFrom !== undefined)
+    return this.#hasImports
   }
 
   /** The clusters that have at least one instance. */

@@ -10,7 +10,7 @@ export const NAME_PREFIX = 'dns.name.'
 export const STANDBY_KEY = 'dns.standby'
 
 /** Every change to a service compiles all of its names, so their number and size are limited. */
-const ROUTING_LIMITS = { names: 16, steps: 4, pairs: 8, parts: 8, bytes: 240 } as const
+export const ROUTING_LIMITS = { names: 16, steps: 4, pairs: 8, parts: 8, bytes: 240 } as const
 
 /** Pairs that must all match. An empty selector, written `*`, matches every instance. */
 export type Selector = readonly (readonly [key: string, value: string])[]
@@ -28,6 +28,8 @@ export interface Route {
   readonly split: readonly SplitPart[]
   /** True if the route selects by database role, so it must never fail open or be cached. */
   readonly isByRole: boolean
+  /** True if the route comes from a remote registry, with the instances that a bridge imports. */
+  readonly isImported?: true
 }
 
 export interface MetadataError {
@@ -87,6 +89,11 @@ export function isRoutingKey(key: string): boolean {
   return (
     key === ROUTE_KEY || key === SPLIT_KEY || key === FAIL_OPEN_KEY || key.startsWith(NAME_PREFIX)
   )
+}
+
+/** Returns true if a lower-case label may be an extra name. */
+export function isExtraLabel(label: string): boolean {
+  return label.length <= 63 && LABEL.test(label) && !RESERVED_LABEL.test(label)
 }
 
 export function isStandby({ metadata }: Pick<Instance, 'metadata'>): boolean {

@@ -2,6 +2,12 @@ import type { ClusterName, GroupName } from './ids.ts'
 import type { Instance } from './instance.ts'
 import type { Namespace } from './state.ts'
 
+/** An instance as Nacos clients see it. */
+export interface ListedInstance extends Instance {
+  /** True if the protect threshold must not report the instance as healthy. */
+  readonly isBarred?: boolean
+}
+
 /** Returns the instances in the given clusters. An empty set means all clusters. */
 export function inClusters(
   instances: readonly Instance[],
@@ -21,10 +27,11 @@ export function isProtected(healthy: number, total: number, protectThreshold: nu
 
 /**
  * Returns true if an instance is reported as healthy. The protect threshold covers every unhealthy
- * instance except a pending instance and a read-only database, which would reject writes.
+ * instance except a pending instance, a superseded primary and a read-only database.
  */
-export function isReportedHealthy(instance: Instance, isProtectedNow: boolean): boolean {
+export function isReportedHealthy(instance: ListedInstance, isProtectedNow: boolean): boolean {
   if (instance.healthy) return true
+  if (instance.isBarred === true) return false
   return isProtectedNow && instance.failure !== 'read_only' && instance.pending !== true
 }
 

@@ -14,6 +14,7 @@ import {
 } from '../registry/routing.ts'
 import type { RegistryService } from '../registry/state.ts'
 import { INSTANCE_STATUS, instanceStatusOf, isHealthy } from './instance-status.ts'
+import { allRolesOf, findWithheld, lacksSourceRoles } from './imported-routes.ts'
 
 /** An instance of the registry or of the history. */
 export type Routable = Selectable & Pick<Instance, 'failure'> & { readonly weight: number }
@@ -48,19 +49,23 @@ export function planServiceRoute(
   failOpen: boolean,
 ): RoutePlan<Instance> {
   const { instances, settings } = service
-  const roles = route.isByRole ? rolesOf(service) : undefined
-  return planRoute(instances.list, {
+  const roles = route.isByRole ? allRolesOf(service) : undefined
+  const withheld = findWithheld(service, route)
+  const offered = withheld ? instances.list.filter((item) => !withheld.has(item)) : instances.list
+  const plan = planRoute(offered, {
     route,
     protectThreshold: settings.protectThreshold,
     failOpen: routingOf(settings).failOpen ?? failOpen,
     statusOf: instanceStatusOf,
     roleOf: roles === undefined ? NO_ROLE : ({ key }) => roles.get(key),
   })
+  return withheld ? { ...plan, excluded: new Map([...plan.excluded, ...withheld]) } : plan
 }
 
 /** Returns true if a route needs roles that this member cannot know. DNS then answers SERVFAIL. */
-export function lacksRoles(service: RegistryService, { isByRole, steps }: Route): boolean {
-  return isByRole && steps.length > 0 && rolesOf(service) === undefined
+export function lacksRoles(service: RegistryService, route: Route): boolean {
+  if (!route.isByRole || route.steps.length === 0) return false
+  return route.isImported ? lacksSourceRoles(service, route) : rolesOf(service) === undefined
 }
 
 /**

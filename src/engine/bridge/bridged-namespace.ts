@@ -64,7 +64,7 @@ export class BridgedNamespace implements Disposable {
   readonly #subscribeQueue = new Set<TrackedService>()
   /** Services whose local instances are waiting to be exported. */
   readonly #exportQueue = new Set<TrackedService>()
-  readonly #remote: Pick<RemoteRegistry, 'connect'>
+  readonly #remote: Pick<RemoteRegistry, 'connect' | 'cairnMetadata'>
   readonly #dubbo: DubboConfigs
   readonly #firstLists = new InitialImport()
   readonly #initialExport = new InitialExport()
@@ -74,6 +74,8 @@ export class BridgedNamespace implements Disposable {
    * Incremented on each connection change, so that responses from an older connection are ignored.
    */
   #epoch = 0
+  /** Whether the lists on the current connection carry verdicts. */
+  #hasVerdicts = false
 
   constructor(
     id: NamespaceId,
@@ -258,7 +260,11 @@ export class BridgedNamespace implements Disposable {
     const { clock, rng } = this.#deps
     let failure: string | undefined
     try {
-      await connection.subscribe(tracked.service.ref)
+      const { ref, routes, isImported } = tracked.service
+      if (isImported && !this.#hasVerdicts)
+        routes.setMetadata(await this.#remote.cairnMetadata(ref))
+      if (epoch !== this.#epoch) return
+      await connection.subscribe(ref)
     } catch (error) {
       failure = errorMessage(error)
       if (epoch === this.#epoch && isRejected(error))
@@ -266,7 +272,8 @@ export class BridgedNamespace implements Disposable {
     }
     if (epoch !== this.#epoch) return
     tracked.subscribeError = failure
-    const delayMs = failure === undefined ? refetchIntervalMs(this.size) : RETRY_MS
+    const usualMs = failure === undefined ? refetchIntervalMs(this.size) : RETRY_MS
+    const delayMs = Math.min(usualMs, this.#routeRefetchMs(tracked))
     tracked.subscribeAt = clock.now() + (delayMs * (1 + rng.f64())) / 2
     this.#markDue(tracked)
   }
@@ -288,13 +295,23 @@ export class BridgedNamespace implements Disposable {
     const tracked = this.#services.get(serviceId(ref))
     if (tracked === undefined) return
     if (listed.length === 0) this.#deps.countCheck.recordEmptyService()
+    this.#hasVerdicts ||= listed[0]?.verdict !== undefined
     tracked.service.onRemoteList(listed, errors)
+    if (tracked.subscribeAt !== Infinity) {
+      const dueAt = this.#deps.clock.now() + this.#routeRefetchMs(tracked)
+      tracked.subscribeAt = Math.min(tracked.subscribeAt, dueAt)
+    }
     this.#markDue(tracked)
+  }
+
+  #routeRefetchMs({ service }: TrackedService): number {
+    return service.isImported ? service.routes.refetchMs(this.size) : Infinity
   }
 
   #open(server: string): Promise<void> {
     const { clock } = this.#deps
     this.#epoch += 1
+    this.#hasVerdicts = false
     this.#firstLists.begin(clock.now())
     this.#state.open(server)
     const exported = this.#initialExport.begin(clock.now())

@@ -7,13 +7,14 @@ import { errorMessage } from '../../kernel/errors.ts'
 import { millis } from '../../kernel/brand.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { Action } from '../auth/actions.ts'
-import type { RemoteRegistry } from '../ports.ts'
+import type { RemoteRegistry, ZonePublisher } from '../ports.ts'
 import { TimeSlicer } from '../time-slicer.ts'
 import { Bridge, type BridgeOptions, type BridgeDeps, type BridgeStatus } from './bridge.ts'
 import { ImportedInstances } from './imported-instances.ts'
 import { Handovers } from './lingering-bridges.ts'
 import { LocalConfigs, type LocalConfigStore } from './local-configs.ts'
 import type { RemoteSubscriber } from './remote-subscribers.ts'
+import { ImportedRoles } from './imported-roles.ts'
 
 /**
  * Maximum number of imported instances removed per event-loop iteration when no bridge maintains
@@ -81,6 +82,7 @@ interface ConfiguredBridge {
 
 export interface BridgesDeps extends Omit<BridgeDeps, 'copies' | 'ownConfigs'> {
   readonly configs: BridgeDeps['configs'] & LocalConfigStore
+  readonly zones: Pick<ZonePublisher, 'confirmRoles'>
 }
 
 /**
@@ -112,7 +114,14 @@ export class Bridges implements Disposable {
     this.#handovers = new Handovers(clock)
     deps.probes.imports = this
     deps.configs.sources = this
-    this.#ticker = clock.every(OWNERSHIP_CHECK_MS, () => this.#reconcile())
+    const isMaintained = (name: BridgeName): boolean =>
+      this.#ownership === undefined || (this.#ownership.isReady && this.#ownership.hasOwner(name))
+    const roles = new ImportedRoles({ registry, zones: deps.zones, isMaintained })
+    this.#ticker = clock.every(OWNERSHIP_CHECK_MS, () => {
+      this.#reconcile()
+      roles.renew()
+    })
+    registry.onRoles(({ ref }) => this.#onRouteChange(ref))
     registry.onCommit((changes) => {
       if (this.#sections.size > 0) for (const change of changes) this.#onChange(change)
     })
@@ -311,8 +320,16 @@ export class Bridges implements Disposable {
     return changes.length >= REMOVED_MAX
   }
 
+  /** Exported instances carry their roles, so new roles or routes count as a change of them. */
+  #onRouteChange(ref: ServiceRef): void {
+    for (const { bridge } of this.#sections.values()) {
+      if (bridge?.find(ref) !== undefined) bridge.onLocalChange(ref, true, true)
+    }
+  }
+
   /** Notifies each bridge of changes to instances that it did not import. */
   #onChange(change: AppliedChange): void {
+    if (change.kind === 'service_put') this.#onRouteChange(change.ref)
     if (change.kind !== 'instance_put' && change.kind !== 'instance_removed') return
     const { ref, before } = change
     const after = change.kind === 'instance_put' ? change.after : undefined

@@ -1,6 +1,7 @@
 import { instanceAddress } from '../../core/bridge/address.ts'
 import {
   areSameExports,
+  exportableInstances,
   exportKey,
   selectExports,
   type ExportedInstance,
@@ -236,7 +237,8 @@ export class ExportedService {
   }
 
   #desired(): readonly ExportedInstance[] {
-    const here = findService(this.#deps.registry.snapshot, this.ref)?.instances.list ?? []
+    const service = findService(this.#deps.registry.snapshot, this.ref)
+    const here = service === undefined ? [] : exportableInstances(service)
     return selectExports({ local: here, remote: this.#remoteList ?? [], exported: this.addresses })
   }
 }

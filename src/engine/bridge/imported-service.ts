@@ -7,7 +7,7 @@ import {
   type RemoteInstance,
 } from '../../core/bridge/remote-instance.ts'
 import type { BridgeServiceFilter } from '../../core/bridge/service-filter.ts'
-import { planImport, type ReconcilePlan } from '../../core/bridge/reconcile.ts'
+import { planImport, withdrawRoles, type ReconcilePlan } from '../../core/bridge/reconcile.ts'
 import type { RegistryChange } from '../../core/registry/changes.ts'
 import type { BridgeName, InstanceKey } from '../../core/registry/ids.ts'
 import type { Instance } from '../../core/registry/instance.ts'
@@ -21,6 +21,7 @@ import type { ImportedInstances } from './imported-instances.ts'
 import type { DubboConfigs } from './dubbo-configs.ts'
 import { ExportedService } from './exported-service.ts'
 import { PersistentFollower, type PersistentFollowerDeps } from './persistent-follower.ts'
+import { SourceRoutes } from './source-routes.ts'
 
 /**
  * How long the remote registry may be unreachable before imported instances are health-checked
@@ -78,6 +79,7 @@ export class ImportedService {
   readonly exported: ExportedService | undefined
   /** Whether the service's remote instances are imported. */
   readonly isImported: boolean
+  readonly routes: SourceRoutes = new SourceRoutes()
   readonly #deps: ImportedServiceDeps
   readonly #options: BridgedOptions
   readonly #firstLists: FirstListTracker
@@ -120,7 +122,8 @@ export class ImportedService {
     const limit = `bridge.${name}.instances_max = ${instancesMax}`
     const full = `${limit} reached; instances not imported: ${this.#skippedCount}`
     const writeError = this.#commitError ?? this.#follower?.error
-    return writeError ?? (this.#skippedCount > 0 ? full : this.#parseError)
+    const routeError = this.isImported ? this.routes.errorAt(this.#deps.clock.now()) : undefined
+    return writeError ?? routeError ?? (this.#skippedCount > 0 ? full : this.#parseError)
   }
 
   /**
@@ -156,14 +159,16 @@ export class ImportedService {
     this.#disconnectedSince ??= this.#deps.clock.now()
     this.#remoteList = undefined
     this.#confirmed = new Set()
-    this.#reconcileAt = Math.min(this.#reconcileAt, this.#disconnectedSince + UNVERIFIED_AFTER_MS)
+    // Roles are withdrawn at once.
+    const delayMs = this.routes.expiresAt === Infinity ? UNVERIFIED_AFTER_MS : 0
+    this.#reconcileAt = Math.min(this.#reconcileAt, this.#disconnectedSince + delayMs)
   }
 
   /** Applies a complete remote instance list. */
   onRemoteList(listed: readonly RemoteInstance[], errors: readonly string[]): void {
     if (this.#remoteList === undefined) this.#recordFirstList(listed)
     else this.#follower?.record(this.#remoteList, listed)
-    this.#remoteList = listed
+    this.#remoteList = this.routes.accept(listed, this.#deps.clock.now())
     this.#disconnectedSince = undefined
     this.#parseError = errors[0]
     this.reconcile()
@@ -238,6 +243,7 @@ export class ImportedService {
       confirmed: this.#confirmed,
       missing: this.#missing,
       areListsComplete: this.#firstLists.isComplete(now),
+      areRolesStale: now >= this.routes.expiresAt,
       exported: this.exported?.addresses ?? NONE,
       unreachableSince: this.#disconnectedSince,
       now,
@@ -255,7 +261,8 @@ export class ImportedService {
       (instance) => this.#isOwnImport(instance) && this.isUnverified(instance),
     )
     if (hadUnverified || this.#hasUnverified) probes.refresh(this.ref)
-    this.#reconcileAt = this.#nextReconcileAt(now)
+    const { expiresAt } = this.routes
+    this.#reconcileAt = Math.min(this.#nextReconcileAt(now), expiresAt > now ? expiresAt : Infinity)
   }
 
   get #localInstances(): readonly Instance[] {
@@ -277,19 +284,22 @@ export class ImportedService {
     const removed = removals.map((key): RegistryChange => {
       return { kind: 'instance_removed', ref, key, reason: 'deregistered' }
     })
-    const changes = puts.map((copy): RegistryChange => {
+    const toChange = (copy: ReconcilePlan['puts'][number]): RegistryChange => {
       const before = registry.find(ref, keyOfSpec(copy))
       const after = builder.fromImport(ref, before, copy)
       const reason = before === undefined ? 'registered' : 'updated'
       return { kind: 'instance_put', ref, after, reason }
-    })
+    }
     this.#commitError = undefined
     try {
-      registry.commit([...removed, ...changes], (step) => builder.check(ref, step))
+      registry.commit([...removed, ...puts.map(toChange)], (step) => builder.check(ref, step))
     } catch (error) {
       if (!(error instanceof CairnError)) throw error
       this.#commitError = error.message
       registry.commit(removed)
+      // The rejected changes may include a failover.
+      const own = this.#localInstances.filter((instance) => this.#isOwnImport(instance))
+      registry.commit(withdrawRoles(own).map(toChange))
     }
   }
 

@@ -16,6 +16,7 @@ import type { Distro } from './distro.ts'
 import type { EngineClock, EphemeralStore } from '../ports.ts'
 import { withCurrentHealth } from '../registry-entries.ts'
 import { yieldToEventLoop } from '../time-slicer.ts'
+import { withoutSourceRole } from '../../core/routing/source-verdict.ts'
 
 /** Number of changes that a cluster member commits per event-loop tick. */
 const SLICE = 1_000
@@ -49,7 +50,12 @@ export async function restoreInstances(deps: RestoreDeps): Promise<void> {
   })
   if (distro !== undefined) return restoreReplicas(deps, distro)
   await copy.load((page) => {
-    registry.commit(changesOf(readInstances(page), registry))
+    // The source of an imported primary may have had a failover while this server was down.
+    const saved = readInstances(page).map(({ ref, stored }) => ({
+      ref,
+      stored: withoutSourceRole(stored),
+    }))
+    registry.commit(changesOf(saved, registry))
     onPage?.(page)
     registry.load.advance([...page.keys()].at(-1) ?? '', page.size, registry.snapshot)
   })

@@ -1,6 +1,9 @@
 import { ANONYMOUS } from '../../core/auth/ids.ts'
+import type { AppliedChange } from '../../core/registry/changes.ts'
+import { routingOf } from '../../core/registry/routing.ts'
 import type { NamingClient, ClientSubscription } from '../../core/registry/clients.ts'
 import {
+  DEFAULT_SETTINGS,
   serviceId,
   emptyService,
   findService,
@@ -162,12 +165,10 @@ export class ServiceSubscriptions {
     registry.onCommit((changes) => {
       if (this.#size === 0) return
       for (const change of changes) {
-        // As in Nacos, service settings reach clients with the next instance list.
-        if (change.kind === 'service_put' || change.kind === 'service_removed') continue
-        const watched = this.#byService.get(serviceId(change.ref))
-        if (watched !== undefined) this.#schedulePush(watched)
+        if (affectsList(change)) this.#onChange(change.ref)
       }
     })
+    registry.onRoles(({ ref }) => this.#onChange(ref))
   }
 
   get size(): number {
@@ -287,8 +288,9 @@ export class ServiceSubscriptions {
     return watched
   }
 
-  #schedulePush(watched: WatchedService): void {
-    if (watched.isDue) return
+  #onChange(ref: ServiceRef): void {
+    const watched = this.#byService.get(serviceId(ref))
+    if (watched === undefined || watched.isDue) return
     watched.isDue = true
     const now = this.#clock.now()
     watched.dueAt = Math.max(now + DEBOUNCE_MS, watched.dueAt + PUSH_INTERVAL_MS)
@@ -297,4 +299,13 @@ export class ServiceSubscriptions {
       this.#deliveries.offer(watched.subscriptions)
     })
   }
+}
+
+/**
+ * As in Nacos, service settings reach clients with the next instance list. Routes are an exception,
+ * because bridges follow them.
+ */
+function affectsList(change: AppliedChange): boolean {
+  if (change.kind !== 'service_put') return change.kind !== 'service_removed'
+  return routingOf(change.before ?? DEFAULT_SETTINGS) !== routingOf(change.settings)
 }

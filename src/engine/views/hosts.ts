@@ -1,6 +1,6 @@
 import type { InstanceStateCode, StateReason } from '../../api/services.ts'
 import type { Instance } from '../../core/registry/instance.ts'
-import { rolesOf, type InstanceRole } from '../../core/registry/roles.ts'
+import type { InstanceRole } from '../../core/registry/roles.ts'
 import type { RegistryService, ServiceRef } from '../../core/registry/state.ts'
 import type { ListNamespaces } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
@@ -10,6 +10,8 @@ import { ScanQueue } from '../scan-queue.ts'
 import { instanceStateOf, stateReasonOf } from './instance-state.ts'
 import { createVisibilityFilter } from './visibility.ts'
 import { visitServices } from './visit-services.ts'
+import { listedInstances } from '../../core/routing/listed-instances.ts'
+import { allRolesOf } from '../../core/routing/imported-routes.ts'
 
 /** The number of instances on one address, by state. */
 type HostCounts = Record<InstanceStateCode, number>
@@ -55,8 +57,8 @@ export class HostViews {
   async list(grant: Grant<ListNamespaces>, search: string, limit: number): Promise<HostList> {
     const needle = search.trim().toLowerCase()
     const hosts = new Map<string, HostCounts>()
-    await this.#visit(grant, ({ instances }) => {
-      for (const instance of instances.list) {
+    await this.#visit(grant, (service) => {
+      for (const instance of listedInstances(service)) {
         const ip = instance.ip.toLowerCase()
         if (!ip.includes(needle)) continue
         const counts = hosts.get(ip) ?? { well: 0, unhealthy: 0, draining: 0, off: 0 }
@@ -77,14 +79,14 @@ export class HostViews {
     let count = 0
     await this.#visit(grant, (service) => {
       const { ref } = service
-      const { list } = service.instances
+      if (!service.instances.list.some(isOnHost)) return
+      const list = listedInstances(service)
       const local = list.filter(isOnHost)
-      if (local.length === 0) return
       count += local.length
       const isLast = !list.some((other) => !isOnHost(other) && instanceStateOf(other) === 'well')
       for (const instance of local.slice(0, limit - instances.length)) {
         const [state, reason] = [instanceStateOf(instance), stateReasonOf(instance, wall)]
-        const role = rolesOf(service)?.get(instance.key)
+        const role = allRolesOf(service)?.get(instance.key)
         instances.push({ ref, instance, state, reason, role, isLast })
       }
     })

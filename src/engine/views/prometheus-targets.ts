@@ -11,6 +11,7 @@ import { ScanQueue } from '../scan-queue.ts'
 import { instanceStateOf } from './instance-state.ts'
 import { visitServices, type ServiceNameFilter } from './visit-services.ts'
 import { createVisibilityFilter } from './visibility.ts'
+import { listedInstances } from '../../core/routing/listed-instances.ts'
 
 /** Selects scrape targets by the namespace, group and name of their service. */
 export interface ScrapeTargetsQuery extends ServiceNameFilter {
@@ -64,9 +65,10 @@ export class PrometheusTargets {
     targets: ScrapeTarget[],
   ): Promise<void> {
     const namespace = this.#registry.snapshot.namespaces.get(id)
-    const visit = ({ ref, instances }: RegistryService): void => {
+    const visit = (service: RegistryService): void => {
+      const { ref, instances } = service
       if (targets.length + instances.size > TARGETS_MAX) throw tooManyError()
-      for (const instance of instances.list) {
+      for (const instance of listedInstances(service)) {
         targets.push({ ref, instance, state: instanceStateOf(instance) })
       }
     }

@@ -7,8 +7,8 @@ import { reasonForStatus } from '../../core/dns/why/instance-reason.ts'
 import type { InstanceReason } from '../../core/routing/reasons.ts'
 import { connectionAddress } from '../../core/registry/ids.ts'
 import type { Instance, Metadata } from '../../core/registry/instance.ts'
-import { rolesOf, type InstanceRole } from '../../core/registry/roles.ts'
-import { DEFAULT_ROUTING, routingOf } from '../../core/registry/routing.ts'
+import { type InstanceRole } from '../../core/registry/roles.ts'
+import { DEFAULT_ROUTING } from '../../core/registry/routing.ts'
 import { findService, type RegistryService, type ServiceRef } from '../../core/registry/state.ts'
 import { invalid } from '../../kernel/errors.ts'
 import type { Grant } from '../auth/authorizer.ts'
@@ -24,6 +24,7 @@ import { yieldToEventLoop } from '../time-slicer.ts'
 import { stateReasonOf, instanceStateOf } from './instance-state.ts'
 import { listInvalidMetadata, type RoutingView } from './service-routing.ts'
 import type { ServiceListRow, ServiceViews } from './service-views.ts'
+import { allRolesOf, serviceRoutingOf } from '../../core/routing/imported-routes.ts'
 
 /** Number of instances described per event-loop tick. */
 const SLICE = 1_000
@@ -147,7 +148,7 @@ export class ServiceDetails {
     const { registry, zones, failOpen } = this.#deps
     const service = findService(registry.snapshot, ref)
     if (!service || !grant.may({ verb: 'read', subject: 'naming', ...ref })) return undefined
-    const isRouted = routingOf(service.settings) !== DEFAULT_ROUTING
+    const isRouted = serviceRoutingOf(service) !== DEFAULT_ROUTING
     const route = isRouted ? computeTrafficShares(service, failOpen, name).route : undefined
     return { route, invalidMetadata: listInvalidMetadata(service, zones) }
   }
@@ -174,7 +175,7 @@ export class ServiceDetails {
       const instances = list.slice(0, limit)
       const names: SharesView['names'][number][] = []
       const shares = instances.map((): number[] => [])
-      for (const label of [undefined, ...routingOf(settings).names.keys()]) {
+      for (const label of [undefined, ...serviceRoutingOf(service).names.keys()]) {
         const traffic = computeTrafficShares(service, failOpen, label)
         const { route, plan } = traffic
         const returned = list.filter((instance) => traffic.shareOf(instance) > 0).length
@@ -204,7 +205,7 @@ export class ServiceDetails {
     const { lastSeenAt, removedAt } = health.leaseStatusOf(service.ref, instance) ?? {}
     const error = reason === 'failed_check' || reason === 'pending' ? instance.failure : undefined
     const state = instanceStateOf(instance)
-    const [role, client] = [rolesOf(service)?.get(instance.key), this.#clientOf(instance)]
+    const [role, client] = [allRolesOf(service)?.get(instance.key), this.#clientOf(instance)]
     return { instance, state, reason, error, lastSeenAt, removedAt, role, client }
   }
 

@@ -6,6 +6,7 @@ import {
   findService,
   serviceId,
   servicesOf,
+  type RegistryService,
   type ServiceRef,
   type Snapshot,
 } from '../../core/registry/state.ts'
@@ -71,7 +72,7 @@ export class ServiceHealthIndex {
   }
   /** When each service that is down left the registry, oldest first. */
   readonly #vanishedAt = new Map<string, number>()
-  readonly #counts = new WeakMap<Instances, InstanceCounts>()
+  readonly #counts = new WeakMap<RegistryService, InstanceCounts>()
 
   constructor(deps: Deps) {
     this.#deps = deps
@@ -107,8 +108,12 @@ export class ServiceHealthIndex {
   }
 
   #count(ref: ServiceRef): InstanceCounts {
-    const instances = findService(this.#deps.registry.snapshot, ref)?.instances ?? Instances.EMPTY
-    return this.#counts.getOrInsertComputed(instances, () => countStates({ instances }))
+    const service = findService(this.#deps.registry.snapshot, ref)
+    if (service === undefined) return countStates({ instances: Instances.EMPTY })
+    return this.#counts.getOrInsertComputed(service, () => {
+      const { superseded = 0, ...counts } = countStates(service)
+      return { ...counts, well: counts.well - superseded, unhealthy: counts.unhealthy + superseded }
+    })
   }
 
   #onCommit(changes: readonly AppliedChange[]): void {

@@ -26,7 +26,7 @@ test.each([
   ['only the first equals sign divides', 'ip=b=c', '', { ip: 'b=c' }],
   ['a name without equals sign is blank', 'verbose&ip=1', '', { verbose: '', ip: '1' }],
   ['empty pieces are skipped', '&&ip=1&&', '&port=2&', { ip: '1', port: '2' }],
-  ['unknown names are ignored', 'app=x&ip=1&__proto__=y&toString=z', '', { ip: '1' }],
+  ['unknown names are ignored', 'tool=x&ip=1&__proto__=y&toString=z', '', { ip: '1' }],
   [
     'a form of Go 1.x is not encoded at all',
     '',

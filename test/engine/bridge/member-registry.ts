@@ -3,7 +3,7 @@ import { parseRemoteInstance } from '../../../src/core/bridge/remote-instance.ts
 import type { ExportedInstance } from '../../../src/core/bridge/exported-instances.ts'
 import type { DataId } from '../../../src/core/config/ids.ts'
 import { connectionId, type NamespaceId } from '../../../src/core/registry/ids.ts'
-import type { Instance } from '../../../src/core/registry/instance.ts'
+import type { Instance, Metadata } from '../../../src/core/registry/instance.ts'
 import { DEFAULT_LEASE_TIMES } from '../../../src/core/registry/lease-times.ts'
 import { preferredInstances } from '../../../src/core/registry/select.ts'
 import {
@@ -12,6 +12,7 @@ import {
   servicesOf,
   type ServiceRef,
 } from '../../../src/core/registry/state.ts'
+import { listedInstances } from '../../../src/core/routing/listed-instances.ts'
 import type { Engine } from '../../../src/engine/engine.ts'
 import type {
   ConfigMirrorSource,
@@ -28,6 +29,11 @@ let connections = 0
 export class MemberRegistry implements RemoteRegistry {
   readonly #member: Engine
   readonly #open = new Set<() => void>()
+  readonly #listeners = new Set<RemoteListener>()
+  /** If true, lists carry no verdicts, as in release 0.3.0. */
+  isOld = false
+  /** If true, no list arrives, although the connection stays open. */
+  isSilent = false
 
   constructor(member: Engine) {
     this.#member = member
@@ -58,7 +64,9 @@ export class MemberRegistry implements RemoteRegistry {
     const id = connectionId(`c${++connections}_10.9.9.9_1`)
     held.open(id, { id, ip: '10.9.9.9', port: 1, agent: '', app: '' })
     const push = (ref: ServiceRef): void => {
-      const list = findService(registry.snapshot, ref)?.instances.list ?? []
+      if (this.isSilent) return
+      const service = findService(registry.snapshot, ref)
+      const list = service === undefined ? [] : listedInstances(service, !this.isOld)
       listener.listed(ref, preferredInstances(list).map(toRemoteInstance), [])
     }
     // Push asynchronously after the change, as over a network.
@@ -67,6 +75,10 @@ export class MemberRegistry implements RemoteRegistry {
         if (subscribed.has(serviceId(ref))) queueMicrotask(() => push(ref))
       }
     })
+    registry.onRoles(({ ref }) => {
+      if (subscribed.has(serviceId(ref))) queueMicrotask(() => push(ref))
+    })
+    this.#listeners.add(listener)
     const close = (): void => {
       subscribed.clear()
       held.close(id)
@@ -82,6 +94,20 @@ export class MemberRegistry implements RemoteRegistry {
       announce: async (ref, instances) => held.register(toWrite(ref), id, instances.map(specOf)),
       [Symbol.dispose]: close,
     }
+  }
+
+  async cairnMetadata(ref: ServiceRef): Promise<Metadata> {
+    return findService(this.#member.registry.snapshot, ref)?.settings.metadata ?? new Map()
+  }
+
+  cut(): void {
+    this.isSilent = true
+    for (const listener of this.#listeners) listener.lost('the connection was dropped')
+  }
+
+  mend(): void {
+    this.isSilent = false
+    for (const listener of this.#listeners) void listener.opened('10.0.0.5:8848')
   }
 
   async subscribers(): Promise<readonly never[]> {

@@ -12,7 +12,7 @@ import type { ServiceRef } from '../../../core/registry/state.ts'
 import type { ReadService, WriteService } from '../../../engine/auth/actions.ts'
 import { grpcEndpoint, formatResult, type AnyGrpcEndpoint } from '../endpoint.ts'
 import type { GrpcDeps } from '../dependencies.ts'
-import { ListPushes } from '../instance-list-pushes.ts'
+import { isBridge, ListPushes } from '../instance-list-pushes.ts'
 
 interface HasService {
   readonly ref: ServiceRef
@@ -130,7 +130,8 @@ function subscribe({ naming, subscriptions }: GrpcDeps, lists: ListPushes): AnyG
         isSubscribe ? subscriptions.resubscribe(grant, subscriber, previous) : undefined,
       )
       if (isSubscribe) connection.retainGrant(grant)
-      const info = encodeServiceInfo(naming.find(grant), request, lists.now())
+      const variant = { ...request, isForBridge: isBridge(connection) }
+      const info = encodeServiceInfo(naming.find(grant), variant, lists.now())
       return grpcSuccess(`,"message":"success","serviceInfo":${info}`)
     },
   })

@@ -11,7 +11,7 @@ import { parseMetadataChange } from '../../../core/nacos/parse-metadata-change.t
 import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
 import { parseWeights } from '../../../core/nacos/parse-weights.ts'
 import { hasRoleCheck } from '../../../core/registry/clusters.ts'
-import { formatSelector, routingOf, usesRoles } from '../../../core/registry/routing.ts'
+import { formatSelector, usesRoles } from '../../../core/registry/routing.ts'
 import type { ServiceSettings } from '../../../core/registry/state.ts'
 import type { Grant } from '../../../engine/auth/authorizer.ts'
 import type { ReadService, WriteService } from '../../../engine/auth/actions.ts'
@@ -26,6 +26,7 @@ import { LIST_LIMIT_MAX, parseListLimit } from './limit-param.ts'
 import { overrideToJson, addressOverrideToJson } from './override.ts'
 import { serviceRowToJson } from './service-list.ts'
 import { isoDateOrNull, stringifyRows, jsonReply, isoDate, listReply } from './json-replies.ts'
+import { serviceRoutingOf } from '../../../core/routing/imported-routes.ts'
 
 /**
  * Returns the endpoint that describes one service and its instances. Each instance has its state,
@@ -97,7 +98,7 @@ function ownersOf({ owners = [] }: ServiceSettings): ServiceResponse['owners'] {
 }
 
 function extraNamesOf({ service }: ServiceView, zone: string): ServiceResponse['names'] {
-  return [...routingOf(service.settings).names].map(([label, { steps }]) => ({
+  return [...serviceRoutingOf(service).names].map(([label, { steps }]) => ({
     name: `${displayName(extraNameRef(service.ref, label))}.${zone}`,
     finds: 'route',
     steps: steps.map(formatSelector),

@@ -25,6 +25,7 @@ import type { HttpDeps } from '../dependencies.ts'
 import { rawJsonReply, type HttpReply } from '../messages/send.ts'
 import { readsService } from '../auth-actions.ts'
 import { NAMING_V1, NAMING_V2 } from './api-version.ts'
+import { listedInstances } from '../../../core/routing/listed-instances.ts'
 
 /**
  * Returns the v1 catalog endpoints, used by the Nacos console and by tools that list all services.
@@ -77,7 +78,8 @@ export function clusterInstancesEndpoint(
       const existing = naming.find(grant)
       if (isV1 && existing === undefined) return NAMING_V1.serviceNotFound(ref)
       const names = new Set(cluster === undefined ? [] : [cluster])
-      const { total, items } = slicePage(inClusters(existing?.instances.list ?? [], names), page)
+      const all = existing === undefined ? [] : listedInstances(existing)
+      const { total, items } = slicePage(inClusters(all, names), page)
       if (isV1 && total === 0 && cluster !== undefined) {
         return NAMING_V1.failure(20004, texts.clusterIsNotFound(cluster), 404)
       }

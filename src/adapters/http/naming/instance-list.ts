@@ -12,6 +12,8 @@ import { createNondecreasingClock } from '../udp-push/nondecreasing-clock.ts'
 import { errorResultReply, resultReply, sharedReply } from '../messages/send.ts'
 import { readsService } from '../auth-actions.ts'
 import type { NamingApiVersion } from './api-version.ts'
+import { BRIDGE_APP_NAME } from '../../../core/bridge/remote-instance.ts'
+import { optionalParam } from '../../../core/nacos/params.ts'
 
 /** Returns the v1 or v2 endpoint that lists a service's instances for clients. */
 export function instanceListEndpoint(
@@ -23,7 +25,8 @@ export function instanceListEndpoint(
   return endpoint({
     route: 'GET /instance/list',
     parse(request) {
-      const query = parseListQuery(request.params, clusterParam)
+      const isForBridge = optionalParam(request.params, 'app') === BRIDGE_APP_NAME
+      const query = { ...parseListQuery(request.params, clusterParam), isForBridge }
       return { ref: query.ref, query, listener: pushTargetOf(request) }
     },
     access: readsService,

@@ -23,6 +23,7 @@ import type { HttpDeps } from '../dependencies.ts'
 import type { HttpReply } from '../messages/send.ts'
 import { keepsAlive, readsService, writesService } from '../auth-actions.ts'
 import { NAMING_V1, type NamingApiVersion } from './api-version.ts'
+import { listedInstance } from '../../../core/routing/listed-instances.ts'
 
 export function registerEndpoint(
   { naming, limits, switches }: HttpDeps,
@@ -169,7 +170,9 @@ export function getInstanceEndpoint(
       const { ref, cluster = DEFAULT_CLUSTER } = address
       const service = naming.find(grant)
       const existing = findInstance(service, address, cluster)
-      if (existing !== undefined) return wrap(instance(ref, existing))
+      if (service !== undefined && existing !== undefined) {
+        return wrap(instance(ref, listedInstance(service, existing)))
+      }
       const isEmpty = service === undefined
       const message = isEmpty ? texts.noIps(cluster, groupedName(ref)) : texts.NO_MATCHED_IP
       return failure(20004, message, 404)

@@ -77,7 +77,7 @@ export class PushPacketCache {
     service: RegistryService,
     query: InstanceListQuery,
   ): Promise<PushPacket | undefined> {
-    const all = { ...query, healthyOnly: false }
+    const all = { ...query, healthyOnly: false, isForBridge: false }
     const list = encodeInstanceList(service, all, this.#wall(), PUSHED_CACHE_MS)
     if (list.length > LIST_MAX) return undefined
     const id = nextPacketId()

@@ -9,6 +9,7 @@ import { hashLabel, readableNames } from '../labels.ts'
 import { prefixName } from '../name.ts'
 import { ShardedMap } from './sharded-map.ts'
 import { tryEach, type TableWriter } from './table-writer.ts'
+import { serviceRoutingOf } from '../../routing/imported-routes.ts'
 
 /**
  * The table keys for all names of one service in one zone. They are needed only to add and remove
@@ -141,7 +142,7 @@ export class DynamicZone {
    * after trying every name.
    */
   publishExtraNames(published: PublishedService, service: RegistryService): void {
-    const { names } = routingOf(service.settings)
+    const { names } = serviceRoutingOf(service)
     if (names.size === 0 && published.extraNames === undefined) return
     const extras = (published.extraNames ??= new Map<string, PublishedService>())
     for (const [label, extra] of extras) {
@@ -152,7 +153,7 @@ export class DynamicZone {
     tryEach(names.keys(), (label) => {
       const extra = extras.get(label)
       if (extra === undefined) extras.set(label, this.#add(service, label, published))
-      else this.#rebuild(extra, service)
+      else this.#update(extra, service)
     })
   }
 
@@ -170,7 +171,7 @@ export class DynamicZone {
       hashEntry: 0,
       nameEntries: NO_ENTRIES,
       isLive: false,
-      yields: label === undefined && service.yields === true,
+      yields: doesYield(service, label),
       instanceCount: -1,
       unpublishedCount: 0,
     }
@@ -189,7 +190,7 @@ export class DynamicZone {
 
   #update(published: PublishedService, service: RegistryService): void {
     const isLive = this.#rebuild(published, service)
-    const yields = service.yields === true
+    const yields = doesYield(service, published.declaredBy && published.ref.name)
     if (isLive === published.isLive && yields === published.yields) return
     const claims = this.#claimsOf(published)
     this.#changeClaims(claims, () => {
@@ -328,6 +329,12 @@ export class DynamicZone {
     this.#ancestors.release(key)
     this.#ancestors.remove(key)
   }
+}
+
+/** An extra name that a remote registry declares never takes a name from a local service. */
+function doesYield(service: RegistryService, label: string | undefined): boolean {
+  if (label === undefined) return service.yields === true
+  return !routingOf(service.settings).names.has(label)
 }
 
 function growthOf(size: number, before: number): BlockGrowth {

@@ -54,7 +54,11 @@ function findPosition(claims: readonly NameClaim[], claim: NameClaim): number {
  */
 function compareClaims(a: NameClaim, b: NameClaim): number {
   if (a.declaredBy !== undefined && b.declaredBy !== undefined) {
-    return compareCaseVariants(a.ref, b.ref) || byCodePoint(a.declaredBy.name, b.declaredBy.name)
+    return (
+      Number(a.yields) - Number(b.yields) ||
+      compareCaseVariants(a.ref, b.ref) ||
+      byCodePoint(a.declaredBy.name, b.declaredBy.name)
+    )
   }
   return (
     Number(a.yields) - Number(b.yields) ||

@@ -1,6 +1,6 @@
 import type { ClusterName } from '../../registry/ids.ts'
 import type { Instance } from '../../registry/instance.ts'
-import { routingOf, type Route } from '../../registry/routing.ts'
+import type { Route } from '../../registry/routing.ts'
 import { onSide, type FailoverSide } from '../../registry/select.ts'
 import type { RegistryService } from '../../registry/state.ts'
 import { encodeLabel } from '../labels.ts'
@@ -44,6 +44,7 @@ import {
 import { buildRoutingNotes } from './routing-notes.ts'
 import { buildServiceTxt } from './service-txt.ts'
 import { buildSrvs } from './srv-table.ts'
+import { serviceRoutingOf } from '../../routing/imported-routes.ts'
 
 /** Length of `_c-`, the prefix of the label that restricts a query to one cluster. */
 const CLUSTER_PREFIX_LENGTH = 3
@@ -124,8 +125,8 @@ export function buildServiceBlock(
 }
 
 /** Returns the route of a service's extra name, or of its own name if `name` is undefined. */
-export function routeOf({ settings }: RegistryService, name: string | undefined): Route {
-  const { route, names } = routingOf(settings)
+export function routeOf(service: RegistryService, name: string | undefined): Route {
+  const { route, names } = serviceRoutingOf(service)
   return (name === undefined ? undefined : names.get(name)) ?? route
 }
 

@@ -16,13 +16,15 @@ import { IPV6_KEY, usesMetadataIPv6 } from './metadata-ipv6.ts'
 import type { PublishedService } from './dynamic-zone.ts'
 import { memberNames, putMemberList, putMemberServers, type DnsMember } from './members.ts'
 import { hasSameRouting, type Instance } from '../../registry/instance.ts'
-import { isStandby, routingOf, type Selector } from '../../registry/routing.ts'
+import { isStandby, type Selector } from '../../registry/routing.ts'
 import { protocolToken } from './record-targets.ts'
 import { ShardedMap } from './sharded-map.ts'
 import { createRestrictedView, DnsView } from './view.ts'
 import { StaticZone, type ZoneChange } from './static-zone.ts'
 import { TableWriter } from './table-writer.ts'
 import type { ZoneImage } from './zone-image.ts'
+import { serviceRoutingOf } from '../../routing/imported-routes.ts'
+import { VERDICT_KEY } from '../../routing/source-verdict.ts'
 
 export interface ZoneTableSettings extends AnswerPolicy, NamingOptions {
   /**
@@ -366,7 +368,7 @@ function checkNoNesting(zones: readonly Uint8Array[], reverseZones: readonly Uin
  */
 function hasSameAnswers(a: RegistryService, b: RegistryService): boolean {
   if (a.settings !== b.settings || a.yields !== b.yields || a.roles !== b.roles) return false
-  const { pairs } = routingOf(a.settings)
+  const { pairs } = serviceRoutingOf(a)
   const others = b.instances.list
   const { list } = a.instances
   if (list.length !== others.length) return false
@@ -385,6 +387,7 @@ function isSameInDns(a: Instance, b: Instance | undefined, pairs: Selector): boo
   if (a === b) return true
   if (a.key !== b?.key || a.since !== b.since || !hasSameRouting(a, b)) return false
   if (isStandby(a) !== isStandby(b)) return false
+  if (a.metadata.get(VERDICT_KEY) !== b.metadata.get(VERDICT_KEY)) return false
   if (pairs.some(([key]) => a.metadata.get(key) !== b.metadata.get(key))) return false
   return protocolToken(a.metadata) === protocolToken(b.metadata)
 }

@@ -12,6 +12,7 @@ import { hostJson } from '../encode-instance.ts'
 import { jsonString } from '../json.ts'
 import { memoizeList, type EncodedList } from '../list-cache.ts'
 import type { InstanceListQuery, ServicePageQuery } from '../parse-service.ts'
+import { listedInstances } from '../../routing/listed-instances.ts'
 
 /** Polling interval for gRPC clients, equal to Nacos' `defaultPushCacheMillis`. */
 const CACHE_MS = 10_000
@@ -31,7 +32,8 @@ export function encodeServiceInfo(
 }
 
 function cachedList(service: RegistryService, query: InstanceListQuery): EncodedList {
-  const variant = `grpc ${query.healthyOnly ? 'h' : 'a'}${query.clustersText}`
+  const flags = `${query.healthyOnly ? 'h' : 'a'}${query.isForBridge ? 'b' : 'c'}`
+  const variant = `grpc ${flags}${query.clustersText}`
   return memoizeList(service, variant, () => encodeService(service, query))
 }
 
@@ -40,9 +42,8 @@ function cachedList(service: RegistryService, query: InstanceListQuery): Encoded
  * created explicitly and its protect threshold is reached, all instances are reported as healthy.
  */
 function encodeService(service: RegistryService, query: InstanceListQuery): EncodedList {
-  const all = preferredInstances(inClusters(service.instances.list, query.clusters)).filter(
-    isEnabled,
-  )
+  const instances = listedInstances(service, query.isForBridge)
+  const all = preferredInstances(inClusters(instances, query.clusters)).filter(isEnabled)
   const healthy = all.filter((instance) => instance.healthy)
   const { protectThreshold } = service.settings
   const isProtectedNow =

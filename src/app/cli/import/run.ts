@@ -15,10 +15,12 @@ import {
   hasSettings,
   isChecked,
   namespaceForm,
+  sortedJson,
   type RemoteConfigName,
 } from '../../remote/nacos-forms.ts'
 import {
   findContextPath,
+  isCairn,
   NacosHttpSession,
   NacosV1,
   openNacos,
@@ -33,6 +35,9 @@ import { copyUsers } from './users.ts'
 import { verifyNamespace, type NamespaceTally, type ServiceTally } from './verify.ts'
 import { routeUrl } from '../../remote/server-url.ts'
 import { formatAddress } from '../../../kernel/address.ts'
+import { checkCopyable } from './cairn-source.ts'
+import { DNS_PREFIX } from '../../../core/definitions/kept-metadata.ts'
+import { asObject, parseJson } from '../../../kernel/json.ts'
 
 /** The number of items that are compared and written concurrently. */
 const CONCURRENCY = 8
@@ -59,6 +64,8 @@ const DECRYPTED =
   'Clients with the encryption plugin cannot read it: import it with --url'
 
 const SURPLUS = 'is in Cairn but not in Nacos. If it is obsolete, remove it with cairn deregister'
+
+const KEPT = 'which Nacos does not have. Use cairn policy to remove obsolete keys'
 
 const PARTIAL = 'The import is partial. Run the same command again to copy the rest.'
 
@@ -99,7 +106,9 @@ export async function runImport(
       return grpc.queryConfig(parseNamespaceId(tenant), key)
     })
     const session = username === '' ? server : await server.login(username, password)
-    await importer.addServer(await openNacos(session), namespaces, queryContent)
+    const source = await openNacos(session)
+    if (await isCairn(source, session)) importer.cairnSource = session
+    await importer.addServer(source, namespaces, queryContent)
     if (includesUsers) await copyUsers(session, target, report)
   }
   const interrupted = context.waitForSignal().then(() => {
@@ -122,6 +131,8 @@ export async function runImport(
 
 class Importer {
   readonly report = new ImportReport()
+  /** The source server, if it is another Cairn. */
+  cairnSource: NacosHttpSession | undefined
   readonly #server: NacosHttpSession
   readonly #target: NacosReadApi
   readonly #progress: Progress
@@ -257,6 +268,7 @@ class Importer {
       tally.persistent = instances.length
       tally.ephemeral = desired.ephemeral
       if (ephemeralCount > 0) this.report.skipEphemeral(path, ephemeralCount)
+      if (this.cairnSource !== undefined) await checkCopyable(this.cairnSource, name)
       const isDeclared = hasSettings(settings) || clusters.some(hasChecks)
       const existing = await this.#target.service(name)
       this.#warnOfSurplus(path, instances, existing?.instances ?? [])
@@ -264,7 +276,7 @@ class Importer {
         tally.outcome = 'skipped'
         return
       }
-      if (isDeclared) await this.#put('services', settings, existing?.settings)
+      if (isDeclared) await this.#putService(path, settings, existing?.settings)
       // Copy the clusters first, or the instances would briefly get the wrong health check.
       for (const cluster of clusters) {
         const { clusterName = '' } = cluster
@@ -292,6 +304,19 @@ class Importer {
       }
       tally.outcome = 'imported'
     })
+  }
+
+  /** Creates or updates a service, and keeps the DNS settings that only the destination has. */
+  #putService(path: string, desired: Form, existing: Form | undefined): Promise<void> {
+    const metadata = asObject(parseJson(desired['metadata'] ?? ''))
+    const kept = Object.entries(asObject(parseJson(existing?.['metadata'] ?? ''))).filter(
+      ([key]) => key.startsWith(DNS_PREFIX) && !Object.hasOwn(metadata, key),
+    )
+    if (kept.length > 0) {
+      this.report.warn(`service ${path} keeps ${kept.map(([key]) => key).join(', ')}, ${KEPT}`)
+    }
+    const merged = sortedJson({ ...metadata, ...Object.fromEntries(kept) })
+    return this.#put('services', { ...desired, metadata: merged }, existing)
   }
 
   /** Warns about persistent instances that only the destination has. The import deletes nothing. */

@@ -1,0 +1,45 @@
+import type { ServiceChecksResponse } from '../../../api/services.ts'
+import { invalid } from '../../../kernel/errors.ts'
+import { asObject, asObjects } from '../../../kernel/json.ts'
+import type { RemoteServiceName } from '../../remote/nacos-forms.ts'
+import { undefinedIfNotFound, type NacosHttpReader } from '../../remote/nacos-http.ts'
+
+/** The check options that Nacos' API carries, by check type. */
+const NACOS_OPTIONS: ReadonlyMap<unknown, readonly string[]> = new Map([
+  ['tcp', ['port']],
+  ['none', []],
+  ['http', ['port', 'path', 'headers', 'status']],
+  ['mysql', ['user', 'query']],
+])
+
+const ADVICE = 'To move from one Cairn to another, use cairn backup and cairn restore'
+
+/**
+ * Throws if a service of another Cairn has state that Nacos' API hides. A copy without that state
+ * would give different DNS answers.
+ */
+export async function checkCopyable(
+  source: NacosHttpReader,
+  name: RemoteServiceName,
+): Promise<void> {
+  const read = (path: string): Promise<unknown> =>
+    source.read(`/cairn/v1/${path}`, { ...name }).catch(undefinedIfNotFound)
+  const checks: Partial<Record<keyof ServiceChecksResponse, unknown>> = asObject(
+    await read('service/checks'),
+  )
+  const loses = (what: string): Error => invalid(`the import cannot copy ${what}. ${ADVICE}`)
+  if ((checks.check ?? null) !== null) throw loses("the service's health check")
+  if (!asObjects(checks.clusters).every(isNacosCheck)) throw loses("a cluster's health check")
+  const { instances } = asObject(await read('service'))
+  const stored = asObjects(instances).filter(({ isEphemeral }) => isEphemeral === false)
+  if (stored.some(({ state }) => state === 'draining')) throw loses('the drain of an instance')
+  if (stored.some(({ reason }) => reason === 'pending')) throw loses('a pending instance')
+}
+
+function isNacosCheck({ check, hasPassword }: Readonly<Record<string, unknown>>): boolean {
+  const { type, ...options } = asObject(check)
+  const known = NACOS_OPTIONS.get(type)
+  if (known === undefined || hasPassword === true) return false
+  const { status = 200 } = options
+  return typeof status === 'number' && Object.keys(options).every((key) => known.includes(key))
+}

@@ -1,6 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { CairnError } from '../../kernel/errors.ts'
 import type { ZoneTable } from '../../core/dns/compile/zone-table.ts'
+import type { EmptyAnswers } from '../../core/dns/table/empty-answers.ts'
 import {
   serviceId,
   findService,
@@ -43,6 +44,8 @@ const LOADING_ROUND_MS = 50
 
 export interface PublisherOptions {
   readonly table: ZoneTable
+  /** The names that the DNS workers have answered without records. */
+  readonly emptyAnswers?: EmptyAnswers
   readonly telemetry: Pick<Telemetry, 'event'>
   /** Records the delay, in seconds, between a registry commit and its appearance in DNS answers. */
   readonly observeDelay: (seconds: number) => void
@@ -141,6 +144,15 @@ export class TablePublisher implements ZonePublisher {
     else this.#rolesUntil.delete(id)
     // Until a change is compiled, the table holds older roles, which keep their own deadline.
     if (!this.#dirty.has(id)) this.#writeRolesUntil(id, ref)
+  }
+
+  watchQueries(ref: ServiceRef, labels: readonly string[]): () => boolean {
+    const { table, emptyAnswers } = this.#options
+    const hashes = table.hashesOf(ref, labels)
+    const wasQueried = (): boolean => hashes.filter((hash) => emptyAnswers?.take(hash)).length > 0
+    // Discard earlier queries.
+    wasQueried()
+    return wasQueried
   }
 
   hasNames(ref: ServiceRef, label?: string): boolean {

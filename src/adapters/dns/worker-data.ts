@@ -21,6 +21,8 @@ export interface DnsWorkerData {
   readonly counters: SharedArrayBuffer
   /** Buffer of `TOP_NAMES_BYTES` in which this worker counts queried names. */
   readonly names: SharedArrayBuffer
+  /** Buffer of `EMPTY_ANSWERS_BYTES`, which all workers share. */
+  readonly emptyAnswers?: SharedArrayBuffer
   readonly seed: number
   readonly responder: Omit<ResponderSettings, 'nameAliases' | 'transfer' | 'rrl'>
   /** TSIG keys and the access rules for zone transfers. */

@@ -4,6 +4,7 @@ import { systemErrorCode } from '../../kernel/errors.ts'
 import { SeededRng, type Rng } from '../../kernel/rng.ts'
 import { RrlPolicy } from '../../core/dns/rrl/rrl-policy.ts'
 import type { DnsClient } from '../../core/dns/message/client.ts'
+import { EmptyAnswers } from '../../core/dns/table/empty-answers.ts'
 import { NameCounter } from '../../core/dns/top-names/name-counter.ts'
 import { FastPath } from '../../core/dns/answer/fast-path.ts'
 import { Responder } from '../../core/dns/answer/responder.ts'
@@ -75,7 +76,9 @@ class DnsWorker {
     const transfer = { access: data.access, limits, now: () => Math.floor(Date.now() / 1000) }
     this.#cookies = new ServerCookies(data.gate.secrets)
     const gate = new RrlPolicy(this.#cookies, data.gate.settings, data.gate.table)
-    const settings = { ...data.responder, nameAliases, transfer, rrl: gate, monotonicNow }
+    const emptyAnswers = data.emptyAnswers && new EmptyAnswers(data.emptyAnswers)
+    const hooks = { rrl: gate, monotonicNow, emptyAnswers }
+    const settings = { ...data.responder, nameAliases, transfer, ...hooks }
     const rng = new SeededRng(data.seed)
     const slots = new Float64Array(data.counters)
     const counters = new AnswerCounters(slots, openQueryLog(data, rng))

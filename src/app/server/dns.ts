@@ -16,6 +16,7 @@ import type { DnsMember } from '../../core/dns/compile/members.ts'
 import { ZoneTable } from '../../core/dns/compile/zone-table.ts'
 import { Explainer } from '../../core/dns/explain/explainer.ts'
 import type { COMPLETENESS } from '../../core/dns/table/layout.ts'
+import { EMPTY_ANSWERS_BYTES, EmptyAnswers } from '../../core/dns/table/empty-answers.ts'
 import { createTable, type TableMemory } from '../../core/dns/table/memory.ts'
 import type { Engine } from '../../engine/engine.ts'
 import type { EngineClock, Telemetry } from '../../engine/ports.ts'
@@ -71,8 +72,10 @@ export class DnsSubsystem {
     const table = new ZoneTable(memory, zoneTableSettings(settings))
     this.#table = table
     this.#warmUpMs = settings.dns.warmUpMs
+    const emptyAnswers = new SharedArrayBuffer(EMPTY_ANSWERS_BYTES)
     this.publisher = new TablePublisher({
       table,
+      emptyAnswers: new EmptyAnswers(emptyAnswers),
       telemetry,
       observeDelay: (seconds) => {
         observeDelay(seconds)
@@ -102,7 +105,7 @@ export class DnsSubsystem {
       ports: dnsPorts(settings),
       memory,
       telemetry,
-      shared,
+      shared: { ...shared, emptyAnswers },
       systemd,
       logSample: settings.log.dnsSample,
       ...(transfers === undefined ? {} : { transfers }),

@@ -13,6 +13,7 @@ import { FastService } from './fast-service.ts'
 import { isCanonicalName, type NameAliases } from './name-variants.ts'
 import type { ResponderSettings } from './responder.ts'
 import { ResponseSummary } from './response-summary.ts'
+import { isEmptyName, type EmptyAnswers } from '../table/empty-answers.ts'
 
 /**
  * Header flags. RD is copied from the query, and RA is set if the client may recurse. AA applies to
@@ -53,7 +54,7 @@ export interface FastPathDeps {
   readonly memory: TableMemory
   readonly settings: Pick<
     ResponderSettings,
-    'udpSize' | 'localNets' | 'localities' | 'nameAliases' | 'audiences'
+    'udpSize' | 'localNets' | 'localities' | 'nameAliases' | 'audiences' | 'emptyAnswers'
   >
   readonly rng: Rng
   /** The sender of the current query. The caller must update this object before each query. */
@@ -89,6 +90,7 @@ export class FastPath {
   readonly #cache: FastCacheSource | undefined
   readonly #cacheAnswer: FastCacheAnswer | undefined
   readonly #views: ViewMatcher | undefined
+  readonly #emptyAnswers: EmptyAnswers | undefined
 
   constructor(deps: FastPathDeps) {
     const { memory, settings, rng, client, cache, isTcp = false } = deps
@@ -106,6 +108,7 @@ export class FastPath {
     this.#nameAliases = settings.nameAliases
     this.#udpSize = settings.udpSize
     this.#cache = cache
+    this.#emptyAnswers = settings.emptyAnswers
     const { audiences: views = [] } = settings
     // Queries with an ECS option take the full path.
     this.#views =
@@ -129,7 +132,11 @@ export class FastPath {
     const block = this.#finder.findBlock(keyView, 0, nameLength, hash)
     const end =
       block === 0 ? this.#writeMiss(packet, base, query) : this.#write(packet, base, query, block)
-    return end === 0 ? 0 : this.#finish(packet, base, query, end)
+    if (end === 0) return 0
+    if (this.summary.answers === 0 && !this.summary.isForwarded) {
+      if (block === 0 || isEmptyName(this.#table, block)) this.#emptyAnswers?.record(hash)
+    }
+    return this.#finish(packet, base, query, end)
   }
 
   /**

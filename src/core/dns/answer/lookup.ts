@@ -9,9 +9,10 @@ import {
   ZONE_SLOTS,
 } from '../table/layout.ts'
 import type { TableMemory } from '../table/memory.ts'
+import { isEmptyName, type EmptyAnswers } from '../table/empty-answers.ts'
 import { NameFinder } from '../table/name-index.ts'
 import { isCanonicalName, canonicalCandidates, type NameAliases } from './name-variants.ts'
-import { Selectors } from '../selection/selectors.ts'
+import { Selectors, startsWithWhy } from '../selection/selectors.ts'
 import { isAddressLabel, WireName } from './wire-name.ts'
 import type { ViewMatcher } from '../locality/views.ts'
 
@@ -88,17 +89,26 @@ export class NameLookup {
   readonly #finder: NameFinder
   readonly #nameAliases: NameAliases
   readonly #views: ViewMatcher | undefined
+  readonly #emptyAnswers: EmptyAnswers | undefined
   readonly #wildcard = new Uint8Array(264)
   readonly #wildcardView = new DataView(this.#wildcard.buffer)
   readonly #markedKey = new Uint8Array(264)
   readonly #markedKeyView = new DataView(this.#markedKey.buffer)
   readonly #shortened = new WireName()
+  /** Hash of the canonical service name, if the last name had aliases or escapes. Otherwise 0. */
+  #canonicalHash = 0
 
   /**
    * `views` finds the split-horizon views of the current client. Omit it if all names are visible
    * to all clients.
    */
-  constructor(memory: TableMemory, nameAliases: NameAliases, views?: ViewMatcher) {
+  constructor(
+    memory: TableMemory,
+    nameAliases: NameAliases,
+    views?: ViewMatcher,
+    emptyAnswers?: EmptyAnswers,
+  ) {
+    this.#emptyAnswers = emptyAnswers
     this.#table = memory.view
     this.#words = memory.words
     this.#finder = new NameFinder(memory)
@@ -118,6 +128,7 @@ export class NameLookup {
     labelCount: number,
   ): void {
     this.cutAt = 0
+    this.#canonicalHash = 0
     this.#find(key, view, length, labelAt, labelCount)
     if (this.#views !== undefined && this.#mayBeInView) {
       this.#findInViews(key, view, length, labelAt, labelCount)
@@ -132,6 +143,29 @@ export class NameLookup {
       this.#climbToCut(view, length, labelAt, labelCount, 0)
     }
     if (this.isIncomplete && this.#mayAppear()) this.result = LOOKUP_RESULT.NOT_READY
+    if (this.#emptyAnswers !== undefined && this.#isEmptyServiceName) {
+      this.#recordEmptyAnswer(key, view, length, labelAt, labelCount)
+    }
+  }
+
+  get #isEmptyServiceName(): boolean {
+    if (this.block === 0 || !this.hasFlag(this.block, BLOCK_FLAG.DYNAMIC)) return false
+    return this.result === LOOKUP_RESULT.NO_SUCH_NAME || isEmptyName(this.#table, this.block)
+  }
+
+  /** Records the queried name without its selectors, and the canonical name that it stands for. */
+  #recordEmptyAnswer(
+    key: Uint8Array,
+    view: DataView,
+    length: number,
+    labelAt: Uint8Array,
+    labelCount: number,
+  ): void {
+    // Someone who asks for an explanation is no client of the service.
+    if (startsWithWhy(key)) return
+    const start = labelAt[this.selectors.countLabels(key, labelAt, labelCount)] ?? 0
+    this.#emptyAnswers?.record(this.#finder.hash(view, start, length))
+    if (this.#canonicalHash !== 0) this.#emptyAnswers?.record(this.#canonicalHash)
   }
 
   /** Returns true if the last name looked up has no records, but may get some from the registry. */
@@ -383,7 +417,9 @@ export class NameLookup {
     const isNsTaken = this.#table.getInt32(TABLE_HEADER.NS_TAKEN, true) !== 0
     const aliases = isNsTaken ? this.#nameAliases.aliasesNsTaken : this.#nameAliases.aliases
     for (const name of canonicalCandidates(key, start, apexAt, length, aliases)) {
-      const block = this.#finder.find(name.view, 0, name.view.byteLength)
+      const hash = this.#finder.hash(name.view, 0, name.view.byteLength)
+      if (!name.isAncestor) this.#canonicalHash ||= hash
+      const block = this.#finder.findBlock(name.view, 0, name.view.byteLength, hash)
       if (block === 0) continue
       if (name.isAncestor) this.#setResult(LOOKUP_RESULT.EMPTY, block)
       else if (this.#kind(block) === BLOCK_KIND.SERVICE)

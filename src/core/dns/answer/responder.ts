@@ -4,6 +4,7 @@ import { RRL_ACTION } from '../rrl/rate-limiter.ts'
 import { COOKIE_STATUS } from '../cookie/cookies.ts'
 import { latin1 } from '../name.ts'
 import { CLASS, EDE, OPCODE, RCODE, TYPE } from '../protocol.ts'
+import type { EmptyAnswers } from '../table/empty-answers.ts'
 import type { TableMemory } from '../table/memory.ts'
 import type { ForwardedNames } from '../forward/forwarded-names.ts'
 import { writeServfailReason } from '../why/servfail-reason.ts'
@@ -53,6 +54,8 @@ export interface ResponderSettings extends SelectionSettings {
   readonly stopsAtServices?: boolean
   /** Returns the process's monotonic time in ms. If absent, roles in the table never expire. */
   readonly monotonicNow?: () => number
+  /** Receives the service names that are queried in vain. Absent unless real clients are served. */
+  readonly emptyAnswers?: EmptyAnswers | undefined
 }
 
 /**
@@ -142,7 +145,7 @@ export class Responder {
     const subnet = new ClientSubnet(settings.ecsTrusted ?? [])
     const { audiences = [] } = settings
     this.views = audiences.length === 0 ? undefined : new ViewMatcher(audiences, client, subnet)
-    const lookup = new NameLookup(memory, settings.nameAliases, this.views)
+    const lookup = new NameLookup(memory, settings.nameAliases, this.views, settings.emptyAnswers)
     this.lookup = lookup
     const { selectors } = lookup
     const deps = { table: memory.view, message, client, subnet, query, selectors }

@@ -7,7 +7,10 @@ import {
   type ServiceRef,
   type Snapshot,
 } from '../../registry/state.ts'
-import { formatName, isSubdomain, latin1, lowerName } from '../name.ts'
+import { hashLabel, readableNames } from '../labels.ts'
+import { formatName, isSubdomain, latin1, lowerName, prefixName } from '../name.ts'
+import { NameFinder } from '../table/name-index.ts'
+import { extraNameRef } from './name-claims.ts'
 import type { TableMemory } from '../table/memory.ts'
 import type { AnswerPolicy } from '../../routing/answer-policy.ts'
 import { putDynamicApex, putNameServer, type ApexContent, type NameServers } from './apex.ts'
@@ -252,6 +255,22 @@ export class ZoneTable {
     const own = this.#services.get(serviceId(ref))?.inZones[0]
     const entry = label === undefined ? own : own?.extraNames?.get(label)
     return entry === undefined || entry.nameEntries.length > 0
+  }
+
+  /**
+   * Returns the hashes of all canonical DNS names of a service and of its extra names `labels`,
+   * whether or not the table holds these names.
+   */
+  hashesOf(ref: ServiceRef, labels: readonly string[]): readonly number[] {
+    const finder = new NameFinder(this.#writer.memory)
+    const refs = [ref, ...labels.map((label) => extraNameRef(ref, label))]
+    return this.#dynamic.names.flatMap(({ apex }) => {
+      const forms = refs.flatMap((each) => Object.values(readableNames(each, apex.length)))
+      return [...forms, [hashLabel(ref)]].map((form) => {
+        const key = prefixName(form, apex)
+        return finder.hash(new DataView(key.buffer, key.byteOffset), 0, key.length)
+      })
+    })
   }
 
   /**

@@ -13,6 +13,11 @@ const GRPCLB = [0x5f, 0x67, 0x72, 0x70, 0x63, 0x6c, 0x62]
 /** The `_c-` prefix of a cluster selector. */
 const CLUSTER = [0x5f, 0x63, 0x2d]
 
+/** Returns true if the first label of a lower-case wire name is `_why`. */
+export function startsWithWhy(key: Uint8Array): boolean {
+  return isLabel(key, 0, WHY)
+}
+
 /**
  * Parses the selectors of a query, which are optional labels before a service name. A protocol or
  * port such as `_http._tcp` comes first. `_one` or `_all` (number of addresses) and `_c-NAME`

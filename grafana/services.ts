@@ -19,7 +19,7 @@ export const SERVICES: Dashboard = {
       panels: [
         {
           title: 'Services down',
-          description: 'Exported services that have lost their last healthy instance.',
+          description: 'Exported services whose own DNS name is down.',
           kind: 'stat',
           unit: 'short',
           width: 8,
@@ -55,6 +55,19 @@ export const SERVICES: Dashboard = {
           unit: 'bool_yes_no',
           width: 12,
           queries: [{ expr: `(${IS_DOWN}) > 0`, legend: NAME }],
+        },
+        {
+          title: 'Names that are down or degraded',
+          description: 'The reasons of up to 20 DNS names, including extra names.',
+          kind: 'timeseries',
+          unit: 'bool_yes_no',
+          width: 12,
+          queries: [
+            {
+              expr: 'topk(20, max without (instance) (cairn_name_status{$S,status=~"down|degraded"}))',
+              legend: `${NAME} {{extra_name}}: {{reason}}`,
+            },
+          ],
         },
         {
           title: 'Fewest healthy instances',

@@ -13,11 +13,21 @@ groups:
         annotations:
           summary: '{{ $labels.service }} (group {{ $labels.group }}, namespace {{ $labels.namespace }}) has no healthy instance.'
           runbook_url: docs/operations/alerts.md#cairnservicedown
+      # If the service's own name is down too, CairnServiceDown reports the incident.
+      - alert: CairnExtraNameDown
+        expr: |
+          sum without (instance, status, reason) (cairn_name_status{extra_name!="", status="down"})
+            / sum without (instance, status, reason) (cairn_name_status) >= 0.5
+          unless ignoring (extra_name) avg without (instance) (cairn_service_down) >= 0.5
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: 'The name {{ $labels.extra_name }} of {{ $labels.service }} (group {{ $labels.group }}, namespace {{ $labels.namespace }}) has no healthy instance.'
+          runbook_url: docs/operations/alerts.md#cairnextranamedown
       - alert: CairnServiceDrained
         expr: |
-          quantile without (instance) (0.5,
-            sum without (state) (cairn_service_instances{state=~"healthy|unhealthy"})) == 0
-          and sum without (instance, state) (cairn_service_instances) > 0
+          sum without (instance, status, reason) (cairn_name_status{extra_name="", reason="drained"})
+            / sum without (instance, status, reason) (cairn_name_status) > 0.5
         for: 15m
         labels: { severity: warning }
         annotations:

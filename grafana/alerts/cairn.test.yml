@@ -47,28 +47,59 @@ tests:
             exp_annotations:
               summary: gone (group shop, namespace prod) has no healthy instance.
               runbook_url: docs/operations/alerts.md#cairnservicedown
-  - name: a service alerts as drained only if it has instances and all are out of service
+  - name: an extra name alerts if most members see it down, whatever the reason, unless its service is down
+    interval: 30s
+    input_series:
+      - series: 'cairn_name_status{job="cairn", instance="a", namespace="prod", group="shop", service="db", extra_name="db-read", status="down", reason="no_replica"}'
+        values: '1x8'
+      - series: 'cairn_name_status{job="cairn", instance="b", namespace="prod", group="shop", service="db", extra_name="db-read", status="down", reason="roles_unknown"}'
+        values: '1x8'
+      - series: 'cairn_name_status{job="cairn", instance="c", namespace="prod", group="shop", service="db", extra_name="db-read", status="ok"}'
+        values: '1x8'
+      - series: 'cairn_name_status{job="cairn", instance="a", namespace="prod", group="shop", service="db", status="ok"}'
+        values: '1x8'
+      - series: 'cairn_service_down{job="cairn", instance="a", namespace="prod", group="shop", service="db"}'
+        values: '0x8'
+      - series: 'cairn_name_status{job="cairn", instance="a", namespace="prod", group="shop", service="isolated", extra_name="read", status="down", reason="roles_unknown"}'
+        values: '1x8'
+      - series: 'cairn_name_status{job="cairn", instance="b", namespace="prod", group="shop", service="isolated", extra_name="read", status="ok"}'
+        values: '1x8'
+      - series: 'cairn_name_status{job="cairn", instance="c", namespace="prod", group="shop", service="isolated", extra_name="read", status="degraded", reason="fallback"}'
+        values: '1x8'
+      - series: 'cairn_name_status{job="cairn", instance="a", namespace="prod", group="shop", service="dead", extra_name="dead-read", status="down", reason="no_replica"}'
+        values: '1x8'
+      - series: 'cairn_name_status{job="cairn", instance="a", namespace="prod", group="shop", service="dead", status="down", reason="no_primary"}'
+        values: '1x8'
+      - series: 'cairn_service_down{job="cairn", instance="a", namespace="prod", group="shop", service="dead"}'
+        values: '1x8'
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: CairnExtraNameDown
+        exp_alerts:
+          - exp_labels:
+              severity: critical
+              job: cairn
+              namespace: prod
+              group: shop
+              service: db
+              extra_name: db-read
+            exp_annotations:
+              summary: The name db-read of db (group shop, namespace prod) has no healthy instance.
+              runbook_url: docs/operations/alerts.md#cairnextranamedown
+  - name: a service alerts as drained only if its own name is stopped by a drain
     interval: 1m
     input_series:
-      - series: 'cairn_service_instances{job="cairn", instance="a", namespace="prod", group="shop", service="pay", state="healthy"}'
-        values: '0x20'
-      - series: 'cairn_service_instances{job="cairn", instance="a", namespace="prod", group="shop", service="pay", state="draining"}'
-        values: '2x20'
-      - series: 'cairn_service_instances{job="cairn", instance="b", namespace="prod", group="shop", service="pay", state="healthy"}'
-        values: '0x20'
-      - series: 'cairn_service_instances{job="cairn", instance="b", namespace="prod", group="shop", service="pay", state="draining"}'
-        values: '2x20'
-      - series: 'cairn_service_instances{job="cairn", instance="a", namespace="prod", group="shop", service="empty", state="healthy"}'
-        values: '0x20'
-      - series: 'cairn_service_instances{job="cairn", instance="a", namespace="prod", group="shop", service="down", state="healthy"}'
-        values: '0x20'
-      - series: 'cairn_service_instances{job="cairn", instance="a", namespace="prod", group="shop", service="down", state="unhealthy"}'
+      - series: 'cairn_name_status{job="cairn", instance="a", namespace="prod", group="shop", service="pay", status="stopped", reason="drained"}'
         values: '1x20'
-      - series: 'cairn_service_instances{job="cairn", instance="a", namespace="prod", group="shop", service="down", state="disabled"}'
+      - series: 'cairn_name_status{job="cairn", instance="b", namespace="prod", group="shop", service="pay", status="stopped", reason="drained"}'
         values: '1x20'
-      - series: 'cairn_service_instances{job="cairn", instance="a", namespace="prod", group="shop", service="partly", state="healthy"}'
+      - series: 'cairn_name_status{job="cairn", instance="a", namespace="prod", group="shop", service="empty", status="stopped", reason="retired"}'
         values: '1x20'
-      - series: 'cairn_service_instances{job="cairn", instance="a", namespace="prod", group="shop", service="partly", state="draining"}'
+      - series: 'cairn_name_status{job="cairn", instance="a", namespace="prod", group="shop", service="down", status="down", reason="all_unhealthy"}'
+        values: '1x20'
+      - series: 'cairn_name_status{job="cairn", instance="a", namespace="prod", group="shop", service="partly", status="ok"}'
+        values: '1x20'
+      - series: 'cairn_name_status{job="cairn", instance="a", namespace="prod", group="shop", service="partly", extra_name="canary", status="stopped", reason="drained"}'
         values: '1x20'
     alert_rule_test:
       - eval_time: 14m

@@ -1,4 +1,4 @@
-import type { InvalidMetadataJson, OverrideJson, RouteJson } from './services.ts'
+import type { InvalidMetadataJson, NameStatusJson, OverrideJson, RouteJson } from './services.ts'
 import type { DenialReason } from '../core/auth/denial-reason.ts'
 import type { InstanceCause, InstanceReason, NoCnameCause } from '../core/routing/reasons.ts'
 
@@ -20,6 +20,8 @@ export interface DnsExplainResponse {
   readonly serial: number
   /** The service behind the DNS name, with `name` as `GROUP@@NAME`. Absent if there is none. */
   readonly service?: { readonly name: string; readonly namespace: string } | undefined
+  /** The status of a service's name, including that of a vanished service that is down. */
+  readonly status?: NameStatusJson | undefined
   /** The route of the name. Absent for a service's own name without a route or a split. */
   readonly route?: RouteJson | undefined
   /** Absent if all `dns.*` metadata of the service and its instances is valid. */

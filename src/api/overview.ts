@@ -1,4 +1,5 @@
 import type { DenialReason } from '../core/auth/denial-reason.ts'
+import type { NameStatusJson } from './services.ts'
 
 export interface OverviewResponse {
   readonly services: number
@@ -18,12 +19,15 @@ export interface OverviewResponse {
   readonly counts: Readonly<Partial<Record<ProblemJson['code'], number>>>
   readonly needs: readonly ProblemJson[]
 }
-export interface ProblemJson {
+/** For a service, the status fields describe its name that is in the worst state. */
+export interface ProblemJson extends Partial<NameStatusJson> {
   readonly code:
     | 'no_majority'
-    | 'no_instance' // the last instance timed out; the service may be deleted too
-    | 'no_healthy'
-    | 'unhealthy'
+    | 'no_instance' // down without instances; the service may have left the registry
+    | 'no_healthy' // down for another reason
+    | 'degraded'
+    | 'unhealthy' // degraded only by unhealthy instances
+    | 'starting'
     | 'all_drained'
     | 'member_silent'
     | 'broken_zone'
@@ -44,7 +48,7 @@ export interface ProblemJson {
   readonly refused?: DenialReason | undefined
   /**
    * What the service's DNS name returns. `fail_open` includes unhealthy instances. Present only
-   * for `no_healthy` and `unhealthy`.
+   * for `no_healthy`, `degraded` and `unhealthy`.
    */
   readonly dnsAnswer?: 'healthy' | 'fail_open' | 'empty' | undefined
   readonly count: number

@@ -1,15 +1,25 @@
 import type { RouteSummary } from '../core/registry/route-summary.ts'
 import type { InstanceReason } from '../core/routing/reasons.ts'
 import type { DenialReason } from '../core/auth/denial-reason.ts'
+import type { NameStatus } from '../core/routing/status-reasons.ts'
 
 export interface ServiceListResponse {
   readonly count: number
   readonly services: readonly ServiceSummaryJson[]
 }
+/** The status of one DNS name. */
+export interface NameStatusJson extends NameStatus {
+  /** When the problem began, or null if the name has none. */
+  readonly since: string | null
+}
 export interface ServiceSummaryJson {
   readonly group: string
   readonly name: string
   readonly dns: string
+  /** The status of the name in the worst state, which stands for the service. */
+  readonly status: NameStatusJson
+  /** The statuses of the service's own name and its extra names. Absent without extra names. */
+  readonly statuses?: readonly NameStatusJson[] | undefined
   readonly well: number
   /** How many of the `well` instances are superseded primaries. Absent if none is. */
   readonly wellSuperseded?: number | undefined

@@ -301,13 +301,17 @@ export function createEngine(
 
   async function start(): Promise<void> {
     await durable.start()
-    const onPage = (page: ReadonlyMap<string, string>): void => views.notifier?.restore(page)
+    const onPage = (page: ReadonlyMap<string, string>): void => {
+      views.nameStatuses.restore(page)
+      views.notifier?.restore(page)
+    }
     await restoreInstances({ ...ports, registry, distro, onPage })
     health.pauseFor(registry.load.graceMs)
     registry.load.finish(registry.snapshot)
     await distro?.start()
     roles.start()
     pendingRecords.start()
+    views.nameStatuses.start()
     views.recentChanges.start(cluster?.membership)
   }
 
@@ -326,6 +330,7 @@ export function createEngine(
       pendingRecords,
       history,
       durable,
+      views.nameStatuses,
       views.notifier,
       views.clusterHistory,
       changeLogger,

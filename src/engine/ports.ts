@@ -58,6 +58,11 @@ export interface ZonePublisher {
    * `forMs` is 0 if the service has no roles.
    */
   confirmRoles?(ref: ServiceRef, forMs: number): void
+  /**
+   * Starts watching the DNS names of a service without instances, including the extra names in
+   * `labels`. The result returns true if a client has queried a name since the previous call.
+   */
+  watchQueries?(ref: ServiceRef, labels: readonly string[]): () => boolean
 }
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error'

@@ -140,6 +140,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
     types: [
       'src/core/auth/denial-reason.ts',
       'src/core/routing/reasons.ts',
+      'src/core/routing/status-reasons.ts',
       'src/core/history/change-types.ts',
       'src/core/registry/route-summary.ts',
     ],

@@ -24,11 +24,13 @@ afterEach(() => setLanguage('en'))
 test('a service without instances is reported with the time and the last address', () => {
   setLanguage('en')
   const { summary, detail } = overviewTexts().problems.no_instance
-  expect(summary(LOST)).toBe('{name} lost its last instance at 09:41 after a heartbeat timeout')
+  expect(summary(LOST)).toBe(
+    '{name} has been down since 09:41: it lost its last instance after a heartbeat timeout',
+  )
   expect(detail(LOST)).toBe('The instance was 10.0.0.7:8080. DNS returns no addresses.')
   setLanguage('zh')
   const chinese = overviewTexts().problems.no_instance
-  expect(chinese.summary(LOST)).toBe('{name} 在 09:41 因心跳超时失去了最后一个实例')
+  expect(chinese.summary(LOST)).toBe('{name} 自 09:41 起故障：因心跳超时失去了最后一个实例')
   expect(chinese.detail(LOST)).toBe('该实例是 10.0.0.7:8080。DNS 没有可返回的地址。')
 })
 
@@ -37,7 +39,7 @@ test('a service whose heartbeats are denied is reported with the reason', () => 
   const { summary, detail } = overviewTexts().problems.no_instance
   const refused = { ...LOST, refused: 'none' } as const
   expect(summary(refused)).toBe(
-    '{name} lost its last instance at 09:41 because heartbeats were rejected',
+    '{name} has been down since 09:41: it lost its last instance because heartbeats were rejected',
   )
   expect(detail(refused)).toBe(
     'The instance was 10.0.0.7:8080 (no credentials). DNS returns no addresses.',
@@ -56,11 +58,11 @@ test.each(['no_healthy', 'unhealthy'] as const)('%s describes what DNS returns',
 test('the headline counts a service without instances as most severe', () => {
   setLanguage('en')
   expect(headlineOf([])).toBe('Everything is healthy')
-  expect(headlineOf([LOST])).toBe('One service has no healthy instance')
-  expect(headlineOf([LOST, DEAD, HALF])).toBe('2 services have no healthy instance')
+  expect(headlineOf([LOST])).toBe('One service is down')
+  expect(headlineOf([LOST, DEAD, HALF])).toBe('2 services are down')
   expect(headlineOf([HALF])).toBe('One service has unhealthy instances')
   setLanguage('zh')
-  expect(headlineOf([LOST, DEAD, HALF])).toBe('有 2 个服务没有健康实例')
+  expect(headlineOf([LOST, DEAD, HALF])).toBe('有 2 个服务故障')
 })
 
 test('the removal text mentions missed heartbeats, and the address if there is only one', () => {
@@ -73,9 +75,7 @@ test('the removal text mentions missed heartbeats, and the address if there is o
 })
 
 test('the headline counts problems beyond the limit of the list', () => {
-  expect(headlineOf([DEAD], { no_healthy: 600, no_instance: 2 })).toBe(
-    '602 services have no healthy instance',
-  )
+  expect(headlineOf([DEAD], { no_healthy: 600, no_instance: 2 })).toBe('602 services are down')
 })
 
 test('the headline names an unreachable member', () => {

@@ -41,7 +41,7 @@ export async function seriesOf(port: number, expr: string): Promise<number> {
 /** The queries of the panels that have data only while a service has a problem. */
 export const OUTAGE_EXPRS: readonly string[] = SERVICES.sections
   .flatMap(({ panels }) => panels)
-  .filter(({ title }) => title === 'Outages' || title === 'Unhealthy instances')
+  .filter(({ title }) => /^(?:Outages|Unhealthy instances|Names that are down)/.test(title))
   .flatMap(({ queries }) => queries.map(exprOf))
 
 /** Substitutes the dashboard variables as Grafana would. */

@@ -192,7 +192,7 @@ type UseCase =
   | 'watches'
 
 /** The HTTP server's dependencies on the rest of the server. */
-export interface HttpDeps extends Pick<Engine, UseCase>, Omit<Views, 'notifier'> {
+export interface HttpDeps extends Pick<Engine, UseCase>, Omit<Views, 'notifier' | 'nameStatuses'> {
   readonly contents: Pick<Engine['contents'], 'checkDraft'>
   readonly archives: ConfigArchives
   readonly clock: Pick<EngineClock, 'wall' | 'after'>

@@ -34,6 +34,7 @@ const editTexts = defineTexts<EditTexts>(
       ['protectThreshold', '保护阈值'],
       ['check', '健康检查'],
       ['role', '角色'],
+      ['status', '状态'],
       ['roles', '主从角色'],
       ['gray', '灰度发布'],
       ['owners', '所有者'],

@@ -1,8 +1,6 @@
 import { matchesGlob, parseGlob, type Glob } from '../../kernel/glob.ts'
 import { groupedName, type ServiceRef } from '../registry/state.ts'
-
-/** Name prefix of Dubbo consumer registrations, which are skipped because nothing calls them. */
-const CONSUMERS = 'consumers:'
+import { isDubboConsumers } from '../registry/clients.ts'
 
 /**
  * Selects services by globs such as `*`, `orders` or `order-*`. A glob that contains `@@` also
@@ -18,7 +16,7 @@ export class BridgeServiceFilter {
   }
 
   has(ref: ServiceRef): boolean {
-    if (ref.name.startsWith(CONSUMERS)) return false
+    if (isDubboConsumers(ref)) return false
     if (this.#names.some((pattern) => matchesGlob(ref.name, pattern))) return true
     return this.#grouped.some((pattern) => matchesGlob(groupedName(ref), pattern))
   }

@@ -2,6 +2,7 @@ import { describeCause } from '../routing/cause.ts'
 import type { InstanceCause } from '../routing/reasons.ts'
 import type { EventNotification, NotificationEvent } from './notification.ts'
 import { formatAddress } from '../../kernel/address.ts'
+import { describeStatusReasons } from '../routing/status-reasons.ts'
 
 /** Maximum length of a name in a chat message. */
 const NAME_MAX = 100
@@ -26,9 +27,10 @@ const TEXTS: Readonly<Record<NotificationEvent, (item: EventNotification) => str
         : `has had no healthy instance since ${minuteOf(item.since)}`
     const last = item.trigger === undefined ? '' : ` (last: ${addressText(item.trigger)})`
     const author = item.by === undefined ? '' : `,${authorOf(item)}`
-    return `${displayName(item)} ${state}${last}${causeText(item)}${author}`
+    const detail = statusDetail(item) ?? `${last}${causeText(item)}`
+    return `${dnsNameOf(item)} ${state}${detail}${author}`
   },
-  service_up: (item) => `${displayName(item)} has a healthy instance again`,
+  service_up: (item) => `${dnsNameOf(item)} has a healthy instance again`,
   instance_flapping: (item) => `${instanceName(item)} is flapping${causeText(item)}`,
   role_conflict: (item) =>
     item.reason === 'superseded'
@@ -109,6 +111,27 @@ function displayName({ namespace, group, name }: EventNotification): string {
     ...(namespace === 'public' ? [] : [`namespace ${sanitize(namespace)}`]),
   ]
   return qualifiers.length === 0 ? sanitize(name) : `${sanitize(name)} (${qualifiers.join(', ')})`
+}
+
+function dnsNameOf(item: EventNotification): string {
+  const service = displayName(item)
+  return item.extraName === undefined ? service : `${sanitize(item.extraName)} of ${service}`
+}
+
+/** The reasons for an outage that the fate of the last healthy instance explains better. */
+const INSTANCE_REASONS = new Set([
+  'all_unhealthy',
+  'expired',
+  'drained',
+  'deregistered',
+  'retired',
+  'deleted',
+])
+
+function statusDetail({ statusReason, trigger }: EventNotification): string | undefined {
+  if (statusReason === undefined) return undefined
+  if (trigger !== undefined && INSTANCE_REASONS.has(statusReason)) return undefined
+  return `: ${describeStatusReasons([statusReason])}`
 }
 
 function instanceName(item: EventNotification): string {

@@ -37,6 +37,11 @@ export interface EventNotification {
   readonly trigger?: EventNotification['instance']
   /** The former primary in a `primary_changed` event, whose `instance` is the new one. */
   readonly previous?: EventNotification['instance']
+  /** The label of the extra name that a `service_down` or `service_up` event is about. */
+  readonly extraName?: string | undefined
+  /** The name's status and its first reason, in these events. Older releases lack both. */
+  readonly status?: string | undefined
+  readonly statusReason?: string | undefined
   /** Why the instance went out of service. Notifications of older releases lack it. */
   readonly cause?: InstanceCause | undefined
   /** The bridge that imported that instance. */
@@ -49,7 +54,7 @@ export interface EventNotification {
   readonly since?: number | undefined
   /** The author of the change. Undefined if it was automatic or the author is unknown. */
   readonly by?: string | undefined
-  /** Distinguishes notifications about one subject: a version, a conflict's kind or a term. */
+  /** Tells notifications about one subject apart: a version, conflict kind, term or label. */
   readonly version?: string | undefined
   /**
    * True if this server detected the event right after it started. The event may then be old, and

@@ -74,6 +74,14 @@ export class Outages<About> {
     if (this.#outages.size > TRACKED_MAX) this.#remove(oldest)
   }
 
+  /** Changes the description of an ongoing outage. Does nothing if there is none. */
+  amend(id: string, change: (about: About) => About): void {
+    const outage = this.#outages.get(id)
+    if (outage?.isDown !== true) return
+    const about = change(outage.about)
+    if (about !== outage.about) this.#put(id, { ...outage, about })
+  }
+
   /** Yields the outages that were reported and are still ongoing. */
   *down(): Iterable<About> {
     for (const { isDown, isToldDown, about } of this.#outages.values()) {

@@ -199,8 +199,9 @@ export class WebhookOutbox {
 }
 
 /** Identifies the service, instance, member or config that a notification is about. */
-function subjectOf({ event, namespace, group, name, instance, reason }: EventNotification): string {
+function subjectOf(notification: EventNotification): string {
+  const { event, namespace, group, name, extraName, instance, reason } = notification
   const [kind] = event.split('_')
   if (kind === 'role') return [kind, namespace, group, name, reason].join('\n')
-  return [kind, namespace, group, name, instance?.ip, instance?.port].join('\n')
+  return [kind, namespace, group, name, extraName, instance?.ip, instance?.port].join('\n')
 }

@@ -12,6 +12,8 @@ import type { Outage } from './outage-debouncer.ts'
 const WAITING = 'notify/waiting/'
 /** Key prefix of services that are down or were down recently. */
 const OUTAGES = 'notify/outage/'
+/** The same for extra names. The label and a slash follow. */
+const NAME_OUTAGES = 'notify/name-outage/'
 /** Width to which sequence numbers are zero-padded, because keys sort as strings. */
 const DIGITS = 12
 
@@ -34,8 +36,9 @@ export function parseOutboxKey(key: string): OutboxPosition | undefined {
 
 export type ServiceEventDetails = Omit<EventNotification, 'event'> & ServiceRef
 
-export function outageKey(ref: ServiceRef): string {
-  return OUTAGES + serviceRecordKey(ref)
+export function outageKey(name: ServiceRef & Pick<EventNotification, 'extraName'>): string {
+  const prefix = name.extraName === undefined ? OUTAGES : `${NAME_OUTAGES}${name.extraName}/`
+  return prefix + serviceRecordKey(name)
 }
 
 export function writeOutage({
@@ -52,12 +55,14 @@ export function writeOutage({
  * corrupt.
  */
 export function readOutage(key: string, text: string): Outage<ServiceEventDetails> | undefined {
-  if (!key.startsWith(OUTAGES)) return undefined
+  const isExtraName = key.startsWith(NAME_OUTAGES)
+  if (!isExtraName && !key.startsWith(OUTAGES)) return undefined
+  const start = isExtraName ? key.indexOf('/', NAME_OUTAGES.length) + 1 : OUTAGES.length
   const { isDown, about: json, isToldDown, times } = asObject(parseJson(text))
   const about = readAbout(asObject(json))
   if (!Number.isFinite(about.at)) return undefined
   try {
-    const ref = readServiceKey(key.slice(OUTAGES.length))
+    const ref = readServiceKey(key.slice(start))
     return {
       isDown: isDown === true,
       about: { ...about, ...ref },
@@ -92,10 +97,16 @@ export function readNotification(json: JsonObject): readonly EventNotification[]
 
 function readAbout(json: JsonObject): Omit<EventNotification, 'event'> {
   const { namespace, group, name, at, since, instance, trigger, cause, isOld } = json
-  const optionalFields = ['reason', 'error', 'by', 'version', 'copiedFrom'].map((key) => [
-    key,
-    asString(json[key]) || undefined,
-  ])
+  const optionalFields = [
+    'reason',
+    'error',
+    'by',
+    'version',
+    'copiedFrom',
+    'extraName',
+    'status',
+    'statusReason',
+  ].map((key) => [key, asString(json[key]) || undefined])
   return {
     ...Object.fromEntries(optionalFields),
     at: Number(at),

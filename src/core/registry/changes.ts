@@ -41,6 +41,8 @@ interface ServicePut {
 interface ServiceRemoved {
   readonly kind: 'service_removed'
   readonly ref: ServiceRef
+  /** True if the service is removed because it has stayed empty, and nobody has deleted it. */
+  readonly isIdle?: true
 }
 
 export interface InstancePut {

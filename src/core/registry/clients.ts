@@ -16,6 +16,11 @@ export interface NamingClient {
   readonly app: string
 }
 
+/** Returns true for the entry that lists the consumers of a Dubbo interface. Nothing calls it. */
+export function isDubboConsumers({ name }: ServiceRef): boolean {
+  return name.startsWith('consumers:')
+}
+
 /** A client's subscription to a service. */
 export interface ClientSubscription {
   readonly ref: ServiceRef

@@ -427,7 +427,7 @@ export class LeaseExpiry {
       const service = findService(this.#registry.snapshot, ref)
       if (service === undefined || service.instances.size > 0 || service.declared) continue
       if (this.#context.protectsName(ref)) this.#trackEmpty(ref)
-      else changes.push({ kind: 'service_removed', ref })
+      else changes.push({ kind: 'service_removed', ref, isIdle: true })
     }
     return changes
   }

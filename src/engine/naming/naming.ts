@@ -87,12 +87,19 @@ export interface NamingDeps {
   readonly cluster: NamingCluster | undefined
 }
 
+interface VacancyObserver {
+  recordLookup(ref: ServiceRef): void
+  deleteVanished(ref: ServiceRef): boolean
+}
+
 /**
  * The service registry's operations, shared by all protocol servers. Ephemeral changes complete
  * synchronously. Changes to services and persistent instances are stored first and return a
  * promise.
  */
 export class Naming {
+  /** Learns what happens to services without instances. Set once the statuses exist. */
+  statuses: VacancyObserver | undefined
   readonly #deps: NamingDeps
 
   constructor(deps: NamingDeps) {
@@ -111,6 +118,13 @@ export class Naming {
   find(grant: Grant<ReadService | WriteService>): RegistryService | undefined {
     const service = findService(this.#deps.registry.snapshot, grant.action.service)
     if (service === undefined || service.instances.size === 0) this.#deps.cluster?.checkReady()
+    return service
+  }
+
+  /** Like `find`, for a client that wants to call the service. That counts as demand. */
+  discover(grant: Grant<ReadService>): RegistryService | undefined {
+    const service = this.find(grant)
+    this.statuses?.recordLookup(grant.action.service)
     return service
   }
 
@@ -418,13 +432,15 @@ export class Naming {
 
   /**
    * Deletes a service. A service with instances is not deleted, which is safer and matches Nacos
-   * 2.x.
+   * 2.x. Deleting a service that has vanished ends its outage.
    */
   deleteService(grant: Grant<WriteService>): MaybePromise<'deleted' | 'not_found' | 'not_empty'> {
     const ref = grant.action.service
     return this.#decide(grant, 'persistent', () => {
       const service = this.#service(ref)
-      if (service === undefined) return { outcome: 'not_found' }
+      if (service === undefined) {
+        return { outcome: this.statuses?.deleteVanished(ref) === true ? 'deleted' : 'not_found' }
+      }
       if (service.instances.size > 0) return { outcome: 'not_empty' }
       return { changes: [{ kind: 'service_removed', ref }], outcome: 'deleted' }
     })

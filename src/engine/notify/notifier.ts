@@ -18,7 +18,7 @@ import type { EngineClock, EphemeralStore, Telemetry, Webhooks } from '../ports.
 import type { WebhookStats } from './webhook-stats.ts'
 import { WebhookSender } from './webhook-sender.ts'
 import { DELIVERY_TOPIC } from './delivery-coordinator.ts'
-import { OutageWatcher } from './outage-watcher.ts'
+import { OutageWatcher, type StatusSource } from './outage-watcher.ts'
 
 const TICK_MS = millis(1_000)
 /** How often ongoing outages are checked for due reminders. */
@@ -33,6 +33,7 @@ type Names = Pick<EventNotification, 'namespace' | 'group' | 'name'>
 
 interface NotifierDeps {
   readonly registry: Registry
+  readonly nameStatuses: StatusSource
   readonly clock: EngineClock
   readonly telemetry: Pick<Telemetry, 'event'>
   readonly webhooks: Webhooks
@@ -79,6 +80,9 @@ export class WebhookNotifier implements Disposable {
     this.#services = new OutageWatcher({
       ...deps,
       emit: (notification) => this.#enqueue(notification),
+    })
+    deps.nameStatuses.onChange((ref) => {
+      if (this.#ticker !== undefined) this.#services.onStatusChange(ref)
     })
     deps.registry.onRoles((change) => this.#onRoles(change))
     deps.cluster?.queries.handle(DELIVERY_TOPIC, (text) => {

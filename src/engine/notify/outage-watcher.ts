@@ -11,7 +11,10 @@ import {
 } from '../../core/notify/records.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
 import type { Instance } from '../../core/registry/instance.ts'
-import { findService, serviceId } from '../../core/registry/state.ts'
+import { serviceRoutingOf } from '../../core/routing/imported-routes.ts'
+import { findService, serviceId, type ServiceRef } from '../../core/registry/state.ts'
+import { isUp } from '../../core/routing/name-status.ts'
+import type { NameStatus } from '../../core/routing/status-reasons.ts'
 import { evictOldest } from '../../kernel/evict-oldest.ts'
 import type { Registry } from '../registry.ts'
 import type { EngineClock, EphemeralStore } from '../ports.ts'
@@ -24,23 +27,35 @@ const PENDING_MAX = 100_000
 /** How long a service that has disappeared from the registry still counts as down. */
 const MISSING_MS = 86_400_000
 
+export interface StatusSource {
+  statusesOf(ref: ServiceRef): readonly NameStatus[]
+  onChange(listener: (ref: ServiceRef) => void): void
+}
+
+/** A service to check, with the latest change in the health of an instance, if there was one. */
+interface PendingCheck {
+  readonly details: ServiceEventDetails
+  /** True if the service has lost a healthy instance. */
+  readonly hasLoss: boolean
+}
+
 interface OutageWatcherDeps {
   readonly registry: Registry
+  readonly nameStatuses: StatusSource
   readonly clock: Pick<EngineClock, 'now' | 'wall' | 'after'>
   readonly copy: Pick<EphemeralStore, 'put'>
   readonly emit: (notification: EventNotification) => void
 }
 
 /**
- * Detects services that lose or regain their last healthy instance, and instances that flap. Checks
- * are deferred and batched, so each change is cheap.
+ * Reports names that go down or come back, and instances that flap. A name that is stopped is
+ * reported too if it had a healthy instance. Checks are deferred and batched, so a change is cheap.
  */
 export class OutageWatcher {
   readonly #deps: OutageWatcherDeps
   readonly #outages: Outages<ServiceEventDetails>
   readonly #flaps = new FlapDetector()
-  /** Services waiting to be checked, each with its latest change. */
-  readonly #pending = new Map<string, ServiceEventDetails>()
+  readonly #pending = new Map<string, PendingCheck>()
   /** Outages that were ongoing at the last shutdown and may have ended since. */
   #restored: ServiceEventDetails[] = []
   readonly #checker: TimeSlicer
@@ -60,7 +75,7 @@ export class OutageWatcher {
     const outage = readOutage(key, text)
     if (outage === undefined) return
     const { about: details } = outage
-    this.#outages.restore(serviceId(details), outage, this.#deps.clock.now())
+    this.#outages.restore(outageId(details), outage, this.#deps.clock.now())
     this.#restored.push(details)
   }
 
@@ -79,53 +94,74 @@ export class OutageWatcher {
     if (wasHealthy === isHealthyInstance(change.kind === 'instance_put' ? change.after : undefined))
       return
     const id = serviceId(ref)
-    if (!wasHealthy && !this.#outages.has(id)) return
+    if (!wasHealthy && !this.#outages.has(id) && !this.#hasExtraNames(ref)) return
     const error = change.kind === 'instance_put' ? change.after.failure : undefined
     const { ip, port, copiedFrom } = change.kind === 'instance_put' ? change.after : change.before
     const origin = { trigger: { ip, port }, cause: causeOfChange(change), copiedFrom }
     const details = { ...ref, at: this.#deps.clock.wall(), ...origin, reason, error, by }
-    this.#queueCheck(id, details)
+    this.#queueCheck(id, { details, hasLoss: wasHealthy })
     if (wasHealthy && before !== undefined)
       this.#recordFailure(`${id}\n${before.key}`, before, details)
+  }
+
+  onStatusChange(ref: ServiceRef, isOld?: true): void {
+    const id = serviceId(ref)
+    if (this.#pending.has(id)) return
+    const { namespace, group, name } = ref
+    const details = { namespace, group, name, at: this.#deps.clock.wall(), ...(isOld && { isOld }) }
+    this.#queueCheck(id, { details, hasLoss: false })
   }
 
   /** Schedules notifications for outages and recoveries that have lasted long enough. */
   tick(): void {
     // All instances have been restored by now.
-    for (const { namespace, group, name } of this.#restored.splice(0)) {
-      const ref = { namespace, group, name }
-      const details = { ...ref, at: this.#deps.clock.wall(), isOld: true }
-      if (!this.#pending.has(serviceId(ref))) this.#queueCheck(serviceId(ref), details)
-    }
+    for (const ref of this.#restored.splice(0)) this.onStatusChange(ref, true)
     this.#emitter.schedule()
   }
 
   /**
-   * Yields a `service_down` notification for each service whose outage was already reported and
-   * still continues. Deliberately removed services are omitted.
+   * Yields a `service_down` notification for each name whose outage was already reported and still
+   * continues. A service that was stopped and has no instances is omitted.
    */
   *currentOutages(): Iterable<EventNotification> {
     const { registry, clock } = this.#deps
     const from = clock.wall() - MISSING_MS
     for (const details of this.#outages.down()) {
+      const service = findService(registry.snapshot, details)
+      // Outages that an older release stored have no status.
+      const { status = details.reason === 'deregistered' ? 'stopped' : 'down' } = details
       const isRelevant =
-        (details.reason !== 'deregistered' && details.at > from) ||
-        findService(registry.snapshot, details) !== undefined
-      if (isRelevant) yield { ...details, event: 'service_down' }
+        status === 'down'
+          ? service !== undefined || details.at > from
+          : (service?.instances.size ?? 0) > 0
+      if (isRelevant && this.#hasName(details)) yield { ...details, event: 'service_down' }
     }
+  }
+
+  #hasExtraNames(ref: ServiceRef): boolean {
+    const service = findService(this.#deps.registry.snapshot, ref)
+    return service !== undefined && serviceRoutingOf(service).names.size > 0
+  }
+
+  /** Returns false for an extra name that has been removed from its service. */
+  #hasName(details: ServiceEventDetails): boolean {
+    const { extraName } = details
+    if (extraName === undefined) return true
+    return this.#deps.nameStatuses.statusesOf(details).some((name) => name.extraName === extraName)
   }
 
   /** Emits one batch of due notifications. Returns true if more may remain. */
   #emitDue(): boolean {
     const transitions = this.#outages.takeDue(this.#deps.clock.now(), SLICE)
     for (const { isDown, about: details } of transitions) {
+      if (!this.#hasName(details)) continue
       this.#deps.emit({ ...details, event: isDown ? 'service_down' : 'service_up' })
     }
     return transitions.length === SLICE
   }
 
-  #queueCheck(id: string, details: ServiceEventDetails): void {
-    this.#pending.set(id, details)
+  #queueCheck(id: string, check: PendingCheck): void {
+    this.#pending.set(id, check)
     evictOldest(this.#pending, PENDING_MAX)
     this.#checker.schedule()
   }
@@ -137,14 +173,38 @@ export class OutageWatcher {
 
   /** Checks one batch of services for outages. Returns true if more remain. */
   #checkBatch(): boolean {
-    const { registry, clock } = this.#deps
-    for (const [id, details] of Iterator.from(this.#pending).take(SLICE)) {
+    for (const [id, check] of Iterator.from(this.#pending).take(SLICE)) {
+      // Reading the statuses may report their change, which this check already covers.
+      const statuses = this.#deps.nameStatuses.statusesOf(check.details)
       this.#pending.delete(id)
-      const instances = findService(registry.snapshot, details)?.instances.list ?? []
-      this.#outages.observe(id, !instances.some(isHealthyInstance), details, clock.now())
+      for (const name of statuses) this.#checkName(name, check)
     }
     return this.#pending.size > 0
   }
+
+  #checkName(name: NameStatus, { details, hasLoss }: PendingCheck): void {
+    const { extraName, status } = name
+    const [statusReason] = name.reasons
+    if (statusReason === 'dubbo_consumers') return
+    // `version` tells the names apart, also for members of older releases.
+    const about = { ...details, extraName, version: extraName, status, statusReason }
+    const id = outageId(about)
+    this.#outages.amend(id, (known) => {
+      // `no_instances` means that the loss was forgotten, not that the outage has ended.
+      if (isUp(name) || statusReason === 'no_instances') return known
+      // A database loses its role before its checks make it unhealthy.
+      if (hasLoss && known.trigger === undefined) return { ...about, at: known.at }
+      return known.statusReason === statusReason ? known : { ...known, status, statusReason }
+    })
+    if (status !== 'stopped' || hasLoss) {
+      this.#outages.observe(id, !isUp(name), about, this.#deps.clock.now())
+    }
+  }
+}
+
+function outageId(details: ServiceEventDetails): string {
+  const { extraName } = details
+  return extraName === undefined ? serviceId(details) : `${serviceId(details)}\n${extraName}`
 }
 
 function isHealthyInstance(instance: Instance | undefined): boolean {

@@ -53,7 +53,7 @@ export interface WebhookSenderDeps {
   /** The channel for cluster queries. Undefined on a standalone server. */
   readonly queries: Pick<ClusterQueries, 'query' | 'self'> | undefined
   readonly copy: Pick<EphemeralStore, 'put'>
-  /** Returns a notification for each service that currently has no healthy instance. */
+  /** Returns a notification for each name that currently has no healthy instance. */
   readonly currentOutages: () => Iterable<EventNotification>
 }
 
@@ -352,9 +352,9 @@ export class WebhookSender {
 
   #countDown(): number | undefined {
     if (!this.#webhook.events.includes('service_down')) return undefined
-    let count = 0
-    for (const notification of this.#deps.currentOutages()) if (this.#accepts(notification)) count++
-    return count
+    const outages = Iterator.from(this.#deps.currentOutages()).filter(this.#accepts)
+    return new Set(outages.map(({ namespace, group, name }) => `${namespace}\n${group}\n${name}`))
+      .size
   }
 
   #announceDelivered(notifications: readonly EventNotification[]): Promise<void> {

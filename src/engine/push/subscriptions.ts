@@ -1,4 +1,5 @@
 import { ANONYMOUS } from '../../core/auth/ids.ts'
+import { BRIDGE_APP_NAME } from '../../core/bridge/remote-instance.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
 import { routingOf } from '../../core/registry/routing.ts'
 import type { NamingClient, ClientSubscription } from '../../core/registry/clients.ts'
@@ -235,6 +236,12 @@ export class ServiceSubscriptions {
    */
   countOf(ref: ServiceRef): number {
     return this.#byService.get(serviceId(ref))?.subscriptions.size ?? 0
+  }
+
+  /** Returns true if a client other than a bridge subscribes to the service on this member. */
+  hasClients(ref: ServiceRef): boolean {
+    const subscriptions = this.#byService.get(serviceId(ref))?.subscriptions
+    return subscriptions?.values().some(({ client }) => client.app !== BRIDGE_APP_NAME) === true
   }
 
   /** Subscriptions by client id. Clients without subscriptions are omitted. */

@@ -1,11 +1,9 @@
 import type { DenialReason } from '../../core/auth/denial-reason.ts'
 import { computeTrafficShares } from '../../core/dns/compile/traffic-shares.ts'
-import {
-  emptyService,
-  findService,
-  type RegistryService,
-  type ServiceRef,
-} from '../../core/registry/state.ts'
+import { emptyService, type RegistryService, type ServiceRef } from '../../core/registry/state.ts'
+import { SEVERITIES, severityOf, worstStatusOf } from '../../core/routing/name-status.ts'
+import type { DatedStatus } from '../../core/routing/status-record.ts'
+import type { Vacancy } from '../../core/routing/vacancy.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { DeniedHeartbeats } from '../auth/denied-heartbeats.ts'
 import type { ListNamespaces } from '../auth/actions.ts'
@@ -14,31 +12,32 @@ import type { ConfigStore } from '../config/store.ts'
 import type { Namespaces } from '../config/namespaces.ts'
 import type { EngineClock } from '../ports.ts'
 import { ScanQueue } from '../scan-queue.ts'
-import type { EmptiedService } from './emptied-services.ts'
-import type { RecentChangeLog } from './recent-changes.ts'
-import { countStates, severityRankOf, type InstanceStateCounts } from './service-counts.ts'
+import type { NameStatuses } from './name-statuses.ts'
+import { countStates, type InstanceStateCounts } from './service-counts.ts'
 import { visitServices } from './visit-services.ts'
 import { createVisibilityFilter } from './visibility.ts'
 
-/** The kind of problem that a degraded service has. */
-type ServiceProblem = 'no_healthy' | 'all_drained' | 'unhealthy'
-
-/**
- * Service problems from most to least severe, indexed by the result of `severityRankOf`. The rank
- * of a service without problems is past the end of the array.
- */
-const PROBLEMS: readonly (ServiceProblem | undefined)[] = ['no_healthy', 'all_drained', 'unhealthy']
+/** The kind of problem that a service has. */
+type ServiceProblem =
+  | 'no_instance'
+  | 'no_healthy'
+  | 'all_drained'
+  | 'degraded'
+  | 'unhealthy'
+  | 'starting'
 
 /** A service that needs an operator's attention. */
 export interface DegradedService extends InstanceStateCounts {
   readonly ref: ServiceRef
-  readonly code: ServiceProblem | 'no_instance'
-  /** What the service's own DNS name returns. `fail_open` includes unhealthy instances. */
+  readonly code: ServiceProblem
+  /** The status of the service's name that is in the worst state. */
+  readonly worst: DatedStatus
+  /** What that name returns. `fail_open` includes unhealthy instances. */
   readonly dnsAnswer: 'healthy' | 'fail_open' | 'empty'
   /**
    * For a service that has lost all instances, the address of the last one. Undefined otherwise.
    */
-  readonly last?: EmptiedService['last']
+  readonly last?: Vacancy['last']
   /**
    * Set if the service's last instance expired because the server denies its heartbeats. Holds the
    * reason for the denial.
@@ -48,9 +47,9 @@ export interface DegradedService extends InstanceStateCounts {
 
 export interface RegistryOverview {
   readonly services: number
-  /** Number of services that have a healthy instance and no problem. */
+  /** Number of services whose own name is `ok` and that are not in `troubled`. */
   readonly well: number
-  /** Number of services without instances that are not in `troubled`. */
+  /** Number of services that are stopped and not in `troubled`, usually without instances. */
   readonly empty: number
   /** Number of services in `troubled` that no longer exist, and so are not in `services`. */
   readonly removed: number
@@ -66,7 +65,7 @@ interface Deps {
   readonly registry: Registry
   readonly namespaces: Namespaces
   readonly configs: ConfigStore
-  readonly recentChanges: Pick<RecentChangeLog, 'emptied'>
+  readonly nameStatuses: Pick<NameStatuses, 'statusesOf' | 'vanished' | 'lastInstanceOf'>
   readonly deniedHeartbeats: Pick<DeniedHeartbeats, 'find'>
   readonly clock: Pick<EngineClock, 'now' | 'after'>
   /** Whether DNS returns unhealthy instances when there are no healthy ones. */
@@ -103,12 +102,11 @@ export class Overviews {
   }
 
   async #compute(grant: Grant<ListNamespaces>): Promise<RegistryOverview> {
-    const { registry, namespaces, configs, recentChanges, deniedHeartbeats } = this.#deps
+    const { registry, namespaces, configs, nameStatuses } = this.#deps
     const { snapshot } = registry
-    const degraded: readonly DegradedService[][] = [[], [], []]
-    // Some emptied services are no longer in the registry, and their namespaces may be gone too.
-    const emptied = Map.groupBy(recentChanges.emptied.list(), ({ ref }) => ref.namespace)
-    const empty: DegradedService[] = []
+    const ranks = SEVERITIES.map((): DegradedService[] => [])
+    // The namespaces of vanished services may be gone too.
+    const vanished = Map.groupBy(nameStatuses.vanished().values(), (ref) => ref.namespace)
     const sums = {
       services: 0,
       well: 0,
@@ -119,52 +117,57 @@ export class Overviews {
       instances: 0,
     }
     const declared = new Set(namespaces.list(grant).map(({ id }) => id))
-    for (const id of declared.union(new Set(snapshot.namespaces.keys())).union(emptied)) {
+    for (const id of declared.union(new Set(snapshot.namespaces.keys())).union(vanished)) {
       if (grant.maySome({ verb: 'read', subject: 'config', namespace: id })) {
         sums.configs += configs.capacity(grant, id).configs
       }
       if (!grant.maySome({ verb: 'read', subject: 'naming', namespace: id })) continue
       const namespace = snapshot.namespaces.get(id)
       const isVisible = createVisibilityFilter(grant, id)
-      for (const entry of emptied.get(id) ?? []) {
-        if (isVisible?.(entry.ref) === false) continue
-        if (findService(snapshot, entry.ref) === undefined) sums.removed++
-        else sums.empty--
-        empty.push({
-          ...describeEmptied(entry),
-          refused: deniedHeartbeats.find(entry.ref, entry.last),
-        })
+      for (const ref of vanished.get(id) ?? []) {
+        const worst = worstStatusOf(nameStatuses.statusesOf(ref))
+        if (isVisible?.(ref) === false || worst.status !== 'down') continue
+        sums.removed++
+        ranks[0]?.push(this.#describe(emptyService(ref), worst))
       }
       const servicesBefore = sums.services
       await visitServices(this.#scans, namespace, isVisible, (service) => {
-        const { ref, instances } = service
         sums.services++
-        sums.instances += instances.size
-        if (instances.size === 0) sums.empty++
-        const counts = countStates({ instances })
-        const rank = severityRankOf(counts)
-        const code = PROBLEMS[rank]
-        if (code === undefined && counts.well > 0) sums.well++
-        if (code === undefined) return
-        const dnsAnswer = classifyDnsAnswer(service, this.#deps.failOpen)
-        degraded[rank]?.push({ ref, code, dnsAnswer, ...counts })
+        sums.instances += service.instances.size
+        const worst = worstStatusOf(nameStatuses.statusesOf(service.ref))
+        const severity = severityOf(worst)
+        if (severity === 'ok') sums[worst.status === 'ok' ? 'well' : 'empty']++
+        else ranks[SEVERITIES.indexOf(severity)]?.push(this.#describe(service, worst))
       })
       if (sums.services > servicesBefore) sums.namespaces++
     }
-    return { ...sums, troubled: [...empty, ...degraded.flat()] }
+    return { ...sums, troubled: ranks.flat() }
+  }
+
+  #describe(service: RegistryService, worst: DatedStatus): DegradedService {
+    const { nameStatuses, deniedHeartbeats, failOpen } = this.#deps
+    const { ref } = service
+    const last = service.instances.size === 0 ? nameStatuses.lastInstanceOf(ref) : undefined
+    const refused = last && deniedHeartbeats.find(ref, last)
+    const code = problemOf(worst, service.instances.size)
+    const dnsAnswer = describeDnsAnswer(service, failOpen, worst.extraName)
+    return { ref, code, worst, dnsAnswer, last, refused, ...countStates(service) }
   }
 }
 
-function classifyDnsAnswer(
-  service: RegistryService,
-  failOpen: boolean,
-): DegradedService['dnsAnswer'] {
-  const shares = computeTrafficShares(service, failOpen)
-  if (!service.instances.list.some((instance) => shares.shareOf(instance) > 0)) return 'empty'
-  return shares.isProtected ? 'fail_open' : 'healthy'
+/** Returns the code under which the overview lists a status. */
+function problemOf({ status, reasons: [reason] }: DatedStatus, instances: number): ServiceProblem {
+  if (status === 'down') return instances === 0 ? 'no_instance' : 'no_healthy'
+  if (status === 'stopped') return reason === 'starting' ? 'starting' : 'all_drained'
+  return reason === 'some_unhealthy' ? 'unhealthy' : 'degraded'
 }
 
-function describeEmptied({ ref, at, last }: EmptiedService): DegradedService {
-  const counts = countStates(emptyService(ref))
-  return { ref, code: 'no_instance', dnsAnswer: 'empty', last, ...counts, troubleSince: at }
+function describeDnsAnswer(
+  service: RegistryService,
+  failOpen: boolean,
+  extraName: string | undefined,
+): DegradedService['dnsAnswer'] {
+  const shares = computeTrafficShares(service, failOpen, extraName)
+  if (!service.instances.list.some((instance) => shares.shareOf(instance) > 0)) return 'empty'
+  return shares.isProtected ? 'fail_open' : 'healthy'
 }

@@ -1,5 +1,6 @@
 import { CONFIG_PREFIX, configPath } from '../../core/config/keys.ts'
 import type { Config, ConfigRef } from '../../core/config/state.ts'
+import type { FieldEdit } from '../../core/history/change-types.ts'
 import { editsOf } from '../../core/history/field-edits.ts'
 import { REQUESTED_REASONS, type AppliedChange } from '../../core/registry/changes.ts'
 import type { Instance } from '../../core/registry/instance.ts'
@@ -16,9 +17,10 @@ import { authorOf, type StoreClient } from '../store-client.ts'
 import type { EngineClock } from '../ports.ts'
 import { entryKeyOf } from '../registry-entries.ts'
 import { ChangeRing } from './change-ring.ts'
-import { EmptiedServices } from './emptied-services.ts'
 import { maySeeChange, classifyChange, type RecentChange } from './recent-change.ts'
 import type { HistoryWriter } from './history-writer.ts'
+import type { NameStatuses } from './name-statuses.ts'
+import { onOutageEdits } from './outage-edits.ts'
 
 export interface RecentChangesQuery {
   /**
@@ -43,6 +45,7 @@ interface Deps {
   readonly registry: Registry
   readonly configs: ConfigStore
   readonly primaries: Pick<PrimaryRecords, 'onPrimaryChange'>
+  readonly nameStatuses: NameStatuses
   readonly durable: Pick<StoreClient, 'contextFor'>
   readonly clock: Pick<EngineClock, 'wall'>
   /** Persists changes for days. Undefined if history is disabled. */
@@ -57,7 +60,6 @@ interface Deps {
 export class RecentChangeLog {
   readonly #deps: Deps
   readonly #ring = new ChangeRing()
-  readonly emptied: EmptiedServices
   #hasStarted = false
   /** Identifies this process in cursors, because sequence numbers restart with the process. */
   readonly #epoch: string
@@ -66,11 +68,11 @@ export class RecentChangeLog {
 
   constructor(deps: Deps) {
     this.#deps = deps
-    this.emptied = new EmptiedServices(deps)
     this.#epoch = deps.clock.wall().toString(36)
     deps.registry.onCommit((changes) => this.#onCommit(changes))
     deps.registry.onRoles(({ ref }) => this.#onRoles(ref))
     deps.primaries.onPrimaryChange((change) => this.#onPrimaryChange(change))
+    onOutageEdits(deps.nameStatuses, (ref, edits) => this.#onOutageEdits(ref, edits))
     deps.configs.onChange((ref, config, before) => this.#onConfigChange(ref, config, before))
   }
 
@@ -144,6 +146,11 @@ export class RecentChangeLog {
     this.#add({ subject: 'service', what: 'changed', edits }, ref, undefined, by)
   }
 
+  #onOutageEdits(ref: ServiceRef, edits: readonly FieldEdit[]): void {
+    this.#deps.historyWriter?.onServiceEvent(ref, edits, undefined)
+    this.#add({ subject: 'service', what: 'changed', edits }, ref)
+  }
+
   #onCommit(changes: readonly AppliedChange[]): void {
     if (!this.#hasStarted) return
     for (const change of changes) {
@@ -158,7 +165,6 @@ export class RecentChangeLog {
       const instance = isAboutService ? undefined : instanceOf(change)
       const subject = isAboutService ? 'service' : 'instance'
       const by = this.#authorOf(change, instance)
-      this.emptied.onChange(change, by)
       const actor = by ?? (instance && bridgeOf(change, instance))
       const edits = editsOf(change)
       this.#deps.historyWriter?.onChange(change, action, actor, edits)

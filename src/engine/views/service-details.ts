@@ -5,6 +5,8 @@ import { lacksRoles, partOf } from '../../core/routing/route-plan.ts'
 import { computeTrafficShares, type TrafficShares } from '../../core/dns/compile/traffic-shares.ts'
 import { reasonForStatus } from '../../core/dns/why/instance-reason.ts'
 import type { InstanceReason } from '../../core/routing/reasons.ts'
+import { canonicalLabels, readableNames } from '../../core/dns/labels.ts'
+import type { DatedStatus } from '../../core/routing/status-record.ts'
 import { connectionAddress } from '../../core/registry/ids.ts'
 import type { Instance, Metadata } from '../../core/registry/instance.ts'
 import { type InstanceRole } from '../../core/registry/roles.ts'
@@ -22,6 +24,7 @@ import type { Registry } from '../registry.ts'
 import { ScanQueue } from '../scan-queue.ts'
 import { yieldToEventLoop } from '../time-slicer.ts'
 import { stateReasonOf, instanceStateOf } from './instance-state.ts'
+import type { NameStatuses } from './name-statuses.ts'
 import { listInvalidMetadata, type RoutingView } from './service-routing.ts'
 import type { ServiceListRow, ServiceViews } from './service-views.ts'
 import { allRolesOf, serviceRoutingOf } from '../../core/routing/imported-routes.ts'
@@ -87,6 +90,7 @@ interface Deps {
   readonly naming: Pick<Naming, 'find'>
   readonly connections: Pick<ClientConnections, 'clients'>
   readonly serviceViews: ServiceViews
+  readonly nameStatuses: Pick<NameStatuses, 'statusesOf' | 'vanished'>
   readonly health: LeaseExpiry
   readonly deniedHeartbeats: Pick<DeniedHeartbeats, 'queryCluster'>
   readonly clock: Pick<EngineClock, 'wall' | 'after'>
@@ -151,6 +155,27 @@ export class ServiceDetails {
     const isRouted = serviceRoutingOf(service) !== DEFAULT_ROUTING
     const route = isRouted ? computeTrafficShares(service, failOpen, name).route : undefined
     return { route, invalidMetadata: listInvalidMetadata(service, zones) }
+  }
+
+  /**
+   * Returns the status of a service's own name, or of its extra name `name`. Returns undefined if
+   * the caller may not read the service.
+   */
+  status(
+    grant: Pick<Grant<Action>, 'may'>,
+    ref: ServiceRef,
+    name: string | undefined,
+  ): DatedStatus | undefined {
+    if (!grant.may({ verb: 'read', subject: 'naming', ...ref })) return undefined
+    return this.#deps.nameStatuses.statusesOf(ref).find(({ extraName }) => extraName === name)
+  }
+
+  /** Finds the vanished service that is down and had a DNS name, given without the zone. */
+  findVanished(dnsName: string): ServiceRef | undefined {
+    const full = canonicalLabels(dnsName.split('.'))?.join('.')
+    if (full === undefined) return undefined
+    const refs = this.#deps.nameStatuses.vanished().values()
+    return refs.find((ref) => readableNames(ref, 0).full?.join('.') === full)
   }
 
   /**

@@ -1,25 +1,36 @@
 import { hashLabel, displayName } from '../../core/dns/labels.ts'
 import type { NamespaceId } from '../../core/registry/ids.ts'
-import { groupedName, type RegistryService, type ServiceRef } from '../../core/registry/state.ts'
+import {
+  emptyService,
+  groupedName,
+  type RegistryService,
+  type ServiceRef,
+} from '../../core/registry/state.ts'
+import {
+  SEVERITIES,
+  severityOf,
+  worstStatusOf,
+  type ServiceStatuses,
+} from '../../core/routing/name-status.ts'
+import type { DatedStatus } from '../../core/routing/status-record.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { BrowseServices, ListNamespaces } from '../auth/actions.ts'
 import type { Registry } from '../registry.ts'
 import type { EngineClock, ZonePublisher } from '../ports.ts'
 import type { ServiceSubscriptions } from '../push/subscriptions.ts'
 import { ScanQueue } from '../scan-queue.ts'
-import {
-  countStates,
-  isInState,
-  severityRankOf,
-  type InstanceStateCounts,
-  type ServiceStateFilter,
-} from './service-counts.ts'
+import { instanceStateOf } from './instance-state.ts'
+import type { NameStatuses } from './name-statuses.ts'
+import { countStates, type InstanceStateCounts } from './service-counts.ts'
 import type { Instance, Metadata } from '../../core/registry/instance.ts'
 import { visitServices } from './visit-services.ts'
 import { createVisibilityFilter } from './visibility.ts'
 
 /** Number of service rows built per event-loop tick. */
 const ROWS_PER_TICK = 500
+
+/** A state by which the service list can be filtered. */
+type ServiceStateFilter = 'trouble' | 'unhealthy' | 'draining' | 'off' | 'empty'
 
 export interface ServiceListQuery {
   readonly search: string
@@ -46,6 +57,7 @@ export interface ServiceListRow extends InstanceStateCounts {
   readonly dns: string
   /** Number of the service's subscribers on this member. */
   readonly clients: number
+  readonly statuses: ServiceStatuses<DatedStatus>
 }
 
 export interface ServiceList {
@@ -59,12 +71,14 @@ interface Deps {
   readonly registry: Registry
   readonly zones: Pick<ZonePublisher, 'hasNames'>
   readonly subscriptions: ServiceSubscriptions
+  readonly nameStatuses: Pick<NameStatuses, 'statusesOf' | 'vanished'>
   readonly clock: Pick<EngineClock, 'after'>
 }
 
-type Match = readonly [service: RegistryService, counts: InstanceStateCounts]
-
-/** Lists the services of a namespace with their health, degraded services first. */
+/**
+ * Lists the services of a namespace, those with problems first. A service that has left the
+ * registry is listed while it is down.
+ */
 export class ServiceViews {
   readonly #deps: Deps
   readonly #scans: ScanQueue
@@ -79,8 +93,8 @@ export class ServiceViews {
       const matches = await this.#find(grant, grant.action.namespace, query)
       const { skip = 0 } = query
       const services: ServiceListRow[] = []
-      for (const [service, counts] of matches.slice(skip, skip + query.limit)) {
-        services.push(this.describe(service, counts))
+      for (const service of matches.slice(skip, skip + query.limit)) {
+        services.push(this.describe(service))
         if (services.length % ROWS_PER_TICK === 0) await this.#scans.pause()
       }
       return { count: matches.length, services }
@@ -109,34 +123,47 @@ export class ServiceViews {
   }
 
   /** Builds the row that represents a service in the service list and in other views. */
-  describe(
-    service: RegistryService,
-    counts: InstanceStateCounts = countStates(service),
-  ): ServiceListRow {
+  describe(service: RegistryService): ServiceListRow {
+    const { zones, subscriptions, nameStatuses } = this.#deps
     const { ref } = service
-    const dns = this.#deps.zones.hasNames(ref) ? displayName(ref) : hashLabel(ref)
-    return { ref, dns, clients: this.#deps.subscriptions.countOf(ref), ...counts }
+    const dns = zones.hasNames(ref) ? displayName(ref) : hashLabel(ref)
+    const statuses = nameStatuses.statusesOf(ref)
+    return { ref, dns, clients: subscriptions.countOf(ref), statuses, ...countStates(service) }
   }
 
   async #find(
     grant: Grant<BrowseServices>,
     id: NamespaceId,
     { search, group, state, owner = '' }: ServiceListQuery,
-  ): Promise<readonly Match[]> {
-    const namespace = this.#deps.registry.snapshot.namespaces.get(id)
+  ): Promise<readonly RegistryService[]> {
+    const { registry, nameStatuses } = this.#deps
+    const namespace = registry.snapshot.namespaces.get(id)
     const matches = createServiceMatcher(search)
-    /** Services grouped by severity rank, each rank sorted by name. */
-    const ranks: readonly Match[][] = [[], [], [], []]
-    await visitServices(this.#scans, namespace, createVisibilityFilter(grant, id), (service) => {
+    const isVisible = createVisibilityFilter(grant, id)
+    /** Services grouped by severity, each group sorted by name. */
+    const ranks = SEVERITIES.map((): RegistryService[] => [])
+    const visit = (service: RegistryService): void => {
       if (!service.ref.group.includes(group) || !matches(service)) return
       if (owner !== '' && !service.settings.owners?.some(({ name }) => name === owner)) return
-      const counts = countStates(service)
-      if (state === undefined || isInState(counts, state)) {
-        ranks[severityRankOf(counts)]?.push([service, counts])
-      }
-    })
+      const severity = severityOf(worstStatusOf(nameStatuses.statusesOf(service.ref)))
+      const isListed = state === 'trouble' ? severity !== 'ok' : hasInstanceIn(service, state)
+      if (isListed) ranks[SEVERITIES.indexOf(severity)]?.push(service)
+    }
+    for (const ref of [...nameStatuses.vanished().values()]) {
+      if (ref.namespace === id && isVisible?.(ref) !== false) visit(emptyService(ref))
+    }
+    await visitServices(this.#scans, namespace, isVisible, visit)
     return ranks.flat()
   }
+}
+
+function hasInstanceIn(
+  { instances }: RegistryService,
+  state: Exclude<ServiceStateFilter, 'trouble'> | undefined,
+): boolean {
+  if (state === undefined) return true
+  if (state === 'empty') return instances.size === 0
+  return instances.list.some((instance) => instanceStateOf(instance) === state)
 }
 
 /**

@@ -19,13 +19,14 @@ import type { ServiceSubscriptions } from '../push/subscriptions.ts'
 import { ChangeStreams } from './change-streams.ts'
 import { ConfigClientsView } from './config-clients.ts'
 import { HostViews } from './hosts.ts'
+import { NameStatuses } from './name-statuses.ts'
 import { Overviews } from './overviews.ts'
 import { RecentChangeLog } from './recent-changes.ts'
 import { NamespaceListView } from './namespace-list.ts'
 import { ServiceChecksView } from './service-checks.ts'
 import { ServiceClientsView } from './service-clients.ts'
 import { ServiceDetails } from './service-details.ts'
-import { ServiceHealthIndex } from './service-health.ts'
+import { ServiceHealthView } from './service-health.ts'
 import { ServiceViews } from './service-views.ts'
 import { PrometheusTargets } from './prometheus-targets.ts'
 import { ClusterHistory } from './history.ts'
@@ -37,7 +38,8 @@ export interface Views {
   readonly serviceViews: ServiceViews
   readonly serviceDetails: ServiceDetails
   readonly hostViews: HostViews
-  readonly serviceHealth: ServiceHealthIndex
+  readonly nameStatuses: NameStatuses
+  readonly serviceHealth: ServiceHealthView
   readonly overviews: Overviews
   readonly targets: PrometheusTargets
   readonly configClients: ConfigClientsView
@@ -94,15 +96,19 @@ export function createViews(
   const writerDeps = { ...ports, ...sources, now, failOpen }
   const historyWriter = history && new HistoryWriter({ ...writerDeps, history })
   const queries = sources.cluster?.queries
-  const notifier = webhooks && new WebhookNotifier({ ...ports, ...sources, webhooks })
+  const { lateness } = sources.probes
+  const nameStatuses = new NameStatuses({ ...ports, ...sources, queries, lateness })
+  sources.naming.statuses = nameStatuses
+  const notifier = webhooks && new WebhookNotifier({ ...ports, ...sources, nameStatuses, webhooks })
   const hookAdmin =
     notifier && new WebhookAdmin({ ...ports, ...sources, queries, webhooks, notifier, networks })
   if (hookAdmin !== undefined) sources.durable.addConsumer(hookAdmin)
   const writers = { historyWriter, notifier }
-  const deps = { ...ports, ...sources, queries, ...writers }
+  const deps = { ...ports, ...sources, queries, nameStatuses, ...writers }
   const recentChanges = new RecentChangeLog(deps)
   const serviceViews = new ServiceViews(deps)
   return {
+    nameStatuses,
     recentChanges,
     serviceViews,
     notifier,
@@ -112,9 +118,9 @@ export function createViews(
     namespaceList: new NamespaceListView(deps),
     serviceDetails: new ServiceDetails({ ...deps, serviceViews, failOpen }),
     hostViews: new HostViews(deps),
-    serviceHealth: new ServiceHealthIndex(deps),
+    serviceHealth: new ServiceHealthView(deps),
     targets: new PrometheusTargets(deps),
-    overviews: new Overviews({ ...deps, recentChanges, failOpen }),
+    overviews: new Overviews({ ...deps, failOpen }),
     configClients: new ConfigClientsView(deps),
     serviceChecks: new ServiceChecksView(deps),
     serviceClients: new ServiceClientsView(deps),

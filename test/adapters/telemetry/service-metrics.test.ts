@@ -3,11 +3,10 @@ import { createMetrics } from '../../../src/adapters/telemetry/metrics.ts'
 import type { RegistryChange } from '../../../src/core/registry/changes.ts'
 import type { Instance } from '../../../src/core/registry/instance.ts'
 import type { ServiceRef } from '../../../src/core/registry/state.ts'
-import { Registry } from '../../../src/engine/registry.ts'
-import { ServiceHealthIndex } from '../../../src/engine/views/service-health.ts'
-import { millis } from '../../../src/kernel/brand.ts'
+import { ServiceHealthView } from '../../../src/engine/views/service-health.ts'
 import { SeededRng } from '../../../src/kernel/rng.ts'
 import { instance, ref } from '../../core/registry/build.ts'
+import { StatusFixture } from '../../engine/views/status-fixture.ts'
 import { IS_LONG } from '../../support/long.ts'
 import { aMember, someSources } from './sources.ts'
 
@@ -21,7 +20,7 @@ function put(name: string, number: number, fields: Partial<Instance> = {}): Regi
 
 function remove(name: string, number: number): RegistryChange {
   const { key } = instance(number)
-  return { kind: 'instance_removed', ref: ref(name), key, reason: 'deregistered' }
+  return { kind: 'instance_removed', ref: ref(name), key, reason: 'expired' }
 }
 
 function isPublic({ name }: ServiceRef): boolean {
@@ -29,12 +28,13 @@ function isPublic({ name }: ServiceRef): boolean {
 }
 
 function createIndex() {
-  const registry = new Registry({ isFull: false, publish: () => undefined, hasNames: () => true })
-  const time = { now: 0 }
-  const index = new ServiceHealthIndex({ registry, clock: { now: () => millis(time.now) } })
+  const { registry, clock, statuses } = new StatusFixture()
+  const index = new ServiceHealthView({ registry, nameStatuses: statuses })
   const names = (max: number, isVisible: (service: ServiceRef) => boolean = () => true) =>
-    index.select(max, isVisible).services.map((row) => `${row.ref.name}${row.isDown ? '!' : ''}`)
-  return { registry, time, index, names }
+    index
+      .select(max, isVisible)
+      .services.map((row) => `${row.ref.name}${row.statuses[0].status === 'down' ? '!' : ''}`)
+  return { registry, clock, index, names }
 }
 
 test('services with problems are exported first, and the rest are counted', () => {
@@ -54,18 +54,17 @@ test('services with problems are exported first, and the rest are counted', () =
 })
 
 test('a service that vanishes stays down for an hour, unless it returns or was drained', () => {
-  const { registry, time, index, names } = createIndex()
+  const { registry, clock, index, names } = createIndex()
   const all = ['lost', 'back', 'retired']
   registry.commit([put('lost', 1), put('back', 1), put('retired', 1, DISABLED)])
   registry.commit(all.map((name) => remove(name, 1)))
   expect(names(9)).toEqual(['lost!', 'back!', 'retired'])
-  time.now = 60_000
-  registry.commit(all.map((name) => ({ kind: 'service_removed', ref: ref(name) })))
+  registry.commit(all.map((name) => ({ kind: 'service_removed', ref: ref(name), isIdle: true })))
   registry.commit([put('back', 1)])
-  time.now += 3_599_000
+  clock.pass(3_599_000)
   expect(names(9)).toEqual(['lost!', 'back'])
   expect(index.select(0, () => true).omitted).toEqual({ down: 1, drained: 0, degraded: 0, ok: 1 })
-  time.now += 1_000
+  clock.pass(1_000)
   expect(names(9)).toEqual(['back'])
 })
 
@@ -80,11 +79,11 @@ test('the index agrees with a full count after any sequence of commits', () => {
   for (let step = 0; step < 1_000; step++) {
     registry.commit(Array.from({ length: 1 + pick(3) }, change))
     const expected = { down: 0, drained: 0, degraded: 0, ok: 0 }
-    for (const { counts, isDown } of index.select(9, () => true).services) {
+    for (const { counts, statuses } of index.select(9, () => true).services) {
       if (counts.well > 0) expected[counts.unhealthy > 0 ? 'degraded' : 'ok']++
       else if (counts.unhealthy > 0) expected.down++
-      else if (counts.off > 0) expected.drained++
-      else expected[isDown ? 'down' : 'ok']++
+      else if (statuses[0].reasons[0] === 'expired') expected.down++
+      else expected[counts.off > 0 ? 'drained' : 'ok']++
     }
     expect(index.select(0, () => true).omitted).toEqual(expected)
   }
@@ -111,7 +110,8 @@ test(`a scrape of ${SERVICES} services is bounded and names the one that is down
   expect(body).toContain(`cairn_service_instances{${labels},state="unhealthy"} 1\n`)
   expect(body).toContain(`cairn_services_omitted{health="ok"} ${SERVICES - 500}\n`)
   expect(body.match(/^cairn_service_/gm)).toHaveLength(1_001)
-  expect(body.length).toBeLessThan(200_000)
+  expect(body.match(/^cairn_name_status/gm)).toHaveLength(500)
+  expect(body.length).toBeLessThan(250_000)
   expect(mayName.mock.calls.length).toBeLessThan(510)
 
   mayName.mockClear().mockReturnValue(false)

@@ -51,7 +51,7 @@ async function firingAlerts(port: number): Promise<readonly string[]> {
 }
 
 test.skipIf(!hasPrometheus)(
-  'a service that loses its instances and one that disappears each fire one alert with their name',
+  'a service that loses its instances and a vanished one in demand each fire one alert, and a deleted one none',
   { timeout: 180_000 },
   async () => {
     await using server = await TestServer.start()
@@ -66,11 +66,15 @@ test.skipIf(!hasPrometheus)(
     await api.call('DELETE', `/nacos/v1/ns/instance?${carts}`)
     await api.call('DELETE', '/nacos/v1/ns/service?serviceName=carts')
     expect((await fetch(`${server.url}/nacos/v1/ns/service?serviceName=carts`)).ok).toBe(false)
+    await api.register('search', '127.0.0.6', 80, '&ephemeral=true')
+    await api.call('DELETE', '/nacos/v1/ns/instance?serviceName=search&ip=127.0.0.6&port=80')
+    for (const name of ['carts', 'search'])
+      await api.call('GET', `/nacos/v1/ns/instance/list?serviceName=${name}`)
 
     await expect
       .poll(() => firingAlerts(port), { timeout: 120_000, interval: 1_000 })
-      .toEqual(['CairnServiceDown carts', 'CairnServiceDown pay'])
-    expect(OUTAGE_EXPRS).toHaveLength(2)
+      .toEqual(['CairnServiceDown pay', 'CairnServiceDown search'])
+    expect(OUTAGE_EXPRS).toHaveLength(3)
     for (const expr of OUTAGE_EXPRS) {
       const overTime = `last_over_time((${expandVariables(expr)})[5m:1s])`
       expect(await seriesOf(port, overTime), expr).toBeGreaterThan(0)

@@ -4,13 +4,14 @@ import { NOTIFICATION_EVENTS } from '../../../src/core/notify/notification.ts'
 import type { AppliedChange } from '../../../src/core/registry/changes.ts'
 import { withInstanceFields, type Instance } from '../../../src/core/registry/instance.ts'
 import type { MemberName } from '../../../src/core/cluster/ids.ts'
-import { Registry } from '../../../src/engine/registry.ts'
+import type { Registry } from '../../../src/engine/registry.ts'
 import { WebhookNotifier } from '../../../src/engine/notify/notifier.ts'
 import type { EngineClock } from '../../../src/engine/ports.ts'
 import { millis } from '../../../src/kernel/brand.ts'
 import { instance, ref } from '../../core/registry/build.ts'
 import { SimClock } from '../../sim/clock.ts'
 import { MemoryEphemeralStore } from '../memory-ephemeral-store.ts'
+import { StatusFixture } from '../views/status-fixture.ts'
 
 export const HOOK: WebhookConfig = {
   name: 'team',
@@ -47,11 +48,8 @@ export class NotifierFixture {
   readonly clock: SimClock = new SimClock()
   readonly sent: Sent[] = []
   readonly log: string[] = []
-  readonly registry: Registry = new Registry({
-    isFull: false,
-    publish: () => undefined,
-    hasNames: () => true,
-  })
+  readonly #statuses = new StatusFixture(this.clock)
+  readonly registry: Registry = this.#statuses.registry
   /** Wall clock skew of each member, in milliseconds. */
   readonly ahead: Map<string, number> = new Map()
   readonly #members = new Map<
@@ -79,6 +77,7 @@ export class NotifierFixture {
     const member: { notifier: WebhookNotifier; say: QueryHandler | undefined } = {
       notifier: new WebhookNotifier({
         registry: this.registry,
+        nameStatuses: this.#statuses.statuses,
         clock: this.#clockOf(name),
         copy,
         telemetry: { event: (_level, event) => void this.log.push(event) },

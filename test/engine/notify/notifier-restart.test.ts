@@ -73,6 +73,7 @@ test('reports the recovery of a service that was down before a restart', async (
   await fixture.pass(5)
   fixture.kill('a')
   fixture.put(ONE, 'registered')
+  await fixture.pass(1)
   fixture.add('a', false, new MemoryEphemeralStore(copy.entries))
   await fixture.pass(60)
   expect(textsOf(fixture)).toEqual([
@@ -128,7 +129,7 @@ test('a deliberately removed service does not count as down', async () => {
   fixture.remove(ONE, 'retired', 'deregistered')
   fixture.remove(ONE, 'lost')
   for (const name of ['retired', 'lost']) {
-    fixture.registry.commit([{ kind: 'service_removed', ref: ref(name) }])
+    fixture.registry.commit([{ kind: 'service_removed', ref: ref(name), isIdle: true }])
   }
   await fixture.pass(20)
   expect(await downAfter(1)).toBe(2)

@@ -6,6 +6,7 @@ import {
   outageKey,
   outboxKey,
 } from '../../../src/core/notify/records.ts'
+import { DEFAULT_SETTINGS } from '../../../src/core/registry/state.ts'
 import { buildNotification } from '../../core/notify/build.ts'
 import { ref } from '../../core/registry/build.ts'
 import { MemoryEphemeralStore } from '../memory-ephemeral-store.ts'
@@ -35,10 +36,27 @@ test('a new service whose instance is pending causes no notification', async () 
   const pending = { ...ONE, healthy: false, down: 'checks', pending: true } as const
   fixture.put(pending, 'registered')
   fixture.put({ ...pending, failure: 'refused' }, 'checks_failed')
-  await fixture.pass(60)
+  await fixture.pass(55)
   fixture.put(ONE, 'recovered')
   await fixture.pass(60)
   expect(fixture.sent).toEqual([])
+})
+
+test('each name of a database is reported by itself, with the reason for its status', async () => {
+  const fixture = new NotifierFixture()
+  const routes = { 'dns.route': 'role=primary', 'dns.name.orders-read': 'role=replica' }
+  const settings = { ...DEFAULT_SETTINGS, metadata: new Map(Object.entries(routes)) }
+  fixture.registry.commit([{ kind: 'service_put', ref: ref('orders'), settings, declared: true }])
+  fixture.put(TWO, 'registered')
+  for (const role of ['replica', 'primary'] as const) {
+    fixture.registry.commitRoles([{ ref: ref('orders'), roles: new Map([[TWO.key, role]]) }])
+    await fixture.pass(30)
+  }
+  expect(textsOf(fixture)).toEqual([
+    'orders has no healthy instance: no server is confirmed as the primary',
+    'orders has a healthy instance again',
+    'orders-read of orders has no healthy instance: no healthy server is confirmed as a replica',
+  ])
 })
 
 test('a restart within 10 s causes no notification', async () => {

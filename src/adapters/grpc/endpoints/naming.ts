@@ -108,7 +108,7 @@ function query({ naming }: GrpcDeps, lists: ListPushes): AnyGrpcEndpoint {
     access: reads,
     handle(request, grant) {
       return grpcSuccess(
-        `,"serviceInfo":${encodeServiceInfo(naming.find(grant), request, lists.now())}`,
+        `,"serviceInfo":${encodeServiceInfo(naming.discover(grant), request, lists.now())}`,
       )
     },
   })

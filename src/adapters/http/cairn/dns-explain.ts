@@ -26,6 +26,7 @@ import { parseListLimit } from './limit-param.ts'
 import { overrideToJson } from './override.ts'
 import { mayHaveDeniedHeartbeats, withDenialReasons } from './denied-heartbeats.ts'
 import { jsonReply } from './json-replies.ts'
+import { nameStatusToJson } from './service-list.ts'
 
 /** Default number of instances listed in a DNS explanation. */
 const LIMIT_DEFAULT = 100
@@ -188,14 +189,27 @@ function explanationToJson(
 }
 
 function routingToJson(
-  { serviceDetails }: Pick<HttpDeps, 'serviceDetails'>,
+  deps: Pick<HttpDeps, 'serviceDetails' | 'dns'>,
   grant: Grant<ReadOwnAccount>,
-  { service, extraName }: VisibleExplanation,
-): Pick<DnsExplainResponse, 'route' | 'invalidMetadata'> {
+  { service, extraName, name, rcode }: VisibleExplanation,
+): Pick<DnsExplainResponse, 'status' | 'route' | 'invalidMetadata'> {
+  const { serviceDetails } = deps
+  const suffix = `.${deps.dns().zone}.`
+  const isUnknown = rcode === 'NXDOMAIN' && name.endsWith(suffix)
+  const vanished = isUnknown
+    ? serviceDetails.findVanished(name.slice(0, -suffix.length))
+    : undefined
+  const ref = service === undefined ? vanished : refOf(service)
+  const dated = ref && serviceDetails.status(grant, ref, extraName)
+  const status = dated && nameStatusToJson(dated)
   const view = service && serviceDetails.routing(grant, refOf(service), extraName)
-  if (view === undefined) return {}
+  if (view === undefined) return { status }
   const { route, invalidMetadata } = view
-  return { route, invalidMetadata: invalidMetadata.length > 0 ? invalidMetadata : undefined }
+  return {
+    status,
+    route,
+    invalidMetadata: invalidMetadata.length > 0 ? invalidMetadata : undefined,
+  }
 }
 
 function refOf({ namespace, name }: NonNullable<Explanation['service']>): ServiceRef {

@@ -6,6 +6,7 @@ import { listsNamespaces } from '../auth-actions.ts'
 import { formatAddress } from '../../../kernel/address.ts'
 import { parseListLimit } from './limit-param.ts'
 import { isoDateOrNull, jsonReply } from './json-replies.ts'
+import { nameStatusToJson } from './service-list.ts'
 
 type ProblemCode = ServerProblem['code'] | DegradedService['code']
 
@@ -16,8 +17,10 @@ const LEVELS: Readonly<Record<ProblemCode, 'bad' | 'warn'>> = {
   no_healthy: 'bad',
   disk_full: 'bad',
   member_silent: 'bad',
+  degraded: 'warn',
   unhealthy: 'warn',
   all_drained: 'warn',
+  starting: 'warn',
   broken_zone: 'warn',
   open: 'warn',
 }
@@ -61,16 +64,18 @@ function serverProblemToJson({ code, name, member, count, of, since }: ServerPro
 }
 
 function serviceProblemToJson(service: DegradedService): ProblemJson {
-  const { code, ref, last, refused, well, unhealthy, draining, off, troubleSince } = service
+  const { code, ref, last, refused, well, unhealthy, draining, off, worst } = service
   return {
     code,
     level: LEVELS[code],
     ...ref,
     instance: last === undefined ? null : formatAddress(last.ip, last.port),
     refused,
-    dnsAnswer: code === 'no_healthy' || code === 'unhealthy' ? service.dnsAnswer : undefined,
+    dnsAnswer: ['no_healthy', 'unhealthy', 'degraded'].includes(code)
+      ? service.dnsAnswer
+      : undefined,
     count: code === 'all_drained' ? draining + off : unhealthy,
     of: well + unhealthy + draining + off,
-    since: isoDateOrNull(troubleSince),
+    ...nameStatusToJson(worst),
   }
 }

@@ -1,10 +1,13 @@
 import { optionalParam, parseInteger, type RequestParams } from '../../../core/nacos/params.ts'
 import { parseNamespaceId } from '../../../core/registry/ids.ts'
+import { worstStatusOf } from '../../../core/routing/name-status.ts'
+import type { DatedStatus } from '../../../core/routing/status-record.ts'
 import type { ServiceListQuery, ServiceListRow } from '../../../engine/views/service-views.ts'
 import { invalid } from '../../../kernel/errors.ts'
 import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import type {
+  NameStatusJson,
   ServiceListResponse,
   ServiceSearchResponse,
   ServiceSummaryJson,
@@ -87,6 +90,8 @@ export function serviceRowToJson(row: ServiceListRow, zone: string): ServiceSumm
     group: ref.group,
     name: ref.name,
     dns: `${row.dns}.${zone}`,
+    status: nameStatusToJson(worstStatusOf(row.statuses)),
+    statuses: row.statuses.length > 1 ? row.statuses.map(nameStatusToJson) : undefined,
     well,
     wellSuperseded: row.superseded,
     unhealthy,
@@ -98,4 +103,8 @@ export function serviceRowToJson(row: ServiceListRow, zone: string): ServiceSumm
     changedAt: isoDateOrNull(changedAt),
     copiedFrom,
   }
+}
+
+export function nameStatusToJson({ since, ...status }: DatedStatus): NameStatusJson {
+  return { ...status, since: isoDateOrNull(since) }
 }

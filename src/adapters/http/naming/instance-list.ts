@@ -31,7 +31,9 @@ export function instanceListEndpoint(
     },
     access: readsService,
     handle({ query, listener }, grant) {
-      const service = deps.naming.find(grant)
+      // A subscription counts as demand by itself, and a bridge is no client.
+      const isLookup = listener === undefined && !query.isForBridge
+      const service = isLookup ? deps.naming.discover(grant) : deps.naming.find(grant)
       const isPushed = listener !== undefined && deps.pushes.subscribe(grant, query, listener)
       const cacheMs = isPushed ? PUSHED_CACHE_MS : deps.switches.current.defaultCacheMillis
       return sharedReply(wrap, encodeInstanceListParts(service, query, orderedWall(), cacheMs))
@@ -65,7 +67,7 @@ export function instanceListEndpointV3(
     parse: ({ params }) => parseListQuery(params, 'clusterName', defaultCluster),
     access: readsService,
     handle(query, grant) {
-      const service = naming.find(grant)
+      const service = caller === 'client' ? naming.discover(grant) : naming.find(grant)
       if (service !== undefined || caller === 'client')
         return sharedReply(resultReply, [encodeHosts(service, query)])
       return errorResultReply(404, 30000, texts.serviceIsNotFound(groupedName(query.ref)))

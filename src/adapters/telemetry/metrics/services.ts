@@ -13,10 +13,21 @@ export function declareServiceHealthMetrics({ gauge }: MetricCollectors<ServiceS
   )
   gauge(
     'cairn_service_down',
-    '1 if the service has lost its last healthy instance, other than by a drain or an override.',
+    "1 if the status of the service's own DNS name is down.",
     ({ services }) =>
-      services.map(({ ref, isDown }) => [ref.namespace, ref.group, ref.name, Number(isDown)]),
+      services.map(({ ref, statuses: [own] }) => {
+        return [ref.namespace, ref.group, ref.name, Number(own.status === 'down')]
+      }),
     ...LABELS,
+  )
+  gauge(
+    'cairn_name_status',
+    'Always 1. The status and first reason of each DNS name of the exported services.',
+    statusRows,
+    ...LABELS,
+    'extra_name',
+    'status',
+    'reason',
   )
   gauge(
     'cairn_services_omitted',
@@ -34,5 +45,13 @@ function* instanceRows({ services }: ServiceSelection): Iterable<MetricRow> {
     if (unhealthy > 0) yield [namespace, group, name, 'unhealthy', unhealthy]
     if (draining > 0) yield [namespace, group, name, 'draining', draining]
     if (off > 0) yield [namespace, group, name, 'disabled', off]
+  }
+}
+
+function* statusRows({ services }: ServiceSelection): Iterable<MetricRow> {
+  for (const { ref, statuses } of services) {
+    for (const { extraName = '', status, reasons } of statuses) {
+      yield [ref.namespace, ref.group, ref.name, extraName, status, reasons[0] ?? '', 1]
+    }
   }
 }

@@ -15,6 +15,7 @@ import { localAddressFor } from '../services/local-address.ts'
 import { readServiceFiles, type FileService } from './read-files.ts'
 import { formatReport, type ServiceResult } from './report.ts'
 import type { ApplyArgs } from './usage.ts'
+import { waitUntilUp } from './wait.ts'
 
 /** Concurrent requests let the server commit several services with one disk write. */
 export const CONCURRENCY = 16
@@ -72,6 +73,8 @@ export async function runApply(
   progress?.[Symbol.dispose]()
   if (errors.length > 0) return reportErrors(errors, listResults(applied), args, context)
   context.write(formatReport(listResults(applied, planned), args))
+  const refs = files.services.map(({ ref }) => ref)
+  if (args.waitSeconds !== undefined) return waitUntilUp(refs, args.waitSeconds, context)
   return args.isDryRun && changed.length > 0 ? EXIT.FAILED : 0
 }
 

@@ -17,6 +17,8 @@ export const APPLY_USAGE: CommandUsage = {
   --owner LABEL      record LABEL as the owner of the instances and the policy
   --prune            also remove what this owner applied and the files no longer list
   --force            take over instances and policy that conflict with another owner
+  --wait             wait until every name has a healthy instance; exit 1 if not
+  --timeout SECONDS  how long --wait waits (default 60)
   -o, --output table|json
 
   Exits 78 if a file is invalid or conflicts with another owner.
@@ -27,6 +29,8 @@ export const APPLY_USAGE: CommandUsage = {
     owner: undefined,
     prune: BOOLEAN_VALUES,
     force: BOOLEAN_VALUES,
+    wait: BOOLEAN_VALUES,
+    timeout: undefined,
     output: ['table', 'json'],
   },
 }
@@ -52,6 +56,8 @@ export interface ApplyArgs {
   /** True if `cairn unit` applies the file, so that a removal decides no contest. */
   readonly isByOwnUnit?: boolean
   readonly isDryRun: boolean
+  /** How long to wait for the names to be up, in seconds. Undefined without `--wait`. */
+  readonly waitSeconds?: number | undefined
   readonly output: Format
 }
 
@@ -70,9 +76,14 @@ export function parseApplyCommand(
   const isSet = (flag: string): boolean => flags.get(flag) === 'true'
   const owner = flags.get('owner')
   if (isSet('prune') && owner === undefined) return '--prune requires --owner LABEL'
+  if (isSet('wait') && isSet('dry-run')) return '--wait cannot be used with --dry-run'
+  if (flags.has('timeout') && !isSet('wait')) return '--timeout requires --wait'
+  const timeout = flags.get('timeout') ?? '60'
+  if (!/^\d{1,5}s?$/.test(timeout)) return `--timeout needs a number of seconds, not ${timeout}`
+  const waitSeconds = isSet('wait') ? Number.parseInt(timeout, 10) : undefined
   const switches = { isPrune: isSet('prune'), isForce: isSet('force'), isDryRun: isSet('dry-run') }
   const error = checkFlagValues(APPLY_USAGE.flags, flags) ?? checkOwner(owner)
-  return error ?? { paths, owner, ...switches, output: formatIn(flags) }
+  return error ?? { paths, owner, waitSeconds, ...switches, output: formatIn(flags) }
 }
 
 /** Parses the arguments of `cairn export`. Returns an error message if they are invalid. */

@@ -15,6 +15,7 @@ export type CheckName =
   | 'dns-udp'
   | 'dns-tcp'
   | 'name'
+  | 'status'
   | 'host'
   | 'resolver'
   | 'cache'

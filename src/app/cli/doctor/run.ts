@@ -12,7 +12,7 @@ import { fail, type Finding } from './finding.ts'
 import { readHostConfig } from './host-config.ts'
 import { checkCertificate, checkGrpc, GRPC_OFF, type HttpAddress } from './port-checks.ts'
 import { checkHost, checkOutside, checkResolvers, type DnsSetup } from './resolver-checks.ts'
-import { checkServer, getJson } from './server-checks.ts'
+import { checkServer, checkStatus, getJson } from './server-checks.ts'
 import type { DoctorArgs } from './usage.ts'
 
 /** The number of namespaces that are searched for a service to test the resolvers with. */
@@ -71,6 +71,8 @@ async function checkDns(
     members = [server, ...others]
     probe = name === undefined ? undefined : await probeName(server, name)
     if (probe !== undefined) findings.push(checkName(probe, zone))
+    if (name !== undefined && me !== undefined)
+      findings.push(...(await checkStatus(context.url, name)))
     if (probe === undefined || !hasRecords(probe.response)) {
       const candidates = [await probeService(context.url, me, server), own]
       probe = candidates.find((candidate) => candidate && hasRecords(candidate.response))

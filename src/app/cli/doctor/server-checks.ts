@@ -1,12 +1,15 @@
 /** Checks of the server's HTTP API, and of what the API reports. */
 import type { Me } from '../../../api/administration.ts'
 import type { ClusterResponse, MemberJson } from '../../../api/cluster.ts'
+import type { DnsExplainResponse } from '../../../api/dns.ts'
+import type { NameStatusJson } from '../../../api/services.ts'
 import { errorMessage } from '../../../kernel/errors.ts'
 import { asObject, asObjects, asString, parseJson, type Unvalidated } from '../../../kernel/json.ts'
 import { fetchWithKey } from '../../remote/api-client.ts'
 import { foreignResponseError } from '../../remote/foreign-response.ts'
 import { displayUrl, routeUrl } from '../../remote/server-url.ts'
 import { isLocalServerUrl } from '../../server/operator-key.ts'
+import { describeStatus } from '../services/status-text.ts'
 import { describeCause, fail, failureCause, ok, skip, TIMEOUT_MS, warn } from './finding.ts'
 import type { Finding } from './finding.ts'
 import { checkExpiry } from './port-checks.ts'
@@ -52,6 +55,19 @@ export async function checkServer(url: string, login: DoctorArgs['login']): Prom
     findings.push(unreachable(url, failureCause(error)))
   }
   return { findings, me }
+}
+
+/** Reports the status of a service's name. Returns nothing if the server does not reveal one. */
+export async function checkStatus(url: string, name: string): Promise<readonly Finding[]> {
+  const query = new URLSearchParams({ name, forward: 'false', limit: '1' }).toString()
+  const route = `/cairn/v1/dns/explain?${query}`
+  const explanation = await getJson<DnsExplainResponse>(url, route).catch(() => undefined)
+  if (explanation?.status === undefined) return []
+  const status = asObject<NameStatusJson>(explanation.status)
+  const message = `${name} is ${describeStatus(status)}`
+  if (status.status === 'ok') return [ok('status', message)]
+  const report = status.status === 'down' ? fail : warn
+  return [report('status', message, `For the instances, run: cairn why ${name}`)]
 }
 
 /** Returns the JSON body of a route, or an empty object if the request is denied. */

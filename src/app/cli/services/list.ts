@@ -1,5 +1,9 @@
 import type { Me, NamespaceJson, VisibleNamespace } from '../../../api/administration.ts'
-import type { ServiceListResponse, ServiceSummaryJson } from '../../../api/services.ts'
+import type {
+  NameStatusJson,
+  ServiceListResponse,
+  ServiceSummaryJson,
+} from '../../../api/services.ts'
 import type { Unvalidated } from '../../../kernel/json.ts'
 import { asObjects, asObject, asString, asStrings } from '../../../kernel/json.ts'
 import { parseNamespaceId } from '../../../core/registry/ids.ts'
@@ -31,6 +35,10 @@ export interface ServiceRow extends OutputRow {
    * were imported.
    */
   readonly from: readonly string[]
+  /** The status of the service's name in the worst state. Empty if the server is too old. */
+  readonly status: string
+  /** The reasons of all names. One that only an extra name has is written `LABEL:REASON`. */
+  readonly reasons: readonly string[]
 }
 
 /** Runs `cairn services` and returns the exit code. */
@@ -46,6 +54,7 @@ export async function listServices(
     writeStderr(`no services are registered${describeScope(args)}\n`)
   const unused = [
     ...(rows.some(({ from }) => from.length > 0) ? [] : ['from']),
+    ...(rows.some(({ status }) => status !== '') ? [] : ['status', 'reasons']),
     ...(rows.some(({ pending }) => pending > 0) ? [] : ['pending']),
   ]
   write(
@@ -166,7 +175,7 @@ function matches(name: string, pattern: string): boolean {
 }
 
 function toRow(
-  { name, group, dns, copiedFrom, ...counts }: Unvalidated<ServiceSummaryJson>,
+  { name, group, dns, copiedFrom, status, statuses, ...counts }: Unvalidated<ServiceSummaryJson>,
   namespace: string,
 ): ServiceRow {
   const states = [counts.well, counts.unhealthy, counts.draining, counts.off].map(Number)
@@ -181,5 +190,17 @@ function toRow(
     overridden: Number(counts.overridden ?? 0),
     pending: Number(counts.pending ?? 0),
     from: asStrings(copiedFrom),
+    status: asString(asObject<NameStatusJson>(status).status),
+    reasons: reasonsOf(asObjects(statuses ?? [status])),
   }
+}
+
+function reasonsOf([own, ...extra]: readonly Unvalidated<NameStatusJson>[]): readonly string[] {
+  const common = asStrings(own?.reasons)
+  const others = extra.flatMap(({ extraName, reasons }) =>
+    asStrings(reasons)
+      .filter((reason) => !common.includes(reason))
+      .map((reason) => `${asString(extraName)}:${reason}`),
+  )
+  return [...common, ...others]
 }

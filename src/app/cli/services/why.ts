@@ -11,6 +11,7 @@ import { formatJson, formatRows, type Headings, type OutputRow } from '../format
 import type { ClientCommandContext } from '../command-types.ts'
 import { requestExplanation } from './lookups.ts'
 import { invalidMetadataLines, routeLines } from './route-text.ts'
+import { describeStatus } from './status-text.ts'
 import type { ServiceArgs } from './usage.ts'
 import { formatAddress } from '../../../kernel/address.ts'
 
@@ -41,6 +42,7 @@ export async function runWhy(
     const rows = formatRows(rowsOf(explanation, address, isTable), args.output, INSTANCE_HEADINGS)
     const details = [
       ...(address === undefined ? [] : [addressLine(address)]),
+      ...statusLines(explanation),
       ...routeLines(explanation.rcode === 'SERVFAIL' ? undefined : explanation.route),
       ...invalidMetadataLines(explanation.invalidMetadata),
     ]
@@ -65,6 +67,10 @@ async function explainAddress(
   if (!isService || args.flags.has('type') || /\._(?:tcp|udp)\./i.test(name)) return undefined
   if (Number(srv.in) + Number(srv.out) > LARGE_SERVICE) await sleep(RATE_LIMIT_MS)
   return fetchExplanation(args, url, { name, type: 'A' })
+}
+
+function statusLines({ status }: RawExplanation): readonly string[] {
+  return status === undefined ? [] : [`Status: ${describeStatus(asObject(status))}`]
 }
 
 /** Formats an A answer on one line, with the reason if it holds only some of the addresses. */

@@ -220,7 +220,5 @@ function detailsLinkOf({ code, namespace, group, name }: Problem): string | unde
   if (code === 'member_silent') return linkTo(['cluster'])
   if (code === 'broken_zone') return linkTo(['dns'])
   if (namespace === null || group === null || name === null) return undefined
-  // A service without instances is deleted soon, so link to its changes instead.
-  if (code === 'no_instance') return linkTo(['changes'], { namespace, search: name })
   return linkTo(['services', group, name], { namespace })
 }

@@ -1,4 +1,5 @@
 import { denialTexts } from '../../components/denial-texts.ts'
+import { describeReasons } from '../../components/status-texts.ts'
 import { clockTime, defineTexts, locale, number, plural } from '../../i18n.ts'
 import type { Problem } from './problems.ts'
 
@@ -36,27 +37,51 @@ const DNS_ANSWERS_ZH: DnsAnswerTexts = {
   empty: 'DNS 没有可返回的地址。',
 }
 
+/** Returns a problem's reasons and `stop`, or '' if the summary already gives the only reason. */
+function reasonsOf(problem: Problem, stop: string): string {
+  const [first, second] = problem.reasons ?? []
+  const isPlain = first === 'all_unhealthy' || first === 'some_unhealthy' || first === undefined
+  const isObvious = isPlain && second === undefined && problem.extraName === undefined
+  return isObvious ? '' : describeReasons(problem) + stop
+}
+
+const isInDemand = ({ reasons }: Problem): boolean => reasons?.[0] === 'in_demand'
+
 const PROBLEMS_EN: Readonly<Record<Code, ProblemTexts>> = {
   no_majority: {
     summary: ({ count, of }) => `${number(count)} of ${number(of)} members are unreachable`,
     detail: () => 'Changes cannot be saved. DNS queries and heartbeats still work.',
   },
   no_instance: {
-    summary: ({ since, refused }) =>
-      `{name} lost its last instance at ${clockTime(since ?? '')} ` +
-      (refused === undefined ? 'after a heartbeat timeout' : 'because heartbeats were rejected'),
+    summary: (problem) => {
+      if (isInDemand(problem)) return '{name} has no instances, but clients still use it'
+      const { since, refused } = problem
+      const cause =
+        refused === undefined ? 'after a heartbeat timeout' : 'because heartbeats were rejected'
+      const time = clockTime(since ?? '')
+      return `{name} has been down since ${time}: it lost its last instance ${cause}`
+    },
     detail: ({ instance, refused }) =>
       `The instance was ${instance}` +
       `${refused === undefined ? '' : ` (${denialTexts().reasons[refused]})`}. ` +
       'DNS returns no addresses.',
   },
   no_healthy: {
-    summary: () => '{name} has no healthy instance',
-    detail: ({ dnsAnswer = 'empty' }) => DNS_ANSWERS_EN[dnsAnswer],
+    summary: (problem) =>
+      reasonsOf(problem, '') === '' ? '{name} has no healthy instance' : '{name} is down',
+    detail: (problem) => reasonsOf(problem, '. ') + DNS_ANSWERS_EN[problem.dnsAnswer ?? 'empty'],
+  },
+  degraded: {
+    summary: () => '{name} is degraded',
+    detail: (problem) => reasonsOf(problem, '.'),
+  },
+  starting: {
+    summary: () => '{name} is waiting for its first health check',
+    detail: () => 'DNS returns no addresses yet.',
   },
   unhealthy: {
     summary: ({ count, of }) => `{name} has ${number(count)} of ${instanceCount(of)} unhealthy`,
-    detail: ({ dnsAnswer = 'healthy' }) => DNS_ANSWERS_EN[dnsAnswer],
+    detail: (problem) => reasonsOf(problem, '. ') + DNS_ANSWERS_EN[problem.dnsAnswer ?? 'healthy'],
   },
   all_drained: {
     summary: ({ of }) => `{name} has ${instanceCount(of)}, all drained or offline`,
@@ -100,19 +125,27 @@ const PROBLEMS_ZH: Readonly<Record<Code, ProblemTexts>> = {
     detail: () => '暂时无法保存。DNS 解析和心跳不受影响。',
   },
   no_instance: {
-    summary: ({ since, refused }) =>
-      `{name} 在 ${clockTime(since ?? '')} 因心跳${refused === undefined ? '超时' : '被拒绝'}失去了最后一个实例`,
+    summary: (problem) => {
+      if (isInDemand(problem)) return '{name} 没有实例，但仍有客户端在使用'
+      const cause = problem.refused === undefined ? '超时' : '被拒绝'
+      return `{name} 自 ${clockTime(problem.since ?? '')} 起故障：因心跳${cause}失去了最后一个实例`
+    },
     detail: ({ instance, refused }) =>
       `该实例是 ${instance}${refused === undefined ? '' : `：${denialTexts().reasons[refused]}`}。` +
       'DNS 没有可返回的地址。',
   },
   no_healthy: {
-    summary: () => '{name} 没有健康实例',
-    detail: ({ dnsAnswer = 'empty' }) => DNS_ANSWERS_ZH[dnsAnswer],
+    summary: (problem) => (reasonsOf(problem, '') === '' ? '{name} 没有健康实例' : '{name} 故障'),
+    detail: (problem) => reasonsOf(problem, '。') + DNS_ANSWERS_ZH[problem.dnsAnswer ?? 'empty'],
+  },
+  degraded: { summary: () => '{name} 已降级', detail: (problem) => reasonsOf(problem, '。') },
+  starting: {
+    summary: () => '{name} 正在等待首次健康检查',
+    detail: () => 'DNS 暂无可返回的地址。',
   },
   unhealthy: {
     summary: ({ count, of }) => `{name} ${number(of)} 个实例中有 ${number(count)} 个不健康`,
-    detail: ({ dnsAnswer = 'healthy' }) => DNS_ANSWERS_ZH[dnsAnswer],
+    detail: (problem) => reasonsOf(problem, '。') + DNS_ANSWERS_ZH[problem.dnsAnswer ?? 'healthy'],
   },
   all_drained: {
     summary: ({ of }) => `{name} 全部 ${number(of)} 个实例已摘流或下线`,
@@ -145,9 +178,7 @@ export const overviewTexts = defineTexts(
     counts: (services: number, instances: number) =>
       `${plural(services, 'service', 'services')} with ${instanceCount(instances)}.`,
     noHealthy: (count: number) =>
-      count === 1
-        ? 'One service has no healthy instance'
-        : `${number(count)} services have no healthy instance`,
+      count === 1 ? 'One service is down' : `${number(count)} services are down`,
     unhealthy: (count: number) =>
       count === 1
         ? 'One service has unhealthy instances'
@@ -218,7 +249,7 @@ export const overviewTexts = defineTexts(
   {
     allHealthy: '一切正常',
     counts: (services, instances) => `${number(services)} 个服务，${number(instances)} 个实例。`,
-    noHealthy: (count) => `有 ${number(count)} 个服务没有健康实例`,
+    noHealthy: (count) => `有 ${number(count)} 个服务故障`,
     unhealthy: (count) => `有 ${number(count)} 个服务存在不健康实例`,
     issueCount: (count) => `有 ${number(count)} 个问题待处理`,
     countsAcross: (services, instances, namespaces) =>

@@ -21,7 +21,7 @@ import { InstanceTableRow } from './instance-row.tsx'
 import { MetadataDialog, ServiceMetadata } from './metadata.tsx'
 import { InstanceDetails } from './instance-details.tsx'
 import { instanceOwners, OwnerWarning } from './owners.tsx'
-import { InvalidMetadataNotes, RoleSetupNote, RouteNote } from './routing-notes.tsx'
+import { InvalidMetadataNotes, RoleSetupNote, RouteNote, StatusNotes } from './routing-notes.tsx'
 import { SettingsPanel } from './settings-panel.tsx'
 import type { InstancesTabProps } from './instance-params.ts'
 import { previewShares, editsSince, weightForShare, type WeightDraft } from './weight-shares.ts'
@@ -52,6 +52,7 @@ export function InstancesTab({ serviceId, service, refetch, put }: InstancesTabP
             </span>
           </p>
         )}
+        <StatusNotes service={service} />
         <InvalidMetadataNotes service={service} />
         <RoleSetupNote {...{ serviceId, service, refetch }} tab="" />
         <RouteNote service={service} />

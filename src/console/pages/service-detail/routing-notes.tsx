@@ -1,21 +1,46 @@
 import type { ServiceResponse } from '../../../api/services.ts'
 import { Icon } from '../../components/icon.tsx'
 import { describeInvalidMetadata, describeRoute } from '../../components/route-texts.ts'
+import { describeReasons, statusTexts } from '../../components/status-texts.ts'
 import { linkTo } from '../../shell/router.ts'
 import type { ServiceTabProps } from './instance-params.ts'
-import { PRIMARY_ROUTE } from './routing-form.ts'
 import { serviceTexts } from './texts.tsx'
+
+/** The reasons of a service's own name that another note or the instance table already shows. */
+const SHOWN_ELSEWHERE = new Set([
+  'some_unhealthy',
+  'all_unhealthy',
+  'no_primary',
+  'fallback',
+  'all_draining',
+])
+
+/** Shows each name that is down or degraded, with the remedy if there is a usual one. */
+export function StatusNotes({ service }: { service: ServiceResponse }) {
+  const texts = statusTexts()
+  const notes = (service.statuses ?? [service.status]).flatMap((name) => {
+    const { status, extraName, reasons } = name
+    const [first] = reasons
+    if (first === undefined || status === 'stopped') return []
+    if (extraName === undefined ? SHOWN_ELSEWHERE.has(first) : status !== 'down') return []
+    const level = status === 'down' ? 'bad' : 'warn'
+    return (
+      <p key={extraName ?? ''} class={`note ${level}`}>
+        <Icon name={level} />
+        <span>
+          <b>{texts.sentence(describeReasons(name))}</b> {texts.remedies[first]}
+        </span>
+      </p>
+    )
+  })
+  return <>{notes}</>
+}
 
 /** Shows the route and split of a service's own name, or warns that it has no primary. */
 export function RouteNote({ service }: { service: ServiceResponse }) {
   if (service.route === undefined) return null
-  const { step, steps } = service.route
-  const isPrimaryOnly = steps.join() === PRIMARY_ROUTE && service.hasRoleCheck
-  // Promoting a replica is the wrong remedy for a drained or contested primary.
-  const isPrimaryLost = service.instances.every(
-    ({ role, state }) => role === 'replica' || (state === 'unhealthy' && role !== 'contested'),
-  )
-  if (isPrimaryOnly && isPrimaryLost && step === null && service.instances.length > 0) {
+  const own = service.statuses?.[0] ?? service.status
+  if (own.reasons[0] === 'no_primary' && service.hasRoleCheck) {
     const texts = serviceTexts()
     return (
       <p class="note bad">

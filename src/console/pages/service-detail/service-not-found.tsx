@@ -1,5 +1,12 @@
 import type { ServiceHistoryResponse } from '../../../api/history.ts'
+import type { ServiceListResponse } from '../../../api/services.ts'
+import { apiSend } from '../../api/client.ts'
+import { mayWriteServices } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
+import { Button } from '../../components/button.tsx'
+import { Icon } from '../../components/icon.tsx'
+import { describeReasons, statusTexts } from '../../components/status-texts.ts'
+import { toast } from '../../shell/toast.tsx'
 import { Time } from '../../components/time.tsx'
 import { ChangesTab } from './changes-tab.tsx'
 import { notFoundTexts } from './past-texts.tsx'
@@ -17,6 +24,7 @@ export function ServiceNotFound({ serviceId }: { readonly serviceId: ServiceIdPa
   const time = last !== undefined && <Time at={last.at} withClock />
   return (
     <>
+      <OutageNote serviceId={serviceId} />
       {isLoaded && (
         <p class="note above">
           <span>
@@ -26,5 +34,33 @@ export function ServiceNotFound({ serviceId }: { readonly serviceId: ServiceIdPa
       )}
       <ChangesTab serviceId={serviceId} />
     </>
+  )
+}
+
+/** Shows that a vanished service counts as down, and offers to end the outage. */
+function OutageNote({ serviceId }: { readonly serviceId: ServiceIdParams }) {
+  const texts = statusTexts()
+  const { namespaceId, groupName, serviceName } = serviceId
+  const query = { namespaceId, search: `${groupName}@@${serviceName}`, state: 'trouble' }
+  const { value, refetch } = useQuery<ServiceListResponse>('cairn/v1/services', query)
+  const row = value?.services.find(({ group, name }) => group === groupName && name === serviceName)
+  if (row === undefined) return null
+  const endOutage = async (): Promise<void> => {
+    await apiSend('DELETE', 'nacos/v3/admin/ns/service', { ...serviceId })
+    toast(texts.outageEnded)
+    refetch()
+  }
+  return (
+    <p class="note bad above">
+      <Icon name="bad" />
+      <span>
+        <b>{texts.sentence(describeReasons(row.status))}</b>
+      </span>
+      {mayWriteServices.value && (
+        <span class="end">
+          <Button variant="small" text={texts.endOutage} onClick={endOutage} />
+        </span>
+      )}
+    </p>
   )
 }

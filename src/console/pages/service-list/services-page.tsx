@@ -14,6 +14,7 @@ import { VirtualTable } from '../../components/virtual-table.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
 import { totalInstances, InstanceDots } from '../../components/instance-dots.tsx'
 import { sortableHeading } from '../../components/table.tsx'
+import { describeReasons } from '../../components/status-texts.ts'
 import { Time } from '../../components/time.tsx'
 import { number } from '../../i18n.ts'
 import { ServiceSelectionBar } from './selection-bar.tsx'
@@ -22,6 +23,7 @@ import { ServiceFilters } from './filters.tsx'
 import {
   isStateFilter,
   matchesStateFilter,
+  needsAttention,
   sortServiceRows,
   serviceSortColumn,
 } from './sort-and-filter.ts'
@@ -147,7 +149,6 @@ interface RowProps {
 
 function Row({ row, isSelected, onSelect }: RowProps) {
   const { group, name, dns, clients, changedAt, ...counts } = row
-  const texts = servicesTexts()
   return (
     <tr>
       <td class="pick narrow">
@@ -165,14 +166,10 @@ function Row({ row, isSelected, onSelect }: RowProps) {
         {group !== 'DEFAULT_GROUP' && <span class="tag after">{group}</span>}
       </td>
       <td>
-        {totalInstances(row) === 0 ? (
-          <span class="faint">{texts.noInstances}</span>
-        ) : (
-          <span class="health">
-            <InstanceDots {...counts} />
-            <HealthSummary {...counts} />
-          </span>
-        )}
+        <span class="health">
+          {totalInstances(row) > 0 && <InstanceDots {...counts} />}
+          <HealthSummary {...row} />
+        </span>
       </td>
       <td class="narrow">
         <Copyable text={dns} />
@@ -183,18 +180,28 @@ function Row({ row, isSelected, onSelect }: RowProps) {
   )
 }
 
-function HealthSummary({
-  well,
-  unhealthy,
-  pending,
-}: Pick<ServiceSummaryJson, 'well' | 'unhealthy' | 'pending'>) {
+function HealthSummary(row: ServiceSummaryJson) {
+  const { status, well, unhealthy, pending } = row
   const texts = servicesTexts()
-  if (unhealthy === 0) return <span class="quiet">{number(well)}</span>
-  const problem = well === 0 ? texts.noneHealthy : texts.unhealthy(unhealthy)
+  if (status.status === 'ok') return <span class="quiet">{number(well)}</span>
+  if (!needsAttention(row)) {
+    return (
+      <span class="faint">
+        {totalInstances(row) === 0 ? texts.noInstances : describeReasons(status)}
+      </span>
+    )
+  }
+  const level = status.status === 'down' ? 'bad' : 'warn'
+  const byCount: Readonly<Record<string, string>> = {
+    all_unhealthy: texts.noneHealthy,
+    some_unhealthy: pending === unhealthy ? texts.pending(pending) : texts.unhealthy(unhealthy),
+    starting: texts.pending(pending ?? 0),
+  }
+  const text = status.extraName === undefined ? byCount[status.reasons[0] ?? ''] : undefined
   return (
-    <span class={`state ${well === 0 ? 'bad' : 'warn'}`}>
-      <Icon name={well === 0 ? 'bad' : 'warn'} size={15} />
-      <span>{pending === unhealthy ? texts.pending(pending) : problem}</span>
+    <span class={`state ${level}`}>
+      <Icon name={level} size={15} />
+      <span>{text ?? describeReasons(status)}</span>
     </span>
   )
 }

@@ -7,11 +7,14 @@ export function isStateFilter(text: string): text is Filter {
   return STATE_FILTERS.some((filter) => filter === text)
 }
 
-export function matchesStateFilter(
-  { well, unhealthy, draining, off }: ServiceSummaryJson,
-  filter: Filter,
-): boolean {
-  if (filter === 'trouble') return unhealthy > 0
+/** Returns true if the service is down or degraded, or waits for its first check. */
+export function needsAttention({ status: { status, reasons } }: ServiceSummaryJson): boolean {
+  return status === 'down' || status === 'degraded' || reasons[0] === 'starting'
+}
+
+export function matchesStateFilter(row: ServiceSummaryJson, filter: Filter): boolean {
+  const { well, unhealthy, draining, off } = row
+  if (filter === 'trouble') return needsAttention(row)
   if (filter === 'empty') return well + unhealthy + draining + off === 0
   return (filter === 'draining' ? draining : off) > 0
 }

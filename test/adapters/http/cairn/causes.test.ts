@@ -58,8 +58,8 @@ test.each([
   const same = { cause, text: expect.stringContaining(text) }
   const { instances } = await fixture.json('GET /cairn/v1/dns/explain?name=orders.nacos')
   expect(instances).toMatchObject(change.kind === 'instance_put' ? [same] : [])
-  const { changes } = await fixture.json('GET /cairn/v1/service/history?serviceName=orders&limit=1')
-  expect(changes).toMatchObject([{ cause, text }])
+  const { changes } = await fixture.json('GET /cairn/v1/service/history?serviceName=orders&limit=2')
+  expect(changes).toContainEqual(expect.objectContaining({ cause, text }))
   for (let second = 0; second < 20 && bodies.length === 0; second++) {
     fixture.clock.pass(1_000)
     await new Promise((resolve) => setImmediate(resolve))

@@ -60,7 +60,9 @@ test('heartbeat timeout, recovery and expiry are reported', async () => {
   fixture.clock.pass(16_000)
   await fixture.text(`PUT ${INSTANCE}/beat?${ORDERS}`)
   fixture.clock.pass(31_000)
-  expect(await kindsOf(fixture)).toBe('removed unhealthy healthy unhealthy joined')
+  expect(await kindsOf(fixture)).toBe(
+    'removed changed unhealthy changed healthy changed unhealthy joined',
+  )
 })
 
 test('config and service changes are reported only to callers who may read them', async () => {

@@ -55,11 +55,12 @@ test('the history shows the DNS state at a past time, with reasons', async () =>
   expect(await stateAt(fixture, begin + 80_000)).toBe('10.0.0.7 out drained')
   expect(await stateAt(fixture, begin + 90_000)).toBe('fail_open')
   const [words] = await kindsOf(fixture, PAST)
-  expect(words).toBe('removed left removed draining changed unhealthy joined joined')
+  expect(words).toBe('removed left removed changed draining changed unhealthy joined joined')
   const { changes } = await fixture.json(
-    `${PAST}&at=${new Date(begin + 30_000).toISOString()}&limit=3`,
+    `${PAST}&at=${new Date(begin + 30_000).toISOString()}&limit=4`,
   )
   expect(changes).toMatchObject([
+    { what: 'changed', edits: [{ field: 'status', from: 'degraded', to: 'down (all_unhealthy)' }] },
     { what: 'draining', by: '127.0.0.1' },
     { what: 'changed', instance: '10.0.0.7:80', weightBefore: 1, weight: 2, by: '127.0.0.1' },
     { what: 'unhealthy', instance: '10.0.0.8:80', reason: 'silent', by: null },

@@ -64,6 +64,8 @@ test('problems that need attention are listed, most severe first', async () => {
         name: 'lost',
         instance: null,
         dnsAnswer: 'fail_open',
+        status: 'down',
+        reasons: ['all_unhealthy'],
         count: 1,
         of: 1,
         since: SINCE,
@@ -85,6 +87,8 @@ test('problems that need attention are listed, most severe first', async () => {
         name: 'half',
         instance: null,
         dnsAnswer: 'healthy',
+        status: 'degraded',
+        reasons: ['some_unhealthy'],
         count: 1,
         of: 2,
         since: SINCE,
@@ -95,6 +99,8 @@ test('problems that need attention are listed, most severe first', async () => {
         namespace: 'shop',
         group: GROUP,
         name: 'gone',
+        status: 'stopped',
+        reasons: ['drained'],
         instance: null,
         count: 1,
         of: 1,
@@ -119,8 +125,8 @@ test('a problem reports an empty DNS answer if the routing excludes every instan
   }
   const { needs } = await fixture.json('GET /cairn/v1/overview')
   expect(needs).toMatchObject([
+    { name: 'half', dnsAnswer: 'empty', code: 'no_healthy', reasons: ['no_match'] },
     { name: 'lost', dnsAnswer: 'empty' },
-    { name: 'half', dnsAnswer: 'empty' },
     { name: 'gone' },
   ])
 })
@@ -164,7 +170,10 @@ test('a service whose last instance expired is reported, even after its removal'
     instance: '[fd00::7]:80',
     count: 0,
     of: 0,
-    since: expect.stringMatching(/^2026-11-20T00:00:30/) as string,
+    status: 'down',
+    reasons: ['expired'],
+    // The outage began when the instance became unhealthy.
+    since: expect.stringMatching(/^2026-11-20T00:00:15/) as string,
   }
   const counts = { no_instance: 1 }
   const shown = { well: 1, empty: 0, configs: 0, instances: 1, count: 1, counts, needs: [need] }

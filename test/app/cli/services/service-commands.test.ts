@@ -58,9 +58,9 @@ test('services are listed with their health and their names in DNS', async () =>
   await cairn('register orders 10.0.0.7:8080', { persistent: 'true' })
   await cairn('register pay.ment 10.0.0.8:80', { persistent: 'true', group: 'shop' })
   expect(await cairn('services')).toBe(
-    'SERVICE   GROUP          HEALTHY  INSTANCES  DNS                          NAMESPACE  OVERRIDDEN\n' +
-      'orders    DEFAULT_GROUP  1        1          orders.nacos.                public     0\n' +
-      'pay.ment  shop           1        1          pay.ment.shop.public.nacos.  public     0\n',
+    'SERVICE   GROUP          HEALTHY  INSTANCES  DNS                          NAMESPACE  OVERRIDDEN  STATUS  REASONS\n' +
+      'orders    DEFAULT_GROUP  1        1          orders.nacos.                public     0           ok\n' +
+      'pay.ment  shop           1        1          pay.ment.shop.public.nacos.  public     0           ok\n',
   )
   expect(await cairn('services pay*t')).toContain('pay.ment')
   await expect(cairn('services o*t')).rejects.toThrow('no service matches o*t')
@@ -197,7 +197,7 @@ test('why shows which instances DNS returns, and drain removes one', async () =>
   await cairn('register orders 10.0.0.7:8080', { persistent: 'true' })
   const why = await cairn('why orders')
   expect(why).toMatch(/^orders\.nacos\. SRV: NOERROR, service DEFAULT_GROUP@@orders in public\n/)
-  expect(why).toMatch(/ A: NOERROR, 10\.0\.0\.7\n.*\nyes +10\.0/)
+  expect(why).toMatch(/ A: NOERROR, 10\.0\.0\.7\nStatus: ok\n.*\nyes +10\.0/)
   expect(await cairn('drain orders 10.0.0.7:8080')).toMatch(
     /^DEFAULT_GROUP@@orders 10\.0\.0\.7:8080 is drained; .* DNS caches by \d{4}-.*Z\nnote: .*\n$/,
   )
@@ -208,7 +208,8 @@ test('why shows which instances DNS returns, and drain removes one', async () =>
   expect(await cairn('why orders')).toBe(
     'orders.nacos. SRV: NOERROR, service DEFAULT_GROUP@@orders in public: ' +
       'the service has no instances. See cairn history orders.nacos\n' +
-      'orders.nacos. A: NOERROR, no records\n',
+      'orders.nacos. A: NOERROR, no records\n' +
+      'Status: stopped: all instances have deregistered or disconnected\n',
   )
   expect(await cairn('history orders.nacos')).toMatch(/10\.0\.0\.7:8080 +left/)
   await expect(cairn('drain orders 10.0.0.7:8080', { cluster: 'east' })).rejects.toThrow(
@@ -415,7 +416,7 @@ test('an instance registered with a check is pending in why, services and histor
     /^set the check of web to https:\/healthz,interval=5s,rise=2,status=200\nregistered .*pending/s,
   )
   expect(await cairn('why web')).toMatch(/A: NOERROR, no records.*\nno +127.0.0.1:8443 .*pending/s)
-  expect(await cairn('services')).toMatch(/PENDING\nweb .* 1\n$/)
+  expect(await cairn('services')).toMatch(/PENDING .*\nweb .* 1 +stopped +starting\n$/)
   expect(await cairn('history web')).toMatch(/joined +pending/)
   expect(await cairn('checks web.nacos')).toMatch(/check: https:.* pending +no result yet/s)
   fixture.clock.pass(100)

@@ -1,0 +1,229 @@
+import { isDubboConsumers } from '../registry/clients.ts'
+import type { Instance } from '../registry/instance.ts'
+import { DEFAULT_ROUTING, isStandby, matchesSelector, type Route } from '../registry/routing.ts'
+import { onSide } from '../registry/select.ts'
+import type { RegistryService } from '../registry/state.ts'
+import { dnsSideOf } from './candidates.ts'
+import { allRolesOf, serviceRoutingOf } from './imported-routes.ts'
+import { INSTANCE_STATUS, instanceStatusOf, isHealthy } from './instance-status.ts'
+import { lacksRoles, planServiceRoute, routedInstances, type RoutePlan } from './route-plan.ts'
+import type { NameStatus, StatusReason } from './status-reasons.ts'
+import { isOutage, reasonOfVacancy, type Vacancy } from './vacancy.ts'
+
+/** How long new instances may wait for their first successful check before the name is down. */
+export const FIRST_CHECK_GRACE_MS = 60_000
+
+/** The statuses of a service's own name and then of its extra names. */
+export type ServiceStatuses<Status = NameStatus> = readonly [own: Status, ...extra: Status[]]
+
+/** What a status depends on, apart from the service itself. */
+export interface StatusContext {
+  /** Wall-clock time. */
+  readonly now: number
+  /** How the service lost its last instance, if it did so recently. */
+  readonly vacancy?: Vacancy | undefined
+  /** The statuses so far. A name that is down gets no grace period for new instances. */
+  readonly before?: readonly NameStatus[] | undefined
+  readonly areChecksLate?: boolean
+  /** Returns true if a host can appear in a DNS record. */
+  readonly isPublishable: (host: string) => boolean
+}
+
+type Verdict = Omit<NameStatus, 'extraName'>
+
+const OK: Verdict = { status: 'ok', reasons: [] }
+const ALL_OK: ServiceStatuses = [OK]
+
+/**
+ * Derives the status of each DNS name of a service, from the plan that DNS compiles. A name is
+ * `down` or `stopped` exactly if DNS returns no healthy instance for it.
+ */
+export function deriveStatuses(service: RegistryService, context: StatusContext): ServiceStatuses {
+  const routing = serviceRoutingOf(service)
+  const { list } = service.instances
+  const isPlain = routing === DEFAULT_ROUTING && list.length > 0 && context.areChecksLate !== true
+  if (isPlain && list.every((instance) => isOrdinary(instance, context))) return ALL_OK
+  const extra = Array.from(routing.names, ([extraName, route]) => {
+    return { extraName, ...judgeName(service, route, extraName, context) }
+  })
+  return [judgeName(service, routing.route, undefined, context), ...extra]
+}
+
+/** Returns true for a healthy instance that cannot worsen the status of a name without a route. */
+export function isOrdinary(
+  instance: Instance,
+  { isPublishable }: Pick<StatusContext, 'isPublishable'>,
+): boolean {
+  if (instanceStatusOf(instance) !== INSTANCE_STATUS.HEALTHY) return false
+  return (
+    instance.copiedFrom === undefined &&
+    instance.far !== true &&
+    !isStandby(instance) &&
+    isPublishable(instance.ip)
+  )
+}
+
+/** Returns true if DNS returns healthy instances for a name. */
+export function isUp({ status }: Pick<NameStatus, 'status'>): boolean {
+  return status === 'ok' || status === 'degraded'
+}
+
+/** Returns the status that stands for a whole service: that of its name in the worst state. */
+export function worstStatusOf<Status extends NameStatus>(all: ServiceStatuses<Status>): Status {
+  const [own] = all
+  const down = all.find(({ status }) => status === 'down')
+  if (down !== undefined || own.status === 'stopped') return down ?? own
+  return all.find(({ status }) => status === 'degraded') ?? own
+}
+
+/** The classes by which lists and metrics order services, most severe first. */
+export const SEVERITIES = ['down', 'drained', 'degraded', 'ok'] as const
+export type Severity = (typeof SEVERITIES)[number]
+
+export function severityOf({ status, reasons: [reason] }: NameStatus): Severity {
+  if (status !== 'stopped') return status
+  if (reason === 'starting') return 'degraded'
+  return reason === 'drained' ? 'drained' : 'ok'
+}
+
+function judgeName(
+  service: RegistryService,
+  route: Route,
+  extraName: string | undefined,
+  context: StatusContext,
+): Verdict {
+  // Fail-open never adds or removes a healthy instance, so the server's setting does not matter.
+  const plan = planServiceRoute(service, route, false)
+  const routed = lacksRoles(service, route) ? [] : routedInstances(service.instances.list, plan)
+  const answering = onSide(routed, dnsSideOf(routed)).find(
+    (instance) => isHealthy(plan.statusOf(instance)) && context.isPublishable(instance.ip),
+  )
+  if (answering !== undefined) {
+    const reasons = findDegradations(service, plan, answering, extraName === undefined)
+    if (context.areChecksLate === true) reasons.push('checks_late')
+    return reasons.length === 0 ? OK : { status: 'degraded', reasons }
+  }
+  if (isDubboConsumers(service.ref)) return { status: 'stopped', reasons: ['dubbo_consumers'] }
+  const before = context.before?.find((name) => name.extraName === extraName)
+  const graceFrom = before?.status === 'down' ? Infinity : context.now - FIRST_CHECK_GRACE_MS
+  const { vacancy } = context
+  const isLost = vacancy !== undefined && isOutage(vacancy) && isVacant(service)
+  const reason =
+    isLost || service.instances.size === 0
+      ? reasonOfVacancy(vacancy)
+      : findOutageReason(service, plan, graceFrom)
+  return { status: INTENDED.has(reason) ? 'stopped' : 'down', reasons: [reason] }
+}
+
+const INTENDED: ReadonlySet<StatusReason> = new Set([
+  'starting',
+  'drained',
+  'deregistered',
+  'retired',
+  'deleted',
+  'no_instances',
+])
+
+/**
+ * Lists what is wrong with a name that has an answer. The service's own name also stands for the
+ * instances that its route does not select.
+ */
+function findDegradations(
+  service: RegistryService,
+  plan: RoutePlan<Instance>,
+  answering: Instance,
+  isOwnName: boolean,
+): StatusReason[] {
+  const { list } = service.instances
+  const watched = isOwnName ? list : selectableBy(plan, list)
+  const roles = allRolesOf(service)
+  const reasons: StatusReason[] = []
+  if (isOwnName && isContested(service)) reasons.push('contested')
+  if (service.isPrimaryKept === true && (isOwnName || plan.roleOf(answering) === 'primary')) {
+    reasons.push('monitor_login')
+  }
+  if (watched.some(({ key }) => roles?.get(key) === 'superseded')) {
+    reasons.push('superseded_running')
+  }
+  const isStaying = (instance: Instance): boolean => instance.healthy && !isWithdrawn(instance)
+  if (!selectableBy(plan, list).some(isStaying)) reasons.push('all_draining')
+  if (plan.step > 0) reasons.push('fallback')
+  if (isStandby(answering)) reasons.push('standby')
+  if (dnsSideOf(routedInstances(list, plan)) === 'there') reasons.push('remote')
+  if (watched.some((instance) => !instance.healthy && !isWithdrawn(instance))) {
+    reasons.push('some_unhealthy')
+  }
+  return reasons
+}
+
+/**
+ * Explains why a name of a service with instances has no healthy answer. Instances that have been
+ * pending since `graceFrom` or later are still starting.
+ */
+function findOutageReason(
+  service: RegistryService,
+  plan: RoutePlan<Instance>,
+  graceFrom: number,
+): StatusReason {
+  const { route, roleOf, statusOf, excluded } = plan
+  const { list } = service.instances
+  const selectable = selectableBy(plan, list)
+  // The source of an imported instance may have drained it.
+  const active = selectable.filter(
+    (instance) => !isWithdrawn(instance) && excluded.get(instance) !== INSTANCE_STATUS.DRAINED,
+  )
+  // A withdrawn server of unknown role does not explain why no running server is the primary.
+  const isAccountedFor = (instance: Instance): boolean =>
+    !route.isByRole || roleOf(instance) === 'primary' || roleOf(instance) === 'replica'
+  if (list.every(isWithdrawn) || (active.length === 0 && selectable.some(isAccountedFor))) {
+    return 'drained'
+  }
+  const roles = route.steps.flat().flatMap(([key, value]) => (key === 'role' ? [value] : []))
+  if (roles.includes('primary') && isContested(service)) return 'contested'
+  if (
+    active.length > 0 &&
+    active.every(
+      (instance) => excluded.get(instance) === INSTANCE_STATUS.PENDING || instance.pending === true,
+    )
+  ) {
+    return active.every(({ since }) => since > graceFrom) ? 'starting' : 'never_healthy'
+  }
+  if (lacksRoles(service, route)) return 'roles_unknown'
+  if (active.some((instance) => roleOf(instance) === 'superseded')) return 'only_superseded'
+  const routed = routedInstances(list, plan)
+  if (routed.some((instance) => isHealthy(statusOf(instance)))) return 'no_address'
+  if (roles.length > 0) return roles.includes('primary') ? 'no_primary' : 'no_replica'
+  if (route.isImported === true || active.some(({ healthy }) => healthy)) return 'down_at_source'
+  return active.length > 0 ? 'all_unhealthy' : 'no_match'
+}
+
+/** Returns true while a contest lasts, even if its rivals are no longer registered. */
+function isContested(service: RegistryService): boolean {
+  return [...(allRolesOf(service)?.values() ?? [])].includes('contested')
+}
+
+/** Returns the instances that a route could select. One without a role could have either role. */
+function selectableBy(
+  { route, roleOf, excluded }: RoutePlan<Instance>,
+  instances: readonly Instance[],
+): readonly Instance[] {
+  return instances.filter((instance) => {
+    if (route.isImported === true) return excluded.get(instance) !== INSTANCE_STATUS.NOT_SELECTED
+    const role = roleOf(instance)
+    return route.steps.some(
+      (selector) =>
+        (role !== 'replica' && matchesSelector(selector, instance, 'primary')) ||
+        ((role ?? 'replica') === 'replica' && matchesSelector(selector, instance, 'replica')),
+    )
+  })
+}
+
+/** Returns true if a service does not exist, or has no instances other than withdrawn ones. */
+export function isVacant(service: RegistryService | undefined): boolean {
+  return service?.instances.list.every(isWithdrawn) ?? true
+}
+
+/** Returns true if someone has taken the instance out of traffic, or is doing so. */
+export function isWithdrawn({ enabled, weight, drain }: Instance): boolean {
+  return !enabled || !(weight > 0) || drain !== undefined
+}

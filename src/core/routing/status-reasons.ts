@@ -1,0 +1,60 @@
+/** The statuses of a DNS name. `down` and `stopped` both mean that no healthy instance answers. */
+export const NAME_STATUSES = ['ok', 'degraded', 'down', 'stopped'] as const
+export type StatusCode = (typeof NAME_STATUSES)[number]
+
+/** The reasons for a status, with their descriptions. The codes are part of the API. */
+export const STATUS_REASON_TEXT = {
+  // degraded
+  monitor_login: "the primary rejects the check's login, so a failover would go unseen",
+  superseded_running: 'a superseded primary still accepts writes',
+  all_draining: 'all healthy instances are about to be drained',
+  fallback: 'a fallback step of the route answers',
+  standby: 'only standbys answer',
+  remote: 'only instances of another data centre answer',
+  some_unhealthy: 'some instances are unhealthy',
+  checks_late: 'health checks run late',
+  // down
+  all_unhealthy: 'all instances are unhealthy',
+  never_healthy: 'no instance has passed its first check',
+  expired: 'the last instance stopped sending heartbeats',
+  in_demand: 'all instances are gone, but clients still use the name',
+  no_primary: 'no server is confirmed as the primary',
+  no_replica: 'no healthy server is confirmed as a replica',
+  contested: 'several servers claim to be the primary',
+  only_superseded: 'only a superseded primary runs',
+  roles_unknown: 'this member does not know the database roles',
+  down_at_source: "a bridge's source returns no healthy instance for the name",
+  no_match: 'the route matches no instance',
+  no_address: 'no healthy instance has a valid address or host name',
+  // stopped
+  starting: 'the instances wait for their first check',
+  drained: 'all instances are drained or disabled',
+  deregistered: 'all instances have deregistered or disconnected',
+  retired: 'the last instance was drained or disabled before it left',
+  deleted: 'the service was deleted',
+  no_instances: 'the service has no instances',
+  dubbo_consumers: 'no Dubbo consumer is running',
+} as const
+export type StatusReason = keyof typeof STATUS_REASON_TEXT
+
+export interface NameStatus {
+  /** The label of an extra name. Absent for the service's own name. */
+  readonly extraName?: string | undefined
+  readonly status: StatusCode
+  /** Most important first. Empty if the status is `ok`. */
+  readonly reasons: readonly StatusReason[]
+}
+
+/** Returns the value if it is a known reason. Another release may send other values. */
+export function readStatusReason(value: unknown): StatusReason | undefined {
+  return typeof value === 'string' && isStatusReason(value) ? value : undefined
+}
+
+function isStatusReason(text: string): text is StatusReason {
+  return Object.hasOwn(STATUS_REASON_TEXT, text)
+}
+
+/** Describes reasons in one clause. An unknown code is returned as it is. */
+export function describeStatusReasons(reasons: readonly string[]): string {
+  return reasons.map((code) => (isStatusReason(code) ? STATUS_REASON_TEXT[code] : code)).join('; ')
+}

@@ -1,0 +1,63 @@
+import { asObject, asString } from '../../kernel/json.ts'
+import type { StatusReason } from './status-reasons.ts'
+
+/** How a service can lose its last instance, from the most to the least alarming. */
+const LOSSES = ['expired', 'deregistered', 'retired', 'deleted'] as const
+
+/** Members' records with times that differ by less than this describe the same loss. */
+const SAME_LOSS_MS = 5_000
+
+/**
+ * The record of a service that has lost its last instance, apart from drained and disabled ones. It
+ * is stored and sent to other members.
+ */
+export interface Vacancy {
+  /** Wall-clock time of the loss, or of the deletion. */
+  readonly at: number
+  /**
+   * `deregistered` includes a closed gRPC connection, because a client that crashed closes its
+   * connection just as one that was stopped. A `retired` instance was drained or disabled first.
+   */
+  readonly loss: (typeof LOSSES)[number]
+  /** The address of the last instance. */
+  readonly last?: { readonly ip: string; readonly port: number } | undefined
+  /** True if a client has queried or subscribed to the service since the loss, on any member. */
+  readonly isInDemand?: true | undefined
+}
+
+/** Returns the reason for the status of a service without instances. */
+export function reasonOfVacancy(vacancy: Vacancy | undefined): StatusReason {
+  if (vacancy === undefined) return 'no_instances'
+  return vacancy.loss === 'deregistered' && vacancy.isInDemand ? 'in_demand' : vacancy.loss
+}
+
+export function isOutage(vacancy: Vacancy): boolean {
+  const reason = reasonOfVacancy(vacancy)
+  return reason === 'expired' || reason === 'in_demand'
+}
+
+/** Returns the more alarming of two losses that happened together. */
+export function worseLoss(a: Vacancy, b: Vacancy): Vacancy {
+  return LOSSES.indexOf(b.loss) < LOSSES.indexOf(a.loss) ? b : a
+}
+
+/**
+ * Merges another member's record into this member's. The later loss wins. For the same loss, a
+ * deletion wins, and then an outage. Returns `own` if nothing changes.
+ */
+export function mergeVacancies(own: Vacancy | undefined, other: Vacancy): Vacancy {
+  if (own === undefined) return other
+  if (Math.abs(own.at - other.at) >= SAME_LOSS_MS) return other.at > own.at ? other : own
+  if (own.loss === 'deleted') return own
+  return other.loss === 'deleted' || (isOutage(other) && !isOutage(own)) ? other : own
+}
+
+/** Reads a record that any release may have written. Returns undefined if it is not understood. */
+export function readVacancy(json: unknown): Vacancy | undefined {
+  const { at, loss: text, last, isInDemand } = asObject(json)
+  const loss = LOSSES.find((known) => known === text)
+  if (loss === undefined || typeof at !== 'number') return undefined
+  const { ip, port } = asObject(last)
+  const address = ip === undefined ? undefined : { ip: asString(ip), port: Number(port) }
+  return { at, loss, last: address, isInDemand: isInDemand === true || undefined }
+}

@@ -1,0 +1,297 @@
+import { isPublishableHost } from '../../core/dns/compile/address.ts'
+import type { AppliedChange } from '../../core/registry/changes.ts'
+import { DEFAULT_ROUTING, routingOf } from '../../core/registry/routing.ts'
+import {
+  emptyService,
+  findService,
+  serviceId,
+  type RegistryService,
+  type ServiceRef,
+} from '../../core/registry/state.ts'
+import { causeOfChange } from '../../core/routing/cause.ts'
+import {
+  deriveStatuses,
+  isOrdinary,
+  isVacant,
+  isWithdrawn,
+  severityOf,
+  worstStatusOf,
+  type ServiceStatuses,
+  type Severity,
+  type StatusContext,
+} from '../../core/routing/name-status.ts'
+import type { NameStatus } from '../../core/routing/status-reasons.ts'
+import {
+  readStatusesEntry,
+  readVacancyEntry,
+  statusesKey,
+  type DatedStatus,
+} from '../../core/routing/status-record.ts'
+import { isOutage, worseLoss, type Vacancy } from '../../core/routing/vacancy.ts'
+import { millis } from '../../kernel/brand.ts'
+import type { CheckLateness } from '../health/check-lateness.ts'
+import type { EngineClock } from '../ports.ts'
+import type { Registry } from '../registry.ts'
+import { TimeSlicer } from '../time-slicer.ts'
+import { Vacancies, type VacanciesDeps } from './vacancies.ts'
+
+const TICK_MS = millis(1_000)
+/** Number of services and instances evaluated per event-loop tick, about a millisecond of work. */
+const SLICE = 2_000
+/**
+ * For this long after a start, a name that returns to its saved status keeps the saved start time.
+ * Roles are unknown at first, so a database passes through another status.
+ */
+const SETTLE_MS = 15_000
+const HOSTS = { isPublishable: isPublishableHost }
+
+type Problem = Exclude<Severity, 'ok'>
+
+/** A service of which at least one name has a problem. */
+interface Entry {
+  readonly ref: ServiceRef
+  readonly statuses: ServiceStatuses<DatedStatus>
+}
+
+/** Called when a name of a service begins or ends a problem, or its reasons change. */
+type StatusListener = (ref: ServiceRef, before: readonly DatedStatus[]) => void
+
+interface Deps extends VacanciesDeps {
+  readonly registry: Pick<Registry, 'snapshot' | 'onCommit' | 'onRoles'>
+  readonly clock: EngineClock
+  /** Knows only the services that this member checks. */
+  readonly lateness: Pick<CheckLateness, 'isLate' | 'onChange'>
+}
+
+/**
+ * Keeps the status of every DNS name, which metrics, webhooks, the history and the API all read.
+ * Stores only the services that have a problem. A commit marks its services, and they are evaluated
+ * in a later tick or when they are read, so a burst of changes to one service costs one evaluation.
+ */
+export class NameStatuses implements Disposable {
+  readonly #deps: Deps
+  readonly #vacancies: Vacancies
+  readonly #entries = new Map<string, Entry>()
+  /** The services of each class by ID, oldest first, which keeps a truncated list stable. */
+  readonly #classes: Readonly<Record<Problem, Map<string, ServiceRef>>> = {
+    down: new Map(),
+    drained: new Map(),
+    degraded: new Map(),
+  }
+  /** The services that are down and no longer in the registry. */
+  readonly #vanished = new Map<string, ServiceRef>()
+  /** The services with a name in the grace period for first checks. */
+  readonly #starting = new Map<string, ServiceRef>()
+  readonly #dirty = new Map<string, ServiceRef>()
+  /** The statuses that the previous process stored. */
+  readonly #saved = new Map<string, readonly [ServiceRef, readonly DatedStatus[]]>()
+  readonly #listeners: StatusListener[] = []
+  readonly #slicer: TimeSlicer
+  #ticker: Disposable | undefined
+  #startedAt: number | undefined
+
+  constructor(deps: Deps) {
+    this.#deps = deps
+    this.#vacancies = new Vacancies(deps, (ref) => this.#mark(ref))
+    this.#slicer = new TimeSlicer(deps.clock, () => this.#evaluateDirty(SLICE))
+    deps.registry.onCommit((changes) => this.#onCommit(changes))
+    deps.registry.onRoles(({ ref }) => this.#mark(ref))
+    deps.lateness.onChange((ref) => this.#mark(ref))
+  }
+
+  get #isSettled(): boolean {
+    return this.#startedAt !== undefined && this.#deps.clock.now() - this.#startedAt >= SETTLE_MS
+  }
+
+  /** Restores a page of entries from local storage. Other keys are ignored. */
+  restore(page: ReadonlyMap<string, string>): void {
+    for (const [key, text] of page) {
+      const saved = readStatusesEntry(key, text)
+      if (saved !== undefined) this.#saved.set(serviceId(saved[0]), saved)
+      const vacancy = readVacancyEntry(key, text)
+      if (vacancy !== undefined) this.#vacancies.set(...vacancy)
+    }
+  }
+
+  /** Call after the stored state has been restored. */
+  start(): void {
+    this.#startedAt = this.#deps.clock.now()
+    for (const [ref] of this.#saved.values()) this.#mark(ref)
+    for (const { ref } of this.#entries.values()) this.#mark(ref)
+    this.#ticker = this.#deps.clock.every(TICK_MS, () => this.#tick())
+  }
+
+  onChange(listener: StatusListener): void {
+    this.#listeners.push(listener)
+  }
+
+  /** Returns the statuses of a service's names. The service need not exist. */
+  statusesOf(ref: ServiceRef): ServiceStatuses<DatedStatus> {
+    const id = serviceId(ref)
+    if (this.#dirty.has(id)) return this.#evaluate(id, ref)
+    return this.#entries.get(id)?.statuses ?? this.#derive(ref, undefined)
+  }
+
+  /** Returns the address of the last instance of a service that has recently lost it. */
+  lastInstanceOf(ref: ServiceRef): Vacancy['last'] {
+    return this.#vacancies.find(ref)?.last
+  }
+
+  /** Returns the services whose worst name is in the given class, by ID. */
+  problems(problem: Problem): ReadonlyMap<string, ServiceRef> {
+    this.#evaluateDirty(Infinity)
+    return this.#classes[problem]
+  }
+
+  /** Returns the services that are down and no longer in the registry, by ID. */
+  vanished(): ReadonlyMap<string, ServiceRef> {
+    this.#evaluateDirty(Infinity)
+    return this.#vanished
+  }
+
+  /** Records that a Nacos client has asked for a service's instances. */
+  recordLookup(ref: ServiceRef): void {
+    this.#vacancies.markInDemand(ref)
+  }
+
+  /** Ends the outage of a service that has left the registry. Returns false if it has none. */
+  deleteVanished(ref: ServiceRef): boolean {
+    const vacancy = this.#vacancies.find(ref)
+    if (vacancy === undefined || !isOutage(vacancy)) return false
+    this.#vacancies.markDeleted(ref)
+    return true
+  }
+
+  [Symbol.dispose](): void {
+    this.#ticker?.[Symbol.dispose]()
+    this.#dirty.clear()
+  }
+
+  #onCommit(changes: readonly AppliedChange[]): void {
+    let service: RegistryService | undefined
+    let hasInstances = false
+    for (const change of changes) {
+      const { ref } = change
+      if (service?.ref !== ref) {
+        service = findService(this.#deps.registry.snapshot, ref)
+        hasInstances = !isVacant(service)
+      }
+      if (service !== undefined && hasInstances) {
+        this.#vacancies.delete(ref)
+        if (this.#keepsStatus(change, service)) continue
+      } else if (change.kind === 'instance_removed') this.#recordLoss(change)
+      else if (change.kind === 'service_removed') {
+        const isKnown = this.#vacancies.find(ref) !== undefined
+        if (isKnown && change.isIdle !== true) this.#vacancies.markDeleted(ref)
+      } else if (this.#vacancies.find(ref)?.loss === 'deleted') this.#vacancies.delete(ref)
+      this.#mark(ref)
+    }
+  }
+
+  /** Returns true for the most common change: a healthy instance in a service without problems. */
+  #keepsStatus(change: AppliedChange, { ref, settings }: RegistryService): boolean {
+    if (change.kind !== 'instance_put' || routingOf(settings) !== DEFAULT_ROUTING) return false
+    if (change.before?.copiedFrom !== undefined) return false
+    if (this.#entries.size > 0 && this.#entries.has(serviceId(ref))) return false
+    return isOrdinary(change.after, HOSTS)
+  }
+
+  #recordLoss(change: AppliedChange & { readonly kind: 'instance_removed' }): void {
+    const { ref, before } = change
+    // A starting member also removes instances that were deregistered while it was away.
+    const isExpired = causeOfChange(change) === 'silent' && this.#startedAt !== undefined
+    const loss = isWithdrawn(before) ? 'retired' : isExpired ? 'expired' : 'deregistered'
+    const last = { ip: before.ip, port: before.port }
+    const vacancy: Vacancy = { at: this.#deps.clock.wall(), loss, last }
+    this.#vacancies.set(ref, worseLoss(this.#vacancies.find(ref) ?? vacancy, vacancy))
+  }
+
+  #mark(ref: ServiceRef): void {
+    this.#dirty.set(serviceId(ref), ref)
+    this.#slicer.schedule()
+  }
+
+  #tick(): void {
+    this.#vacancies.tick()
+    for (const ref of this.#starting.values()) this.#mark(ref)
+    if (this.#saved.size === 0 || !this.#isSettled) return
+    for (const [id, [ref]] of this.#saved) {
+      if (!this.#entries.has(id)) this.#deps.copy.put(statusesKey(ref), undefined)
+    }
+    this.#saved.clear()
+  }
+
+  /** Evaluates changed services until `budget` is used up. Returns true if more remain. */
+  #evaluateDirty(budget: number): boolean {
+    let used = 0
+    for (const [id, ref] of this.#dirty) {
+      if (used >= budget) return true
+      this.#evaluate(id, ref)
+      used += 10 + (findService(this.#deps.registry.snapshot, ref)?.instances.size ?? 0)
+    }
+    return false
+  }
+
+  #derive(ref: ServiceRef, before: StatusContext['before']): ServiceStatuses {
+    const { registry, clock, lateness } = this.#deps
+    return deriveStatuses(findService(registry.snapshot, ref) ?? emptyService(ref), {
+      now: clock.wall(),
+      vacancy: this.#vacancies.find(ref),
+      before,
+      areChecksLate: lateness.isLate(ref),
+      isPublishable: isPublishableHost,
+    })
+  }
+
+  #evaluate(id: string, ref: ServiceRef): ServiceStatuses<DatedStatus> {
+    const service = findService(this.#deps.registry.snapshot, ref)
+    if (isVacant(service)) this.#vacancies.watch(ref)
+    else this.#vacancies.delete(ref)
+    this.#dirty.delete(id)
+    const before: readonly DatedStatus[] = this.#entries.get(id)?.statuses ?? []
+    const saved = this.#saved.get(id)?.[1] ?? []
+    const derived = this.#derive(ref, before.length > 0 ? before : saved)
+    const hasProblem = derived.some((name) => severityOf(name) !== 'ok')
+    if (!hasProblem && before.length === 0) return derived
+    const [own, ...extra] = derived
+    const now = this.#deps.clock.wall()
+    const date = (name: NameStatus): DatedStatus => withSince(name, [...saved, ...before], now)
+    const statuses: ServiceStatuses<DatedStatus> = [date(own), ...extra.map(date)]
+    this.#index(id, { ref, statuses }, hasProblem, service === undefined)
+    const text = JSON.stringify(statuses)
+    const isChanged = text !== JSON.stringify(before)
+    // Until the start, the registry is incomplete and the saved statuses may not have been read.
+    if (this.#startedAt === undefined) return statuses
+    if (isChanged || !this.#isSettled) {
+      this.#deps.copy.put(statusesKey(ref), hasProblem ? () => text : undefined)
+    }
+    if (isChanged) for (const listener of this.#listeners) listener(ref, before)
+    return statuses
+  }
+
+  #index(id: string, entry: Entry, hasProblem: boolean, isGone: boolean): void {
+    const { ref, statuses } = entry
+    const severity = severityOf(worstStatusOf(statuses))
+    const isStarting = statuses.some(({ reasons }) => reasons[0] === 'starting')
+    setIf(this.#entries, id, entry, hasProblem)
+    for (const [problem, refs] of Object.entries(this.#classes)) {
+      setIf(refs, id, ref, problem === severity)
+    }
+    setIf(this.#vanished, id, ref, isGone && severity === 'down')
+    setIf(this.#starting, id, ref, isStarting)
+  }
+}
+
+/** Dates a problem. It keeps the time of the first of `earlier` that has the same status. */
+function withSince(name: NameStatus, earlier: readonly DatedStatus[], now: number): DatedStatus {
+  if (severityOf(name) === 'ok') return name
+  const same = earlier.find(
+    ({ extraName, status }) => extraName === name.extraName && status === name.status,
+  )
+  return { ...name, since: same?.since ?? now }
+}
+
+function setIf<Value>(map: Map<string, Value>, id: string, value: Value, isIn: boolean): void {
+  if (isIn) map.set(id, value)
+  else map.delete(id)
+}

@@ -1,0 +1,162 @@
+import type { MemberName } from '../../core/cluster/ids.ts'
+import { isDubboConsumers } from '../../core/registry/clients.ts'
+import { routingOf } from '../../core/registry/routing.ts'
+import { findService, serviceId, type ServiceRef } from '../../core/registry/state.ts'
+import { isVacant } from '../../core/routing/name-status.ts'
+import { decodeVacancies, encodeVacancies, vacancyKey } from '../../core/routing/status-record.ts'
+import { isOutage, mergeVacancies, type Vacancy } from '../../core/routing/vacancy.ts'
+import type { ClusterQueries } from '../distro/cluster-queries.ts'
+import type { EngineClock, EphemeralStore, ZonePublisher } from '../ports.ts'
+import type { ServiceSubscriptions } from '../push/subscriptions.ts'
+import type { Registry } from '../registry.ts'
+
+/** How long a vacancy is remembered. An expiry is remembered for as long as its service exists. */
+const RETENTION_MS = 3_600_000
+/** Maximum number of vacancies, at about 500 bytes each. */
+const ENTRIES_MAX = 10_000
+/** Number of the oldest vacancies among which one that is no outage is evicted first. */
+const EVICTION_SCAN = 100
+/** Clients that stop together with a service may keep their subscriptions for this long. */
+const SUBSCRIBER_GRACE_MS = 5_000
+/** Interval at which outages are sent to the other members again, in case they missed them. */
+const REPEAT_MS = 30_000
+const ITEMS_PER_MESSAGE = 500
+const TOPIC = 'vacancies'
+
+type Item = readonly [ServiceRef, Vacancy]
+
+interface Entry {
+  readonly ref: ServiceRef
+  readonly vacancy: Vacancy
+  /** Returns true if DNS was queried for the service. Set while demand would be an outage. */
+  wasQueried: (() => boolean) | undefined
+}
+
+export interface VacanciesDeps {
+  readonly registry: Pick<Registry, 'snapshot'>
+  readonly clock: Pick<EngineClock, 'now' | 'wall'>
+  readonly copy: Pick<EphemeralStore, 'put'>
+  readonly zones: Pick<ZonePublisher, 'watchQueries'>
+  readonly subscriptions: Pick<ServiceSubscriptions, 'hasClients'>
+  /** Undefined on a standalone server. */
+  readonly queries: Pick<ClusterQueries, 'handle' | 'notify' | 'others'> | undefined
+}
+
+/**
+ * Remembers the services that have lost their last instance, and finds out whether clients still
+ * use them. Members exchange the records of outages and deletions, so that they agree although
+ * each sees only its own clients.
+ */
+export class Vacancies {
+  readonly #deps: VacanciesDeps
+  readonly #onChange: (ref: ServiceRef) => void
+  /** By service ID, oldest first. */
+  readonly #entries = new Map<string, Entry>()
+  /** The records that the next `tick` sends to the other members. */
+  readonly #unsent: Item[] = []
+  #repeatedAt = Number.NEGATIVE_INFINITY
+
+  constructor(deps: VacanciesDeps, onChange: (ref: ServiceRef) => void) {
+    this.#deps = deps
+    this.#onChange = onChange
+    deps.queries?.handle(TOPIC, (text, from) => void this.#receive(decodeVacancies(text), from))
+  }
+
+  find(ref: ServiceRef): Vacancy | undefined {
+    return this.#entries.size === 0 ? undefined : this.#entries.get(serviceId(ref))?.vacancy
+  }
+
+  set(ref: ServiceRef, vacancy: Vacancy): void {
+    const id = serviceId(ref)
+    this.#entries.delete(id)
+    this.#entries.set(id, { ref, vacancy, wasQueried: undefined })
+    this.#deps.copy.put(vacancyKey(ref), () => JSON.stringify(vacancy))
+    this.#onChange(ref)
+    if (this.#entries.size <= ENTRIES_MAX) return
+    const oldest = this.#entries.values().take(EVICTION_SCAN).toArray()
+    const evicted = oldest.find((entry) => !isOutage(entry.vacancy)) ?? oldest[0]
+    if (evicted !== undefined) this.delete(evicted.ref)
+  }
+
+  delete(ref: ServiceRef): void {
+    if (this.#entries.size === 0 || !this.#entries.delete(serviceId(ref))) return
+    this.#deps.copy.put(vacancyKey(ref), undefined)
+    this.#onChange(ref)
+  }
+
+  /** Records that someone has deleted the service, and tells the other members. */
+  markDeleted(ref: ServiceRef): void {
+    this.#publish(ref, { at: this.#deps.clock.wall(), loss: 'deleted' })
+  }
+
+  /** Records that a client has asked for the service's instances. */
+  markInDemand(ref: ServiceRef): void {
+    const vacancy = this.find(ref)
+    if (vacancy !== undefined && awaitsDemand(ref, vacancy)) {
+      this.#publish(ref, { ...vacancy, isInDemand: true })
+    }
+  }
+
+  /** Starts noticing DNS queries for a service, if these would make its vacancy an outage. */
+  watch(ref: ServiceRef): void {
+    const { registry, zones } = this.#deps
+    const entry = this.#entries.get(serviceId(ref))
+    if (entry === undefined || !awaitsDemand(ref, entry.vacancy)) return
+    const service = findService(registry.snapshot, ref)
+    const labels = service === undefined ? [] : [...routingOf(service.settings).names.keys()]
+    entry.wasQueried ??= zones.watchQueries?.(ref, labels)
+  }
+
+  /** Looks for demand, forgets old records and informs the other members. */
+  tick(): void {
+    const { clock, subscriptions, queries } = this.#deps
+    const wall = clock.wall()
+    const isRepeat = clock.now() - this.#repeatedAt >= REPEAT_MS
+    if (isRepeat) this.#repeatedAt = clock.now()
+    for (const entry of this.#entries.values()) {
+      const { ref, vacancy } = entry
+      const age = wall - vacancy.at
+      if (age >= RETENTION_MS && !this.#isLasting(ref, vacancy)) this.delete(ref)
+      else if (awaitsDemand(ref, vacancy)) {
+        const isSubscribed = age >= SUBSCRIBER_GRACE_MS && subscriptions.hasClients(ref)
+        if (isSubscribed || entry.wasQueried?.() === true) this.markInDemand(ref)
+      } else if (isRepeat && isOutage(vacancy)) this.#unsent.push([ref, vacancy])
+    }
+    this.#send(this.#unsent.splice(0), queries?.others ?? [])
+  }
+
+  #isLasting(ref: ServiceRef, { loss }: Vacancy): boolean {
+    return loss === 'expired' && findService(this.#deps.registry.snapshot, ref) !== undefined
+  }
+
+  #publish(ref: ServiceRef, vacancy: Vacancy): void {
+    this.set(ref, vacancy)
+    this.#unsent.push([ref, vacancy])
+  }
+
+  #receive(items: readonly Item[], from: MemberName): void {
+    const { registry, clock } = this.#deps
+    const corrections: Item[] = []
+    for (const [ref, other] of items) {
+      if (!isVacant(findService(registry.snapshot, ref))) continue
+      const isOld = clock.wall() - other.at >= RETENTION_MS
+      if (isOld && !this.#isLasting(ref, other)) continue
+      const own = this.find(ref)
+      const merged = mergeVacancies(own, other)
+      if (merged !== own) this.set(ref, merged)
+      else if (isOutage(other) && !isOutage(merged)) corrections.push([ref, merged])
+    }
+    this.#send(corrections, [from])
+  }
+
+  #send(items: readonly Item[], members: readonly MemberName[]): void {
+    for (let at = 0; members.length > 0 && at < items.length; at += ITEMS_PER_MESSAGE) {
+      const text = encodeVacancies(items.slice(at, at + ITEMS_PER_MESSAGE))
+      for (const member of members) this.#deps.queries?.notify(member, TOPIC, text)
+    }
+  }
+}
+
+function awaitsDemand(ref: ServiceRef, { loss, isInDemand }: Vacancy): boolean {
+  return loss === 'deregistered' && isInDemand !== true && !isDubboConsumers(ref)
+}

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { HttpFixture } from '../fixture.ts'
 
 const WHO = 'serviceName=orders&ip=10.0.0.7&port=8080'
@@ -89,4 +89,15 @@ test.each([
   for (const owner of owners) await fixture.json(`POST ${DRAIN}?${WHO}&owner=${owner}`)
   expect(await fixture.json(`DELETE ${DRAIN}?${WHO}&owner=web1`)).toMatchObject({ drain: 'kept' })
   expect(await fixture.json(`DELETE ${DRAIN}?${WHO}`)).toMatchObject({ drain: 'undrained' })
+})
+
+test('errors and the audit log put an IPv6 address in brackets', async () => {
+  await using fixture = new HttpFixture()
+  const address = 'serviceName=v6&ip=fd00::7&port='
+  await fixture.request(`POST /nacos/v1/ns/instance?${address}80`)
+  const drain = (port: number) => fixture.text(`POST /cairn/v1/instance/drain?${address}${port}`)
+  expect(await drain(81)).toContain('has no instance [fd00::7]:81')
+  const events = vi.spyOn(fixture.telemetry, 'event')
+  await drain(80)
+  expect(JSON.stringify(events.mock.calls)).toContain('v6 [fd00::7]:80')
 })

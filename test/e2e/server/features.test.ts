@@ -1,0 +1,218 @@
+/**
+ * One short case for each feature whose wiring only a real server shows. The cases share a server,
+ * so each uses its own service names. The long suite has the details.
+ */
+import { decode } from 'dns-packet'
+import { spawnSync } from 'node:child_process'
+import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { connect } from 'node:http2'
+import { createServer, type AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import type { Finding } from '../../../src/app/cli/doctor/finding.ts'
+import { hasOpenssl, makeCertificate, tlsFlags } from '../../support/certificate.ts'
+import { DnsClient } from '../../support/dns-client.ts'
+import { framed, handshake, portIn, question, send } from '../../support/dot-doh-client.ts'
+import { EPHEMERAL, NacosApi } from '../../support/nacos-api.ts'
+import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
+import { sharedServer } from '../../support/shared-server.ts'
+
+const CAN_MOUNT = process.getuid?.() === 0 && spawnSync('unshare', ['-m', 'true']).status === 0
+if (!CAN_MOUNT || !hasOpenssl) console.warn('no root or openssl: doctor or DoT and DoH are skipped')
+
+const server = sharedServer(() => {
+  const folder = makeDirectory()
+  const tls = hasOpenssl ? tlsFlags(makeCertificate(folder)) : []
+  const flags = ['--health.checks=true', '--dns.ttl=3s', '--access.token-ttl=20s', ...tls]
+  return TestServer.start({ flags }, folder)
+})
+const api = (): NacosApi => new NacosApi(server().url)
+
+/** Waits until DNS answers a name with exactly these addresses. */
+async function expectAnswer(name: string, ...addresses: readonly string[]): Promise<void> {
+  using dns = new DnsClient(server().dns)
+  await eventually(async () => expect((await dns.addresses(name)).toSorted()).toEqual(addresses))
+}
+
+async function define(service: string, definition: object): Promise<void> {
+  const query = new URLSearchParams({
+    serviceName: service,
+    definition: JSON.stringify(definition),
+  })
+  await api().call('PUT', `/cairn/v1/service/definition?${query.toString()}`)
+}
+
+/** Starts a mock of Redis for the rest of the test, and returns its address. */
+async function startRedis(host: string, isPrimary: () => boolean): Promise<string> {
+  const primary = '*3\r\n$6\r\nmaster\r\n:0\r\n*0\r\n'
+  const replica = '*5\r\n$5\r\nslave\r\n$9\r\n127.0.0.1\r\n:1\r\n$9\r\nconnected\r\n:0\r\n'
+  const redis = createServer((socket) => {
+    socket.on('error', () => {})
+    socket.on('data', (data) => {
+      if (/PING/i.test(String(data))) socket.write('+PONG\r\n')
+      if (/ROLE/i.test(String(data))) socket.write(isPrimary() ? primary : replica)
+    })
+  })
+  onTestFinished(() => void redis.close())
+  await once(redis.listen(0, host), 'listening')
+  return `${host}:${(redis.address() as AddressInfo).port}`
+}
+
+test('a real server checks a real instance and reports the result', async () => {
+  await api().register('checked', '127.0.0.1', server().http)
+  const path = `/cairn/v1/instance/checks?serviceName=checked&ip=127.0.0.1&port=${server().http}`
+  await eventually(async () => {
+    expect(JSON.parse(await api().call('GET', path))).toMatchObject({
+      healthy: true,
+      checker: 'TCP',
+      results: [{ result: 'passed' }],
+    })
+  })
+})
+
+// Exact cache timing is tested in `test/engine/naming/drain-caches.prop.test.ts`.
+test('a drained instance leaves DNS answers, stays registered, and can return', async () => {
+  const path = '/cairn/v1/instance/drain?serviceName=orders&ip=127.0.0.1&port=80'
+  const both = ['127.0.0.1', '127.0.0.2']
+  for (const ip of both) await api().register('orders', ip, 80, EPHEMERAL)
+  await expectAnswer('_all.orders.nacos', ...both)
+  const drain = JSON.parse(await api().call('POST', path)) as Record<string, string>
+  const [outAt, clearAt] = [drain['outOfAnswersAt'], drain['clearOfCachesAt']]
+  expect(Date.parse(clearAt ?? '') - Date.parse(outAt ?? '')).toBe(3_000)
+  await expectAnswer('_all.orders.nacos', '127.0.0.2')
+  expect(await api().listed('orders')).toEqual(both)
+  using dns = new DnsClient(server().dns)
+  expect((await dns.query('orders.nacos', 'A')).answers).toMatchObject([{ ttl: 3 }])
+  await api().call('DELETE', path)
+  await expectAnswer('_all.orders.nacos', ...both)
+})
+
+test('a route, an extra name and a split each select their instances', async () => {
+  for (const n of [1, 2]) {
+    await api().register('web', `127.0.0.${n}`, 80, `${EPHEMERAL},version=v${n}`)
+  }
+  await define('web', { route: ['version=v1', '*'], names: { 'web-next': 'version=v2' } })
+  await expectAnswer('web.nacos', '127.0.0.1')
+  await expectAnswer('web-next.nacos', '127.0.0.2')
+  await api().call('POST', '/cairn/v1/instance/drain?serviceName=web&ip=127.0.0.1&port=80')
+  await expectAnswer('web.nacos', '127.0.0.2')
+  await api().call('DELETE', '/cairn/v1/instance/drain?serviceName=web&ip=127.0.0.1&port=80')
+  await expectAnswer('web.nacos', '127.0.0.1')
+  await define('web', { route: '*', split: { 'version=v1': 0, 'version=v2': 100 } })
+  await expectAnswer('web.nacos', '127.0.0.2')
+})
+
+test('a role route follows the primary through a switchover', async () => {
+  let primary = '127.0.0.1'
+  const instances = await Promise.all(
+    ['127.0.0.1', '127.0.0.2'].map((host) => startRedis(host, () => host === primary)),
+  )
+  const check = { type: 'redis', interval: '1s' }
+  await define('db', {
+    check,
+    instances,
+    route: 'role=primary',
+    names: { 'db-read': 'role=replica' },
+  })
+  await expectAnswer('db.nacos', '127.0.0.1')
+  await expectAnswer('db-read.nacos', '127.0.0.2')
+  primary = '127.0.0.2'
+  await expectAnswer('db.nacos', '127.0.0.2')
+})
+
+test('cairn apply brings a file into DNS, and prunes what the file no longer lists', async () => {
+  const { folder, url } = server()
+  const apply = async (...instances: readonly string[]): Promise<unknown> => {
+    const table = `check = { type = "none" }\ninstances = ${JSON.stringify(instances)}`
+    writeFileSync(join(folder, 'shop.toml'), `[service.cart]\n${table}\n`)
+    const args = ['apply', 'shop.toml', '--owner=shop', '--prune', '-o', 'json', '--server', url]
+    const { code, stdout, stderr } = await runCairn(args, { folder })
+    expect(code, stderr).toBe(0)
+    return JSON.parse(stdout)
+  }
+  expect(await apply('127.0.0.1:80', '127.0.0.2:80')).toMatchObject({ changed: true })
+  await expectAnswer('_all.cart.nacos', '127.0.0.1', '127.0.0.2')
+  expect(await apply('127.0.0.2:80')).toMatchObject({ changed: true, count: 1 })
+  await expectAnswer('_all.cart.nacos', '127.0.0.2')
+})
+
+test.skipIf(!CAN_MOUNT)(
+  'cairn doctor finds a resolver that does not forward the zone',
+  async () => {
+    const { folder, url, dns } = server()
+    await api().register('billing', '127.0.0.1', 80, EPHEMERAL)
+    await expectAnswer('billing.nacos', '127.0.0.1')
+    // The command queries the resolvers in /etc/resolv.conf, so it gets its own file and resolver.
+    const address = `127.53.${dns >> 8}.${dns & 255}`
+    await using resolver = createSocket({ type: 'udp4', reuseAddr: true }, (query, from) => {
+      const refused = 0x8185
+      query.writeUInt16BE(refused, 2)
+      resolver.send(query, from.port, from.address)
+    })
+    await once(resolver.bind(53, address), 'listening')
+    writeFileSync(join(folder, 'resolv.conf'), `nameserver ${address}\n`)
+    const script = 'mount --bind resolv.conf /etc/resolv.conf && exec "$@"'
+    const wrapper = ['unshare', '-m', 'sh', '-c', script, 'sh']
+    const args = ['doctor', 'billing', '--outside=off', '-o', 'json', '--server', url]
+    const { code, stdout } = await runCairn(args, { folder, wrapper })
+    const findings = JSON.parse(stdout) as readonly Finding[]
+    const passed = findings.filter(({ status }) => status === 'ok').map(({ check }) => check)
+    expect(passed).toEqual(expect.arrayContaining(['grpc', 'dns-udp', 'dns-tcp', 'name']))
+    expect(findings.filter(({ status }) => status === 'fail')).toMatchObject([
+      { check: 'resolver', advice: expect.stringContaining(`nacos to 127.0.0.1:${dns}`) },
+    ])
+    expect(code).toBe(1)
+  },
+)
+
+test.skipIf(!hasOpenssl)('a service resolves over TLS and over HTTPS', async () => {
+  const { banner, folder } = server()
+  await api().register('secure', '127.0.0.7', 80, EPHEMERAL)
+  await expectAnswer('secure.nacos', '127.0.0.7')
+  const trust = { ca: readFileSync(join(folder, 'cert.pem')), rejectUnauthorized: true }
+  const [query, answer] = [question('secure.nacos'), { answers: [{ data: '127.0.0.7' }] }]
+
+  await using socket = await handshake(portIn(banner, 'tls'), trust)
+  socket.on('error', () => {}).write(framed(query))
+  const [frame] = (await once(socket, 'data')) as [Buffer]
+  expect(decode(frame.subarray(2))).toMatchObject(answer)
+
+  const session = connect(`https://127.0.0.1:${portIn(banner, 'https')}`, trust)
+  onTestFinished(() => session.destroy())
+  const headers = {
+    ':method': 'POST',
+    ':path': '/dns-query',
+    'content-type': 'application/dns-message',
+  }
+  const { status, body } = await send(session, headers, query)
+  expect(status).toBe(200)
+  expect(decode(body)).toMatchObject(answer)
+})
+
+test('invalid content is published and logged, unless its namespace is strict', async () => {
+  const publish = (content: string): Promise<string> => {
+    const query = new URLSearchParams({ dataId: 'a', group: 'G', type: 'yaml', content })
+    return api().call('POST', `/nacos/v1/cs/configs?${query.toString()}`)
+  }
+  expect(await publish('a: b: c')).toBe('true')
+  await server().logged('config_content_faulty')
+  await api().call('PUT', '/cairn/v1/namespace/strict')
+  await expect(publish('a: b: c')).rejects.toThrow(
+    / 400 caused: the content is not valid yaml: .*line 1, /,
+  )
+  expect(await publish('a: {b: c}')).toBe('true')
+})
+
+test('the API lists a renamed setting under its released and current names', async () => {
+  const { settings } = JSON.parse(await api().call('GET', '/cairn/v1/settings')) as {
+    settings: unknown
+  }
+  expect(settings).toContainEqual({
+    name: 'access.login_life',
+    currentName: 'access.token_ttl',
+    value: '"20s"',
+    from: '--access.token-ttl',
+  })
+})

@@ -83,7 +83,10 @@ fetch_packages() {
     if is_fresh "$root" $stamp-production; then how='install --no-save'; else how=ci; fi
     # shellcheck disable=SC2086
     fetch "$root" "$bin" "$npm" $how
-    rm -rf "$root"/node_modules/node-linux-*
+    rm -rf "$root"/node_modules/node-linux-* "$root/node_modules/.bin/node"
+    # npx finds this link first. With a fetched libatomic, Node starts only through the launcher.
+    [ -e "$lib" ] || [ $platform = darwin ] ||
+      ln -s "../..${bin#"$root"}" "$root/node_modules/.bin/node" 2>/dev/null || true
     cp "$root/package-lock.json" "$root/$stamp"
   fi
 }

@@ -1,5 +1,8 @@
-/** True under `npm run test:long`, which runs all cases. `npm test` runs only a sample. */
-export const IS_LONG: boolean = process.env['TESTS'] === 'long'
+/**
+ * True if all cases run: with `TESTS=long` for the long suite, or `TESTS=all` for both suites.
+ * `npm test` runs only a sample.
+ */
+export const IS_LONG: boolean = ['long', 'all'].includes(process.env['TESTS'] ?? '')
 
 /** Returns the number of runs: `all` in a long run, otherwise `sample`. */
 export function runCount(all: number, sample: number): number {

@@ -138,6 +138,10 @@ export class TestServer implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     if (this.#child.exitCode === null && this.#child.signalCode === null) {
+      // A killed process writes no coverage data.
+      if (process.env['NODE_V8_COVERAGE'] !== undefined) {
+        await Promise.race([this.stop(), sleep(HANG_MS / 2, undefined, { ref: false })])
+      }
       await this.stop('SIGKILL')
     }
     rmSync(this.folder, { recursive: true, force: true })

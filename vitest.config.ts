@@ -1,0 +1,126 @@
+import fs from 'node:fs'
+import { availableParallelism } from 'node:os'
+import { defineConfig, type ViteUserConfig } from 'vitest/config'
+import { BaseSequencer, parseCLI, type TestSpecification } from 'vitest/node'
+import { HANG_MS } from './test/support/eventually.ts'
+import { IS_LONG } from './test/support/long.ts'
+
+if (Number.parseInt(process.versions.node) < 26) {
+  throw new Error(`the tests need Node 26, not ${process.version}: run \`npm test -- [FILE]\``)
+}
+
+const E2E = 'test/e2e/**/*.test.ts'
+const LONG = 'test/**/*.long.test.ts'
+/** Tests that need a fresh process. */
+const ISOLATED = [
+  // These simulate days, so timers left by other tests would fire a million times.
+  'test/adapters/schedule/*.test.ts',
+  // This forces garbage collections, which are slow on a heap that other tests have filled.
+  'test/app/remote/fetch-backup.test.ts',
+]
+/** `npm run test:dgram` selects its test files explicitly. */
+const HAS_OTHER_ENGINE = process.env['CAIRN_DNS_ENGINE'] !== undefined
+const ROOT = new URL('.', import.meta.url).pathname
+const PROGRAM = new URL('test/support/built-program.ts', import.meta.url).pathname
+
+/** Tests run through Node's own type stripping: what would fail in production fails here. */
+const common = {
+  root: ROOT,
+  // No module is mocked: `vi.mock` would need each test file parsed once more.
+  experimental: { viteModuleRunner: false, nodeLoader: false },
+  // Timeouts are generous so that only hung tests hit them, even on a busy machine.
+  testTimeout: 3 * HANG_MS,
+  hookTimeout: 3 * HANG_MS,
+  expect: { poll: { timeout: HANG_MS, interval: 10 } },
+}
+
+const FILES = fs.globSync('test/**/*.test.ts', { cwd: ROOT })
+const isLongFile = (path: string): boolean => path.endsWith('.long.test.ts')
+
+/**
+ * Returns the files that run with all their cases. In the long suite, these include the files that
+ * import `long.ts`, of which `npm test` runs only a sample.
+ */
+function longFiles(): string[] {
+  if (!IS_LONG) return HAS_OTHER_ENGINE ? [] : namedLongFiles()
+  const isSampled = (path: string): boolean =>
+    / from '.*\/long\.ts'$/m.test(fs.readFileSync(ROOT + path, 'utf8'))
+  return FILES.filter((path) => isLongFile(path) || isSampled(path))
+}
+
+/** Returns the matches of each filter on the command line that matches only long files. */
+function namedLongFiles(): string[] {
+  const { filter } = parseCLI(['vitest', ...process.argv.slice(2)], { allowUnknownOptions: true })
+  return filter.flatMap((text) => {
+    const name = text.replace(/^\.\/|:\d+$/g, '')
+    const matches = FILES.filter((path) => (ROOT + path).includes(name))
+    return matches.every(isLongFile) ? matches : []
+  })
+}
+
+/** Small but slow test files. If started last, one of them would run alone at the end. */
+const SLOW = /\/sim\/.*\.test\.ts$/
+
+/** Starts slow files first. Without timings from an earlier run, Vitest orders files by size. */
+class SlowFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const { slow = [], others = [] } = Object.groupBy(await super.sort(files), ({ moduleId }) =>
+      SLOW.test(moduleId) ? 'slow' : 'others',
+    )
+    return [...slow, ...others]
+  }
+}
+
+const LONG_FILES = longFiles()
+const LONG_PROJECT = {
+  ...common,
+  name: 'long',
+  include: LONG_FILES,
+  env: { TESTS: 'long' },
+  testTimeout: 20 * HANG_MS,
+  hookTimeout: 20 * HANG_MS,
+  globalSetup: [PROGRAM],
+}
+const SHORT_PROJECTS = [
+  {
+    ...common,
+    name: 'unit',
+    include: ['test/**/*.test.ts'],
+    exclude: [E2E, LONG, ...ISOLATED, ...LONG_FILES],
+    // One process loads the program once, for all test files that it runs.
+    isolate: false,
+  },
+  { ...common, name: 'isolated', include: ISOLATED, exclude: LONG_FILES },
+  {
+    ...common,
+    name: 'e2e',
+    include: [E2E],
+    exclude: HAS_OTHER_ENGINE ? [] : [LONG, ...LONG_FILES],
+    // These tests do nearly all their work in child processes.
+    isolate: false,
+    globalSetup: [PROGRAM],
+  },
+]
+
+const config: ViteUserConfig = defineConfig({
+  test: {
+    globalSetup: [new URL('test/support/own-run.ts', import.meta.url).pathname],
+    // Server tests spend half their time waiting, so use more workers than cores.
+    maxWorkers: availableParallelism() + 4,
+    sequence: { sequencer: SlowFirst },
+    projects: [
+      ...(process.env['TESTS'] === 'long' ? [] : SHORT_PROJECTS),
+      ...(LONG_FILES.length === 0 ? [] : [LONG_PROJECT]),
+    ].map((test) => ({ test })),
+    coverage: {
+      include: ['src/**/*.ts'],
+      // Browsers run the console, and are not measured.
+      exclude: ['src/console/**', 'src/launcher/**'],
+      // Measures the servers and commands that tests start.
+      autoAttachSubprocess: true,
+      reporter: ['text-summary', 'html', 'json-summary'],
+      reportOnFailure: true,
+    },
+  },
+})
+export default config

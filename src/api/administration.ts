@@ -1,5 +1,3 @@
-/** Response types for accounts, permissions, namespaces, settings and backups. */
-
 export interface Me {
   /** The user's name, or null if not signed in. */
   readonly name: string | null
@@ -38,7 +36,6 @@ export interface VisibleNamespace {
   readonly isStrict: boolean
 }
 
-/** A user account in the response of `GET users`. Administrators only. */
 export interface User {
   readonly name: string
   /** The user's roles, which may include `admin`. */

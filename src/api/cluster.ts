@@ -1,4 +1,3 @@
-/** Response of `GET cluster`. Administrators only. */
 export interface ClusterResponse {
   /** The etcd leader, or null if there is no quorum and durable writes fail. */
   readonly leader: string | null

@@ -1,5 +1,3 @@
-/** Response types for configs. */
-
 export interface SyntaxCheckResponse {
   /** False if the content is too long to check or its type has no syntax rules. */
   readonly isChecked: boolean

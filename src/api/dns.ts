@@ -128,7 +128,6 @@ export interface ExplainedInstance {
   readonly copiedFrom?: string | undefined
 }
 
-/** Response of `GET dns/zones`: the zones loaded from zone files. Administrators only. */
 export interface ZonesResponse {
   readonly zones: readonly {
     readonly zone: string
@@ -144,7 +143,6 @@ export interface ZonesResponse {
   }[]
 }
 
-/** Response of `GET dns/forwarding`. Administrators only. */
 export interface ForwardingResponse {
   /** The forwarding routes. The longest matching suffix selects the upstream servers. */
   readonly routes: readonly { readonly suffix: string; readonly servers: readonly string[] }[]

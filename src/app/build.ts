@@ -1,5 +1,5 @@
-import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { readTextOrEmpty } from './read-text.ts'
 
 export interface Build {
   readonly version: string
@@ -21,27 +21,18 @@ const ABBREVIATED_LENGTH = 8
  */
 export function readGitCommit(root: string): string | undefined {
   // In a linked worktree, `.git` is a file that names the Git directory.
-  const link = /^gitdir: (.+)/.exec(readText(join(root, '.git')))?.[1]
+  const link = /^gitdir: (.+)/.exec(readTextOrEmpty(join(root, '.git')))?.[1]
   const gitDir = resolve(root, link ?? '.git')
-  const head = readText(join(gitDir, 'HEAD'))
+  const head = readTextOrEmpty(join(gitDir, 'HEAD'))
   const ref = /^ref: (.+)/.exec(head)?.[1]
   const hash = ref === undefined ? head : readRef(gitDir, ref)
   return HASH.test(hash) ? hash.slice(0, ABBREVIATED_LENGTH) : undefined
 }
 
 function readRef(gitDir: string, ref: string): string {
-  const commonDir = resolve(gitDir, readText(join(gitDir, 'commondir')))
-  const loose = readText(join(commonDir, ref))
+  const commonDir = resolve(gitDir, readTextOrEmpty(join(gitDir, 'commondir')))
+  const loose = readTextOrEmpty(join(commonDir, ref))
   if (loose !== '') return loose
-  const packed = readText(join(commonDir, 'packed-refs')).split('\n')
+  const packed = readTextOrEmpty(join(commonDir, 'packed-refs')).split('\n')
   return packed.find((line) => line.endsWith(` ${ref}`))?.split(' ')[0] ?? ''
-}
-
-/** Returns a file's trimmed content, or '' if it cannot be read. */
-function readText(path: string): string {
-  try {
-    return readFileSync(path, 'utf8').trim()
-  } catch {
-    return ''
-  }
 }

@@ -1,5 +1,5 @@
-import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { readTextOrEmpty } from './read-text.ts'
 
 /**
  * Returns the lowest memory limit of the process's cgroup and its parents in bytes, or Infinity if
@@ -7,7 +7,7 @@ import { join } from 'node:path'
  * is the directory that contains `proc` and `sys`.
  */
 export function readCgroupLimit(root = '/'): number {
-  const lines = readOrEmpty(join(root, 'proc/self/cgroup'))
+  const lines = readTextOrEmpty(join(root, 'proc/self/cgroup'))
   const v1 = /^\d+:(?:\w+,)*memory(?:,\w+)*:(.*)$/m.exec(lines)?.[1]
   const [mount, files, path = ''] =
     v1 === undefined
@@ -19,17 +19,9 @@ export function readCgroupLimit(root = '/'): number {
   for (let depth = 0; depth <= names.length; depth++) {
     for (const file of files) {
       // The text `max` and a missing file both mean that there is no limit.
-      const bytes = Number(readOrEmpty(join(root, mount, ...names.slice(0, depth), file)))
+      const bytes = Number(readTextOrEmpty(join(root, mount, ...names.slice(0, depth), file)))
       if (bytes > 0) limit = Math.min(limit, bytes)
     }
   }
   return limit
-}
-
-function readOrEmpty(path: string): string {
-  try {
-    return readFileSync(path, 'utf8')
-  } catch {
-    return ''
-  }
 }

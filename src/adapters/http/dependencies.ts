@@ -140,16 +140,6 @@ export interface ZoneInfo extends ZoneState {
   readonly mistakes: readonly string[]
 }
 
-/** The server's automatic backups and their schedule. */
-export interface BackupList extends Omit<BackupsResponse, 'backups'> {
-  /** The stored backups, newest first. */
-  readonly backups: readonly {
-    readonly name: string
-    readonly at: Date
-    readonly bytes: number
-  }[]
-}
-
 interface DnsLocation {
   /** The DNS zone that contains the service names, without a trailing dot. */
   readonly zone: string
@@ -287,7 +277,7 @@ export interface HttpDeps extends Pick<Engine, UseCase>, Omit<Views, 'notifier' 
   readConsole(): Promise<ReadonlyMap<string, Uint8Array>>
   /** Streams a new backup. Throws `overloaded` while another backup is being sent. */
   backup(grant: Grant<AdminAction>): Readable
-  backups(grant: Grant<AdminAction>, limit: number): Promise<BackupList>
+  backups(grant: Grant<AdminAction>, limit: number): Promise<BackupsResponse>
   /** Streams one of the stored backups by name. */
   storedBackup(grant: Grant<AdminAction>, name: string): Promise<Readable>
   /**

@@ -1,4 +1,5 @@
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
+import { readdirSync, readlinkSync } from 'node:fs'
+import { readTextOrEmpty } from '../read-text.ts'
 
 /** The state codes in `/proc/net/*` of a listening TCP socket and a bound UDP socket. */
 const STATES = { tcp: '0A', udp: '07' } as const
@@ -32,23 +33,12 @@ export function findPortOwner(port: number, protocol: 'tcp' | 'udp'): string | u
  */
 function findSocketInodes(file: string, state: string, port: number): readonly string[] {
   const portSuffix = `:${port.toString(16).toUpperCase().padStart(4, '0')}`
-  return readText(file)
+  return readTextOrEmpty(file)
     .split('\n')
     .map((line) => line.trim().split(/ +/))
     .filter((columns) => columns[1]?.endsWith(portSuffix) === true && columns[3] === state)
     .filter((columns) => !RESOLVED_SOCKET.test(columns[1] ?? ''))
     .flatMap((columns) => columns[9] ?? [])
-}
-
-/**
- * Reads a file, or returns '' on error. For example, `/proc/net/tcp6` does not exist without IPv6.
- */
-function readText(file: string): string {
-  try {
-    return readFileSync(file, 'utf8')
-  } catch {
-    return ''
-  }
 }
 
 function ownsSocket(pid: string, inodes: ReadonlySet<string>): boolean {
@@ -83,8 +73,8 @@ function readTarget(link: string): string {
 const NODE_THREAD_NAME = 'MainThread'
 
 function processName(pid: string): string {
-  const name = readText(`/proc/${pid}/comm`).trim()
+  const name = readTextOrEmpty(`/proc/${pid}/comm`)
   if (!name.endsWith(NODE_THREAD_NAME)) return name
-  const [program = ''] = readText(`/proc/${pid}/cmdline`).split('\0')
+  const [program = ''] = readTextOrEmpty(`/proc/${pid}/cmdline`).split('\0')
   return program.split('/').at(-1) || name
 }

@@ -7,7 +7,7 @@ import {
   openBackup,
   type BackupDirectory,
 } from '../../adapters/backup/backup-directory.ts'
-import type { BackupList } from '../../adapters/http/dependencies.ts'
+import type { BackupsResponse } from '../../api/administration.ts'
 import { streamBackup } from '../../adapters/backup/stream-backup.ts'
 import { scheduleDaily, lastDue } from '../../adapters/schedule/daily.ts'
 import type { Log } from '../../adapters/telemetry/log.ts'
@@ -75,11 +75,13 @@ export class BackupManager {
   }
 
   /** Lists the automatic backups in the backup directory. */
-  async list(limit: number): Promise<BackupList> {
+  async list(limit: number): Promise<BackupsResponse> {
     const { path: folder, keep } = this.#directory
     const { time } = this.#settings.backup
     const dailyAt = time === 'off' ? null : formatTimeOfDay(time)
-    return { folder, keep, dailyAt, ...(await listBackups(folder, limit)) }
+    const stored = await listBackups(folder, limit)
+    const backups = stored.backups.map((backup) => ({ ...backup, at: backup.at.toJSON() }))
+    return { folder, keep, dailyAt, ...stored, backups }
   }
 
   /** Opens a stored backup for reading. */

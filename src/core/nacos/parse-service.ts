@@ -1,4 +1,4 @@
-import { CairnError } from '../../kernel/errors.ts'
+import { invalid } from '../../kernel/errors.ts'
 import {
   parseClusterName,
   parseGroupName,
@@ -186,8 +186,4 @@ export function clampServicePage(
   pageSize: number,
 ): Pick<ServicePageQuery, 'pageNo' | 'pageSize'> {
   return { pageNo: Math.max(pageNo, 1), pageSize: Math.min(Math.max(pageSize, 0), PAGE_MAX) }
-}
-
-function invalid(text: string): CairnError {
-  return new CairnError('invalid_argument', text)
 }

@@ -1,4 +1,3 @@
-import type { BackupsResponse } from '../../../api/administration.ts'
 import { optionalParam } from '../../../core/nacos/params.ts'
 import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
@@ -28,11 +27,7 @@ export function backupEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
     route: 'GET /backups',
     parse: ({ params }) => parseListLimit(params),
     access: admin,
-    async handle(limit, grant) {
-      const stored = await deps.backups(grant, limit)
-      const backups = stored.backups.map((backup) => ({ ...backup, at: backup.at.toJSON() }))
-      return jsonReply({ ...stored, backups } satisfies BackupsResponse)
-    },
+    handle: async (limit, grant) => jsonReply(await deps.backups(grant, limit)),
   })
   return [read, list]
 }

@@ -11,11 +11,11 @@ import { parseGroupName, parseNamespaceId } from '../../../core/registry/ids.ts'
 import { METADATA_BYTES_MAX, METADATA_KEYS_MAX } from '../../../core/registry/records.ts'
 import { serviceId, type ServiceRef } from '../../../core/registry/state.ts'
 import { formatAddress } from '../../../kernel/address.ts'
-import { CairnError } from '../../../kernel/errors.ts'
 import type { JsonObject } from '../../../kernel/json.ts'
 import { parseToml, type SettingsError, type TomlFile } from '../../settings/toml.ts'
 import { FILE_OPTIONS, readOptionFile } from '../services/check-spec.ts'
 import { findFiles, readText } from './find-files.ts'
+import { tryParse } from '../../../kernel/try-parse.ts'
 
 /** A service as a file declares it. */
 export interface FileService {
@@ -103,7 +103,7 @@ class ServiceFile {
       const json = isTable(value) ? await this.#resolve(path, value) : undefined
       const { definition, errors } = parseDefinition(json ?? value, LIMITS)
       for (const error of errors) this.#fail([...path, ...error.path], error.message)
-      const ref = attempt(() => serviceRefOf(namespace, group, name))
+      const ref = tryParse(() => serviceRefOf(namespace, group, name))
       if (ref === undefined || TYPOGRAPHIC_QUOTE.test(name)) {
         this.#fail(path, 'not a valid service name')
         continue
@@ -117,7 +117,7 @@ class ServiceFile {
 
   #scope(key: string, parse: (text: string) => string, punctuation: string): string {
     const { [key]: value = '' } = this.#toml.tables
-    const name = typeof value === 'string' ? attempt(() => parse(value)) : undefined
+    const name = typeof value === 'string' ? tryParse(() => parse(value)) : undefined
     if (name === undefined) {
       this.#fail([key], `expected a string of letters, digits and characters from ${punctuation}`)
     }
@@ -195,12 +195,3 @@ class ServiceFile {
 }
 
 const TYPOGRAPHIC_QUOTE = /[\u2018-\u201F]/
-
-function attempt<T>(parse: () => T): T | undefined {
-  try {
-    return parse()
-  } catch (error) {
-    if (error instanceof CairnError) return undefined
-    throw error
-  }
-}

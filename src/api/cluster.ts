@@ -55,7 +55,6 @@ export interface PeerLivenessJson {
   readonly silentMs: number
 }
 
-/** Response of `GET cluster/shared-settings`. Requires the operator key. */
 export interface SharedSettingsResponse {
   /** The member's shared settings and zone files, in a format that only Cairn reads. */
   readonly packed: string

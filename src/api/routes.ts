@@ -68,6 +68,7 @@ export interface ApiResponses {
   'PUT /namespace/strict': { namespace: string; strict: boolean }
   'GET /backups': admin.BackupsResponse
   'GET /cluster': cluster.ClusterResponse
+  'GET /cluster/shared-settings': cluster.SharedSettingsResponse
   'GET /bridges/subscribers': readonly bridges.BridgeSubscribersJson[]
   'GET /bridges': readonly bridges.BridgeJson[]
   'GET /webhooks': webhooks.WebhooksResponse

@@ -208,7 +208,15 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/app/run.ts': app(''),
   'src/packaging/': { imports: ['src/app/', 'src/adapters/bundler/', 'package.json', KERNEL] },
   'src/console/': {
-    imports: ['src/kernel/address.ts'],
+    imports: [
+      'src/kernel/address.ts',
+      // The tables from which pages take their options and texts.
+      'src/core/registry/check-failures.ts',
+      'src/core/registry/checkers/check-options.ts',
+      'src/core/registry/checkers/check-types.ts',
+      'src/core/registry/policy-keys.ts',
+      'src/core/registry/routing.ts',
+    ],
     types: [API, 'src/core/auth/denial-reason.ts'],
   },
   'src/main.ts': { imports: ['src/app/'] },

@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from 'vitest'
 import { setLanguage } from '../../src/console/i18n.ts'
 import { describeCheckError } from '../../src/console/components/check-error-texts.ts'
-import { DATABASE_ERRORS, describeFailure } from '../../src/core/registry/check-failures.ts'
+import { DATABASE_ERRORS, FAILURE_TEXTS } from '../../src/core/registry/check-failures.ts'
 
 afterEach(() => setLanguage('en'))
 
@@ -18,12 +18,9 @@ test('health check errors are described in words, and unknown codes are shown un
   expect(describeCheckError('refused')).toBe('连接被拒绝')
 })
 
-test.each(DATABASE_ERRORS)(
-  'the console and the commands explain "%s" alike',
-  (meaning, ...codes) => {
-    for (const code of codes) {
-      expect(describeCheckError(code).split(': ')[1]).toBe(meaning)
-      expect(describeFailure(code)?.split(': ')[1]).toBe(meaning)
-    }
-  },
-)
+test('every cause of a failure has a Chinese text', () => {
+  setLanguage('zh')
+  const codes = Object.values(DATABASE_ERRORS).flatMap((list) => list.split(' '))
+  const texts = [...Object.keys(FAILURE_TEXTS), ...codes].map(describeCheckError)
+  expect(texts.filter((text) => !/\p{Script=Han}/u.test(text))).toEqual([])
+})

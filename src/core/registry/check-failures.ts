@@ -1,40 +1,40 @@
 // The causes of failed health checks. The list is fixed, so that no text from a checked instance
-// reaches users. The console has its own texts in `check-error-texts.ts`.
+// reaches users. The console translates the texts in `check-error-texts.ts`.
 
-const FAILURE_TEXTS: ReadonlyMap<string, string> = new Map([
-  ['refused', 'connection refused'],
-  ['reset', 'connection reset'],
-  ['timeout', 'timed out'],
-  ['unreachable', 'host unreachable'],
-  ['no_answer', 'no response'],
-  ['no_http', 'invalid HTTP response'],
-  ['too_long', 'response too large'],
-  ['read_only', 'database is read-only'],
-  ['unknown_name', 'host name not resolved'],
-  ['protocol', 'invalid response'],
-  ['tls_handshake', 'TLS handshake failed'],
-  ['tls_unavailable', 'server does not offer TLS'],
-  ['certificate_untrusted', 'certificate not trusted'],
-  ['certificate_expired', 'certificate expired'],
-  ['certificate_name', 'certificate name mismatch'],
-  ['not_serving', 'gRPC service not serving'],
-  ['authentication', 'authentication failed'],
-  ['cleartext_password', 'cleartext password requested without TLS'],
-  ['no_permission', 'command not permitted'],
-  ['loading', 'database is loading'],
-  ['replica_disconnected', 'replica not connected to its primary'],
-  ['no_quorum', 'database node has no quorum'],
-  ['no_leader_lock', 'primary without the Patroni leader lock'],
-  ['not_running', 'Patroni reports that PostgreSQL is not running'],
-  ['no_load_balance', 'replica has the Patroni tag noloadbalance'],
-  ['replica_lagging', 'replica lags by more than max_lag'],
-  ['too_many_connections', 'no free connection'],
-  ['login_method', 'login plugin not supported'],
-  ['pooler_login', 'connection pooler rejected the login'],
-  ['pooler_full', 'connection pooler has no free connection'],
-  ['pooler_no_server', 'connection pooler cannot reach the database'],
-  ['redis_error', 'Redis error'],
-])
+export const FAILURE_TEXTS = {
+  refused: 'connection refused',
+  reset: 'connection reset',
+  timeout: 'timed out',
+  unreachable: 'host unreachable',
+  no_answer: 'no response',
+  no_http: 'invalid HTTP response',
+  too_long: 'response too large',
+  read_only: 'database is read-only',
+  unknown_name: 'host name not resolved',
+  protocol: 'invalid response',
+  tls_handshake: 'TLS handshake failed',
+  tls_unavailable: 'server does not offer TLS',
+  certificate_untrusted: 'certificate not trusted',
+  certificate_expired: 'certificate expired',
+  certificate_name: 'certificate name mismatch',
+  not_serving: 'gRPC service not serving',
+  authentication: 'authentication failed',
+  cleartext_password: 'cleartext password requested without TLS',
+  no_permission: 'command not permitted',
+  loading: 'database is loading',
+  replica_disconnected: 'replica not connected to its primary',
+  no_quorum: 'database node has no quorum',
+  no_leader_lock: 'primary without the Patroni leader lock',
+  not_running: 'Patroni reports that PostgreSQL is not running',
+  no_load_balance: 'replica has the Patroni tag noloadbalance',
+  replica_lagging: 'replica lags by more than max_lag',
+  too_many_connections: 'no free connection',
+  login_method: 'login plugin not supported',
+  pooler_login: 'connection pooler rejected the login',
+  pooler_full: 'connection pooler has no free connection',
+  pooler_no_server: 'connection pooler cannot reach the database',
+  redis_error: 'Redis error',
+} as const
 
 /** Causes that include a numeric status or an SQLSTATE, with the text that precedes the number. */
 const NUMBERED_FAILURES: readonly (readonly [pattern: RegExp, label: string])[] = [
@@ -45,32 +45,31 @@ const NUMBERED_FAILURES: readonly (readonly [pattern: RegExp, label: string])[] 
 ]
 
 /** The meanings of the database errors that checks commonly meet, each with its codes. */
-export const DATABASE_ERRORS: readonly (readonly [meaning: string, ...codes: string[]])[] = [
-  ['wrong user or password', 'postgres_28P01', 'mysql_1045', 'mysql_1698'],
-  ['login not allowed for this user or host', 'postgres_28000', 'mysql_1130'],
-  ['database does not exist', 'postgres_3D000', 'mysql_1049'],
-  ['permission denied', 'postgres_42501', 'mysql_1044', 'mysql_1142', 'mysql_1227'],
-  ['no free connection', 'postgres_53300', 'mysql_1040', 'mysql_1135', 'mysql_1203'],
-  ['account has reached a resource limit', 'mysql_1226'],
-  [
-    'starting, stopping or recovering',
-    'postgres_57P01',
-    'postgres_57P02',
-    'postgres_57P03',
-    'mysql_1053',
-  ],
-  ['out of memory', 'postgres_53200', 'mysql_1041'],
-  ['protocol violation or error of a pooler', 'postgres_08P01'],
-  ['node not ready for queries', 'mysql_1047'],
-  ['syntax error in the query', 'mysql_1064'],
-  ['table does not exist', 'mysql_1146'],
-  ['blocked after too many errors', 'mysql_1129', 'mysql_3955', 'mysql_4150'],
-  ['login plugin not supported', 'mysql_1251', 'mysql_1524'],
-  ['password expired', 'mysql_1820', 'mysql_1862'],
-  ['server is in offline mode', 'mysql_3032'],
-  ['account locked', 'mysql_3118', 'mysql_4151'],
-  ['server requires TLS', 'mysql_3159'],
-]
+export const DATABASE_ERRORS = {
+  'wrong user or password': 'postgres_28P01 mysql_1045 mysql_1698',
+  'login not allowed for this user or host': 'postgres_28000 mysql_1130',
+  'database does not exist': 'postgres_3D000 mysql_1049',
+  'permission denied': 'postgres_42501 mysql_1044 mysql_1142 mysql_1227',
+  'no free connection': 'postgres_53300 mysql_1040 mysql_1135 mysql_1203',
+  'account has reached a resource limit': 'mysql_1226',
+  'starting, stopping or recovering': 'postgres_57P01 postgres_57P02 postgres_57P03 mysql_1053',
+  'out of memory': 'postgres_53200 mysql_1041',
+  'protocol violation or error of a pooler': 'postgres_08P01',
+  'node not ready for queries': 'mysql_1047',
+  'syntax error in the query': 'mysql_1064',
+  'table does not exist': 'mysql_1146',
+  'blocked after too many errors': 'mysql_1129 mysql_3955 mysql_4150',
+  'login plugin not supported': 'mysql_1251 mysql_1524',
+  'password expired': 'mysql_1820 mysql_1862',
+  'server is in offline mode': 'mysql_3032',
+  'account locked': 'mysql_3118 mysql_4151',
+  'server requires TLS': 'mysql_3159',
+} as const
+
+/** Returns the meaning of a code in `DATABASE_ERRORS`, or undefined if the code is not listed. */
+export function meaningOf(code: string): string | undefined {
+  return Object.entries(DATABASE_ERRORS).find(([, codes]) => codes.split(' ').includes(code))?.[0]
+}
 
 /** Describes a cause, such as `HTTP 503` for `status_503`. Returns undefined if it is unknown. */
 export function describeFailure(code: string | undefined): string | undefined {
@@ -78,10 +77,10 @@ export function describeFailure(code: string | undefined): string | undefined {
   for (const [pattern, label] of NUMBERED_FAILURES) {
     const number = pattern.exec(code)?.[1]
     if (number === undefined) continue
-    const meaning = DATABASE_ERRORS.find((row) => row.includes(code))?.[0]
+    const meaning = meaningOf(code)
     return `${label} ${number.toUpperCase()}${meaning === undefined ? '' : `: ${meaning}`}`
   }
-  return FAILURE_TEXTS.get(code)
+  return Object.entries(FAILURE_TEXTS).find(([known]) => known === code)?.[1]
 }
 
 /** Returns the value if it is the code of a known cause, and otherwise undefined. */

@@ -1,5 +1,5 @@
 /** The length of each unit in ms, with its names. Months and years have no fixed length. */
-const UNIT_NAMES: readonly (readonly [ms: number, names: string])[] = [
+export const UNIT_NAMES: readonly (readonly [ms: number, names: string])[] = [
   [1, 'ms msec msecs millis millisecond milliseconds'],
   [1_000, 's sec secs second seconds'],
   [60_000, 'm min mins minute minutes'],

@@ -1,25 +1,42 @@
 import { expect, test } from 'vitest'
 import {
-  optionsOf,
+  fieldsOf,
   toCheck,
   toCheckForm,
-  toCheckType,
 } from '../../src/console/pages/service-detail/check-form.ts'
 import {
   suggestSelectors,
   toRoutingForm,
   withRouting,
 } from '../../src/console/pages/service-detail/routing-form.ts'
+import { checkToJson, parseCheck } from '../../src/core/registry/checkers/check-json.ts'
 import {
-  CHECK_OPTIONS,
-  checkToJson,
-  parseCheck,
-} from '../../src/core/registry/checkers/check-json.ts'
+  CHECK_TYPES,
+  isCheckerType,
+  optionsOf,
+} from '../../src/core/registry/checkers/check-types.ts'
 
 const CA = '-----BEGIN CERTIFICATE-----\nMAMCAQE=\n-----END CERTIFICATE-----\n'
 
-test.each(Object.entries(CHECK_OPTIONS))('the form has every option of %s', (type, options) => {
-  expect(optionsOf(toCheckType(type.toLowerCase())).toSorted()).toEqual(options.toSorted())
+test.each(Object.keys(CHECK_TYPES).filter(isCheckerType))(
+  'the form has every option of %s',
+  (type) => {
+    expect(fieldsOf(type.toLowerCase()).toSorted()).toEqual(optionsOf(type).toSorted())
+  },
+)
+
+test.each([
+  { type: 'of_a_newer_server', interval: '5s', depth: 3 },
+  { type: 'tcp', interval: '5s', depth: 3 },
+])('the form keeps what it does not know: $type', (stored) => {
+  const form = toCheckForm(stored)
+  expect(toCheck(form, stored)).toEqual(stored)
+  expect(toCheck({ ...form, type: 'none' }, stored)).toEqual({ type: 'none' })
+})
+
+test('an emptied field removes a stored option', () => {
+  const stored = { type: 'tcp', interval: '5s' }
+  expect(toCheck({ type: 'tcp', interval: '' }, stored)).toStrictEqual({ type: 'tcp' })
 })
 
 test.each([

@@ -1,6 +1,6 @@
 import { connect, type IncomingHttpHeaders } from 'node:http2'
 import { PASSED } from '../../core/health/check.ts'
-import type { GrpcChecker } from '../../core/registry/checkers/checker.ts'
+import type { Checker } from '../../core/registry/checkers/checker.ts'
 import type { ProbeAttempt } from '../../engine/ports.ts'
 import { ProbeConnection } from './connection.ts'
 import type { Endpoint, ResultCallback } from './endpoint.ts'
@@ -17,7 +17,7 @@ const SERVING = 1
 /** Calls `grpc.health.v1.Health/Check` on a new connection. Only SERVING passes. */
 export function probeGrpc(
   endpoint: Endpoint,
-  checker: GrpcChecker,
+  checker: Checker<'GRPC'>,
   onResult: ResultCallback,
 ): ProbeAttempt {
   const connection = new ProbeConnection(endpoint, onResult)
@@ -30,7 +30,7 @@ export function probeGrpc(
 function callCheck(
   connection: ProbeConnection,
   origin: string,
-  { service, authority }: GrpcChecker,
+  { service, authority }: Checker<'GRPC'>,
 ): void {
   const session = connect(origin, {
     createConnection: () => connection.createStream(RESPONSE_BYTES_MAX),

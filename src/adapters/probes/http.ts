@@ -1,9 +1,5 @@
 import { PASSED } from '../../core/health/check.ts'
-import {
-  isExpectedStatus,
-  type HttpChecker,
-  type HttpsChecker,
-} from '../../core/registry/checkers/checker.ts'
+import { isExpectedStatus, type Checker } from '../../core/registry/checkers/checker.ts'
 import type { ProbeAttempt } from '../../engine/ports.ts'
 import { ProbeConnection } from './connection.ts'
 import type { Endpoint, ResultCallback } from './endpoint.ts'
@@ -16,7 +12,7 @@ import { exchangeHttp, hostHeader } from './http-exchange.ts'
  */
 export function probeHttp(
   endpoint: Endpoint,
-  checker: HttpChecker | HttpsChecker,
+  checker: Checker<'HTTP' | 'HTTPS'>,
   onResult: ResultCallback,
 ): ProbeAttempt {
   const connection = new ProbeConnection(endpoint, onResult)
@@ -40,7 +36,7 @@ export function probeHttp(
 }
 
 /** Returns the host of a configured `Host` header, without the port. */
-function hostHeaderName({ headers }: HttpsChecker): string | undefined {
+function hostHeaderName({ headers }: Checker<'HTTPS'>): string | undefined {
   const value = headers.findLast(([name]) => name.toLowerCase() === 'host')?.[1]
   const name = value === undefined ? undefined : URL.parse(`https://${value}`)?.hostname
   return name?.replaceAll(/^\[|\]$/g, '')

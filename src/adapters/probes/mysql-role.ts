@@ -1,5 +1,5 @@
 import { NO_QUORUM, PASSED, type ProbeResult } from '../../core/health/check.ts'
-import type { MysqlChecker } from '../../core/registry/checkers/checker.ts'
+import type { Checker } from '../../core/registry/checkers/checker.ts'
 import type { ProbeConnection } from './connection.ts'
 import { parseGtidPosition, parseGtidSet, singleStream } from './log-positions.ts'
 
@@ -40,7 +40,7 @@ export type Row = Readonly<Record<string, string>>
 
 export interface MysqlSession {
   readonly connection: Pick<ProbeConnection, 'record' | 'settle'>
-  readonly checker: MysqlChecker
+  readonly checker: Checker<'MYSQL'>
   query(sql: string): Promise<readonly Row[]>
   /** Returns undefined if the account may not run the query, or the server does not support it. */
   queryIfAllowed(sql: string): Promise<readonly Row[] | undefined>

@@ -1,7 +1,7 @@
 import { Socket } from 'node:net'
 import { createConnection, type Connection, type SslOptions } from 'mysql2'
 import { PASSED, type ProbeResult } from '../../core/health/check.ts'
-import type { MysqlChecker } from '../../core/registry/checkers/checker.ts'
+import type { Checker } from '../../core/registry/checkers/checker.ts'
 import type { ProbeAttempt } from '../../engine/ports.ts'
 import { asObject, asString, isObject } from '../../kernel/json.ts'
 import { ProbeConnection } from './connection.ts'
@@ -69,9 +69,9 @@ const ANY_TLS: SslOptions = {
  */
 export function probeMysql(
   endpoint: Endpoint,
-  checker: MysqlChecker,
-  needsRole: boolean,
+  checker: Checker<'MYSQL'>,
   onResult: ResultCallback,
+  needsRole: boolean,
 ): ProbeAttempt {
   const connection = new ProbeConnection(endpoint, onResult)
   const { socket } = connection
@@ -113,7 +113,7 @@ export function probeMysql(
  */
 function logIn(
   stream: Socket,
-  { user, password }: MysqlChecker,
+  { user, password }: Checker<'MYSQL'>,
   isTls: boolean,
   onUnsupported: () => void,
 ): Connection {

@@ -1,5 +1,6 @@
 import { isIP } from 'node:net'
 import { checkTimeoutMs, type HealthCheck, type ProbeResult } from '../../core/health/check.ts'
+import { checkTypeOf } from '../../core/registry/checkers/check-types.ts'
 import type { ProbeAttempt, EngineClock, Prober } from '../../engine/ports.ts'
 import { HostResolver } from '../resolver/host-resolver.ts'
 import { ProbeEgressPolicy, type ProbeEgressSettings } from './egress-policy.ts'
@@ -43,7 +44,7 @@ export class NetworkProber implements Prober {
   }
 
   #threadFor(type: HealthCheck['checker']['type']): ProbeThread {
-    return type === 'HTTPS' || type === 'GRPC' ? this.#webThread : this.#databaseThread
+    return checkTypeOf(type).readsRole === true ? this.#databaseThread : this.#webThread
   }
 
   /** Resolves a host name for every check. Resolution counts towards the check's timeout. */

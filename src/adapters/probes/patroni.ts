@@ -1,5 +1,5 @@
 import { PASSED, type ProbeResult } from '../../core/health/check.ts'
-import type { PatroniChecker } from '../../core/registry/checkers/checker.ts'
+import type { Checker } from '../../core/registry/checkers/checker.ts'
 import type { ProbeAttempt } from '../../engine/ports.ts'
 import { asObject, parseJson, type JsonObject } from '../../kernel/json.ts'
 import { ProbeConnection, type Findings } from './connection.ts'
@@ -18,7 +18,7 @@ const REPLICA_ROLES: ReadonlySet<unknown> = new Set(['replica', 'standby_leader'
  */
 export function probePatroni(
   endpoint: Endpoint,
-  checker: PatroniChecker,
+  checker: Checker<'PATRONI'>,
   onResult: ResultCallback,
 ): ProbeAttempt {
   const connection = new ProbeConnection(endpoint, onResult)

@@ -1,6 +1,6 @@
 import { DatabaseError, type Client } from 'pg'
 import { PASSED, type ProbeResult } from '../../core/health/check.ts'
-import type { PostgresChecker } from '../../core/registry/checkers/checker.ts'
+import type { Checker } from '../../core/registry/checkers/checker.ts'
 import type { ProbeConnection } from './connection.ts'
 import type { DeniedQueries } from './denied-queries.ts'
 import { parseLsn, replayPosition, singleStream } from './log-positions.ts'
@@ -28,7 +28,7 @@ const DENIED = /^(?:42...|0A000|55000)$/
 export interface PostgresSession {
   readonly client: Client
   readonly connection: ProbeConnection
-  readonly checker: PostgresChecker
+  readonly checker: Checker<'POSTGRES'>
   readonly denied: DeniedQueries
 }
 

@@ -1,6 +1,6 @@
 import { Client, DatabaseError, type ClientConfig } from 'pg'
 import { PASSED, type ProbeResult } from '../../core/health/check.ts'
-import type { PostgresChecker } from '../../core/registry/checkers/checker.ts'
+import type { Checker } from '../../core/registry/checkers/checker.ts'
 import type { ProbeAttempt } from '../../engine/ports.ts'
 import { ProbeConnection } from './connection.ts'
 import { DeniedQueries } from './denied-queries.ts'
@@ -31,7 +31,7 @@ const POOLER_ERRORS: readonly (readonly [message: RegExp, error: string])[] = [
 
 interface PostgresCheck {
   readonly endpoint: Endpoint
-  readonly checker: PostgresChecker
+  readonly checker: Checker<'POSTGRES'>
   readonly needsRole: boolean
   /** Called before the result is reported, if `pg_hba.conf` rejects a connection with TLS. */
   readonly onTlsRejected?: () => void
@@ -44,9 +44,9 @@ interface PostgresCheck {
  */
 export function probePostgres(
   endpoint: Endpoint,
-  checker: PostgresChecker,
-  needsRole: boolean,
+  checker: Checker<'POSTGRES'>,
   onResult: ResultCallback,
+  needsRole: boolean,
 ): ProbeAttempt {
   let isTlsRejected = false
   const onTlsRejected = (): void => void (isTlsRejected = true)
@@ -109,7 +109,7 @@ function logIn(connection: ProbeConnection, check: PostgresCheck, isEncrypted: b
  * Creates a client on the open connection. `pg` takes missing settings from `PG*` variables, which
  * the worker thread does not have, and reads `~/.pgpass` unless the password is a function.
  */
-function createClient(connection: ProbeConnection, checker: PostgresChecker): Client {
+function createClient(connection: ProbeConnection, checker: Checker<'POSTGRES'>): Client {
   const stream = connection.createStream(RESPONSE_BYTES_MAX)
   const socketMethods = {
     setNoDelay: () => stream,
@@ -151,7 +151,8 @@ function restrictAuthentication(
 }
 
 /** Converts an error to a check result. Only the SQLSTATE is reported, never the message. */
-function errorResult(error: unknown, { user, password, database }: PostgresChecker): ProbeResult {
+function errorResult(error: unknown, checker: Checker<'POSTGRES'>): ProbeResult {
+  const { user, password, database } = checker
   if (!(error instanceof DatabaseError)) {
     const isScram = error instanceof Error && error.message.startsWith('SASL')
     return { outcome: 'failed', error: isScram ? 'authentication' : 'protocol' }

@@ -1,5 +1,5 @@
 import { PASSED, type ProbeResult } from '../../core/health/check.ts'
-import type { RedisChecker } from '../../core/registry/checkers/checker.ts'
+import type { Checker } from '../../core/registry/checkers/checker.ts'
 import type { ProbeAttempt } from '../../engine/ports.ts'
 import { ProbeConnection } from './connection.ts'
 import { DeniedQueries } from './denied-queries.ts'
@@ -25,7 +25,7 @@ const ERRORS: readonly (readonly [RegExp, ProbeResult])[] = [
 
 interface RedisCheck {
   readonly connection: ProbeConnection
-  readonly checker: RedisChecker
+  readonly checker: Checker<'REDIS'>
   readonly needsRole: boolean
 }
 
@@ -36,9 +36,9 @@ interface RedisCheck {
  */
 export function probeRedis(
   endpoint: Endpoint,
-  checker: RedisChecker,
-  needsRole: boolean,
+  checker: Checker<'REDIS'>,
   onResult: ResultCallback,
+  needsRole: boolean,
 ): ProbeAttempt {
   const { user, password } = checker
   const login = user === '' ? ['AUTH', password] : ['AUTH', user, password]

@@ -4,9 +4,12 @@ import type { Checker } from '../../core/registry/checkers/checker.ts'
 import type { ProbeAttempt } from '../../engine/ports.ts'
 import type { Endpoint, ResultCallback } from './endpoint.ts'
 
+/** The types of checks that run in a worker. */
+type ThreadType = Exclude<Checker['type'], 'NONE' | 'TCP' | 'HTTP'>
+
 export interface ThreadCheck {
   readonly endpoint: Endpoint
-  readonly checker: Checker<'HTTPS' | 'GRPC' | 'MYSQL' | 'POSTGRES' | 'REDIS' | 'PATRONI'>
+  readonly checker: Checker<ThreadType>
   readonly needsRole: boolean
 }
 
@@ -19,7 +22,7 @@ export interface ProbeRequest extends ThreadCheck {
 /** A request to load the code for a type of check. The response only signals completion. */
 export interface LoadRequest {
   readonly id: number
-  readonly load: ThreadCheck['checker']['type']
+  readonly load: ThreadType
 }
 
 export interface ProbeResponse {
@@ -44,50 +47,41 @@ function lazy<Module>(load: () => Promise<Module>): () => Promise<Module> {
   return () => (loaded ??= load())
 }
 
-const MODULES = {
-  HTTPS: lazy(() => import('./http.ts')),
-  GRPC: lazy(() => import('./grpc.ts')),
-  MYSQL: lazy(() => import('./mysql.ts')),
-  POSTGRES: lazy(() => import('./postgres.ts')),
-  REDIS: lazy(() => import('./redis.ts')),
-  PATRONI: lazy(() => import('./patroni.ts')),
+type Probe<Type extends ThreadType> = (
+  endpoint: Endpoint,
+  checker: Checker<Type>,
+  onResult: ResultCallback,
+  needsRole: boolean,
+) => ProbeAttempt
+
+const PROBES: { readonly [Type in ThreadType]: () => Promise<Probe<Type>> } = {
+  HTTPS: lazy(async () => (await import('./http.ts')).probeHttp),
+  GRPC: lazy(async () => (await import('./grpc.ts')).probeGrpc),
+  MYSQL: lazy(async () => (await import('./mysql.ts')).probeMysql),
+  POSTGRES: lazy(async () => (await import('./postgres.ts')).probePostgres),
+  REDIS: lazy(async () => (await import('./redis.ts')).probeRedis),
+  PATRONI: lazy(async () => (await import('./patroni.ts')).probePatroni),
 }
 
-/** Loads the code for a check's type, and returns a function that starts the check. */
-async function prepare(check: ThreadCheck): Promise<(onResult: ResultCallback) => ProbeAttempt> {
-  const { endpoint, checker, needsRole } = check
-  if (checker.type === 'HTTPS')
-    return (await MODULES.HTTPS()).probeHttp.bind(null, endpoint, checker)
-  if (checker.type === 'GRPC') return (await MODULES.GRPC()).probeGrpc.bind(null, endpoint, checker)
-  if (checker.type === 'POSTGRES') {
-    return (await MODULES.POSTGRES()).probePostgres.bind(null, endpoint, checker, needsRole)
-  }
-  if (checker.type === 'PATRONI') {
-    return (await MODULES.PATRONI()).probePatroni.bind(null, endpoint, checker)
-  }
-  if (checker.type === 'MYSQL') {
-    return (await MODULES.MYSQL()).probeMysql.bind(null, endpoint, checker, needsRole)
-  }
-  return (await MODULES.REDIS()).probeRedis.bind(null, endpoint, checker, needsRole)
+function loadProbe<Type extends ThreadType>(type: Type): Promise<Probe<Type>> {
+  return PROBES[type]()
 }
 
 async function runCheck(request: ProbeRequest): Promise<void> {
-  const {
-    id,
-    sentAt,
-    endpoint: { timeoutMs },
-  } = request
+  const { id, sentAt, endpoint, checker, needsRole } = request
+  const { timeoutMs } = endpoint
   const respond = (result: ProbeResult): void => {
     parentPort?.postMessage({ id, result } satisfies ProbeResponse)
   }
   // An overloaded worker sheds new checks, so that the running ones can finish.
   if (Number(process.hrtime.bigint() - sentAt) / 1e6 > timeoutMs * WAIT_MAX) return respond(BUSY)
-  const start = await prepare(request)
+  const probe = await loadProbe(checker.type)
   const atStart = performance.eventLoopUtilization()
-  const attempt = start((result) => {
+  const onResult = (result: ProbeResult): void => {
     clearTimeout(timer)
     respond(result)
-  })
+  }
+  const attempt = probe(endpoint, checker, onResult, needsRole)
   const onTimeout = (): void => {
     const result = attempt.abort()
     // The response may have arrived and be waiting for the worker.
@@ -100,7 +94,7 @@ async function runCheck(request: ProbeRequest): Promise<void> {
 }
 
 async function loadModule({ id, load }: LoadRequest): Promise<void> {
-  await MODULES[load]()
+  await loadProbe(load)
   parentPort?.postMessage({ id, result: PASSED } satisfies ProbeResponse)
 }
 

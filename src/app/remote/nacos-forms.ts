@@ -1,5 +1,5 @@
 import { ORIGIN_KEY } from '../../core/bridge/remote-instance.ts'
-import { parsePath } from '../../core/registry/checkers/check-json.ts'
+import { parsePath } from '../../core/registry/checkers/check-options.ts'
 import { asObjects, asObject, parseJson, asString, type JsonObject } from '../../kernel/json.ts'
 import { parseConfigType } from '../../core/nacos/parse-config.ts'
 import type { Form } from './api-client.ts'

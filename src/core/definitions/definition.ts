@@ -1,7 +1,8 @@
 import type { CheckInput } from '../registry/checkers/check-json.ts'
 import type { ClusterName } from '../registry/ids.ts'
 import type { Instance, Metadata } from '../registry/instance.ts'
-import { FAIL_OPEN_KEY, NAME_PREFIX, ROUTE_KEY, SPLIT_KEY } from '../registry/routing.ts'
+import { STORED_POLICY_KEYS } from '../registry/policy-keys.ts'
+import { NAME_PREFIX } from '../registry/routing.ts'
 
 // A definition is the desired state of one service. Its JSON form is the `[service.NAME]` table of
 // a service file, so the CLI and the API share one parser.
@@ -30,26 +31,11 @@ export const DEFINITION_INSTANCES_MAX = 10_000
 /** Maximum number of clusters in one definition. Planning copies all clusters for each check. */
 export const DEFINITION_CLUSTERS_MAX = 1_000
 
-/** How a key of a definition is written, given the text of the metadata value. */
-export type ValueForm = 'scalar' | 'boolean' | 'route' | 'split'
-
-/** The keys of a definition that each stand for one key of service metadata. */
-export const METADATA_KEYS: readonly (readonly [name: string, key: string, form: ValueForm])[] = [
-  ['ttl', 'dns.ttl', 'scalar'],
-  ['answers', 'dns.answers', 'scalar'],
-  ['locality', 'dns.locality', 'scalar'],
-  ['fail_open', FAIL_OPEN_KEY, 'boolean'],
-  ['cname', 'dns.cname', 'boolean'],
-  ['ipv6', 'dns.ipv6', 'boolean'],
-  ['route', ROUTE_KEY, 'route'],
-  ['split', SPLIT_KEY, 'split'],
-]
-
 /** Returns the path at which a definition sets a key of service metadata. */
 export function pathOfMetadata(key: string): readonly string[] {
   if (key.startsWith(NAME_PREFIX)) return ['names', key.slice(NAME_PREFIX.length)]
-  const named = METADATA_KEYS.find((entry) => entry[1] === key)
-  return named === undefined ? ['metadata', key] : [named[0]]
+  const name = STORED_POLICY_KEYS.get(key)?.name
+  return name === undefined ? ['metadata', key] : [name]
 }
 
 /** Returns a copy of the metadata without the given keys. */

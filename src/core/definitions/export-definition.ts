@@ -8,9 +8,10 @@ import { ownCheckerOf } from '../registry/clusters.ts'
 import { DEFAULT_CLUSTER } from '../registry/ids.ts'
 import { DRAIN_KEY, type Instance, type Metadata } from '../registry/instance.ts'
 import { OWNER_KEY } from '../registry/owners.ts'
+import { STORED_POLICY_KEYS, type ValueForm } from '../registry/policy-keys.ts'
 import { isStandby, NAME_PREFIX, STANDBY_KEY } from '../registry/routing.ts'
 import type { RegistryService } from '../registry/state.ts'
-import { METADATA_KEYS, omitKeys, type ValueForm } from './definition.ts'
+import { omitKeys } from './definition.ts'
 import { parseAddress, TO_TEXT } from './parse-definition.ts'
 import { checkPolicyKey, policyName } from './policy.ts'
 
@@ -73,7 +74,7 @@ function exportMetadata(metadata: Metadata): JsonObject {
   const names: [string, unknown][] = []
   const raw: [string, unknown][] = []
   for (const [key, text] of metadata) {
-    const [name, , form = 'route'] = METADATA_KEYS.find((entry) => entry[1] === key) ?? []
+    const { name, form = 'route' } = STORED_POLICY_KEYS.get(key) ?? {}
     const value = FROM_TEXT[form](text)
     const isExact = !invalidKeys.has(key) && isSameJson(text, () => TO_TEXT[form](value))
     if (isExact && name !== undefined) named.push([name, value])

@@ -6,7 +6,9 @@ import { parseIpBytes } from '../../kernel/ip.ts'
 import { isObject, type JsonObject } from '../../kernel/json.ts'
 import { findMetadataErrors } from '../routing/metadata-errors.ts'
 import { validateMetadata, type MetadataLimits } from '../nacos/parse-metadata.ts'
-import { CHECK_OPTIONS, parseCheck, parseCheckOptions } from '../registry/checkers/check-json.ts'
+import { parseCheck, parseCheckOptions } from '../registry/checkers/check-json.ts'
+import { isOptionName } from '../registry/checkers/check-options.ts'
+import { optionsOf } from '../registry/checkers/check-types.ts'
 import {
   parseClusterName,
   parseHost,
@@ -17,16 +19,15 @@ import {
 import { DRAIN_KEY } from '../registry/instance.ts'
 import { parseLeaseTimes } from '../registry/lease-times.ts'
 import { OWNER_KEY } from '../registry/owners.ts'
+import { POLICY_KEYS, type ValueForm } from '../registry/policy-keys.ts'
 import { NAME_PREFIX, STANDBY_KEY } from '../registry/routing.ts'
 import {
   DEFINITION_CLUSTERS_MAX,
   DEFINITION_INSTANCES_MAX,
-  METADATA_KEYS,
   pathOfMetadata,
   type InstanceDefinition,
   type PolicyEntry,
   type ServiceDefinition,
-  type ValueForm,
 } from './definition.ts'
 import { parseBoolean } from '../../kernel/keywords.ts'
 
@@ -47,7 +48,7 @@ export interface ParsedDefinition {
 export const SERVICE_KEYS: readonly string[] = [
   'instances',
   'check',
-  ...METADATA_KEYS.map(([name]) => name),
+  ...Object.keys(POLICY_KEYS),
   'names',
   'protect_threshold',
   'metadata',
@@ -127,7 +128,7 @@ class DefinitionParser {
       const text = this.#read(pathOfMetadata(key), value, TO_TEXT[form])
       if (text !== undefined) named.set(key, text)
     }
-    for (const [name, key, form] of METADATA_KEYS) add(key, table[name], form)
+    for (const [name, { key, form }] of Object.entries(POLICY_KEYS)) add(key, table[name], form)
     for (const [label, route] of Object.entries(this.#table(['names'], table['names']))) {
       add(NAME_PREFIX + label, route, 'route')
     }
@@ -169,10 +170,9 @@ class DefinitionParser {
     const type = this.#read(typePath, { type: name }, parseCheck)?.checker.type
     if (type === undefined) return []
     for (const [key, option] of Object.entries(options)) {
-      const isKnown = Object.values(CHECK_OPTIONS).some((list) => list.includes(key))
-      if (isKnown)
+      if (isOptionName(key))
         this.#read([...path, key], option, () => parseCheckOptions(type, { [key]: option }))
-      else this.#fail([...path, key], unknownKeyMessage(key, ['type', ...CHECK_OPTIONS[type]]))
+      else this.#fail([...path, key], unknownKeyMessage(key, ['type', ...optionsOf(type)]))
     }
     const input = this.errors.length > count ? undefined : this.#read(path, value, parseCheck)
     if (input === undefined) return []

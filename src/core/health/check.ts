@@ -1,4 +1,5 @@
-import { isSameChecker, type Checker, type CheckerType } from '../registry/checkers/checker.ts'
+import { checkTypeOf, type CheckerType } from '../registry/checkers/check-types.ts'
+import { isSameChecker, passwordOf, type Checker } from '../registry/checkers/checker.ts'
 import {
   checkerOf,
   checkPortOf,
@@ -32,17 +33,8 @@ const STREAK = 3
 
 const COMMON_FIELDS = new Set(['intervalMs', 'timeoutMs', 'rise', 'fall', 'port'])
 
-/** Default timeouts. They are longer for types that need a handshake or a login. */
-const TIMEOUTS_MS: Readonly<Record<CheckedType, number>> = {
-  TCP: 500,
-  HTTP: 500,
-  HTTPS: 1_500,
-  GRPC: 1_500,
-  MYSQL: 1_500,
-  POSTGRES: 1_500,
-  REDIS: 1_500,
-  PATRONI: 1_500,
-}
+/** The default timeout, which allows for a handshake and a login. */
+const TIMEOUT_MS = 1_500
 
 /**
  * A position in a database's log, as a counter for each stream. PostgreSQL and Redis have one
@@ -113,13 +105,11 @@ export function healthCheckOf(
 }
 
 /**
- * Replaces a PostgreSQL or Redis check that has a password with a TCP check. The users of a remote
+ * Replaces a check that has a password, other than MySQL's, with a TCP check. The users of a remote
  * registry choose the addresses of imported instances, and need no permission on this server.
  */
 function withoutPassword(checker: Checker): Checker {
-  if ((checker.type !== 'POSTGRES' && checker.type !== 'REDIS') || checker.password === '') {
-    return checker
-  }
+  if (checker.type === 'MYSQL' || passwordOf(checker) === '') return checker
   const options = Object.entries(checker).filter(([name]) => COMMON_FIELDS.has(name))
   return { ...Object.fromEntries(options), type: 'TCP' }
 }
@@ -136,7 +126,7 @@ export function thresholdsOf({ checker, reportsRole }: HealthCheck): CheckThresh
 
 /** Returns a health check's timeout in ms. */
 export function checkTimeoutMs({ checker }: HealthCheck): number {
-  return checker.timeoutMs ?? TIMEOUTS_MS[checker.type]
+  return checker.timeoutMs ?? checkTypeOf(checker.type).timeoutMs ?? TIMEOUT_MS
 }
 
 /**

@@ -1,8 +1,10 @@
 import { CairnError } from '../../kernel/errors.ts'
 import type { JsonObject } from '../../kernel/json.ts'
-import { isValidOption, parseCheckOptions, parsePath } from '../registry/checkers/check-json.ts'
+import { parseCheckOptions } from '../registry/checkers/check-json.ts'
+import { CHECK_OPTIONS, parsePath } from '../registry/checkers/check-options.ts'
+import type { OptionName } from '../registry/checkers/check-types.ts'
 import type { NacosClusterUpdate } from '../registry/checkers/check-updates.ts'
-import type { Checker, HttpChecker } from '../registry/checkers/checker.ts'
+import type { Checker } from '../registry/checkers/checker.ts'
 import { parseClusterName, parsePort, type ClusterName } from '../registry/ids.ts'
 import type { ServiceRef } from '../registry/state.ts'
 import { CHECKER_TEMPLATES } from './encode-cluster.ts'
@@ -39,8 +41,8 @@ export function parseClusterUpdate(params: RequestParams, limits: MetadataLimits
 }
 
 /** The options of Cairn's checks that may be added to Nacos' `healthChecker`. */
-const TIMING_OPTIONS = ['interval', 'timeout', 'rise', 'fall']
-const CAIRN_OPTIONS = [...TIMING_OPTIONS, 'server_name', 'ca', 'verify']
+const TIMING_OPTIONS: readonly OptionName[] = ['interval', 'timeout', 'rise', 'fall']
+const CAIRN_OPTIONS = [...TIMING_OPTIONS, 'server_name', 'ca', 'verify'] as const
 
 type Fields = ReadonlyMap<string, unknown>
 
@@ -75,7 +77,7 @@ function cairnOptions(fields: Fields): JsonObject {
     const isMs =
       (name === 'interval' || name === 'timeout') && /^\d+$/.test(scalarText(value) ?? '')
     const option = isMs ? `${Number(value)}ms` : value
-    const isIgnored = TIMING_OPTIONS.includes(name) && !isValidOption(name, option)
+    const isIgnored = TIMING_OPTIONS.includes(name) && !CHECK_OPTIONS[name].parse(option)
     return value === undefined || isIgnored ? [] : [[name, option]]
   })
   return Object.fromEntries(entries)
@@ -100,7 +102,7 @@ function readNacosFields(fields: Fields): Checker | undefined {
  * Parses `name:value|name:value`. Returns undefined for characters that RFC 9110 §5.5 does not
  * allow.
  */
-function parseHeaders(text: string): HttpChecker['headers'] | undefined {
+function parseHeaders(text: string): Checker<'HTTP'>['headers'] | undefined {
   const headers: (readonly [string, string])[] = []
   for (const piece of text.split('|')) {
     if (piece === '') continue

@@ -1,3 +1,4 @@
+import { checkTypeOf } from './checkers/check-types.ts'
 import { lengthOfChecker, type Checker } from './checkers/checker.ts'
 import type { ClusterName, Port } from './ids.ts'
 import { metadataCharCount } from './instances.ts'
@@ -77,17 +78,10 @@ export function checkerOf(
   return { checker: check, checkPort: undefined }
 }
 
-const ROLE_CHECK_TYPES: ReadonlySet<Checker['type'] | undefined> = new Set([
-  'POSTGRES',
-  'MYSQL',
-  'REDIS',
-  'PATRONI',
-])
-
 /** Returns true if the service or one of its clusters has a check that can read database roles. */
 export function hasRoleCheck({ check, clusters }: CheckSettings): boolean {
   const checkers = [check, ...clusters.values().map(({ checker }) => checker)]
-  return checkers.some((checker) => ROLE_CHECK_TYPES.has(checker?.type))
+  return checkers.some((checker) => checker && checkTypeOf(checker.type).readsRole)
 }
 
 /** Returns a cluster's own check, including its port, or undefined if it has none. */

@@ -1,9 +1,10 @@
 import type { Instance, Metadata } from './instance.ts'
+import { POLICY_KEYS, readPolicy } from './policy-keys.ts'
 import type { ServiceSettings } from './state.ts'
 
-export const ROUTE_KEY = 'dns.route'
-export const SPLIT_KEY = 'dns.split'
-export const FAIL_OPEN_KEY = 'dns.fail_open'
+export const ROUTE_KEY: string = POLICY_KEYS.route.key
+export const SPLIT_KEY: string = POLICY_KEYS.split.key
+export const FAIL_OPEN_KEY: string = POLICY_KEYS.fail_open.key
 /** Prefix of the keys that declare extra names. The rest of the key is the DNS label. */
 export const NAME_PREFIX = 'dns.name.'
 /** The instance metadata key that marks a standby. */
@@ -159,7 +160,7 @@ function parseRouting(metadata: Metadata): Routing {
   return {
     route,
     names,
-    failOpen: read(FAIL_OPEN_KEY, parseBoolean),
+    failOpen: readPolicy(metadata, POLICY_KEYS.fail_open),
     usesRoles: routes.some((each) => each.isByRole),
     pairs: selectors.flat().filter(([key]) => key !== 'role' && key !== 'cluster'),
     errors,
@@ -231,11 +232,6 @@ function parseSelector(text: string): Selector {
     throw new RoutingSyntaxError('a selector repeats a key; separate alternatives with ";"')
   }
   return pairs
-}
-
-function parseBoolean(text: string): boolean {
-  if (text !== 'true' && text !== 'false') throw new RoutingSyntaxError('expected true or false')
-  return text === 'true'
 }
 
 function checkCount(count: number, max: number, items: string): void {

@@ -1,16 +1,7 @@
 import type { NamespaceId } from '../registry/ids.ts'
+import { POLICY_KEYS, readPolicy, type LocalityMode } from '../registry/policy-keys.ts'
 import { routingOf } from '../registry/routing.ts'
 import type { RegistryService } from '../registry/state.ts'
-import { parseSeconds } from '../../kernel/seconds.ts'
-import { parseDuration } from '../../kernel/duration.ts'
-
-/**
- * How strongly DNS answers favour instances in the client's own Nacos cluster. `prefer` uses that
- * cluster while it is healthy enough, and all clusters otherwise. `spill` uses that cluster for a
- * share of answers proportional to its health, and all clusters for the rest. `only` never uses
- * other clusters.
- */
-export type LocalityMode = 'off' | 'prefer' | 'spill' | 'only'
 
 /** Per-namespace overrides of the server's answer policy. Absent fields use the server's value. */
 export interface NamespacePolicy {
@@ -42,19 +33,12 @@ type PolicySubject = Pick<RegistryService, 'ref' | 'settings'>
 type TtlPolicy = Pick<AnswerPolicy, 'ttl' | 'namespaces'>
 
 /**
- * Returns a service's configured TTL in seconds. Uses the service's `dns.ttl` metadata if it is
- * valid (0 to 3600, written like `9` or `9s`). Falls back to the namespace's TTL, then to the
+ * Returns a service's configured TTL in seconds. Falls back to the namespace's TTL, then to the
  * server's.
  */
 export function configuredTtl({ ref, settings }: PolicySubject, policy: TtlPolicy): number {
-  const text = settings.metadata.get('dns.ttl')
-  const seconds = text === undefined ? undefined : parseTtlValue(text)
+  const seconds = readPolicy(settings.metadata, POLICY_KEYS.ttl)
   return seconds ?? policy.namespaces?.get(ref.namespace)?.ttl ?? policy.ttl
-}
-
-export function parseTtlValue(text: string): number | undefined {
-  const seconds = parseSeconds(text, parseDuration)
-  return seconds !== undefined && seconds <= 3600 ? seconds : undefined
 }
 
 /**
@@ -78,36 +62,15 @@ export function effectiveTtl(service: RegistryService, policy: TtlPolicy): numbe
 }
 
 /**
- * Returns the maximum number of addresses per response for a service. Uses the service's
- * `dns.answers` metadata: 1 to 64, `auto` (returned as 0) or `all` (−1). Falls back to the
+ * Returns the maximum number of addresses per response for a service. Falls back to the
  * namespace's limit, then to the server's.
  */
 export function configuredAnswers({ ref, settings }: PolicySubject, policy: AnswerPolicy): number {
-  const text = settings.metadata.get('dns.answers')
-  const answers = text === undefined ? undefined : parseAnswersValue(text)
+  const answers = readPolicy(settings.metadata, POLICY_KEYS.answers)
   return answers ?? policy.namespaces?.get(ref.namespace)?.answers ?? policy.answers
 }
 
-export function parseAnswersValue(text: string): number | undefined {
-  if (text === 'auto') return 0
-  if (text === 'all') return -1
-  return /^\d{1,2}$/.test(text) && Number(text) >= 1 && Number(text) <= 64
-    ? Number(text)
-    : undefined
-}
-
-/**
- * Returns how strongly a service's answers favour the client's own Nacos cluster. Uses the
- * service's `dns.locality` metadata if valid, otherwise the server's setting.
- */
-export function configuredLocality(
-  { settings }: PolicySubject,
-  policy: AnswerPolicy,
-): LocalityMode {
-  return parseLocalityValue(settings.metadata.get('dns.locality')) ?? policy.locality ?? 'off'
-}
-
-export function parseLocalityValue(text: string | undefined): LocalityMode | undefined {
-  const isMode = text === 'off' || text === 'prefer' || text === 'spill' || text === 'only'
-  return isMode ? text : undefined
+/** Returns a service's locality mode. Falls back to the server's setting. */
+export function configuredLocality(service: PolicySubject, policy: AnswerPolicy): LocalityMode {
+  return readPolicy(service.settings.metadata, POLICY_KEYS.locality) ?? policy.locality ?? 'off'
 }

@@ -1,38 +1,20 @@
 import type { Metadata } from '../registry/instance.ts'
-import { isRoutingKey, routingOf, STANDBY_KEY, type MetadataError } from '../registry/routing.ts'
-import { parseAnswersValue, parseLocalityValue, parseTtlValue } from './answer-policy.ts'
+import { BOOLEAN, STORED_POLICY_KEYS, type PolicyKey } from '../registry/policy-keys.ts'
+import { NAME_PREFIX, routingOf, STANDBY_KEY, type MetadataError } from '../registry/routing.ts'
 
-interface KeyRule {
-  readonly isValid: (value: string) => boolean
-  readonly expected: string
-  /** True if Cairn's own API has always accepted invalid values, and therefore still does. */
-  readonly isLenient?: true
-}
+type Rule = Pick<PolicyKey, 'parse' | 'expected' | 'since'>
 
-type Rules = ReadonlyMap<string, KeyRule>
-
-const BOOLEAN: KeyRule = {
-  isValid: (value) => value === 'true' || value === 'false',
-  expected: 'true or false',
-}
-
-function lenient(parse: (value: string) => unknown, expected: string): KeyRule {
-  return { isValid: (value) => parse(value) !== undefined, expected, isLenient: true }
-}
-
-const SERVICE_RULES: Rules = new Map([
-  ['dns.ttl', lenient(parseTtlValue, 'a duration from 0s to 1h')],
-  ['dns.answers', lenient(parseAnswersValue, 'auto, all or a number from 1 to 64')],
-  ['dns.locality', lenient(parseLocalityValue, 'off, prefer, spill or only')],
-  ['dns.cname', BOOLEAN],
-  ['dns.ipv6', BOOLEAN],
+const INSTANCE_RULES = new Map<string, Rule>([
+  [STANDBY_KEY, { ...BOOLEAN, since: 'V0_3' }],
+  ['dns.drain', oldRule(/^(?:true|false)$/i, 'true or false')],
+  ['dns.srv', oldRule(/^.{0,62}$/s, 'up to 62 characters')],
 ])
 
-const INSTANCE_RULES: Rules = new Map([
-  [STANDBY_KEY, BOOLEAN],
-  ['dns.drain', lenient((value) => /^(?:true|false)$/i.exec(value)?.[0], 'true or false')],
-  ['dns.srv', lenient((value) => /^.{0,62}$/s.exec(value)?.[0], 'up to 62 characters')],
-])
+const RULES = { service: STORED_POLICY_KEYS, instance: INSTANCE_RULES }
+
+function oldRule(pattern: RegExp, expected: string): Rule {
+  return { parse: (text) => pattern.exec(text)?.[0], expected, since: 'V0_2' }
+}
 
 const UNKNOWN_KEY = 'unknown key'
 
@@ -45,10 +27,12 @@ export function findMetadataErrors(
   const errors = isService ? [...routingOf({ metadata }).errors] : []
   for (const [key, value] of metadata) {
     if (!key.startsWith('dns.')) continue
-    if (isService && (isRoutingKey(key) || key.startsWith('dns.txt.'))) continue
-    const rule = (isService ? SERVICE_RULES : INSTANCE_RULES).get(key)
+    if (isService && (key.startsWith(NAME_PREFIX) || key.startsWith('dns.txt.'))) continue
+    const rule = RULES[owner].get(key)
     if (rule === undefined) errors.push({ key, message: UNKNOWN_KEY })
-    else if (!rule.isValid(value)) errors.push({ key, message: `expected ${rule.expected}` })
+    else if (rule.parse !== undefined && rule.parse(value) === undefined) {
+      errors.push({ key, message: `expected ${rule.expected}` })
+    }
   }
   return errors
 }
@@ -62,10 +46,10 @@ export function findRejectedMetadata(
   after: Metadata,
   owner: 'service' | 'instance',
 ): MetadataError | undefined {
-  const rules = owner === 'service' ? SERVICE_RULES : INSTANCE_RULES
   const existing = new Set(findMetadataErrors(before, owner).map(({ key }) => key))
   return findMetadataErrors(after, owner).find(({ key, message }) => {
-    if (message === UNKNOWN_KEY || rules.get(key)?.isLenient === true) return false
+    // The API has always accepted invalid values of the oldest keys, and therefore still does.
+    if (message === UNKNOWN_KEY || RULES[owner].get(key)?.since === 'V0_2') return false
     return !existing.has(key) || before.get(key) !== after.get(key)
   })
 }

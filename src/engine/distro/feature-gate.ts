@@ -1,4 +1,5 @@
-import { newFeaturesOf, type FeatureLevel } from '../../core/registry/features.ts'
+import type { FeatureLevel } from '../../core/registry/features.ts'
+import { newFeaturesOf } from '../../core/registry/new-features.ts'
 import type { MemberName } from '../../core/cluster/ids.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
 import type { EntryChange } from '../../core/store/write.ts'

@@ -1,5 +1,4 @@
 import type { ProbeResult } from '../../core/health/check.ts'
-import { maxLagOf } from '../../core/registry/checkers/checker.ts'
 import type { Instance } from '../../core/registry/instance.ts'
 import { rolesOf } from '../../core/registry/roles.ts'
 import { findService, type ServiceRef } from '../../core/registry/state.ts'
@@ -45,7 +44,7 @@ export class LagTracker {
     if (result.role === 'replica') this.#primaries.delete(target)
     // Redis may come back from a restart without its data.
     else if (checker.type === 'REDIS') this.#replicas.set(target, { verdict: undefined })
-    const maxLagMs = maxLagOf(checker)
+    const maxLagMs = 'maxLagMs' in checker ? checker.maxLagMs : undefined
     if (maxLagMs === undefined || result.role !== 'replica' || result.outcome !== 'passed') {
       return result
     }

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import type { PostgresChecker, RedisChecker } from '../../../src/core/registry/checkers/checker.ts'
+import type { Checker } from '../../../src/core/registry/checkers/checker.ts'
 import { HAS_MARIADB, MariaDb } from '../../support/databases/mariadb.ts'
 import { HAS_POSTGRES, Postgres } from '../../support/databases/postgres.ts'
 import { HAS_REDIS, Redis } from '../../support/databases/redis.ts'
@@ -15,11 +15,15 @@ function notice(isInstalled: boolean, name: string): string {
   return isInstalled ? '' : `(skipped: no ${name})`
 }
 
-async function checkPostgres(port: number, options: Partial<PostgresChecker> = {}) {
+async function checkPostgres(port: number, options: Partial<Checker<'POSTGRES'>> = {}) {
   return summarize(await runCheck(port, { type: 'POSTGRES', ...LOGIN, database: '', ...options }))
 }
 
-async function checkRedis(port: number, options: Partial<RedisChecker> = {}, reportsRole = true) {
+async function checkRedis(
+  port: number,
+  options: Partial<Checker<'REDIS'>> = {},
+  reportsRole = true,
+) {
   return summarize(
     await runCheck(port, { type: 'REDIS', ...NO_LOGIN, ...options }, { reportsRole }),
   )

@@ -2,7 +2,7 @@ import { createServer, type Socket } from 'node:net'
 import { describe, expect, test, vi } from 'vitest'
 import { checkRole } from '../../../src/adapters/probes/mysql-role.ts'
 import { ProbeThread } from '../../../src/adapters/probes/probe-thread.ts'
-import type { PostgresChecker } from '../../../src/core/registry/checkers/checker.ts'
+import type { Checker } from '../../../src/core/registry/checkers/checker.ts'
 import { eventually } from '../../support/eventually.ts'
 import { listen, loopbackEndpoint, runCheck, summarize } from './fixture.ts'
 
@@ -34,7 +34,12 @@ function message(type: string, body: string): string {
 }
 
 describe('PostgreSQL', () => {
-  const CHECKER: PostgresChecker = { type: 'POSTGRES', user: 'u', password: 'secret', database: '' }
+  const CHECKER: Checker<'POSTGRES'> = {
+    type: 'POSTGRES',
+    user: 'u',
+    password: 'secret',
+    database: '',
+  }
   const auth = (code: number, data = ''): string => message('R', int32(code) + data)
   const error = (code: string, fields = ''): string =>
     message('E', `SFATAL\0C${code}\0Mtext\0${fields}\0`)

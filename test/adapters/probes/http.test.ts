@@ -4,16 +4,24 @@ import type { AddressInfo } from 'node:net'
 import { expect, test } from 'vitest'
 import { probeHttp } from '../../../src/adapters/probes/http.ts'
 import type { ProbeResult } from '../../../src/core/health/check.ts'
-import type { HttpChecker } from '../../../src/core/registry/checkers/checker.ts'
+import type { Checker } from '../../../src/core/registry/checkers/checker.ts'
 import { loopbackEndpoint } from './fixture.ts'
 
 type Handler = (request: IncomingMessage, response: ServerResponse) => void
 
-const CHECKER: HttpChecker = { type: 'HTTP', path: '/up', headers: [['X-Key', 'a']], expected: 200 }
+const CHECKER: Checker<'HTTP'> = {
+  type: 'HTTP',
+  path: '/up',
+  headers: [['X-Key', 'a']],
+  expected: 200,
+}
 const CARELESS = `A b : c;\r\n d\r\n${'Content-Length: 2\r\n'.repeat(2_000)}`
 
 /** Runs a health check against a server with the given handler and returns the result. */
-async function runCheck(handler: Handler, checker: HttpChecker = CHECKER): Promise<ProbeResult> {
+async function runCheck(
+  handler: Handler,
+  checker: Checker<'HTTP'> = CHECKER,
+): Promise<ProbeResult> {
   const server = createServer(handler)
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const { port } = server.address() as AddressInfo

@@ -5,11 +5,11 @@ import { createServer as createHttps } from 'node:https'
 import { createServer as createTcp } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { describe, expect, test } from 'vitest'
-import type { HttpsChecker } from '../../../src/core/registry/checkers/checker.ts'
+import type { Checker } from '../../../src/core/registry/checkers/checker.ts'
 import { hasOpenssl } from '../../support/certificate.ts'
 import { createKeyPair, listen, runCheck, summarize } from './fixture.ts'
 
-const HTTPS: HttpsChecker = { type: 'HTTPS', path: '/', headers: [], expected: 200 }
+const HTTPS: Checker<'HTTPS'> = { type: 'HTTPS', path: '/', headers: [], expected: 200 }
 
 /** Starts an HTTPS server that records the server name and the `Host` header of each request. */
 async function startHttps(pair = createKeyPair()) {
@@ -29,7 +29,7 @@ describe.skipIf(!hasOpenssl)('HTTPS', () => {
     expect([await runCheck(port, HTTPS), await runCheck(port, HTTPS)]).toEqual([expected, expected])
   })
 
-  test.each<[string, Partial<HttpsChecker>, string]>([
+  test.each<[string, Partial<Checker<'HTTPS'>>, string]>([
     ['127.0.0.1', {}, 'false 127.0.0.1:PORT'],
     ['web.test', {}, 'web.test web.test:PORT'],
     ['web.test', { serverName: 'a.test' }, 'a.test a.test:PORT'],
@@ -43,7 +43,7 @@ describe.skipIf(!hasOpenssl)('HTTPS', () => {
 
   test('sends no request unless the certificate is valid', async () => {
     const { port, requests, cert: ca } = await startHttps()
-    const check = async (options: Partial<HttpsChecker>, host = '127.0.0.1') =>
+    const check = async (options: Partial<Checker<'HTTPS'>>, host = '127.0.0.1') =>
       summarize(await runCheck(port, { ...HTTPS, ...options }, { host }))
     expect(await check({ verify: true })).toBe('failed certificate_untrusted')
     expect(await check({ ca: createKeyPair().cert })).toBe('failed certificate_untrusted')

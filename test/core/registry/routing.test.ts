@@ -40,7 +40,6 @@ test.each([
   ['dns.split', 'a=1:-5', 'SELECTOR:PERCENT'],
   ['dns.split', 'a=1:60;a=2:40.01', 'more than 100'],
   ['dns.split', list(9, (i) => `a=${i}:1`, ';'), '8 parts'],
-  ['dns.fail_open', 'yes', 'true or false'],
   ['dns.name.a_b', '*', 'letters'],
   ['dns.name.a.b', '*', 'letters'],
   ['dns.name.h--x', '*', 'letters'],

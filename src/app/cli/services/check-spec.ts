@@ -1,4 +1,5 @@
 import { parseCheck } from '../../../core/registry/checkers/check-json.ts'
+import { CHECK_OPTIONS, isOptionName } from '../../../core/registry/checkers/check-options.ts'
 import { invalid } from '../../../kernel/errors.ts'
 import { isObject, parseJson, type JsonObject } from '../../../kernel/json.ts'
 import type { SettingsError } from '../../settings/toml.ts'
@@ -6,7 +7,6 @@ import { readText } from '../apply/find-files.ts'
 
 // A health check on the command line: `TYPE[:PATH][,OPTION=VALUE...]`, or the check's JSON form.
 
-const INTEGERS: ReadonlySet<string> = new Set(['rise', 'fall', 'port'])
 /** Maps each option that names a file to the option that takes the file's content. */
 export const FILE_OPTIONS: ReadonlyMap<string, string> = new Map([
   ['password_file', 'password'],
@@ -67,8 +67,8 @@ function parseShortForm(text: string): JsonObject {
   const options = pairs.map((pair): [string, unknown] => {
     const [, name, value = ''] = /^(\w+)=(.*)$/s.exec(pair) ?? []
     if (name === undefined) throw invalid('a check must be TYPE[:PATH][,OPTION=VALUE...] or JSON')
-    if (INTEGERS.has(name)) return [name, parseJson(value) ?? value]
-    return [name, value]
+    const isInteger = isOptionName(name) && CHECK_OPTIONS[name].schema['type'] === 'integer'
+    return [name, isInteger ? (parseJson(value) ?? value) : value]
   })
   const named = type.toLowerCase() === 'grpc' ? 'service' : 'path'
   return { ...Object.fromEntries(options), ...(argument && { [named]: argument }), type }

@@ -1,12 +1,12 @@
-import { METADATA_KEYS } from '../../../core/definitions/definition.ts'
 import { findMetadataErrors } from '../../../core/routing/metadata-errors.ts'
+import { POLICY_KEYS } from '../../../core/registry/policy-keys.ts'
 import { NAME_PREFIX } from '../../../core/registry/routing.ts'
 import { invalid } from '../../../kernel/errors.ts'
 import { didYouMean } from '../../settings/suggest.ts'
 import { validateCheckSpec } from './check-spec.ts'
 
 /** The policy keys that are stored as service metadata, with the prefix `dns.`. */
-const DNS_KEYS = METADATA_KEYS.map(([name]) => name)
+const DNS_KEYS = Object.keys(POLICY_KEYS)
 const NAMES = 'names.'
 
 /** Parses the `KEY=VALUE` arguments of `cairn policy`. An empty value stands for removal. */
@@ -27,12 +27,6 @@ export function parsePolicy(args: readonly string[]): ReadonlyMap<string, string
 /** Returns the service metadata key that stores a policy key other than `check`. */
 export function metadataKeyOf(key: string): string {
   return key.startsWith(NAMES) ? NAME_PREFIX + key.slice(NAMES.length) : `dns.${key}`
-}
-
-/** Returns the policy key that a service metadata key stores, or undefined if it stores none. */
-export function policyKeyOf(metadataKey: string): string | undefined {
-  if (metadataKey.startsWith(NAME_PREFIX)) return NAMES + metadataKey.slice(NAME_PREFIX.length)
-  return DNS_KEYS.find((key) => metadataKeyOf(key) === metadataKey)
 }
 
 function validateDnsSetting(key: string, value: string): void {

@@ -1,4 +1,5 @@
 import type { RouteJson, ServiceChecksResponse, ServiceResponse } from '../../../api/services.ts'
+import { pathOfMetadata } from '../../../core/definitions/definition.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { asObject, asObjects, asString, type JsonObject } from '../../../kernel/json.ts'
 import { getCairnApi, requestData, requestOrThrow } from '../../remote/api-client.ts'
@@ -7,7 +8,7 @@ import { formatRows, sanitizeForTerminal } from '../format-output.ts'
 import { readCheckSpec } from './check-spec.ts'
 import { checkSettingsOf, updateCheck } from './checks.ts'
 import { serviceParams } from './instance-params.ts'
-import { metadataKeyOf, policyKeyOf } from './policy-settings.ts'
+import { metadataKeyOf } from './policy-settings.ts'
 import { findService, rejectShadowing } from './resolve-service.ts'
 import type { ServiceArgs } from './usage.ts'
 import { routeUrl } from '../../remote/server-url.ts'
@@ -55,8 +56,8 @@ async function showPolicy(
   { url, write, writeStderr }: ClientCommandContext,
 ): Promise<number> {
   const settings = Object.entries(await fetchMetadata(args, url)).flatMap(([name, value]) => {
-    const key = policyKeyOf(name)
-    return key === undefined ? [] : [[key, asString(value)] as const]
+    const path = pathOfMetadata(name)
+    return path[0] === 'metadata' ? [] : [[path.join('.'), asString(value)] as const]
   })
   const checks = asObject<ServiceChecksResponse>(
     await getCairnApi(url, 'service/checks', { ...serviceParams(args), limit: '1' }),

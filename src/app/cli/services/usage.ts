@@ -1,4 +1,6 @@
+import { CHECK_TYPE_NAMES } from '../../../core/registry/checkers/check-types.ts'
 import { parseHost, parsePort } from '../../../core/registry/ids.ts'
+import { POLICY_KEYS } from '../../../core/registry/policy-keys.ts'
 import { splitAddress } from '../../../kernel/address.ts'
 import { CairnError, errorMessage, invalid } from '../../../kernel/errors.ts'
 import type { CommandHelp } from '../local-command-help.ts'
@@ -30,8 +32,11 @@ export type ServiceVerb = (typeof SERVICE_VERBS)[number]
 
 const CHECK_HELP = `  CHECK is TYPE[:PATH][,OPTION=VALUE...] or a JSON object. Examples:
     tcp    https:/healthz,interval=5s    postgres,user=monitor,password_file=FILE
-  TYPE is tcp, http, https, grpc, mysql, postgres, redis, patroni or none.
+  TYPE is one of ${CHECK_TYPE_NAMES}.
 `
+const POLICY_HELP = Object.entries(POLICY_KEYS)
+  .map(([name, { example, description }]) => `  ${name}=${example}`.padEnd(33) + description)
+  .join('\n')
 
 export const SERVICE_HELP: Readonly<Record<ServiceVerb, CommandHelp>> = {
   services: {
@@ -146,13 +151,10 @@ ${CHECK_HELP}`,
     details: `  SERVICE is a service name or a DNS name. The service is created if necessary.
   KEY= removes a setting. Without KEY=VALUE, the command shows the policy.
 
-  ttl=5s                         TTL of the DNS answers
-  route=role=primary             selectors in order of preference, separated by ;
+${POLICY_HELP}
   names.LABEL=version=v2         an extra DNS name with its own route
-  split=version=v2:5             percentages of the answers, separated by ;
-  fail_open=true|false           return unhealthy instances if none is healthy
   check=CHECK                    the health check
-  answers, locality, cname, ipv6 the service metadata dns.KEY
+  Separate the selectors of a route, and the parts of a split, with ;
 
   --cluster NAME                 set the check of this cluster only
   --namespace ID, --group NAME   default: public and DEFAULT_GROUP

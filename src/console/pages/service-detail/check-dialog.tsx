@@ -12,7 +12,7 @@ import { toastOnError, userErrorMessage } from '../../shell/error-toast.ts'
 import { toast } from '../../shell/toast.tsx'
 import { adminTexts } from './admin-texts.ts'
 import { CheckFields } from './check-fields.tsx'
-import { optionsOf, toCheck, toCheckForm, toCheckType, type Check } from './check-form.ts'
+import { fieldsOf, toCheck, toCheckForm, type Check } from './check-form.ts'
 import { CheckResult } from './check-results.tsx'
 import { checkTexts } from './check-texts.ts'
 import { CheckboxField, SelectField } from './form-fields.tsx'
@@ -46,7 +46,7 @@ export function CheckDialog({ serviceId, service, refetch, stored, taken, onClos
   const [cluster, setCluster] = useState(stored.cluster)
   const [isPasswordRemoved, setPasswordRemoved] = useState(false)
   const params = { ...serviceId, clusterName: cluster?.trim() }
-  const edited = toCheck(form)
+  const edited = toCheck(form, stored.check)
   const isSameLogin = edited.type === stored.check?.type && edited['user'] === stored.check['user']
   const isTyped = 'password' in edited
   const mayKeep = stored.hasPassword && isSameLogin && !isTyped
@@ -76,9 +76,9 @@ export function CheckDialog({ serviceId, service, refetch, stored, taken, onClos
       )}
       <SelectField
         label={texts.type}
-        options={texts.types}
+        options={{ ...texts.types, [form.type]: texts.types[form.type] ?? form.type }}
         value={form.type}
-        onSelect={(type) => setForm({ ...form, type: toCheckType(type) })}
+        onSelect={(type) => setForm({ ...form, type })}
       />
       <CheckFields form={form} onChange={setForm} keepsPassword={keepsPassword} />
       {mayKeep && (
@@ -102,7 +102,7 @@ function putCheck(params: ApiParams, check: Check): Promise<CheckUpdateResponse>
 
 function restoreCheck(params: ApiParams, { check, hasPassword }: ScopedCheck): Promise<unknown> {
   if (check === null) return apiSend('DELETE', CHECK_API, params)
-  const removesPassword = !hasPassword && optionsOf(toCheckType(check.type)).includes('password')
+  const removesPassword = !hasPassword && fieldsOf(check.type).includes('password')
   return putCheck(params, removesPassword ? { ...check, password: '' } : check)
 }
 

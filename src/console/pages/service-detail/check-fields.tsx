@@ -1,11 +1,12 @@
 import { useState } from 'preact/hooks'
+import { TYPES_BY_NAME, type OptionName } from '../../../core/registry/checkers/check-types.ts'
 import { FormField } from '../../components/form-dialog.tsx'
-import { optionsOf, type CheckForm, type CheckOption } from './check-form.ts'
+import { fieldsOf, isFlag, type CheckForm } from './check-form.ts'
 import { checkTexts } from './check-texts.ts'
 import { SelectField } from './form-fields.tsx'
 
-const TLS_OPTIONS: ReadonlySet<CheckOption> = new Set(['tls', 'server_name', 'verify', 'ca'])
-const EXAMPLES: Partial<Readonly<Record<CheckOption, string>>> = {
+const TLS_OPTIONS: ReadonlySet<OptionName> = new Set(['tls', 'server_name', 'verify', 'ca'])
+const EXAMPLES: Partial<Readonly<Record<OptionName, string>>> = {
   path: '/actuator/health',
   status: '200, 3xx',
   headers: 'Host: shop.example.com',
@@ -26,10 +27,10 @@ interface Props {
 
 /** The fields for the options of the selected type of check. */
 export function CheckFields(props: Props) {
-  const options = optionsOf(props.form.type)
+  const options = fieldsOf(props.form.type)
   const tls = options.filter((name) => TLS_OPTIONS.has(name))
   const [hadTls] = useState(() => tls.some((name) => (props.form[name] ?? '') !== ''))
-  const fields = (names: readonly CheckOption[]) => (
+  const fields = (names: readonly OptionName[]) => (
     <div class="field-grid">
       {names.map((name) => (
         <OptionField key={name} name={name} {...props} />
@@ -49,15 +50,15 @@ export function CheckFields(props: Props) {
   )
 }
 
-function OptionField({ name, form, onChange, keepsPassword }: Props & { name: CheckOption }) {
+function OptionField({ name, form, onChange, keepsPassword }: Props & { name: OptionName }) {
   const texts = checkTexts()
   const label = texts.options[name]
   const value = form[name] ?? ''
   const set = (text: string): void => onChange({ ...form, [name]: text })
-  if (name === 'tls' || name === 'verify') {
+  if (isFlag(name)) {
     return <SelectField label={label} options={texts.flags} value={value} onSelect={set} />
   }
-  const defaultPort = form.type === 'patroni' ? '8008' : texts.instancePort
+  const defaultPort = `${TYPES_BY_NAME.get(form.type)?.port ?? texts.instancePort}`
   const example = EXAMPLES[name]
   const field = {
     value,

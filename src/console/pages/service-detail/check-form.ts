@@ -1,61 +1,46 @@
 import type { CheckSettingJson } from '../../../api/services.ts'
+import { CHECK_OPTIONS } from '../../../core/registry/checkers/check-options.ts'
+import {
+  COMMON_OPTIONS,
+  TYPES_BY_NAME,
+  type OptionName,
+} from '../../../core/registry/checkers/check-types.ts'
 
 export type Check = NonNullable<CheckSettingJson['check']>
 
-const REQUEST = ['path', 'status', 'headers'] as const
-const TLS = ['server_name', 'verify', 'ca'] as const
-const LOGIN = ['user', 'password'] as const
-/** The options of every type except `none`. */
-const COMMON_OPTIONS = ['port', 'interval', 'timeout', 'rise', 'fall'] as const
-
-/** The options of each type of check, apart from the common ones, in the order of the form. */
-const TYPE_OPTIONS = {
-  tcp: [],
-  http: REQUEST,
-  https: [...REQUEST, ...TLS],
-  grpc: ['service', 'authority', 'tls', ...TLS],
-  mysql: [...LOGIN, 'query', 'max_lag'],
-  postgres: [...LOGIN, 'database', 'max_lag', 'tls', ...TLS],
-  redis: [...LOGIN, 'max_lag', 'tls', ...TLS],
-  patroni: ['max_lag', 'tls', ...TLS],
-  none: [],
-} as const
-
-type CheckType = keyof typeof TYPE_OPTIONS
-export type CheckOption = (typeof TYPE_OPTIONS)[CheckType][number] | (typeof COMMON_OPTIONS)[number]
-
 /** The text of a check's form fields. An empty field leaves the option at its default. */
-export type CheckForm = { readonly type: CheckType } & {
-  readonly [Option in CheckOption]?: string
+export type CheckForm = { readonly type: string } & { readonly [Option in OptionName]?: string }
+
+/** Returns the options of a type in the order of the form. An unknown type has none. */
+export function fieldsOf(type: string): readonly OptionName[] {
+  const row = TYPES_BY_NAME.get(type)
+  return row === undefined || type === 'none' ? [] : [...row.options, ...COMMON_OPTIONS]
 }
 
-export function toCheckType(text: string | undefined): CheckType {
-  return isCheckType(text) ? text : 'tcp'
-}
-
-function isCheckType(text: string | undefined): text is CheckType {
-  return text !== undefined && Object.hasOwn(TYPE_OPTIONS, text)
-}
-
-export function optionsOf(type: CheckType): readonly CheckOption[] {
-  return type === 'none' ? [] : [...TYPE_OPTIONS[type], ...COMMON_OPTIONS]
+export function isFlag(name: OptionName): boolean {
+  return CHECK_OPTIONS[name].schema['$ref'] === '#/definitions/boolean'
 }
 
 export function toCheckForm(check: Check | null): CheckForm {
-  const type = toCheckType(check?.type)
-  const fields = optionsOf(type).map((name) => [name, formatOption(check?.[name])])
+  const type = check?.type ?? 'tcp'
+  const fields = fieldsOf(type).map((name) => [name, formatOption(check?.[name])])
   return { ...Object.fromEntries(fields), type }
 }
 
-/** Converts a form to the check of the API. Fields of other types are ignored. */
-export function toCheck(form: CheckForm): Check {
-  const options = optionsOf(form.type).flatMap((name) => {
+/**
+ * Converts a form to the check of the API. Fields of other types are ignored. The `stored` check
+ * keeps the options that have no field, because the server may be newer than this page.
+ */
+export function toCheck(form: CheckForm, stored: Check | null = null): Check {
+  const options = fieldsOf(form.type).map((name) => {
     const text = form[name] ?? ''
     // A changed CA counts as a changed TLS option, so its white space must survive.
     const value = name === 'password' || name === 'ca' || name === 'query' ? text : text.trim()
-    return value === '' ? [] : [[name, parseOption(name, value)]]
+    return [name, value === '' ? undefined : parseOption(name, value)]
   })
-  return { type: form.type, ...Object.fromEntries(options) }
+  const all = { ...(stored?.type === form.type && stored), ...Object.fromEntries(options) }
+  const filled = Object.entries(all).filter(([, value]) => value !== undefined)
+  return { ...Object.fromEntries(filled), type: form.type }
 }
 
 function formatOption(value: unknown): string {
@@ -69,13 +54,12 @@ function formatOption(value: unknown): string {
 }
 
 /** Invalid text is passed on, so that the server reports the option and its valid values. */
-function parseOption(name: CheckOption, text: string): unknown {
-  if (name === 'tls' || name === 'verify') return text === 'true'
+function parseOption(name: OptionName, text: string): unknown {
+  if (isFlag(name)) return text === 'true'
   if (name === 'status') return text.split(/[\s,，]+/).filter(Boolean)
   if (name === 'headers') return parseHeaders(text)
-  const isNumber = /^\d+$/.test(text)
-  if (name === 'port' || name === 'rise' || name === 'fall') return isNumber ? Number(text) : text
-  return text
+  const isNumber = CHECK_OPTIONS[name].schema['type'] === 'integer' && /^\d+$/.test(text)
+  return isNumber ? Number(text) : text
 }
 
 function parseHeaders(text: string): unknown {

@@ -1,19 +1,11 @@
+import { TYPES_BY_NAME } from '../../../core/registry/checkers/check-types.ts'
 import { defineTexts, number } from '../../i18n.ts'
 
-const TYPES = {
-  tcp: 'TCP',
-  http: 'HTTP',
-  https: 'HTTPS',
-  grpc: 'gRPC',
-  mysql: 'MySQL / MariaDB',
-  postgres: 'PostgreSQL',
-  redis: 'Redis',
-  patroni: 'Patroni',
-}
+const TYPES = Object.fromEntries([...TYPES_BY_NAME].map(([name, { label }]) => [name, label]))
 
 export const checkTexts = defineTexts(
   {
-    types: { ...TYPES, none: 'None' },
+    types: TYPES,
     options: {
       path: 'Path',
       status: 'Expected statuses',

@@ -14,7 +14,7 @@ import { confirmDialog } from '../../shell/confirm-dialog.tsx'
 import { toastOnError } from '../../shell/error-toast.ts'
 import { toast } from '../../shell/toast.tsx'
 import { CHECK_API, CheckDialog, checkOwners, type ScopedCheck } from './check-dialog.tsx'
-import { optionsOf, toCheckForm } from './check-form.ts'
+import { fieldsOf, isFlag, toCheckForm } from './check-form.ts'
 import { CheckResults } from './check-results.tsx'
 import { checkTexts } from './check-texts.ts'
 import { InstanceTags, Property } from './instance-details.tsx'
@@ -100,14 +100,15 @@ function CheckPanel({ serviceId, service, refetch, stored, onEdit }: PanelProps)
     <Panel title={cluster === undefined ? texts.title : texts.titleOf(cluster)} end={buttons}>
       <dl class="properties inset">
         <Property name={texts.type}>
-          {check === null ? texts.isDefault : texts.types[form.type]} <OwnerMark owners={owners} />
+          {check === null ? texts.isDefault : (texts.types[form.type] ?? form.type)}{' '}
+          <OwnerMark owners={owners} />
         </Property>
-        {optionsOf(form.type).map((name) => {
+        {fieldsOf(form.type).map((name) => {
           const text = name === 'ca' && form.ca ? texts.stored : form[name]
           const flag = text === 'true' || text === 'false' ? texts.flags[text] : undefined
           return (
             <Property key={name} name={texts.options[name]}>
-              {text ? (name === 'tls' || name === 'verify' ? flag : text) : undefined}
+              {text ? (isFlag(name) ? flag : text) : undefined}
             </Property>
           )
         })}

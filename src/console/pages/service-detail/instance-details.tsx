@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import type { ChecksResponse, InstanceJson, ServiceResponse } from '../../../api/services.ts'
+import { STANDBY_KEY } from '../../../core/registry/routing.ts'
 import { usePolling } from '../../api/use-polling.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { QueryResult } from '../../components/query-result.tsx'
@@ -14,7 +15,6 @@ import {
 } from './instance-params.ts'
 import { describeOverride } from './override-note.tsx'
 import { instanceOwners, OwnerMark } from './owners.tsx'
-import { STANDBY_KEY } from './routing-form.ts'
 import { serviceTexts, tabTexts } from './texts.tsx'
 
 const POLL_MS = 3_000

@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks'
 import { sendJson } from '../../api/client.ts'
 import { mayWriteServices } from '../../api/me.ts'
 import type { InstanceJson } from '../../../api/services.ts'
+import { STORED_POLICY_KEYS } from '../../../core/registry/policy-keys.ts'
 import { toastOnError, readOnlyReason } from '../../shell/error-toast.ts'
 import { toast } from '../../shell/toast.tsx'
 import { Button } from '../../components/button.tsx'
@@ -75,6 +76,7 @@ export function MetadataDialog({ pairs, owners, onClose, ...target }: DialogProp
     target.instance === undefined
       ? target.serviceId.serviceName
       : formatInstanceEndpoint(target.instance)
+  const keys = target.instance === undefined ? [...STORED_POLICY_KEYS.keys()] : []
   const to = Object.fromEntries(filledPairs(rows))
   return (
     <FormDialog
@@ -85,7 +87,7 @@ export function MetadataDialog({ pairs, owners, onClose, ...target }: DialogProp
       onClose={onClose}
     >
       <OwnerWarning owners={owners} />
-      <PairsEditor rows={rows} onChange={setRows} labels={texts} isMultiline />
+      <PairsEditor rows={rows} onChange={setRows} labels={texts} keys={keys} isMultiline />
     </FormDialog>
   )
 }

@@ -1,11 +1,8 @@
 import type { InstanceJson } from '../../../api/services.ts'
+import { POLICY_KEYS } from '../../../core/registry/policy-keys.ts'
+import { isRoutingKey, NAME_PREFIX, ROUTE_KEY } from '../../../core/registry/routing.ts'
 
-export const STANDBY_KEY = 'dns.standby'
-export const ROUTE_KEY = 'dns.route'
 export const PRIMARY_ROUTE = 'role=primary'
-const SPLIT_KEY = 'dns.split'
-const FAIL_OPEN_KEY = 'dns.fail_open'
-const NAME_PREFIX = 'dns.name.'
 /** The maximum number of selectors that the form suggests. */
 const SUGGESTIONS_MAX = 50
 
@@ -23,7 +20,7 @@ export interface RoutingForm {
 }
 
 export function toRoutingForm(metadata: Metadata): RoutingForm {
-  const parts = (metadata[SPLIT_KEY] ?? '').split(';').filter(Boolean)
+  const parts = (metadata[POLICY_KEYS.split.key] ?? '').split(';').filter(Boolean)
   return {
     route: metadata[ROUTE_KEY] ?? '',
     split: parts.map((part) => {
@@ -33,7 +30,7 @@ export function toRoutingForm(metadata: Metadata): RoutingForm {
     names: Object.entries(metadata)
       .filter(([key]) => key.startsWith(NAME_PREFIX))
       .map(([key, route]) => [key.slice(NAME_PREFIX.length), route]),
-    failOpen: metadata[FAIL_OPEN_KEY] ?? '',
+    failOpen: metadata[POLICY_KEYS.fail_open.key] ?? '',
   }
 }
 
@@ -46,8 +43,8 @@ export function routingMetadata({ route, split, names, failOpen }: RoutingForm):
   })
   const fields: readonly Pair[] = [
     [ROUTE_KEY, route.trim()],
-    [SPLIT_KEY, parts.join(';')],
-    [FAIL_OPEN_KEY, failOpen],
+    [POLICY_KEYS.split.key, parts.join(';')],
+    [POLICY_KEYS.fail_open.key, failOpen],
   ]
   return Object.fromEntries([
     ...fields.filter(([, value]) => value !== ''),
@@ -57,9 +54,7 @@ export function routingMetadata({ route, split, names, failOpen }: RoutingForm):
 
 /** Replaces the routing keys of a service's metadata, and keeps all other keys. */
 export function withRouting(metadata: Metadata, form: RoutingForm): Metadata {
-  const others = Object.entries(metadata).filter(([key]) => {
-    return ![ROUTE_KEY, SPLIT_KEY, FAIL_OPEN_KEY].includes(key) && !key.startsWith(NAME_PREFIX)
-  })
+  const others = Object.entries(metadata).filter(([key]) => !isRoutingKey(key))
   return { ...Object.fromEntries(others), ...routingMetadata(form) }
 }
 

@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks'
 import type { RegisterResponse } from '../../../api/services.ts'
+import { STANDBY_KEY } from '../../../core/registry/routing.ts'
 import { apiSend } from '../../api/client.ts'
 import { Button } from '../../components/button.tsx'
 import { FormDialog, FormField, type FormValues } from '../../components/form-dialog.tsx'
@@ -9,7 +10,6 @@ import { confirmAndDeleteService } from './delete-service.ts'
 import { CheckboxField } from './form-fields.tsx'
 import { formatInstanceEndpoint, type ServiceTabProps } from './instance-params.ts'
 import { filledPairs, hasDuplicateKeys, PairsEditor, type Pair } from './pairs-editor.tsx'
-import { STANDBY_KEY } from './routing-form.ts'
 import { metadataTexts, serviceTexts } from './texts.tsx'
 
 /** The buttons in the header of a service's page. */

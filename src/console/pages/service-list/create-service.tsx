@@ -1,11 +1,12 @@
 import { useState } from 'preact/hooks'
+import { ROUTE_KEY } from '../../../core/registry/routing.ts'
 import { apiSend } from '../../api/client.ts'
 import { Button } from '../../components/button.tsx'
 import { FormDialog, FormField, type FormValues } from '../../components/form-dialog.tsx'
 import { deferredGoTo, namespaceId } from '../../shell/router.ts'
 import { adminTexts } from '../service-detail/admin-texts.ts'
 import { CheckboxField, ThresholdField } from '../service-detail/form-fields.tsx'
-import { PRIMARY_ROUTE, ROUTE_KEY } from '../service-detail/routing-form.ts'
+import { PRIMARY_ROUTE } from '../service-detail/routing-form.ts'
 import { serviceTexts } from '../service-detail/texts.tsx'
 
 /** A button and dialog that create a service and open its page. */

@@ -1,5 +1,6 @@
 import type { Instance } from '../../registry/instance.ts'
 import { routingOf } from '../../registry/routing.ts'
+import { POLICY_KEYS, readPolicy } from '../../registry/policy-keys.ts'
 import type { RegistryService } from '../../registry/state.ts'
 import {
   canonicalLabels,
@@ -29,7 +30,7 @@ export interface ServiceScope {
 
 /** Returns true if a service that has addresses may also answer with a CNAME. */
 export function usesMixedCnames({ metadata }: RegistryService['settings']): boolean {
-  return metadata.get('dns.cname') === 'true'
+  return readPolicy(metadata, POLICY_KEYS.cname) === true
 }
 
 /**

@@ -1,4 +1,5 @@
 import type { Instance } from '../../registry/instance.ts'
+import { POLICY_KEYS, readPolicy } from '../../registry/policy-keys.ts'
 import type { ServiceSettings } from '../../registry/state.ts'
 import { ipv4ToNumber, parseNonIPv4Host } from './address.ts'
 
@@ -11,7 +12,7 @@ export const IPV6_KEY = 'IPv6'
  * address, and clients prefer IPv6.
  */
 export function usesMetadataIPv6({ metadata }: Pick<ServiceSettings, 'metadata'>): boolean {
-  return metadata.get('dns.ipv6') === 'true'
+  return readPolicy(metadata, POLICY_KEYS.ipv6) === true
 }
 
 /** The longest notation of an IPv6 address, with brackets. */

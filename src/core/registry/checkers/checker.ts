@@ -1,20 +1,8 @@
 import type { Port } from '../ids.ts'
+import type { CheckerType, OptionName } from './check-types.ts'
 
-// The settings of each type of health check. They are stored as they are, so property names must
-// not change. An absent option has its default.
-
-/** The options that every type of check accepts. */
-interface CommonOptions {
-  /** Time between two checks. If absent, it is 1 s under a role route, and 2 to 7 s otherwise. */
-  readonly intervalMs?: number
-  readonly timeoutMs?: number
-  /** Number of consecutive passed checks that make an instance healthy. */
-  readonly rise?: number
-  /** Number of consecutive failed checks that make an instance unhealthy. */
-  readonly fall?: number
-  /** The port to check. It takes precedence over the cluster's check port. */
-  readonly port?: Port
-}
+/** The largest value of `maxLagMs`. */
+export const MAX_LAG_MAX_MS = 3_600_000
 
 export interface TlsOptions {
   /** The name to send for SNI and to verify. */
@@ -25,27 +13,18 @@ export interface TlsOptions {
   readonly verify?: boolean
 }
 
-interface OptionalTls extends TlsOptions {
-  /** Whether TLS is required. Always true if another TLS option is set. */
-  readonly tls?: boolean
-}
-
-interface Credentials {
-  /** Empty if not set. */
-  readonly user: string
-  /** Empty if not set. */
-  readonly password: string
-}
-
-/** The largest value of `maxLagMs`. */
-export const MAX_LAG_MAX_MS = 3_600_000
-
-interface DatabaseOptions extends CommonOptions {
-  /** Under a role route, a replica fails the check if it is disconnected or lags by more. */
-  readonly maxLagMs?: number
-}
-
-interface HttpOptions extends CommonOptions {
+/**
+ * The settings of health checks. They are stored as they are, so property names must not change.
+ * An absent option has its default, and a required text is empty if it is not set.
+ */
+interface CheckerFields extends TlsOptions {
+  /** Time between two checks. If absent, it is 1 s under a role route, and 2 to 7 s otherwise. */
+  readonly intervalMs?: number
+  readonly timeoutMs?: number
+  readonly rise?: number
+  readonly fall?: number
+  /** The port to check. It takes precedence over the cluster's check port. */
+  readonly port?: Port
   /** The request path, including any query string. It is empty or starts with a slash. */
   readonly path: string
   readonly headers: readonly (readonly [name: string, value: string])[]
@@ -53,69 +32,46 @@ interface HttpOptions extends CommonOptions {
   readonly expected: number
   /** Several statuses or classes of statuses, such as `204` and `3xx`. See `isExpectedStatus`. */
   readonly statuses?: readonly string[]
-}
-
-export interface HttpChecker extends HttpOptions {
-  readonly type: 'HTTP'
-}
-
-export interface HttpsChecker extends HttpOptions, TlsOptions {
-  readonly type: 'HTTPS'
-}
-
-/** Without `tls`, the check uses plain HTTP/2. */
-export interface GrpcChecker extends CommonOptions, OptionalTls {
-  readonly type: 'GRPC'
   /** The service name for `grpc.health.v1`. Empty for the whole server. */
   readonly service: string
   /** The `:authority` of the request. The default is the server name or host, with the port. */
   readonly authority?: string
-}
-
-export interface MysqlChecker extends DatabaseOptions, Credentials {
-  readonly type: 'MYSQL'
+  /** Always true if another TLS option is set. If absent, only PostgreSQL checks try TLS. */
+  readonly tls?: boolean
+  readonly user: string
+  readonly password: string
+  readonly database: string
   /** The SQL query that the health check runs. */
   readonly command: string
+  /** Under a role route, a replica fails the check if it is disconnected or lags by more. */
+  readonly maxLagMs?: number
 }
 
-/** If `tls` is absent, the check uses TLS where the server offers it. */
-export interface PostgresChecker extends DatabaseOptions, Credentials, OptionalTls {
-  readonly type: 'POSTGRES'
-  /** Empty if not set. */
-  readonly database: string
+export type CheckerField = keyof CheckerFields
+
+/** The options that are stored under another name. */
+interface RenamedOptions {
+  readonly interval: 'intervalMs'
+  readonly timeout: 'timeoutMs'
+  readonly status: 'expected' | 'statuses'
+  readonly server_name: 'serverName'
+  readonly query: 'command'
+  readonly max_lag: 'maxLagMs'
 }
 
-/** Without `tls`, the check uses plain TCP. */
-export interface RedisChecker extends DatabaseOptions, Credentials, OptionalTls {
-  readonly type: 'REDIS'
-}
-
-/** Without `tls`, the check uses plain HTTP. */
-export interface PatroniChecker extends DatabaseOptions, OptionalTls {
-  readonly type: 'PATRONI'
-}
-
-interface Checkers {
-  readonly TCP: CommonOptions & { readonly type: 'TCP' }
-  readonly HTTP: HttpChecker
-  readonly HTTPS: HttpsChecker
-  readonly GRPC: GrpcChecker
-  readonly MYSQL: MysqlChecker
-  readonly POSTGRES: PostgresChecker
-  readonly REDIS: RedisChecker
-  readonly PATRONI: PatroniChecker
-  readonly NONE: CommonOptions & { readonly type: 'NONE' }
-}
-
-export type CheckerType = keyof Checkers
+type FieldOf<Option> = Option extends keyof RenamedOptions ? RenamedOptions[Option] : Option
 
 /** The health check settings of a service or of one of its clusters. */
 export type Checker<Type extends CheckerType = CheckerType> = {
-  readonly [Name in Type]: { readonly type: Name } & Checkers[Name]
+  readonly [Name in Type]: { readonly type: Name } & Pick<
+    CheckerFields,
+    FieldOf<OptionName<Name>> & CheckerField
+  >
 }[Type]
 
 /** Returns true if an HTTP status indicates a healthy instance. */
-export function isExpectedStatus({ expected, statuses }: HttpOptions, status: number): boolean {
+export function isExpectedStatus(checker: Checker<'HTTP' | 'HTTPS'>, status: number): boolean {
+  const { expected, statuses } = checker
   if (statuses === undefined) return status === expected
   return statuses.includes(`${status}`) || statuses.includes(`${Math.floor(status / 100)}xx`)
 }
@@ -137,11 +93,6 @@ export function nacosTypeOf({ type }: Checker): 'TCP' | 'HTTP' | 'MYSQL' | 'NONE
 /** Returns a check's password, or '' if it has none. */
 export function passwordOf(checker: Checker | undefined): string {
   return checker !== undefined && 'password' in checker ? checker.password : ''
-}
-
-/** Returns a check's `max_lag` in ms, or undefined if it has none. */
-export function maxLagOf(checker: Checker): number | undefined {
-  return 'maxLagMs' in checker ? checker.maxLagMs : undefined
 }
 
 /** Compares two checks by value, regardless of the order of their properties. */

@@ -1,19 +1,13 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import Fastify from 'fastify'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { formatDefinition } from '../../../../src/app/cli/apply/format-toml.ts'
-import { FILE_KEYS, readServiceFiles } from '../../../../src/app/cli/apply/read-files.ts'
-import { FILE_OPTIONS, readCheckSpec } from '../../../../src/app/cli/services/check-spec.ts'
-import { parseToml } from '../../../../src/app/settings/toml.ts'
-import { INSTANCE_KEYS, SERVICE_KEYS } from '../../../../src/core/definitions/parse-definition.ts'
-import { CHECK_OPTIONS } from '../../../../src/core/registry/checkers/check-json.ts'
-import { asObject, asObjects, type JsonObject } from '../../../../src/kernel/json.ts'
-import { listDocumentation } from '../../../../src/packaging/documentation.ts'
+import { readServiceFiles } from '../../../../src/app/cli/apply/read-files.ts'
+import { readCheckSpec } from '../../../../src/app/cli/services/check-spec.ts'
+import type { JsonObject } from '../../../../src/kernel/json.ts'
 
 const ROOT = join(import.meta.dirname, '../../../..')
-const SCHEMA_PATH = 'docs/reference/service-file.schema.json'
 const MANUAL = readFileSync(join(ROOT, 'docs/reference/service-files.md'), 'utf8')
 const EXAMPLE = /```toml\n([^]*?)```/.exec(MANUAL)?.[1] ?? ''
 
@@ -44,14 +38,6 @@ async function read(
 
 function utf16(text: string): Buffer {
   return Buffer.from(text.replaceAll('\n', '\r\n'), 'utf16le')
-}
-
-function propertiesOf(table: unknown): JsonObject {
-  return asObject(asObject(table)['properties'])
-}
-
-function inService(lines: string): string {
-  return `[service.a]\n${lines}`
 }
 
 describe('files as editors save them', () => {
@@ -166,87 +152,6 @@ test('exported text survives unchanged, whatever characters it has', async () =>
   const { tables, errors } = await read({ 'a.toml': `[service.a]\n${formatDefinition(table)}` })
   expect(errors).toEqual([])
   expect(JSON.stringify(tables['public/DEFAULT_GROUP/a'])).toBe(JSON.stringify(table))
-})
-
-describe('the JSON Schema', () => {
-  const schema = asObject(JSON.parse(readFileSync(join(ROOT, SCHEMA_PATH), 'utf8')))
-  const definitions = asObject(schema['definitions'])
-
-  test('is shipped with the manual', () => {
-    expect(listDocumentation(ROOT)).toContain(SCHEMA_PATH)
-  })
-
-  test('has the keys of the parser, and so has the manual', () => {
-    expect(Object.keys(propertiesOf(schema))).toEqual(FILE_KEYS)
-    expect(Object.keys(propertiesOf(definitions['service']))).toEqual(SERVICE_KEYS)
-    expect(Object.keys(propertiesOf(definitions['instance']))).toEqual(INSTANCE_KEYS)
-    for (const key of [...SERVICE_KEYS, ...INSTANCE_KEYS])
-      expect(MANUAL).toContain(`| \`${key}\` |`)
-  })
-
-  test('has the options of each type of check', () => {
-    const expected = Object.entries(CHECK_OPTIONS).map(([type, options]) => {
-      const files = [...FILE_OPTIONS].filter(([, option]) => options.includes(option))
-      return [
-        type.toLowerCase(),
-        new Set(['type', ...options, ...files.map(([key]) => key)]),
-      ] as const
-    })
-    const actual = asObjects(asObject(definitions['check'])['oneOf']).map((variant) => [
-      asObject(propertiesOf(variant)['type'])['const'],
-      new Set(asObject(variant['propertyNames'])['enum'] as string[]),
-    ])
-    expect(actual).toEqual(expected)
-    const all = new Set(expected.flatMap(([, keys]) => Array.from(keys)))
-    expect(new Set(Object.keys(propertiesOf(definitions['check'])))).toEqual(all)
-  })
-
-  const VALID = [
-    'ttl = "1 min"\nfail_open = "Yes"\ncheck = { type = "https", interval = "1.5 s", verify = "no" }',
-    'ttl = 5\nanswers = 64\nlocality = "spill"\nfail_open = false\ncname = true\nipv6 = true',
-    'protect_threshold = 1\nmetadata = { a = "b", c = true }\nanswers = "all"',
-    'clusters.east.check = { type = "http", status = [200, "3xx"], rise = 10, headers.a = "b" }',
-    'instances = [":80", "[::1]:80", { address = "a.b:1", weight = 10000, enabled = false }]',
-  ]
-  const INVALID = [
-    'answers = 65',
-    'locality = "near"',
-    'fail_open = "maybe"',
-    'protect_threshold = 1.1',
-    'metadata.a = 1',
-    'route = []',
-    'route = ["a=1", "a=2", "a=3", "a=4", "a=5"]',
-    'split = { "a=b" = "5" }',
-    'names.a_b = "a=b"',
-    'check = { path = "/" }',
-    'check = { type = "tcp", path = "/" }',
-    'check = { type = "tcp", rise = 11 }',
-    'check = { type = "tcp", interval = "5" }',
-    'clusters."a.b".check.type = "tcp"',
-    'instances = ["a"]',
-    'instances = [{ weight = 1 }]',
-    'instances = [{ address = "a:1", weight = 10001 }]',
-  ]
-
-  test('accepts and rejects the same examples as the parser', async () => {
-    // Fastify includes a JSON Schema validator.
-    const customOptions = { coerceTypes: false, removeAdditional: false, strict: false }
-    await using validator = Fastify({ ajv: { customOptions } })
-    validator.post('/', { schema: { body: schema } }, () => '')
-    const judge = async (text: string): Promise<readonly unknown[]> => {
-      const toml = parseToml('a.toml', text, 'data')
-      const payload = 'tables' in toml ? JSON.stringify(toml.tables) : ''
-      const headers = { 'content-type': 'application/json' }
-      const { statusCode } = await validator.inject({ method: 'POST', url: '/', headers, payload })
-      return [text, statusCode === 200, (await read({ 'a.toml': text })).errors.length === 0]
-    }
-    for (const text of [EXAMPLE, ...VALID.map(inService)]) {
-      expect(await judge(text)).toEqual([text, true, true])
-    }
-    for (const text of INVALID.map(inService)) {
-      expect(await judge(text)).toEqual([text, false, false])
-    }
-  })
 })
 
 test('a service file and --check read a password file in the same way', async () => {

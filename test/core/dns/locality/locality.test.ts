@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import type { LocalityMode } from '../../../../src/core/routing/answer-policy.ts'
+import type { LocalityMode } from '../../../../src/core/registry/policy-keys.ts'
 import { ref } from '../../registry/build.ts'
 import { at, DnsFixture, u16 } from '../answer/fixture.ts'
 

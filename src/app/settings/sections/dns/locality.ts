@@ -1,4 +1,4 @@
-import type { LocalityMode } from '../../../../core/routing/answer-policy.ts'
+import { LOCALITY_MODES, type LocalityMode } from '../../../../core/registry/policy-keys.ts'
 import {
   parseClusterName,
   type ClusterName,
@@ -49,15 +49,10 @@ export function describeDnsLocality(define: DefineSetting): DnsLocalitySettings 
       doc: 'Maps client networks to their nearest Nacos cluster. The longest prefix wins.',
       mustMatch: 'value',
     }),
-    localityMode: define(
-      'dns.locality_mode',
-      choice(['off', 'prefer', 'spill', 'only']),
-      'prefer',
-      {
-        doc: "How answers favour the client's own cluster. dns.locality metadata overrides it.",
-        mustMatch: 'value',
-      },
-    ),
+    localityMode: define('dns.locality_mode', choice(LOCALITY_MODES), 'prefer', {
+      doc: "How answers favour the client's own cluster. dns.locality metadata overrides it.",
+      mustMatch: 'value',
+    }),
     ecsTrusted: define('dns.ecs_trusted', listType(NETWORK, 0), [], {
       doc: 'Resolvers whose EDNS Client Subnet option is trusted (RFC 7871).',
       mustMatch: 'value',

@@ -1,0 +1,77 @@
+import { CHECK_OPTIONS } from '../src/core/registry/checkers/check-options.ts'
+import { CHECK_TYPES, COMMON_OPTIONS } from '../src/core/registry/checkers/check-types.ts'
+import { POLICY_KEYS, type ValueForm } from '../src/core/registry/policy-keys.ts'
+import { toSentence } from './service-file-schema.ts'
+
+// A table in the manual that follows the line `<!-- generated:NAME -->` has one row for each row of
+// a table in the code. Its first columns are generated. The page keeps its header and any further
+// columns, whose cells start as `MISSING_CELL`.
+
+export const MISSING_CELL = 'FILL IN'
+
+const FILE_FORMS: Partial<Readonly<Record<ValueForm, string>>> = {
+  route: 'A [selector](../dns/routing.md) such as `"role=primary"`, or a list of selectors',
+  split: 'A table of percentages by selector, such as `{ "version=v2" = 5 }`',
+}
+
+const COMMON: ReadonlySet<string> = new Set(COMMON_OPTIONS)
+const POLICY = Object.entries(POLICY_KEYS)
+
+function code(text: string): string {
+  return `\`${text}\``
+}
+
+/** Capitalizes a description of values, unless it starts with a value. */
+function toCell(values: string): string {
+  return values.replace(
+    /^(?:an?|one|selectors) /,
+    (word) => word.charAt(0).toUpperCase() + word.slice(1),
+  )
+}
+
+function optionRows(isCommon: boolean): readonly (readonly string[])[] {
+  return Object.entries(CHECK_OPTIONS)
+    .filter(([name]) => COMMON.has(name) === isCommon)
+    .map(([name, { description, expects }]) => [
+      code(name),
+      toSentence(description),
+      toCell(expects),
+    ])
+}
+
+const TABLES: Readonly<Record<string, readonly (readonly string[])[]>> = {
+  'check-types': Object.entries(CHECK_TYPES).map(([name, { healthyIf, options }]) => {
+    return [code(name.toLowerCase()), healthyIf, options.map(code).join(', ')]
+  }),
+  'common-options': optionRows(true),
+  'type-options': optionRows(false),
+  'policy-keys': POLICY.map(([name, { form, expected, description }]) => {
+    return [code(name), toSentence(description), FILE_FORMS[form] ?? toCell(expected)]
+  }),
+  'metadata-keys': POLICY.map(([, { key, expected, example, description }]) => {
+    return [code(key), toSentence(description), toCell(expected), code(example)]
+  }),
+}
+
+/** Returns a page of the manual with its generated tables brought up to date. */
+export function withReferenceTables(page: string): string {
+  const tables = /^(<!-- generated:(\S+) -->\n(\|.*\n)\|.*\n)((?:\|.*\n)*)/gm
+  return page.replaceAll(tables, (_, head: string, name: string, header: string, body: string) => {
+    const rows = TABLES[name]
+    if (rows === undefined) throw new Error(`there is no generated table ${name}`)
+    const existing = body.split('\n').map(cellsOf)
+    const lines = rows.map((row) => {
+      const kept = existing.find(([key]) => key === row[0])
+      const cells = cellsOf(header).map((_title, i) => {
+        return row[i]?.replaceAll('|', '\\|') ?? kept?.[i] ?? MISSING_CELL
+      })
+      return `|${cells.map((cell) => (cell === '' ? ' ' : ` ${cell} `)).join('|')}|\n`
+    })
+    return head + lines.join('')
+  })
+}
+
+function cellsOf(line: string): readonly string[] {
+  const cells = line.trim().split(/(?<!\\)\|/)
+  return cells.slice(1, -1).map((cell) => cell.trim())
+}

@@ -1,0 +1,110 @@
+import type { Release } from '../features.ts'
+
+/**
+ * The types of health checks, by stored name. Users write the name in any case. The order of the
+ * options is part of the digests in owners' claims, so only add to it.
+ */
+export const CHECK_TYPES = {
+  NONE: {
+    label: 'None',
+    healthyIf: 'You marked it healthy with `PUT /nacos/v1/ns/health/instance`.',
+    options: [],
+    since: 'V0_2',
+  },
+  TCP: {
+    label: 'TCP',
+    healthyIf: 'It accepts a connection.',
+    options: [],
+    since: 'V0_2',
+    timeoutMs: 500,
+  },
+  HTTP: {
+    label: 'HTTP',
+    healthyIf: 'A GET request returns an expected status. Cairn does not follow redirects.',
+    options: ['path', 'headers', 'status'],
+    since: 'V0_2',
+    timeoutMs: 500,
+  },
+  HTTPS: {
+    label: 'HTTPS',
+    healthyIf: 'The same request succeeds over TLS.',
+    options: ['path', 'headers', 'status', 'server_name', 'ca', 'verify'],
+    since: 'V0_3',
+  },
+  GRPC: {
+    label: 'gRPC',
+    healthyIf: '`grpc.health.v1` returns SERVING.',
+    options: ['service', 'authority', 'tls', 'server_name', 'ca', 'verify'],
+    since: 'V0_3',
+  },
+  MYSQL: {
+    label: 'MySQL / MariaDB',
+    healthyIf: 'The query succeeds.',
+    options: ['user', 'password', 'query', 'max_lag'],
+    since: 'V0_2',
+    readsRole: true,
+  },
+  POSTGRES: {
+    label: 'PostgreSQL',
+    healthyIf: 'The server accepts connections.',
+    options: ['user', 'password', 'database', 'max_lag', 'tls', 'server_name', 'ca', 'verify'],
+    since: 'V0_3',
+    readsRole: true,
+  },
+  REDIS: {
+    label: 'Redis',
+    healthyIf: 'The server responds and, if it is a replica, is connected to its primary.',
+    options: ['user', 'password', 'max_lag', 'tls', 'server_name', 'ca', 'verify'],
+    since: 'V0_3',
+    readsRole: true,
+  },
+  PATRONI: {
+    label: 'Patroni',
+    healthyIf: 'Patroni reports a running replica, or a primary with the leader lock.',
+    options: ['max_lag', 'tls', 'server_name', 'ca', 'verify'],
+    since: 'V0_4',
+    readsRole: true,
+    port: 8008,
+  },
+} as const
+
+/** The options of every type except `NONE`. */
+export const COMMON_OPTIONS = ['interval', 'timeout', 'rise', 'fall', 'port'] as const
+
+export type CheckerType = keyof typeof CHECK_TYPES
+
+export type OptionName<Type extends CheckerType = CheckerType> =
+  | (typeof COMMON_OPTIONS)[number]
+  | (typeof CHECK_TYPES)[Type]['options'][number]
+
+interface CheckType {
+  readonly label: string
+  readonly healthyIf: string
+  /** The options besides the common ones. */
+  readonly options: readonly OptionName[]
+  readonly since: Release
+  /** The default timeout, if the check needs no handshake or login. */
+  readonly timeoutMs?: number
+  /** The default port, if it is not the instance's. */
+  readonly port?: number
+  readonly readsRole?: true
+}
+
+export function checkTypeOf(type: CheckerType): CheckType {
+  return CHECK_TYPES[type]
+}
+
+export function optionsOf(type: CheckerType): readonly OptionName[] {
+  return type === 'NONE' ? [] : [...COMMON_OPTIONS, ...CHECK_TYPES[type].options]
+}
+
+export function isCheckerType(name: unknown): name is CheckerType {
+  return typeof name === 'string' && Object.hasOwn(CHECK_TYPES, name)
+}
+
+/** The types by the names that users write. */
+export const TYPES_BY_NAME: ReadonlyMap<string, CheckType> = new Map(
+  Object.entries(CHECK_TYPES).map(([type, row]) => [type.toLowerCase(), row]),
+)
+
+export const CHECK_TYPE_NAMES: string = [...TYPES_BY_NAME.keys()].join(', ')

@@ -1,0 +1,124 @@
+import { parseDuration } from '../../kernel/duration.ts'
+import type { JsonObject } from '../../kernel/json.ts'
+import { parseSeconds } from '../../kernel/seconds.ts'
+import type { Release } from './features.ts'
+import type { Metadata } from './instance.ts'
+
+/**
+ * How strongly DNS answers favour instances in the client's own Nacos cluster. `prefer` uses that
+ * cluster while it is healthy enough, and all clusters otherwise. `spill` uses that cluster for a
+ * share of answers proportional to its health, and all clusters for the rest. `only` never uses
+ * other clusters.
+ */
+export type LocalityMode = (typeof LOCALITY_MODES)[number]
+export const LOCALITY_MODES = ['off', 'prefer', 'spill', 'only'] as const
+
+/** How a service file writes a value, given its text in metadata. */
+export type ValueForm = 'scalar' | 'boolean' | 'route' | 'split'
+
+interface ValueType<Value> {
+  readonly form: ValueForm
+  /** Describes the valid texts. Completes "expected …". */
+  readonly expected: string
+  readonly example: string
+  /** The JSON Schema of the value in a service file. See `scripts/service-file-schema.ts`. */
+  readonly schema: JsonObject
+  /** Returns undefined if the text is invalid. Absent if only `routingOf` parses the text. */
+  readonly parse?: (text: string) => Value | undefined
+}
+
+/** A setting of a service that is stored under one key of its metadata. */
+export interface PolicyKey<Value = unknown> extends ValueType<Value> {
+  readonly key: string
+  readonly since: Release
+  readonly description: string
+}
+
+export const BOOLEAN: ValueType<boolean> = {
+  form: 'boolean',
+  expected: 'true or false',
+  example: 'true',
+  schema: { $ref: '#/definitions/boolean' },
+  parse: (text) => (text === 'true' || text === 'false' ? text === 'true' : undefined),
+}
+
+/** In seconds. */
+const TTL: ValueType<number> = {
+  form: 'scalar',
+  expected: 'a duration from 0s to 1h',
+  example: '5s',
+  schema: { type: ['integer', 'string'], minimum: 0, maximum: 3600, durationMs: [0, 3_600_000] },
+  parse(text) {
+    const seconds = parseSeconds(text, parseDuration)
+    return seconds !== undefined && seconds <= 3600 ? seconds : undefined
+  },
+}
+
+const COUNT_TEXT = /^(?:auto|all|0?[1-9]|[1-5]\d|6[0-4])$/
+/** `auto` is 0, and `all` is −1. */
+const COUNT: ValueType<number> = {
+  form: 'scalar',
+  expected: 'auto, all or a number from 1 to 64',
+  example: 'all',
+  schema: { type: ['integer', 'string'], minimum: 1, maximum: 64, pattern: COUNT_TEXT.source },
+  parse: (text) => (COUNT_TEXT.test(text) ? (text === 'all' ? -1 : Number(text) || 0) : undefined),
+}
+
+const LOCALITY: ValueType<LocalityMode> = {
+  form: 'scalar',
+  expected: 'off, prefer, spill or only',
+  example: 'prefer',
+  schema: { enum: LOCALITY_MODES },
+  parse: (text) => LOCALITY_MODES.find((mode) => mode === text),
+}
+
+const ROUTE: ValueType<never> = {
+  form: 'route',
+  expected: 'selectors separated by ;',
+  example: 'role=primary',
+  schema: { $ref: '#/definitions/route' },
+}
+
+const SPLIT: ValueType<never> = {
+  form: 'split',
+  expected: 'SELECTOR:PERCENT separated by ;',
+  example: 'version=v2:5',
+  schema: { $ref: '#/definitions/split' },
+}
+
+type PolicyKeys = {
+  readonly ttl: PolicyKey<number>
+  readonly answers: PolicyKey<number>
+  readonly locality: PolicyKey<LocalityMode>
+  readonly fail_open: PolicyKey<boolean>
+  readonly cname: PolicyKey<boolean>
+  readonly ipv6: PolicyKey<boolean>
+  readonly route: PolicyKey
+  readonly split: PolicyKey
+}
+
+/** The policy keys, by their names in service files and in `cairn policy`. */
+export const POLICY_KEYS: PolicyKeys = {
+  ttl: row('dns.ttl', TTL, 'V0_2', 'TTL of the DNS records'),
+  answers: row('dns.answers', COUNT, 'V0_2', 'maximum number of instances in an answer'),
+  locality: row('dns.locality', LOCALITY, 'V0_2', 'preference for instances near the client'),
+  fail_open: row('dns.fail_open', BOOLEAN, 'V0_3', 'return unhealthy instances if none is healthy'),
+  cname: row('dns.cname', BOOLEAN, 'V0_3', 'allow a CNAME even if the service has addresses'),
+  ipv6: row('dns.ipv6', BOOLEAN, 'V0_3', "add the instances' IPv6 metadata to AAAA answers"),
+  route: row('dns.route', ROUTE, 'V0_3', 'instances to return, in order of preference'),
+  split: row('dns.split', SPLIT, 'V0_3', 'fixed percentages of the answers'),
+}
+
+/** The policy keys with their names, by metadata key. */
+export const STORED_POLICY_KEYS: ReadonlyMap<string, PolicyKey & { readonly name: string }> =
+  new Map(Object.entries(POLICY_KEYS).map(([name, policy]) => [policy.key, { ...policy, name }]))
+
+/** Returns a service's value of a policy key, or undefined if it is absent or invalid. */
+export function readPolicy<Value>(metadata: Metadata, policy: PolicyKey<Value>): Value | undefined {
+  const text = metadata.get(policy.key)
+  return text === undefined ? undefined : policy.parse?.(text)
+}
+
+function row<V>(key: string, type: ValueType<V>, since: Release, meaning: string): PolicyKey<V> {
+  return { ...type, key, since, description: meaning }
+}

@@ -12,6 +12,7 @@ import { describeCommandFailure, describeStartFailure, EXIT } from './cli/exit-c
 import { ignoreBrokenPipe } from './cli/broken-pipe.ts'
 import { type Build, readGitCommit } from './build.ts'
 import { readHostFacts } from './host-facts.ts'
+import { currentCluster } from './cluster/member-list.ts'
 import { openStorage } from './server/storage.ts'
 import { Reloader } from './server/reload.ts'
 import { listDirectory } from './settings/files.ts'
@@ -195,7 +196,7 @@ async function serve(command: Extract<Command, { kind: 'serve' }>, build: Build)
 
 function printBanner(server: RunningServer, settings: Settings, build: Build): void {
   const { http, grpc, cluster, dns } = server
-  const members = settings.cluster.members.map(({ name }) => name)
+  const members = currentCluster(settings).members.map(({ name }) => name)
   const info = {
     version: build.version,
     name: settings.server.name,

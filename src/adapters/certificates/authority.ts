@@ -1,5 +1,5 @@
 import 'reflect-metadata'
-import { createPrivateKey, KeyObject } from 'node:crypto'
+import { createPrivateKey, createPublicKey, generateKeyPairSync, randomBytes } from 'node:crypto'
 import { isIP } from 'node:net'
 import {
   AuthorityKeyIdentifierExtension,
@@ -35,11 +35,21 @@ const MEMBER_DAYS = 1_095
 /** How far certificates are backdated, because the clocks of new hosts may be wrong. */
 const BACKDATE_MS = DAY_MS
 
+/** Creates a private key in PEM format. */
+export function createKey(): string {
+  const { privateKey } = generateKeyPairSync('ec', { namedCurve: ALGORITHM.namedCurve })
+  return privateKey.export({ format: 'pem', type: 'pkcs8' })
+}
+
 /** Creates a self-signed certificate authority for one cluster. */
-export async function createAuthority(now: Date): Promise<CertificateKeyPair> {
-  const keys = await crypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify'])
+export async function createAuthority(
+  now: Date,
+  key: string = createKey(),
+): Promise<CertificateKeyPair> {
+  const keys = await importKeys(key)
   const cert = await X509CertificateGenerator.createSelfSigned({
-    name: [{ CN: ['Cairn cluster'] }],
+    // Members trust two CAs while one replaces the other, and look up an issuer by its name.
+    name: [{ CN: [`Cairn cluster ${randomBytes(4).toString('hex')}`] }],
     ...validity(now, AUTHORITY_DAYS),
     signingAlgorithm: ALGORITHM,
     keys,
@@ -49,31 +59,56 @@ export async function createAuthority(now: Date): Promise<CertificateKeyPair> {
       await SubjectKeyIdentifierExtension.create(keys.publicKey),
     ],
   })
-  return { cert: pemOf(cert), key: exportKey(keys.privateKey) }
+  return { cert: pemOf(cert), key }
 }
 
-/** Issues a member certificate, valid as server and client for both peer and etcd connections. */
+/** Issues a member certificate for a new key, valid for three years. */
 export async function issueCertificate(
   authority: CertificateKeyPair,
   subject: CertificateSubject,
   now: Date,
 ): Promise<CertificateKeyPair> {
+  const key = createKey()
+  return { cert: await sign(authority, subject, key, validity(now, MEMBER_DAYS)), key }
+}
+
+/**
+ * Issues a member certificate for an existing key. It is valid from the CA's first day, so other
+ * members accept it even if this host's clock is far ahead.
+ */
+export function signCertificate(
+  authority: CertificateKeyPair,
+  subject: CertificateSubject,
+  key: string,
+  notAfter: Date,
+): Promise<string> {
+  const { notBefore } = new X509Certificate(authority.cert)
+  return sign(authority, subject, key, { notBefore, notAfter })
+}
+
+/** Returns a certificate that is valid as server and client for both peer and etcd connections. */
+async function sign(
+  authority: CertificateKeyPair,
+  subject: CertificateSubject,
+  key: string,
+  period: ReturnType<typeof validity>,
+): Promise<string> {
   const issuer = new X509Certificate(authority.cert)
-  const keys = await crypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify'])
+  const { publicKey } = await importKeys(key)
   const cert = await X509CertificateGenerator.create({
     subject: [{ CN: [subject.name] }],
     issuer: issuer.subjectName,
-    ...validity(now, MEMBER_DAYS),
+    ...period,
     signingAlgorithm: ALGORITHM,
-    publicKey: keys.publicKey,
-    signingKey: await importKey(authority.key),
+    publicKey,
+    signingKey: (await importKeys(authority.key)).privateKey,
     extensions: [
       ...memberExtensions(subject),
-      await SubjectKeyIdentifierExtension.create(keys.publicKey),
+      await SubjectKeyIdentifierExtension.create(publicKey),
       await AuthorityKeyIdentifierExtension.create(issuer),
     ],
   })
-  return { cert: pemOf(cert), key: exportKey(keys.privateKey) }
+  return pemOf(cert)
 }
 
 function memberExtensions({ name, hosts }: CertificateSubject): readonly Extension[] {
@@ -97,11 +132,11 @@ function pemOf(cert: X509Certificate): string {
   return `${cert.toString('pem')}\n`
 }
 
-function exportKey(key: CryptoKey): string {
-  return KeyObject.from(key).export({ format: 'pem', type: 'pkcs8' })
-}
-
-function importKey(pem: string): Promise<CryptoKey> {
-  const der = createPrivateKey(pem).export({ format: 'der', type: 'pkcs8' })
-  return crypto.subtle.importKey('pkcs8', new Uint8Array(der), ALGORITHM, false, ['sign'])
+async function importKeys(pem: string): Promise<Record<'privateKey' | 'publicKey', CryptoKey>> {
+  const pkcs8 = new Uint8Array(createPrivateKey(pem).export({ format: 'der', type: 'pkcs8' }))
+  const spki = new Uint8Array(createPublicKey(pem).export({ format: 'der', type: 'spki' }))
+  return {
+    privateKey: await crypto.subtle.importKey('pkcs8', pkcs8, ALGORITHM, false, ['sign']),
+    publicKey: await crypto.subtle.importKey('spki', spki, ALGORITHM, true, ['verify']),
+  }
 }

@@ -67,6 +67,8 @@ export interface EtcdStoreOptions {
   readonly member: string
   readonly telemetry: Pick<Telemetry, 'event'>
   readonly historyBytes?: number
+  /** The replica stays as it is until this promise resolves. */
+  readonly after?: Promise<void> | undefined
 }
 
 /**
@@ -98,7 +100,7 @@ export class EtcdStore implements DurableStore, Disposable {
     this.#replica = replica
     this.#clock = clock
     this.#telemetry = telemetry
-    this.#replicator = new EtcdReplicator({ client, replica, clock, telemetry })
+    this.#replicator = new EtcdReplicator(options)
     this.#writer = new EtcdWriter(client, member)
     this.#semaphore = new Semaphore(clock)
     this.#compaction = new Compaction({ client, clock, currentRevision, stepBytes: historyBytes })

@@ -8,12 +8,16 @@ import type { KeyRange } from '../../core/store/write.ts'
  * - `cairn/entry/DIR/KEY`: an entry.
  * - `cairn/write/MEMBER/ID`: a recent write.
  * - `cairn/restore`: the lock of the running restore.
+ * - `cairn/cluster/members`: the member list and join tokens, which no backup or restore includes.
+ * - `cairn/cluster/restart`: the lock of the member that is restarting its etcd.
  *
  * A restore writes to a new DIR and then switches `cairn/store`, so watchers see it atomically.
  */
 const ROOT = 'cairn/'
 export const STORE_KEY = 'cairn/store'
 export const RESTORE_KEY = 'cairn/restore'
+export const MEMBERS_KEY = 'cairn/cluster/members'
+export const RESTART_KEY = 'cairn/cluster/restart'
 const ENTRIES = `${ROOT}entry/`
 const WRITES = `${ROOT}write/`
 
@@ -25,6 +29,9 @@ export const ALL_CAIRN_KEYS: Span = { from: ROOT, to: prefixEnd(ROOT) }
 export const ALL_WRITES: Span = { from: WRITES, to: prefixEnd(WRITES) }
 
 const BEGAN_EMPTY = 'new-'
+
+/** The ID of a replica that holds a standalone server's data, until etcd has that data too. */
+export const STANDALONE_STORE: StoreId = storeId('standalone')
 
 /**
  * Returns the ID for a new data set into which a backup is restored. The ID gives it its own key
@@ -45,6 +52,7 @@ export function emptyStoreId(random: string): StoreId {
  * started empty, because etcd has then lost its data rather than been restored.
  */
 export function mayReplaceStore(store: StoreId, before: StoreId): boolean {
+  if (before === STANDALONE_STORE) return true
   return prefixOf(store) === prefixOf(before) || !store.startsWith(BEGAN_EMPTY)
 }
 

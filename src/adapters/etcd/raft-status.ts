@@ -16,6 +16,12 @@ export async function readRaftStatus(
   return Promise.all(members.map((member) => fetchMemberStatus(member, config)))
 }
 
+/** Returns true if a reachable etcd lists the member `name` as one that has started before. */
+export async function hasMemberStarted(config: EtcdClientOptions, name: string): Promise<boolean> {
+  const members = await listMembers(config).catch(() => [])
+  return members.some((member) => member.name === name && member.clientUrls.length > 0)
+}
+
 async function listMembers(config: EtcdClientOptions): Promise<readonly EtcdMember[]> {
   try {
     return await Promise.any(config.urls.map((url) => callOnce(url, config, MEMBER_LIST)))

@@ -27,6 +27,8 @@ export interface EtcdReplicatorDeps {
   readonly replica: StoreReplica
   readonly clock: EngineClock
   readonly telemetry: Pick<Telemetry, 'event'>
+  /** Replication begins only after this promise resolves. */
+  readonly after?: Promise<void> | undefined
 }
 
 /** Replicates all changes committed in etcd to this member's replica, in order. */
@@ -49,13 +51,13 @@ export class EtcdReplicator implements Disposable {
   #watch: EtcdWatch | undefined
   #lastDelivered: number
 
-  constructor({ client, replica, clock, telemetry }: EtcdReplicatorDeps) {
+  constructor({ client, replica, clock, telemetry, after }: EtcdReplicatorDeps) {
     this.#client = client
     this.#replica = replica
     this.#clock = clock
     this.#telemetry = telemetry
     this.#lastDelivered = replica.position?.revision ?? 0
-    void this.#run()
+    void (after === undefined ? this.#run() : after.then(() => this.#run()))
   }
 
   /** Resolves when the replica has all changes that existed at server startup. */
@@ -155,10 +157,7 @@ export class EtcdReplicator implements Disposable {
     const store = entry && storeId(entry.value)
     await this.#checkForDataLoss(store)
     if (store !== undefined) return { store, revision: response.revision }
-    const value = emptyStoreId(randomBytes(4).toString('hex'))
-    const success = [{ put: STORE_KEY, value }]
-    const compare = [{ key: STORE_KEY, revision: 0 }]
-    await this.#client.call(TXN, { compare, success, failure: [] })
+    await createStore(this.#client)
     return this.#readOrCreateStore()
   }
 
@@ -230,6 +229,17 @@ export class EtcdReplicator implements Disposable {
     this.#loggedFailure = undefined
     this.#telemetry.event('info', 'etcd_connected', { etcd: this.#client.url ?? '' })
   }
+}
+
+/** Creates an empty data set in etcd unless there is one. Returns the ID of the data set. */
+export async function createStore(client: Etcd): Promise<StoreId> {
+  const value = emptyStoreId(randomBytes(4).toString('hex'))
+  const { results } = await client.call(TXN, {
+    compare: [{ key: STORE_KEY, revision: 0 }],
+    success: [{ put: STORE_KEY, value }],
+    failure: [{ get: STORE_KEY }],
+  })
+  return storeId(results[0]?.[0]?.value ?? value)
 }
 
 async function sleepOnClock(clock: Pick<EngineClock, 'after'>, ms: number): Promise<void> {

@@ -9,6 +9,7 @@ import {
   peerTlsOptions,
   type PeerIdentity,
 } from './identity.ts'
+import { REQUEST_PROTOCOL, RequestServer } from './requests.ts'
 
 /** Time allowed from accepting a peer connection to completing the TLS handshake. */
 const HANDSHAKE_MS = 3_000
@@ -36,10 +37,11 @@ export interface PeerListenerDeps {
 }
 
 /**
- * Accepts mutual TLS connections from other members. Handshakes cost CPU time, so unknown addresses
- * are tightly rate-limited.
+ * Accepts mutual TLS connections from other members, and single requests from anyone. Handshakes
+ * cost CPU time, so unknown addresses are tightly rate-limited.
  */
 export class PeerListener {
+  readonly requests: RequestServer = new RequestServer()
   readonly #deps: PeerListenerDeps
   readonly #tls: TlsServer
   readonly #listeners: Server[] = []
@@ -59,9 +61,10 @@ export class PeerListener {
     this.#tls = createServer({
       ...peerTlsOptions(identity),
       requestCert: true,
-      rejectUnauthorized: true,
+      // A joining host has no member's certificate yet. `#onSecureConnection` checks `authorized`.
+      rejectUnauthorized: false,
       handshakeTimeout: HANDSHAKE_MS,
-      ALPNProtocols: [PEER_PROTOCOL],
+      ALPNProtocols: [PEER_PROTOCOL, REQUEST_PROTOCOL],
     })
     this.#tls.on('secureConnection', (socket) => this.#onSecureConnection(socket))
     this.#tls.on('tlsClientError', (_error, socket) => {
@@ -92,6 +95,7 @@ export class PeerListener {
   close(): void {
     for (const listener of this.#listeners.splice(0)) listener.close()
     for (const socket of this.#handshaking.values()) socket.destroy()
+    this.requests.close()
   }
 
   #accept(socket: Socket): void {
@@ -118,11 +122,21 @@ export class PeerListener {
 
   #onSecureConnection(socket: TLSSocket): void {
     this.#handshaking.delete(keyOf(socket))
+    const cause = this.#handOver(socket)
+    if (cause === undefined) return
+    this.#deps.onRejected(cause, socket.remoteAddress ?? '')
+    socket.destroy()
+  }
+
+  /** Passes a connection to its handler. Returns the reason if the connection is refused. */
+  #handOver(socket: TLSSocket): PeerRejectionReason | undefined {
+    if (socket.alpnProtocol === REQUEST_PROTOCOL) {
+      return this.requests.accept(socket) ? undefined : 'crowd'
+    }
+    if (!socket.authorized) return 'certificate'
     const name = certificateMemberName(socket.getPeerCertificate())
     const isValid = name !== undefined && socket.alpnProtocol === PEER_PROTOCOL
-    if (isValid && this.#deps.onPeer(name, socket)) return
-    this.#deps.onRejected('name', socket.remoteAddress ?? '')
-    socket.destroy()
+    return isValid && this.#deps.onPeer(name, socket) ? undefined : 'name'
   }
 }
 

@@ -15,6 +15,7 @@ import type { PeerInfo } from './member-info.ts'
 import { PeerListener } from './listener.ts'
 import { peerCertificateExpiry, type PeerIdentity } from './identity.ts'
 import { ClusterPeer } from './peer.ts'
+import type { RequestHandler } from './requests.ts'
 
 export interface PeerNetworkOptions {
   readonly self: MemberName
@@ -95,6 +96,11 @@ export class PeerNetwork implements Peers, PeerFeatures, Disposable {
    */
   async open(host: string, port: number): Promise<number> {
     return await this.#listener.listen(host, port)
+  }
+
+  /** Sets the handler of single requests. Without one, they are refused. */
+  answerRequests(handler: RequestHandler): void {
+    this.#listener.requests.handler = handler
   }
 
   /** Connects to all other members, and reconnects whenever a connection is lost. */

@@ -25,6 +25,8 @@ import { readAccessMode, saveAccessMode } from '../server/access-mode.ts'
 import { hasOperatorKey, withKey } from '../server/operator-key.ts'
 import { copyOwner } from '../owned-files.ts'
 import { errorWithAdvice, fetchWithKey } from '../remote/api-client.ts'
+import { currentCluster } from '../cluster/member-list.ts'
+import { memberPaths } from '../cluster/member-paths.ts'
 import { readEtcdAccess } from '../server/etcd-credentials.ts'
 import { renameStore } from '../server/standalone-migration.ts'
 import { DURABLE_DB_FILE } from '../server/storage.ts'
@@ -65,7 +67,10 @@ export async function makeBackup(
     print(`not included: settings and zone files (see --with-settings), ${NEVER_INCLUDED}`)
     return written
   }
-  const { files, skipped } = readSettingsDirectory(settingsDir, [settings.server.dataDir, target])
+  const { dataDir } = settings.server
+  // Once the members hold the CA key, the copy from `cairn cluster init` needs no backup.
+  const caKey = existsSync(memberPaths(dataDir).caKey) ? [join(settingsDir, 'cluster/ca.key')] : []
+  const { files, skipped } = readSettingsDirectory(settingsDir, [dataDir, target, ...caKey])
   using scratch = mkdtempDisposableSync(`${target}.part-`)
   const dataPath = join(scratch.path, 'data')
   const { source } = await backUpData(args, dataPath)
@@ -163,7 +168,7 @@ export async function restoreBackup(args: BackupArgs, print: PrintLine): Promise
   if ((await readBackupFiles(args.target)).length > 0) {
     print(`the settings in ${args.target} are not restored; extract them with --settings-to DIR`)
   }
-  const access = readEtcdAccess(args.settings.cluster)
+  const access = readEtcdAccess(currentCluster(args.settings))
   if (access !== undefined) return restoreCluster(args, access, print)
   const savedPath = await saveReplacedData(dataDir, print)
   await restoreKeepingAuth(args, savedPath, print, async (backup) => {

@@ -10,10 +10,10 @@ import {
 } from '../../adapters/tls/pem-files.ts'
 import type { Telemetry } from '../../engine/ports.ts'
 import { invalid, errorMessage } from '../../kernel/errors.ts'
+import { managedMember, type MemberSettings } from '../cluster/member-paths.ts'
 import { readSecretFile, type FileValue } from '../settings/secret-file.ts'
 import { hasInvalidUtf8 } from '../settings/utf8-check.ts'
 import type { ClusterSection } from '../settings/sections/cluster.ts'
-import type { Settings } from '../settings/settings.ts'
 
 type TlsPaths = Pick<ClusterSection, 'ca' | 'cert' | 'key'>
 
@@ -38,7 +38,7 @@ export class ClusterCredentials {
   #login: { readonly user: string; readonly password: string }
 
   /** Throws `invalid_argument` if a file is unusable. */
-  constructor(settings: Pick<Settings, 'server' | 'cluster'>, telemetry: Pick<Telemetry, 'event'>) {
+  constructor(settings: MemberSettings, telemetry: Pick<Telemetry, 'event'>) {
     const { cluster } = settings
     this.#telemetry = telemetry
     this.#peerName = peerNameOf(settings)
@@ -85,13 +85,11 @@ export class ClusterCredentials {
 
 /**
  * Returns the common name that other cluster members expect in this server's certificate, or
- * undefined if there are no other members.
+ * undefined if it has no peer port. A cluster of one has that port so that others can join.
  */
-export function peerNameOf({
-  server,
-  cluster,
-}: Pick<Settings, 'server' | 'cluster'>): string | undefined {
-  return cluster.members.length > 1 ? server.name : undefined
+export function peerNameOf(settings: MemberSettings): string | undefined {
+  const hasPort = settings.cluster.members.length > 1 || managedMember(settings) !== undefined
+  return hasPort ? settings.server.name : undefined
 }
 
 /**

@@ -1,15 +1,20 @@
 import type { PeerIdentity } from '../../adapters/peers/identity.ts'
 import { PeerNetwork } from '../../adapters/peers/peer-network.ts'
-import { FEATURE_LEVEL } from '../../core/registry/features.ts'
+import { FEATURE_LEVEL, LEVELS } from '../../core/registry/features.ts'
 import { parseMemberName } from '../../core/cluster/ids.ts'
 import type { PeerStats } from '../../core/cluster/peer-stats.ts'
+import type { FeatureGate } from '../../engine/distro/feature-gate.ts'
 import type { EngineClock, Telemetry } from '../../engine/ports.ts'
 import { assert } from '../../kernel/assert.ts'
+import { CairnError } from '../../kernel/errors.ts'
 import type { Rng } from '../../kernel/rng.ts'
 import type { BoundAddresses } from './banner.ts'
 import type { Build } from '../build.ts'
 import { PortError } from '../../kernel/port-error.ts'
 import { isAbsentLoopback, withoutCovered } from './listen-addresses.ts'
+import { removalNotice } from '../cluster/member-list.ts'
+import { managedMember } from '../cluster/member-paths.ts'
+import { peerNameOf } from './cluster-credentials.ts'
 import type { Settings } from '../settings/settings.ts'
 import type { SharedStore } from './etcd-store.ts'
 
@@ -19,7 +24,13 @@ export interface ClusterSubsystemOptions {
   readonly clock: EngineClock
   readonly rng: Rng
   readonly telemetry: Telemetry
-  readonly shared: Pick<SharedStore, 'credentials'> | undefined
+  readonly shared: SharedStore | undefined
+}
+
+/** The parts of the server that admitting a member needs, and that are created after the peers. */
+interface ClusterHooks {
+  readonly featureGate: FeatureGate | undefined
+  sharedSettings(): Promise<string>
 }
 
 /**
@@ -30,10 +41,12 @@ export class ClusterSubsystem implements Disposable {
   readonly peers: PeerNetwork
   readonly #options: ClusterSubsystemOptions
   #listening: BoundAddresses | undefined
+  #follower: Disposable | undefined
+  #isReady = false
 
   private constructor(options: ClusterSubsystemOptions) {
     const { settings, build, clock, rng, telemetry } = options
-    const { members } = settings.cluster
+    const { members } = options.shared?.cluster() ?? settings.cluster
     const self = parseMemberName(settings.server.name)
     const identity = peerIdentity(options)
     const card = { version: build.version, commit: build.commit, http: 0, features: FEATURE_LEVEL }
@@ -42,7 +55,7 @@ export class ClusterSubsystem implements Disposable {
   }
 
   static join(options: ClusterSubsystemOptions): ClusterSubsystem | undefined {
-    return isClustered(options.settings) ? new ClusterSubsystem(options) : undefined
+    return peerNameOf(options.settings) === undefined ? undefined : new ClusterSubsystem(options)
   }
 
   get listening(): BoundAddresses | undefined {
@@ -53,7 +66,7 @@ export class ClusterSubsystem implements Disposable {
    * Opens the peer port and starts connecting to the other members. May run while the server is
    * still loading its local data.
    */
-  async start(): Promise<void> {
+  async start(hooks: ClusterHooks): Promise<void> {
     const { server, peer } = this.#options.settings
     const addresses: string[] = []
     for (const address of withoutCovered(server.listen)) {
@@ -67,6 +80,7 @@ export class ClusterSubsystem implements Disposable {
     }
     this.#listening = { addresses, port: peer.port }
     this.peers.start()
+    await this.#follow(hooks)
   }
 
   /**
@@ -75,15 +89,15 @@ export class ClusterSubsystem implements Disposable {
    */
   announce({ port }: BoundAddresses): void {
     const { version, commit } = this.#options.build
+    this.#isReady = true
     this.peers.announce({ version, commit, http: port, features: FEATURE_LEVEL })
   }
 
-  /**
-   * Applies a reloaded member list and TLS certificates to the peer network. An empty member list
-   * is ignored, because leaving a cluster needs a restart.
-   */
-  reload({ cluster }: Settings): void {
-    if (cluster.members.length > 0) this.peers.reload(cluster.members, peerIdentity(this.#options))
+  /** Applies the shared store's member list and TLS certificates to the peer network. */
+  reload(): void {
+    const { members = [] } = this.#options.shared?.cluster() ?? {}
+    // Leaving a cluster needs a restart.
+    if (members.length > 0) this.peers.reload(members, peerIdentity(this.#options))
   }
 
   read(): PeerStats {
@@ -91,7 +105,39 @@ export class ClusterSubsystem implements Disposable {
   }
 
   [Symbol.dispose](): void {
+    this.#follower?.[Symbol.dispose]()
     this.peers[Symbol.dispose]()
+  }
+
+  /** Starts following the member list, unless the user runs etcd and lists the members. */
+  async #follow({ featureGate, sharedSettings }: ClusterHooks): Promise<void> {
+    const { settings, shared, telemetry } = this.#options
+    if (shared === undefined || managedMember(settings) === undefined) return
+    const { ClusterFollower } = await import('./cluster-follower.ts')
+    const { peers } = this
+    this.#follower = new ClusterFollower({
+      ...this.#options,
+      shared,
+      peers,
+      sharedSettings,
+      isReady: () => this.#isReady,
+      checkVersions: () => {
+        if (featureGate?.supports(LEVELS.V0_4) !== false) return
+        const silent = peers.others.find((name) => !peers.isConnected(name))
+        if (silent === undefined) return featureGate.checkOperation('add a member', LEVELS.V0_4)
+        // A member that has just joined connects within seconds.
+        throw new CairnError('unavailable', `${silent} is unreachable and may run an older version`)
+      },
+      apply: () => {
+        shared.reload()
+        this.reload()
+      },
+      onRemoved: () => {
+        // Without its peers, this server's answers would become outdated.
+        telemetry.event('error', 'cluster_member_removed', { message: removalNotice(settings) })
+        process.kill(process.pid, 'SIGTERM')
+      },
+    })
   }
 }
 
@@ -99,8 +145,4 @@ function peerIdentity({ shared }: ClusterSubsystemOptions): PeerIdentity {
   const { ca, cert, key } = shared?.credentials.tls ?? {}
   assert(ca !== undefined && cert !== undefined && key !== undefined, 'members have certificates')
   return { ca, cert, key }
-}
-
-function isClustered({ cluster }: Pick<Settings, 'cluster'>): boolean {
-  return cluster.members.length > 1
 }

@@ -29,7 +29,6 @@ import { createBridgeLoader } from './bridge-loader.ts'
 import { ClusterSubsystem } from './cluster.ts'
 import { DnsSubsystem } from './dns.ts'
 import { GrpcSubsystem } from './grpc.ts'
-import { promoteLearner } from './promote-etcd-learner.ts'
 import { RaftStatusReader } from './raft-status.ts'
 import { SharedSettingsSource } from './shared-settings.ts'
 import type { Storage } from './storage.ts'
@@ -120,7 +119,10 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   }
   let loading: Promise<void>
   try {
-    await cluster?.start()
+    await cluster?.start({
+      featureGate: engine.featureGate,
+      sharedSettings: () => subsystems.sharedSettings.pack(),
+    })
     dns.preload()
     loading = loadRegistry(subsystems, options, secrets)
     // Load the stored data first, so that even the first DNS query is answered from it. The rest of
@@ -146,7 +148,6 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   cluster?.announce(http.listening)
   const completenessCheck = dns.trackCompleteness(engine, clock)
   const historyTrim = scheduleHistoryTrim(engine.history, clock)
-  const promotion = promoteLearner({ settings, raft, clock, telemetry: options.log })
   const { listening: addresses, port, ports } = dns.workers
   return {
     http: http.listening,
@@ -165,7 +166,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       http.reload()
       // Reloads the credentials that the peer network uses, too.
       storage.shared?.reload(next)
-      cluster?.reload(next)
+      cluster?.reload()
       reloadBridges(next).catch(options.onFatalError)
       engine.notifier?.setStatic(loadWebhooks(next, options.log, secrets))
     },
@@ -174,7 +175,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       http.drain()
       grpc.drain()
       dns.drain()
-      for (const resource of [historyTrim, promotion, completenessCheck]) resource[Symbol.dispose]()
+      for (const resource of [historyTrim, completenessCheck]) resource[Symbol.dispose]()
       await Promise.all([setTimeout(settings.server.drainMs), engine.bridges.handOver()])
       await stop(true)
     },

@@ -14,9 +14,8 @@ import type { DurableStore, ExpiryClock } from '../../engine/ports.ts'
 import { CairnError, systemErrorCode } from '../../kernel/errors.ts'
 import { hasOperatorKey, saveOperatorKey } from './operator-key.ts'
 import type { Settings } from '../settings/settings.ts'
-import { migrateStandaloneData } from './standalone-migration.ts'
 import { openClockFile, readClockState } from './clock-file.ts'
-import type { SharedStore } from './etcd-store.ts'
+import type { SharedStore, StoreFile } from './etcd-store.ts'
 
 /** The file name of a standalone server's durable store, from which backups are made. */
 export const DURABLE_DB_FILE = 'durable.db'
@@ -190,19 +189,11 @@ async function openShared(
 ): Promise<OpenedStore> {
   const { dataDir } = settings.server
   const { openSharedStore } = await import('./etcd-store.ts')
-  const shared = await openSharedStore(
-    settings,
-    join(dataDir, REPLICA_DB_FILE),
-    log,
-    onFull,
-    lossLogger(log, dataDir, REPLICA_DB_FILE),
-  )
-  await migrateStandaloneData(
-    join(dataDir, DURABLE_DB_FILE),
-    shared.store,
-    log,
-    lossLogger(log, dataDir, DURABLE_DB_FILE),
-  )
+  const fileOf = (name: string): StoreFile => {
+    return { path: join(dataDir, name), onLoss: lossLogger(log, dataDir, name) }
+  }
+  const files = { replica: fileOf(REPLICA_DB_FILE), standalone: fileOf(DURABLE_DB_FILE) }
+  const shared = await openSharedStore(settings, files, log, onFull)
   return {
     store: shared.store,
     shared,

@@ -7,6 +7,7 @@ import { openNotifySocket, type Notify } from '../../adapters/systemd/notify-soc
 import { ServiceStatus } from '../../adapters/systemd/service-status.ts'
 import type { Log } from '../../adapters/telemetry/log.ts'
 import { errorMessage } from '../../kernel/errors.ts'
+import { currentCluster } from '../cluster/member-list.ts'
 import type { Settings } from '../settings/settings.ts'
 
 /**
@@ -41,7 +42,8 @@ export function connectSystemd(options: SystemdOptions): Systemd | undefined {
   const sockets = new StoredSockets(passedDescriptors(process.env, process.pid), notify)
   checkReceiveBuffer(settings.dns.receiveBufferBytes, log)
   const onSlowStart = (): void => {
-    sockets.retain(() => false)
+    // The only member of a cluster leaves resolvers nothing to switch to.
+    if (currentCluster(settings).members.length !== 1) sockets.retain(() => false)
     // A new member waits for a quorum, and `systemctl start` must return before the operator can
     // start the other members.
     if (!isStorageOpen()) status.ready('Waiting for etcd')

@@ -4,7 +4,7 @@ import { errorMessage, systemErrorCode } from '../../kernel/errors.ts'
 import { TILDE_WARNING } from './read.ts'
 import { parseToml, type SettingsError, type TomlFile } from './toml.ts'
 
-const DEFAULT_FILE = '/etc/cairn/cairn.toml'
+export const DEFAULT_FILE = '/etc/cairn/cairn.toml'
 
 /** The file system operations that loading the settings needs. */
 export interface SettingsFileSystem {

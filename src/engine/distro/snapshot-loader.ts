@@ -148,6 +148,8 @@ export class SnapshotLoader {
     const enoughAt = isEnough ? (this.#completeAt ?? this.#startedAt) + GRACE_MS : Infinity
     if (!isComplete && now < Math.min(enoughAt, this.#startedAt + LOAD_TIMEOUT_MS)) return
     this.stop()
-    this.#deps.done({ isComplete: this.#completeAt !== undefined, hasLiveness: this.#hasLiveness })
+    // The only member of a cluster has all records.
+    const hasAll = this.#completeAt !== undefined || this.#deps.peers.others.length === 0
+    this.#deps.done({ isComplete: hasAll, hasLiveness: this.#hasLiveness })
   }
 }

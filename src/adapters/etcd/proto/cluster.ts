@@ -48,6 +48,13 @@ export const MEMBER_PROMOTE: EtcdMethod<string, readonly EtcdMember[]> = {
   path: '/etcdserverpb.Cluster/MemberPromote',
 }
 
+/** etcd method that makes the member with the given ID the leader. Only the leader accepts it. */
+export const MOVE_LEADER: EtcdMethod<string, void> = {
+  path: '/etcdserverpb.Maintenance/MoveLeader',
+  encode: MEMBER_REMOVE.encode,
+  decode: () => undefined,
+}
+
 export const MEMBER_STATUS: EtcdMethod<void, EtcdStatus> = {
   path: '/etcdserverpb.Maintenance/Status',
   encode: encodeEmpty,

@@ -28,7 +28,7 @@ export const RESULT_REPLIES: OpsReplies = {
   unsupported: (reason) => errorResultReply(501, 40001, reason),
 }
 
-const MEMBERSHIP_HINT = 'use `cairn cluster add` or `cairn cluster remove` to change members'
+const MEMBERSHIP_HINT = 'use `cairn cluster token` or `cairn cluster remove` to change members'
 
 /** Maps each Nacos Raft command to a hint about its equivalent in Cairn. */
 const ALTERNATIVES: ReadonlyMap<string, string> = new Map([
@@ -81,7 +81,7 @@ export function lookupEndpoint(
     handle(type) {
       return type === 'file'
         ? success
-        : unsupported('the member list always comes from the setting cluster.members')
+        : unsupported('the member list always comes from `cairn cluster` or cluster.members')
     },
   })
 }

@@ -1,19 +1,20 @@
-import { existsSync, readFileSync } from 'node:fs'
+// `cairn cluster init` with a list of members also keeps the CA and the plan beside the settings
+// file, because its host need not be a member. Releases before 0.4.0 kept the CA key only there.
+import { existsSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { CertificateKeyPair } from '../../../adapters/certificates/authority.ts'
-import { asObject, parseJson } from '../../../kernel/json.ts'
 import { CairnError } from '../../../kernel/errors.ts'
+import { asObject, parseJson } from '../../../kernel/json.ts'
+import {
+  findAuthority,
+  missingCaKey,
+  readIfPresent,
+  readMemberAuthority,
+} from '../../cluster/member-certificates.ts'
 import { formatJson } from '../format-output.ts'
 import { PRIVATE_FILE_MODE, PUBLIC_FILE_MODE, writeOwnedFile } from '../../owned-files.ts'
+import type { ClusterHost } from './cluster-host.ts'
 import { parseClusterPlan, clusterPlanToJson, type ClusterPlan } from './plan.ts'
-
-/**
- * The cluster's CA certificate, CA key and member list. They are stored beside the settings file on
- * the host that ran `cairn cluster init`. Only root can read the key.
- */
-export interface ClusterAuthority extends CertificateKeyPair {
-  readonly plan: ClusterPlan
-}
 
 function pathOf(settingsFile: string, name: 'ca.key' | 'ca.crt' | 'members.json'): string {
   return join(dirname(settingsFile), 'cluster', name)
@@ -23,26 +24,47 @@ export function hasAuthority(settingsFile: string): boolean {
   return existsSync(pathOf(settingsFile, 'ca.key'))
 }
 
-export function saveAuthority(settingsFile: string, { cert, key, plan }: ClusterAuthority): void {
-  writeOwnedFile(
-    pathOf(settingsFile, 'members.json'),
-    formatJson(clusterPlanToJson(plan)),
-    PUBLIC_FILE_MODE,
-  )
+export function saveAuthority(settingsFile: string, { cert, key }: CertificateKeyPair): void {
   writeOwnedFile(pathOf(settingsFile, 'ca.crt'), cert, PUBLIC_FILE_MODE)
   writeOwnedFile(pathOf(settingsFile, 'ca.key'), key, PRIVATE_FILE_MODE)
 }
 
-export function readAuthority(settingsFile: string): ClusterAuthority {
-  const [key, cert, members] = (['ca.key', 'ca.crt', 'members.json'] as const).map((name) => {
-    const path = pathOf(settingsFile, name)
-    if (existsSync(path)) return readFileSync(path, 'utf8')
-    const message = `${path} does not exist: run this on the host that ran \`cairn cluster init\``
-    throw new CairnError('not_found', message)
-  })
-  return {
-    key: key ?? '',
-    cert: cert ?? '',
-    plan: parseClusterPlan(asObject(parseJson(members ?? ''))),
+/** Deletes the CA beside the settings file, after another has replaced it. */
+export function deleteAuthority({ home, paths }: Pick<ClusterHost, 'home' | 'paths'>): void {
+  // If the settings file is in the data directory, these are the files of the new CA.
+  if (pathOf(home.file, 'ca.key') === paths.caKey) return
+  for (const name of ['ca.key', 'ca.crt'] as const) rmSync(pathOf(home.file, name), { force: true })
+}
+
+export function savePlan(settingsFile: string, plan: ClusterPlan): void {
+  const text = formatJson(clusterPlanToJson(plan))
+  writeOwnedFile(pathOf(settingsFile, 'members.json'), text, PUBLIC_FILE_MODE)
+}
+
+/** Returns the plan of the last member files. Undefined unless this host ran `init` with a list. */
+export function readPlan(settingsFile: string): ClusterPlan | undefined {
+  const text = readIfPresent(pathOf(settingsFile, 'members.json'))
+  return text === undefined ? undefined : parseClusterPlan(asObject(parseJson(text)))
+}
+
+/**
+ * Returns the cluster's CA with its key, or throws `not_found`. On a member, a key from beside the
+ * settings file is copied to the data directory, from which the server passes it to the others.
+ */
+export function requireAuthority({
+  home,
+  paths,
+}: Pick<ClusterHost, 'home' | 'paths'>): CertificateKeyPair {
+  const held = readMemberAuthority(paths)
+  if (held !== undefined) return held
+  const key = readIfPresent(pathOf(home.file, 'ca.key'))
+  if (!existsSync(paths.cert)) {
+    const authority = findAuthority(readIfPresent(pathOf(home.file, 'ca.crt')) ?? '', key)
+    if (authority !== undefined) return authority
+    throw new CairnError('not_found', 'this host is not in a cluster, and has not created one')
   }
+  const authority = readMemberAuthority(paths, key)
+  if (authority === undefined) throw missingCaKey()
+  writeOwnedFile(paths.caKey, authority.key, PRIVATE_FILE_MODE)
+  return authority
 }

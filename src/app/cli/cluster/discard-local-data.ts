@@ -3,49 +3,50 @@ import { join } from 'node:path'
 import { formatFileTimestamp } from '../../../adapters/backup/backup-directory.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { countEntries, makeBackup } from '../backup.ts'
+import { memberPaths } from '../../cluster/member-paths.ts'
 import { renameStore } from '../../server/standalone-migration.ts'
 import { DURABLE_DB_FILE, REPLICA_DB_FILE } from '../../server/storage.ts'
 import type { Settings } from '../../settings/settings.ts'
-import { memberPaths } from './etcd-yaml.ts'
+import type { ClusterHost } from './cluster-host.ts'
 
 /**
- * Backs up and moves aside the host's existing data before it joins a cluster. Throws if there is
- * such data and `discard` is not set.
+ * Backs up the data of a host that is about to join a cluster. Throws if there is such data and
+ * `discard` is not set. A former member can be backed up only while its server runs.
  */
-export async function discardLocalData(
-  settings: Settings,
+export async function backUpLocalData(
+  { settings, paths, print }: ClusterHost,
   discard: boolean,
-  print: (line: string) => void,
 ): Promise<void> {
   const { dataDir } = settings.server
-  const timestamp = formatFileTimestamp(new Date())
-  const backupPath = join(dataDir, `replaced-${timestamp}.backup`)
+  const backupPath = join(dataDir, `replaced-${formatFileTimestamp(new Date())}.backup`)
   const entries = existsSync(dataDir) ? await backUpAndCount(settings, backupPath) : 0
-  const { etcd } = memberPaths(dataDir)
-  const isMember = existsSync(etcd)
+  if (entries === 0 || !discard) rmSync(backupPath, { force: true })
+  const isMember = existsSync(paths.etcd)
   if (!discard && (entries > 0 || isMember)) {
-    rmSync(backupPath, { force: true })
     const reason = isMember
       ? 'this host belongs to another cluster'
       : `this host already has data (${entries} entries)`
     const message = `${reason}; add --discard to back up and replace its data`
     throw new CairnError('conflict', message)
   }
-  // Otherwise the next start would migrate this database into the cluster.
-  renameStore(
-    join(dataDir, DURABLE_DB_FILE),
-    join(dataDir, `${DURABLE_DB_FILE}.replaced-${timestamp}`),
-  )
-  if (entries > 0) {
-    print(`The previous data of this host is backed up in ${backupPath}`)
-  } else rmSync(backupPath, { force: true })
-  if (isMember) renameSync(etcd, `${etcd}-replaced-${timestamp}`)
-  // Otherwise the next start would protect this replica from being replaced by the new cluster's
-  // data.
-  renameStore(
-    join(dataDir, REPLICA_DB_FILE),
-    join(dataDir, `${REPLICA_DB_FILE}.replaced-${timestamp}`),
-  )
+  if (entries > 0) print(`The previous data of this host is backed up in ${backupPath}`)
+}
+
+/**
+ * Moves aside the host's databases. Otherwise the next start would copy the standalone database
+ * into the cluster, or protect the replica from being replaced by the new cluster's data.
+ */
+export function discardLocalData(dataDir: string): void {
+  const timestamp = formatFileTimestamp(new Date())
+  for (const name of [DURABLE_DB_FILE, REPLICA_DB_FILE]) {
+    renameStore(join(dataDir, name), join(dataDir, `${name}.replaced-${timestamp}`))
+  }
+  moveEtcdData(dataDir)
+}
+
+export function moveEtcdData(dataDir: string): void {
+  const { etcd } = memberPaths(dataDir)
+  if (existsSync(etcd)) renameSync(etcd, `${etcd}-replaced-${formatFileTimestamp(new Date())}`)
 }
 
 async function backUpAndCount(settings: Settings, target: string): Promise<number> {

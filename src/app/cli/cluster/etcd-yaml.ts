@@ -1,46 +1,62 @@
-import { join } from 'node:path'
+import { clientUrl, peerUrl, type MemberPaths } from '../../cluster/member-paths.ts'
 import type { MemberSetting } from '../../settings/sections/cluster.ts'
 import type { MemberFile } from './member-file.ts'
 
-const CLIENT_PORT = 2379
-const PEER_PORT = 2380
+const HEADER =
+  '# etcd settings for cairn-etcd.service. `cairn cluster` changes only the name, the URLs and\n' +
+  '# initial-cluster*, and keeps your other edits.\n'
+/** The header that releases before 0.4.0 wrote. */
+const FORMER_HEADER = /^# etcd settings .* overwrites this file\.\n/
+const CLUSTER_KEYS = ['initial-cluster', 'initial-cluster-state', 'initial-cluster-token']
+const ADDRESS_KEYS = [
+  'listen-client-urls',
+  'advertise-client-urls',
+  'listen-peer-urls',
+  'initial-advertise-peer-urls',
+]
 
 /**
- * Paths of a cluster member's TLS files and etcd data. All are in the server's data directory, so
- * that the server's user can read them.
+ * Returns the etcd configuration file for one member. An `existing` file keeps its text, except for
+ * the keys that identify the cluster and the member.
  */
-export interface MemberPaths {
-  readonly ca: string
-  readonly cert: string
-  readonly key: string
-  /** The data directory of etcd. */
-  readonly etcd: string
+export function etcdYaml(
+  file: MemberFile,
+  self: MemberSetting,
+  paths: MemberPaths,
+  existing: string | undefined,
+): string {
+  const fresh = generate(file, self, paths)
+  // A file for another data directory has no usable paths.
+  if (existing?.includes(paths.cert) !== true) return fresh
+  const hasMoved = advertisedClientUrl(existing) !== clientUrl(self)
+  const keys = ['name', ...CLUSTER_KEYS, ...(hasMoved ? ADDRESS_KEYS : [])]
+  return keys.reduce(
+    (text, key) => setYamlKey(text, key, readYamlKey(fresh, key) ?? ''),
+    existing.replace(FORMER_HEADER, HEADER),
+  )
 }
 
-export function memberPaths(dataDir: string): MemberPaths {
-  const dir = join(dataDir, 'cluster')
-  return {
-    ca: join(dir, 'ca.crt'),
-    cert: join(dir, 'member.crt'),
-    key: join(dir, 'member.key'),
-    etcd: join(dataDir, 'etcd'),
-  }
+export function advertisedClientUrl(yaml: string): string | undefined {
+  return /https:[^\s"',]+/.exec(readYamlKey(yaml, 'advertise-client-urls') ?? '')?.[0]
 }
 
-export function clientUrl(member: MemberSetting): string {
-  return urlOf(member, CLIENT_PORT)
+/** Returns `yaml` with a top-level key set to `value`, which is in YAML syntax. */
+export function setYamlKey(yaml: string, key: string, value: string): string {
+  const line = `${key}: ${value}`
+  if (readYamlKey(yaml, key) === undefined) return `${yaml.trimEnd()}\n${line}\n`
+  return yaml.replace(entryPattern(key), () => line)
 }
 
-export function peerUrl(member: MemberSetting): string {
-  return urlOf(member, PEER_PORT)
+function readYamlKey(yaml: string, key: string): string | undefined {
+  return entryPattern(key).exec(yaml)?.[1]?.trim()
 }
 
-function urlOf({ host }: MemberSetting, port: number): string {
-  return `https://${host.includes(':') ? `[${host}]` : host}:${port}`
+/** Matches a top-level key and its value, including indented continuation lines. */
+function entryPattern(key: string): RegExp {
+  return new RegExp(`^${key}:(.*(?:\\n[ \\t]+[^#\\s].*)*)`, 'm')
 }
 
-/** Generates the etcd configuration file for one member. */
-export function etcdYaml(file: MemberFile, self: MemberSetting, paths: MemberPaths): string {
+function generate(file: MemberFile, self: MemberSetting, paths: MemberPaths): string {
   const [client, peer] = [JSON.stringify(clientUrl(self)), JSON.stringify(peerUrl(self))]
   const initial = file.voters.map((voter) => `${voter.name}=${peerUrl(voter)}`).join(',')
   const tls = `
@@ -48,8 +64,7 @@ export function etcdYaml(file: MemberFile, self: MemberSetting, paths: MemberPat
   key-file: ${JSON.stringify(paths.key)}
   trusted-ca-file: ${JSON.stringify(paths.ca)}
   client-cert-auth: true`
-  return `# etcd settings for cairn-etcd.service. \`cairn cluster\` overwrites this file.
-name: ${JSON.stringify(file.name)}
+  return `${HEADER}name: ${JSON.stringify(file.name)}
 data-dir: ${JSON.stringify(paths.etcd)}
 
 listen-client-urls: ${client}

@@ -1,15 +1,33 @@
+// The commands that distribute member files: `init` with a list of members, and `join FILE`.
+import { existsSync } from 'node:fs'
 import {
   createAuthority,
   issueCertificate,
   type CertificateKeyPair,
 } from '../../../adapters/certificates/authority.ts'
-import { assert } from '../../../kernel/assert.ts'
+import { hasMemberStarted } from '../../../adapters/etcd/raft-status.ts'
 import { CairnError } from '../../../kernel/errors.ts'
+import { requireSettledCa } from '../../cluster/member-certificates.ts'
+import { rejoinAdvice } from '../../cluster/member-list.ts'
+import { clientUrl, managedMember } from '../../cluster/member-paths.ts'
 import type { MemberSetting } from '../../settings/sections/cluster.ts'
-import { hasAuthority, saveAuthority } from './ca-files.ts'
+import { hasAuthority, saveAuthority, savePlan } from './ca-files.ts'
 import { PRIVATE_FILE_MODE, writeOwnedFile } from '../../owned-files.ts'
+import { printChanges, type ClusterHost } from './cluster-host.ts'
+import { backUpLocalData, discardLocalData } from './discard-local-data.ts'
+import { sharedSettingsNotice } from './install-shared-settings.ts'
+import {
+  becomeMember,
+  etcdFile,
+  installedCa,
+  isForLocalHost,
+  isServer,
+  localMember,
+} from './join.ts'
 import { formatMemberFile, type MemberFile } from './member-file.ts'
-import { withSources, type ClusterPlan } from './plan.ts'
+import { newPlan, withSources, type ClusterPlan } from './plan.ts'
+import { checkSourceAddresses } from './source-addresses.ts'
+import { disableStockEtcd, hasUnits, printStartCommands } from './units.ts'
 import type { InitialMembers } from './usage.ts'
 
 /**
@@ -33,34 +51,10 @@ export async function initCluster(
   const plan = withSources(newPlan(servers, voters, now), sources)
   const authority = await createAuthority(now)
   const files = await issueMemberFiles(authority, plan, now)
-  saveAuthority(settingsFile, { ...authority, plan })
-  return files
-}
-
-/**
- * Creates a new CA for a cluster that has been reduced to the one surviving member `self`. Returns
- * that member's new certificate and cluster settings.
- */
-export async function reinitCluster(
-  self: MemberSetting,
-  settingsFile: string,
-  now: Date,
-): Promise<MemberFile> {
-  const plan = newPlan([self], [self], now)
-  const authority = await createAuthority(now)
-  const [file] = await issueMemberFiles(authority, plan, now)
-  assert(file !== undefined, 'one member has one file')
-  saveAuthority(settingsFile, { ...authority, plan })
-  return file
-}
-
-function newPlan(
-  members: readonly MemberSetting[],
-  voters: readonly MemberSetting[],
-  now: Date,
-): ClusterPlan {
-  const token = `cairn-${now.getTime().toString(36)}`
-  return { members, voters, token, added: [], sources: [] }
+  savePlan(settingsFile, plan)
+  saveAuthority(settingsFile, authority)
+  // This host may not be a member, and then no server could fetch the CA key from another.
+  return files.map((file) => (isServer(file) ? { ...file, caKey: authority.key } : file))
 }
 
 /**
@@ -83,9 +77,67 @@ export function issueMemberFiles(
   return Promise.all(plan.voters.map(issue))
 }
 
-/** Writes a member file to the working directory and returns its path. */
-export function saveMemberFile(file: MemberFile): string {
-  const path = `${file.name}.cairn-member.json`
-  writeOwnedFile(path, formatMemberFile(file), PRIVATE_FILE_MODE)
-  return path
+/**
+ * Configures this host from its own member file, if `files` has one. Writes the others to the
+ * working directory, for the operator to copy to their hosts.
+ */
+export function distributeFiles(files: readonly MemberFile[], host: ClusterHost): void {
+  const { home, settings, print } = host
+  const ownName = managedMember(settings)?.name
+  const own = files.find(
+    (file) => (ownName ?? file.name) === file.name && isForLocalHost(file, home),
+  )
+  if (own !== undefined) applyMemberFile(own, host)
+  for (const file of files) {
+    if (file === own) continue
+    const path = `${file.name}.cairn-member.json`
+    writeOwnedFile(path, formatMemberFile(file), PRIVATE_FILE_MODE)
+    print(`Member file for ${file.name}: ${path} (contains a private key)`)
+  }
+  print('Copy each file to its host and run there: cairn cluster join FILE')
+  const notice = sharedSettingsNotice(home.rows, own?.name ?? 'MEMBER')
+  if (notice !== undefined && files.some(isServer)) print(notice)
+}
+
+/** Runs `cairn cluster join FILE`. */
+export async function joinWithFile(
+  file: MemberFile,
+  discard: boolean,
+  host: ClusterHost,
+): Promise<void> {
+  const { home, paths } = host
+  localMember(file, home)
+  if (!existsSync(paths.etcd)) await requireUnusedMember(file)
+  if (!discard) requireSettledCa(paths)
+  // A host that is already a member has the cluster's data, and its peers accept it.
+  if (installedCa(home) !== file.ca) {
+    await checkSourceAddresses(file)
+    await backUpLocalData(host, discard)
+    discardLocalData(home.dataDir)
+  }
+  await disableStockEtcd(host)
+  applyMemberFile(file, host)
+}
+
+/** Throws if the file's etcd member has run before, because it cannot start again without data. */
+async function requireUnusedMember({ name, voters, ca, cert, key }: MemberFile): Promise<void> {
+  const urls = voters.filter((voter) => voter.name !== name).map(clientUrl)
+  const access = { urls, tls: { ca, cert, key }, user: '', password: '' }
+  if (!(await hasMemberStarted(access, name))) return
+  const removal = `Run \`cairn cluster remove ${name}\` on a member`
+  const message = `${name} has lost its etcd data. ${removal}. Then ${rejoinAdvice(name)}`
+  throw new CairnError('conflict', message)
+}
+
+/** Configures this host from its member file, and prints the commands that start the member. */
+function applyMemberFile(file: MemberFile, host: ClusterHost): void {
+  const { home, print } = host
+  const isSameCluster = installedCa(home) === file.ca
+  const hadEtcd = existsSync(etcdFile(home))
+  printChanges(host, file, becomeMember(file, home))
+  if (isSameCluster && existsSync(host.paths.etcd)) return print('The change needs no restart.')
+  if (!hasUnits(host)) return printStartCommands(host, isServer(file))
+  const unit = isServer(file) ? 'cairn' : 'cairn-etcd'
+  const units = hadEtcd && isServer(file) ? `cairn-etcd ${unit}` : unit
+  print(`To start it: systemctl enable ${unit} && systemctl restart ${units}`)
 }

@@ -1,10 +1,14 @@
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { assert } from '../../../kernel/assert.ts'
 import { invalid } from '../../../kernel/errors.ts'
 import { planSettingEdits, type SettingEdits } from '../../settings/edit.ts'
 import type { EffectiveSetting } from '../../settings/read.ts'
 import type { MemberSetting } from '../../settings/sections/cluster.ts'
-import { clientUrl, etcdYaml, memberPaths, type MemberPaths } from './etcd-yaml.ts'
+import { readIfPresent } from '../../cluster/member-certificates.ts'
+import { saveLocalMembers } from '../../cluster/member-list.ts'
+import { clientUrl, memberPaths, type MemberPaths } from '../../cluster/member-paths.ts'
+import { etcdYaml } from './etcd-yaml.ts'
 import {
   PRIVATE_FILE_MODE,
   PUBLIC_FILE_MODE,
@@ -19,8 +23,6 @@ export interface LocalInstall {
   readonly file: string
   readonly dataDir: string
   readonly listen: readonly string[]
-  /** The number of members in `cluster.members`. */
-  readonly memberCount: number
   /** The current effective settings. */
   readonly rows: readonly EffectiveSetting[]
   /** The IP addresses of the local host. */
@@ -36,10 +38,18 @@ export function etcdFile(install: Pick<LocalInstall, 'file'>): string {
  * Returns true if `cairn cluster join` can use the file on this host, that is, if the file was
  * issued for a local or loopback address.
  */
-export function isForLocalHost({ name, voters }: MemberFile, { addresses }: LocalInstall): boolean {
-  return voters.some(
-    ({ name: voter, host }) => voter === name && (addresses.includes(host) || isLoopback(host)),
-  )
+export function isForLocalHost({ name, voters }: MemberFile, install: LocalInstall): boolean {
+  return voters.some((voter) => voter.name === name && isLocal(voter, install))
+}
+
+function isLocal({ host }: MemberSetting, { addresses }: LocalInstall): boolean {
+  return addresses.includes(host) || isLoopback(host)
+}
+
+export function requireLocalAddress(self: MemberSetting, install: LocalInstall): void {
+  if (isLocal(self, install)) return
+  const addresses = install.addresses.join(', ')
+  throw invalid(`${self.text} is not an address of this host, which has ${addresses}`)
 }
 
 /**
@@ -56,29 +66,48 @@ function isLoopback(host: string): boolean {
  */
 export function localMember(file: MemberFile, install: LocalInstall): MemberSetting {
   const self = file.voters.find(({ name }) => name === file.name)
-  if (self !== undefined && isForLocalHost(file, install)) return self
-  const addresses = install.addresses.join(', ')
-  const message = `${self?.text} is not an address of this host, which has ${addresses}`
-  throw invalid(message)
+  assert(self !== undefined, 'a member file lists its own member')
+  requireLocalAddress(self, install)
+  return self
 }
 
-/**
- * Writes the certificates, the etcd configuration and the server's cluster settings. Returns the
- * settings files that were edited, and one line for each setting that changed.
- */
-export function becomeMember(
-  file: MemberFile,
-  install: LocalInstall,
-): { readonly files: readonly string[]; readonly changes: readonly string[] } {
+/** Writes the certificates, the local copy of the member list and the etcd configuration. */
+export function installMemberFiles(file: MemberFile, install: LocalInstall): void {
+  const self = localMember(file, install)
+  const paths = memberPaths(install.dataDir)
+  if (installedCa(install) !== file.ca) {
+    const { caKey, nextCert, nextKey, nextCaKey, restartMarker } = paths
+    for (const path of [caKey, nextCert, nextKey, nextCaKey, restartMarker]) {
+      rmSync(path, { force: true })
+    }
+  }
+  if (file.caKey !== undefined) writeOwnedFile(paths.caKey, file.caKey, PRIVATE_FILE_MODE)
+  writeOwnedFile(paths.key, file.key, PRIVATE_FILE_MODE)
+  writeOwnedFile(paths.cert, file.cert, PUBLIC_FILE_MODE)
+  writeOwnedFile(paths.ca, file.ca, PUBLIC_FILE_MODE)
+  const members = file.voters.map((voter) => {
+    return { ...voter, isWitness: !isServer({ ...file, name: voter.name }) }
+  })
+  saveLocalMembers(install.dataDir, members)
+  // An etcd that already has data ignores the initial member list.
+  const yaml = etcdYaml(file, self, paths, readIfPresent(etcdFile(install)))
+  writeOwnedFile(etcdFile(install), yaml, PUBLIC_FILE_MODE)
+}
+
+export interface SettingsChanges {
+  /** The settings files that were edited. */
+  readonly files: readonly string[]
+  /** One line for each setting that changed. */
+  readonly changes: readonly string[]
+}
+
+/** Writes a member's files and then the server's cluster settings. */
+export function becomeMember(file: MemberFile, install: LocalInstall): SettingsChanges {
   const self = localMember(file, install)
   const paths = memberPaths(install.dataDir)
   const edits = isServer(file) ? editsFor(file, self, paths, install) : {}
   const edited = planSettingEdits(install.file, 'cluster.toml', edits)
-  writeOwnedFile(paths.key, file.key, PRIVATE_FILE_MODE)
-  writeOwnedFile(paths.cert, file.cert, PUBLIC_FILE_MODE)
-  writeOwnedFile(paths.ca, file.ca, PUBLIC_FILE_MODE)
-  // An etcd that already has data ignores the initial member list.
-  writeOwnedFile(etcdFile(install), etcdYaml(file, self, paths), PUBLIC_FILE_MODE)
+  installMemberFiles(file, install)
   for (const [path, text] of edited) {
     if (existsSync(path)) replaceFile(path, text)
     else writeOwnedFile(path, text, PUBLIC_FILE_MODE)
@@ -99,8 +128,7 @@ export function isServer({ name, members }: MemberFile): boolean {
  * there is none.
  */
 export function installedCa(install: LocalInstall): string | undefined {
-  const { ca } = memberPaths(install.dataDir)
-  return existsSync(ca) ? readFileSync(ca, 'utf8') : undefined
+  return readIfPresent(memberPaths(install.dataDir).ca)
 }
 
 function editsFor(

@@ -12,13 +12,16 @@ export interface MemberFile extends CertificateKeyPair, ClusterPlan {
   readonly state: 'new' | 'existing'
   /** The CA certificate in PEM format. */
   readonly ca: string
+  /** The CA key. A server whose file lacks it fetches it from another member. */
+  readonly caKey?: string | undefined
 }
 
 const VERSION = 1
 
-export function formatMemberFile({ name, state, ca, cert, key, ...plan }: MemberFile): string {
-  const json = { cairn_member: VERSION, name, state, ...clusterPlanToJson(plan), ca, cert, key }
-  return formatJson(json)
+export function formatMemberFile(file: MemberFile): string {
+  const { name, state, ca, caKey, cert, key } = file
+  const plan = clusterPlanToJson(file)
+  return formatJson({ cairn_member: VERSION, name, state, ...plan, ca, caKey, cert, key })
 }
 
 /**
@@ -49,7 +52,8 @@ function parse(text: string): MemberFile {
   }
   const [name, ca, cert, key] = [read('name'), read('ca'), read('cert'), read('key')]
   const state = read('state') === 'existing' ? 'existing' : 'new'
-  return { name, state, ...parseClusterPlan(parsed), ca, cert, key }
+  const caKey = parsed['caKey'] === undefined ? undefined : read('caKey')
+  return { name, state, ...parseClusterPlan(parsed), ca, caKey, cert, key }
 }
 
 function validate({ name, ca, cert, key, voters }: MemberFile, now: Date): string | undefined {

@@ -1,7 +1,8 @@
 import { invalid, type CairnError } from '../../../kernel/errors.ts'
+import type { ClusterMember } from '../../cluster/member-list.ts'
 import { parseMemberSetting, type MemberSetting } from '../../settings/sections/cluster.ts'
 
-/** The intended membership of a cluster. */
+/** The membership of a cluster as member files describe it. */
 export interface ClusterPlan {
   /** The members that run a Cairn server, as listed in `cluster.members`. */
   readonly members: readonly MemberSetting[]
@@ -22,6 +23,37 @@ export interface ClusterPlan {
    * certificate.
    */
   readonly sources: readonly MemberSetting[]
+}
+
+export function newPlan(
+  members: readonly MemberSetting[],
+  voters: readonly MemberSetting[],
+  now: Date,
+): ClusterPlan {
+  const token = `cairn-${now.getTime().toString(36)}`
+  return { members, voters, token, added: [], sources: [] }
+}
+
+/**
+ * Returns the plan for the current member list. `saved` is the plan of earlier member files, and
+ * tells which members formed the cluster. Without it, all count as added.
+ */
+export function planOf(
+  list: readonly ClusterMember[],
+  saved: ClusterPlan | undefined,
+): ClusterPlan {
+  const isFounder = ({ name, text, joiningSince }: ClusterMember): boolean =>
+    joiningSince === undefined &&
+    saved?.added.includes(name) === false &&
+    saved.voters.some((voter) => voter.text === text)
+  return {
+    members: list.filter(({ isWitness }) => !isWitness),
+    voters: list,
+    // etcd uses the token only when it forms a cluster.
+    token: saved?.token ?? 'cairn',
+    added: list.filter((member) => !isFounder(member)).map(({ name }) => name),
+    sources: saved?.sources ?? [],
+  }
 }
 
 /** Converts a cluster plan to its JSON form. */

@@ -1,37 +1,67 @@
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { readFileSync, rmSync, statSync } from 'node:fs'
+import { statSync } from 'node:fs'
 import { join } from 'node:path'
-import { setTimeout } from 'node:timers/promises'
-import { EtcdClient, type EtcdClientOptions } from '../../../adapters/etcd/client.ts'
-import { readRaftStatus } from '../../../adapters/etcd/raft-status.ts'
-import { renewEtcdStore } from '../../../adapters/etcd/restore.ts'
-import { buildRaftView, type RaftView } from '../../../core/cluster/raft-status.ts'
+import { createAuthority } from '../../../adapters/certificates/authority.ts'
+import type { EtcdClientOptions } from '../../../adapters/etcd/client.ts'
+import type { RaftView } from '../../../core/cluster/raft-status.ts'
 import { CairnError } from '../../../kernel/errors.ts'
-import { chownTreeToOwner, PUBLIC_FILE_MODE, writeOwnedFile } from '../../owned-files.ts'
-import { findEtcd } from './find-etcd.ts'
-
-/** How long to wait for etcd to replay its log and elect itself. A large log takes a while. */
-const START_MAX_MS = 120_000
-const POLL_INTERVAL_MS = 200
+import { clientUrl, managedMember, peerUrl } from '../../cluster/member-paths.ts'
+import { deleteAuthority } from './ca-files.ts'
+import { connect, printChanges, type ClusterHost } from './cluster-host.ts'
+import { forceNewCluster, queryRaft } from './force-new-cluster.ts'
+import { issueSoleMember } from './form-cluster.ts'
+import { becomeMember, etcdFile } from './join.ts'
+import { hasUnits, printStartCommands, systemctl } from './units.ts'
 
 /** Describes how much of the committed data a surviving member holds after quorum loss. */
-export interface SurvivingState {
+interface SurvivingState {
   readonly index: number
-  readonly lastChange: Date
+  /** Undefined if the member's etcd has no data. */
+  readonly lastChange: Date | undefined
   readonly others: readonly string[]
 }
 
-/** Throws if the cluster still has a quorum, because no data needs to be discarded then. */
-export async function requireNoQuorum(access: EtcdClientOptions): Promise<void> {
-  requireNoLeader(await queryRaft(access))
+/**
+ * Runs `cluster rescue` after quorum loss. Reports which data would be lost or, with `discard`,
+ * forms a new cluster of one.
+ */
+export async function rescue(discard: boolean, host: ClusterHost): Promise<void> {
+  const { settings, home, paths, print } = host
+  using cluster = connect(host)
+  const { access } = cluster
+  const self = managedMember(settings)
+  if (self === undefined) throw new CairnError('not_found', 'a witness cannot be rescued')
+  const state = await readSurvivingState(self.name, access, paths.etcd)
+  if (!discard) return printSurvivingState(state, host)
+  if (hasUnits(host)) await systemctl('stop', 'cairn-etcd')
+  const own = { ...access, urls: [clientUrl(self)] }
+  await forceNewCluster(etcdFile(home), paths.etcd, own, `${self.name}=${peerUrl(self)}`)
+  // The former members have certificates from the old CA, so they cannot rejoin on their own.
+  const file = await issueSoleMember(self, await createAuthority(new Date()), host)
+  printChanges(host, file, becomeMember(file, home))
+  deleteAuthority(host)
+  if (hasUnits(host)) await systemctl('start', 'cairn-etcd', 'cairn')
+  else printStartCommands(host, false)
+  print('Former members that still run keep answering from their old data until they rejoin.')
+  print('To add members: cairn cluster token NAME NAME. A former member joins with --discard.')
 }
 
-function requireNoLeader(view: RaftView | undefined): void {
-  if (view?.leader === undefined) return
-  const advice = 'to drop a lost member, use `cairn cluster remove`'
-  const message = `the cluster has a quorum (leader: ${view.leader.name}); ${advice}`
-  throw new CairnError('conflict', message)
+function printSurvivingState(
+  { index, lastChange, others }: SurvivingState,
+  host: ClusterHost,
+): void {
+  const { print } = host
+  // An etcd that has never contacted its peers does not list them.
+  print(`There is no quorum${others.length === 0 ? '' : ` without ${others.join(', ')}`}.`)
+  if (lastChange === undefined) {
+    print('The etcd of this member has no data. If that of another member has, rescue that one.')
+    print('Otherwise rescue this member, and then restore a backup of its replica.')
+  } else {
+    print(`This member has all changes up to ${lastChange.toISOString()} (Raft index ${index}).`)
+    print('Later changes that only other members have will be lost permanently.')
+    print('If `cairn cluster status` shows a survivor with a higher index, rescue that one.')
+  }
+  const stop = hasUnits(host) ? '' : 'stop its etcd and '
+  print(`To rebuild the cluster from only this member, ${stop}run: cairn cluster rescue --discard`)
 }
 
 /** Returns the state of the surviving member `name`. Throws if the cluster still has a quorum. */
@@ -47,56 +77,15 @@ export async function readSurvivingState(
   return {
     index: own?.status?.index ?? 0,
     // The database is not written while there is no quorum.
-    lastChange: statSync(join(dataDir, 'member', 'snap', 'db')).mtime,
-    others: others.map((member) => member.name),
+    lastChange: statSync(join(dataDir, 'member', 'snap', 'db'), { throwIfNoEntry: false })?.mtime,
+    // A member that has never started has no name.
+    others: others.map((member) => member.name || member.host),
   }
 }
 
-/**
- * Makes the local etcd the only member of its cluster, keeping its data. The etcd service must be
- * stopped first.
- */
-export async function forceNewCluster(
-  file: string,
-  dataDir: string,
-  access: EtcdClientOptions,
-): Promise<void> {
-  const forced = `${file}.alone`
-  writeOwnedFile(forced, `${readFileSync(file, 'utf8')}force-new-cluster: true\n`, PUBLIC_FILE_MODE)
-  const etcd = spawn(findEtcd() ?? 'etcd', ['--config-file', forced], {
-    stdio: ['ignore', 'ignore', 'pipe'],
-  })
-  let stderr = ''
-  etcd.stderr.on('data', (chunk: Buffer) => (stderr = (stderr + chunk.toString()).slice(-2_000)))
-  const exited = once(etcd, 'exit')
-  try {
-    const deadline = performance.now() + START_MAX_MS
-    while ((await queryRaft(access))?.leader === undefined) {
-      if (etcd.exitCode !== null || performance.now() > deadline) {
-        throw new CairnError('unavailable', `etcd failed to start:\n${stderr}`)
-      }
-      await setTimeout(POLL_INTERVAL_MS)
-    }
-    // Other members' replicas may hold writes that were lost here, so force them to reload
-    // everything.
-    using client = new EtcdClient(access)
-    await renewEtcdStore(client)
-  } finally {
-    etcd.kill('SIGTERM')
-    await exited
-    rmSync(forced)
-    // etcd ran as root, because systemd keeps a service user's directories where that user cannot
-    // reach them outside the unit.
-    chownTreeToOwner(dataDir)
-  }
-}
-
-/** Returns the Raft status of the cluster, or undefined if no etcd responds. */
-async function queryRaft(access: EtcdClientOptions): Promise<RaftView | undefined> {
-  try {
-    return buildRaftView(await readRaftStatus(access))
-  } catch (error) {
-    if (error instanceof CairnError) return undefined
-    throw error
-  }
+function requireNoLeader(view: RaftView | undefined): void {
+  if (view?.leader === undefined) return
+  const advice = 'to drop a lost member, use `cairn cluster remove`'
+  const message = `the cluster has a quorum (leader: ${view.leader.name}); ${advice}`
+  throw new CairnError('conflict', message)
 }

@@ -1,6 +1,10 @@
 import { X509Certificate } from 'node:crypto'
 import { invalid } from '../../../kernel/errors.ts'
-import { parseMemberSetting, type MemberSetting } from '../../settings/sections/cluster.ts'
+import {
+  formatMemberSetting,
+  parseMemberSetting,
+  type MemberSetting,
+} from '../../settings/sections/cluster.ts'
 import { sourceAddressTo } from '../services/local-address.ts'
 import type { LocalInstall } from './join.ts'
 import type { MemberFile } from './member-file.ts'
@@ -31,7 +35,7 @@ export async function checkSourceAddresses({ name, cert, voters }: MemberFile): 
   const renew = `cairn cluster renew ${uncovered.map(({ text }) => text).join(' ')}`
   const message =
     `this host connects to other members from ${addresses}, which is not in its certificate, so ` +
-    `etcd would reject it. Run \`${renew}\` on the host that ran \`cairn cluster init\`, then ` +
+    `etcd would reject it. Run \`${renew}\` on the host that wrote this file, then ` +
     'join with the new file'
   throw invalid(message)
 }
@@ -40,12 +44,14 @@ async function sourcesOf(
   name: string,
   members: readonly MemberSetting[],
 ): Promise<readonly MemberSetting[]> {
-  const others = members.filter((member) => member.name !== name)
+  const hosts = await sourceHosts(members.filter((member) => member.name !== name))
+  return hosts.flatMap((host) => parseMemberSetting(formatMemberSetting(name, host)) ?? [])
+}
+
+/** Returns the addresses from which this host connects to `others`. */
+export async function sourceHosts(others: readonly MemberSetting[]): Promise<readonly string[]> {
   const addresses = new Set(await Promise.all(others.map(({ host }) => sourceTo(host))))
-  return [...addresses].flatMap((host) => {
-    if (host === undefined) return []
-    return parseMemberSetting(`${name}=${host.includes(':') ? `[${host}]` : host}`) ?? []
-  })
+  return [...addresses].filter((address) => address !== undefined)
 }
 
 /** Returns the local source address used to reach `host`, or undefined if there is no route yet. */

@@ -1,7 +1,9 @@
-import { splitHostAndPort } from '../../../kernel/address.ts'
+import { formatAddress, splitHostAndPort } from '../../../kernel/address.ts'
 import { parseMemberName, type MemberName } from '../../../core/cluster/ids.ts'
 import { tryParse } from '../../../kernel/try-parse.ts'
+import { millis, type Millis } from '../../../kernel/brand.ts'
 import {
+  duration,
   OPTIONAL_NAME,
   OPTIONAL_PATH,
   formatTomlString,
@@ -22,6 +24,8 @@ export interface ClusterSection {
   readonly ca: string
   readonly cert: string
   readonly key: string
+  /** The lifetime of the certificates that this member issues for itself. */
+  readonly certLifetimeMs: Millis
   /** The etcd user name. Empty if etcd requires no password. */
   readonly etcdUser: string
   readonly etcdPasswordFile: string
@@ -39,6 +43,7 @@ export interface MemberSetting {
 }
 
 const PEER_PORT = 7848
+const THREE_YEARS = millis(1_095 * 86_400_000)
 
 const MEMBER: SettingType<MemberSetting> = stringType(
   'a member such as a=10.0.0.1 or a=10.0.0.1:7848',
@@ -56,6 +61,11 @@ export function parseMemberSetting(text: string): MemberSetting | undefined {
   return name === undefined || !isHost ? undefined : { name, host, port, text }
 }
 
+/** Returns the text of a member. The default port is left out. */
+export function formatMemberSetting(name: string, host: string, port: number = PEER_PORT): string {
+  return `${name}=${formatAddress(host, port)}`.replace(new RegExp(`:${PEER_PORT}$`), '')
+}
+
 /** Matches a host name, and also an IPv4 address, which has the same syntax. */
 const HOST_NAME =
   /^(?=.{1,253}$)[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?(\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*$/i
@@ -71,7 +81,7 @@ function readEtcd(text: string): string | undefined {
 export function describeCluster(define: DefineSetting): ClusterSection {
   return {
     members: define('cluster.members', listType(MEMBER, 0), [], {
-      doc: 'All members as NAME=HOST or NAME=HOST:PORT, identical on each. Empty: standalone.',
+      doc: 'Members as NAME=HOST[:PORT]. Written by `cairn cluster`. Empty: standalone.',
     }),
     etcd: define('cluster.etcd', listType(ETCD, 0), [], {
       doc: 'URLs of the etcd servers that store the shared data of a cluster. Empty: standalone.',
@@ -84,6 +94,9 @@ export function describeCluster(define: DefineSetting): ClusterSection {
     }),
     key: define('cluster.key', OPTIONAL_PATH, '', {
       doc: 'Private key file (PEM) for cluster.cert.',
+    }),
+    certLifetimeMs: define('cluster.cert_lifetime', duration('10s', '87600h'), THREE_YEARS, {
+      doc: 'Lifetime of the certificate that a member renews itself when a third remains.',
     }),
     etcdUser: define('cluster.etcd_user', OPTIONAL_NAME, '', {
       doc: 'User name for etcd, if etcd requires password authentication.',

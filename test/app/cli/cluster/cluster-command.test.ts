@@ -25,11 +25,12 @@ import {
   parseMemberSetting,
   type MemberSetting,
 } from '../../../../src/app/settings/sections/cluster.ts'
-import { withSources } from '../../../../src/app/cli/cluster/plan.ts'
+import { planOf, withSources, type ClusterPlan } from '../../../../src/app/cli/cluster/plan.ts'
 import { checkSourceAddresses } from '../../../../src/app/cli/cluster/source-addresses.ts'
 import { listDirectory } from '../../../../src/app/settings/files.ts'
 import { parseCommandLine } from '../../../../src/app/cli/argv.ts'
-import { saveAuthority, readAuthority } from '../../../../src/app/cli/cluster/ca-files.ts'
+import { memberPaths } from '../../../../src/app/cluster/member-paths.ts'
+import { readPlan, requireAuthority } from '../../../../src/app/cli/cluster/ca-files.ts'
 
 const NOW = new Date()
 const THREE = ['a=10.0.0.1', 'b=10.0.0.2', 'c=10.0.0.3']
@@ -52,9 +53,17 @@ function membersOf(args: readonly string[], witness?: string): InitialMembers {
 }
 
 test.each<[string, Readonly<Record<string, string>>, string]>([
-  ['', {}, 'cluster needs a subcommand: init, join, status, owner, add, remove, renew'],
+  ['', {}, 'cluster needs a subcommand: init, token, join, status, owner, add, remove, renew'],
   ['jion x', {}, 'did you mean join?'],
-  ['init', {}, 'usage: cairn cluster init a=10.0.0.1'],
+  ['token', {}, 'usage: cairn cluster token NAME'],
+  ['token B', {}, 'invalid name B'],
+  ['token b', { expires: '8d' }, '--expires must be a duration of at most 7d'],
+  ['token b', { expires: '60' }, '--expires must be a duration'],
+  ['join http://a', { token: 't' }, 'invalid address http://a'],
+  ['join a', { token: 't', 'token-file': 'f' }, 'use either --token or --token-file'],
+  ['join a', { token: 't', address: 'b' }, '--address must be an IP address'],
+  ['replace-ca f', { finish: 'true' }, 'usage: cairn cluster replace-ca'],
+  ['add d=1.1.1.4', { witness: 'w=1.1.1.5' }, 'usage: cairn cluster add'],
   ['init a=1.1.1.1 b=1.1.1.2', {}, '--witness c=ADDRESS'],
   [
     'init a=1.1.1.1 b=1.1.1.2 c=1.1.1.3 d=1.1.1.4',
@@ -65,8 +74,8 @@ test.each<[string, Readonly<Record<string, string>>, string]>([
   ['init a=1.1.1.1 b=1.1.1.2 c=1.1.1.2', {}, 'a unique name and address'],
   ['init A=1.1.1.1 b=1.1.1.2 c=1.1.1.3', {}, 'invalid member A=1.1.1.1'],
   ['init a=1.1.1.1 b=1.1.1.2', { witness: 'c' }, 'invalid member c:'],
-  ['join', {}, 'usage: cairn cluster join FILE'],
-  ['join a b', {}, 'usage: cairn cluster join FILE'],
+  ['join', {}, 'usage: cairn cluster join ADDRESS'],
+  ['join a b', {}, 'cairn cluster join FILE'],
   ['renew x', {}, 'invalid member x: expected'],
   ['add d', {}, 'invalid member d:'],
   ['owner', {}, 'usage: cairn cluster owner SERVICE'],
@@ -97,7 +106,6 @@ describe('a host', () => {
       file,
       dataDir,
       listen: ['127.0.0.1'],
-      memberCount: 0,
       rows: [],
       addresses: ['10.0.0.2'],
     }
@@ -112,6 +120,12 @@ describe('a host', () => {
     const file = (await createFiles(membersOf(THREE))).get(name)
     if (file === undefined) throw new Error(`no ${name}`)
     return file
+  }
+
+  const readAuthority = (): { cert: string; key: string; plan: ClusterPlan } => {
+    const plan = readPlan(home.file)
+    if (plan === undefined) throw new Error('no plan')
+    return { ...requireAuthority({ home, paths: memberPaths(home.dataDir) }), plan }
   }
 
   test('joins with its member file and keeps its other settings', async () => {
@@ -179,6 +193,27 @@ describe('a host', () => {
     })
   })
 
+  test('keeps its edits of etcd.yaml when the members change', async () => {
+    const file = await fileOf('b')
+    const path = join(dir, 'etcd.yaml')
+    becomeMember(file, home)
+    const listen = 'https://10.0.0.2:2379,https://127.0.0.1:2379'
+    const edited = readFileSync(path, 'utf8')
+      .replace('8589934592', '9000000000')
+      .replace(/^listen-client-urls:.*/m, `listen-client-urls: ${listen}`)
+      .replace(/^initial-cluster: /m, 'initial-cluster:\n  ')
+    writeFileSync(path, `${edited}# Mine.\nlog-level: warn`)
+    becomeMember({ ...file, state: 'existing', voters: file.voters.slice(1) }, home)
+    expect(readFileSync(path, 'utf8')).toContain('# Mine.')
+    expect(parse(readFileSync(path, 'utf8'))).toMatchObject({
+      'quota-backend-bytes': 9_000_000_000,
+      'listen-client-urls': listen,
+      'log-level': 'warn',
+      'initial-cluster': 'b=https://10.0.0.2:2380,c=https://10.0.0.3:2380',
+      'initial-cluster-state': 'existing',
+    })
+  })
+
   test('rejects a member file for another host', async () => {
     const file = await fileOf('a')
     expect(() => becomeMember(file, home)).toThrow('a=10.0.0.1 is not an address of this host')
@@ -194,6 +229,7 @@ describe('a host', () => {
     const files = await createFiles(membersOf(['a=10.0.0.1', 'b=10.0.0.3'], 'w=10.0.0.2'))
     const file = files.get('w')
     expect(file?.members.map(({ name }) => name)).toEqual(['a', 'b'])
+    expect(file?.caKey).toBeUndefined()
     expect(file && becomeMember(file, home)).toEqual({ files: [], changes: [] })
     expect(readFileSync(join(dir, 'etcd.yaml'), 'utf8')).toContain('w=https://10.0.0.2:2380')
   })
@@ -233,23 +269,23 @@ describe('a host', () => {
 
   test('gets a renewed certificate from the same CA', async () => {
     const { ca, cert } = await fileOf('b')
-    const authority = readAuthority(home.file)
+    const authority = readAuthority()
     const files = await issueMemberFiles(authority, authority.plan, NOW)
     expect(files.map((file) => file.ca === ca && file.cert !== cert)).toEqual([true, true, true])
   })
 
   test('that was added later always gets files that join the existing etcd', async () => {
     await fileOf('b')
-    const { plan, ...authority } = readAuthority(home.file)
-    saveAuthority(home.file, { ...authority, plan: { ...plan, added: ['c'] } })
-    const files = await issueMemberFiles(authority, readAuthority(home.file).plan, NOW)
-    expect(files.map(({ state }) => state)).toEqual(['new', 'new', 'existing'])
+    const { plan, ...authority } = readAuthority()
+    const list = [...THREE, 'd=10.0.0.4'].map((text) => ({ ...memberAt(text), isWitness: false }))
+    const files = await issueMemberFiles(authority, planOf(list, { ...plan, added: ['c'] }), NOW)
+    expect(files.map(({ state }) => state)).toEqual(['new', 'new', 'existing', 'existing'])
   })
 
   test('with several addresses has all its source addresses in its certificate', async () => {
     const sources = [memberAt('a=10.0.0.1'), memberAt('b=10.0.0.102'), memberAt('x=10.0.0.9')]
     await initCluster(membersOf(THREE), home.file, NOW, sources)
-    const { plan, ...authority } = readAuthority(home.file)
+    const { plan, ...authority } = readAuthority()
     expect(plan.sources.map(({ text }) => text)).toEqual(['b=10.0.0.102'])
     const files = await issueMemberFiles(
       authority,
@@ -275,7 +311,7 @@ describe('a host', () => {
       const voters = [memberAt(`a=${OWN_ADDRESS}`), memberAt('b=10.0.0.2')]
       const refused = checkSourceAddresses({ ...file, voters })
       await expect(refused).rejects.toThrow(`Run \`cairn cluster renew b=${OWN_ADDRESS}\``)
-      const { plan, ...authority } = readAuthority(home.file)
+      const { plan, ...authority } = readAuthority()
       const again = await issueMemberFiles(
         authority,
         withSources(plan, [memberAt(`b=${OWN_ADDRESS}`)]),

@@ -1,0 +1,180 @@
+import { existsSync } from 'node:fs'
+import { EtcdClient } from '../../adapters/etcd/client.ts'
+import { MEMBER_PROMOTE } from '../../adapters/etcd/proto/cluster.ts'
+import type { PeerNetwork } from '../../adapters/peers/peer-network.ts'
+import { LEVELS } from '../../core/registry/features.ts'
+import type { EngineClock, Telemetry } from '../../engine/ports.ts'
+import { millis, type Millis } from '../../kernel/brand.ts'
+import { CairnError, errorMessage } from '../../kernel/errors.ts'
+import { readIdentity } from '../cluster/member-certificates.ts'
+import {
+  findEtcdMember,
+  isRemoved,
+  memberHints,
+  membersToJson,
+  readLocalMembers,
+  saveLocalMembers,
+  type ClusterMember,
+} from '../cluster/member-list.ts'
+import { memberPaths, type MemberPaths, type MemberSettings } from '../cluster/member-paths.ts'
+import { MemberStore, type MemberSnapshot } from '../cluster/member-store.ts'
+import { CertificateKeeper } from './cluster-certificates.ts'
+import { ClusterRequests, type ClusterRequestsDeps } from './cluster-requests.ts'
+import type { SharedStore } from './etcd-store.ts'
+
+const POLL_MS = millis(1_000)
+const CA_KEY_POLL_MS = millis(5_000)
+
+export interface ClusterFollowerDeps extends Pick<
+  ClusterRequestsDeps,
+  'isReady' | 'checkVersions' | 'sharedSettings'
+> {
+  readonly settings: MemberSettings
+  readonly shared: SharedStore
+  readonly peers: PeerNetwork
+  readonly clock: EngineClock
+  readonly telemetry: Pick<Telemetry, 'event'>
+  /** Applies the member list of `shared` and the certificate files to all connections. */
+  apply(): void
+  onRemoved(): void
+}
+
+/** Follows the member list in etcd and the certificate files, and admits new members. */
+export class ClusterFollower implements Disposable {
+  readonly #deps: ClusterFollowerDeps
+  readonly #paths: MemberPaths
+  readonly #store: MemberStore
+  readonly #timers = new DisposableStack()
+  #members: readonly ClusterMember[] | undefined
+  #savedMembers: string
+  /** The digests of the tokens at the last poll. */
+  #tokens: ReadonlySet<string> | undefined
+  #identity = ''
+
+  constructor(deps: ClusterFollowerDeps) {
+    const { settings, shared, peers, telemetry } = deps
+    this.#deps = deps
+    this.#paths = memberPaths(settings.server.dataDir)
+    this.#store = new MemberStore(shared.client, () => shared.access(), memberHints(settings))
+    this.#members = readLocalMembers(settings)
+    this.#savedMembers = textOf(this.#members ?? [])
+    const members = (): readonly ClusterMember[] => this.#members ?? []
+    const requests = new ClusterRequests({
+      ...deps,
+      paths: this.#paths,
+      store: this.#store,
+      members,
+    })
+    peers.answerRequests((request, caller) => requests.answer(request, caller))
+    const keeper = new CertificateKeeper(settings, telemetry)
+    const isUpgraded = ({ name }: ClusterMember): boolean =>
+      peers.isConnected(name) && (peers.featureLevelOf(name) ?? 0) >= LEVELS.V0_4
+    this.#repeat(POLL_MS, () => this.#followList())
+    this.#repeat(POLL_MS, () => keeper.renew().then(() => this.#followFiles()))
+    this.#repeat(POLL_MS, () => keeper.switchCa(members()).then(() => this.#followFiles()))
+    this.#repeat(CA_KEY_POLL_MS, () => keeper.fetchCaKey(members().filter(isUpgraded)))
+  }
+
+  [Symbol.dispose](): void {
+    this.#timers.dispose()
+  }
+
+  /** Runs a task now and then periodically, but never twice at once. */
+  #repeat(periodMs: Millis, task: () => Promise<void>): void {
+    let running: Promise<void> | undefined
+    const run = (): void => void (running ??= task().finally(() => (running = undefined)))
+    this.#timers.use(this.#deps.clock.every(periodMs, run))
+    run()
+  }
+
+  #followFiles(): void {
+    let identity: string
+    try {
+      identity = JSON.stringify(readIdentity(this.#paths))
+    } catch {
+      // `CertificateKeeper` logs unreadable files, and the loaded ones stay in use.
+      return
+    }
+    if (identity !== this.#identity && !this.#timers.disposed) this.#deps.apply()
+    this.#identity = identity
+  }
+
+  async #followList(): Promise<void> {
+    const { client, store } = this.#deps.shared
+    // An etcd that has lost the data is another cluster, whose list must not stop this member.
+    if (!store.stats().isReachable && client.status?.isFull !== true) return
+    // Without either, the user runs an etcd with the certificates from `cairn cluster init`.
+    if (this.#members === undefined && !existsSync(this.#paths.etcd)) return
+    try {
+      const snapshot = await this.#store.read()
+      if (this.#timers.disposed) return
+      this.#logTokens(snapshot)
+      this.#setMembers(snapshot.members)
+      await this.#promote(snapshot)
+      await this.#store.save(snapshot)
+    } catch (error) {
+      // The replicator logs the loss of etcd, and the next poll tries again.
+      if (!(error instanceof CairnError)) throw error
+    }
+  }
+
+  #setMembers(members: readonly ClusterMember[]): void {
+    const { settings, shared, telemetry } = this.#deps
+    const before = this.#members ?? []
+    this.#members = members
+    this.#save(members)
+    if (textOf(members) === textOf(before)) return
+    const list = members.map(({ text, joiningSince }) => {
+      return joiningSince === undefined ? text : `${text} (joining)`
+    })
+    telemetry.event('info', 'cluster_members_changed', { members: list.join(', ') })
+    if (isRemoved(settings, members)) return this.#deps.onRemoved()
+    shared.setMembers(members)
+    this.#deps.apply()
+  }
+
+  #save(members: readonly ClusterMember[]): void {
+    if (textOf(members) === this.#savedMembers) return
+    try {
+      saveLocalMembers(this.#deps.settings.server.dataDir, members)
+      this.#savedMembers = textOf(members)
+    } catch (error) {
+      const message = errorMessage(error)
+      if (this.#savedMembers !== '') {
+        this.#deps.telemetry.event('warn', 'cluster_members_not_saved', { message })
+      }
+      this.#savedMembers = ''
+    }
+  }
+
+  /** Logs each new token on every member, because the command that creates it has no log. */
+  #logTokens({ tokens }: MemberSnapshot): void {
+    for (const { name: member, digest, expiresAt } of tokens) {
+      const expiry = new Date(expiresAt).toJSON() ?? ''
+      if (this.#tokens?.has(digest) !== false) continue
+      this.#deps.telemetry.event('info', 'cluster_token_created', { member, expiry })
+    }
+    this.#tokens = new Set(tokens.map(({ digest }) => digest))
+  }
+
+  /**
+   * Gives this member's etcd its vote, or that of a witness, which has no server to do so. etcd
+   * refuses until the learner has caught up.
+   */
+  async #promote({ members, etcdMembers }: MemberSnapshot): Promise<void> {
+    const { settings, shared, telemetry } = this.#deps
+    for (const member of members) {
+      const entry = findEtcdMember(etcdMembers, member)
+      const isResponsible = member.isWitness || member.name === settings.server.name
+      // A learner without a name has not started, but etcd may count it as caught up.
+      if (entry?.isLearner !== true || entry.name === '' || !isResponsible) continue
+      using client = new EtcdClient(shared.access())
+      await client.call(MEMBER_PROMOTE, entry.id)
+      telemetry.event('info', 'etcd_member_promoted', { member: member.name })
+    }
+  }
+}
+
+function textOf(members: readonly ClusterMember[]): string {
+  return JSON.stringify(membersToJson(members))
+}

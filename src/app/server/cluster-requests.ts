@@ -1,0 +1,130 @@
+import { createHash } from 'node:crypto'
+import type { Caller } from '../../adapters/peers/requests.ts'
+import type { EngineClock, Telemetry } from '../../engine/ports.ts'
+import { CairnError, errorMessage, invalid } from '../../kernel/errors.ts'
+import { asString, type JsonObject } from '../../kernel/json.ts'
+import { admitMember } from '../cluster/admission.ts'
+import { verifyToken } from '../cluster/join-token.ts'
+import {
+  commonNameOf,
+  isIssuedBy,
+  missingCaKey,
+  readIdentity,
+  readMemberAuthority,
+  requireSettledCa,
+} from '../cluster/member-certificates.ts'
+import { findEtcdMember, membersToJson, type ClusterMember } from '../cluster/member-list.ts'
+import type { MemberPaths } from '../cluster/member-paths.ts'
+import type { MemberStore } from '../cluster/member-store.ts'
+import { parseMemberSetting } from '../settings/sections/cluster.ts'
+
+/** Maximum number of refused tokens per address and minute. Further attempts are not examined. */
+const REFUSALS_MAX = 5
+const REFUSAL_WINDOW_MS = 60_000
+
+export interface ClusterRequestsDeps {
+  readonly paths: MemberPaths
+  readonly store: MemberStore
+  readonly clock: Pick<EngineClock, 'now' | 'wall'>
+  readonly telemetry: Pick<Telemetry, 'event'>
+  members(): readonly ClusterMember[]
+  isReady(): boolean
+  /** Throws if a member may be too old to follow the member list. */
+  checkVersions(): void
+  /** Returns the settings and zone files that all members must share. */
+  sharedSettings(): Promise<string>
+}
+
+/**
+ * Answers single requests on the peer port. Anyone may ask for the CA certificate or present a
+ * token. All other requests need a member's certificate.
+ */
+export class ClusterRequests {
+  readonly #deps: ClusterRequestsDeps
+  /** Refused tokens by address. The peer port's rate limit bounds the size. */
+  readonly #refusals = new Map<string, number>()
+  #windowStart = 0
+  #isAdmitting = false
+
+  constructor(deps: ClusterRequestsDeps) {
+    this.#deps = deps
+  }
+
+  async answer(request: JsonObject, caller: Caller): Promise<JsonObject> {
+    const { paths } = this.#deps
+    const { kind } = request
+    if (kind === 'ca') return { ca: readIdentity(paths).ca }
+    if (kind === 'join') return this.#join(request, caller)
+    const { certificate, isTrusted, address } = caller
+    const name = isTrusted && certificate !== undefined ? commonNameOf(certificate) : undefined
+    const member = this.#deps.members().find((candidate) => candidate.name === name)
+    if (member === undefined || certificate === undefined) throw denial()
+    const authority = readMemberAuthority(paths)
+    if (kind === 'status') return { isReady: this.#deps.isReady(), hasCaKey: Boolean(authority) }
+    if (kind !== 'ca-key') throw invalid('unknown request')
+    if (member.isWitness) throw denial()
+    if (authority === undefined) throw missingCaKey()
+    // While two CAs are trusted, a certificate of the old one must not obtain the new key.
+    if (!isIssuedBy(certificate.toString(), authority.cert)) throw denial()
+    this.#deps.telemetry.event('info', 'cluster_ca_key_sent', { member: member.name, address })
+    return { caKey: authority.key }
+  }
+
+  async #join(request: JsonObject, caller: Caller): Promise<JsonObject> {
+    const { clock, telemetry } = this.#deps
+    const { address } = caller
+    if (clock.now() - this.#windowStart > REFUSAL_WINDOW_MS) {
+      this.#refusals.clear()
+      this.#windowStart = clock.now()
+    }
+    const refusals = this.#refusals.get(address) ?? 0
+    if (refusals >= REFUSALS_MAX) {
+      throw new CairnError('overloaded', 'too many refused tokens; try again in a minute')
+    }
+    if (this.#isAdmitting) throw new CairnError('unavailable', 'members join one at a time')
+    this.#isAdmitting = true
+    try {
+      return await this.#admit(request, caller)
+    } catch (error) {
+      if (error instanceof CairnError && error.code === 'permission_denied') {
+        this.#refusals.set(address, refusals + 1)
+        telemetry.event('warn', 'cluster_join_refused', { address, message: errorMessage(error) })
+      }
+      throw error
+    } finally {
+      this.#isAdmitting = false
+    }
+  }
+
+  async #admit(request: JsonObject, { certificate, address }: Caller): Promise<JsonObject> {
+    const { paths, store, clock, telemetry } = this.#deps
+    const member = parseMemberSetting(asString(request['member']))
+    if (member === undefined || certificate === undefined) {
+      throw invalid('a join needs a member address and a client certificate')
+    }
+    const authority = readMemberAuthority(paths)
+    if (authority === undefined) throw missingCaKey()
+    const publicKey = certificate.publicKey.export({ format: 'der', type: 'spki' })
+    const keyHash = createHash('sha256').update(publicKey).digest('base64url')
+    const claim = { name: member.name, secret: asString(request['secret']), keyHash }
+    const before = await store.read()
+    const token = verifyToken(authority, before.tokens, claim, clock.wall())
+    requireSettledCa(paths)
+    const isRetry = token.usedBy !== ''
+    if (!isRetry) this.#deps.checkVersions()
+    const settings = await this.#deps.sharedSettings()
+    const tokens = before.tokens.map((other) => {
+      return other === token ? { ...token, usedBy: keyHash } : other
+    })
+    const candidate = { member: { ...member, isWitness: false }, isRetry, tokens }
+    const { members, etcdMembers } = await admitMember(store, before, candidate, clock.wall())
+    const etcdId = findEtcdMember(etcdMembers, member)?.id
+    if (etcdId === undefined) throw new CairnError('unavailable', 'the member list has changed')
+    telemetry.event('info', 'cluster_join_admitted', { member: member.text, address, key: keyHash })
+    return { caKey: authority.key, members: membersToJson(members), etcdId, settings }
+  }
+}
+
+function denial(): CairnError {
+  return new CairnError('permission_denied', 'only a member may ask this')
+}

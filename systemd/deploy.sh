@@ -7,9 +7,11 @@
 #   back WHO            like switch, but with the previously installed tree
 #   members             print the output of `cairn cluster status`
 #   add_etcd            install etcd, from the package on standard input if there is one
-#   found A=ADDRESS ... create a cluster, or renew its certificates; print the member files
-#   join                join a cluster with the member file on standard input
-#   start_member        restart the server as a member
+#   found NAME=ADDRESS  make this server a cluster of one
+#   token NAME          print a join token
+#   join MEMBER OWN     join through the address MEMBER, with the token on standard input
+#   trust_ca            trust the CA on standard input too; without one, create and print a CA
+#   finish_ca           stop trusting the old CA
 #   follow              print the log of `switch` or `back` until that action ends
 set -eu
 umask 022
@@ -134,32 +136,27 @@ add_etcd() {
   rm $run/etcd-server.deb
 }
 
-# Member files contain private keys, so they are written only to /run, which is in memory.
-found() {
-  rm -rf $run/members
-  mkdir -p -m 700 $run $run/members
-  cd $run/members
-  if [ -e /etc/cairn/cluster ]; then
-    $lib/cairn cluster renew >&2
-  else
-    $lib/cairn cluster init "$@" >&2
-  fi
-  for file in *.cairn-member.json; do emit "file ${file%%.*} $(base64 -w 0 "$file")"; done
-  cd /
-  rm -r $run/members
+cluster() { output=$($lib/cairn cluster "$@" 2>&1) || fail "$output"; }
+
+found() { cluster init "$1"; }
+
+token() {
+  cluster token "$1"
+  emit "${output##* }"
 }
 
-join() {
+join() { cluster join "$1" --address "$2" --token-file -; }
+
+# The file contains the new CA key, so it is written only to /run, which is in memory.
+trust_ca() {
   mkdir -p -m 700 $run
-  (umask 077 && cat >$run/member.json)
-  trap 'rm -f $run/member.json' EXIT
-  output=$($lib/cairn cluster join $run/member.json 2>&1) || fail "$output"
+  cd $run
+  trap 'rm -f $run/new-ca.pem' EXIT
+  (umask 077 && cat >new-ca.pem)
+  if [ -s new-ca.pem ]; then cluster replace-ca new-ca.pem; else cluster replace-ca && cat new-ca.pem; fi
 }
 
-start_member() {
-  systemctl --quiet enable cairn
-  systemctl --no-block restart cairn
-}
+finish_ca() { cluster replace-ca --finish; }
 
 # Runs in its own unit, so that the swap completes even if the connection is lost.
 start() {
@@ -272,7 +269,8 @@ roll_back() {
 what=$1
 shift
 case "$what" in
-look | lock | put | members | add_etcd | found | join | start_member | follow | exchange) "$what" "$@" ;;
+look | lock | put | members | add_etcd | follow | exchange) "$what" "$@" ;;
+found | token | join | trust_ca | finish_ca) "$what" "$@" ;;
 switch) start $lib.new "$@" ;;
 back) start $lib.old "$@" ;;
 *) fail "unknown action: $what" ;;

@@ -14,7 +14,7 @@ import { LOCAL_ARCH } from './payload.ts'
 const READY_TIMEOUT_MS = 180_000
 const POLL_INTERVAL_MS = 1_000
 const DOWNLOAD_TIMEOUT_MS = 60_000
-const NAMES = 'abcdefghi'
+const NAMES = 'abcdefghijklmnopqrstuvwxyz'
 
 /**
  * Installs Debian's etcd package on a host. If the host runs the same Debian release as the local
@@ -50,9 +50,8 @@ async function fetchEtcd({ system, machine }: RemoteHostInfo): Promise<Buffer> {
 }
 
 /**
- * Joins the deployed standalone servers into a cluster and returns its members once all are up. The
- * files with the members' private keys are relayed in memory and never written to the deploying
- * host's disk.
+ * Joins the deployed servers into a cluster and returns its members once all are up. If some are
+ * members already, the others join them.
  */
 export async function makeCluster(
   jobs: readonly DeployJob[],
@@ -60,18 +59,53 @@ export async function makeCluster(
 ): Promise<readonly MemberSummary[]> {
   const [first] = jobs
   if (first === undefined) return []
-  const names = jobs.map(({ machine }, index) => `${NAMES.charAt(index)}=${machine.address}`)
-  if (!jobs.every(({ facts }) => facts.isMember)) {
-    const files = await first.machine.initCluster(names)
-    for (const [index, { host, machine }] of jobs.entries()) {
-      const file = files.get(NAMES.charAt(index))
-      // The first host has already applied its own member file.
-      if (file !== undefined) await machine.join(file)
-      log(`${host}: configured as member ${names[index]}\n`)
-    }
-    await Promise.all(jobs.map(({ machine }) => machine.startMember()))
+  const voter = await findVoter(jobs)
+  const sponsor = voter ?? first
+  if (voter === undefined) {
+    if (jobs.every(({ facts }) => facts.isMember)) return awaitCluster(first, jobs.length)
+    await first.machine.initCluster('a')
+    log(`${first.host}: formed the cluster as member a\n`)
   }
-  return await awaitCluster(first, jobs.length)
+  for (const job of jobs.filter((other) => other !== sponsor)) {
+    const members = await sponsor.machine.members()
+    if (findMember(members, job)?.isLearner === false) continue
+    const isFree = (name: string): boolean => {
+      return members.every((member) => member.name !== name || member.isLearner)
+    }
+    const name = NAMES.split('').find(isFree) ?? ''
+    const address = findMember(members, sponsor)?.address ?? sponsor.machine.address
+    await sponsor.machine.admit(job.machine, name, address)
+    log(`${job.host}: joined as member ${name}\n`)
+  }
+  return await awaitCluster(sponsor, jobs.length)
+}
+
+/** Replaces the CA of the cluster that `jobs` are the members of. The key stays in memory. */
+export async function replaceCa(jobs: readonly DeployJob[], log: DeployLog): Promise<void> {
+  let ca = ''
+  for (const { host, machine } of jobs) {
+    const created = await machine.trustCa(ca)
+    ca ||= created
+    log(`${host}: trusts both CAs\n`)
+  }
+  for (const { host, machine } of jobs) {
+    await machine.dropOldCa()
+    log(`${host}: trusts only the new CA\n`)
+  }
+}
+
+function findMember(
+  members: readonly MemberSummary[],
+  { facts, machine }: DeployJob,
+): MemberSummary | undefined {
+  return members.find(({ address }) => [machine.address, ...facts.addresses].includes(address))
+}
+
+async function findVoter(jobs: readonly DeployJob[]): Promise<DeployJob | undefined> {
+  for (const job of jobs.filter(({ facts }) => facts.isMember)) {
+    if (findMember(await job.machine.members(), job)?.isLearner === false) return job
+  }
+  return undefined
 }
 
 async function awaitCluster(

@@ -8,6 +8,7 @@ import {
   type RemoteHost,
 } from '../../../adapters/ssh/remote-host.ts'
 import { CairnError } from '../../../kernel/errors.ts'
+import { formatMemberSetting } from '../../settings/sections/cluster.ts'
 import { parseHostInfo, type RemoteHostInfo } from './host-facts.ts'
 import { parseMembers, type MemberSummary } from './members.ts'
 import { becomeRoot, withDeadline, type RootAccess, type SudoPasswords } from './sudo.ts'
@@ -141,28 +142,24 @@ export class DeployHost implements Disposable {
     await this.#runOrThrow(['add_etcd'], bytes)
   }
 
-  /**
-   * Runs `cairn cluster init` on this host for `members`, each written like `a=10.0.0.1`. Returns
-   * the generated files for `cairn cluster join`, keyed by member name.
-   */
-  async initCluster(members: readonly string[]): Promise<ReadonlyMap<string, Buffer>> {
-    const stdout = await this.#runOrThrow(['found', ...members])
-    const files = stdout.matchAll(/^file (\S+) (\S+)$/gm)
-    return new Map(
-      [...files].map(([, name = '', text]) => [name, Buffer.from(text ?? '', 'base64')]),
-    )
+  /** Makes this host's server a cluster of one, as the member `name`. */
+  async initCluster(name: string): Promise<void> {
+    await this.#runOrThrow(['found', formatMemberSetting(name, this.address)])
   }
 
-  async join(file: Buffer): Promise<void> {
-    await this.#runOrThrow(['join'], file)
+  /** Makes `other` a member of this host's cluster. The token is in no command line. */
+  async admit(other: DeployHost, name: string, ownAddress: string): Promise<void> {
+    const token = await this.#runOrThrow(['token', name])
+    await other.#runOrThrow(['join', ownAddress, other.address], Buffer.from(token))
   }
 
-  /**
-   * Starts this host as a cluster member. Does not wait for etcd to be ready, because that requires
-   * enough other members to have started to form a quorum.
-   */
-  async startMember(): Promise<void> {
-    await this.#runOrThrow(['start_member'])
+  /** Makes this member trust `ca` too. Given an empty text, it creates a CA and returns it. */
+  trustCa(ca: string): Promise<string> {
+    return this.#runOrThrow(['trust_ca'], Buffer.from(ca))
+  }
+
+  async dropOldCa(): Promise<void> {
+    await this.#runOrThrow(['finish_ca'])
   }
 
   async #runOrThrow(args: readonly string[], data?: Buffer): Promise<string> {

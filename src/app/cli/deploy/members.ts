@@ -10,6 +10,8 @@ export interface MemberSummary {
    */
   readonly server: string
   readonly isLeader: boolean
+  /** True if the member is still joining. */
+  readonly isLearner: boolean
 }
 
 /**
@@ -22,6 +24,8 @@ export function parseMembers(text: string): readonly MemberSummary[] {
     address: asString(address),
     server: asString(server),
     isLeader: asString(role) === 'leader',
+    // A member whose etcd has never started has no name.
+    isLearner: asString(role) === 'learner' || asString(name) === '',
   }))
 }
 

@@ -7,7 +7,7 @@ import { parseToml } from '../../settings/toml.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { forEachConcurrent } from '../for-each-concurrent.ts'
 import type { RemoteHostInfo, BoundSocket } from './host-facts.ts'
-import { installEtcd, makeCluster } from './cluster.ts'
+import { installEtcd, makeCluster, replaceCa } from './cluster.ts'
 import { rollOut, DEPLOYER, type DeployJob, type DeployLog } from './rollout.ts'
 import { connectHosts, type HostError } from './connect-hosts.ts'
 import type { DeployHost } from './host.ts'
@@ -85,19 +85,17 @@ export async function runDeploy(
   const outcomes = await rollOut(jobs, writeStderr)
   if (!args.isJson) write(formatOutcomes(outcomes))
   const isReady = outcomes.every(isGood)
-  return finish(
-    isReady && args.isCluster ? await formCluster(jobs, writeStderr) : [],
-    jobs,
-    outcomes,
-  )
+  return finish(isReady ? await changeCluster(args, jobs, writeStderr) : [], jobs, outcomes)
 }
 
-async function formCluster(
+async function changeCluster(
+  args: DeployArgs,
   jobs: readonly DeployJob[],
   note: DeployLog,
 ): Promise<readonly HostError[]> {
   try {
-    note(formatNextSteps(await makeCluster(jobs, note)))
+    if (args.replacesCa) await replaceCa(jobs, note)
+    if (args.isCluster) note(formatNextSteps(await makeCluster(jobs, note)))
     return []
   } catch (error) {
     const errors = [{ host: jobs.map(({ host }) => host).join(' '), what: errorMessage(error) }]

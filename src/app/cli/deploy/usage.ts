@@ -9,6 +9,7 @@ export const DEPLOY_USAGE: CommandUsage = {
     yes: BOOLEAN_VALUES,
     rollback: BOOLEAN_VALUES,
     cluster: BOOLEAN_VALUES,
+    'replace-ca': BOOLEAN_VALUES,
     openssh: BOOLEAN_VALUES,
     settings: undefined,
     node: undefined,
@@ -23,7 +24,8 @@ export const DEPLOY_USAGE: CommandUsage = {
 
   --dry-run          show the plan without changing anything
   --yes              skip the confirmation; required without a terminal
-  --cluster          create a cluster of three or five new servers
+  --cluster          make the hosts a cluster of three or five, or add the new ones to it
+  --replace-ca       replace the CA of the cluster; name all its members
   --settings FILE    cairn.toml for new servers; existing servers keep their settings
   --rollback         restore the previously installed version
   --openssh          always connect with the ssh program. By default it is used only when
@@ -40,6 +42,7 @@ export interface DeployArgs {
   readonly isConfirmed: boolean
   readonly isRollback: boolean
   readonly isCluster: boolean
+  readonly replacesCa: boolean
   readonly isOpenSsh: boolean
   readonly settings: string | undefined
   readonly node: string | undefined
@@ -64,8 +67,13 @@ export function parseDeployCommand(
     return 'a cluster needs three or five servers: cairn deploy --cluster HOST HOST HOST'
   }
   if (isCluster && isOn('rollback')) return '--cluster and --rollback cannot be combined'
+  const replacesCa = isOn('replace-ca')
+  if (replacesCa && (isCluster || isOn('rollback'))) {
+    return '--replace-ca cannot be combined with --cluster or --rollback'
+  }
   return {
     hosts,
+    replacesCa,
     isDryRun: isOn('dry-run'),
     isConfirmed: isOn('yes'),
     isRollback: isOn('rollback'),

@@ -4,7 +4,13 @@ import type { RemoteHostInfo } from '../../../../src/app/cli/deploy/host-facts.t
 import type { MemberSummary } from '../../../../src/app/cli/deploy/members.ts'
 
 const MEMBERS: readonly MemberSummary[] = ['a', 'b', 'c'].map((name, at) => {
-  return { name, address: `10.0.0.${at + 1}`, server: 'UP', isLeader: name === 'a' }
+  return {
+    name,
+    address: `10.0.0.${at + 1}`,
+    server: 'UP',
+    isLeader: name === 'a',
+    isLearner: false,
+  }
 })
 
 /** Returns an update job whose version swap ends with the result `end`. */

@@ -4,15 +4,15 @@ import { DataTable } from '../../components/table.tsx'
 import { clusterTexts } from './texts.ts'
 
 /**
- * Lists the CLI commands that add or remove members and renew certificates. The console cannot run
- * these operations, because certificates must be copied between hosts.
+ * Lists the CLI commands that add or remove members and replace the CA. The console cannot run
+ * these operations, because they need the keys in a member's data directory.
  */
 export function MembershipCommands() {
   const texts = clusterTexts()
   const rows = [
-    [texts.add, 'cairn cluster add d=ADDRESS'],
+    [texts.add, 'cairn cluster token NAME'],
     [texts.remove, 'cairn cluster remove NAME'],
-    [texts.renew, 'cairn cluster renew'],
+    [texts.replaceCa, 'cairn cluster replace-ca'],
   ] as const
   return (
     <Panel title={texts.changeMembers} end={texts.runOn}>

@@ -13,9 +13,9 @@ export function StandaloneView({ members }: Pick<ClusterResponse, 'members'>) {
   const ownHost = /^(?:127\.|localhost|\[::1\])/.test(host) || host === '' ? '10.0.0.1' : host
   const steps = [
     [texts.install, 'apt install etcd-server'],
-    [texts.init, `cairn cluster init a=${ownHost} b=10.0.0.2 c=10.0.0.3`],
-    [texts.join, 'cairn cluster join b.cairn-member.json'],
-    [texts.restart, 'systemctl restart cairn'],
+    [texts.init, `cairn cluster init a=${ownHost}`],
+    [texts.token, 'cairn cluster token b c'],
+    [texts.join, `cairn cluster join ${ownHost} --token TOKEN`],
   ] as const
   return (
     <>

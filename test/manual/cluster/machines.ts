@@ -57,7 +57,21 @@ export class Machines implements Disposable {
     const peer = ['type', 'veth', 'peer', 'name', 'eth0', 'netns', String(pid)]
     this.#inNet('ip', 'link', 'add', `to-${name}`, ...peer)
     this.#inNet('ip', 'link', 'set', `to-${name}`, 'master', 'br0', 'up')
-    this.do(name, `ip addr add ${address}/24 dev eth0 && ip link set eth0 up`)
+    // A replacement gets the same hardware address, so that the others need no new ARP entry.
+    const mac = `02:00:00:00:00:${address.split('.').at(-1)?.padStart(2, '0')}`
+    this.do(name, `ip addr add ${address}/24 dev eth0 && ip link set eth0 address ${mac} up`)
+  }
+
+  /** Switches a machine off and deletes its disk. */
+  destroy(name: string): void {
+    const machine = this.#machines.get(name)
+    if (machine === undefined) throw new Error(`no machine ${name}`)
+    this.#inNet('ip', 'link', 'del', `to-${name}`)
+    kill(machine.pid)
+    this.#machines.delete(name)
+    for (const path of [join(this.#dir, 'disks', name), this.homeOf(machine.address)]) {
+      retry(() => rmSync(path, { recursive: true, force: true }))
+    }
   }
 
   /** Returns the working directory for commands on a machine. */
@@ -73,7 +87,7 @@ export class Machines implements Disposable {
     const args = ['-t', String(pid), '-n', '-m', '-p', '-u', '--', 'sh', '-euc']
     const inside = `cd ${this.homeOf(address)}; ${script}`
     const env = { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', HOME: '/root', LANG: 'C.UTF-8' }
-    return spawnSync('nsenter', [...args, inside], { encoding: 'utf8', env, timeout: 60_000 })
+    return spawnSync('nsenter', [...args, inside], { encoding: 'utf8', env, timeout: 240_000 })
   }
 
   /** Runs a script on a machine and returns its output. Throws if the script fails. */

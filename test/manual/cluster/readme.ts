@@ -1,15 +1,147 @@
-// Follows docs/operations/cluster.md verbatim on three fresh machines, from installation until each
-// serves persistent instances over DNS. Requires root and Debian's etcd-server.
-import { Machines } from './machines.ts'
-import { expectAnswer, NAMES, register, logStep, setUp } from './set-up.ts'
+// Runs every shell block of the cluster pages on fresh machines, verbatim and in the order printed.
+// Requires root, etcd-server and etcd-client. With `-v`, prints the output of the blocks.
+import assert from 'node:assert/strict'
+import { Machines, retry } from './machines.ts'
+import { readBlocks, runBlock } from './page-blocks.ts'
+import { expectAnswer, NAMES, register, logStep } from './set-up.ts'
+
+const PAGES = ['cluster.md', 'cluster-certificates.md', 'cluster-recovery.md', 'cluster-layouts.md']
+const ADDRESSES = { a: 1, b: 2, c: 3, d: 4, e: 5, w: 6 } as const
+type Host = keyof typeof ADDRESSES
 
 using machines = new Machines()
 const installed = machines.install()
-logStep('installed')
-setUp(machines, installed)
-expectAnswer(machines, NAMES, 'before', '10.9.0.1')
-// A new cluster requires authentication.
-machines.do('b', 'cairn auth disable')
-register(machines, 'c', 'orders', '10.9.0.7')
-expectAnswer(machines, NAMES, 'orders', '10.9.0.7')
-console.log(machines.do('c', 'cairn cluster status'))
+const blocks = PAGES.flatMap(readBlocks)
+let writes = 0
+
+/** Runs the next block, which must stand below `heading`, and returns its output. */
+function follow(heading: string): string {
+  const block = blocks.shift()
+  assert.equal(block?.heading, heading)
+  const output = runBlock(machines, block.script)
+  logStep(heading + (process.argv.includes('-v') ? `\n${output}` : ''))
+  return output
+}
+
+function add(...names: readonly Host[]): void {
+  for (const name of names) machines.add(name, `10.0.0.${ADDRESSES[name]}`, installed)
+}
+
+function replace(...names: readonly Host[]): void {
+  for (const name of names) machines.destroy(name)
+  add(...names)
+}
+
+/** Checks that a write on the first host reaches all, and that they still have the first write. */
+function expectCluster(...names: typeof NAMES): void {
+  const service = `write-${++writes}`
+  retry(
+    () => machines.do(names[0] ?? '', `cairn register ${service} 10.9.0.2:80 --persistent`),
+    60_000,
+  )
+  expectAnswer(machines, names, service, '10.9.0.2')
+  expectAnswer(machines, names, 'before', '10.9.0.1')
+}
+
+function loseEtcdData(name: Host): void {
+  machines.do(name, 'systemctl stop cairn-etcd; rm -r /var/lib/cairn/etcd')
+  machines.do(name, 'systemctl start cairn-etcd')
+}
+
+function awaitNoLeader(): void {
+  retry(() => assert.equal(machines.run('a', 'cairn cluster status').status, 1), 30_000)
+}
+
+/** Returns which of the members' etcds and peer ports accept the keys of the removed member d. */
+function doorsOpenToD(): string {
+  const tls =
+    '--http1.1 -k --cert /var/lib/cairn/cluster/member.crt --key /var/lib/cairn/cluster/member.key'
+  // With the CA key, a removed member can issue itself a certificate in a current member's name.
+  const forged = '-quiet -alpn cairn-requests/1 -cert forged.crt -key forged.key'
+  return machines.do(
+    'd',
+    `cd /var/lib/cairn/cluster
+    openssl req -x509 -CA ca.crt -CAkey ca.key -subj /CN=b -newkey rsa:2048 -nodes \
+      -addext basicConstraints=CA:FALSE -out forged.crt -keyout forged.key 2>/dev/null
+    for host in 10.0.0.1 10.0.0.2 10.0.0.3; do
+      if curl -sf ${tls} https://$host:2379/version >/dev/null; then echo client; fi
+      if curl -sf ${tls} https://$host:2380/version >/dev/null; then echo raft; fi
+      if echo '{"kind":"status"}' | openssl s_client ${forged} $host:7848 2>&1 | grep -q isReady
+      then echo peer; fi
+    done`,
+  )
+}
+
+add(...NAMES)
+for (const name of NAMES) machines.do(name, 'systemctl enable --now cairn')
+register(machines, 'a', 'before', '10.9.0.1', '127.0.0.1')
+assert.match(follow('Form a cluster'), /tolerates no failure[^]*tolerates the loss of 1/)
+assert.match(follow('Connect clients'), /^10\.9\.0\.7$/m)
+expectCluster('c', 'a', 'b')
+
+add('d', 'e')
+assert.match(follow('Grow or shrink'), /5 voting members and tolerates the loss of 2/)
+assert.match(follow('Grow or shrink'), /3 voting members[^]*e has held the CA key/)
+machines.destroy('e')
+
+machines.do(
+  'b',
+  "sed -i 's/^quota-backend-bytes:.*/quota-backend-bytes: 9000000000/' /etc/cairn/etcd.yaml",
+)
+replace('a')
+assert.match(follow('Replace a member'), /tolerates the loss of 1/)
+expectCluster('a', 'b', 'c')
+
+// As in a cluster that 0.3.0 has made, only the first host has the key, beside its settings.
+for (const name of NAMES) machines.do(name, 'mv /var/lib/cairn/cluster/ca.key .')
+machines.do('a', 'mkdir /etc/cairn/cluster; cp ca.key /etc/cairn/cluster')
+assert.match(follow('Upgrade'), /a, b, c hold the CA key/)
+
+assert.equal(doorsOpenToD(), 'client\nraft\npeer\n'.repeat(3))
+follow('Replace the CA')
+retry(() => assert.equal(doorsOpenToD(), ''))
+machines.destroy('d')
+expectCluster('b', 'a', 'c')
+
+loseEtcdData('c')
+follow('One member has lost its etcd data')
+expectCluster('c', 'a', 'b')
+
+// b survives with the old data, and c is a new host.
+machines.do('b', 'systemctl stop cairn-etcd')
+replace('c')
+awaitNoLeader()
+assert.match(follow('The quorum is permanently lost'), /no quorum without b, c/)
+expectCluster('b', 'a', 'c')
+machines.do('b', 'grep -qx "quota-backend-bytes: 9000000000" /etc/cairn/etcd.yaml')
+
+for (const name of NAMES) loseEtcdData(name)
+awaitNoLeader()
+follow('etcd has lost its data')
+expectCluster('c', 'a', 'b')
+follow('etcd is full')
+
+machines.do('a', 'cairn cluster remove c')
+retry(() => assert.notEqual(machines.run('c', 'systemctl is-active cairn').status, 0), 30_000)
+assert.match(machines.run('c', 'cairn server').stderr, /c was removed .* `cairn cluster token c`/)
+add('w')
+follow('Two servers and a witness')
+retry(() => assert.match(machines.do('a', 'cairn cluster status'), /^w .* follower /m), 60_000)
+const certificate = machines.do('w', 'cat /var/lib/cairn/cluster/member.crt')
+follow('Two servers and a witness')
+assert.notEqual(machines.do('w', 'cat /var/lib/cairn/cluster/member.crt'), certificate)
+machines.destroy('b')
+expectCluster('a')
+
+machines.destroy('w')
+replace('a', 'c')
+add('b')
+machines.do('a', 'systemctl enable --now cairn')
+register(machines, 'a', 'before', '10.9.0.1', '127.0.0.1')
+follow('Member files instead of tokens')
+expectCluster('b', 'a', 'c')
+
+for (const name of ['b', 'c'] as const) machines.destroy(name)
+replace('a')
+assert.match(follow('Without systemd'), / leader /)
+assert.deepEqual(blocks, [])

@@ -1,7 +1,6 @@
-import { readFileSync } from 'node:fs'
+import { readBlocks, runBlock } from './page-blocks.ts'
 import { retry, type Machines } from './machines.ts'
 
-const ROOT = new URL('../../..', import.meta.url)
 export const HOSTS = { a: '10.0.0.1', b: '10.0.0.2', c: '10.0.0.3' } as const
 export type Name = keyof typeof HOSTS
 export const NAMES: readonly Name[] = ['a', 'b', 'c']
@@ -22,36 +21,7 @@ export function setUp(machines: Machines, installed: string): void {
   }
   logStep('three fresh hosts, each with a standalone server')
   register(machines, 'a', 'before', '10.9.0.1', '127.0.0.1')
-  runBlock(machines, commands())
-}
-
-/**
- * Returns the shell block of `docs/operations/cluster.md`, including the comments that name the
- * host.
- */
-function commands(): string {
-  const text = readFileSync(new URL('docs/operations/cluster.md', ROOT), 'utf8')
-  const found = /```sh\n(# on a\n[^]*?)```/.exec(text)?.[1]
-  if (found === undefined) throw new Error('docs/operations/cluster.md has no cluster setup block')
-  return found
-}
-
-/**
- * Runs each part of the block on the hosts named by its comment: `# on a`, `# on each`, or
- * otherwise b and c.
- */
-function runBlock(machines: Machines, block: string): void {
-  for (const part of block.split(/^(?=# )/m)) {
-    const [where = '', ...lines] = part.split('\n')
-    const script = lines.join('\n')
-    if (where === '# on a') machines.do('a', script)
-    else if (where === '# on each') for (const name of NAMES) machines.do(name, script)
-    else {
-      machines.do('b', script)
-      machines.do('c', script.replaceAll('b.cairn', 'c.cairn'))
-    }
-    logStep(where.slice(2))
-  }
+  runBlock(machines, readBlocks('cluster.md')[0]?.script ?? '')
 }
 
 /** Registers a persistent instance, retrying until the server accepts it. */

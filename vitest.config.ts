@@ -36,6 +36,8 @@ const common = {
 
 const FILES = fs.globSync('test/**/*.test.ts', { cwd: ROOT })
 const isLongFile = (path: string): boolean => path.endsWith('.long.test.ts')
+const isSampled = (path: string): boolean =>
+  / from '.*\/long\.ts'$/m.test(fs.readFileSync(ROOT + path, 'utf8'))
 
 /**
  * Returns the files that run with all their cases. In the long suite, these include the files that
@@ -43,8 +45,6 @@ const isLongFile = (path: string): boolean => path.endsWith('.long.test.ts')
  */
 function longFiles(): string[] {
   if (!IS_LONG) return HAS_OTHER_ENGINE ? [] : namedLongFiles()
-  const isSampled = (path: string): boolean =>
-    / from '.*\/long\.ts'$/m.test(fs.readFileSync(ROOT + path, 'utf8'))
   return FILES.filter((path) => isLongFile(path) || isSampled(path))
 }
 

@@ -89,7 +89,7 @@ export interface NamingDeps {
 
 interface VacancyObserver {
   recordLookup(ref: ServiceRef): void
-  deleteVanished(ref: ServiceRef): boolean
+  recordDeletion(ref: ServiceRef): boolean
 }
 
 /**
@@ -439,9 +439,11 @@ export class Naming {
     return this.#decide(grant, 'persistent', () => {
       const service = this.#service(ref)
       if (service === undefined) {
-        return { outcome: this.statuses?.deleteVanished(ref) === true ? 'deleted' : 'not_found' }
+        return { outcome: this.statuses?.recordDeletion(ref) === true ? 'deleted' : 'not_found' }
       }
       if (service.instances.size > 0) return { outcome: 'not_empty' }
+      // Such a service has no record, and etcd reports no event for deleting a missing key.
+      if (!service.declared) this.statuses?.recordDeletion(ref)
       return { changes: [{ kind: 'service_removed', ref }], outcome: 'deleted' }
     })
   }

@@ -154,12 +154,12 @@ export class NameStatuses implements Disposable {
     this.#vacancies.markInDemand(ref)
   }
 
-  /** Ends the outage of a service that has left the registry. Returns false if it has none. */
-  deleteVanished(ref: ServiceRef): boolean {
+  /** Records that a service without instances is deleted. Returns true if this ends an outage. */
+  recordDeletion(ref: ServiceRef): boolean {
     const vacancy = this.#vacancies.find(ref)
-    if (vacancy === undefined || !isOutage(vacancy)) return false
+    if (vacancy === undefined || vacancy.loss === 'deleted') return false
     this.#vacancies.markDeleted(ref)
-    return true
+    return isOutage(vacancy)
   }
 
   [Symbol.dispose](): void {
@@ -181,8 +181,7 @@ export class NameStatuses implements Disposable {
         if (this.#keepsStatus(change, service)) continue
       } else if (change.kind === 'instance_removed') this.#recordLoss(change)
       else if (change.kind === 'service_removed') {
-        const isKnown = this.#vacancies.find(ref) !== undefined
-        if (isKnown && change.isIdle !== true) this.#vacancies.markDeleted(ref)
+        if (change.isIdle !== true) this.recordDeletion(ref)
       } else if (this.#vacancies.find(ref)?.loss === 'deleted') this.#vacancies.delete(ref)
       this.#mark(ref)
     }

@@ -89,5 +89,5 @@ test.skipIf(!hasOpenssl || !hasEtcd)(NAME, async () => {
   await queryOrders(b)
   await agreeOn(/^down in_demand$/)
   await new NacosApi(c.url).call('DELETE', DELETE_ORDERS)
-  await agreeOn(/^$/)
+  await agreeOn(/^(?:stopped deleted)?$/)
 })

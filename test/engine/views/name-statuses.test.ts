@@ -172,13 +172,13 @@ test('deleting a vanished service ends its outage on all members, even on one th
   for (const member of [a, b, c]) vanished('expired', member)
   a.clock.pass(10_000)
   c.isCutOff = true
-  expect(a.statuses.deleteVanished(ORDERS)).toBe(true)
+  expect(a.statuses.recordDeletion(ORDERS)).toBe(true)
   a.clock.pass(2_000)
   expect([b.text(), c.text()]).toEqual(['stopped deleted', 'down expired'])
   c.isCutOff = false
   a.clock.pass(31_000)
   expect([a, b, c].map((m) => m.text())).toEqual(Array(3).fill('stopped deleted'))
-  expect(a.statuses.deleteVanished(ORDERS)).toBe(false)
+  expect(a.statuses.recordDeletion(ORDERS)).toBe(false)
 })
 
 test('a flood of finished jobs does not displace an outage', () => {

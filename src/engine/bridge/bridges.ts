@@ -255,7 +255,8 @@ export class Bridges implements Disposable {
     }
     this.#handovers.closeFinished((name) => this.#isHandedOver(name))
     if (!this.#handovers.names.some((name) => this.#ownership?.hasOwner(name))) this.#finishStop?.()
-    this.#checkOrphans()
+    // A slow start must not remove the restored imports before their bridge is opened.
+    if (this.#hasSettings) this.#checkOrphans()
   }
 
   get #announcement(): BridgeAnnouncement {

@@ -101,7 +101,8 @@ export function toImportedInstance(
   bridge: BridgeName,
   place: BridgePlace = 'near',
 ): ImportedInstance {
-  const { ip, port, cluster, weight, enabled, healthy, times, verdict = {} } = remote
+  const { ip, port, cluster, weight, enabled, times, verdict = {} } = remote
+  const healthy = remote.healthy || verdict.isUp === true
   const metadata = new Map(remote.metadata).set(ORIGIN_KEY, bridge)
   const text = JSON.stringify(verdict)
   if (text !== PLAIN_VERDICT) metadata.set(VERDICT_KEY, text)

@@ -60,6 +60,7 @@ function createJudge(
       role: allRolesOf(service)?.get(instance.key),
       isDraining: instance.drain === undefined ? undefined : true,
       isBarred: isReportedHealthy(listed, true) ? undefined : true,
+      isUp: (instance.healthy && !listed.healthy) || undefined,
     }
   }
 }

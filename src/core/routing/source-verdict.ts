@@ -30,6 +30,8 @@ export interface SourceVerdict {
   readonly isDraining?: true | undefined
   /** True if the protect threshold must not report the instance as healthy. */
   readonly isBarred?: true | undefined
+  /** True for a superseded primary that passes its checks. Names without roles return it. */
+  readonly isUp?: true | undefined
 }
 
 /** The encoded verdict on an ordinary instance of a service without routes. */
@@ -59,6 +61,7 @@ export function readVerdict(text: string): SourceVerdict {
     split: typeof split === 'string' && split.length <= ROUTING_LIMITS.bytes ? split : undefined,
     isDraining: json['isDraining'] === true || undefined,
     isBarred: json['isBarred'] === true || undefined,
+    isUp: json['isUp'] === true || undefined,
   }
 }
 

@@ -67,6 +67,7 @@ export class ConfigImportExport {
   ): Promise<ConfigImportResult | 'no_namespace'> {
     await this.#configs.sync(grant)
     if (!this.#namespaces.has(grant.action.namespace)) return 'no_namespace'
+    if (onExisting === 'overwrite') this.#checkEncryption(grant, configs)
     const skipped: ExportedConfig[] = []
     const step = onExisting === 'abort' ? 1 : BATCH_SIZE
     for (let at = 0; at < configs.length; at += step) {
@@ -83,6 +84,22 @@ export class ConfigImportExport {
       skipped.push(...existing)
     }
     return { published: configs.length - skipped.length, failed: [], skipped }
+  }
+
+  /** Throws if a config without a data key would replace an encrypted one. */
+  #checkEncryption(
+    grant: Grant<WriteConfigs | CopyConfigs>,
+    configs: readonly ExportedConfig[],
+  ): void {
+    const plain = configs.find((config) => {
+      return !config.encryptedDataKey && this.#configs.wouldDecrypt(grant, config)
+    })
+    if (plain === undefined) return
+    throw new CairnError(
+      'conflict',
+      `${plain.group}/${plain.dataId} is encrypted, and its replacement has no data key, so ` +
+        'nothing was written: delete the config first, or use the policy skip',
+    )
   }
 
   /**

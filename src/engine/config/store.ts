@@ -342,6 +342,16 @@ export class ConfigStore {
     return this.#publish(grant, ref, publication, reportedUser)
   }
 
+  /** Returns true if publishing content without a data key would replace an encrypted config. */
+  wouldDecrypt(
+    grant: Grant<WriteConfigs | CopyConfigs>,
+    { group, dataId, content }: Omit<ConfigRef, 'namespace'> & { readonly content: string },
+  ): boolean {
+    const path = configPath({ namespace: grant.action.namespace, group, dataId })
+    const formal = this.#configs.get(path)?.formal
+    return formal !== undefined && formal.encryptedDataKey !== '' && formal.md5 !== md5(content)
+  }
+
   /**
    * Waits until this server has applied all writes acknowledged in the cluster. Call it before
    * looking up data on which a change depends.

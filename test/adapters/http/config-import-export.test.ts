@@ -385,3 +385,19 @@ test('unpacking an archive lists its configs without publishing them', async () 
     message: 'the request has no file: upload the archive as a multipart form',
   })
 })
+
+test('an import writes nothing if it would replace an encrypted config with plain text', async () => {
+  await using source = new HttpFixture()
+  await using fixture = new HttpFixture()
+  await publish(source, { dataId: 'a' })
+  await publish(source, { dataId: 'cipher-x', content: 'plain' })
+  await fixture.text(`POST ${V1}`, 'group=G&dataId=cipher-x&content=CIPHER&encryptedDataKey=KEY')
+  const importFrom = async (from: HttpFixture): Promise<string> => {
+    const zip = await exported(from, `${V1}?export=true`)
+    return JSON.stringify(await imported(fixture, `${V3}/import`, zip, 'OVERWRITE'))
+  }
+  expect(await importFrom(source)).toContain('G/cipher-x is encrypted')
+  expect((await fixture.request(`GET ${V1}?group=G&dataId=a`)).status).toBe(404)
+  expect(await importFrom(fixture)).toContain('"succCount":1')
+  expect(await fixture.text(`GET ${V1}?group=G&dataId=cipher-x&show=all`)).toContain('"KEY"')
+})

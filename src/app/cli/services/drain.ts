@@ -9,6 +9,7 @@ import { stringifyFields } from './override.ts'
 import { findService } from './resolve-service.ts'
 import type { ServiceArgs } from './usage.ts'
 import { formatAddress } from '../../../kernel/address.ts'
+import { rejectOldServer } from './lookups.ts'
 
 type RawDrain = Unvalidated<DrainResponse>
 
@@ -19,6 +20,7 @@ export async function runDrain(args: ServiceArgs, context: ClientCommandContext)
   const { flags, output } = args
   const method = flags.get('undo') === 'true' ? 'DELETE' : 'POST'
   const form = { ...instanceParams(args), owner: flags.get('owner') ?? '' }
+  if (form.owner !== '') await rejectOldServer(context.url, serviceParams(args))
   const response = asObject<DrainResponse>(
     await callCairnApi(context.url, method, 'instance/drain', form),
   )

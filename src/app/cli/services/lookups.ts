@@ -4,6 +4,7 @@ import type { DnsExplainResponse } from '../../../api/dns.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { asObject, type Unvalidated } from '../../../kernel/json.ts'
 import { callCairnApi, getCairnApi, type Form } from '../../remote/api-client.ts'
+import { MissingRouteError } from '../../remote/foreign-response.ts'
 
 /** The server resets the rate limit of `dns/explain` every second. */
 const EXPLAIN_RETRY_MS = 250
@@ -26,6 +27,18 @@ export async function mayReadService(
     if (hasCode(error, 'not_found', 'permission_denied')) return true
     throw error
   }
+}
+
+/**
+ * Throws if the server predates routes and drain owners, which it would accept and ignore. Every
+ * later release has the route `service/checks`.
+ */
+export async function rejectOldServer(url: string, params: Form): Promise<void> {
+  if (!(await mayReadService(url, params))) return
+  await getCairnApi(url, 'service/checks', { ...params, limit: '1' }).catch((error: unknown) => {
+    if (error instanceof MissingRouteError || !hasCode(error, 'not_found', 'permission_denied'))
+      throw error
+  })
 }
 
 /** Fetches the explanation of a DNS answer. Retries for about three seconds if rate-limited. */

@@ -12,6 +12,10 @@ import { metadataKeyOf } from './policy-settings.ts'
 import { findService, rejectShadowing } from './resolve-service.ts'
 import type { ServiceArgs } from './usage.ts'
 import { routeUrl } from '../../remote/server-url.ts'
+import { rejectOldServer } from './lookups.ts'
+
+/** The keys that every release applies. */
+const OLD_KEYS: ReadonlySet<string> = new Set(['ttl', 'answers', 'locality'])
 
 /** Runs `cairn policy`, which shows or changes a service's DNS settings and health check. */
 export async function runPolicy(args: ServiceArgs, context: ClientCommandContext): Promise<number> {
@@ -25,6 +29,9 @@ export async function runPolicy(args: ServiceArgs, context: ClientCommandContext
   }
   const spec = args.policy.get('check')
   const check = spec === undefined || spec === '' ? undefined : readCheckSpec(spec)
+  if (args.policy.entries().some(([key, value]) => value !== '' && !OLD_KEYS.has(key))) {
+    await rejectOldServer(url, serviceParams(args))
+  }
   const metadata = await fetchOrCreate(args, url, report)
   // The check goes first, because a role route returns nothing until checks report roles.
   const checkChange = spec === undefined ? undefined : await updateCheck(args, url, check)

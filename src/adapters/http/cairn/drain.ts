@@ -7,12 +7,15 @@ import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { writesService } from '../auth-actions.ts'
 import {
-  requireInstance,
+  requireInstances,
   instanceNotFound,
   instanceAuditName,
   instanceIdentityToJson,
 } from './instance-params.ts'
 import { isoDate, jsonReply } from './json-replies.ts'
+
+/** The outcome to report for several instances at one address is the first that occurs. */
+const UNDRAIN_OUTCOMES = ['undrained', 'kept', 'not_draining'] as const
 
 /**
  * Returns the endpoints that start and cancel draining an instance, which takes it out of DNS
@@ -25,20 +28,21 @@ export function drainEndpoints({ naming, audit, clock }: HttpDeps): readonly Any
     access: writesService,
     handle: (address, grant) =>
       naming.withTargets(grant, [address], async (service) => {
-        const instance = requireInstance(service, address)
-        const pending = naming.drain(grant, instance.key, address.owner)
-        const drain = await audit.log(
-          grant,
-          'instance_drained',
-          instanceAuditName(address.ref, instance),
-          pending,
-        )
-        if (drain === undefined) throw instanceNotFound(address)
+        const instances = requireInstances(service, address)
+        const drains: Drain[] = []
+        for (const instance of instances) {
+          const pending = naming.drain(grant, instance.key, address.owner)
+          const subject = instanceAuditName(address.ref, instance)
+          const drain = await audit.log(grant, 'instance_drained', subject, pending)
+          if (drain !== undefined) drains.push(drain)
+        }
+        const [last] = drains.toSorted((a, b) => b.clearAt - a.clearAt)
+        if (last === undefined) throw instanceNotFound(address)
         return jsonReply({
-          ...instanceIdentityToJson(address.ref, instance),
-          ...drainToJson(drain),
-          clearInMs: Math.max(0, Math.ceil(drain.clearAt - clock.wall())),
-          changed: !keepsDrain(instance.drain, address.owner),
+          ...instanceIdentityToJson(address.ref, instances[0]),
+          ...drainToJson(last),
+          clearInMs: Math.max(0, Math.ceil(last.clearAt - clock.wall())),
+          changed: instances.some(({ drain }) => !keepsDrain(drain, address.owner)),
         })
       }),
   })
@@ -48,17 +52,17 @@ export function drainEndpoints({ naming, audit, clock }: HttpDeps): readonly Any
     access: writesService,
     handle: (address, grant) =>
       naming.withTargets(grant, [address], async (service) => {
-        const instance = requireInstance(service, address)
-        const pending = naming.undrain(grant, instance.key, address.owner)
-        const drain = await audit.log(
-          grant,
-          'instance_undrained',
-          instanceAuditName(address.ref, instance),
-          pending,
-        )
-        if (drain === 'no_instance') throw instanceNotFound(address)
+        const instances = requireInstances(service, address)
+        const outcomes = new Set<string>()
+        for (const instance of instances) {
+          const pending = naming.undrain(grant, instance.key, address.owner)
+          const subject = instanceAuditName(address.ref, instance)
+          outcomes.add(await audit.log(grant, 'instance_undrained', subject, pending))
+        }
+        const drain = UNDRAIN_OUTCOMES.find((outcome) => outcomes.has(outcome))
+        if (drain === undefined) throw instanceNotFound(address)
         return jsonReply({
-          ...instanceIdentityToJson(address.ref, instance),
+          ...instanceIdentityToJson(address.ref, instances[0]),
           drain,
           changed: drain === 'undrained',
         } satisfies DrainResponse)

@@ -28,6 +28,25 @@ export function instanceIdentityToJson(
   return { namespace: ref.namespace, service: groupedName(ref), ip, port, cluster }
 }
 
+/**
+ * Returns all instances at an address, in every cluster unless the request names one. The instance
+ * that `requireInstance` would choose is first.
+ */
+export function requireInstances(
+  service: RegistryService | undefined,
+  address: InstanceAddress,
+): readonly [Instance, ...Instance[]] {
+  const all = (service?.instances.list ?? []).filter(({ ip, port, cluster, kind }) => {
+    if (ip !== address.ip || port !== address.port) return false
+    return (
+      cluster === (address.cluster ?? cluster) && (!address.isKindNamed || kind === address.kind)
+    )
+  })
+  const first = findInstance(service, address, resolveCluster(service, address)) ?? all[0]
+  if (first === undefined) throw instanceNotFound(address)
+  return [first, ...all.filter((instance) => instance !== first)]
+}
+
 export function requireInstance(
   service: RegistryService | undefined,
   address: InstanceAddress,

@@ -1,5 +1,5 @@
 import { DEFAULT_POLICY, type AnswerPolicy } from '../core/routing/answer-policy.ts'
-import type { ServiceRef } from '../core/registry/state.ts'
+import { groupedName, type ServiceRef } from '../core/registry/state.ts'
 import type { Millis } from '../kernel/brand.ts'
 import { Authorizer } from './auth/authorizer.ts'
 import { ClusterAccessLog } from './auth/cluster-access-log.ts'
@@ -182,6 +182,10 @@ export function createEngine(
   // Namespaces and instance validation
   const namespaces = new Namespaces(audit, rng, settings.limits.namespacesMax)
   const collisions = new NameCollisions(registry, namespaces, settings.aliases)
+  collisions.onRefusal = (ref, holder) => {
+    const fields = { namespace: ref.namespace, service: groupedName(ref) }
+    telemetry.event('warn', 'name_in_use', { ...fields, holder: groupedName(holder) })
+  }
   const builder = new InstanceBuilder(
     registry,
     drains,

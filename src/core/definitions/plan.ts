@@ -4,7 +4,13 @@ import { findRejectedMetadata } from '../routing/metadata-errors.ts'
 import { validateMetadata, type MetadataLimits } from '../nacos/parse-metadata.ts'
 import { hasRoleCheck } from '../registry/clusters.ts'
 import { DEFAULT_CLUSTER, instanceKey, type InstanceKey } from '../registry/ids.ts'
-import { DRAIN_KEY, NO_METADATA, type Instance, type Metadata } from '../registry/instance.ts'
+import {
+  DRAIN_KEY,
+  NO_METADATA,
+  type Drain,
+  type Instance,
+  type Metadata,
+} from '../registry/instance.ts'
 import { lengthOfOwners, OWNER_KEY, type ServiceOwner } from '../registry/owners.ts'
 import { routingOf, usesRoles } from '../registry/routing.ts'
 import { DEFAULT_SETTINGS, type RegistryService, type ServiceSettings } from '../registry/state.ts'
@@ -40,6 +46,11 @@ export interface DefinitionRequest {
   readonly isByOwnUnit?: boolean
   /** The limits of the service's metadata, which includes the keys that the definition omits. */
   readonly limits: MetadataLimits
+  /**
+   * Set if the request is one part of a larger one. Only these instances may then be pruned, and no
+   * policy is pruned.
+   */
+  readonly prunable?: readonly InstanceKey[]
 }
 
 /** One difference between a service and its definition. `from` and `to` never hold a password. */
@@ -55,6 +66,14 @@ interface Difference {
 /** The fields that a definition sets on an instance. */
 type InstanceFields = Omit<InstanceDefinition, 'enabled'> & Pick<Instance, 'enabled'>
 
+interface InstancePut {
+  readonly declared: InstanceDefinition
+  readonly before: Instance | undefined
+  readonly to: InstanceFields
+  /** For a new instance, the drain of the same address in another cluster. */
+  readonly drain: Drain | undefined
+}
+
 /**
  * The writes that bring a service to its definition, in the order of these properties. Policy is
  * set before instances are added and removed after instances are removed, so that no prefix of the
@@ -63,7 +82,7 @@ type InstanceFields = Omit<InstanceDefinition, 'enabled'> & Pick<Instance, 'enab
 export interface Plan {
   /** The settings to store first. Undefined if they need no change. */
   readonly settings: ServiceSettings | undefined
-  readonly puts: readonly { readonly before: Instance | undefined; readonly to: InstanceFields }[]
+  readonly puts: readonly InstancePut[]
   readonly removals: readonly InstanceKey[]
   /** The settings after pruning. Undefined if they need no change. */
   readonly pruned: ServiceSettings | undefined
@@ -88,22 +107,28 @@ class Planner {
   readonly #differences: Difference[] = []
   readonly #notes: string[] = []
   readonly #conflicts: string[] = []
+  /** The persistent instances that are drained or disabled, by address. */
+  readonly #outOfService: ReadonlyMap<string, Instance>
 
   constructor(service: RegistryService | undefined, request: DefinitionRequest) {
     this.#service = service
     this.#request = request
+    const out = (service?.instances.list ?? []).filter(({ kind, drain, enabled }) => {
+      return kind === 'persistent' && (drain !== undefined || !enabled)
+    })
+    this.#outOfService = new Map(out.map((item) => [formatAddress(item.ip, item.port), item]))
     const { owners = [] } = service?.settings ?? {}
     this.#claims = new Map(owners.map(({ name, claims }) => [name, new Map(claims)]))
   }
 
   plan(): Plan {
-    const { definition, owner, limits } = this.#request
+    const { definition, owner, limits, prunable } = this.#request
     const before = this.#service?.settings ?? DEFAULT_SETTINGS
     const declared = this.#declare(before)
     const puts = (definition?.instances ?? []).flatMap((instance) => this.#put(instance))
     if (this.#conflicts.length > 0) throw conflictError(this.#conflicts)
     const removals = this.#pruneInstances()
-    const pruned = this.#prunePolicy(declared, removals.length)
+    const pruned = prunable ? declared : this.#prunePolicy(declared, removals.length)
     if (declared.metadata !== before.metadata) validateMetadata(pruned.metadata, limits)
     if (definition !== undefined && usesRoles(pruned) && !hasRoleCheck(pruned)) {
       this.#notes.push(
@@ -175,11 +200,13 @@ class Planner {
     }
     const previousOwner = before?.metadata.get(OWNER_KEY)
     const metadata = new Map(instance.metadata)
-    const drain = before?.metadata.get(DRAIN_KEY)
+    // A new `cluster` makes a new instance, which must not bring the address back into DNS.
+    const previous = before ?? this.#outOfService.get(formatAddress(instance.ip, instance.port))
+    const drain = previous?.metadata.get(DRAIN_KEY)
     if (drain !== undefined) metadata.set(DRAIN_KEY, drain)
     const label = owner ?? previousOwner
     if (label !== undefined) metadata.set(OWNER_KEY, label)
-    const to = { ...instance, metadata, enabled: instance.enabled ?? before?.enabled ?? true }
+    const to = { ...instance, metadata, enabled: instance.enabled ?? previous?.enabled ?? true }
     if (before !== undefined && hasFields(before, to)) return []
     if (previousOwner !== undefined && previousOwner !== owner && !isForce) {
       this.#conflicts.push(`instance ${name} belongs to owner ${previousOwner}`)
@@ -188,14 +215,16 @@ class Planner {
     const action = before === undefined ? 'add' : 'change'
     const from = before && describe(before)
     this.#differences.push({ action, kind: 'instance', name, from, to: describe(to) })
-    return [{ before, to }]
+    return [{ declared: instance, before, to, drain: previous?.drain }]
   }
 
   #pruneInstances(): readonly InstanceKey[] {
-    const { definition, owner, isPrune } = this.#request
-    if (owner === undefined) return []
+    const { definition, owner, isPrune, prunable } = this.#request
+    const instances = this.#service?.instances
+    if (owner === undefined || instances === undefined) return []
+    const candidates = prunable?.flatMap((key) => instances.get(key) ?? []) ?? instances.list
     const listed = new Set(definition?.instances.map(keyOf))
-    const unlisted = (this.#service?.instances.list ?? []).filter((instance) => {
+    const unlisted = candidates.filter((instance) => {
       if (instance.kind !== 'persistent' || instance.copiedFrom !== undefined) return false
       return instance.metadata.get(OWNER_KEY) === owner && !listed.has(instance.key)
     })

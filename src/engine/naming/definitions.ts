@@ -34,18 +34,29 @@ export class Definitions {
   async preview(grant: Grant<WriteService>, request: DefinitionRequest): Promise<Plan> {
     return this.#deps.durable.afterSync(grant, () => {
       const plan = this.#plan(grant, request)
+      const { collisions } = this.#deps
+      if (plan.differences.length > 0) collisions.checkNewService(grant)
       this.#check(grant, [...this.#batches(grant, plan)].flat())
-      return plan
+      return { ...plan, notes: [...plan.notes, ...collisions.describeRivals(grant)] }
     })
   }
 
   /** Carries out a request and returns its initial plan. Writes only the differences. */
   async apply(grant: Grant<WriteService>, request: DefinitionRequest): Promise<Plan> {
-    const { durable, primaries } = this.#deps
     const plan = await this.preview(grant, request)
     if (plan.differences.length === 0) return plan
-    // Another client that keeps reverting the changes must not keep this request running.
-    const writesMax = plan.puts.length + plan.removals.length + 10
+    for (const part of partsOf(request, plan)) await this.#carryOut(grant, part, BATCH_MAX + 10)
+    await this.#carryOut(grant, request, plan.puts.length + plan.removals.length + 10)
+    return plan
+  }
+
+  /** `writesMax` ends the request if another client keeps reverting the changes. */
+  async #carryOut(
+    grant: Grant<WriteService>,
+    request: DefinitionRequest,
+    writesMax: number,
+  ): Promise<void> {
+    const { durable, primaries } = this.#deps
     for (let writes = 0; writes < writesMax; writes++) {
       const isDone = await durable.write(grant, () => {
         const [changes = [], next] = this.#batches(grant, this.#plan(grant, request))
@@ -58,7 +69,7 @@ export class Definitions {
         const entries = [...registryEntriesOf(changes, durable), ...contest]
         return { changes: entries, outcome: next === undefined }
       })
-      if (isDone) return plan
+      if (isDone) return
     }
     throw new CairnError('conflict', 'another client keeps changing the service: try again')
   }
@@ -107,7 +118,8 @@ export class Definitions {
     return { kind: 'service_put', ref: grant.action.service, settings, declared: true }
   }
 
-  #putInstance(grant: Grant<WriteService>, { before, to }: Plan['puts'][number]): RegistryChange {
+  #putInstance(grant: Grant<WriteService>, put: Plan['puts'][number]): RegistryChange {
+    const { before, to, drain } = put
     const { builder, registry } = this.#deps
     const ref = grant.action.service
     const fields = { ...to, times: parseLeaseTimes(to.metadata) }
@@ -117,8 +129,27 @@ export class Definitions {
     }
     const spec = { ...fields, kind: 'persistent', healthy: true, pending: true } as const
     const service = findService(registry.snapshot, ref)
-    const after = builder.register(grant, { service, before }, spec)
+    const added = builder.register(grant, { service, before }, spec)
+    const after = drain === undefined ? added : { ...added, drain }
     return { kind: 'instance_put', ref, after, reason: 'registered' }
+  }
+}
+
+/**
+ * Splits a large plan into requests of one batch each. Planning the whole service again for each
+ * write would cost time quadratic in its size.
+ */
+function* partsOf(request: DefinitionRequest, plan: Plan): Generator<DefinitionRequest, void> {
+  const { definition } = request
+  const { puts, removals } = plan
+  if (puts.length + removals.length <= BATCH_MAX) return
+  for (let at = 0; at < puts.length; at += BATCH_MAX) {
+    const instances = puts.slice(at, at + BATCH_MAX).map(({ declared }) => declared)
+    yield { ...request, definition: definition && { ...definition, instances }, prunable: [] }
+  }
+  for (let at = 0; at < removals.length; at += BATCH_MAX) {
+    const prunable = removals.slice(at, at + BATCH_MAX)
+    yield { ...request, definition: definition && { ...definition, instances: [] }, prunable }
   }
 }
 

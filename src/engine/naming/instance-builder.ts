@@ -158,8 +158,8 @@ export class InstanceBuilder {
   }
 
   /**
-   * Builds an instance imported by a bridge. If its service's DNS name already belongs to a service
-   * that differs only in case, that service keeps the name.
+   * Builds an instance imported by a bridge. If its service's DNS name already belongs to another
+   * service, that service keeps the name.
    */
   fromImport(ref: ServiceRef, before: Instance | undefined, spec: InstanceSpec): Instance {
     const yields = this.#collisions.hasOtherOwner(ref)

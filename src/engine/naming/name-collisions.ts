@@ -14,7 +14,7 @@ import {
   type ServiceSettings,
 } from '../../core/registry/state.ts'
 import { partitionPoint } from '../../kernel/binary-search.ts'
-import { CairnError } from '../../kernel/errors.ts'
+import { CairnError, ignore } from '../../kernel/errors.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { WriteService } from '../auth/actions.ts'
 import type { Registry } from '../registry.ts'
@@ -50,6 +50,8 @@ export class NameCollisions {
   readonly #declarers: Variants = new Map()
   /** The keys under which each service is listed in `#declarers`, by service ID. */
   readonly #declared = new Map<string, readonly string[]>()
+  /** Called when a service does not get its DNS name, because that is an extra name of `holder`. */
+  onRefusal: (ref: ServiceRef, holder: ServiceRef) => void = ignore
 
   constructor(
     registry: Registry,
@@ -70,35 +72,39 @@ export class NameCollisions {
   }
 
   /**
-   * Returns true if the service must leave its DNS name to a service that differs only in case and
-   * that the caller may not write. Throws `permission_denied` if a new service would take over the
+   * Returns true if the service must leave its DNS name to an extra name, or to a service that
+   * differs only in case and that the caller may not write.
+   *
+   * Throws `permission_denied` if a new service would take over the
    * DNS alias of a namespace or group.
    */
   mustYield(grant: Grant<WriteService>): true | undefined {
-    if (grant.isAdmin) return undefined
     const ref = grant.action.service
-    if (findService(this.#registry.snapshot, ref) === undefined) {
+    if (!grant.isAdmin && findService(this.#registry.snapshot, ref) === undefined) {
       checkAliases(grant, this.#aliases, this.#namespaces.has(ref.namespace))
     }
-    const owner = this.#otherOwnerOf(ref) ?? this.#extraNameAt(ref)
+    if (this.#extraNameAt(ref) !== undefined) return true
+    const owner = grant.isAdmin ? undefined : this.#otherOwnerOf(ref)
     return owner === undefined || mayWrite(grant, owner) ? undefined : true
   }
 
   /**
    * Throws `permission_denied` if new settings add an extra name that the caller could not use as a
    * service name. That requires write permission for the name, and for its current owner if the
-   * spelling differs in case.
+   * spelling differs in case. Throws `conflict` if the name would be taken from another service.
    */
   checkExtraNames(grant: Grant<WriteService>, settings: ServiceSettings): void {
-    if (grant.isAdmin) return
     const { service } = grant.action
     const before = findService(this.#registry.snapshot, service)?.settings ?? DEFAULT_SETTINGS
     for (const label of routingOf(settings).names.keys()) {
       if (routingOf(before).names.has(label)) continue
       const ref = extraNameRef(service, label)
       const owner = this.#otherOwnerOf(ref) ?? this.#extraNameAt(ref) ?? ref
-      const denied = [ref, owner].find((each) => !mayWrite(grant, each))
-      if (denied === undefined) continue
+      const denied = [ref, owner].find((each) => !grant.isAdmin && !mayWrite(grant, each))
+      if (denied === undefined) {
+        this.#checkUnused(grant, ref)
+        continue
+      }
       const reason =
         denied === ref ? `the service name ${label}` : 'the service that uses this name'
       throw new CairnError(
@@ -106,6 +112,46 @@ export class NameCollisions {
         `${NAME_PREFIX}${label} requires write permission for ${reason}`,
       )
     }
+  }
+
+  /** Throws `conflict` if a service that does not exist yet has the name of an extra name. */
+  checkNewService(grant: Grant<WriteService>): void {
+    const ref = grant.action.service
+    if (findService(this.#registry.snapshot, ref) !== undefined) return
+    const [holder] = this.#declarersAt(ref)
+    if (holder !== undefined) throw nameInUseError(grant, ref, holder)
+  }
+
+  /** Describes each name for which a service competes with another service and its extra names. */
+  describeRivals(grant: Grant<WriteService>): readonly string[] {
+    const { service } = grant.action
+    const stored = findService(this.#registry.snapshot, service)
+    if (stored === undefined) return []
+    const notes = [...routingOf(stored.settings).names.keys()].flatMap((label) => {
+      const ref = extraNameRef(service, label)
+      const [rival] = this.#otherOwnerOf(ref) || this.#claimsName(ref) ? [] : this.#yieldingAt(ref)
+      return rival
+        ? [`${nameFor(grant, rival)} also wants the name ${label}, which stays here`]
+        : []
+    })
+    const [holder] = stored.yields === true ? this.#declarersAt(service) : []
+    if (holder === undefined) return notes
+    return [...notes, `the DNS name ${service.name} is an extra name of ${nameFor(grant, holder)}`]
+  }
+
+  /** Throws if a new extra name could displace another service's extra name or yielding service. */
+  #checkUnused(grant: Grant<WriteService>, ref: ServiceRef): void {
+    const holders = [...this.#declarersAt(ref), ...this.#yieldingAt(ref)]
+    const holder = holders.find((other) => serviceId(other) !== serviceId(grant.action.service))
+    if (holder !== undefined) throw nameInUseError(grant, ref, holder)
+  }
+
+  #declarersAt(ref: ServiceRef): readonly ServiceRef[] {
+    return this.#declarers.get(serviceId(preferredCaseVariant(ref))) ?? []
+  }
+
+  #yieldingAt(ref: ServiceRef): readonly ServiceRef[] {
+    return this.#yielding.get(serviceId(preferredCaseVariant(ref))) ?? []
   }
 
   /**
@@ -133,7 +179,7 @@ export class NameCollisions {
 
   /** Returns true if the service's DNS name belongs to another service. */
   hasOtherOwner(ref: ServiceRef): true | undefined {
-    return this.#otherOwnerOf(ref) && true
+    return (this.#otherOwnerOf(ref) ?? this.#extraNameAt(ref)) && true
   }
 
   /**
@@ -163,9 +209,28 @@ export class NameCollisions {
     const isFirst = compareCaseVariants(first, ref) === 0
     if (isFirst && !doesYield && this.#yielding.size === 0) return
     const id = serviceId(first)
+    const wasYielding = this.#yielding
+      .get(id)
+      ?.some((other) => compareCaseVariants(other, ref) === 0)
+    const holder = doesYield && wasYielding !== true ? this.#declarers.get(id)?.[0] : undefined
+    if (holder !== undefined) this.onRefusal(ref, holder)
     setIncluded(this.#yielding, id, ref, doesYield)
     setIncluded(this.#owners, id, ref, !isFirst && service !== undefined && !doesYield)
   }
+}
+
+function nameFor(grant: Grant<WriteService>, ref: ServiceRef): string {
+  const mayRead = grant.isAdmin || grant.may({ verb: 'read', subject: 'naming', ...ref })
+  return mayRead ? `the service ${ref.name}` : 'another service'
+}
+
+function nameInUseError(
+  grant: Grant<WriteService>,
+  ref: ServiceRef,
+  holder: ServiceRef,
+): CairnError {
+  const problem = `the DNS name ${ref.name} belongs to ${nameFor(grant, holder)}`
+  return new CairnError('conflict', `${problem}: use another name, or remove it there first`)
 }
 
 function mayWrite(grant: Grant<WriteService>, ref: ServiceRef): boolean {

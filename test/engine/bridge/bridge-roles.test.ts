@@ -265,3 +265,21 @@ test('a verdict with invalid names or an unknown status returns nothing for them
   expect(readVerdict(text)).toEqual({ names: { '': 16, ok: 0 }, byRole: ['ok'] })
   expect(readVerdict('not JSON')).toEqual({})
 })
+
+test('imports survive a restart in which the bridge is opened late', async () => {
+  const { clock, copy, west } = await bridgedDatabase()
+  west.member[Symbol.dispose]()
+  const restarted = build({ clock }, new MemoryEphemeralStore(copy.entries))
+  await pass(restarted, 5 * SECOND)
+  expect(findService(restarted.member.registry.snapshot, DB)?.instances.size).toBe(2)
+})
+
+test('an imported service yields to a local extra name', async () => {
+  const clock = new SimClock()
+  const [east, west] = [build({ clock }), build({ clock })]
+  await setMetadata(west, { 'dns.name.reports': '*' })
+  await east.member.naming.register(toWrite(ref('Reports')), persistent(1))
+  link(west, east)
+  await pass(east, 5 * SECOND)
+  expect(findService(west.member.registry.snapshot, ref('Reports'))?.yields).toBe(true)
+})

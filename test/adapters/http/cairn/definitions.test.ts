@@ -347,3 +347,91 @@ describe('limits', () => {
     ])
   })
 })
+
+describe('an address that moves to another cluster', () => {
+  const moved = { instances: [{ address: '10.0.0.1:5432', cluster: 'east' }] }
+
+  test.each(['', '&prune=true'])('stays drained and disabled (%s)', async (prune) => {
+    await using http = new Fixture()
+    await http.apply({ instances: ['10.0.0.1:5432'] }, 'owner=a')
+    await http.text(`POST /cairn/v1/instance/drain?${ONE}`)
+    await http.text(`PUT /nacos/v1/ns/instance?${ONE}&enabled=false`)
+    await http.apply(moved, `owner=a${prune}`)
+    const east = http.instances.find(({ cluster }) => cluster === 'east')
+    expect(east).toMatchObject({ enabled: false, drain: { by: 'operator' } })
+  })
+
+  test('is drained in both clusters, unless the request names one', async () => {
+    await using http = new Fixture()
+    await http.apply({ instances: ['10.0.0.1:5432'] })
+    await http.apply(moved)
+    const drained = async (method: string, query: string): Promise<readonly unknown[]> => {
+      const text = await http.text(`${method} /cairn/v1/instance/drain?${ONE}${query}`)
+      const { changed } = JSON.parse(text) as JsonObject
+      return [changed, ...http.instances.map(({ drain }) => drain !== undefined)]
+    }
+    expect(await drained('POST', '&clusterName=DEFAULT')).toEqual([true, true, false])
+    expect(await drained('POST', '')).toEqual([true, true, true])
+    expect(await drained('POST', '')).toEqual([false, true, true])
+    expect(await drained('DELETE', '')).toEqual([true, false, false])
+  })
+})
+
+test('a large definition replaces and prunes instances in several parts', async () => {
+  await using http = new Fixture()
+  const addresses = (net: number): readonly string[] =>
+    Array.from({ length: net === 1 ? 40 : 55 }, (_, i) => `10.0.${net}.${i + 1}:80`)
+  await http.apply({ instances: addresses(1), ttl: 5 }, 'owner=a')
+  await http.apply({ instances: addresses(2).slice(0, 1) }, 'owner=b')
+  await http.apply(
+    { instances: [...addresses(1).slice(0, 3), ...addresses(3)] },
+    'owner=a&prune=true',
+  )
+  const perNet = Map.groupBy(http.instances, ({ ip }) => ip.split('.')[2])
+  expect([...perNet.values()].map(({ length }) => length)).toEqual([3, 1, 55])
+  expect(http.ttl).toBeUndefined()
+})
+
+describe('an extra name of another service', () => {
+  async function withHolder(label: string): Promise<Fixture> {
+    const http = new Fixture()
+    const metadata = `dns.name.${label}=*`
+    await http.text('POST /nacos/v1/ns/service?serviceName=orders', `metadata=${metadata}`)
+    return http
+  }
+
+  test.each([
+    ['reports', { names: { reports: '*' } }],
+    ['db', { ttl: 5 }],
+    ['db', { instances: ['10.0.0.1:80'] }],
+  ])('%s cannot be taken by %j', async (label, definition) => {
+    await using http = await withHolder(label)
+    for (const params of ['dryRun=true', 'force=true']) {
+      expect(await http.apply(definition, params)).toEqual([
+        expect.stringContaining(`409 the DNS name ${label} belongs to the service orders`),
+      ])
+    }
+    expect(http.service).toBeUndefined()
+  })
+
+  test('stays with its holder when a Nacos client registers it, and both sides are told', async () => {
+    await using http = await withHolder('db')
+    const events: string[] = []
+    http.telemetry.event = (...[, event]: unknown[]) => void events.push(String(event))
+    expect(await http.text(`POST /nacos/v1/ns/instance?${ONE}`)).toBe('ok')
+    expect(await http.text('GET /cairn/v1/dns/explain?name=db.nacos')).toContain('@@orders')
+    expect(events).toContain('name_in_use')
+    expect(await http.apply({})).toEqual(['the DNS name db is an extra name of the service orders'])
+    expect(
+      await http.text('PUT /cairn/v1/service/definition?serviceName=orders', 'definition={}'),
+    ).toContain('the service db also wants the name db, which stays here')
+  })
+
+  test('does not displace a service that had the name first', async () => {
+    await using http = new Fixture()
+    await http.text(`POST /nacos/v1/ns/instance?${ONE}`)
+    await http.text('POST /nacos/v1/ns/service?serviceName=orders', 'metadata=dns.name.db=*')
+    await http.apply({ instances: ['10.0.0.2:80'], ttl: 5 })
+    expect(http.service).toMatchObject({ yields: undefined, instances: { size: 2 } })
+  })
+})

@@ -12,6 +12,7 @@ import { cpuSince, describeMachine, readCpu, root } from './process.ts'
 // `node bench/apply.bench.ts [SERVICES...]`: time of `cairn apply` on a terminal, with one file and
 // five instances per service, on an empty server and again without differences. Exits 1 if a target
 // is missed. Needs `script` from util-linux for the terminal.
+// `node bench/apply.bench.ts large`: server CPU time for one service of 1,000 and 10,000 instances.
 
 const INSTANCES = 5
 const [TARGET_SERVICES, TARGET_SECONDS] = [1_000, 10]
@@ -79,7 +80,28 @@ function formatCost(services: number, run: string, cost: Cost): Row {
   }
 }
 
+async function measureLarge(): Promise<void> {
+  const cairn = await startCairn()
+  await using server = cairn.subject
+  const cpuFor = async (name: string, length: number): Promise<number> => {
+    const instances = Array.from({ length }, (_, n) => `127.9.${n >> 8}.${n & 255}:1`)
+    const definition = JSON.stringify({ instances, check: { type: 'none' } })
+    const url = `http://127.0.0.1:${cairn.httpPort}/cairn/v1/service/definition?serviceName=${name}`
+    const before = readCpu(server.pid)
+    const response = await fetch(url, { method: 'PUT', body: new URLSearchParams({ definition }) })
+    const reply = await response.text()
+    if (!response.ok) throw new Error(reply)
+    return cpuSince(server.pid, before).run / 1e9
+  }
+  await cpuFor('warm-up', 1_000)
+  const [small, large] = [await cpuFor('small', 1_000), await cpuFor('large', 10_000)]
+  const seconds = { '1,000: CPU s': round(small, 2), '10,000: CPU s': round(large, 2) }
+  console.log(formatTable([{ ...seconds, ratio: round(large / small, 1) }]))
+  if (large / small > 10 * GROWTH_MAX) process.exitCode = 1
+}
+
 async function main(): Promise<void> {
+  if (process.argv[2] === 'large') return measureLarge()
   const sizes = process.argv.length > 2 ? process.argv.slice(2).map(Number) : [100, 1_000, 10_000]
   console.error(describeMachine())
   const rows: Row[] = []

@@ -2,6 +2,7 @@ import type { InstanceStateCode } from '../../api/services.ts'
 import type { BridgeName } from '../../core/registry/ids.ts'
 import type { RegistryService } from '../../core/registry/state.ts'
 import { instanceStateOf } from './instance-state.ts'
+import { allRolesOf } from '../../core/routing/imported-routes.ts'
 
 /** How many instances of a service are in each state. */
 export interface InstanceStateCounts extends Readonly<Record<InstanceStateCode, number>> {
@@ -23,10 +24,9 @@ export interface InstanceStateCounts extends Readonly<Record<InstanceStateCode, 
   readonly copiedFrom: readonly BridgeName[] | undefined
 }
 
-export function countStates({
-  instances,
-  roles,
-}: Pick<RegistryService, 'instances' | 'roles'>): InstanceStateCounts {
+export function countStates(service: RegistryService): InstanceStateCounts {
+  const { instances } = service
+  const roles = allRolesOf(service)
   const counts = { well: 0, unhealthy: 0, draining: 0, off: 0 }
   let overridden = 0
   let pending: number | undefined

@@ -1,6 +1,6 @@
 import type { InstanceStateCode } from '../../api/services.ts'
-import { Instances } from '../../core/registry/instances.ts'
 import {
+  emptyService,
   findService,
   serviceId,
   servicesOf,
@@ -76,7 +76,7 @@ export class ServiceHealthView {
 
   #count(ref: ServiceRef): InstanceCounts {
     const service = findService(this.#deps.registry.snapshot, ref)
-    if (service === undefined) return countStates({ instances: Instances.EMPTY })
+    if (service === undefined) return countStates(emptyService(ref))
     return this.#counts.getOrInsertComputed(service, () => {
       const { superseded = 0, ...counts } = countStates(service)
       return { ...counts, well: counts.well - superseded, unhealthy: counts.unhealthy + superseded }

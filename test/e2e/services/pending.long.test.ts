@@ -32,4 +32,9 @@ test.skipIf(!hasOpenssl || !hasEtcd)('no member returns a pending instance', asy
     using dns = new DnsClient(server.dns)
     await eventually(async () => expect(await dns.addresses('web.nacos')).toEqual(['127.0.0.1']))
   }
+  await eventually(async () => {
+    const backup = await (await fetch(`${cluster.servers[0]?.url}/cairn/v1/backup`)).text()
+    expect(backup).toContain('instance/public/DEFAULT_GROUP/web/')
+    expect(backup).not.toContain('pending')
+  })
 })

@@ -50,6 +50,44 @@ const RAFT: Section = {
   ],
 }
 
+const HEALTH: Section = {
+  title: 'Health',
+  panels: [
+    {
+      title: 'Tolerated failures',
+      description: 'Further members that may fail before writes or all servers stop.',
+      kind: 'stat',
+      unit: 'short',
+      width: 8,
+      queries: [{ expr: 'max(cairn_cluster_tolerated_failures{$S})', legend: 'members' }],
+    },
+    {
+      title: 'Problems',
+      description: 'The problems that cairn cluster status lists, with the commands that fix them.',
+      kind: 'timeseries',
+      unit: 'short',
+      width: 8,
+      queries: [
+        {
+          expr: 'max by (problem, member, subject) (cairn_cluster_problems{$S}) > 0',
+          legend: '{{problem}} {{member}} {{subject}}',
+        },
+      ],
+    },
+    {
+      title: 'Size of etcd',
+      description: 'etcd rejects writes when the file of any member reaches its quota.',
+      kind: 'timeseries',
+      unit: 'bytes',
+      width: 8,
+      queries: [
+        { expr: 'max by (member) (cairn_etcd_size_bytes{$S})', legend: '{{member}}' },
+        { expr: 'min(cairn_etcd_quota_bytes{$S})', legend: 'quota' },
+      ],
+    },
+  ],
+}
+
 const PEERS: Section = {
   title: 'Connections between members',
   panels: [
@@ -203,5 +241,5 @@ export const CLUSTER: Dashboard = {
   uid: 'cairn-cluster',
   title: 'Cairn / Cluster',
   description: 'Membership, replication and connections between the members of a cluster.',
-  sections: [MEMBERS, RAFT, PEERS],
+  sections: [HEALTH, MEMBERS, RAFT, PEERS],
 }

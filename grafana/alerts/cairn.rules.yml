@@ -209,12 +209,78 @@ groups:
           summary: '{{ $value }} services on {{ $labels.instance }} have a DNS name that another service already uses.'
           runbook_url: docs/operations/alerts.md#cairnnamecollision
       - alert: CairnNoMajority
-        expr: cairn_store_reachable == 0
+        # CairnEtcdDataLost and CairnEtcdFull name the other causes.
+        expr: |
+          cairn_store_reachable == 0
+            unless on (job) cairn_cluster_problems{problem=~"data_lost|etcd_full"} > 0
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} is rejecting writes to configs and persistent instances because etcd has no quorum or is full.'
+          summary: '{{ $labels.instance }} is rejecting writes to configs and persistent instances because etcd has no quorum.'
           runbook_url: docs/operations/alerts.md#cairnnomajority
+      - alert: CairnEtcdDataLost
+        expr: max by (job) (cairn_cluster_problems{problem="data_lost"}) > 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: 'etcd has lost the data of the cluster in job {{ $labels.job }}. Writes fail.'
+          runbook_url: docs/operations/alerts.md#cairnetcddatalost
+      - alert: CairnEtcdFull
+        expr: max by (job) (cairn_cluster_problems{problem="etcd_full"}) > 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: 'etcd is full in job {{ $labels.job }}. Writes fail.'
+          runbook_url: docs/operations/alerts.md#cairnetcdfull
+      - alert: CairnEtcdDown
+        expr: max by (job, member) (cairn_cluster_problems{problem="etcd_down"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'etcd on member {{ $labels.member }} is down, so the cluster tolerates one failure less.'
+          runbook_url: docs/operations/alerts.md#cairnetcddown
+      - alert: CairnEtcdNearlyFull
+        expr: max by (job) (cairn_cluster_problems{problem="etcd_nearly_full"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'etcd uses over 80% of its quota in job {{ $labels.job }}.'
+          runbook_url: docs/operations/alerts.md#cairnetcdnearlyfull
+      - alert: CairnEtcdCompactionRefused
+        expr: max by (job) (cairn_cluster_problems{problem="compaction_refused"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'etcd grows quickly and refuses compaction in job {{ $labels.job }}.'
+          runbook_url: docs/operations/alerts.md#cairnetcdcompactionrefused
+      - alert: CairnEtcdCertificateExpiring
+        expr: max by (job, member) (cairn_cluster_problems{problem=~"certificate_expir(ing|ed)", subject="etcd"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The certificate of etcd on {{ $labels.member }} expires within 30 days.'
+          runbook_url: docs/operations/alerts.md#cairnetcdcertificateexpiring
+      - alert: CairnSettingDiffers
+        expr: max by (job, subject) (cairn_cluster_problems{problem="setting_differs"}) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The setting {{ $labels.subject }} differs between the members in job {{ $labels.job }}.'
+          runbook_url: docs/operations/alerts.md#cairnsettingdiffers
+      - alert: CairnZoneDiffers
+        expr: max by (job, subject) (cairn_cluster_problems{problem="zone_differs"}) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The zone {{ $labels.subject }} differs between the members in job {{ $labels.job }}.'
+          runbook_url: docs/operations/alerts.md#cairnzonediffers
+      - alert: CairnClusterChangeUnfinished
+        expr: max by (job, problem) (cairn_cluster_problems{problem=~"versions_differ|etcd_learner"}) > 0
+        for: 6h
+        labels: { severity: warning }
+        annotations:
+          summary: 'An upgrade or a join is unfinished in job {{ $labels.job }}: {{ $labels.problem }}.'
+          runbook_url: docs/operations/alerts.md#cairnclusterchangeunfinished
       - alert: CairnRaftLag
         expr: cairn_raft_lag > 1000
         for: 5m

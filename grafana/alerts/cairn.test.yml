@@ -463,7 +463,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, instance: a }
             exp_annotations:
-              summary: a is rejecting writes to configs and persistent instances because etcd has no quorum or is full.
+              summary: a is rejecting writes to configs and persistent instances because etcd has no quorum.
               runbook_url: docs/operations/alerts.md#cairnnomajority
       - eval_time: 6m
         alertname: CairnRaftLag
@@ -472,6 +472,182 @@ tests:
             exp_annotations:
               summary: etcd on b is 5000 Raft entries behind.
               runbook_url: docs/operations/alerts.md#cairnraftlag
+  - name: lost etcd data is not reported as a lost quorum
+    interval: 30s
+    input_series:
+      - series: 'cairn_cluster_problems{job="cairn", instance="a", problem="data_lost", member="a"}'
+        values: '1x40'
+      - series: 'cairn_store_reachable{job="cairn", instance="a"}'
+        values: '0x40'
+      - series: 'cairn_cluster_problems{job="cairn", instance="b", problem="data_lost", member="a"}'
+        values: '1x40'
+      - series: 'cairn_store_reachable{job="cairn", instance="b"}'
+        values: '0x40'
+    alert_rule_test:
+      - eval_time: 0s
+        alertname: CairnEtcdDataLost
+        exp_alerts: []
+      - eval_time: 2m
+        alertname: CairnEtcdDataLost
+        exp_alerts:
+          - exp_labels: { severity: critical, job: cairn }
+            exp_annotations:
+              summary: 'etcd has lost the data of the cluster in job cairn. Writes fail.'
+              runbook_url: docs/operations/alerts.md#cairnetcddatalost
+      - eval_time: 2m
+        alertname: CairnNoMajority
+        exp_alerts: []
+  - name: a full etcd is not reported as a lost quorum
+    interval: 30s
+    input_series:
+      - series: 'cairn_cluster_problems{job="cairn", instance="a", problem="etcd_full"}'
+        values: '1x40'
+      - series: 'cairn_store_reachable{job="cairn", instance="a"}'
+        values: '0x40'
+      - series: 'cairn_cluster_problems{job="cairn", instance="b", problem="etcd_full"}'
+        values: '1x40'
+      - series: 'cairn_store_reachable{job="cairn", instance="b"}'
+        values: '0x40'
+    alert_rule_test:
+      - eval_time: 0s
+        alertname: CairnEtcdFull
+        exp_alerts: []
+      - eval_time: 2m
+        alertname: CairnEtcdFull
+        exp_alerts:
+          - exp_labels: { severity: critical, job: cairn }
+            exp_annotations:
+              summary: 'etcd is full in job cairn. Writes fail.'
+              runbook_url: docs/operations/alerts.md#cairnetcdfull
+      - eval_time: 2m
+        alertname: CairnNoMajority
+        exp_alerts: []
+  - name: a dead etcd alerts once, although all members see it
+    interval: 30s
+    input_series:
+      - series: 'cairn_cluster_problems{job="cairn", instance="a", problem="etcd_down", member="c"}'
+        values: '1x40'
+      - series: 'cairn_cluster_problems{job="cairn", instance="b", problem="etcd_down", member="c"}'
+        values: '1x40'
+    alert_rule_test:
+      - eval_time: 0s
+        alertname: CairnEtcdDown
+        exp_alerts: []
+      - eval_time: 2m
+        alertname: CairnEtcdDown
+        exp_alerts:
+          - exp_labels: { severity: critical, job: cairn, member: c }
+            exp_annotations:
+              summary: 'etcd on member c is down, so the cluster tolerates one failure less.'
+              runbook_url: docs/operations/alerts.md#cairnetcddown
+  - name: etcd is nearly full
+    interval: 30s
+    input_series:
+      - series: 'cairn_cluster_problems{job="cairn", instance="a", problem="etcd_nearly_full", member="a"}'
+        values: '1x40'
+      - series: 'cairn_cluster_problems{job="cairn", instance="b", problem="etcd_nearly_full", member="a"}'
+        values: '1x40'
+    alert_rule_test:
+      - eval_time: 0s
+        alertname: CairnEtcdNearlyFull
+        exp_alerts: []
+      - eval_time: 6m
+        alertname: CairnEtcdNearlyFull
+        exp_alerts:
+          - exp_labels: { severity: warning, job: cairn }
+            exp_annotations:
+              summary: 'etcd uses over 80% of its quota in job cairn.'
+              runbook_url: docs/operations/alerts.md#cairnetcdnearlyfull
+  - name: etcd refuses compaction
+    interval: 30s
+    input_series:
+      - series: 'cairn_cluster_problems{job="cairn", instance="a", problem="compaction_refused", member="a"}'
+        values: '1x40'
+      - series: 'cairn_cluster_problems{job="cairn", instance="b", problem="compaction_refused", member="a"}'
+        values: '1x40'
+    alert_rule_test:
+      - eval_time: 0s
+        alertname: CairnEtcdCompactionRefused
+        exp_alerts: []
+      - eval_time: 6m
+        alertname: CairnEtcdCompactionRefused
+        exp_alerts:
+          - exp_labels: { severity: warning, job: cairn }
+            exp_annotations:
+              summary: 'etcd grows quickly and refuses compaction in job cairn.'
+              runbook_url: docs/operations/alerts.md#cairnetcdcompactionrefused
+  - name: the certificate of a witness expires
+    interval: 30s
+    input_series:
+      - series: 'cairn_cluster_problems{job="cairn", instance="a", problem="certificate_expiring", member="w", subject="etcd"}'
+        values: '1x40'
+      - series: 'cairn_cluster_problems{job="cairn", instance="b", problem="certificate_expiring", member="w", subject="etcd"}'
+        values: '1x40'
+    alert_rule_test:
+      - eval_time: 0s
+        alertname: CairnEtcdCertificateExpiring
+        exp_alerts: []
+      - eval_time: 6m
+        alertname: CairnEtcdCertificateExpiring
+        exp_alerts:
+          - exp_labels: { severity: warning, job: cairn, member: w }
+            exp_annotations:
+              summary: 'The certificate of etcd on w expires within 30 days.'
+              runbook_url: docs/operations/alerts.md#cairnetcdcertificateexpiring
+  - name: a forwarder differs
+    interval: 30s
+    input_series:
+      - series: 'cairn_cluster_problems{job="cairn", instance="a", problem="setting_differs", member="c", subject="dns.forward"}'
+        values: '1x40'
+      - series: 'cairn_cluster_problems{job="cairn", instance="b", problem="setting_differs", member="c", subject="dns.forward"}'
+        values: '1x40'
+    alert_rule_test:
+      - eval_time: 0s
+        alertname: CairnSettingDiffers
+        exp_alerts: []
+      - eval_time: 16m
+        alertname: CairnSettingDiffers
+        exp_alerts:
+          - exp_labels: { severity: warning, job: cairn, subject: dns.forward }
+            exp_annotations:
+              summary: 'The setting dns.forward differs between the members in job cairn.'
+              runbook_url: docs/operations/alerts.md#cairnsettingdiffers
+  - name: a zone differs
+    interval: 30s
+    input_series:
+      - series: 'cairn_cluster_problems{job="cairn", instance="a", problem="zone_differs", member="c", subject="a.test."}'
+        values: '1x40'
+      - series: 'cairn_cluster_problems{job="cairn", instance="b", problem="zone_differs", member="c", subject="a.test."}'
+        values: '1x40'
+    alert_rule_test:
+      - eval_time: 0s
+        alertname: CairnZoneDiffers
+        exp_alerts: []
+      - eval_time: 16m
+        alertname: CairnZoneDiffers
+        exp_alerts:
+          - exp_labels: { severity: warning, job: cairn, subject: a.test. }
+            exp_annotations:
+              summary: 'The zone a.test. differs between the members in job cairn.'
+              runbook_url: docs/operations/alerts.md#cairnzonediffers
+  - name: an upgrade is unfinished
+    interval: 4m
+    input_series:
+      - series: 'cairn_cluster_problems{job="cairn", instance="a", problem="versions_differ", member="c", subject="0.3.0"}'
+        values: '1x110'
+      - series: 'cairn_cluster_problems{job="cairn", instance="b", problem="versions_differ", member="c", subject="0.3.0"}'
+        values: '1x110'
+    alert_rule_test:
+      - eval_time: 0s
+        alertname: CairnClusterChangeUnfinished
+        exp_alerts: []
+      - eval_time: 7h
+        alertname: CairnClusterChangeUnfinished
+        exp_alerts:
+          - exp_labels: { severity: warning, job: cairn, problem: versions_differ }
+            exp_annotations:
+              summary: 'An upgrade or a join is unfinished in job cairn: versions_differ.'
+              runbook_url: docs/operations/alerts.md#cairnclusterchangeunfinished
   - name: two members are disconnected
     interval: 30s
     input_series:

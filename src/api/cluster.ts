@@ -6,6 +6,30 @@ export interface ClusterResponse {
   /** The store revision that this member has applied. */
   readonly revision: number | null
   readonly members: readonly MemberJson[]
+  readonly health: ClusterHealthJson
+}
+export interface ClusterHealthJson {
+  /** `failing` means that durable writes fail on all members. */
+  readonly status: 'healthy' | 'degraded' | 'failing'
+  /** One sentence, such as "Healthy: tolerates the loss of 1 member". */
+  readonly verdict: string
+  /** The number of further members that may fail before writes or all servers stop. */
+  readonly toleratedFailures: number
+  /** The problems, the most severe first. */
+  readonly problems: readonly ClusterProblemJson[]
+}
+export interface ClusterProblemJson {
+  /** A stable identifier such as `etcd_down`. Later releases may add codes. */
+  readonly code: string
+  /** `error` means that some requests fail now. */
+  readonly severity: 'error' | 'warning'
+  readonly members: readonly string[]
+  /** The affected settings, zones, certificates or versions. */
+  readonly subjects: readonly string[]
+  readonly message: string
+  /** When and where to run `command`. */
+  readonly advice: string
+  readonly command: string
 }
 export interface MemberJson {
   /** The member's name, or '' if only its address is known. */

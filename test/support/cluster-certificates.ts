@@ -38,6 +38,6 @@ function read(path: string): string {
 
 function request(cert: string, key: string, name: string, more: readonly string[]): void {
   const curve = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes']
-  const files = ['-keyout', key, '-out', cert, '-days', '2', '-subj', `/O=Cairn/CN=${name}`]
+  const files = ['-keyout', key, '-out', cert, '-days', '90', '-subj', `/O=Cairn/CN=${name}`]
   execFileSync('openssl', ['req', '-x509', ...curve, ...files, ...more], { stdio: 'ignore' })
 }

@@ -6,6 +6,8 @@ import {
   type IncomingHttpHeaders,
   type SecureClientSessionOptions,
 } from 'node:http2'
+import { TLSSocket } from 'node:tls'
+import type { CertificateValidity } from '../../core/cluster/raft-status.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import {
   GRPC_FRAME_HEADER_BYTES,
@@ -55,10 +57,13 @@ const WINDOW_BYTES = 8 * 2 ** 20
 /** One HTTP/2 connection to one etcd member. */
 export class EtcdChannel implements Disposable {
   readonly url: string
+  /** The certificate that etcd presented. Undefined without TLS. */
+  readonly certificate: CertificateValidity | undefined
   readonly #session: ClientHttp2Session
 
-  private constructor(url: string, session: ClientHttp2Session) {
+  private constructor(url: string, session: ClientHttp2Session, certificate?: CertificateValidity) {
     this.url = url
+    this.certificate = certificate
     this.#session = session
   }
 
@@ -71,8 +76,9 @@ export class EtcdChannel implements Disposable {
     }
     const { promise, resolve, reject } = Promise.withResolvers<void>()
     const session = connect(url, options)
-    const fail = (reason: string): void => {
-      reject(new CairnError('unavailable', `etcd at ${url} is unreachable: ${reason}`))
+    let certificate: CertificateValidity | undefined
+    const fail = (reason: string, cause?: Error): void => {
+      reject(new CairnError('unavailable', `etcd at ${url} is unreachable: ${reason}`, { cause }))
     }
     session.once('connect', (_session, socket) => {
       // The connection may complete just after the deadline.
@@ -80,9 +86,10 @@ export class EtcdChannel implements Disposable {
       // Otherwise each call waits 40 ms for a delayed ACK.
       socket.setNoDelay(true)
       session.setLocalWindowSize(WINDOW_BYTES)
+      if (socket instanceof TLSSocket) certificate = validityOf(socket)
       resolve()
     })
-    session.on('error', (error) => fail(error.message))
+    session.on('error', (error) => fail(error.message, error))
     session.once('close', () => fail('the connection was closed'))
     const timer = setTimeout(() => {
       // Reject now: a session connecting to a powered-off host closes only minutes after `destroy`.
@@ -91,7 +98,7 @@ export class EtcdChannel implements Disposable {
     }, deadlineMs)
     try {
       await promise
-      return new EtcdChannel(url, session)
+      return new EtcdChannel(url, session, certificate)
     } finally {
       clearTimeout(timer)
     }
@@ -196,6 +203,11 @@ export class EtcdChannel implements Disposable {
     stream.once('close', () => onEnd(failure))
     return stream
   }
+}
+
+function validityOf(socket: TLSSocket): CertificateValidity {
+  const { valid_from: from, valid_to: to } = socket.getPeerCertificate()
+  return { startsAt: Date.parse(from), endsAt: Date.parse(to) }
 }
 
 function frameOf(message: Uint8Array): Buffer {

@@ -103,7 +103,13 @@ export class EtcdStore implements DurableStore, Disposable {
     this.#replicator = new EtcdReplicator(options)
     this.#writer = new EtcdWriter(client, member)
     this.#semaphore = new Semaphore(clock)
-    this.#compaction = new Compaction({ client, clock, currentRevision, stepBytes: historyBytes })
+    this.#compaction = new Compaction({
+      client,
+      clock,
+      telemetry,
+      currentRevision,
+      stepBytes: historyBytes,
+    })
     this.#consistencyCheck = new EtcdConsistencyCheck({
       client,
       replica,
@@ -213,7 +219,13 @@ export class EtcdStore implements DurableStore, Disposable {
   stats(): StoreStatus {
     const { status } = this.#client
     const isReachable = status?.isFull === false && this.#replicator.isInSync
-    return { isReachable, etcd: status, revision: this.#replica.position?.revision ?? 0 }
+    return {
+      isReachable,
+      etcd: status,
+      revision: this.#replica.position?.revision ?? 0,
+      isDataLost: this.#replicator.isDataLost,
+      isCompactionRefused: this.#compaction.isRefused,
+    }
   }
 
   [Symbol.dispose](): void {

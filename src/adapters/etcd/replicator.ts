@@ -83,6 +83,11 @@ export class EtcdReplicator implements Disposable {
     return this.#lastDelivered
   }
 
+  /** Whether etcd lacked the replica's data at the last attempt to replicate. */
+  get isDataLost(): boolean {
+    return this.#loggedFailure === 'data'
+  }
+
   /** Forces a full reload, for when the replica is found to differ from etcd. */
   forceReload(): void {
     this.#watch?.requestReload()

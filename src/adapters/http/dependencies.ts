@@ -9,6 +9,7 @@ import type { ListedMember } from '../../core/nacos/encode-members.ts'
 import type { OperatorCounts, ResponsibleCounts } from '../../core/nacos/encode-operator.ts'
 import type { MetadataLimits } from '../../core/nacos/parse-metadata.ts'
 import type { ServerStatus } from '../../core/nacos/status.ts'
+import type { ClusterAssessment } from '../../core/cluster/health.ts'
 import type { RaftView } from '../../core/cluster/raft-status.ts'
 import type { GrpcClientInfo } from '../../core/nacos/encode-connections.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
@@ -228,6 +229,7 @@ export interface HttpDeps extends Pick<Engine, UseCase>, Omit<Views, 'notifier' 
    * only itself.
    */
   raft(): Promise<RaftView>
+  clusterHealth(grant: Grant<AdminAction>): Promise<ClusterAssessment>
   readonly hostStats: Pick<HostStatsView, 'list'>
   readonly sharedSettings: {
     /** Returns another member's shared settings and zone files. Requires the operator key. */

@@ -1,4 +1,5 @@
 import { Registry } from 'prom-client'
+import type { ClusterAssessment } from '../../core/cluster/health.ts'
 import type { PeerStats } from '../../core/cluster/peer-stats.ts'
 import type { StoreStatus } from '../../core/cluster/raft-status.ts'
 import type { Engine } from '../../engine/engine.ts'
@@ -7,6 +8,7 @@ import { declareAccessMetrics } from './metrics/access.ts'
 import { declareBackupMetrics, type BackupStats } from './metrics/backups.ts'
 import { declareBridgeMetrics } from './metrics/bridges.ts'
 import { declareCheckMetrics, declareServiceMetrics } from './metrics/health-checks.ts'
+import { declareClusterHealthMetrics } from './metrics/cluster-health.ts'
 import { declareClusterMetrics } from './metrics/cluster.ts'
 import { declareConfigMetrics } from './metrics/config.ts'
 import { declareDnsForward } from './metrics/dns-forward.ts'
@@ -71,6 +73,7 @@ export interface MetricSources {
   readonly history: () => ServiceHistoryStats | undefined
   readonly backups: () => BackupStats
   readonly peers: () => PeerStats | undefined
+  readonly clusterHealth: () => ClusterAssessment | undefined
   readonly sharedStore: () => StoreStatus | undefined
   /**
    * Returns the expiry time of each TLS certificate in Unix seconds, keyed by the setting that
@@ -102,6 +105,7 @@ export function createMetrics(sources: MetricSources): Metrics {
     'setting',
   )
   declareRaftMetrics(from(sources.sharedStore))
+  declareClusterHealthMetrics(from(sources.clusterHealth))
   declareClusterMetrics(from(() => engine()?.cluster))
   declareStorageMetrics(registry, storage, engine)
   declareHistoryMetrics(from(sources.history))

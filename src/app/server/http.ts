@@ -38,6 +38,7 @@ import type { BoundAddresses } from './banner.ts'
 import type { Build } from '../build.ts'
 import { readConsoleFiles } from './console-files.ts'
 import { PortError } from '../../kernel/port-error.ts'
+import { ClusterHealthMonitor } from './cluster-health.ts'
 import { createClusterView } from './cluster-view.ts'
 import { createExplainHandler } from './dns/explain.ts'
 import { createDnsStats } from './dns/stats.ts'
@@ -117,6 +118,7 @@ export class HttpListeners {
   readonly #options: HttpListenersOptions
   /** The list of cluster members, in the form that the Nacos APIs return. */
   readonly cluster: ClusterView
+  readonly health: ClusterHealthMonitor
   readonly #machines: HttpDeps['hostStats']
   readonly #metrics: HttpDeps['metrics']
   readonly #dnsStats: ReturnType<typeof createDnsStats>
@@ -147,6 +149,7 @@ export class HttpListeners {
       membership: engine.cluster?.membership,
       clock,
     })
+    this.health = new ClusterHealthMonitor(options, this.cluster)
   }
 
   get certificateExpiries(): CertificateExpiries | undefined {
@@ -300,6 +303,7 @@ export class HttpListeners {
       selfAddress: () => this.#selfAddress(),
       cluster: this.cluster,
       raft: () => this.#options.raft.read(),
+      clusterHealth: () => this.health.read(),
       hostStats: this.#machines,
       sharedSettings: this.#options.sharedSettings,
       grpcClients: () => this.#options.callers(),

@@ -1,4 +1,5 @@
 import type { EtcdClientOptions } from '../../adapters/etcd/client.ts'
+import type { QuotaCache } from '../../adapters/etcd/quota.ts'
 import { standaloneRaftView, buildRaftView, type RaftView } from '../../core/cluster/raft-status.ts'
 import type { EngineClock } from '../../engine/ports.ts'
 import { CairnError } from '../../kernel/errors.ts'
@@ -15,6 +16,7 @@ export class RaftStatusReader {
   readonly #clock: Pick<EngineClock, 'now'>
   #last: Promise<RaftView> | undefined
   #fetchedAt = 0
+  #quotas: QuotaCache | undefined
 
   constructor(
     settings: Pick<Settings, 'server' | 'cluster'>,
@@ -40,8 +42,10 @@ export class RaftStatusReader {
     const access = this.access()
     if (access === undefined) return standaloneRaftView(server.name)
     const { readRaftStatus } = await import('../../adapters/etcd/raft-status.ts')
+    const quota = await import('../../adapters/etcd/quota.ts')
+    this.#quotas ??= new quota.QuotaCache()
     try {
-      return buildRaftView(await readRaftStatus(access))
+      return buildRaftView(await readRaftStatus(access, this.#quotas))
     } catch (error) {
       if (!(error instanceof CairnError)) throw error
       // No etcd responds, not even the local one, so list the members from the settings.

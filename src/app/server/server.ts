@@ -148,6 +148,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   cluster?.announce(http.listening)
   const completenessCheck = dns.trackCompleteness(engine, clock)
   const historyTrim = scheduleHistoryTrim(engine.history, clock)
+  const healthRefresh = http.health.start()
   const { listening: addresses, port, ports } = dns.workers
   return {
     http: http.listening,
@@ -175,7 +176,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       http.drain()
       grpc.drain()
       dns.drain()
-      for (const resource of [historyTrim, completenessCheck]) resource[Symbol.dispose]()
+      for (const task of [historyTrim, completenessCheck, healthRefresh]) task[Symbol.dispose]()
       await Promise.all([setTimeout(settings.server.drainMs), engine.bridges.handOver()])
       await stop(true)
     },
@@ -345,6 +346,7 @@ function createServerMetrics(
     history: () => storage.history?.read(),
     backups: () => backups.read(),
     peers: () => subsystems.cluster?.read(),
+    clusterHealth: () => subsystems.http?.health.latest,
     sharedStore: () => storage.shared?.store.stats(),
     certificates: () => certificateExpiries(subsystems, storage),
     log: () => log,

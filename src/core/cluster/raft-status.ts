@@ -10,6 +10,8 @@ export interface EtcdStatus {
   /** Size of the etcd database file. `usedBytes` is the part in use. */
   readonly fileBytes: number
   readonly usedBytes: number
+  /** The file size at which etcd rejects writes, if it is known. */
+  readonly quotaBytes?: number | undefined
   /** True if any etcd member reached its storage quota, in which case all reject writes. */
   readonly isFull: boolean
 }
@@ -22,6 +24,16 @@ export interface StoreStatus {
   readonly etcd: Pick<EtcdStatus, 'leader' | 'term' | 'index' | 'applied'> | undefined
   /** Revision of this member's local replica of the store. */
   readonly revision: number
+  /** True if etcd lacks the data that the local replica holds. */
+  readonly isDataLost: boolean
+  /** True if etcd needs a compaction and denies this member the permission. */
+  readonly isCompactionRefused: boolean
+}
+
+/** The validity period of a certificate, in wall-clock ms. */
+export interface CertificateValidity {
+  readonly startsAt?: number | undefined
+  readonly endsAt: number
 }
 
 /**
@@ -35,12 +47,16 @@ export interface EtcdMemberStatus {
   readonly host: string
   readonly isLearner: boolean
   readonly status: EtcdStatus | undefined
+  /** The certificate that the etcd member presented. */
+  readonly certificate?: CertificateValidity | undefined
+  /** True if the etcd member is unreachable because its certificate has expired. */
+  readonly isCertificateExpired?: boolean
 }
 
 /** An etcd member's role. A `candidate` responds but has no leader. A `learner` cannot vote yet. */
 type RaftRole = 'leader' | 'follower' | 'candidate' | 'learner' | 'unreachable'
 
-export interface RaftMember extends Omit<EtcdMemberStatus, 'isLearner'> {
+export interface RaftMember extends EtcdMemberStatus {
   readonly role: RaftRole
   /** Number of committed log entries that this member has not yet applied. */
   readonly lag: number
@@ -60,9 +76,9 @@ export function buildRaftView(statuses: readonly EtcdMemberStatus[]): RaftView {
   const term = Math.max(0, ...terms)
   const index = Math.max(0, ...statuses.map(({ status }) => status?.index ?? 0))
   const members = statuses
-    .map(({ isLearner, ...member }) => {
+    .map((member) => {
       const lag = member.status === undefined ? 0 : index - member.status.applied
-      return { ...member, role: roleOf(member, isLearner, term), lag }
+      return { ...member, role: roleOf(member, term), lag }
     })
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
   const isFull = members.some(({ status }) => status?.isFull === true)
@@ -73,11 +89,7 @@ export function buildRaftView(statuses: readonly EtcdMemberStatus[]): RaftView {
  * Returns an etcd member's role. The term is checked because a partitioned leader still reports
  * itself as leader for a while.
  */
-function roleOf(
-  { id, status }: Pick<EtcdMemberStatus, 'id' | 'status'>,
-  isLearner: boolean,
-  term: number,
-): RaftRole {
+function roleOf({ id, status, isLearner }: EtcdMemberStatus, term: number): RaftRole {
   if (status === undefined) return 'unreachable'
   if (isLearner) return 'learner'
   if (status.leader === undefined) return 'candidate'
@@ -104,7 +116,7 @@ const ACTIVE_ROLES: ReadonlySet<RaftRole> = new Set<RaftRole>(['leader', 'follow
 
 /** Returns true if the cluster still has a quorum while the given member is stopped. */
 export function hasQuorumWithout({ members }: RaftView, stopped: RaftMember | undefined): boolean {
-  const voters = members.filter(({ role }) => role !== 'learner')
+  const voters = members.filter(({ isLearner }) => !isLearner)
   const remaining = voters.filter((member) => ACTIVE_ROLES.has(member.role) && member !== stopped)
   return 2 * remaining.length > voters.length
 }

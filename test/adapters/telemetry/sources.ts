@@ -1,3 +1,5 @@
+import { assessCluster } from '../../../src/core/cluster/health.ts'
+import { standaloneRaftView } from '../../../src/core/cluster/raft-status.ts'
 import type { MetricSources } from '../../../src/adapters/telemetry/metrics.ts'
 import type { DnsStats } from '../../../src/adapters/telemetry/metrics/dns-stats.ts'
 import type { StorageFileStats } from '../../../src/adapters/telemetry/metrics/storage.ts'
@@ -102,8 +104,14 @@ export function someSources(changes: Partial<MetricSources> = {}): MetricSources
     storage: () => [['durable', aStorage()]],
     history: () => ({ bytes: 7_000, lost: 3 }),
     backups: () => ({ made: 2, failed: 1, lastSeconds: 1_800_000_000, lastBytes: 5_000 }),
+    clusterHealth: () => {
+      const raft = standaloneRaftView('a')
+      return { raft, health: assessCluster({ now: 0, raft, servers: [] }) }
+    },
     sharedStore: () => ({
       isReachable: true,
+      isDataLost: false,
+      isCompactionRefused: false,
       revision: 12,
       etcd: { leader: 'a1', term: 2, index: 40, applied: 39 },
     }),

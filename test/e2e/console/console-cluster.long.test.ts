@@ -38,6 +38,12 @@ test.skipIf(!HAS_CHROMIUM)(
       expect(await connectivity.nth(1).innerText()).toMatch(
         /^b\s+a\s+no contact for 3 min\s+c\s+0\.4 s ago/,
       )
+      const problem = { code: 'zone_differs', severity: 'warning', members: ['c'], subjects: [] }
+      const texts = { message: 'A zone differs.', advice: 'Run', command: 'cairn cluster sync a' }
+      const health = { status: 'degraded', problems: [{ ...problem, ...texts }] }
+      answer = { leader: 'a', isFull: false, members: MEMBERS, health }
+      await page.getByRole('heading', { name: 'The cluster needs attention' }).waitFor()
+      await page.getByText('cairn cluster sync a').waitFor()
       const little = { ...c, freeBytes: 2 ** 20 }
       answer = { leader: 'a', isFull: false, members: [a, b, little] }
       await page.getByRole('heading', { name: 'Low disk space on c' }).waitFor()

@@ -91,8 +91,10 @@ test.skipIf(!HAS_CHROMIUM)(
         const [member] = members
         const hears = [{ name: EVIL, state: 'dead', silentMs: 1 }]
         const named = { ...member, name: EVIL, address: EVIL, version: EVIL, hears }
+        const problem = { code: EVIL, members: [], subjects: [], message: EVIL, advice: EVIL }
+        const health = { status: 'degraded', problems: [{ ...problem, command: EVIL }] }
         await route.fulfill({
-          json: { leader: EVIL, isFull: false, members: [named, member, member] },
+          json: { leader: EVIL, isFull: false, members: [named, member, member], health },
         })
       })
       await checkPage('cluster')

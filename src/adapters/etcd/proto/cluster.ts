@@ -69,12 +69,14 @@ export const MEMBER_STATUS: EtcdMethod<void, EtcdStatus> = {
     })
     const of = (field: number): number => numbers.get(field) ?? 0
     const raft = { index: of(5), term: of(6), applied: of(7), leader: leader || undefined }
-    return { version, ...raft, fileBytes: of(3), usedBytes: of(9), isFull }
+    // Only etcd 3.6 and later report the quota.
+    const sizes = { fileBytes: of(3), usedBytes: of(9), quotaBytes: numbers.get(12) }
+    return { version, ...raft, ...sizes, isFull }
   },
 }
 
 /** Protobuf field numbers of the integer fields in etcd's status response. */
-const INTEGER_FIELDS: ReadonlySet<number> = new Set([3, 5, 6, 7, 9])
+const INTEGER_FIELDS: ReadonlySet<number> = new Set([3, 5, 6, 7, 9, 12])
 
 /** etcd method that exchanges a user name and password for a token. */
 export const AUTHENTICATE: EtcdMethod<

@@ -24,8 +24,14 @@ export function clusterEndpoint(deps: HttpDeps): AnyEndpoint {
     parse: () => undefined,
     access: admin,
     async handle(_input, grant) {
-      const [view, machines] = await Promise.all([deps.raft(), deps.hostStats.list(grant)])
-      return jsonReply(clusterToJson(view, deps.cluster.members(), machines))
+      const [{ raft, health }, machines] = await Promise.all([
+        deps.clusterHealth(grant),
+        deps.hostStats.list(grant),
+      ])
+      return jsonReply({
+        ...clusterToJson(raft, deps.cluster.members(), machines),
+        health,
+      } satisfies ClusterResponse)
     },
   })
 }
@@ -34,7 +40,7 @@ function clusterToJson(
   view: RaftView,
   servers: readonly ListedMember[],
   machines: readonly HostStats[],
-): ClusterResponse {
+): Omit<ClusterResponse, 'health'> {
   const { members, leader, isFull } = view
   const [self] = servers
   const serverOf = ({ host }: RaftMember): ListedMember | undefined =>

@@ -1,4 +1,9 @@
-import type { ClusterResponse, MemberJson } from '../../../api/cluster.ts'
+import type {
+  ClusterHealthJson,
+  ClusterProblemJson,
+  ClusterResponse,
+  MemberJson,
+} from '../../../api/cluster.ts'
 import type { Unvalidated } from '../../../kernel/json.ts'
 import { asObjects, asObject, asString, type JsonObject } from '../../../kernel/json.ts'
 import { requestOrThrow, getCairnApi } from '../../remote/api-client.ts'
@@ -10,22 +15,36 @@ import type { ClusterArgs } from './usage.ts'
 import { routeUrl } from '../../remote/server-url.ts'
 
 const MIB = 2 ** 20
+const NO_VERDICT = 'This server is older than 0.4.0, so it does not report problems.'
 
-/** Runs `cairn cluster status`. Returns 1 if the cluster cannot accept durable writes. */
+/**
+ * Runs `cairn cluster status`. Returns 1 if the cluster has no leader or etcd is full, and with
+ * `--strict` if it has any problem.
+ */
 export async function showClusterStatus(
-  { output }: Extract<ClusterArgs, { readonly verb: 'status' }>,
-  { url, write }: Pick<ClientCommandContext, 'url' | 'write'>,
+  { output, strict }: Extract<ClusterArgs, { readonly verb: 'status' }>,
+  { url, write, writeStderr }: Pick<ClientCommandContext, 'url' | 'write' | 'writeStderr'>,
 ): Promise<number> {
   const response = asObject<ClusterResponse>(await getCairnApi(url, 'cluster'))
   const members = asObjects(response.members)
+  const health = asObject<ClusterHealthJson>(response.health)
+  const outage = outageOf(response)
+  const summary = response.health === undefined ? (outage ?? NO_VERDICT) : formatHealth(health)
+  const isFailure = outage !== undefined || (strict && health.status !== 'healthy')
+  if (output === 'table') write(`${summary}\n\n`)
+  else if (strict && isFailure) writeStderr(`${summary}\n`)
   write(formatRows(output === 'table' ? members.map(statusRow) : members.map(rawRow), output))
-  const problem = problemOf(response)
-  if (problem === undefined) return 0
-  if (output === 'table') write(`${problem}\n`)
-  return 1
+  return isFailure ? 1 : 0
 }
 
-function problemOf(response: Unvalidated<ClusterResponse>): string | undefined {
+function formatHealth({ verdict, problems }: Unvalidated<ClusterHealthJson>): string {
+  const paragraphs = asObjects<ClusterProblemJson>(problems).map(({ message, advice, command }) => {
+    return `- ${asString(message)}\n  ${asString(advice)}:\n    ${asString(command)}`
+  })
+  return [asString(verdict), ...paragraphs].join('\n\n')
+}
+
+function outageOf(response: Unvalidated<ClusterResponse>): string | undefined {
   if (asString(response.leader) === '') {
     return 'The cluster has no leader. Writes fail until a majority of the members is reachable.'
   }

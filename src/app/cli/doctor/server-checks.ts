@@ -1,10 +1,10 @@
 /** Checks of the server's HTTP API, and of what the API reports. */
 import type { Me } from '../../../api/administration.ts'
-import type { ClusterResponse, MemberJson } from '../../../api/cluster.ts'
+import type { ClusterResponse } from '../../../api/cluster.ts'
 import type { DnsExplainResponse } from '../../../api/dns.ts'
 import type { NameStatusJson } from '../../../api/services.ts'
 import { errorMessage } from '../../../kernel/errors.ts'
-import { asObject, asObjects, asString, parseJson, type Unvalidated } from '../../../kernel/json.ts'
+import { asObject, parseJson, type Unvalidated } from '../../../kernel/json.ts'
 import { fetchWithKey } from '../../remote/api-client.ts'
 import { foreignResponseError } from '../../remote/foreign-response.ts'
 import { displayUrl, routeUrl } from '../../remote/server-url.ts'
@@ -12,7 +12,7 @@ import { isLocalServerUrl } from '../../server/operator-key.ts'
 import { describeStatus } from '../services/status-text.ts'
 import { describeCause, fail, failureCause, ok, skip, TIMEOUT_MS, warn } from './finding.ts'
 import type { Finding } from './finding.ts'
-import { checkExpiry } from './port-checks.ts'
+import { checkCluster, SEE_STATUS } from './member-checks.ts'
 import type { DoctorArgs } from './usage.ts'
 
 /** The `Date` header has whole seconds, so smaller differences cannot be measured reliably. */
@@ -155,33 +155,15 @@ async function checkLogin(url: string, login: NonNullable<DoctorArgs['login']>):
 }
 
 async function checkMembers(url: string, me: Unvalidated<Me>): Promise<readonly Finding[]> {
-  const status = 'Run cairn cluster status, and start the stopped members.'
-  const findings: Finding[] = []
-  if (me.canSave === false) findings.push(fail('members', 'the cluster has no quorum', status))
-  if (me.isAdmin !== true) {
-    return [...findings, skip('members', 'only an administrator can see the members')]
-  }
-  const cluster = await getJson<ClusterResponse>(url, '/cairn/v1/cluster')
-  const members = asObjects<MemberJson>(cluster.members).filter(({ server }) => server !== null)
-  for (const member of members) {
-    const [name, state] = [nameOf(member), asString(member.server)]
-    if (state !== 'UP') findings.push(fail('members', `member ${name} is ${state}`, status))
-    const endsAt = Date.parse(asString(member.certificateEndsAt))
-    const expiry = checkExpiry(`a certificate of ${name}`, endsAt)
-    if (expiry !== undefined) findings.push(expiry)
-  }
-  const versions = Map.groupBy(
-    members.filter(({ version }) => typeof version === 'string'),
-    ({ version }) => asString(version),
+  const findings =
+    me.isAdmin === true
+      ? checkCluster(await getJson<ClusterResponse>(url, '/cairn/v1/cluster'))
+      : [skip('members', 'only an administrator can see the members')]
+  if (me.canSave !== false || findings.some(({ status }) => status === 'fail')) return findings
+  const cannotWrite = fail(
+    'members',
+    'the cluster has no quorum, or etcd rejects writes',
+    SEE_STATUS,
   )
-  const list = [...versions].map(([version, all]) => `${version} on ${all.map(nameOf).join(', ')}`)
-  if (versions.size > 1) {
-    const advice = 'Finish the upgrade. New features work only when all members have them.'
-    findings.push(warn('members', `the members run different versions: ${list.join('; ')}`, advice))
-  }
-  return findings.length > 0 ? findings : [ok('members', `version ${list.join()}`)]
-}
-
-function nameOf({ name, address }: Unvalidated<MemberJson>): string {
-  return asString(name) || asString(address)
+  return [cannotWrite, ...findings.filter(({ status }) => status !== 'ok')]
 }

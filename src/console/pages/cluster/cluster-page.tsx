@@ -13,12 +13,16 @@ import { MemberEvents } from './member-events.tsx'
 import { ConnectivityPanel } from './connectivity.tsx'
 import { ClusterMemberCard } from './member-card.tsx'
 import { memberLabel, memberStateOf, sortMembersBySeverity, memberWarningOf } from './members.ts'
+import { problemTexts } from './problem-texts.ts'
+import { ProblemList } from './problems.tsx'
 import { clusterTexts } from './texts.ts'
 import { UpgradeOrder } from './upgrade-order.tsx'
 import { deadPeersOf } from './connectivity-order.ts'
 
 /** Poll interval for the cluster state, because replication lag changes without an event. */
 const POLL_MS = 5_000
+/** The problems that `RecoveryAlert` explains. */
+const IN_ALERT: ReadonlySet<string> = new Set(['no_quorum', 'etcd_full'])
 
 /** Shows the cluster's members and which of them can be stopped safely. */
 export function ClusterPage() {
@@ -49,6 +53,9 @@ function Members() {
             <ClusterHeader {...cluster} />
             <div class="stack">
               <RecoveryAlert {...cluster} />
+              <ProblemList
+                problems={cluster.health.problems.filter(({ code }) => !IN_ALERT.has(code))}
+              />
               <div class="grid3">
                 {sortMembersBySeverity(cluster.members).map((member) => (
                   <ClusterMemberCard key={`${member.name} ${member.address}`} member={member} />
@@ -74,17 +81,17 @@ function Members() {
 }
 
 function ClusterHeader(cluster: ClusterResponse) {
-  const { leader, isFull, members } = cluster
+  const { health, members } = cluster
   return (
     <PageHeader
       title={headlineOf(cluster)}
-      note={leader === null || isFull ? clusterTexts().stillWorks : describeStoppable(members)}
+      note={health.status === 'failing' ? clusterTexts().stillWorks : describeStoppable(members)}
     />
   )
 }
 
 /** Returns a headline that describes the cluster's most severe problem. */
-function headlineOf({ leader, isFull, members }: ClusterResponse): string {
+function headlineOf({ leader, isFull, members, health }: ClusterResponse): string {
   const texts = clusterTexts()
   if (leader === null) return texts.noMajority
   if (isFull) return texts.isFull
@@ -99,6 +106,7 @@ function headlineOf({ leader, isFull, members }: ClusterResponse): string {
     const affected = members.filter((member) => memberWarningOf(member) === warning)
     if (affected.length > 0) return texts.warnings[warning](affected.map(memberLabel))
   }
+  if (health.status !== 'healthy') return problemTexts().needsAttention
   return texts.allHealthy(members.length)
 }
 

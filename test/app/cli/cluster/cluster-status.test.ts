@@ -12,7 +12,7 @@ test('the status shows the commit of each member that reports one', async () => 
     let printed = ''
     await showClusterStatus(
       { verb: 'status', strict: false, output },
-      { url, write: (text) => (printed += text) },
+      { url, write: (text) => (printed += text), writeStderr: () => undefined },
     )
     return printed
   }

@@ -1,0 +1,65 @@
+import type { ClusterAssessment } from '../../../core/cluster/health.ts'
+import { CLUSTER_PROBLEM_CODES, type ClusterProblem } from '../../../core/cluster/problems.ts'
+import type { EtcdStatus, RaftView } from '../../../core/cluster/raft-status.ts'
+import type { MetricCollectors, MetricRow } from './collectors.ts'
+
+/** The number of settings or zones that one problem contributes to the labels. */
+const SUBJECTS_MAX = 10
+
+/** Declares the metrics for the facts that `cairn cluster status` shows. */
+export function declareClusterHealthMetrics({ gauge }: MetricCollectors<ClusterAssessment>): void {
+  gauge(
+    'cairn_cluster_problems',
+    '1 for each problem that cairn cluster status lists, and 0 for the other kinds.',
+    ({ health }) =>
+      CLUSTER_PROBLEM_CODES.flatMap((code): readonly MetricRow[] => {
+        const found = health.problems.filter((problem) => problem.code === code)
+        return found.length === 0 ? [[code, '', '', 0]] : found.flatMap(rowsOf)
+      }),
+    'problem',
+    'member',
+    'subject',
+  )
+  gauge(
+    'cairn_cluster_tolerated_failures',
+    'Further members that may fail before writes or all servers stop.',
+    ({ health }) => health.toleratedFailures,
+  )
+  gauge(
+    'cairn_etcd_size_bytes',
+    'Size of the database file of each reachable etcd member.',
+    ({ raft }) => perEtcdMember(raft, ({ fileBytes }) => fileBytes),
+    'member',
+  )
+  gauge(
+    'cairn_etcd_quota_bytes',
+    'Size at which each reachable etcd member stops accepting writes.',
+    ({ raft }) => perEtcdMember(raft, ({ quotaBytes }) => quotaBytes),
+    'member',
+  )
+}
+
+function rowsOf({ code, members, subjects }: ClusterProblem): readonly MetricRow[] {
+  return orBlank(members).flatMap((member) =>
+    orBlank(subjects.slice(0, SUBJECTS_MAX)).map((subject): MetricRow => [
+      code,
+      member,
+      subject,
+      1,
+    ]),
+  )
+}
+
+function orBlank(labels: readonly string[]): readonly string[] {
+  return labels.length === 0 ? [''] : labels
+}
+
+function perEtcdMember(
+  { members }: RaftView,
+  select: (status: EtcdStatus) => number | undefined,
+): readonly MetricRow[] {
+  return members.flatMap(({ name, status }): readonly MetricRow[] => {
+    const value = status && select(status)
+    return value === undefined ? [] : [[name, value]]
+  })
+}

@@ -1,0 +1,66 @@
+import type { ClusterProblemJson } from '../../../api/cluster.ts'
+import { defineTexts } from '../../i18n.ts'
+
+/** A problem's message, and the advice that precedes its command. */
+type Description = readonly [message: string, advice: string]
+type Describe = (members: string, subjects: string) => Description
+
+const RENEW = '请更新证书：'
+const SYNC = '如果命令中的节点是正确的，请在这些节点上以 root 运行：'
+
+const CHINESE: Readonly<Record<string, Describe>> = {
+  data_lost: (members) => [
+    `etcd 丢失了集群数据，${members} 上仍有副本。`,
+    '请在其中一个节点上以 root 恢复：',
+  ],
+  member_cannot_write: (members) => [
+    `节点 ${members} 无法使用 etcd，拒绝写入。`,
+    '请在该节点上查找原因：',
+  ],
+  member_starting: (members) => [`节点 ${members} 正在启动。`, '可在该节点上查看进度：'],
+  member_down: (members) => [
+    `节点 ${members} 失联。`,
+    '如无法恢复，请将其移除；否则在该节点上运行：',
+  ],
+  etcd_down: (members) => [
+    `${members} 的 etcd 失联。`,
+    '如数据已丢失，请移除后重新加入；否则在该节点上运行：',
+  ],
+  etcd_learner: (members) => [
+    `${members} 的 etcd 尚未参与投票。`,
+    '如持续如此，请在该节点上查找原因：',
+  ],
+  etcd_nearly_full: (members) => [
+    `${members} 的 etcd 即将用完配额。`,
+    '请按 docs/operations/cluster-recovery.md 的“etcd is full”一节压缩，然后运行：',
+  ],
+  compaction_refused: () => [
+    'etcd 增长很快且拒绝压缩，可能被写满。',
+    '请为 cluster.etcd_user 授予压缩权限：',
+  ],
+  certificate_expiring: (members, subjects) => [
+    `${members} 的证书（${subjects}）即将到期。`,
+    RENEW,
+  ],
+  certificate_expired: (members, subjects) => [`${members} 的证书（${subjects}）已过期。`, RENEW],
+  versions_differ: (_, subjects) => [`各节点的版本不同：${subjects}。`, '请完成升级：'],
+  setting_differs: (members, subjects) => [`${members} 的设置 ${subjects} 与其他节点不同。`, SYNC],
+  zone_differs: (members, subjects) => [`${members} 的区域 ${subjects} 与其他节点不同。`, SYNC],
+}
+
+/** The server words each problem in English. */
+function inEnglish({ message, advice }: ClusterProblemJson): Description {
+  return [message, `${advice}:`]
+}
+
+export const problemTexts = defineTexts(
+  { needsAttention: 'The cluster needs attention', describe: inEnglish },
+  {
+    needsAttention: '集群需要处理',
+    describe: (problem) =>
+      CHINESE[problem.code]?.(
+        problem.members.join('、'),
+        problem.subjects.slice(0, 10).join('、'),
+      ) ?? inEnglish(problem),
+  },
+)

@@ -1,0 +1,61 @@
+/** The input of `assessCluster`. */
+import { asObject, asString, asStrings } from '../../kernel/json.ts'
+import type { Digests } from './differences.ts'
+import type { CertificateValidity, RaftView } from './raft-status.ts'
+
+/** What a member says about itself. Members send it to each other as JSON. */
+export interface MemberReport {
+  readonly name: string
+  /** True if the member's established connection to etcd accepts writes. */
+  readonly canWrite: boolean
+  /** True if etcd lacks the data that the member's replica holds. */
+  readonly isDataLost: boolean
+  readonly isCompactionRefused: boolean
+  /** The certificates in use, by the setting that names their file. */
+  readonly certificates: Readonly<Record<string, CertificateValidity>>
+  readonly settings: Digests
+  readonly zones: Digests
+  readonly mayDiffer: readonly string[]
+}
+
+export interface ServerFacts {
+  readonly name: string
+  readonly host: string
+  readonly state: 'STARTING' | 'UP' | 'SUSPICIOUS' | 'DOWN' | 'ISOLATION'
+  /** The member's version, or '' if it is unknown. */
+  readonly version: string
+  /** Undefined if the member did not reply, or is older than 0.4.0. */
+  readonly report: MemberReport | undefined
+}
+
+export interface ClusterFacts {
+  /** Wall-clock ms. */
+  readonly now: number
+  readonly raft: RaftView
+  readonly servers: readonly ServerFacts[]
+}
+
+/** Parses another member's report, which may come from another release. */
+export function parseMemberReport(value: unknown): MemberReport {
+  const json = asObject<MemberReport>(value)
+  const certificates = Object.entries(asObject(json.certificates)).flatMap(([setting, fields]) => {
+    const { startsAt, endsAt } = asObject<CertificateValidity>(fields)
+    if (typeof endsAt !== 'number') return []
+    return [[setting, typeof startsAt === 'number' ? { startsAt, endsAt } : { endsAt }] as const]
+  })
+  return {
+    name: asString(json.name),
+    canWrite: json.canWrite !== false,
+    isDataLost: json.isDataLost === true,
+    isCompactionRefused: json.isCompactionRefused === true,
+    certificates: Object.fromEntries(certificates),
+    settings: parseDigests(json.settings),
+    zones: parseDigests(json.zones),
+    mayDiffer: asStrings(json.mayDiffer),
+  }
+}
+
+function parseDigests(value: unknown): Digests {
+  const entries = Object.entries(asObject(value))
+  return Object.fromEntries(entries.map(([subject, digest]) => [subject, asString(digest)]))
+}

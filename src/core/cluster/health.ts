@@ -1,0 +1,258 @@
+/** Derives the cluster's verdict and problems. Commands, the API and metrics only display them. */
+import { findCertificateProblems } from './certificate-problems.ts'
+import { findDifferences } from './differences.ts'
+import type { ClusterFacts, MemberReport, ServerFacts } from './facts.ts'
+import { listNames, type ClusterProblem } from './problems.ts'
+import type { RaftMember, RaftView } from './raft-status.ts'
+
+export interface ClusterHealth {
+  /** `failing` means that durable writes fail on all members. */
+  readonly status: 'healthy' | 'degraded' | 'failing'
+  /** One sentence, such as "Healthy: tolerates the loss of 1 member". */
+  readonly verdict: string
+  /** The number of further members that may fail before writes or all servers stop. */
+  readonly toleratedFailures: number
+  /** The problems, the most severe first. */
+  readonly problems: readonly ClusterProblem[]
+}
+
+/** The health with the state of etcd from which it was derived. */
+export interface ClusterAssessment {
+  readonly raft: RaftView
+  readonly health: ClusterHealth
+}
+
+/** The share of etcd's quota from which its size is a problem. */
+const NEARLY_FULL = 0.8
+const RECOVERY = 'docs/operations/cluster-recovery.md'
+
+export function assessCluster(facts: ClusterFacts): ClusterHealth {
+  const servers = facts.servers.toSorted((a, b) => (a.name < b.name ? -1 : 1))
+  const sorted = { ...facts, servers }
+  const outage = findOutage(sorted)
+  const problems = [
+    ...(outage === undefined ? findCutOffMembers(servers) : [outage]),
+    ...findStoppedServers(servers),
+    ...findEtcdProblems(sorted),
+    ...findCertificateProblems(sorted),
+    ...findVersionProblems(servers),
+    ...findDifferenceProblems(servers, 'settings'),
+    ...findDifferenceProblems(servers, 'zones'),
+  ].toSorted((a, b) => Number(b.severity === 'error') - Number(a.severity === 'error'))
+  if (outage !== undefined) {
+    const verdict = 'Failing: writes are rejected; DNS, reads and heartbeats still work'
+    return { status: 'failing', verdict, toleratedFailures: 0, problems }
+  }
+  const toleratedFailures = countToleratedFailures(sorted)
+  const members = toleratedFailures === 1 ? '1 member' : `${toleratedFailures} members`
+  const tolerance = `tolerates ${toleratedFailures === 0 ? 'no failure' : `the loss of ${members}`}`
+  return problems.length === 0
+    ? { status: 'healthy', verdict: `Healthy: ${tolerance}`, toleratedFailures, problems }
+    : { status: 'degraded', verdict: `Degraded: ${tolerance}`, toleratedFailures, problems }
+}
+
+function countToleratedFailures({ raft, servers }: ClusterFacts): number {
+  const voters = raft.members.filter(({ isLearner }) => !isLearner)
+  const active = voters.filter(({ role }) => role === 'leader' || role === 'follower')
+  const spareVoters = active.length - (Math.floor(voters.length / 2) + 1)
+  const spareServers = servers.filter(({ state }) => state === 'UP').length - 1
+  return Math.max(0, Math.min(spareVoters, spareServers))
+}
+
+function namesWhere(
+  servers: readonly ServerFacts[],
+  test: (report: MemberReport) => boolean,
+): readonly string[] {
+  return servers
+    .filter(({ report }) => report !== undefined && test(report))
+    .map(({ name }) => name)
+}
+
+/** Returns the reason why writes fail on all members, if there is one. */
+function findOutage({ raft, servers }: ClusterFacts): ClusterProblem | undefined {
+  const holders = namesWhere(servers, ({ isDataLost }) => isDataLost)
+  if (holders.length > 0) {
+    return {
+      code: 'data_lost',
+      severity: 'error',
+      members: holders,
+      subjects: [],
+      message: `etcd has lost the cluster's data. A replica remains on ${listNames(holders)}.`,
+      advice: `Restore etcd from that replica, as root on ${holders[0]}`,
+      command: 'cairn backup copy.backup && cairn restore copy.backup',
+    }
+  }
+  if (raft.isFull) {
+    return {
+      code: 'etcd_full',
+      severity: 'error',
+      members: [],
+      subjects: [],
+      message: 'etcd has reached its quota and rejects writes.',
+      advice: `Free space as "etcd is full" in ${RECOVERY} describes. The last step is`,
+      command: 'etcdctl alarm disarm',
+    }
+  }
+  // An expired certificate prevents new connections, but the established ones keep working.
+  const isWriting = namesWhere(servers, ({ canWrite }) => canWrite).length > 0
+  if (raft.leader !== undefined || isWriting) return undefined
+  return {
+    code: 'no_quorum',
+    severity: 'error',
+    members: raft.members.filter(({ role }) => role === 'unreachable').map(etcdNameOf),
+    subjects: [],
+    message: 'The cluster has no leader. Writes fail until a majority of the members is reachable.',
+    advice: 'Start the stopped members. If they are lost for good, run on a remaining member',
+    command: 'cairn cluster rescue',
+  }
+}
+
+function findCutOffMembers(servers: readonly ServerFacts[]): readonly ClusterProblem[] {
+  const running = servers.filter(({ state }) => state === 'UP')
+  return namesWhere(running, ({ canWrite }) => !canWrite).map((name) => ({
+    code: 'member_cannot_write',
+    severity: 'error',
+    members: [name],
+    subjects: [],
+    message: `Member ${name} cannot use etcd, so it rejects writes.`,
+    advice: `Find the cause on ${name}`,
+    command: 'journalctl -u cairn -g etcd_lost',
+  }))
+}
+
+function findStoppedServers(servers: readonly ServerFacts[]): readonly ClusterProblem[] {
+  return servers
+    .filter(({ state }) => state !== 'UP')
+    .map(({ name, state }) => {
+      const problem = { severity: 'error', members: [name], subjects: [] } as const
+      if (state === 'STARTING') {
+        const message = `Member ${name} is starting.`
+        const advice = `Wait, or follow its progress on ${name}`
+        const command = 'journalctl -u cairn -f'
+        return { ...problem, code: 'member_starting', message, advice, command }
+      }
+      return {
+        ...problem,
+        code: 'member_down',
+        message: `Member ${name} is unreachable.`,
+        advice: `If it is lost, run \`cairn cluster remove ${name}\`. Otherwise, on ${name}`,
+        command: 'systemctl start cairn',
+      }
+    })
+}
+
+function etcdNameOf({ name, host }: RaftMember): string {
+  return name || host
+}
+
+function* findEtcdProblems(facts: ClusterFacts): Iterable<ClusterProblem> {
+  const { raft, servers } = facts
+  // A server whose own certificate has expired can write, but cannot ask any etcd for its status.
+  const isUnknown =
+    raft.members.every(({ status }) => status === undefined) &&
+    namesWhere(servers, ({ canWrite }) => canWrite).length > 0
+  for (const member of isUnknown ? [] : raft.members) {
+    const problem = findEtcdMemberProblem(member, facts)
+    if (problem !== undefined) yield problem
+    const { fileBytes = 0, quotaBytes = 0 } = member.status ?? {}
+    if (raft.isFull || quotaBytes <= 0 || fileBytes < NEARLY_FULL * quotaBytes) continue
+    const name = etcdNameOf(member)
+    const share = `${Math.floor((100 * fileBytes) / quotaBytes)}%`
+    const quota = `${Math.round(quotaBytes / 2 ** 20)} MiB`
+    yield {
+      code: 'etcd_nearly_full',
+      severity: 'warning',
+      members: [name],
+      subjects: [],
+      message: `etcd on ${name} uses ${share} of its quota of ${quota}.`,
+      advice: `Compact etcd as "etcd is full" in ${RECOVERY} describes, and then run`,
+      command: 'etcdctl defrag --cluster',
+    }
+  }
+  const refused = namesWhere(servers, ({ isCompactionRefused }) => isCompactionRefused)
+  if (refused.length > 0) {
+    yield {
+      code: 'compaction_refused',
+      severity: 'warning',
+      members: refused,
+      subjects: [],
+      message: 'etcd grows quickly and refuses compaction, so it may fill up.',
+      advice: 'Let the user in cluster.etcd_user compact etcd',
+      command: 'etcdctl user grant-role USER root',
+    }
+  }
+}
+
+function findEtcdMemberProblem(
+  member: RaftMember,
+  { raft, servers }: ClusterFacts,
+): ClusterProblem | undefined {
+  const name = etcdNameOf(member)
+  const problem = { severity: 'warning', members: [name], subjects: [] } as const
+  const local = servers.filter(({ host }) => host === member.host)
+  // A stopped host is one problem, not two.
+  if (local.length > 0 && local.every(({ state }) => state === 'DOWN')) return undefined
+  if (member.isLearner) {
+    return {
+      ...problem,
+      code: 'etcd_learner',
+      message: `etcd on ${name} does not vote yet.`,
+      advice: `If this lasts, repeat \`cairn cluster join\` on ${name}, or find the cause there`,
+      command: 'journalctl -u cairn-etcd',
+    }
+  }
+  if (member.role === 'leader' || member.role === 'follower') return undefined
+  if (member.role === 'candidate' && raft.leader === undefined) return undefined
+  // `findCertificateProblems` reports the cause.
+  if (member.isCertificateExpired === true) return undefined
+  const state = member.role === 'candidate' ? 'cannot reach the leader' : 'is unreachable'
+  return {
+    ...problem,
+    code: 'etcd_down',
+    message: `etcd on ${name} ${state}.`,
+    advice: `If its data is lost, remove ${name} and join it again. Otherwise, on ${name}`,
+    command: 'systemctl restart cairn-etcd',
+  }
+}
+
+function findVersionProblems(servers: readonly ServerFacts[]): readonly ClusterProblem[] {
+  const known = servers.filter(({ version, state }) => version !== '' && state === 'UP')
+  const groups = [...Map.groupBy(known, ({ version }) => version)]
+  if (groups.length < 2) return []
+  const list = groups.map(([version, all]) => `${version} on ${listNames(all.map((s) => s.name))}`)
+  return [
+    {
+      code: 'versions_differ',
+      severity: 'warning',
+      members: known.map(({ name }) => name),
+      subjects: groups.map(([version]) => version),
+      message: `The members run different versions: ${list.join('; ')}.`,
+      advice: 'New features work only when all members have them. Finish the upgrade',
+      command: `cairn deploy --cluster ${known.map(({ host }) => host).join(' ')}`,
+    },
+  ]
+}
+
+function findDifferenceProblems(
+  servers: readonly ServerFacts[],
+  kind: 'settings' | 'zones',
+): readonly ClusterProblem[] {
+  const members = servers.flatMap(({ name, report }) =>
+    report === undefined ? [] : [{ name, digests: report[kind], mayDiffer: report.mayDiffer }],
+  )
+  return findDifferences(members).map(({ subjects, reference, others }) => {
+    const noun = subjects.length === 1 ? kind.slice(0, -1) : kind
+    const verb = subjects.length === 1 ? 'differs' : 'differ'
+    const sides = `${listNames(others)} from ${listNames(reference)}`
+    const sync = `cairn cluster sync ${reference[0]}`
+    return {
+      code: kind === 'zones' ? 'zone_differs' : 'setting_differs',
+      severity: 'warning',
+      members: others,
+      subjects,
+      message: `The ${noun} ${listNames(subjects)} ${verb} on ${sides}.`,
+      advice: `If ${reference[0]} is right, run as root on ${listNames(others)}`,
+      command: kind === 'zones' ? sync : `${sync} && systemctl restart cairn`,
+    }
+  })
+}

@@ -1,0 +1,187 @@
+import { expect, test } from 'vitest'
+import {
+  parseMemberReport,
+  type MemberReport,
+  type ServerFacts,
+} from '../../../src/core/cluster/facts.ts'
+import { assessCluster } from '../../../src/core/cluster/health.ts'
+import {
+  buildRaftView,
+  type EtcdMemberStatus,
+  type EtcdStatus,
+} from '../../../src/core/cluster/raft-status.ts'
+
+const DAY = 86_400_000
+const STATUS: EtcdStatus = {
+  leader: 'a',
+  term: 1,
+  index: 1,
+  applied: 1,
+  version: '3.4.23',
+  fileBytes: 10,
+  usedBytes: 10,
+  quotaBytes: 100,
+  isFull: false,
+}
+
+interface Change {
+  /** Null makes the member a witness. */
+  readonly server?: Partial<ServerFacts> | null
+  readonly report?: Partial<MemberReport>
+  readonly etcd?: Partial<EtcdMemberStatus>
+  readonly status?: Partial<EtcdStatus>
+}
+type Changes = Readonly<Record<string, Change>>
+
+function assess(changes: Changes, names = 'abc') {
+  const all = names.split('').map((name) => ({ name, host: `${name}.test`, ...changes[name] }))
+  const servers = all.flatMap(({ name, host, server, report }): ServerFacts[] => {
+    const said = { ...parseMemberReport({ name }), ...report }
+    return server === null
+      ? []
+      : [{ name, host, state: 'UP', version: '0.4.0', report: said, ...server }]
+  })
+  const members = all.map(({ name, host, etcd, status }) => {
+    return { id: name, name, host, isLearner: false, status: { ...STATUS, ...status }, ...etcd }
+  })
+  return assessCluster({ now: 0, raft: buildRaftView(members), servers })
+}
+
+const everyone = (change: Change): Changes => ({ a: change, b: change, c: change })
+const NO_ETCD: Change = { etcd: { status: undefined } }
+const OFF: Change = { ...NO_ETCD, server: { state: 'DOWN', report: undefined } }
+const LEADERLESS: Change = { status: { leader: undefined }, report: { canWrite: false } }
+const ownCertificate = (endsAt: number, startsAt = -999 * DAY): Change => ({
+  report: { certificates: { 'cluster.cert': { startsAt, endsAt } } },
+  etcd: { certificate: { startsAt, endsAt } },
+})
+
+test.each([
+  ['a', 'Healthy: tolerates no failure'],
+  ['ab', 'Healthy: tolerates no failure'],
+  ['abc', 'Healthy: tolerates the loss of 1 member'],
+  ['abcd', 'Healthy: tolerates the loss of 1 member'],
+  ['abcde', 'Healthy: tolerates the loss of 2 members'],
+])('the members %s are %s', (names, verdict) => {
+  expect(assess({}, names)).toMatchObject({ verdict, problems: [] })
+})
+
+test.each<[string, Changes, string, readonly string[]]>([
+  ['a witness', { c: { server: null } }, 'healthy 1', []],
+  [
+    'an older member',
+    {
+      a: { report: { settings: { x: '1' } } },
+      b: { report: { settings: { x: '1' } } },
+      c: { server: { report: undefined, version: '0.3.0' } },
+    },
+    'degraded 1',
+    ['versions_differ a,b,c'],
+  ],
+  ['a dead etcd', { c: NO_ETCD }, 'degraded 0', ['etcd_down c']],
+  ['a dead witness', { c: { ...NO_ETCD, server: null } }, 'degraded 0', ['etcd_down c']],
+  ['a stopped host', { c: OFF }, 'degraded 0', ['member_down c']],
+  ['a stopped server', { c: { server: { state: 'DOWN' } } }, 'degraded 1', ['member_down c']],
+  [
+    'a member that is cut off from etcd',
+    { c: { report: { canWrite: false } } },
+    'degraded 1',
+    ['member_cannot_write c'],
+  ],
+  [
+    'a learner that never started',
+    { c: { server: null, etcd: { status: undefined, isLearner: true, name: '' } } },
+    'degraded 0',
+    ['etcd_learner c.test'],
+  ],
+  [
+    'no quorum',
+    { a: LEADERLESS, b: OFF, c: OFF },
+    'failing 0',
+    ['no_quorum b,c', 'member_down b', 'member_down c'],
+  ],
+  [
+    'lost data',
+    { b: { report: { canWrite: false, isDataLost: true } } },
+    'failing 0',
+    ['data_lost b'],
+  ],
+  [
+    'a full etcd',
+    everyone({ status: { isFull: true, fileBytes: 100 }, report: { canWrite: false } }),
+    'failing 0',
+    ['etcd_full '],
+  ],
+  ['an etcd at 79% of its quota', { b: { status: { fileBytes: 79 } } }, 'healthy 1', []],
+  [
+    'an etcd at 80% of its quota',
+    { b: { status: { fileBytes: 80 } } },
+    'degraded 1',
+    ['etcd_nearly_full b'],
+  ],
+  ['an unknown quota', { b: { status: { quotaBytes: undefined } } }, 'healthy 1', []],
+  [
+    'refused compaction',
+    everyone({ report: { isCompactionRefused: true } }),
+    'degraded 1',
+    ['compaction_refused a,b,c'],
+  ],
+  ['certificates with 15 days left', everyone(ownCertificate(15 * DAY)), 'healthy 1', []],
+  [
+    'certificates with 13 days left',
+    everyone(ownCertificate(13 * DAY)),
+    'degraded 1',
+    ['certificate_expiring a,b,c'],
+  ],
+  [
+    'a short-lived certificate that is due for renewal',
+    { a: ownCertificate(DAY, -2 * DAY) },
+    'healthy 1',
+    [],
+  ],
+  [
+    'a witness with 29 days left',
+    { c: { ...ownCertificate(29 * DAY), server: null } },
+    'degraded 1',
+    ['certificate_expiring c'],
+  ],
+  [
+    'an expired witness',
+    { c: { server: null, etcd: { status: undefined, isCertificateExpired: true } } },
+    'degraded 0',
+    ['certificate_expired c'],
+  ],
+  [
+    'expired certificates while writes still work',
+    everyone({ ...ownCertificate(-1), ...NO_ETCD }),
+    'degraded 0',
+    ['certificate_expired a,b,c'],
+  ],
+  [
+    'a forwarder on one member',
+    { a: { report: { settings: { 'dns.forward': '1' } } } },
+    'degraded 1',
+    ['setting_differs b,c'],
+  ],
+  [
+    'a zone on one member',
+    { c: { report: { zones: { 'a.test.': '1' } } } },
+    'degraded 1',
+    ['zone_differs a,b'],
+  ],
+])('%s', (_, changes, verdict, expected) => {
+  const { status, toleratedFailures, problems } = assess(changes)
+  expect(`${status} ${toleratedFailures}`).toBe(verdict)
+  expect(problems.map(({ code, members }) => `${code} ${members.join()}`)).toEqual(expected)
+})
+
+test('a difference names the setting and the command, but no digest', () => {
+  const { problems } = assess({ a: { report: { settings: { 'dns.forward': 'DIGEST' } } } })
+  expect(problems).toMatchObject([
+    {
+      message: 'The setting dns.forward differs on b, c from a.',
+      command: 'cairn cluster sync a && systemctl restart cairn',
+    },
+  ])
+  expect(JSON.stringify(problems)).not.toContain('DIGEST')
+})

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import type { EtcdMember } from '../../adapters/etcd/proto/cluster.ts'
+import { invalid } from '../../kernel/errors.ts'
 import { asObject, asObjects, asString, parseJson, type JsonObject } from '../../kernel/json.ts'
 import { PUBLIC_FILE_MODE, writeOwnedFile } from '../owned-files.ts'
 import {
@@ -135,11 +136,17 @@ export function isRemoved(settings: MemberSettings, list: readonly ClusterMember
 
 /** Returns the instructions for making a former member a member again. */
 export function rejoinAdvice(name: string): string {
-  return `run \`cairn cluster token ${name}\` on a member, and the command that it prints on ${name}`
+  return `run \`cairn cluster token ${name}\` on a member, and the printed command on ${name}`
 }
 
 export function removalNotice({ server: { name } }: MemberSettings): string {
   return `${name} was removed from its cluster. To rejoin, ${rejoinAdvice(name)}`
+}
+
+/** Throws `invalid_argument` if the local copy of the list no longer includes this server. */
+export function requireMembership(settings: MemberSettings): void {
+  const members = readLocalMembers(settings)
+  if (members !== undefined && isRemoved(settings, members)) throw invalid(removalNotice(settings))
 }
 
 /** Describes how many of its voters a cluster can lose. */

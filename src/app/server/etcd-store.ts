@@ -4,12 +4,10 @@ import { SystemClock } from '../../adapters/clock/system-clock.ts'
 import { EtcdStore } from '../../adapters/etcd/etcd-store.ts'
 import { SqliteReplica } from '../../adapters/sqlite/sqlite-replica.ts'
 import type { Telemetry } from '../../engine/ports.ts'
-import { invalid } from '../../kernel/errors.ts'
 import {
   currentCluster,
-  isRemoved,
   readLocalMembers,
-  removalNotice,
+  requireMembership,
   type ClusterMember,
 } from '../cluster/member-list.ts'
 import { managedMember, type MemberSettings } from '../cluster/member-paths.ts'
@@ -48,7 +46,7 @@ export async function openSharedStore(
 ): Promise<SharedStore> {
   let settings = initial
   let members = readLocalMembers(settings)
-  if (members !== undefined && isRemoved(settings, members)) throw invalid(removalNotice(settings))
+  requireMembership(settings)
   if (managedMember(settings) !== undefined)
     await new CertificateKeeper(settings, telemetry).renew()
   const cluster = (): ClusterSection => currentCluster(settings, members)

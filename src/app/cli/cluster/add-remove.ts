@@ -1,4 +1,4 @@
-import { CairnError } from '../../../kernel/errors.ts'
+import { CairnError, errorMessage } from '../../../kernel/errors.ts'
 import { admitMember } from '../../cluster/admission.ts'
 import { readIdentity, requireSettledCa } from '../../cluster/member-certificates.ts'
 import {
@@ -34,7 +34,10 @@ export async function addMember(member: ClusterMember, host: ClusterHost): Promi
 export async function removeMember(name: string, host: ClusterHost): Promise<void> {
   const { home, print } = host
   using cluster = connect(host)
-  const before = await retry(host, () => cluster.store.read())
+  const before = await retry(host, () => cluster.store.read()).catch((error: unknown) => {
+    const advice = 'A removal needs a quorum. If that is lost for good, run `cairn cluster rescue`'
+    throw new CairnError('unavailable', `${errorMessage(error)}\n${advice}`, { cause: error })
+  })
   const member = before.members.find((candidate) => candidate.name === name)
   if (member === undefined) {
     if (!before.tokens.some((token) => token.name === name)) {

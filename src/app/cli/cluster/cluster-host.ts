@@ -6,7 +6,12 @@ import { setTimeout } from 'node:timers/promises'
 import { EtcdClient, type EtcdClientOptions } from '../../../adapters/etcd/client.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { commonNameOf, readIdentity, readIfPresent } from '../../cluster/member-certificates.ts'
-import { currentCluster, memberHints, type MemberHints } from '../../cluster/member-list.ts'
+import {
+  currentCluster,
+  memberHints,
+  requireMembership,
+  type MemberHints,
+} from '../../cluster/member-list.ts'
 import { managedMember, memberPaths, type MemberPaths } from '../../cluster/member-paths.ts'
 import { askMember } from '../../cluster/member-requests.ts'
 import { MemberStore } from '../../cluster/member-store.ts'
@@ -79,6 +84,7 @@ export interface ClusterConnection extends Disposable {
 export function connect(host: ClusterHost): ClusterConnection {
   const { settings, home, paths } = host
   if (managedMember(settings) !== undefined) {
+    requireMembership(settings)
     return connectTo(paths, currentCluster(settings).etcd, memberHints(settings))
   }
   if (settings.cluster.etcd.length > 0) {

@@ -8,7 +8,7 @@ import {
 } from '../../../adapters/certificates/authority.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { readIdentity, readMemberAuthority } from '../../cluster/member-certificates.ts'
-import { currentCluster } from '../../cluster/member-list.ts'
+import { currentCluster, requireMembership } from '../../cluster/member-list.ts'
 import { clientUrl, managedMember, peerUrl } from '../../cluster/member-paths.ts'
 import { readAccessMode } from '../../server/access-mode.ts'
 import { DURABLE_DB_FILE, REPLICA_DB_FILE } from '../../server/storage.ts'
@@ -36,6 +36,7 @@ export async function formCluster(
   const { settings, home, print } = host
   const wasOpen = readAccessMode(home.dataDir) === 'open'
   let self = managedMember(settings)
+  requireMembership(settings)
   if (settings.cluster.etcd.length > 0) {
     const isSame = given === undefined || (given.name === self?.name && given.host === self.host)
     if (self === undefined || !isSame || currentCluster(settings).etcd.length > 1) {

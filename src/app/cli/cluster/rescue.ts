@@ -41,7 +41,7 @@ export async function rescue(discard: boolean, host: ClusterHost): Promise<void>
   deleteAuthority(host)
   if (hasUnits(host)) await systemctl('start', 'cairn-etcd', 'cairn')
   else printStartCommands(host, false)
-  print('Former members that still run keep answering from their old data until they rejoin.')
+  print('Former members may keep answering from their old data until they rejoin.')
   print('To add members: cairn cluster token NAME NAME. A former member joins with --discard.')
 }
 

@@ -14,12 +14,13 @@ import {
 import {
   findAuthority,
   parseCertificates,
+  readIdentity,
   readIfPresent,
   requireSettledCa,
 } from '../../cluster/member-certificates.ts'
 import { describeTolerance, parseMembers, type ClusterMember } from '../../cluster/member-list.ts'
 import { clientUrl, managedMember } from '../../cluster/member-paths.ts'
-import { REPLY_BYTES_MAX } from '../../cluster/member-requests.ts'
+import { reachesEtcd, REPLY_BYTES_MAX } from '../../cluster/member-requests.ts'
 import { PRIVATE_FILE_MODE, PUBLIC_FILE_MODE, writeOwnedFile } from '../../owned-files.ts'
 import { formatMemberSetting, type MemberSetting } from '../../settings/sections/cluster.ts'
 import { sourceAddressTo } from '../services/local-address.ts'
@@ -194,6 +195,9 @@ async function awaitVote(
     const own = members.find(({ name }) => name === self.name)
     if (own === undefined) {
       throw new CairnError('conflict', 'another join or a removal ended this join; repeat it')
+    }
+    if (!(await reachesEtcd(readIdentity(host.paths), self))) {
+      throw new CairnError('unavailable', 'etcd does not answer; see `journalctl -u cairn-etcd`')
     }
     if (own.joiningSince === undefined) return members
     const ports = 'members must reach each other on ports 2379, 2380 and 7848'

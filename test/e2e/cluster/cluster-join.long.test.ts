@@ -1,0 +1,174 @@
+import { randomInt } from 'node:crypto'
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { Resolver } from 'node:dns/promises'
+import { dirname, join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { expect, test } from 'vitest'
+import { findEtcd } from '../../../src/app/cli/cluster/find-etcd.ts'
+import { NO_ETCD } from '../../support/etcd-process.ts'
+import { freePort } from '../../support/free-port.ts'
+import {
+  eventually,
+  makeDirectory,
+  runCairn,
+  TestServer,
+  type CairnRunResult,
+} from '../../support/server.ts'
+
+const PORTS = { http: await freePort(), dns: await freePort(), peer: await freePort() }
+
+/** A host without systemd. It has its own loopback address, because etcd's ports are fixed. */
+class Host implements AsyncDisposable {
+  readonly #folder = makeDirectory()
+  readonly #processes = new AsyncDisposableStack()
+  readonly #address: string
+  readonly #etcd: string
+
+  constructor(address: string, etcd: string) {
+    this.#address = address
+    this.#etcd = etcd
+    const settings = `[server]\ndata_dir = "${this.pathOf('data')}"\nlisten = "${address}"
+      [http]\nport = ${PORTS.http}\n[grpc]\nport = "off"\n[peer]\nport = ${PORTS.peer}
+      [cluster]\ncert_lifetime = "15s"\n`
+    mkdirSync(this.pathOf('conf.d'))
+    writeFileSync(this.pathOf('cairn.toml'), settings.replaceAll(/^ +/gm, ''))
+  }
+
+  pathOf(name: string): string {
+    return join(this.#folder, name)
+  }
+
+  run(line: string): Promise<CairnRunResult> {
+    const env = { PATH: `${dirname(this.#etcd)}:${process.env['PATH']}` }
+    return runCairn([...line.split(' '), '-c', 'cairn.toml'], { folder: this.#folder, env })
+  }
+
+  async do(line: string): Promise<string> {
+    const { code, stdout, stderr } = await this.run(line)
+    expect(code, stderr).toBe(0)
+    return stdout
+  }
+
+  /** Returns the arguments of the join command for a new token. */
+  async invite(line: string): Promise<string> {
+    return /^cairn (.*)$/m.exec(await this.do(`cluster token ${line}`))?.[1] ?? ''
+  }
+
+  startEtcd(): void {
+    const etcd = spawn(this.#etcd, ['--config-file', this.pathOf('etcd.yaml')], { stdio: 'ignore' })
+    const exited = once(etcd, 'exit')
+    this.#processes.defer(async () => void (etcd.kill('SIGKILL'), await exited))
+  }
+
+  async start(): Promise<TestServer> {
+    const ports = [`--http.port=${PORTS.http}`, `--dns.port=${PORTS.dns}`]
+    const flags = ['-c', this.pathOf('cairn.toml'), ...ports]
+    return this.#processes.use(await TestServer.start({ flags }))
+  }
+
+  async request(method: string, path: string): Promise<string> {
+    const url = `http://${this.#address}:${PORTS.http}/nacos/v1/${path}`
+    return (await fetch(url, { method })).text()
+  }
+
+  resolve(name: string): Promise<string[]> {
+    const resolver = new Resolver()
+    resolver.setServers([`${this.#address}:${PORTS.dns}`])
+    return resolver.resolve4(name)
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#processes.disposeAsync()
+    rmSync(this.#folder, { recursive: true })
+  }
+}
+
+async function expectFirstData(host: Host): Promise<void> {
+  expect(await host.resolve('db.nacos')).toEqual(['10.9.0.1'])
+  expect(await host.resolve('web.nacos')).toEqual(['10.9.0.2'])
+  expect(await host.request('GET', 'cs/configs?dataId=first&group=G')).toBe('kept')
+}
+
+/** Publishes configs on the hosts in turn until `isDone`, and returns the responses. */
+async function writeUntil(hosts: readonly Host[], isDone: () => boolean): Promise<Set<string>> {
+  const responses = new Set<string>()
+  for (let count = 0; !isDone(); count++) {
+    const path = `cs/configs?dataId=stream&group=G&content=${count}`
+    responses.add((await hosts[count % hosts.length]?.request('POST', path)) ?? '')
+    await sleep(100)
+  }
+  return responses
+}
+
+const ETCDS = [findEtcd()].filter((path) => path !== undefined)
+
+test.concurrent.each(ETCDS)(
+  `a server grows into a cluster that renews its certificates and outlives it: %s ${NO_ETCD}`,
+  async (etcd) => {
+    const network = `127.${randomInt(1, 255)}.${randomInt(1, 255)}`
+    await using a = new Host(`${network}.1`, etcd)
+    await using b = new Host(`${network}.2`, etcd)
+    await using c = new Host(`${network}.3`, etcd)
+    writeFileSync(a.pathOf('conf.d/dns.toml'), `[dns]\nforward = ["${network}.9"]\n`)
+    const standalone = await a.start()
+    const instance = 'ns/instance?port=80&metadata={"preserved.heart.beat.timeout":"600000",'
+    await a.request('POST', 'ns/instance?serviceName=db&ip=10.9.0.1&port=80&ephemeral=false')
+    await a.request(
+      'POST',
+      `${instance}"preserved.ip.delete.timeout":"600000"}&serviceName=web&ip=10.9.0.2`,
+    )
+    await a.do(`cluster init a=${network}.1`)
+    // Acknowledged after `init`, by the server that is still standalone.
+    expect(await a.request('POST', 'cs/configs?dataId=first&group=G&content=kept')).toBe('true')
+    await standalone.stop()
+    const first = await a.start()
+    await expectFirstData(a)
+    a.startEtcd()
+    await first.logged('data_copied_into_cluster')
+
+    const expired = await b.run(await a.invite('b --expires 1ms'))
+    expect(expired).toMatchObject({ code: 77, stderr: expect.stringContaining('has expired') })
+    const joinB = await a.invite('b')
+    expect(await b.do(joinB)).toContain(`dns.forward = ["${network}.9:53"]`)
+    expect((await c.run(joinB)).stderr).toContain('was used by another host')
+    b.startEtcd()
+    await b.do(joinB)
+    const second = await b.start()
+    await second.logged('etcd_member_promoted')
+    expect((await a.run('cluster token b')).stderr).toContain('b is already a member')
+    await c.do(await b.invite('c'))
+    c.startEtcd()
+    const third = await c.start()
+    await third.logged('etcd_member_promoted')
+    await eventually(() => expectFirstData(c))
+
+    const servers = [first, second, third]
+    const renewals = (): readonly number[] =>
+      servers.map(({ log }) => log.filter(({ event }) => event.endsWith('_renewed')).length)
+    const before = renewals()
+    const isDone = (): boolean => renewals().every((count, at) => count >= (before[at] ?? 0) + 3)
+    expect(await writeUntil([a, b, c], isDone)).toEqual(new Set(['true']))
+
+    // The first certificates have expired, so etcd must have loaded the renewed ones.
+    expect(await c.do('cluster remove a')).toContain('a has held the CA key')
+    expect(await first.ended()).toBe(0)
+    await expect(a.start()).rejects.toThrow('a was removed from its cluster')
+    await eventually(async () => {
+      expect(await b.do('cluster status')).not.toContain(`${network}.1`)
+      expect(await b.request('POST', 'cs/configs?dataId=last&group=G&content=1')).toBe('true')
+    })
+    await b.do('backup all.backup --with-settings')
+    const [, caKey = ''] = readFileSync(b.pathOf('data/cluster/ca.key'), 'utf8').split('\n')
+    const secret = joinB.slice(-43)
+    const logs = JSON.stringify(servers.map(({ log }) => log))
+    for (const text of [logs, readFileSync(b.pathOf('all.backup'), 'utf8')]) {
+      expect([text.includes(caKey), text.includes(secret)]).toEqual([false, false])
+    }
+    for (const event of ['token_created', 'join_admitted', 'join_refused', 'members_changed']) {
+      expect(logs).toContain(`"cluster_${event}"`)
+    }
+  },
+  600_000,
+)

@@ -1,0 +1,54 @@
+// Upgrades a cluster that 0.3.0 has made, and then replaces its first host: once after `share-ca`,
+// and once when that host was lost before the upgrade. Requires root and Debian's etcd-server.
+//
+// Usage: `adopt.ts INSTALL`, where INSTALL is the systemd/install.sh of 0.3.0.
+import assert from 'node:assert/strict'
+import { Machines } from './machines.ts'
+import { readBlocks, runBlock } from './page-blocks.ts'
+import { expectAnswer, HOSTS, logStep, NAMES, register } from './set-up.ts'
+
+using machines = new Machines()
+const [old, current] = [machines.install(process.argv[2]), machines.install()]
+const { script: form = '' } =
+  readBlocks('cluster-layouts.md').find(({ heading }) => heading.startsWith('Member files')) ?? {}
+
+function upgrade(name: string): void {
+  machines.do(name, `systemctl stop cairn; rm -rf /usr/lib/cairn; cp -r ${current}/usr/lib /usr`)
+  machines.do(name, 'systemctl start cairn; cairn health --wait 60')
+  logStep(`${name} is upgraded`)
+}
+
+for (const isLostBefore of [false, true]) {
+  for (const name of NAMES) machines.add(name, HOSTS[name], old)
+  runBlock(machines, form)
+  machines.do('a', 'cairn health --wait 60; cairn auth disable')
+  register(machines, 'a', 'before', '10.9.0.1')
+  if (isLostBefore) machines.destroy('a')
+  else {
+    upgrade('a')
+    const [, join = ''] = machines.do('a', 'cairn cluster token d').split('\n')
+    machines.add('d', '10.0.0.4', current)
+    assert.match(machines.run('d', join).stderr, /member b runs an older version/)
+    machines.destroy('d')
+  }
+  for (const name of ['b', 'c']) upgrade(name)
+  if (isLostBefore) {
+    assert.match(machines.run('b', 'cairn cluster token d').stderr, /cairn cluster replace-ca/)
+    runBlock(
+      machines,
+      `# on b\ncairn cluster remove a; cairn cluster replace-ca; scp new-ca.pem root@${HOSTS.c}:
+# on c\ncairn cluster replace-ca new-ca.pem\n# on b and c\ncairn cluster replace-ca --finish`,
+    )
+  } else {
+    machines.do('a', 'cairn cluster share-ca')
+    machines.destroy('a')
+    machines.do('b', 'cairn cluster remove a')
+  }
+  machines.add('a', HOSTS.a, current)
+  const join = `# on c\ncairn cluster token a\n# on a\ncairn cluster join ${HOSTS.c} --token TOKEN`
+  assert.match(runBlock(machines, join), /tolerates the loss of 1/)
+  register(machines, 'a', 'after', '10.9.0.2')
+  expectAnswer(machines, NAMES, 'after', '10.9.0.2')
+  expectAnswer(machines, NAMES, 'before', '10.9.0.1')
+  for (const name of NAMES) machines.destroy(name)
+}

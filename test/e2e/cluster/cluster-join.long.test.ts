@@ -3,11 +3,10 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { Resolver } from 'node:dns/promises'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
-import { findEtcd } from '../../../src/app/cli/cluster/find-etcd.ts'
-import { NO_ETCD } from '../../support/etcd-process.ts'
+import { hasEtcd, NO_ETCD } from '../../support/etcd-process.ts'
 import { freePort } from '../../support/free-port.ts'
 import {
   eventually,
@@ -24,11 +23,9 @@ class Host implements AsyncDisposable {
   readonly #folder = makeDirectory()
   readonly #processes = new AsyncDisposableStack()
   readonly #address: string
-  readonly #etcd: string
 
-  constructor(address: string, etcd: string) {
+  constructor(address: string) {
     this.#address = address
-    this.#etcd = etcd
     const settings = `[server]\ndata_dir = "${this.pathOf('data')}"\nlisten = "${address}"
       [http]\nport = ${PORTS.http}\n[grpc]\nport = "off"\n[peer]\nport = ${PORTS.peer}
       [cluster]\ncert_lifetime = "15s"\n`
@@ -41,8 +38,7 @@ class Host implements AsyncDisposable {
   }
 
   run(line: string): Promise<CairnRunResult> {
-    const env = { PATH: `${dirname(this.#etcd)}:${process.env['PATH']}` }
-    return runCairn([...line.split(' '), '-c', 'cairn.toml'], { folder: this.#folder, env })
+    return runCairn([...line.split(' '), '-c', 'cairn.toml'], { folder: this.#folder })
   }
 
   async do(line: string): Promise<string> {
@@ -57,7 +53,7 @@ class Host implements AsyncDisposable {
   }
 
   startEtcd(): void {
-    const etcd = spawn(this.#etcd, ['--config-file', this.pathOf('etcd.yaml')], { stdio: 'ignore' })
+    const etcd = spawn('etcd', ['--config-file', this.pathOf('etcd.yaml')], { stdio: 'ignore' })
     const exited = once(etcd, 'exit')
     this.#processes.defer(async () => void (etcd.kill('SIGKILL'), await exited))
   }
@@ -102,15 +98,14 @@ async function writeUntil(hosts: readonly Host[], isDone: () => boolean): Promis
   return responses
 }
 
-const ETCDS = [findEtcd()].filter((path) => path !== undefined)
-
-test.concurrent.each(ETCDS)(
-  `a server grows into a cluster that renews its certificates and outlives it: %s ${NO_ETCD}`,
-  async (etcd) => {
+// To test another release of etcd, put it first in PATH.
+test.skipIf(!hasEtcd)(
+  `a server grows into a cluster that renews its certificates and outlives it ${NO_ETCD}`,
+  async () => {
     const network = `127.${randomInt(1, 255)}.${randomInt(1, 255)}`
-    await using a = new Host(`${network}.1`, etcd)
-    await using b = new Host(`${network}.2`, etcd)
-    await using c = new Host(`${network}.3`, etcd)
+    await using a = new Host(`${network}.1`)
+    await using b = new Host(`${network}.2`)
+    await using c = new Host(`${network}.3`)
     writeFileSync(a.pathOf('conf.d/dns.toml'), `[dns]\nforward = ["${network}.9"]\n`)
     const standalone = await a.start()
     const instance = 'ns/instance?port=80&metadata={"preserved.heart.beat.timeout":"600000",'
@@ -170,5 +165,4 @@ test.concurrent.each(ETCDS)(
       expect(logs).toContain(`"cluster_${event}"`)
     }
   },
-  600_000,
 )

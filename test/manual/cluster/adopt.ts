@@ -4,13 +4,11 @@
 // Usage: `adopt.ts INSTALL`, where INSTALL is the systemd/install.sh of 0.3.0.
 import assert from 'node:assert/strict'
 import { Machines } from './machines.ts'
-import { readBlocks, runBlock } from './page-blocks.ts'
-import { expectAnswer, HOSTS, logStep, NAMES, register } from './set-up.ts'
+import { runBlock } from './page-blocks.ts'
+import { expectAnswer, formWithMemberFiles, HOSTS, logStep, NAMES, register } from './set-up.ts'
 
 using machines = new Machines()
 const [old, current] = [machines.install(process.argv[2]), machines.install()]
-const { script: form = '' } =
-  readBlocks('cluster-layouts.md').find(({ heading }) => heading.startsWith('Member files')) ?? {}
 
 function upgrade(name: string): void {
   machines.do(name, `systemctl stop cairn; rm -rf /usr/lib/cairn; cp -r ${current}/usr/lib /usr`)
@@ -20,8 +18,7 @@ function upgrade(name: string): void {
 
 for (const isLostBefore of [false, true]) {
   for (const name of NAMES) machines.add(name, HOSTS[name], old)
-  runBlock(machines, form)
-  machines.do('a', 'cairn health --wait 60; cairn auth disable')
+  formWithMemberFiles(machines)
   register(machines, 'a', 'before', '10.9.0.1')
   if (isLostBefore) machines.destroy('a')
   else {

@@ -62,6 +62,17 @@ machines.do('a', 'cairn register orders 10.9.0.7:80 --persistent')
 await eventually(() => assert.match(machines.do('c', 'cairn services'), /^orders /m))
 logStep('the hosts form a cluster')
 
+const CA = 'cat /var/lib/cairn/cluster/ca.crt'
+const oldCa = machines.do('c', CA)
+machines.operate(`${cairn} deploy ${all} --replace-ca --yes`)
+assert.ok(HOSTS.every(({ name }) => !machines.do(name, CA).includes(oldCa)))
+logStep('the CA is replaced')
+
+machines.do('a', 'cairn cluster remove a; rm -r /var/lib/cairn/* /etc/cairn /usr/lib/cairn*')
+machines.operate(`${cairn} deploy ${all} --cluster --yes`)
+assert.match(machines.do('a', 'cairn services'), /^orders /m)
+logStep('the first host is reinstalled and has joined again')
+
 const { stderr } = machines.attempt(`${versions.add('next')} deploy ${all} --yes & sleep 5
   ${cairn} deploy admin@10.0.0.3 --yes; wait`)
 assert.match(stderr, /admin@10\.0\.0\.3: another deployment is running: \S+ since \d\d:\d\d UTC/)

@@ -33,7 +33,7 @@ function addServer(name: keyof typeof HOSTS): void {
 
 for (let step = 1; ; step++) {
   addServer('a')
-  register(machines, 'a', 'before', '10.9.0.1', '127.0.0.1')
+  register(machines, 'a', 'before', '10.9.0.1')
   const wasKilled = interrupt('a', 'cairn cluster init', step)
   expectAnswer(machines, ['a'], 'before', '10.9.0.1')
   if (!wasKilled) break

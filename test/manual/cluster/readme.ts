@@ -35,10 +35,7 @@ function replace(...names: readonly Host[]): void {
 /** Checks that a write on the first host reaches all, and that they still have the first write. */
 function expectCluster(...names: typeof NAMES): void {
   const service = `write-${++writes}`
-  retry(
-    () => machines.do(names[0] ?? '', `cairn register ${service} 10.9.0.2:80 --persistent`),
-    60_000,
-  )
+  register(machines, names[0] ?? 'a', service, '10.9.0.2')
   expectAnswer(machines, names, service, '10.9.0.2')
   expectAnswer(machines, names, 'before', '10.9.0.1')
 }
@@ -74,7 +71,7 @@ function doorsOpenToD(): string {
 
 add(...NAMES)
 for (const name of NAMES) machines.do(name, 'systemctl enable --now cairn')
-register(machines, 'a', 'before', '10.9.0.1', '127.0.0.1')
+register(machines, 'a', 'before', '10.9.0.1')
 assert.match(follow('Form a cluster'), /tolerates no failure[^]*tolerates the loss of 1/)
 assert.match(follow('Connect clients'), /^10\.9\.0\.7$/m)
 expectCluster('c', 'a', 'b')
@@ -137,7 +134,7 @@ machines.destroy('w')
 replace('a', 'c')
 add('b')
 machines.do('a', 'systemctl enable --now cairn')
-register(machines, 'a', 'before', '10.9.0.1', '127.0.0.1')
+register(machines, 'a', 'before', '10.9.0.1')
 follow('Member files instead of tokens')
 expectCluster('b', 'a', 'c')
 

@@ -10,31 +10,26 @@ export function logStep(message: string): void {
   console.log(`${(performance.now() / 1_000).toFixed(1).padStart(6)} s  ${message}`)
 }
 
-/**
- * Starts three standalone servers and then runs the cluster setup from
- * `docs/operations/cluster.md`.
- */
+/** Forms a cluster of the machines a, b and c with member files, as the manual describes. */
+export function formWithMemberFiles(machines: Machines): void {
+  const block = readBlocks('cluster-layouts.md').find(({ heading }) => heading.includes('files'))
+  runBlock(machines, block?.script ?? 'false')
+}
+
+/** Starts three standalone servers, and makes them a cluster with member files. */
 export function setUp(machines: Machines, installed: string): void {
   for (const name of NAMES) {
     machines.add(name, HOSTS[name], installed)
     machines.do(name, 'systemctl enable --now cairn')
   }
   logStep('three fresh hosts, each with a standalone server')
-  register(machines, 'a', 'before', '10.9.0.1', '127.0.0.1')
-  runBlock(machines, readBlocks('cluster.md')[0]?.script ?? '')
+  register(machines, 'a', 'before', '10.9.0.1')
+  formWithMemberFiles(machines)
 }
 
 /** Registers a persistent instance, retrying until the server accepts it. */
-export function register(
-  machines: Machines,
-  name: Name,
-  service: string,
-  ip: string,
-  server: string = HOSTS[name],
-): void {
-  const instance = `serviceName=${service}&ip=${ip}&port=8080&ephemeral=false`
-  const url = `http://${server}:8848/nacos/v1/ns/instance?${instance}`
-  retry(() => machines.do(name, `curl -sf -X POST '${url}'`), 60_000)
+export function register(machines: Machines, name: Name, service: string, ip: string): void {
+  retry(() => machines.do(name, `cairn register ${service} ${ip}:8080 --persistent`), 60_000)
   logStep(`${service} is registered on ${name}`)
 }
 

@@ -249,7 +249,7 @@ export const PACKAGES: Readonly<Record<string, string | readonly string[]>> = {
   immutable: 'src/kernel/persistent-map.ts',
   mysql2: 'src/adapters/probes/',
   'node-cron': 'src/adapters/schedule/',
-  pg: 'src/adapters/probes/postgres.ts',
+  pg: ['src/adapters/probes/postgres.ts', 'src/adapters/probes/postgres-role.ts'],
   pino: 'src/adapters/telemetry/',
   preact: 'src/console/',
   'prom-client': 'src/adapters/telemetry/',

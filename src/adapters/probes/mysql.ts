@@ -28,11 +28,12 @@ const READ_ONLY_QUERY = "show global variables where variable_name='read_only'"
 const READ_ONLY: ProbeResult = { outcome: 'failed', error: 'read_only' }
 const UNSUPPORTED_LOGIN: ProbeResult = { outcome: 'failed', error: 'login_method', denial: 'login' }
 
-const PASSWORD_EXPIRED = 1820
+/** An expired password and an exhausted quota of queries show only after the login. */
+const LATE_DENIALS: ReadonlySet<number> = new Set([1820, 1226])
 /** The errors with which a running server refuses a login. `check-failures.ts` describes them. */
 const DENIALS: ReadonlyMap<number, ProbeResult['denial']> = new Map([
   ...[1040, 1135, 1203, 1226].map((number) => [number, 'connections'] as const),
-  ...[1044, 1045, 1129, 1130, 1251, 1698, PASSWORD_EXPIRED, 1862, 3118, 3159, 3955, 4150, 4151].map(
+  ...[1044, 1045, 1129, 1130, 1251, 1698, 1820, 1862, 3118, 3159, 3955, 4150, 4151].map(
     (number) => [number, 'login'] as const,
   ),
 ])
@@ -209,8 +210,8 @@ function errorNumberOf(error: unknown): number {
 function errorResult(error: unknown, isLoggedIn: boolean): ProbeResult {
   const number = errorNumberOf(error)
   if (number > 0) {
-    // A rejected query of the checker is no rejected login, but an expired password is.
-    const denial = isLoggedIn && number !== PASSWORD_EXPIRED ? undefined : DENIALS.get(number)
+    // A rejected query of the checker is no rejected login.
+    const denial = isLoggedIn && !LATE_DENIALS.has(number) ? undefined : DENIALS.get(number)
     return { outcome: 'failed', error: `mysql_${number}`, ...(denial && { denial }) }
   }
   if (!(error instanceof Error)) return { outcome: 'failed', error: 'protocol' }

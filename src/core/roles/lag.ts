@@ -56,7 +56,7 @@ export function advancePrimary(
   return { samples: hasMoved ? thin([...samples, sample], now) : samples, confirmedAt }
 }
 
-/** Returns a replica's state after a check. `primary` is undefined unless a primary is confirmed. */
+/** Returns a replica's state after a check. `primary` is the confirmed primary, if there is one. */
 export function judgeReplica(
   before: ReplicaState,
   reading: Reading,

@@ -1,8 +1,11 @@
+import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
+import { connect } from 'node:net'
 import { expect, test } from 'vitest'
 import type { Checker } from '../../../src/core/registry/checkers/checker.ts'
 import { HAS_MARIADB, MariaDb } from '../../support/databases/mariadb.ts'
 import { HAS_POSTGRES, Postgres } from '../../support/databases/postgres.ts'
+import { notice } from '../../support/databases/process.ts'
 import { HAS_REDIS, Redis } from '../../support/databases/redis.ts'
 import { eventually } from '../../support/eventually.ts'
 import { runCheck, summarize } from './fixture.ts'
@@ -10,10 +13,6 @@ import { runCheck, summarize } from './fixture.ts'
 const IS_PRIMARY = "SHOW GLOBAL VARIABLES WHERE variable_name='read_only'"
 const LOGIN = { user: 'check', password: 'a check' }
 const NO_LOGIN = { user: '', password: '' }
-
-function notice(isInstalled: boolean, name: string): string {
-  return isInstalled ? '' : `(skipped: no ${name})`
-}
 
 async function checkPostgres(port: number, options: Partial<Checker<'POSTGRES'>> = {}) {
   return summarize(await runCheck(port, { type: 'POSTGRES', ...LOGIN, database: '', ...options }))
@@ -71,6 +70,41 @@ test.skipIf(!HAS_POSTGRES)(
     expect(await checkPostgres(replica.port, { tls: true, verify: true })).toBe(
       'failed certificate_untrusted',
     )
+    await replica.run("create user plain password 'a check'")
+    expect(await checkPostgres(replica.port, { user: 'plain' })).toBe('passed primary')
+    expect(await checkPostgres(replica.port, { user: 'plain', tls: true })).toBe(
+      'failed postgres_28000 login',
+    )
+  },
+)
+
+test.skipIf(!HAS_POSTGRES)(
+  `PostgreSQL shows its history, limits and fences ${notice(HAS_POSTGRES, 'postgresql')}`,
+  async () => {
+    await using primary = await Postgres.start()
+    await using replica = await primary.startReplica()
+    const checker = { type: 'POSTGRES', ...LOGIN, database: '' } as const
+    const check = ({ port }: Postgres) => runCheck(port, checker, { reportsRole: true })
+    const evidenceOf = (server: Postgres) =>
+      eventually(async () => {
+        const { evidence = {} } = await check(server)
+        expect(evidence.position).toMatch(/^0\/[\dA-F]+$/)
+        expect(evidence.systemId).toMatch(/^\d+$/)
+        return `${evidence.systemId} ${evidence.timeline}`
+      })
+    const first = await evidenceOf(primary)
+    expect(await evidenceOf(replica)).toBe(first)
+    await replica.promote()
+    expect(await evidenceOf(replica)).toBe(first.replace(/ 1$/, ' 2'))
+
+    await primary.run('alter user "check" set default_transaction_read_only = on')
+    await primary.run('revoke all on function pg_control_system from public')
+    expect(summarize(await check(primary))).toBe('passed primary')
+    await primary.run('alter user "check" connection limit 0')
+    expect(summarize(await check(primary))).toBe('failed postgres_53300 connections')
+    await replica.run('alter system set default_transaction_read_only = on')
+    await replica.run('select pg_reload_conf()')
+    await eventually(async () => expect(summarize(await check(replica))).toBe('failed read_only'))
   },
 )
 
@@ -81,6 +115,21 @@ test.skipIf(!HAS_REDIS)(
     await using replica = await primary.startReplica()
     expect(await checkRedis(primary.port)).toBe('passed primary')
     expect(await checkRedis(replica.port)).toBe('passed replica')
+    await eventually(async () => {
+      const result = await runCheck(
+        primary.port,
+        { type: 'REDIS', ...NO_LOGIN },
+        { reportsRole: true },
+      )
+      expect(result.evidence?.systemId).toMatch(/^[\da-f]{40}$/)
+    })
+    await replica.run('CONFIG', 'SET', 'maxclients', '1')
+    for (const options of [{}, { password: 'any' }]) {
+      // The connection to the primary is the one client.
+      expect(await checkRedis(replica.port, options)).toBe(
+        'failed too_many_connections connections',
+      )
+    }
     const login = { user: 'check', password: 'ü "a"\r\nSHUTDOWN' }
     await primary.run('ACL', 'SETUSER', 'check', 'on', `>${login.password}`, '+ping')
     expect(await checkRedis(primary.port, login, false)).toBe('passed')
@@ -126,6 +175,22 @@ test.skipIf(!HAS_MARIADB)(
     await expectNoAbortedConnections(database)
     const wrong = { ...LOGIN, password: 'wrong' }
     expect(await checkMysql(port, 'select 1', false, wrong)).toBe('failed mysql_1045 login')
+    await primary.run(`install soname 'auth_ed25519';
+      create user curve identified via ed25519 using password('a check');
+      create user limited identified by 'a check' with max_user_connections -1`)
+    expect(await checkMysql(primary.port, 'select 1', true, { ...LOGIN, user: 'curve' })).toBe(
+      'failed login_method login',
+    )
+    expect(await checkMysql(primary.port, 'select 1', true, { ...LOGIN, user: 'limited' })).toBe(
+      'failed mysql_1226 connections',
+    )
+    await primary.run('set global max_connections = 10')
+    // Connections that never log in fill the server, which then sends an error as its greeting.
+    const idle = Array.from({ length: 12 }, () => connect(primary.port, primary.host))
+    await Promise.all(idle.map((socket) => once(socket, 'data')))
+    expect(await checkMysql(primary.port, 'select 1')).toBe('failed mysql_1040 connections')
+    for (const socket of idle) socket.destroy()
+    expect(await checkMysql(port, 'use mysql')).toBe('failed mysql_1044')
     // An oversized result is not read completely.
     expect(await checkMysql(port, "select repeat('x', 5000000)")).toBe('failed too_long')
     await database.stop()

@@ -1,16 +1,21 @@
 import { execFile } from 'node:child_process'
 import { randomInt } from 'node:crypto'
-import { chmodSync, mkdtempSync, rmSync } from 'node:fs'
+import { chmodSync, existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { createConnection } from 'mysql2/promise'
 import { makeCertificate } from '../certificate.ts'
+import { eventually } from '../eventually.ts'
 import { freePort } from '../free-port.ts'
 import { hasProgram, ServerProcess, type ListenAddress } from './process.ts'
 
 /** Whether the Debian package mariadb-server is installed. */
 export const HAS_MARIADB: boolean = hasProgram('mariadbd') && hasProgram('mariadb-install-db')
+
+const GALERA = '/usr/lib/galera/libgalera_smm.so'
+
+export const HAS_GALERA: boolean = HAS_MARIADB && existsSync(GALERA)
 
 /** Every server creates these accounts itself, so they are not written to the binary log. */
 const ACCOUNTS = `set sql_log_bin = 0;
@@ -25,6 +30,7 @@ export class MariaDb implements AsyncDisposable {
   readonly #dir = mkdtempSync(join(tmpdir(), 'cairn-mariadb-'))
   readonly #serverId = randomInt(1, 2 ** 31)
   readonly #process = new ServerProcess()
+  #user = 'root'
 
   private constructor(host: string, port: number) {
     this.host = host
@@ -75,13 +81,42 @@ export class MariaDb implements AsyncDisposable {
     const replication = [`--server-id=${this.#serverId}`, '--log-bin=bin', '--log-slave-updates']
     const small = ['--skip-name-resolve', '--innodb-buffer-pool-size=8M']
     const argv = ['mariadbd', ...this.#baseFlags(), ...listen, ...replication, ...small, ...flags]
-    await this.#process.start(argv, /ready for connections/)
+    await this.#process.start(argv, /ready for connections/, {
+      env: { ...process.env, TMPDIR: this.#dir },
+    })
   }
 
   /** Starts the server with a newly generated certificate and requires TLS from all clients. */
   async startWithTls(): Promise<void> {
     const { cert, key } = makeCertificate(this.#dir)
     await this.start(`--ssl-cert=${cert}`, `--ssl-key=${key}`, '--require-secure-transport=ON')
+  }
+
+  /**
+   * Restarts the server as a Galera node that joins `seed`, or founds a cluster if `seed` is empty.
+   * Returns the node's own address as a seed.
+   */
+  async restartInGalera(seed: string, options: string): Promise<string> {
+    await this.stop()
+    // If root runs rsync, which copies the seed's data, it writes as the user `nobody`.
+    if (process.getuid?.() === 0) {
+      this.#user = 'nobody'
+      await promisify(execFile)('chown', ['-R', this.#user, this.#dir])
+    }
+    const freeAddress = async (): Promise<string> => `${this.host}:${await freePort()}`
+    const address = await freeAddress()
+    const listen = `gmcast.listen_addr=tcp://${address};ist.recv_addr=${await freeAddress()}`
+    await this.start(
+      '--wsrep-on=ON',
+      '--binlog-format=ROW',
+      `--wsrep-sst-receive-address=${await freeAddress()}`,
+      `--wsrep-provider=${GALERA}`,
+      `--wsrep-cluster-address=gcomm://${seed}`,
+      `--wsrep-node-address=${address}`,
+      `--wsrep-provider-options=${listen};gcache.size=4M;${options}`,
+    )
+    await eventually(() => this.run('select 1 from mysql.user'))
+    return address
   }
 
   /** Runs SQL statements as root and returns the rows. */
@@ -116,6 +151,6 @@ export class MariaDb implements AsyncDisposable {
     const data = `--datadir=${join(this.#dir, 'data')}`
     // A starting server deletes all temporary tables in its `tmpdir`, so none may share it.
     const temporary = `--tmpdir=${this.#dir}`
-    return ['--no-defaults', data, temporary, '--user=root', '--innodb-log-file-size=8M']
+    return ['--no-defaults', data, temporary, `--user=${this.#user}`, '--innodb-log-file-size=8M']
   }
 }

@@ -8,21 +8,27 @@ import { makeCertificate } from '../certificate.ts'
 import { freePort } from '../free-port.ts'
 import { ServerProcess, type ListenAddress } from './process.ts'
 
-const BIN = globSync('/usr/lib/postgresql/*/bin').toSorted().at(-1)
+export const POSTGRES_BIN: string | undefined = globSync('/usr/lib/postgresql/*/bin')
+  .toSorted()
+  .at(-1)
 
 /** Whether the Debian package postgresql is installed. */
-export const HAS_POSTGRES: boolean = BIN !== undefined
+export const HAS_POSTGRES: boolean = POSTGRES_BIN !== undefined
 
-/** The user `cleartext` is asked for a cleartext password, and all others for SCRAM. */
+/**
+ * The user `cleartext` is asked for a cleartext password, and all others for SCRAM. The user
+ * `plain` may not use TLS.
+ */
 const HBA = `local all all trust
 local replication all trust
 host replication postgres 127.0.0.0/8 trust
+hostssl all plain 127.0.0.0/8 reject
 host all cleartext 127.0.0.0/8 password
 host all all 127.0.0.0/8 scram-sha-256
 `
 
 /** Returns the account to run as, because PostgreSQL does not run as root. */
-function account(): { readonly uid: number; readonly gid: number } | undefined {
+export function unprivilegedAccount(): { readonly uid: number; readonly gid: number } | undefined {
   if (process.getuid?.() !== 0) return undefined
   return { uid: idOfNobody('-u'), gid: idOfNobody('-g') }
 }
@@ -37,7 +43,7 @@ export class Postgres implements AsyncDisposable {
   readonly port: number
   readonly #dir = mkdtempSync(join(tmpdir(), 'cairn-postgres-'))
   readonly #data = join(this.#dir, 'data')
-  readonly #account = account()
+  readonly #account = unprivilegedAccount()
   readonly #process = new ServerProcess()
 
   private constructor(host: string, port: number) {
@@ -80,7 +86,7 @@ export class Postgres implements AsyncDisposable {
   async start(...settings: readonly string[]): Promise<void> {
     const flags = ['fsync=off', 'shared_buffers=8MB', ...settings].flatMap((flag) => ['-c', flag])
     const listen = ['-h', this.host, '-p', `${this.port}`, '-k', this.#dir]
-    const argv = [`${BIN}/postgres`, '-D', this.#data, ...listen, ...flags]
+    const argv = [`${POSTGRES_BIN}/postgres`, '-D', this.#data, ...listen, ...flags]
     await this.#process.start(argv, /ready to accept/, { ...this.#account, cwd: this.#dir })
   }
 
@@ -126,7 +132,10 @@ export class Postgres implements AsyncDisposable {
   }
 
   async #exec(program: string, ...args: readonly string[]): Promise<void> {
-    await promisify(execFile)(`${BIN}/${program}`, args, { ...this.#account, cwd: this.#dir })
+    await promisify(execFile)(`${POSTGRES_BIN}/${program}`, args, {
+      ...this.#account,
+      cwd: this.#dir,
+    })
   }
 
   #chown(path: string): void {

@@ -14,6 +14,11 @@ export function hasProgram(name: string): boolean {
   return spawnSync('sh', ['-c', 'command -v "$0"', name]).status === 0
 }
 
+/** Returns the end of a test's name, which tells why the test is skipped. */
+export function notice(isInstalled: boolean, name: string): string {
+  return isInstalled ? '' : `(skipped: no ${name})`
+}
+
 /** A server that logs to its standard output or error. It can be stopped and started again. */
 export class ServerProcess {
   /** The most recent output. */

@@ -1,0 +1,110 @@
+import { execFile } from 'node:child_process'
+import { randomInt } from 'node:crypto'
+import { existsSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir, userInfo } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import { createConnection, type Connection } from 'mysql2/promise'
+import { freePort } from '../free-port.ts'
+import { ServerProcess } from './process.ts'
+
+/** Debian has no MySQL, so `.ci/run` installs the conda-forge package mysql-server. */
+const PREFIX =
+  process.env['TEST_MYSQL_DIR'] ?? fileURLToPath(new URL('../../../.cache/mysql', import.meta.url))
+const PROGRAM = join(PREFIX, 'bin/mysqld')
+
+export const HAS_MYSQL: boolean = existsSync(PROGRAM)
+
+/** Every server creates these accounts itself, so they are not written to the binary log. */
+const ACCOUNTS = `set sql_log_bin = 0;
+create user 'check' identified by 'a check', granted identified by 'a check';
+create user copy identified by 'a';
+grant select on performance_schema.replication_group_members to granted;
+grant select on performance_schema.replication_connection_status to granted;
+grant replication slave on *.* to copy;
+set sql_log_bin = 1`
+
+/**
+ * A real MySQL server without TLS that can join a Group Replication group. The user `check` has no
+ * grants, and `granted` has those of the manual. Both have the password `a check`.
+ */
+export class MysqlGroupNode implements AsyncDisposable {
+  readonly host: string
+  readonly port: number
+  readonly #groupAddress: string
+  readonly #dir = mkdtempSync(join(tmpdir(), 'cairn-mysql-'))
+  readonly #process = new ServerProcess()
+
+  private constructor(host: string, port: number, groupPort: number) {
+    this.host = host
+    this.port = port
+    this.#groupAddress = `127.0.0.1:${groupPort}`
+  }
+
+  static async start(host: string): Promise<MysqlGroupNode> {
+    const node = new MysqlGroupNode(host, await freePort(), await freePort())
+    const base = ['--no-defaults', `--datadir=${node.#dir}/data`, `--user=${userInfo().username}`]
+    base.push('--innodb-buffer-pool-size=16M', '--innodb-redo-log-capacity=8M', '--tls-version=')
+    await promisify(execFile)(PROGRAM, [...base, '--initialize-insecure'])
+    const flags = [
+      `--socket=${node.#dir}/socket`,
+      `--port=${node.port}`,
+      `--bind-address=${host}`,
+      `--report-host=${host}`,
+      `--server-id=${randomInt(1, 2 ** 31)}`,
+      '--mysqlx=OFF',
+      '--skip-name-resolve',
+      '--gtid-mode=ON',
+      '--enforce-gtid-consistency',
+      '--plugin-load-add=group_replication.so',
+      '--group-replication-group-name=11111111-1111-1111-1111-111111111111',
+      `--group-replication-local-address=${node.#groupAddress}`,
+      '--group-replication-start-on-boot=OFF',
+      '--group-replication-ssl-mode=DISABLED',
+      '--group-replication-recovery-use-ssl=OFF',
+      '--group-replication-recovery-get-public-key=ON',
+    ]
+    await node.#process.start([PROGRAM, ...base, ...flags], /ready for connections/)
+    await node.run(ACCOUNTS)
+    return node
+  }
+
+  /** Joins the group of `seed`, or founds a group if `seed` is this node. */
+  async join(seed: MysqlGroupNode): Promise<void> {
+    await this.run(`set global group_replication_group_seeds = '${seed.#groupAddress}';
+      set global group_replication_bootstrap_group = ${seed === this};
+      start group_replication user = 'copy', password = 'a'`)
+  }
+
+  /** Runs SQL statements as root. */
+  async run(sql: string): Promise<void> {
+    const connection = await this.#connect()
+    try {
+      await connection.query(sql)
+    } finally {
+      await connection.end()
+    }
+  }
+
+  /** Keeps the server from applying transactions until it is killed. */
+  async blockWrites(): Promise<void> {
+    const connection = await this.#connect()
+    connection.on('error', () => {})
+    await connection.query('flush tables with read lock')
+  }
+
+  kill(): Promise<void> {
+    return this.#process.stop('SIGKILL')
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.kill()
+    rmSync(this.#dir, { recursive: true, force: true })
+  }
+
+  #connect(): Promise<Connection> {
+    const socketPath = `${this.#dir}/socket`
+    return createConnection({ socketPath, user: 'root', multipleStatements: true })
+  }
+}

@@ -2,7 +2,6 @@ import { formatAddress } from '../../kernel/address.ts'
 import { CairnError, invalid } from '../../kernel/errors.ts'
 import { findRejectedMetadata } from '../routing/metadata-errors.ts'
 import { validateMetadata, type MetadataLimits } from '../nacos/parse-metadata.ts'
-import { hasRoleCheck } from '../registry/clusters.ts'
 import { DEFAULT_CLUSTER, instanceKey, type InstanceKey } from '../registry/ids.ts'
 import {
   DRAIN_KEY,
@@ -27,6 +26,7 @@ import {
   ROUTE_POLICY_KEY,
   setPolicy,
 } from './policy.ts'
+import { checkNotes } from './check-notes.ts'
 
 /** Maximum stored size of a service's owners in characters, because they share one record. */
 const OWNERS_LENGTH_MAX = 200_000
@@ -130,11 +130,7 @@ class Planner {
     const removals = this.#pruneInstances()
     const pruned = prunable ? declared : this.#prunePolicy(declared, removals.length)
     if (declared.metadata !== before.metadata) validateMetadata(pruned.metadata, limits)
-    if (definition !== undefined && usesRoles(pruned) && !hasRoleCheck(pruned)) {
-      this.#notes.push(
-        'routing by role returns nothing without a postgres, mysql, redis or patroni check',
-      )
-    }
+    if (definition !== undefined) this.#notes.push(...checkNotes(pruned))
     if (this.#differences.length === 0 && pruned !== before) {
       const action = definition === undefined ? 'remove' : 'change'
       this.#differences.push({ action, kind: 'owner', name: owner ?? '' })

@@ -4,6 +4,7 @@ import type {
   CheckUpdateResponse,
   ServiceChecksResponse,
 } from '../../../api/services.ts'
+import { passwordWarning } from '../../../core/registry/checkers/check-warnings.ts'
 import { describeFailure } from '../../../core/registry/check-failures.ts'
 import {
   asObject,
@@ -49,7 +50,7 @@ export async function showChecks(
  */
 export async function updateCheck(
   args: ServiceArgs,
-  url: string,
+  { url, writeStderr }: Pick<ClientCommandContext, 'url' | 'writeStderr'>,
   check: JsonObject | undefined,
 ): Promise<string | undefined> {
   const clusterName = args.flags.get('cluster') ?? ''
@@ -62,6 +63,7 @@ export async function updateCheck(
   const response = asObject<CheckUpdateResponse>(
     await callCairnApi(url, check === undefined ? 'DELETE' : 'PUT', 'service/check', form),
   )
+  for (const warning of warningsOf([response])) writeStderr(`${warning}\n`)
   if (response.changed !== true) return undefined
   const subject = `the check of ${clusterName === '' ? args.name : `cluster ${clusterName}`}`
   const previous = before === undefined ? '' : ` (was ${before})`
@@ -95,6 +97,13 @@ export function checkSettingsOf(response: RawChecks): readonly (readonly [string
   return response.check === null ? clusters : [['check', describeCheck(response)], ...clusters]
 }
 
+function warningsOf(settings: readonly JsonObject[]): readonly string[] {
+  const warnings = settings.flatMap(({ check, hasPassword }) => {
+    return passwordWarning(asObject(check), hasPassword === true) ?? []
+  })
+  return [...new Set(warnings)].map((warning) => `warning: ${warning}`)
+}
+
 function describeCheck({ check, hasPassword }: JsonObject): string {
   return formatCheck(asObject(check)) + (hasPassword === true ? ',password=(set)' : '')
 }
@@ -106,6 +115,7 @@ function summaryLines(response: RawChecks, shown: number): readonly string[] {
     `service ${asString(service)} in ${asString(namespace)}`,
     check === null && 'check: tcp (default)',
     ...checkSettingsOf(response).map(([name, text]) => `${name}: ${text}`),
+    ...warningsOf([response, ...asObjects(response.clusters)]),
     typeof owner === 'string' && `checked by member ${owner}`,
     isCurrent === false && 'that member did not respond, so results are missing or old',
     typeof recordedPrimary === 'string' && `recorded primary: ${recordedPrimary}`,

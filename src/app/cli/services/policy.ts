@@ -34,7 +34,7 @@ export async function runPolicy(args: ServiceArgs, context: ClientCommandContext
   }
   const metadata = await fetchOrCreate(args, url, report)
   // The check goes first, because a role route returns nothing until checks report roles.
-  const checkChange = spec === undefined ? undefined : await updateCheck(args, url, check)
+  const checkChange = spec === undefined ? undefined : await updateCheck(args, context, check)
   if (checkChange !== undefined) report(checkChange)
   for (const change of await updateMetadata(args, url, metadata)) report(change)
   if (args.output !== 'table')

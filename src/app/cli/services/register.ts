@@ -47,7 +47,7 @@ export async function runRegister(
   const pairs = parseMetadataFlag(metadata)
   await rejectShadowing(args, context.url)
   // The check goes first, or the default TCP check would end the pending state.
-  const change = check && (await updateCheck(args, context.url, readCheckSpec(check)))
+  const change = check && (await updateCheck(args, context, readCheckSpec(check)))
   if (change && args.output === 'table') context.write(`${sanitizeForTerminal(change)}\n`)
   const report = (outcome: string): Promise<void> =>
     printResult(args, context, outcome, change !== undefined)

@@ -18,6 +18,7 @@ import { checkTexts } from './check-texts.ts'
 import { CheckboxField, SelectField } from './form-fields.tsx'
 import { formatInstanceEndpoint, type ServiceTabProps } from './instance-params.ts'
 import { OwnerWarning, policyOwners } from './owners.tsx'
+import { PasswordWarning } from './password-warning.tsx'
 import { metadataTexts } from './texts.tsx'
 
 export const CHECK_API = 'cairn/v1/service/check'
@@ -91,6 +92,7 @@ export function CheckDialog({ serviceId, service, refetch, stored, taken, onClos
       {stored.hasPassword && !keepsPassword && (
         <p class="note warn">{isTyped ? texts.replacesPassword : texts.losesPassword}</p>
       )}
+      <PasswordWarning check={check} hasPassword={isTyped || keepsPassword} />
       {form.type !== 'none' && <CheckTest {...{ params, check }} needsRole={service.usesRoles} />}
     </FormDialog>
   )

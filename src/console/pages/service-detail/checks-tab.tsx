@@ -21,6 +21,7 @@ import { InstanceTags, Property } from './instance-details.tsx'
 import { affectsService, formatInstanceEndpoint, type ServiceTabProps } from './instance-params.ts'
 import { OwnerMark, withOwnerWarning } from './owners.tsx'
 import { RoleSetupNote } from './routing-notes.tsx'
+import { PasswordWarning } from './password-warning.tsx'
 import { serviceTexts, tabTexts } from './texts.tsx'
 
 /** The maximum number of instances whose results are listed. Unhealthy instances come first. */
@@ -113,6 +114,7 @@ function CheckPanel({ serviceId, service, refetch, stored, onEdit }: PanelProps)
           )
         })}
       </dl>
+      <PasswordWarning check={check} hasPassword={stored.hasPassword} />
       {cluster === undefined && (
         <div class="foot">
           <span>{texts.appliesTo}</span>

@@ -84,6 +84,19 @@ test('a role route without a database check is applied with a note', async () =>
   ])
 })
 
+test('a check that does less than its options suggest is applied with a note', async () => {
+  await using http = new Fixture()
+  const check = { ...POSTGRES, server_name: 'db.test' }
+  expect(await http.apply({ check })).toEqual([
+    'add check',
+    expect.stringContaining('verifies no certificate'),
+  ])
+  expect(await http.apply({ check: { ...check, verify: true, max_lag: '5s' } })).toEqual([
+    'change check',
+    'max_lag has no effect unless the service routes by role',
+  ])
+})
+
 test('a password is compared by the server, and an omitted password is kept', async () => {
   await using http = new Fixture()
   await http.apply(DB)

@@ -1,6 +1,9 @@
 import { once } from 'node:events'
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { text as readBody } from 'node:stream/consumers'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { fetchWithKey } from '../../../../src/app/remote/api-client.ts'
@@ -477,6 +480,17 @@ test.each([
   ['policy web ttl=1s', { cluster: 'a' }, '--cluster applies only to check='],
 ] as const)('%s %j is a usage error: %s', async (line, flags, text) => {
   expect(await cairn(line, flags)).toContain(text)
+})
+
+test('a password that only server_name seems to protect causes a warning', async () => {
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'cairn-check-'))
+  const file = join(directory.path, 'password')
+  writeFileSync(file, 'secret')
+  const check = `check=redis,password_file=${file},server_name=db.test`
+  const warning = 'warning: the check verifies no certificate'
+  expect(await cairn(`policy db ${check}`)).toContain(`note: ${warning}`)
+  expect(await cairn('checks db')).toContain(warning)
+  expect(await cairn(`policy db ${check},verify=true`)).not.toContain('warning')
 })
 
 test("an extra name cannot be used to register or to change its service's policy", async () => {

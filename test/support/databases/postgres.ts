@@ -16,13 +16,14 @@ export const POSTGRES_BIN: string | undefined = globSync('/usr/lib/postgresql/*/
 export const HAS_POSTGRES: boolean = POSTGRES_BIN !== undefined
 
 /**
- * The user `cleartext` is asked for a cleartext password, and all others for SCRAM. The user
- * `plain` may not use TLS.
+ * The user `cleartext` is asked for a cleartext password, `hashed` for MD5, and all others for
+ * SCRAM. The user `plain` may not use TLS.
  */
 const HBA = `local all all trust
 local replication all trust
 host replication postgres 127.0.0.0/8 trust
 hostssl all plain 127.0.0.0/8 reject
+host all hashed 127.0.0.0/8 md5
 host all cleartext 127.0.0.0/8 password
 host all all 127.0.0.0/8 scram-sha-256
 `

@@ -70,7 +70,8 @@ test.each([1, 2, 7, 100])(
     const added: CheckPath[] = []
     const started: CheckPath[] = []
     for (let step = 0; step < 5_000; step++) {
-      for (let i = 0; i < 3 && step < 500; i++) {
+      const arrivals = step < 500 ? 3 : 0
+      for (let i = 0; i < arrivals; i++) {
         const lane = { reportsRole: below(2) === 0, isHanging: below(2) === 0 }
         const at = path(`n${below(3)}`, `s${below(5)}`, lane)
         added.push(at)

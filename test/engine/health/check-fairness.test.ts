@@ -113,19 +113,20 @@ test('every hanging instance still gets its turn', async () => {
   expect(new Set(built.prober.checked.map(({ what }) => what)).size).toBe(length)
 })
 
-describe('late checks', () => {
-  function observe({ member, telemetry }: EngineFixture) {
-    const { lateness } = member.probes
-    const logged = vi.spyOn(telemetry, 'event').mock.calls
-    const changes: boolean[] = []
-    lateness.onChange((service) => changes.push(lateness.isLate(service)))
-    return () => ({
-      changes,
-      counts: Object.fromEntries(member.probes.read().lateServices),
-      log: logged.map(([, name]) => name).filter((name) => name.startsWith('checks_late')),
-    })
-  }
+/** Returns a function that reads everything that the member has reported about late checks. */
+function observe({ member, telemetry }: EngineFixture) {
+  const { lateness } = member.probes
+  const logged = vi.spyOn(telemetry, 'event').mock.calls
+  const changes: boolean[] = []
+  lateness.onChange((service) => changes.push(lateness.isLate(service)))
+  return () => ({
+    changes,
+    counts: Object.fromEntries(member.probes.read().lateServices),
+    log: logged.map(([, name]) => name).filter((name) => name.startsWith('checks_late')),
+  })
+}
 
+describe('late checks', () => {
   test.each(['recover', 'are deregistered'])('are reported until the instances %s', async (end) => {
     const built = build({ checks: LIMITS })
     const read = observe(built)

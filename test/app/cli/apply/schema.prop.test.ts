@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Ajv } from 'ajv'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { stringify } from 'smol-toml'
 import { afterAll, expect, test } from 'vitest'
 import { FILE_KEYS, readServiceFiles } from '../../../../src/app/cli/apply/read-files.ts'
@@ -71,12 +71,10 @@ const PLACES = new Map<string, Place>([
 
 const BOUNDS = [0, 1, 10, 30, 60, 64, 100, 599, 1_000, 3_600, 10_000, 30_000, 65_535, 3_600_000]
 const NEAR_BOUNDS = [...new Set(BOUNDS.flatMap((bound) => [bound - 1, bound, bound + 1]))]
-const WORDS = [
-  ...'auto all ALL off prefer near true No ON y maybe 2xx 6xx 07 soon tcp TCP Redis smtp'.split(
-    ' ',
-  ),
-  ...['', '*', 'a=b', 'a=b;c=d', '/up', 'secret', 'word', 'a.b', ':80', '[::1]:80', PEM],
-]
+const KEYWORDS =
+  'auto all ALL off prefer near true No ON y maybe 2xx 6xx 07 soon tcp TCP Redis smtp'
+const TEXTS = ['', '*', 'a=b', 'a=b;c=d', '/up', 'secret', 'word', 'a.b', ':80', '[::1]:80', PEM]
+const WORDS = [...KEYWORDS.split(' '), ...TEXTS]
 const UNITS = ['ms', 's', ' sec', 'S', 'm', ' Minutes', 'h', 'd', 'w']
 
 const integer = fc.oneof(fc.constantFrom(...NEAR_BOUNDS), fc.integer({ min: -5, max: 70_000 }))
@@ -118,11 +116,8 @@ test('the schema is shipped, accepts the example of the manual, and the manual h
     expect(MANUAL).toContain(`| \`${name}\` |`)
 })
 
-const SAMPLES: readonly unknown[] = [
-  ...WORDS,
-  ...NEAR_BOUNDS,
-  ...[true, 0.5, '5s', 'a:1', [], ['a=b'], [200], {}, { a: 'b' }, { 'a=b': 5 }, { type: 'tcp' }],
-]
+const NESTED = [[], ['a=b'], [200], {}, { a: 'b' }, { 'a=b': 5 }, { type: 'tcp' }]
+const SAMPLES: readonly unknown[] = [...WORDS, ...NEAR_BOUNDS, true, 0.5, '5s', 'a:1', ...NESTED]
 
 function kindOf(sample: unknown): string {
   return Array.isArray(sample) ? 'array' : typeof sample

@@ -42,9 +42,9 @@ export async function runWhy(
     const rows = formatRows(rowsOf(explanation, address, isTable), args.output, INSTANCE_HEADINGS)
     const details = [
       ...(address === undefined ? [] : [addressLine(address)]),
-      ...statusLines(explanation),
       ...routeLines(explanation.rcode === 'SERVFAIL' ? undefined : explanation.route),
       ...invalidMetadataLines(explanation.invalidMetadata),
+      ...statusLines(explanation),
     ]
     const lines = [headline(explanation), ...(isTable ? details : [])]
     write(`${lines.join('\n')}\n${rows}`)

@@ -72,7 +72,7 @@ describe('an injected violation is reported:', () => {
 
   const plant = (files: Readonly<Record<string, string>>): string => {
     planted = mkdtempSync(join(tmpdir(), 'cairn-architecture-'))
-    for (const folder of ['src', 'test', 'bench', 'scripts']) mkdirSync(join(planted, folder))
+    for (const folder of ['src', 'test', 'bench', 'docs']) mkdirSync(join(planted, folder))
     for (const [path, text] of Object.entries(files)) {
       mkdirSync(join(planted, dirname(path)), { recursive: true })
       writeFileSync(join(planted, path), text)

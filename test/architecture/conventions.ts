@@ -2,7 +2,7 @@ import { basename } from 'node:path'
 import { GENERIC_NAMES, PURE, REAL_TIME, IMPURE_GLOBALS } from './layers.ts'
 import { lineOf, readSources, type SourceFile } from './tree.ts'
 
-const SOURCE_DIRS = ['src', 'test', 'bench', 'scripts']
+const SOURCE_DIRS = ['src', 'test', 'bench', 'docs']
 const LINE_CHARS_MAX = 100
 
 /** Checks that `kernel`, `core` and `engine` use no globals for time, randomness or I/O. */

@@ -4,7 +4,7 @@ import { listFiles } from './tree.ts'
 
 /** Directories whose Markdown files are written for operators, except `docs/internals`. */
 const MANUAL_DIRS = ['docs', 'systemd', 'zones', 'grafana']
-const DEVELOPER_DIRS = ['src', 'test', 'bench', 'scripts', '.github', '.ci']
+const DEVELOPER_DIRS = ['src', 'test', 'bench', '.github', '.ci']
 /** Directories whose other files name pages in help texts, comments and alert annotations. */
 const REFERRING_DIRS = ['src', 'systemd', 'zones', 'grafana', '.ci']
 /** The Node client's README is user documentation, although it is stored in `src`. */

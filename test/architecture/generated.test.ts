@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { GENERATED_FILES, PAGES_WITH_TABLES, ROOT } from '../../scripts/generate.ts'
-import { MISSING_CELL } from '../../scripts/reference-tables.ts'
+import { GENERATED_FILES, PAGES_WITH_TABLES, ROOT } from '../../docs/generate/generate.ts'
+import { MISSING_CELL } from '../../docs/generate/reference-tables.ts'
 
 test.each(GENERATED_FILES)('$path is up to date', async ({ path, render }) => {
   const isCurrent = readFileSync(new URL(path, ROOT), 'utf8') === (await render())

@@ -21,7 +21,7 @@ interface ValueType<Value> {
   /** Describes the valid texts. Completes "expected …". */
   readonly expected: string
   readonly example: string
-  /** The JSON Schema of the value in a service file. See `scripts/service-file-schema.ts`. */
+  /** The JSON Schema of the value in a service file. See `docs/generate`. */
   readonly schema: JsonObject
   /** Returns undefined if the text is invalid. Absent if only `routingOf` parses the text. */
   readonly parse?: (text: string) => Value | undefined

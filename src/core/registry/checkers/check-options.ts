@@ -9,7 +9,7 @@ import { MAX_LAG_MAX_MS, type CheckerField } from './checker.ts'
 interface OptionType {
   /** Describes the valid values. Completes "must be …". */
   readonly expects: string
-  /** The JSON Schema of the value in a service file. See `scripts/service-file-schema.ts`. */
+  /** The JSON Schema of the value in a service file. See `docs/generate`. */
   readonly schema: JsonObject
   /** Returns the value to store, or undefined if the input is invalid. */
   readonly parse: (value: unknown) => unknown

@@ -1,18 +1,18 @@
-import { FILE_OPTIONS } from '../src/app/cli/services/check-spec.ts'
+import { FILE_OPTIONS } from '../../src/app/cli/services/check-spec.ts'
 import {
   DEFINITION_CLUSTERS_MAX,
   DEFINITION_INSTANCES_MAX,
-} from '../src/core/definitions/definition.ts'
-import { CHECK_OPTIONS, STATUSES_MAX } from '../src/core/registry/checkers/check-options.ts'
+} from '../../src/core/definitions/definition.ts'
+import { CHECK_OPTIONS, STATUSES_MAX } from '../../src/core/registry/checkers/check-options.ts'
 import {
   CHECK_TYPES,
   isCheckerType,
   optionsOf,
   type CheckerType,
-} from '../src/core/registry/checkers/check-types.ts'
-import { POLICY_KEYS } from '../src/core/registry/policy-keys.ts'
-import { ROUTING_LIMITS } from '../src/core/registry/routing.ts'
-import type { JsonObject } from '../src/kernel/json.ts'
+} from '../../src/core/registry/checkers/check-types.ts'
+import { POLICY_KEYS } from '../../src/core/registry/policy-keys.ts'
+import { ROUTING_LIMITS } from '../../src/core/registry/routing.ts'
+import type { JsonObject } from '../../src/kernel/json.ts'
 import { anyCase, durationKeywords, integerUpTo } from './number-patterns.ts'
 
 // The JSON Schema of service files. The schema of a policy key or a check option may refer to the

@@ -1,4 +1,4 @@
-import { UNIT_NAMES } from '../src/kernel/duration.ts'
+import { UNIT_NAMES } from '../../src/kernel/duration.ts'
 
 // JSON Schema has no bounds for numbers inside strings, so these functions write bounds as regular
 // expressions. They avoid lookarounds, which some editors' validators lack.

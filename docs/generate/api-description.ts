@@ -8,8 +8,8 @@ import { createGenerator, type Definition } from 'ts-json-schema-generator'
 
 type Schema = Readonly<Record<string, unknown>>
 
-const ROUTES = fileURLToPath(new URL('../src/api/routes.ts', import.meta.url))
-const REFERENCE = new URL('../docs/reference/cairn-api.md', import.meta.url)
+const ROUTES = fileURLToPath(new URL('../../src/api/routes.ts', import.meta.url))
+const REFERENCE = new URL('../reference/cairn-api.md', import.meta.url)
 const PREFIX = '/cairn/v1'
 
 /** Returns the content of `api-description.json`. */

@@ -1,6 +1,6 @@
-import { CHECK_OPTIONS } from '../src/core/registry/checkers/check-options.ts'
-import { CHECK_TYPES, COMMON_OPTIONS } from '../src/core/registry/checkers/check-types.ts'
-import { POLICY_KEYS, type ValueForm } from '../src/core/registry/policy-keys.ts'
+import { CHECK_OPTIONS } from '../../src/core/registry/checkers/check-options.ts'
+import { CHECK_TYPES, COMMON_OPTIONS } from '../../src/core/registry/checkers/check-types.ts'
+import { POLICY_KEYS, type ValueForm } from '../../src/core/registry/policy-keys.ts'
 import { toSentence } from './service-file-schema.ts'
 
 // A table in the manual that follows the line `<!-- generated:NAME -->` has one row for each row of

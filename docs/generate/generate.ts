@@ -1,5 +1,5 @@
 import { readFileSync, writeFileSync } from 'node:fs'
-import { DASHBOARDS, textOf } from '../grafana/build.ts'
+import { DASHBOARDS, textOf } from '../../grafana/build.ts'
 import { renderApiDescription } from './api-description.ts'
 import { withReferenceTables } from './reference-tables.ts'
 import { renderServiceFileSchema } from './service-file-schema.ts'
@@ -12,7 +12,7 @@ export interface GeneratedFile {
   readonly render: () => string | Promise<string>
 }
 
-export const ROOT: URL = new URL('../', import.meta.url)
+export const ROOT: URL = new URL('../../', import.meta.url)
 
 /** The pages of the manual that have generated tables. Their other text is written by hand. */
 export const PAGES_WITH_TABLES: readonly string[] = [

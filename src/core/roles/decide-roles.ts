@@ -127,7 +127,7 @@ function decideContest(input: RoleInput, claimants: readonly Claimant[]): RoleDe
   const isRecorded = ({ address }: Rival): boolean => address === record.primary
   if (standing === undefined && isRestored && (outdated.length > 0 || claims.every(isRecorded))) {
     const isConfirmed = outdated.length === 0 && claimants.some(({ seen }) => !seen.hasFailed)
-    const write = isConfirmed ? { ...record, restored: undefined } : undefined
+    const write = writeOf(isConfirmed ? { ...record, restored: undefined } : record, input)
     return { ...waiting, roles: rolesOfOthers(input, []), contest: undefined, write }
   }
 
@@ -144,7 +144,7 @@ function decideContest(input: RoleInput, claimants: readonly Claimant[]): RoleDe
     ...waiting,
     roles: rolesOfOthers(input, contest?.rivals ?? []),
     contest,
-    write: next === record ? undefined : withCurrentMarks(next, input),
+    write: writeOf(next, input),
   }
 }
 
@@ -185,8 +185,7 @@ function decideSuccession(
   const isAccepted = isUsable && !isRecorded && outdated.length === 0 && first.seen.expiresAt > now
   const lockout = isUsable && isRecorded ? first.seen.lockout : undefined
   const promoted = isAccepted ? withPrimary(record, first.address) : undefined
-  const next = withCurrentMarks(promoted ?? withLockout(input, lockout?.since), input)
-  const write = next === record ? undefined : next
+  const write = writeOf(promoted ?? withLockout(input, lockout?.since), input)
   return { roles, isPrimaryKept: lockout !== undefined, contest: undefined, write, outdated, since }
 }
 
@@ -249,13 +248,17 @@ function withLockout({ record, now, wall }: RoleInput, since: number | undefined
   return { ...record, keptSince: Math.floor(wall - (now - since)) }
 }
 
-/** Returns the record without the marks of replicas and the oldest marks of absent addresses. */
-function withCurrentMarks(record: PrimaryRecord, input: RoleInput): PrimaryRecord {
+/**
+ * Returns the record without the marks of replicas and the oldest marks of absent addresses.
+ * Returns undefined if that is the stored record.
+ */
+function writeOf(record: PrimaryRecord, input: RoleInput): PrimaryRecord | undefined {
   const registered = new Set(input.candidates.map(({ address }) => address))
   const absent = record.superseded.filter((address) => !registered.has(address))
   const dropped = new Set(absent.slice(0, -ABSENT_MARKS_MAX))
   const superseded = record.superseded.filter(
     (address) => !dropped.has(address) && !isReplica(address, input),
   )
-  return superseded.length === record.superseded.length ? record : { ...record, superseded }
+  const isSame = record === input.record && superseded.length === record.superseded.length
+  return isSame ? undefined : { ...record, superseded }
 }

@@ -21,6 +21,8 @@ export interface Observation {
   readonly isManaged?: boolean | undefined
   readonly evidence?: Evidence | undefined
   readonly lockout?: Lockout | undefined
+  /** Set if the check could not run. Holds the result of the last check that did, if any. */
+  readonly untried?: { readonly last: Observation | undefined } | undefined
 }
 
 /** Consecutive checks to which the database responded, but did not admit the check's account. */
@@ -55,6 +57,7 @@ export function observe(
   // A check that could not run implies nothing about the instance, so its role stands.
   if (result.outcome === 'untried' && isCurrent && isInformative) return before
   const { role, isManaged, evidence, denial } = result
+  const last = before?.untried === undefined ? before : before.untried.last
   return {
     role,
     hasFailed: result.outcome !== 'passed',
@@ -63,7 +66,8 @@ export function observe(
     expiresAt: startedAt + EXPIRY_INTERVALS * intervalMs,
     isManaged,
     evidence,
-    lockout: denial && (before?.lockout ?? { since: now, after: resultKindOf(before) }),
+    lockout: denial && (last?.lockout ?? { since: now, after: resultKindOf(last) }),
+    untried: result.outcome === 'untried' ? { last } : undefined,
   }
 }
 

@@ -116,6 +116,15 @@ test('a check that could not run neither ends nor confirms a role', () => {
   expect(observe(primary, untried, at(3_000)).role).toBeUndefined()
 })
 
+test('a check that could not run neither confirms nor interrupts a lockout', () => {
+  const untried = { outcome: 'untried', error: 'busy' } as const
+  const denied = { outcome: 'failed', error: 'authentication', denial: 'login' } as const
+  const primary = observe(undefined, { ...PASSED, role: 'primary' }, at(0))
+  const gap = observe(observe(primary, denied, at(1_000)), untried, at(9_000))
+  expect(gap.lockout).toBeUndefined()
+  expect(observe(gap, denied, at(10_000)).lockout).toEqual({ since: 1_000, after: 'primary' })
+})
+
 test.each([
   ['DB.Example', 'db.example:5432'],
   ['db.example.', 'db.example:5432'],

@@ -49,7 +49,7 @@ export const statusTexts = defineTexts<StatusTexts>(
     sentence: (text) => `${text}.`,
     remedies: {
       contested: 'Run cairn primary to compare the servers and to name the winner.',
-      superseded_running: 'Make that server a replica of the new primary, or stop it.',
+      superseded_running: 'Compare the servers with cairn primary before you stop or rebuild one.',
       only_superseded: 'It may lack recent writes. Run cairn primary before you reinstate it.',
       monitor_login: "A failover would go unseen. Correct the check's credentials.",
     },
@@ -91,7 +91,7 @@ export const statusTexts = defineTexts<StatusTexts>(
     sentence: (text) => `${text}。`,
     remedies: {
       contested: '运行 cairn primary 比较各实例并指定主库。',
-      superseded_running: '请将该实例改为新主库的从库，或将其停止。',
+      superseded_running: '停止或重建实例前，请先用 cairn primary 比较各实例。',
       only_superseded: '它可能缺少最近的写入。恢复前请先运行 cairn primary。',
       monitor_login: '此时无法发现主从切换。请更正健康检查的凭据。',
     },

@@ -1,6 +1,8 @@
 import { expect, test, vi } from 'vitest'
+import { parseMemberName } from '../../../src/core/cluster/ids.ts'
 import { PASSED, type ProbeResult } from '../../../src/core/health/check.ts'
 import { parseCheck } from '../../../src/core/registry/checkers/check-json.ts'
+import { LEVELS } from '../../../src/core/registry/features.ts'
 import { parseClusterName } from '../../../src/core/registry/ids.ts'
 import { DEFAULT_SETTINGS, findService, type ServiceRef } from '../../../src/core/registry/state.ts'
 import { instance, ref } from '../../core/registry/build.ts'
@@ -168,4 +170,30 @@ test('a Redis replica that restarts without a primary stays out until it connect
   await rolesAfter(built, 1_100, [REFUSED])
   await rolesAfter(built, 4_000, [at(REPLICA, 0, false)])
   expect(healthOf(built)).toEqual(['replica_disconnected'])
+})
+
+test('stored contests, the login rule and naming wait until every member is upgraded', async () => {
+  let level: number = LEVELS.V0_3
+  const others = [parseMemberName('b')]
+  const built = build({
+    features: { others, isConnected: () => true, featureLevelOf: () => level },
+  })
+  const denied: ProbeResult = { outcome: 'failed', error: 'authentication', denial: 'login' }
+  const name = async (): Promise<unknown> =>
+    built.member.roles.records.name(toWrite(DB), instance(1), false)
+  await addDatabase(built, DB, [1, 2])
+  await rolesAfter(built, 1_100, [PRIMARY, REPLICA])
+  expect(await rolesAfter(built, 1_100, [denied])).toEqual([undefined, 'replica'])
+  expect(await rolesAfter(built, 2_100, [PRIMARY, PRIMARY])).toEqual(['contested', 'contested'])
+  await expect(name()).rejects.toThrow('member b runs an older version')
+  expect(await rolesAfter(built, 1_100, [PRIMARY, REFUSED])).toEqual(['primary', undefined])
+
+  level = LEVELS.V0_4
+  expect(await rolesAfter(built, 1_100, [denied])).toEqual(['primary', undefined])
+  await rolesAfter(built, 2_100, [PRIMARY, PRIMARY])
+  // A member that is rolled back neither ends the contest nor prevents its decision.
+  level = LEVELS.V0_3
+  expect(await rolesAfter(built, 1_100, [PRIMARY, REFUSED])).toEqual(['contested', 'contested'])
+  expect(await name()).toBe('named')
+  expect(await rolesAfter(built, 100)).toEqual(['primary', undefined])
 })

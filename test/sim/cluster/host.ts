@@ -45,6 +45,8 @@ export interface SimHostDeps {
   readonly wallErrorMs: number
   /** Whether the member records history, which survives a kill. */
   readonly keepsHistory: boolean
+  /** How long the login rule keeps a primary. */
+  readonly keepPrimaryMs?: Millis
   /** A new process begins. */
   readonly onStart: (host: SimHost, member: Engine) => void
   /** Called when the member starts accepting clients. */
@@ -149,6 +151,7 @@ export class SimHost {
         limits: DEFAULT_NAMING_LIMITS,
         configs: DEFAULT_CONFIG_LIMITS,
         health: HEALTH,
+        ...(this.#deps.keepPrimaryMs && { keepPrimaryMs: this.#deps.keepPrimaryMs }),
       },
     )
     own.every(millis(1_000), () => this.#probeIdle())

@@ -4,7 +4,8 @@
 import type { ServiceRoles } from '../../../src/core/registry/state.ts'
 import type { SimHost } from '../cluster/host.ts'
 import { Violation } from '../invariants.ts'
-import { SERVICE, type Database, type RoleSimulation } from './simulation.ts'
+import { RecordRules } from './record-rules.ts'
+import { KEEP_MS, MAX_LAG_MS, SERVICE, type Database, type RoleSimulation } from './simulation.ts'
 
 /** Three intervals, plus the drift of the simulated clocks. */
 const EXPIRY_MS = 3_020
@@ -14,97 +15,124 @@ const PROMOTION_MS = 3_000
 const RECOVERY_MS = 15_000
 /** Expiry, plus the time that a result may be in flight. */
 const LINGER_MS = 7_000
-/** The longest time from a claim to the write that accepts it, given the scenario's faults. */
-const WRITE_MS = 25_000
+/** The time in which checks change an instance's health, including a timeout and three failures. */
+const HEALTH_MS = 6_000
 
-interface Term {
-  readonly primary: string
-  readonly storedAt: number
-  /** When any member first returned this primary. */
-  returnedAt?: number
+/** After a change of the membership, the owner waits before it repeats all results to its peers. */
+const HEALTH_RECOVERY_MS = 40_000
+
+/** Databases between which only a replica, an operator or a manager may decide. */
+interface Dispute {
+  readonly parties: readonly Database[]
+  readonly since: number
+  /** Whether the store has had a contest since. Until then, a fault of a member may lose it. */
+  isStored: boolean
 }
 
 export class RoleInvariants {
-  /** How often each kind of answer was sampled. It shows that a run reached those states. */
+  /** How often each row of the table of roles was sampled. It shows that a run reached the row. */
   readonly samples: Record<string, number> = {}
   readonly #sim: RoleSimulation
-  readonly #terms: Term[] = []
-  #marks: readonly string[] = []
-  #storedAt = 0
-  #twoPrimariesAt = Number.NEGATIVE_INFINITY
-  #failure: string | undefined
+  readonly #rules: RecordRules
+  #dispute: Dispute | undefined
+  #twoClaimsAt = Number.NEGATIVE_INFINITY
+  /** The last time at which a member had not applied all of the store. */
+  #behindAt = 0
+  /** Each replica's health at the previous sample, by member and address. */
+  readonly #health = new Map<string, boolean | undefined>()
 
   constructor(sim: RoleSimulation) {
     this.#sim = sim
+    this.#rules = new RecordRules(sim)
     sim.store.onMade = (_id, { changes }) => {
-      const value = changes.find(({ key }) => key.startsWith('primary/'))?.value
-      if (value !== undefined) this.#onStored(value)
+      const record = changes.some(({ key }) => key.startsWith('primary/')) && sim.readRecord()
+      if (record === false || record === undefined) return
+      sim.trace(`stored ${JSON.stringify(record)}`)
+      if (record.named?.term === this.#rules.record.term + 1) this.#count('named')
+      this.#rules.onWrite(record)
+    }
+    sim.onRestore = (restore) => {
+      this.#rules.onRestore(restore)
+      const { backup, replaced = backup } = restore
+      const primaries = [backup, replaced].flatMap((each) => (each.contest ? [] : each.primary))
+      const parties = sim.databases.filter(({ address }) => primaries.includes(address))
+      const isDispute = parties.length > 1 && !sim.isManaged
+      this.#dispute = isDispute ? { parties, since: sim.clock.now(), isStored: true } : undefined
+      this.#count(isDispute ? 'restored another primary' : 'restored')
     }
   }
 
   /** Throws a `Violation` if a write or a member's current answer breaks a rule. */
   check(): void {
-    const { hosts, databases, clock } = this.#sim
-    if (databases.filter(({ state }) => state.current === 'primary').length > 1) {
-      this.#twoPrimariesAt = clock.now()
+    const { hosts, databases, clock, store } = this.#sim
+    const claims = databases.filter(({ appearance: { current } }) => {
+      return current === 'primary' || current === 'locked'
+    })
+    if (claims.length > 1) this.#twoClaimsAt = clock.now()
+    if (hosts.some(({ member }) => member?.durable.appliedRevision !== store.revision)) {
+      this.#behindAt = clock.now()
     }
+    this.#trackDispute()
     for (const host of hosts) {
       const roles = host.member && host.zones?.rolesOf(SERVICE)
-      const failure = this.#failure ?? this.#checkSafety(roles) ?? this.#checkProgress(host, roles)
+      const failure =
+        this.#rules.failure ?? this.#checkSafety(roles) ?? this.#checkProgress(host, roles)
       if (failure !== undefined) throw new Violation(`${clock.now()} ${host.name}: ${failure}`)
-      for (const kind of roles?.values() ?? ['unknown']) {
-        this.samples[kind] = (this.samples[kind] ?? 0) + 1
+      for (const kind of roles?.values() ?? ['unknown']) this.#count(kind)
+    }
+  }
+
+  #count(kind: string): void {
+    this.samples[kind] = (this.samples[kind] ?? 0) + 1
+  }
+
+  /** Opens a dispute when the checking member must have seen two claims, and closes it. */
+  #trackDispute(): void {
+    const { clock, databases, memberFaultUntil, isManaged } = this.#sim
+    const dispute = this.#dispute
+    if (dispute !== undefined) {
+      const { parties, since } = dispute
+      dispute.isStored ||= this.#rules.rivals.length > 0
+      const remaining = parties.filter(({ appearance, removedUntil }) => {
+        return !appearance.was('replica', since) && removedUntil < since
+      })
+      const isNamed = databases.some(({ namedUntil }) => namedUntil >= since)
+      const isLost = !dispute.isStored && memberFaultUntil > since
+      if (remaining.length < 2 || isNamed || isLost) this.#dispute = undefined
+      else if (remaining.some(({ appearance }) => appearance.current === 'nothing')) {
+        this.#count(dispute.isStored ? 'rival down' : 'rival down before the contest is stored')
       }
+      return
     }
-  }
-
-  #onStored(value: string): void {
-    const { primary, superseded } = JSON.parse(value) as { primary: string; superseded: string[] }
-    const now = this.#sim.clock.now()
-    this.#sim.trace(`stored ${value}`)
-    if (primary !== this.#terms.at(-1)?.primary) {
-      this.#failure ??= this.#checkPromotion(primary)
-      this.#terms.push({ primary, storedAt: now })
+    const from = clock.now() - PROMOTION_MS
+    const isInformed = this.#behindAt < from || this.#rules.rivals.length > 0
+    if (isManaged || clock.now() < memberFaultUntil + RECOVERY_MS || !isInformed) return
+    const parties = [
+      ...this.#rules.steadyPrimaries(from),
+      ...databases.filter((each) => this.#mustBeKept(each)),
+    ]
+    if (parties.length > 1 && this.#rules.restoredAt < from) {
+      this.#dispute = { parties, since: from, isStored: false }
     }
-    this.#marks = superseded
-    this.#storedAt = now
-  }
-
-  #checkPromotion(address: string): string | undefined {
-    const { databases, clock } = this.#sim
-    const promoted = databases.find((database) => database.address === address)
-    const since = promoted?.state.startOf('primary', clock.now() - WRITE_MS)
-    if (promoted === undefined || since === undefined) return `stored ${address}, not a primary`
-    const former = this.#terms.findLast(({ primary }) => primary === address)
-    const isCleared =
-      former === undefined ||
-      promoted.state.was('replica', former.storedAt) ||
-      promoted.reinstatedUntil >= former.storedAt
-    if (!isCleared) return `rule 4: stored the superseded ${address} as primary`
-    const rival = this.#steadyPrimaries(since).find((database) => database !== promoted)
-    return rival && `rule 5: stored ${address} although ${rival.address} never stopped claiming`
-  }
-
-  /** Returns the unmarked databases that every member could have seen as primary since `from`. */
-  #steadyPrimaries(from: number): readonly Database[] {
-    return this.#sim.databases.filter(({ address, state, isRegistered, cutUntil }) => {
-      const isVisible = isRegistered.stayed(true, from) && cutUntil <= from
-      return isVisible && state.stayed('primary', from) && !this.#marks.includes(address)
-    })
   }
 
   #checkSafety(roles: ServiceRoles | undefined): string | undefined {
     const now = this.#sim.clock.now()
     const primaries = [...(roles?.values() ?? [])].filter((role) => role === 'primary')
     if (primaries.length > 1) return 'returns two primaries'
-    for (const { instance, address, state } of this.#sim.databases) {
+    for (const database of this.#sim.databases) {
+      const { instance, address, appearance } = database
       const role = roles?.get(instance.key)
-      if (role === undefined) continue
-      if (!state.was(role === 'replica' ? 'replica' : 'primary', now - EXPIRY_MS)) {
-        return `rule 2: ${address} is still ${role} after three intervals`
-      }
-      if (role === 'contested' && now - this.#twoPrimariesAt > LINGER_MS) {
+      if (role === 'contested' && !this.#mayBeContested()) {
         return `false alert: ${address} is contested, but there was only one primary`
+      }
+      if (role === undefined || role === 'contested') continue
+      if (!appearance.was(role === 'replica' ? 'replica' : 'primary', now - EXPIRY_MS)) {
+        if (role === 'replica' || !appearance.was('locked', now - EXPIRY_MS)) {
+          return `${address} is still ${role} after three intervals`
+        }
+        const failure = role === 'primary' ? this.#checkKept(database) : undefined
+        if (failure !== undefined) return failure
       }
       const failure = role === 'primary' ? this.#checkPrimary(address) : undefined
       if (failure !== undefined) return failure
@@ -112,21 +140,70 @@ export class RoleInvariants {
     return undefined
   }
 
+  #mayBeContested(): boolean {
+    const { clock, faultUntil } = this.#sim
+    const { rivals, contestAt, restoredAt } = this.#rules
+    const causeAt = Math.max(this.#twoClaimsAt, contestAt, restoredAt)
+    const isRecent = clock.now() - causeAt <= LINGER_MS
+    // A member that could not store a contest remembers it.
+    if (rivals.length === 0) return isRecent || (causeAt > 0 && faultUntil > causeAt - RECOVERY_MS)
+    return causeAt > 0
+  }
+
+  /** A primary that no check can confirm is returned only briefly, and only while it responds. */
+  #checkKept({ address, appearance }: Database): string | undefined {
+    const { clock, faultUntil } = this.#sim
+    const now = clock.now()
+    const periods = appearance.periods(0)
+    const confirmedAt = periods.findLast(({ value }) => value === 'primary')?.end ?? -Infinity
+    // Members' wall clocks differ by up to 4 s.
+    if (now - confirmedAt > KEEP_MS + LINGER_MS) return `keeps ${address} beyond the time limit`
+    const gap = periods.find(({ value, start, end }) => {
+      return value !== 'locked' && start >= confirmedAt && Math.min(end, now) - start > PROMOTION_MS
+    })
+    const isSeen = gap !== undefined && faultUntil + RECOVERY_MS < confirmedAt
+    return isSeen ? `keeps ${address}, which has not responded to every check` : undefined
+  }
+
+  /** Returns true if the login rule certainly applies to a database, unless it has a rival. */
+  #mustBeKept(database: Database): boolean {
+    const { clock, memberFaultUntil } = this.#sim
+    const { record, terms, restoredAt } = this.#rules
+    const [before, current] = database.appearance.periods(0).slice(-2)
+    if (before?.value !== 'primary' || current?.value !== 'locked') return false
+    const from = current.start - PROMOTION_MS
+    const age = clock.now() - current.start
+    const changedAt = Math.max(before.start, terms.at(-1)?.storedAt ?? 0, restoredAt)
+    return (
+      record.primary === database.address &&
+      this.#rules.isVisible(database, from) &&
+      Math.max(changedAt, memberFaultUntil + RECOVERY_MS) < from &&
+      age > PROMOTION_MS &&
+      age < KEEP_MS - 1_000
+    )
+  }
+
   #checkPrimary(address: string): string | undefined {
     const { clock, storeFaultUntil } = this.#sim
+    const { terms, storedAt, restoredAt } = this.#rules
     const now = clock.now()
-    const index = this.#terms.findLastIndex(({ primary }) => primary === address)
-    const term = this.#terms[index]
-    if (term === undefined) return `rule 3: returns ${address} before it is stored`
+    const index = terms.findLastIndex(({ primary }) => primary === address)
+    const term = terms[index]
+    if (term === undefined) return `returns ${address} before it is stored`
     term.returnedAt ??= now
-    const later = this.#terms.slice(index + 1)
+    const later = terms.slice(index + 1)
     if (later.some(({ returnedAt = now }) => now - returnedAt > EXPIRY_MS)) {
-      return `rule 4: returns ${address} three intervals after another member returned its successor`
+      return `returns ${address} three intervals after another member returned its successor`
     }
     const from = now - LINGER_MS
-    const isSteady = this.#storedAt < from && storeFaultUntil < from
-    const isContested = isSteady && this.#steadyPrimaries(from).length > 1
-    return isContested ? `rule 5: returns ${address} beside another claimant` : undefined
+    const { since = Infinity, parties = [] } = this.#dispute ?? {}
+    const isKnown = restoredAt < since || Math.max(since, storeFaultUntil) < from
+    if (parties.length > 0 && isKnown && since + EXPIRY_MS < now) {
+      return `returns ${address}, but nobody has decided between ${parties.map((each) => each.address).join(' and ')}`
+    }
+    const isSteady = storedAt < from && storeFaultUntil < from
+    const isContested = isSteady && this.#rules.steadyPrimaries(from).length > 1
+    return isContested ? `returns ${address} beside another claimant` : undefined
   }
 
   /** Without faults, every member has exactly the true roles within 3 s of a change. */
@@ -135,25 +212,94 @@ export class RoleInvariants {
     const from = clock.now() - PROMOTION_MS
     if (clock.now() < faultUntil + RECOVERY_MS || !host.isStarted) return undefined
     if (roles === undefined) return 'answers SERVFAIL without a fault'
-    const isSteady = databases.every(({ state, isRegistered, reinstatedUntil }) => {
-      const hasChanged = state.since(from).length > 1 || isRegistered.since(from - 500).length > 1
-      return !hasChanged && reinstatedUntil < from
+    const isSteady = databases.every((database) => {
+      const { appearance, state, isRegistered, reinstatedUntil, namedUntil } = database
+      const changes = [appearance.since(from), state.since(from), isRegistered.since(from - 500)]
+      // A decision waits for an unreachable database, and a contest takes two decisions.
+      const actedAt = Math.max(
+        reinstatedUntil,
+        namedUntil,
+        this.#rules.restoredAt,
+        this.#rules.contestAt,
+      )
+      return changes.every(({ length }) => length === 1) && actedAt < from - 2_000
     })
-    if (!isSteady) return undefined
     for (const database of databases) {
-      const [actual, expected] = [roles.get(database.instance.key), this.#trueRole(database)]
-      if (actual !== expected) return `${database.address} is ${actual}, expected ${expected}`
-      if (actual === 'replica' && this.#marks.includes(database.address)) {
-        return `the replica ${database.address} is still marked`
-      }
+      const role = roles.get(database.instance.key)
+      const failure =
+        (isSteady ? this.#checkRole(database, role) : undefined) ??
+        this.#checkHealth(host, database)
+      if (failure !== undefined) return failure
     }
     return undefined
   }
 
-  #trueRole({ address, state, isRegistered }: Database): string | undefined {
-    if (!isRegistered.current) return undefined
-    if (state.current !== 'primary') return state.current === 'replica' ? 'replica' : undefined
-    if (this.#marks.includes(address)) return 'superseded'
-    return this.#steadyPrimaries(this.#sim.clock.now()).length > 1 ? 'contested' : 'primary'
+  #checkRole(database: Database, actual: string | undefined): string | undefined {
+    const { address, state } = database
+    const allowed = this.#trueRoles(database)
+    if (!allowed.includes(actual))
+      return `${address} is ${actual}, expected ${allowed.join(' or ')}`
+    const { record, rivals } = this.#rules
+    if (actual === 'replica' && [...record.superseded, ...rivals].includes(address)) {
+      return `the replica ${address} is still marked or in the contest`
+    }
+    if (actual === undefined) this.#count(`no role: ${state.current}`)
+    if (actual === 'primary' && this.#sim.isManaged) this.#count('leader')
+    return undefined
+  }
+
+  /** Returns the roles that the rules allow. There are several only around a lockout. */
+  #trueRoles(database: Database): readonly (string | undefined)[] {
+    const { clock, databases, isManaged } = this.#sim
+    const { record, rivals } = this.#rules
+    const { address, appearance, isRegistered } = database
+    const seen = isRegistered.current ? appearance.current : 'nothing'
+    if (seen === 'replica') return ['replica']
+    if (isManaged && seen === 'primary') return ['primary']
+    if (rivals.includes(address)) return ['contested']
+    if (seen === 'nothing') return [undefined]
+    const isMarked = record.superseded.includes(address)
+    if (seen === 'primary' && isMarked) return ['superseded']
+    const hasRival = this.#rules.steadyPrimaries(clock.now()).length > 1
+    if (seen === 'primary') return [hasRival ? 'contested' : 'primary']
+    if (address !== record.primary) return [undefined]
+    const isAlone = databases.every((other) => other.appearance.current !== 'primary')
+    if (isMarked) return ['superseded', undefined]
+    if (this.#mustBeKept(database) && isAlone) return ['primary']
+    const isOver = appearance.stayed('locked', clock.now() - KEEP_MS - PROMOTION_MS)
+    if (isOver) this.#count('login rule expired')
+    return isOver ? [undefined] : ['primary', undefined]
+  }
+
+  /** A kept primary stays healthy. A replica is judged by its lag, but only beside a primary. */
+  #checkHealth({ name, member }: SimHost, database: Database): string | undefined {
+    const { clock, databases } = this.#sim
+    const { address, appearance, link, isRegistered, instance } = database
+    const isHealthy = member?.registry.find(SERVICE, instance.key)?.healthy
+    const wasHealthy = this.#health.get(name + address)
+    this.#health.set(name + address, isHealthy)
+    const { memberFaultUntil } = this.#sim
+    if (memberFaultUntil > 0 && clock.now() < memberFaultUntil + HEALTH_RECOVERY_MS)
+      return undefined
+    if (this.#mustBeKept(database)) {
+      this.#count('kept')
+      return isHealthy === true ? undefined : `the kept primary ${address} is unhealthy`
+    }
+    const from = clock.now() - MAX_LAG_MS - HEALTH_MS - PROMOTION_MS
+    if (!appearance.stayed('replica', from) || !isRegistered.stayed(true, from)) return undefined
+    const isAlone = databases.every((other) => {
+      return other.appearance.since(from).every((seen) => seen === 'replica' || seen === 'nothing')
+    })
+    if (isAlone && from > this.#sim.faultUntil + RECOVERY_MS && wasHealthy === true) {
+      if (link.current !== 'current') this.#count('lag without a primary')
+      return isHealthy === true ? undefined : `${address} lost its verdict without a primary`
+    }
+    const [primary, rival] = this.#rules.steadyPrimaries(from)
+    const isConfirmed = primary !== undefined && rival === undefined && this.#rules.storedAt < from
+    if (!isConfirmed || this.#rules.rivals.length > 0 || link.since(from).length > 1)
+      return undefined
+    this.#count(`replica ${link.current}`)
+    const isRight = isHealthy === (link.current === 'current')
+    return isRight ? undefined : `the replica ${address} is ${link.current}, healthy: ${isHealthy}`
   }
 }

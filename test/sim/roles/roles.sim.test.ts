@@ -1,20 +1,46 @@
 import { beforeAll, describe, expect, test } from 'vitest'
-import { sampleOf } from '../../support/long.ts'
+import { IS_LONG, sampleOf } from '../../support/long.ts'
 import { readMutantResults } from '../mutants/results.ts'
 import type { MutantResult } from '../mutants/run.ts'
 import { ROLE_MUTANTS } from './mutants.ts'
 import { runSeed } from './run.ts'
 
-const SEEDS = Array.from({ length: 100 }, (_, i) => i + 1)
+/** Together, these seeds reach every row. */
+const SHORT_SEEDS = [1, 5, 6, 7, 9, 60]
+const SEEDS = IS_LONG ? Array.from({ length: 100 }, (_, i) => i + 1) : SHORT_SEEDS
 
-test('the role rules hold, in runs that reach every kind of answer', async () => {
-  const kinds = new Set<string>()
-  for (const seed of sampleOf(SEEDS, 5)) {
+/** The situations of the table in docs/services/database-roles.md, as the invariants count them. */
+const ROWS = [
+  'primary',
+  'replica',
+  'superseded',
+  'unknown',
+  'contested',
+  'rival down',
+  'rival down before the contest is stored',
+  'named',
+  'restored',
+  'restored another primary',
+  'kept',
+  'login rule expired',
+  'leader',
+  'no role: no_lock',
+  'no role: no_quorum',
+  'no role: pooler_only',
+  'replica current',
+  'replica behind',
+  'replica disconnected',
+  'lag without a primary',
+]
+
+test('the role rules hold, in runs that reach every row of their table', async () => {
+  const reached = new Set<string>()
+  for (const seed of SEEDS) {
     const { violation, samples } = await runSeed(seed)
     expect(violation, `seed ${seed}`).toBeUndefined()
-    for (const kind of Object.keys(samples)) kinds.add(kind)
+    for (const row of Object.keys(samples)) reached.add(row)
   }
-  expect(kinds).toEqual(new Set(['primary', 'replica', 'superseded', 'contested', 'unknown']))
+  expect(ROWS.filter((row) => !reached.has(row))).toEqual([])
 })
 
 test('a seed determines the whole run', async () => {

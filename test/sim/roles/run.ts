@@ -2,13 +2,15 @@ import { parseArgs } from 'node:util'
 import { Violation } from '../invariants.ts'
 import { SimRandom } from '../random.ts'
 import { RoleInvariants } from './invariants.ts'
-import { RoleScenario } from './scenario.ts'
+import { RoleScenario, type Faults } from './scenario.ts'
 import { RoleSimulation } from './simulation.ts'
 
 const SCENARIO_MS = 70_000
 /** Time after the scenario in which all faults end and the members must recover. */
 const RECOVERY_MS = 40_000
 const SAMPLE_MS = 40
+/** The faults of two of five seeds. The others have all kinds. */
+const FAULTS: readonly Faults[] = ['none', 'store']
 
 export interface RoleRun {
   readonly violation: string | undefined
@@ -16,12 +18,12 @@ export interface RoleRun {
   readonly samples: Readonly<Record<string, number>>
 }
 
-/** Plays one seed. Every fourth seed is a standalone server, and every fifth has no faults. */
+/** Plays one seed. Every fourth seed is a standalone server, and every seventh has a manager. */
 export async function runSeed(seed: number): Promise<RoleRun> {
   const random = new SimRandom(seed)
-  const sim = new RoleSimulation(seed % 4 === 0 ? 1 : 3, random.fork('world'))
+  const sim = new RoleSimulation(seed % 4 === 0 ? 1 : 3, random.fork('world'), seed % 7 === 0)
   const invariants = new RoleInvariants(sim)
-  new RoleScenario(sim, random.fork('scenario')).schedule(SCENARIO_MS, seed % 5 !== 0)
+  new RoleScenario(sim, random.fork('scenario')).schedule(SCENARIO_MS, FAULTS[seed % 5] ?? 'all')
   let violation: string | undefined
   try {
     await sim.start()

@@ -1,5 +1,7 @@
+import { millis, type Millis } from '../../../src/kernel/brand.ts'
 import { CairnError } from '../../../src/kernel/errors.ts'
 import { parseMemberName } from '../../../src/core/cluster/ids.ts'
+import { NO_QUORUM, PASSED, type ProbeResult } from '../../../src/core/health/check.ts'
 import { parseCheck } from '../../../src/core/registry/checkers/check-json.ts'
 import { parseHost } from '../../../src/core/registry/ids.ts'
 import type { Instance } from '../../../src/core/registry/instance.ts'
@@ -10,8 +12,15 @@ import {
   serviceRecordKey,
 } from '../../../src/core/registry/records.ts'
 import { DEFAULT_SETTINGS, type ServiceRef } from '../../../src/core/registry/state.ts'
+import { restoredRecord } from '../../../src/core/roles/operator-decisions.ts'
+import {
+  primaryRecordKey,
+  readPrimaryRecord,
+  type PrimaryRecord,
+} from '../../../src/core/roles/primary-record.ts'
 import { newWriteId } from '../../../src/core/store/ids.ts'
 import type { StoreEvent } from '../../../src/core/store/events.ts'
+import { nextRevision } from '../../../src/core/store/recent-changes.ts'
 import type { EntryChange } from '../../../src/core/store/write.ts'
 import type { DurableStore } from '../../../src/engine/ports.ts'
 import { SeededRng } from '../../../src/kernel/rng.ts'
@@ -25,20 +34,52 @@ import type { SimRandom } from '../random.ts'
 import { SimStore } from '../store.ts'
 import { Timeline } from './timeline.ts'
 
-/** `stopped` refuses connections, and `unreachable` does not respond. */
-export type DatabaseState = 'primary' | 'replica' | 'stopped' | 'unreachable'
+/**
+ * `stopped` refuses connections, and `unreachable` does not respond. `pooler_only` is a dead server
+ * behind a running pooler. `no_quorum` and `no_lock` are writable, but have lost their majority or
+ * their manager's leader lock.
+ */
+export type DatabaseState =
+  | 'primary'
+  | 'replica'
+  | 'stopped'
+  | 'unreachable'
+  | 'pooler_only'
+  | 'no_quorum'
+  | 'no_lock'
+
+/** What a check can learn from a database. A `locked` database does not admit the check. */
+export type Appearance = 'primary' | 'replica' | 'locked' | 'nothing'
 
 export interface Database {
   readonly instance: Instance
   readonly address: string
   readonly state: Timeline<DatabaseState>
+  readonly appearance: Timeline<Appearance>
+  /** How well the database replicates while it is a replica. */
+  readonly link: Timeline<'current' | 'behind' | 'disconnected'>
   readonly isRegistered: Timeline<boolean>
+  denial: ProbeResult['denial']
   /** The end of the last partition between the database and any member. */
   cutUntil: number
-  /** The last time at which an operator's request to clear its mark could have taken effect. */
+  /** The last times at which an operator's requests about the database could have taken effect. */
   reinstatedUntil: number
+  namedUntil: number
+  removedUntil: number
 }
 
+/** A restore of the primary record, with the primaries of the backup and of the replaced record. */
+export interface Restore {
+  readonly backup: PrimaryRecord
+  readonly replaced: PrimaryRecord | undefined
+  readonly result: PrimaryRecord
+}
+
+/** The login rule's limit, shortened so that runs reach it. */
+export const KEEP_MS: Millis = millis(20_000)
+/** The address of the only operator who uses `--force`. */
+export const FORCING_OPERATOR = '10.9.9.1'
+export const MAX_LAG_MS = 2_000
 /** The name of the store in `SimNetwork.cut`. */
 export const STORE = 'store'
 export const SERVICE: ServiceRef = ref('db')
@@ -53,14 +94,20 @@ export class RoleSimulation {
   readonly databases: readonly [Database, Database, Database]
   /** The end of the last fault of a member, the store or the network. */
   faultUntil = 0
+  /** The end of the last fault other than an outage of the store. */
+  memberFaultUntil = 0
   /** The end of the last period in which a member may have missed changes in the store. */
   storeFaultUntil = 0
+  /** Whether a manager with a leader lock decides the roles. */
+  readonly isManaged: boolean
+  onRestore: (restore: Restore) => void = () => {}
   readonly #targets = new SimTargets()
   readonly #random: SimRandom
   readonly #rng = new SeededRng(1)
 
   /** A `size` of 1 is a standalone server. */
-  constructor(size: number, random: SimRandom) {
+  constructor(size: number, random: SimRandom, isManaged = false) {
+    this.isManaged = isManaged
     this.#random = random
     this.network = new SimNetwork(this.clock, random.fork('network'))
     this.store = new SimStore(this.clock, random.fork('store'))
@@ -80,6 +127,7 @@ export class RoleSimulation {
         isThere: () => true,
         wallErrorMs: 2_000,
         keepsHistory: false,
+        keepPrimaryMs: KEEP_MS,
         onStart: () => {},
         onReady: () => {},
       })
@@ -88,7 +136,11 @@ export class RoleSimulation {
 
   /** Declares the service, registers the databases and starts the members. */
   async start(): Promise<void> {
-    const { checker: check } = parseCheck({ type: 'postgres' })
+    const { checker: check } = parseCheck({
+      type: this.isManaged ? 'patroni' : 'postgres',
+      port: this.databases[0].instance.port,
+      max_lag: `${MAX_LAG_MS}ms`,
+    })
     const metadata = new Map([['dns.route', 'role=primary']])
     const value = encodeServiceSettings({ ...DEFAULT_SETTINGS, metadata, check })
     this.#write({ key: serviceRecordKey(SERVICE), value })
@@ -109,11 +161,43 @@ export class RoleSimulation {
   }
 
   setState(database: Database, state: DatabaseState): void {
-    this.trace(`${database.address} is ${state}`)
+    const holder = this.databases.find((other) => other.state.current === 'primary')
+    if (this.isManaged && state === 'primary' && holder !== undefined && holder !== database) {
+      this.setState(holder, 'no_lock')
+    }
     database.state.set(this.clock.now(), state)
-    this.#targets.set(database.address, this.#behaviorOf(state))
+    this.refresh(database)
   }
 
+  /** Makes checks see the database's current state, denial and link. */
+  refresh(database: Database): void {
+    const { address, state, denial, link, appearance } = database
+    this.trace(`${address} is ${state.current}, ${link.current}, denies ${denial ?? 'nothing'}`)
+    const role =
+      state.current === 'primary' || state.current === 'replica' ? state.current : undefined
+    appearance.set(this.clock.now(), role === undefined ? 'nothing' : denial ? 'locked' : role)
+    this.#targets.set(address, this.#behaviorOf(database))
+  }
+
+  /** Returns the primary record in the store. */
+  readRecord(): PrimaryRecord | undefined {
+    const value = this.store.entries.get(primaryRecordKey(SERVICE))?.value
+    return value === undefined ? undefined : readPrimaryRecord(value)
+  }
+
+  /** Restores a backup's primary record. If `isDataLost`, the current record cannot be read. */
+  restore(backup: PrimaryRecord, isDataLost: boolean): void {
+    const replaced = isDataLost ? undefined : this.readRecord()
+    const result = restoredRecord(backup, replaced, this.clock.wall())
+    const [key, value] = [primaryRecordKey(SERVICE), JSON.stringify(result)]
+    this.trace(`restore ${value}`)
+    const revision = nextRevision(this.store.revision)
+    const others = [...this.store.entries.values()].filter((entry) => entry.key !== key)
+    this.store.restore([...others, { key, value, revision }], revision)
+    this.onRestore({ backup, replaced, result })
+  }
+
+  /** Registers a database, or removes it as an expiry does. */
   setRegistered(database: Database, isRegistered: boolean): void {
     this.trace(`${database.address} registered: ${isRegistered}`)
     database.isRegistered.set(this.clock.now(), isRegistered)
@@ -129,15 +213,24 @@ export class RoleSimulation {
     const until = this.clock.now() + forMs
     this.faultUntil = Math.max(this.faultUntil, until)
     if (other === STORE) this.storeFaultUntil = Math.max(this.storeFaultUntil, until)
+    else this.memberFaultUntil = Math.max(this.memberFaultUntil, until)
     const database = this.databases.find(({ instance }) => instance.ip === other)
     if (database !== undefined) database.cutUntil = Math.max(database.cutUntil, until)
   }
 
-  #behaviorOf(state: DatabaseState): ProbeBehavior {
+  #behaviorOf({ state: { current: state }, denial, link }: Database): ProbeBehavior {
     if (state === 'unreachable') return LOST
     if (state === 'stopped') return REFUSED
     const afterMs = this.#random.coin(0.5) ? 2 : this.#random.between(2, 400)
-    return { afterMs, finding: { outcome: 'passed', error: '', role: state } }
+    if (state === 'no_quorum') return { afterMs, finding: NO_QUORUM }
+    if (state === 'no_lock') return { afterMs, finding: failure('no_leader_lock') }
+    if (state === 'pooler_only') return { afterMs, finding: failure('postgres_08P01') }
+    if (denial !== undefined) return { afterMs, finding: { ...failure('authentication'), denial } }
+    const isBehind = state === 'replica' && link.current !== 'current'
+    const isConnected = state === 'primary' ? undefined : link.current !== 'disconnected'
+    const replication = { position: { log: isBehind ? 1 : 2 }, isConnected }
+    const manager = this.isManaged ? ({ isManaged: true } as const) : {}
+    return { afterMs, finding: { ...PASSED, role: state, replication, ...manager } }
   }
 
   /** Writes as an operator would through a member that has no faults. */
@@ -185,14 +278,23 @@ export class RoleSimulation {
   }
 }
 
+function failure(error: string): ProbeResult {
+  return { outcome: 'failed', error }
+}
+
 function createDatabase(n: number): Database {
   const created = instance(0, { kind: 'persistent', ip: parseHost(`10.0.${n}.1`) })
   return {
     instance: created,
     address: `${created.ip}:${created.port}`,
     state: new Timeline<DatabaseState>('stopped'),
+    appearance: new Timeline<Appearance>('nothing'),
+    link: new Timeline<Database['link']['current']>('current'),
     isRegistered: new Timeline(false),
+    denial: undefined,
     cutUntil: 0,
     reinstatedUntil: Number.NEGATIVE_INFINITY,
+    namedUntil: Number.NEGATIVE_INFINITY,
+    removedUntil: Number.NEGATIVE_INFINITY,
   }
 }

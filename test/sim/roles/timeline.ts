@@ -28,6 +28,14 @@ export class Timeline<Value> {
     return this.since(from).every((held) => held === value)
   }
 
+  /** Returns the periods from the one that includes `from`. The current period ends at infinity. */
+  periods(from: number): readonly { value: Value; start: number; end: number }[] {
+    const first = this.#changes.findLastIndex(({ at }) => at <= from)
+    return this.#changes.slice(first).map(({ at, value }, i) => {
+      return { value, start: at, end: this.#changes[first + i + 1]?.at ?? Infinity }
+    })
+  }
+
   /** Returns the start of the earliest period with `value` that had not ended at `from`. */
   startOf(value: Value, from: number): number | undefined {
     const first = this.#changes.findLastIndex(({ at }) => at <= from)

@@ -120,19 +120,20 @@ function historyToJson({ changes, next, silent: silentMembers }: HistoryPage): H
 function recordToJson(record: HistoryRecord): PastChangeJson {
   const { instance, weightBefore } = record
   const roleEdit = record.edits?.find(({ field }) => field === ROLE_FIELD)
-  // A check changes the role before the health, so the health in such a record is out of date.
+  // A check changes the role before the health, so the text of such a record omits the health.
   const healthy = instance === undefined || roleEdit !== undefined || isHealthy(instance.standing)
   const reason = healthy ? null : reasonForStatus(instance.standing, false, 1)
-  const cause = roleEdit === undefined ? causeOfRecord(record) : undefined
+  const cause = causeOfRecord(record)
+  const text = recordText(record, roleEdit === undefined ? cause : undefined)
   return {
     ...changeEventToJson(record, 1),
     edits: allEdits(record),
     weight: instance?.weight ?? null,
     weightBefore: weightBefore ?? null,
     reason,
-    error: roleEdit === undefined ? instance?.failure : undefined,
+    error: instance?.failure,
     cause,
-    text: roleEdit?.to === '' ? `role lost (was ${roleEdit.from})` : recordText(record, cause),
+    text: roleEdit?.to === '' ? `role lost (was ${roleEdit.from})` : text,
   }
 }
 

@@ -145,7 +145,6 @@ function findDegradations(
   if (watched.some(({ key }) => roles?.get(key) === 'superseded')) {
     reasons.push('superseded_running')
   }
-  const isStaying = (instance: Instance): boolean => instance.healthy && !isWithdrawn(instance)
   if (!selectableBy(plan, list).some(isStaying)) reasons.push('all_draining')
   if (plan.step > 0) reasons.push('fallback')
   if (isStandby(answering)) reasons.push('standby')
@@ -221,6 +220,10 @@ function selectableBy(
 /** Returns true if a service does not exist, or has no instances other than withdrawn ones. */
 export function isVacant(service: RegistryService | undefined): boolean {
   return service?.instances.list.every(isWithdrawn) ?? true
+}
+
+function isStaying(instance: Instance): boolean {
+  return instance.healthy && !isWithdrawn(instance)
 }
 
 /** Returns true if someone has taken the instance out of traffic, or is doing so. */

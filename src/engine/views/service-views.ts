@@ -149,7 +149,7 @@ export class ServiceViews {
       const isListed = state === 'trouble' ? severity !== 'ok' : hasInstanceIn(service, state)
       if (isListed) ranks[SEVERITIES.indexOf(severity)]?.push(service)
     }
-    for (const ref of [...nameStatuses.vanished().values()]) {
+    for (const ref of nameStatuses.vanished().values()) {
       if (ref.namespace === id && isVisible?.(ref) !== false) visit(emptyService(ref))
     }
     await visitServices(this.#scans, namespace, isVisible, visit)

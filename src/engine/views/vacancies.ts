@@ -59,7 +59,10 @@ export class Vacancies {
   constructor(deps: VacanciesDeps, onChange: (ref: ServiceRef) => void) {
     this.#deps = deps
     this.#onChange = onChange
-    deps.queries?.handle(TOPIC, (text, from) => void this.#receive(decodeVacancies(text), from))
+    deps.queries?.handle(TOPIC, (text, from) => {
+      this.#receive(decodeVacancies(text), from)
+      return undefined
+    })
   }
 
   find(ref: ServiceRef): Vacancy | undefined {

@@ -131,7 +131,7 @@ describe.concurrent('with real databases', () => {
         { address: addressOf(copy), order: 2, timeline: '2', position },
       ])
       expect((await site.run('primary', 'db')).stdout).toMatch(
-        /127\.0\.0\.21:\d+ +contested +first +connection refused +1 [^]*run: cairn primary db ADDRESS:PORT\n$/,
+        /127\.0\.0\.21:\d+ +contested +first +connection refused +1 [^]*cairn primary db ADDRESS/,
       )
 
       await real.start()

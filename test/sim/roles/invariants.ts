@@ -54,8 +54,10 @@ export class RoleInvariants {
     sim.onRestore = (restore) => {
       this.#rules.onRestore(restore)
       const { backup, replaced = backup } = restore
-      const primaries = [backup, replaced].flatMap((each) => (each.contest ? [] : each.primary))
-      const parties = sim.databases.filter(({ address }) => primaries.includes(address))
+      const primaries = new Set(
+        [backup, replaced].flatMap((each) => (each.contest ? [] : each.primary)),
+      )
+      const parties = sim.databases.filter(({ address }) => primaries.has(address))
       const isDispute = parties.length > 1 && !sim.isManaged
       this.#dispute = isDispute ? { parties, since: sim.clock.now(), isStored: true } : undefined
       this.#count(isDispute ? 'restored another primary' : 'restored')

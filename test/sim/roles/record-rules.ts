@@ -102,7 +102,7 @@ export class RecordRules {
     return undecided && `${undecided} left the contest, but nobody decided that`
   }
 
-  /** A former primary stays marked until it is a replica, an operator acts or a contest includes it. */
+  /** A former primary stays marked until it is a replica or a rival, or an operator acts. */
   #checkMarks({ primary, superseded, contest }: PrimaryRecord): string | undefined {
     const rivals = contest?.rivals.map(({ address }) => address) ?? []
     const accounted = new Set(['', primary, ...superseded, ...rivals])

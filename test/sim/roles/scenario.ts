@@ -127,7 +127,7 @@ export class RoleScenario {
     ])()
   }
 
-  /** Starts a copy as a second primary, and then restarts the real one, at times without a store. */
+  /** Starts a copy as a second primary and restarts the real one, at times without a store. */
   #startStaleCopy(copy: Database, primary: Database): void {
     const sim = this.#sim
     if (this.#faults !== 'none' && this.#random.coin(0.6)) {

@@ -36,7 +36,8 @@ test.each<[string, Verdict, PrimaryProgress | undefined, number, number, Verdict
   ['lacks a stream', 'current', progressOf({ log: 1, other: 1 }), 9, 9, 'replica_lagging'],
   ['was current, without a primary', 'current', undefined, 0, 99, 'current'],
   ['lagged, without a primary', 'replica_lagging', undefined, 99, 99, 'replica_lagging'],
-])('a replica that %s', (_, verdict, primary, log, second, expected) => {
+])('a replica that %s', (...row) => {
+  const [, verdict, primary, log, second, expected] = row
   const reading = { position: { log }, isConnected: true, ...at(second) }
   expect(judgeReplica({ verdict }, reading, primary, MAX_LAG_MS).verdict).toBe(expected)
 })
@@ -46,9 +47,11 @@ test('a replica whose account may read nothing is current', () => {
   expect(after.verdict).toBe('current')
 })
 
+function lost(before: ReplicaState, second: number, primary?: PrimaryProgress): ReplicaState {
+  return judgeReplica(before, { isConnected: false, ...at(second) }, primary, MAX_LAG_MS)
+}
+
 test('a lost connection counts only once a later check has found the primary', () => {
-  const lost = (before: ReplicaState, second: number, primary?: PrimaryProgress): ReplicaState =>
-    judgeReplica(before, { isConnected: false, ...at(second) }, primary, MAX_LAG_MS)
   const first = lost({ verdict: 'current' }, 1, progressOf(7, 7))
   expect(lost(first, 2, progressOf(7, 7)).verdict).toBe('current')
   expect(lost(first, 99).verdict).toBe('current')

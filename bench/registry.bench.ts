@@ -46,6 +46,7 @@ interface Cost {
 class ManualClock implements EngineClock {
   nowMs = 0
   tick: () => void = () => {}
+  readonly #deferred: (() => void)[] = []
 
   now(): Millis {
     return millis(this.nowMs)
@@ -55,8 +56,17 @@ class ManualClock implements EngineClock {
     return this.now()
   }
 
-  after(): Disposable {
-    throw new Error('the registry does not use one-shot timers')
+  after(delayMs: Millis, run: () => void): Disposable {
+    if (delayMs > 0) throw new Error('the registry does not use one-shot timers')
+    this.#deferred.push(run)
+    return { [Symbol.dispose]: () => {} }
+  }
+
+  /** Runs the work deferred to the next event-loop tick. Returns false if there was none. */
+  runDeferred(): boolean {
+    const due = this.#deferred.splice(0)
+    for (const run of due) run()
+    return due.length > 0
   }
 
   every(_periodMs: Millis, run: () => void): Disposable {
@@ -121,11 +131,14 @@ function specOf(n: number): InstanceSpec {
   }
 }
 
-/** Returns the time and allocation per call of `run`. */
-function measure(run: (i: number) => unknown): Cost {
+/** Returns the time and allocation per call of `run`, including the work that it defers. */
+function measure(clock: ManualClock, run: (i: number) => unknown): Cost {
   const allocated = getHeapStatistics().total_allocated_bytes
   const start = process.hrtime.bigint()
-  for (let i = 0; i < OPS; i++) run(i)
+  for (let i = 0; i < OPS; i++) {
+    run(i)
+    while (clock.runDeferred());
+  }
   const ns = Number(process.hrtime.bigint() - start) / OPS
   return { ns, bytes: (getHeapStatistics().total_allocated_bytes - allocated) / OPS }
 }
@@ -146,10 +159,10 @@ function measureRound({ member, clock }: Subject, services: number): Record<stri
   const keyAt = (i: number): (typeof keys)[number] => keys[i] ?? instanceKeyOf(spec)
   clock.nowMs += 1
   return {
-    'register new': measure((i) => naming.register(toWrite(refAt(i)), specAt(i))),
-    update: measure((i) => naming.register(toWrite(refAt(i)), heavier[i] ?? spec)),
-    beat: measure((i) => naming.lightBeat(toWrite(refAt(i)), keyAt(i))),
-    deregister: measure((i) => naming.deregister(toWrite(refAt(i)), keyAt(i))),
+    'register new': measure(clock, (i) => naming.register(toWrite(refAt(i)), specAt(i))),
+    update: measure(clock, (i) => naming.register(toWrite(refAt(i)), heavier[i] ?? spec)),
+    beat: measure(clock, (i) => naming.lightBeat(toWrite(refAt(i)), keyAt(i))),
+    deregister: measure(clock, (i) => naming.deregister(toWrite(refAt(i)), keyAt(i))),
   }
 }
 
@@ -209,6 +222,7 @@ function tickFor({ clock }: Subject, ms: number): readonly number[] {
     clock.nowMs += 100
     const start = performance.now()
     clock.tick()
+    clock.runDeferred()
     tookMs.push(performance.now() - start)
   }
   return tookMs

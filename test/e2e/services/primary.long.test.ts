@@ -39,7 +39,8 @@ class Site implements AsyncDisposable {
   static async start(check: string, databases: readonly Database[]): Promise<Site> {
     const site = new Site(await TestServer.start(OPTIONS))
     const instances = JSON.stringify(databases.map(addressOf))
-    const file = `[service.db]\ninstances = ${instances}\ncheck = { ${check} }\nroute = "role=primary"\n`
+    const policy = `check = { ${check} }\nroute = "role=primary"`
+    const file = `[service.db]\ninstances = ${instances}\n${policy}\n`
     writeFileSync(join(site.#server.folder, 'db.toml'), file)
     await site.apply('a check')
     return site
@@ -59,7 +60,7 @@ class Site implements AsyncDisposable {
     return runCairn([...args, '--server', this.#server.url], { env: { SERVICE_RESULT: 'success' } })
   }
 
-  /** Kills the server, optionally restores a backup, and starts it. Returns the restore's output. */
+  /** Restarts the server, restoring a backup if one is given. Returns the restore's output. */
   async restart(backup?: string): Promise<string> {
     const { folder } = this.#server
     await this.#server.stop('SIGKILL')
@@ -98,8 +99,8 @@ class Site implements AsyncDisposable {
   /** Waits for enough failed checks of a database to make it unhealthy, and returns their error. */
   waitForFailures({ host, port }: Database): Promise<string | undefined> {
     return eventually(async () => {
-      const path = `/cairn/v1/instance/checks?serviceName=db&ip=${host}&port=${port}&ephemeral=false`
-      const { results } = JSON.parse(await this.text(path)) as ChecksResponse
+      const path = `/cairn/v1/instance/checks?serviceName=db&ip=${host}&port=${port}`
+      const { results } = JSON.parse(await this.text(`${path}&ephemeral=false`)) as ChecksResponse
       expect(results.slice(0, 4).filter(({ result }) => result !== 'passed')).toHaveLength(4)
       return results[0]?.error
     })

@@ -201,7 +201,8 @@ export class RoleInvariants {
     const { since = Infinity, parties = [] } = this.#dispute ?? {}
     const isKnown = restoredAt < since || Math.max(since, storeFaultUntil) < from
     if (parties.length > 0 && isKnown && since + EXPIRY_MS < now) {
-      return `returns ${address}, but nobody has decided between ${parties.map((each) => each.address).join(' and ')}`
+      const names = parties.map((each) => each.address).join(' and ')
+      return `returns ${address}, but nobody has decided between ${names}`
     }
     const isSteady = storedAt < from && storeFaultUntil < from
     const isContested = isSteady && this.#rules.steadyPrimaries(from).length > 1

@@ -36,8 +36,8 @@ export interface LoginRuleInput {
   /** For how long the login rule keeps a primary. */
   readonly keepMs: number
   /**
-   * False while a member may be too old for the login rule and for stored contests. A contest or a
-   * restore that is already in the record counts nevertheless.
+   * False while a member may be too old for the login rule and for stored contests. A contest, a
+   * restore or a lockout that is already in the record counts nevertheless.
    */
   readonly isUpgraded: boolean
 }
@@ -93,12 +93,16 @@ export function decideRoles(checked: RoleInput): RoleDecision {
  * earlier result relies on the record.
  */
 export function isKeptByLoginRule({ address, seen }: Candidate, input: LoginRuleInput): boolean {
-  const { record, now, wall, keepMs, isUpgraded } = input
-  if (!isUpgraded || address !== record.primary || seen?.lockout === undefined) return false
+  const { record, now, wall, keepMs } = input
+  if (!isUnderLoginRule(address, input) || seen?.lockout === undefined) return false
   const { since, after } = seen.lockout
   const wasConfirmed =
     after === 'primary' || (after === 'nothing' && record.keptSince !== undefined)
   return wasConfirmed && Math.max(now - since, wall - (record.keptSince ?? wall)) < keepMs
+}
+
+function isUnderLoginRule(address: string, { record, isUpgraded }: LoginRuleInput): boolean {
+  return address === record.primary && (isUpgraded || record.keptSince !== undefined)
 }
 
 /**
@@ -107,7 +111,7 @@ export function isKeptByLoginRule({ address, seen }: Candidate, input: LoginRule
  */
 function withLockoutAsClaim(candidate: Candidate, input: RoleInput): Candidate {
   const { address, seen } = candidate
-  if (!input.isUpgraded || address !== input.record.primary) return candidate
+  if (!isUnderLoginRule(address, input)) return candidate
   if (seen?.lockout === undefined || seen.lockout.after === 'replica') return candidate
   const hasFailed = !isKeptByLoginRule(candidate, input)
   return { ...candidate, seen: { ...seen, role: 'primary', hasFailed, since: seen.lockout.since } }
@@ -241,9 +245,16 @@ function isSameRivals(a: readonly Rival[], b: readonly Rival[]): boolean {
 }
 
 /** Returns the record with the start of the login rule, which is undefined if it keeps nobody. */
-function withLockout({ record, now, wall }: RoleInput, since: number | undefined): PrimaryRecord {
+function withLockout(input: RoleInput, since: number | undefined): PrimaryRecord {
+  const { candidates, record, now, wall } = input
   const isStored = record.keptSince !== undefined
-  if (since === undefined) return isStored ? { ...record, keptSince: undefined } : record
+  if (since === undefined) {
+    // The first check after a start often cannot run, and only the record knows of the rule then.
+    const isUntried = candidates.some(({ address, seen }) => {
+      return address === record.primary && seen?.untried !== undefined
+    })
+    return isStored && !isUntried ? { ...record, keptSince: undefined } : record
+  }
   if (isStored || now - since < STORED_LOCKOUT_MS) return record
   return { ...record, keptSince: Math.floor(wall - (now - since)) }
 }

@@ -196,3 +196,15 @@ test('a restore keeps a later record of the same primary, and contests another p
     },
   )
 })
+
+test('a stored lockout outlasts a first check that could not run, and a joining member', () => {
+  const record = { ...RECORD, keptSince: 45_000 }
+  const untried = observe(undefined, { outcome: 'untried', error: 'busy' }, at(1_000))
+  const primary = seen(1, undefined, 0)
+  expect(decide(record, { ...primary, seen: untried }).write).toBeUndefined()
+  const denied = { outcome: 'failed', error: 'authentication', denial: 'login' } as const
+  const candidates = [{ ...primary, seen: observe(untried, denied, at(1_500)) }]
+  const decision = decideRoles({ ...INPUT, record, candidates, isUpgraded: false })
+  expect(decision).toMatchObject({ isPrimaryKept: true, write: undefined })
+  expect(decide(record, seen(1, undefined, 1_500)).write).toEqual(RECORD)
+})

@@ -78,13 +78,39 @@ export function decideRoles(checked: RoleInput): RoleDecision {
   // An expired claim still blocks other claimants, until a result withdraws it.
   const claimants = claimantsAmong(candidates)
   const leaders = claimants.filter(({ seen }) => seen.isManaged === true)
+  if (areLocksDisputed(input, leaders)) return withRivalLocks(decideByClaims(input), input.record)
   // A leader lock overrules other claims, superseded marks, a contest and a backup.
   if (leaders.length > 0) return decideSuccession(input, leaders, leaders)
-  const eligible = candidates.filter(({ address }) => !input.record.superseded.includes(address))
+  return decideByClaims(input)
+}
+
+function decideByClaims(input: RoleInput): RoleDecision {
+  const { candidates, record } = input
+  const eligible = candidates.filter(({ address }) => !record.superseded.includes(address))
   const unmarked = claimantsAmong(eligible)
   // The marks in a backup may be out of date.
-  const rivals = input.record.restored === undefined ? unmarked : claimants
+  const rivals = record.restored === undefined ? unmarked : claimantsAmong(candidates)
   return decideContest(input, rivals) ?? decideSuccession(input, unmarked, eligible)
+}
+
+/** Returns the contest that the store has not accepted yet, if there is one. */
+function unstoredContest({ knownContest, record }: RoleInput): Contest | undefined {
+  return knownContest?.term === record.term + 1 ? knownContest : undefined
+}
+
+/** Returns true if the service has more than one leader lock, so that a lock proves nothing. */
+function areLocksDisputed(input: RoleInput, leaders: readonly Claimant[]): boolean {
+  if (input.record.hasRivalLocks === true || claimsOverlap(leaders)) return true
+  const rivals = unstoredContest(input)?.rivals ?? []
+  return leaders.some(({ address }) => rivals.some((rival) => rival.address === address))
+}
+
+/** Makes a decision store that locks are disputed, for as long as a rival or a mark remains. */
+function withRivalLocks(decision: RoleDecision, stored: PrimaryRecord): RoleDecision {
+  const record = decision.write ?? stored
+  const hasRivalLocks = record.contest !== undefined || record.superseded.length > 0 || undefined
+  if (hasRivalLocks === record.hasRivalLocks) return decision
+  return { ...decision, write: { ...record, hasRivalLocks } }
 }
 
 /**
@@ -119,8 +145,8 @@ function withLockoutAsClaim(candidate: Candidate, input: RoleInput): Candidate {
 
 /** Decides while a contest or a restore is unresolved. Returns undefined if neither is. */
 function decideContest(input: RoleInput, claimants: readonly Claimant[]): RoleDecision | undefined {
-  const { candidates, record, recordSince, knownContest, wall } = input
-  const standing = knownContest?.term === record.term + 1 ? knownContest : record.contest
+  const { candidates, record, recordSince, wall } = input
+  const standing = unstoredContest(input) ?? record.contest
   const isRestored = record.restored !== undefined
   const isNew = input.isUpgraded && claimsOverlap(claimants)
   if (standing === undefined && !isRestored && !isNew) return undefined

@@ -68,6 +68,7 @@ export function restoredRecord(
     primary,
     term: Math.max(term, backup.term),
     superseded: [...new Set([...backup.superseded, ...superseded])],
+    hasRivalLocks: backup.hasRivalLocks ?? replaced?.hasRivalLocks,
   }
   const inOrder = [backup, replaced ?? backup].toSorted((a, b) => a.term - b.term)
   const rivals = inOrder.flatMap((each) => each.contest?.rivals ?? [{ address: each.primary }])

@@ -42,6 +42,11 @@ export interface PrimaryRecord {
   readonly named?: { readonly term: number; readonly by: string } | undefined
   /** Wall-clock time since which the login rule has kept the primary. */
   readonly keptSince?: number | undefined
+  /**
+   * Set once two servers have held a leader lock at the same time, as in two Patroni clusters. A
+   * lock is then an ordinary claim, until the record has neither a contest nor a superseded mark.
+   */
+  readonly hasRivalLocks?: true | undefined
 }
 
 export interface Contest {
@@ -114,6 +119,7 @@ export function readPrimaryRecord(value: string): PrimaryRecord {
     restored: asObject(json['restored'])['term'] === term ? { term } : undefined,
     named: named.term === term ? { term, by: asString(named.by) } : undefined,
     keptSince: typeof json['keptSince'] === 'number' ? json['keptSince'] : undefined,
+    hasRivalLocks: json['hasRivalLocks'] === true || undefined,
   }
 }
 

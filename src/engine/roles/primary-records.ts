@@ -243,7 +243,7 @@ export class PrimaryRecords implements EntryConsumer<RecordChange> {
 /** Returns the role of each checked address. Throws `conflict` if operators have no say. */
 function checkedRoles(
   service: RegistryService,
-  { contest }: PrimaryRecord,
+  { contest, hasRivalLocks }: PrimaryRecord,
 ): ReadonlyMap<string, string | undefined> {
   if (!usesRoles(service.settings)) {
     throw new CairnError('conflict', 'the service has no route that selects by role')
@@ -251,8 +251,8 @@ function checkedRoles(
   const roles = new Map<string, string | undefined>()
   for (const instance of service.instances.list) {
     const type: string | undefined = healthCheckOf(instance, service.settings)?.checker.type
-    // A contest under Patroni means that nobody holds the leader lock.
-    if (type === 'PATRONI' && contest === undefined) {
+    // A contest under Patroni means that there is no leader lock, or more than one.
+    if (type === 'PATRONI' && contest === undefined && hasRivalLocks !== true) {
       throw new CairnError('conflict', 'Patroni decides who leads: use patronictl switchover')
     }
     const address = addressOf(instance)

@@ -208,3 +208,10 @@ test('a stored lockout outlasts a first check that could not run, and a joining 
   expect(decision).toMatchObject({ isPrimaryKept: true, write: undefined })
   expect(decide(record, seen(1, undefined, 1_500)).write).toEqual(RECORD)
 })
+
+test('a contest of two leaders that the store has not accepted yet outlasts one of them', () => {
+  const leader = withFields(seen(2, 'primary', 1_500), { isManaged: true })
+  const candidates = [seen(1, undefined, 1_500), leader]
+  const { write } = decideRoles({ ...INPUT, candidates, knownContest: { ...CONTEST, term: 5 } })
+  expect(write).toMatchObject({ primary: 'db1', contest: { term: 5 }, hasRivalLocks: true })
+})

@@ -197,3 +197,27 @@ test('stored contests, the login rule and naming wait until every member is upgr
   expect(await name()).toBe('named')
   expect(await rolesAfter(built, 100)).toEqual(['primary', undefined])
 })
+
+test('the leaders of two Patroni clusters are rivals until one follows the other', async () => {
+  const built = build()
+  const leader: ProbeResult = { ...PRIMARY, isManaged: true }
+  const standby: ProbeResult = { ...REPLICA, isManaged: true }
+  const name = async (n: number, isForced = false): Promise<unknown> =>
+    built.member.roles.records.name(toWrite(DB), instance(n), isForced)
+  const after = (...results: readonly ProbeResult[]): Promise<readonly unknown[]> =>
+    rolesAfter(built, 2_100, results)
+  await addDatabase(built, DB, [1, 2], { type: 'patroni', port: instance(1).port })
+  expect(await after(leader, standby)).toEqual(['primary', 'replica'])
+  expect(await after(leader, leader)).toEqual(['contested', 'contested'])
+  expect(await after(REFUSED, leader)).toEqual(['contested', 'contested'])
+  expect(await name(1)).toBe('named')
+  expect(await after(leader, leader)).toEqual(['primary', 'superseded'])
+  expect(await after(REFUSED, leader)).toEqual([undefined, 'superseded'])
+  expect(await name(2, true)).toBe('named')
+  expect(await after(standby, leader)).toEqual(['replica', 'primary'])
+
+  // With one lock, Patroni decides again, even for a superseded leader.
+  await expect(name(1)).rejects.toThrow('Patroni decides')
+  expect(await after(leader, REFUSED)).toEqual(['primary', undefined])
+  expect(await after(REFUSED, leader)).toEqual([undefined, 'primary'])
+})

@@ -13,7 +13,10 @@ const LINGER_MS = 500
 const OPTIONAL_MS = 500
 
 /** What a check has read from a database. */
-export type Findings = Pick<ProbeResult, 'role' | 'isManaged' | 'replication'> & {
+export type Findings = Pick<
+  ProbeResult,
+  'role' | 'isManaged' | 'detachedUptimeMs' | 'replication'
+> & {
   /** The unvalidated fields of `Evidence`. */
   readonly evidence?: { readonly [Field in keyof Evidence]: unknown }
 }

@@ -26,6 +26,8 @@ const GALERA_STATUS = show('status', [
   'wsrep_cluster_state_uuid',
   'wsrep_last_committed',
 ])
+/** MariaDB shows `Slave_running` without a grant. MySQL 8 lacks it. */
+const REPLICA_STATUS = show('status', ['uptime', 'slave_running'])
 const GROUP_MEMBERS =
   'select member_id, member_state from performance_schema.replication_group_members'
 /** SHOW would cut a long set. */
@@ -74,6 +76,19 @@ export async function checkRole(
 
 export function isReadOnly(state: ServerState): boolean {
   return isAnyOn(state, READ_ONLY_VARIABLES)
+}
+
+/** Returns the uptime of a read-only server, unless the server is known to be a real replica. */
+export async function readDetachedUptime(
+  session: MysqlSession,
+  state: ServerState,
+): Promise<Pick<ProbeResult, 'detachedUptimeMs'>> {
+  if (state.get('innodb_read_only') === 'ON') return {}
+  const status = new Map(toEntries((await session.queryIfAllowed(REPLICA_STATUS)) ?? []))
+  const seconds = Number(status.get('uptime'))
+  if (status.get('slave_running') === 'ON' || !Number.isFinite(seconds)) return {}
+  const isAttached = await isReceiving(session, state.has('gtid_current_pos'))
+  return isAttached === true ? {} : { detachedUptimeMs: seconds * 1_000 }
 }
 
 /** Records the evidence and the replication state of a server that has passed its check. */

@@ -10,6 +10,7 @@ import type { Endpoint, ResultCallback } from './endpoint.ts'
 import {
   checkRole,
   isReadOnly,
+  readDetachedUptime,
   readProgress,
   readState,
   type MysqlSession,
@@ -158,6 +159,10 @@ async function runQueries(session: MysqlSession, needsRole: boolean): Promise<Pr
   if (!needsRole && !needsWritable) return session.query(checker.command).then(() => PASSED)
   const state = await readState(session)
   const result = await checkRole(session, state)
+  // The uptime comes first, so that no result has the role without it.
+  if (needsRole && result.role === 'replica') {
+    connection.record(await readDetachedUptime(session, state))
+  }
   if (needsWritable && isReadOnly(state)) return { ...result, ...READ_ONLY }
   if (result.outcome !== 'passed') return result
   if (result.role !== undefined) connection.record({ role: result.role })

@@ -69,6 +69,11 @@ export interface ProbeResult {
   readonly denial?: 'login' | 'connections'
   /** True if the role is the decision of a manager with a leader lock, such as Patroni. */
   readonly isManaged?: true
+  /**
+   * The uptime of a MySQL server that is a replica only by `read_only`: nothing shows that it
+   * replicates. A primary is in that state after a restart. Present only under a role route.
+   */
+  readonly detachedUptimeMs?: number
   /** Present only under a role route, and only as far as the check's account may read it. */
   readonly evidence?: Evidence
   /** Present only under a role route, and only as far as the check's account may read it. */

@@ -73,7 +73,9 @@ export interface RoleDecision {
 
 /** Decides the roles of a service's instances, and how its primary record must change. */
 export function decideRoles(checked: RoleInput): RoleDecision {
-  const candidates = checked.candidates.map((candidate) => withLockoutAsClaim(candidate, checked))
+  const candidates = checked.candidates.map((candidate) => {
+    return withLockoutAsClaim(withoutRoleFromRestart(candidate, checked), checked)
+  })
   const input = { ...checked, candidates }
   // An expired claim still blocks other claimants, until a result withdraws it.
   const claimants = claimantsAmong(candidates)
@@ -141,6 +143,19 @@ function withLockoutAsClaim(candidate: Candidate, input: RoleInput): Candidate {
   if (seen?.lockout === undefined || seen.lockout.after === 'replica') return candidate
   const hasFailed = !isKeptByLoginRule(candidate, input)
   return { ...candidate, seen: { ...seen, role: 'primary', hasFailed, since: seen.lockout.since } }
+}
+
+/**
+ * Removes the role of a rival that is read-only because it restarted during the contest. A MySQL
+ * primary usually starts that way, and must not hand the name to its rival by doing so.
+ */
+function withoutRoleFromRestart(candidate: Candidate, input: RoleInput): Candidate {
+  const { address, seen } = candidate
+  const contest = unstoredContest(input) ?? input.record.contest
+  if (seen?.detachedBootAt === undefined || contest === undefined) return candidate
+  const hasRestarted = input.now - seen.detachedBootAt <= input.wall - contest.since
+  const isRival = contest.rivals.some((rival) => rival.address === address)
+  return hasRestarted && isRival ? { ...candidate, seen: { ...seen, role: undefined } } : candidate
 }
 
 /** Decides while a contest or a restore is unresolved. Returns undefined if neither is. */

@@ -19,6 +19,8 @@ export interface Observation {
   readonly expiresAt: number
   /** True if a manager with a leader lock decided the role. */
   readonly isManaged?: boolean | undefined
+  /** When a replica that is not known to replicate was started. See `detachedUptimeMs`. */
+  readonly detachedBootAt?: number | undefined
   readonly evidence?: Evidence | undefined
   readonly lockout?: Lockout | undefined
   /** Set if the check could not run. Holds the result of the last check that did, if any. */
@@ -56,7 +58,7 @@ export function observe(
   const isInformative = (before?.role ?? before?.lockout) !== undefined
   // A check that could not run implies nothing about the instance, so its role stands.
   if (result.outcome === 'untried' && isCurrent && isInformative) return before
-  const { role, isManaged, evidence, denial } = result
+  const { role, isManaged, evidence, denial, detachedUptimeMs } = result
   const last = before?.untried === undefined ? before : before.untried.last
   return {
     role,
@@ -65,6 +67,7 @@ export function observe(
     since: isCurrent && before.role === role ? before.since : now,
     expiresAt: startedAt + EXPIRY_INTERVALS * intervalMs,
     isManaged,
+    detachedBootAt: detachedUptimeMs === undefined ? undefined : now - detachedUptimeMs,
     evidence,
     lockout: denial && (last?.lockout ?? { since: now, after: resultKindOf(last) }),
     untried: result.outcome === 'untried' ? { last } : undefined,

@@ -170,6 +170,12 @@ test.skipIf(!HAS_MARIADB)(
     expect(await checkMysql(port, 'select 1')).toBe('passed')
     expect(await checkMysql(port, 'select 1', true)).toBe('passed replica')
     expect(await checkMysql(port, 'select', true)).toBe('failed mysql_1064 replica')
+    const checker = { type: 'MYSQL', ...LOGIN, command: 'select 1' } as const
+    const readUptime = async (): Promise<number | undefined> =>
+      (await runCheck(port, checker, { reportsRole: true })).detachedUptimeMs
+    expect(await readUptime()).toBeUndefined()
+    await database.run('stop slave')
+    expect(await readUptime()).toBeGreaterThanOrEqual(0)
     await database.promote()
     expect(await checkMysql(port, 'select 1', true)).toBe('passed primary')
     await expectNoAbortedConnections(database)

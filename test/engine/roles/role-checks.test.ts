@@ -221,3 +221,16 @@ test('the leaders of two Patroni clusters are rivals until one follows the other
   expect(await after(leader, REFUSED)).toEqual(['primary', undefined])
   expect(await after(REFUSED, leader)).toEqual([undefined, 'primary'])
 })
+
+test('a MySQL rival that is read-only because it restarted stays in the contest', async () => {
+  const built = build()
+  const restarted: ProbeResult = { ...REPLICA, detachedUptimeMs: 1_000 }
+  const demoted: ProbeResult = { ...REPLICA, detachedUptimeMs: 60_000 }
+  await addDatabase(built, DB, [1, 2, 3])
+  for (const ending of [REPLICA, demoted]) {
+    await rolesAfter(built, 3_100, [PRIMARY, PRIMARY, REPLICA])
+    const roles = await rolesAfter(built, 2_100, [restarted, PRIMARY, restarted])
+    expect(roles).toEqual(['contested', 'contested', 'replica'])
+    expect(await rolesAfter(built, 2_100, [ending])).toEqual(['replica', 'primary', 'replica'])
+  }
+})

@@ -143,6 +143,10 @@ describe.concurrent('with real databases', () => {
       const late = await site.run('primary', 'db', addressOf(copy))
       expect(late.stderr).toContain(`has already named ${addressOf(real)}`)
       expect(late.code).not.toBe(0)
+
+      await real.kill()
+      await site.expectState('none')
+      expect((await site.run('primary', 'db')).stdout).toMatch(/ADDRESS:PORT --force\n$/)
     },
   )
 

@@ -72,6 +72,8 @@ function describeState(response: Unvalidated<PrimaryResponse>, command: string):
   const hasSuperseded = asObjects<PrimaryServerJson>(response.servers).some(
     ({ role, reports }) => role === 'superseded' && reports === 'primary',
   )
+  // Only a forced request replaces an operator's decision.
+  const forced = named === '' ? command : `${command} --force`
   switch (response.state) {
     case 'confirmed':
       return [
@@ -104,7 +106,7 @@ function describeState(response: Unvalidated<PrimaryResponse>, command: string):
       return [
         `${service} has no primary${primary === '' ? '' : `; the last one was ${primary}${named}`}`,
         hasSuperseded
-          ? `Only a superseded server claims the role. If it has the data to keep, run: ${command}`
+          ? `Only a superseded server claims the role. If it has the data to keep, run: ${forced}`
           : 'Start the primary, repair its check, or promote a replica. Cairn does not promote.',
       ]
     default:

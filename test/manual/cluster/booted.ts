@@ -77,14 +77,19 @@ export class BootedMachines implements AsyncDisposable {
 
   /**
    * Adds a machine and waits for its sshd. With `init` set to 'sshd', the machine runs without
-   * systemd.
+   * systemd. `base` replaces the common base image.
    */
-  async add(name: string, address: string, init: keyof typeof INITS = 'systemd'): Promise<void> {
+  async add(
+    name: string,
+    address: string,
+    init: keyof typeof INITS = 'systemd',
+    base: string = this.#base,
+  ): Promise<void> {
     const root = join(this.directory, name)
     const pid = String(this.#operator.pid)
     // Writes go to a tmpfs overlay on top of the base image.
     const [upper, work] = [`${root}.disk/upper`, `${root}.disk/work`]
-    const layers = `lowerdir=${this.#base},upperdir=${upper},workdir=${work}`
+    const layers = `lowerdir=${base},upperdir=${upper},workdir=${work}`
     const setUp = `mkdir -p ${root}.disk ${root}; mount -t tmpfs tmpfs ${root}.disk
       mkdir ${upper} ${work}; mount -t overlay -o ${layers} overlay ${root}
       cp ${this.directory}/home/id_ed25519.pub ${root}/key.pub; echo ${name} >${root}/etc/hostname`
@@ -127,6 +132,20 @@ export class BootedMachines implements AsyncDisposable {
       )
     })
     await eventually(() => this.operate(`ssh-keyscan ${address} 2>/dev/null | grep -q ed25519`))
+  }
+
+  /** Kills all processes of a machine at once, as a power failure would, and deletes its disk. */
+  async destroy(name: string): Promise<void> {
+    const machine = this.#machines.get(name)
+    if (machine === undefined) return
+    // Without a link, the kernel cannot close the machine's connections.
+    this.setLink(name, 'down')
+    this.#machines.delete(name)
+    const exited = once(machine.process, 'exit')
+    process.kill(Number(machine.leader), 'SIGKILL')
+    await exited
+    const root = join(this.directory, name)
+    execFileSync('umount', [root, `${root}.disk`])
   }
 
   leaderOf(name: string): string {

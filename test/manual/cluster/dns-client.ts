@@ -1,10 +1,10 @@
 // The client of `restart.ts`. Usage: `dns-client.ts SERVER NAME=ADDRESS...`. Sends 1,000 queries a
 // second over UDP and 20 over TCP, without retries. Prints a `DnsTally` for each as JSON when stdin
-// closes.
+// closes. The variable QUERIES_PER_SECOND scales both rates.
 import { createSocket } from 'node:dgram'
 import { connect } from 'node:net'
 import { buffer, text } from 'node:stream/consumers'
-import { decode, encode } from 'dns-packet'
+import { decode, encode, RECURSION_DESIRED } from 'dns-packet'
 import { errorMessage } from '../../../src/kernel/errors.ts'
 
 export interface DnsTally {
@@ -15,8 +15,8 @@ export interface DnsTally {
   waitMaxMs: number
 }
 
-const UDP_PER_SECOND = 1_000
-const TCP_PER_SECOND = 20
+const UDP_PER_SECOND = Number(process.env['QUERIES_PER_SECOND'] ?? 1_000)
+const TCP_PER_SECOND = UDP_PER_SECOND / 50
 /** Time after which a query counts as lost. Long, so that a slow restart is measured. */
 const TIMEOUT_MS = 15_000
 /** Enough source ports to reach the socket of every worker. */
@@ -52,7 +52,7 @@ async function check(tally: DnsTally, send: typeof sendUdp): Promise<void> {
   const timeout = Promise.withResolvers<undefined>()
   using _ = setTimeout(timeout.resolve, TIMEOUT_MS, undefined)
   try {
-    const query = encode({ id, questions: [{ name, type: 'A' }] })
+    const query = encode({ id, flags: RECURSION_DESIRED, questions: [{ name, type: 'A' }] })
     const response = await Promise.race([send(query, id), timeout.promise])
     if (response === undefined) return void tally.lost++
     tally.waitMaxMs = Math.max(tally.waitMaxMs, Math.ceil(performance.now() - started))

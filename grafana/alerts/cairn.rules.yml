@@ -275,11 +275,11 @@ groups:
           summary: 'The zone {{ $labels.subject }} differs between the members in job {{ $labels.job }}.'
           runbook_url: docs/operations/alerts.md#cairnzonediffers
       - alert: CairnClusterChangeUnfinished
-        expr: max by (job, problem) (cairn_cluster_problems{problem=~"versions_differ|etcd_learner"}) > 0
+        expr: max by (job, problem) (cairn_cluster_problems{problem=~"versions_differ|etcd_learner|ca_key_missing|ca_replacement_unfinished"}) > 0
         for: 6h
         labels: { severity: warning }
         annotations:
-          summary: 'An upgrade or a join is unfinished in job {{ $labels.job }}: {{ $labels.problem }}.'
+          summary: 'A change of the cluster is unfinished in job {{ $labels.job }}: {{ $labels.problem }}.'
           runbook_url: docs/operations/alerts.md#cairnclusterchangeunfinished
       - alert: CairnRaftLag
         expr: cairn_raft_lag > 1000
@@ -289,11 +289,14 @@ groups:
           summary: 'etcd on {{ $labels.instance }} is {{ $value }} Raft entries behind.'
           runbook_url: docs/operations/alerts.md#cairnraftlag
       - alert: CairnMemberDead
-        expr: max by (job) (cairn_members{state="dead"}) > 0
+        # Members before 0.4.0 export only the number.
+        expr: |
+          max by (job, member) (cairn_cluster_problems{problem="member_down"}) > 0
+            or on (job) max by (job) (cairn_members{state="dead"}) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: 'The cluster in job {{ $labels.job }} has unreachable members: {{ $value }}.'
+          summary: 'The cluster in job {{ $labels.job }} has unreachable members: {{ or $labels.member $value }}.'
           runbook_url: docs/operations/alerts.md#cairnmemberdead
       - alert: CairnMembersSplit
         expr: |
@@ -305,7 +308,10 @@ groups:
           summary: 'Ephemeral instance counts differ by {{ $value }} between the members in job {{ $labels.job }}.'
           runbook_url: docs/operations/alerts.md#cairnmemberssplit
       - alert: CairnPeerLost
-        expr: cairn_peer_connections == 0
+        # CairnMemberDead covers a member that is down.
+        expr: |
+          cairn_peer_connections == 0 unless on (job, peer)
+            label_replace(cairn_cluster_problems{problem="member_down"} > 0, "peer", "$1", "member", "(.+)")
         for: 1m
         labels: { severity: warning }
         annotations:

@@ -646,8 +646,28 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: cairn, problem: versions_differ }
             exp_annotations:
-              summary: 'An upgrade or a join is unfinished in job cairn: versions_differ.'
+              summary: 'A change of the cluster is unfinished in job cairn: versions_differ.'
               runbook_url: docs/operations/alerts.md#cairnclusterchangeunfinished
+  - name: a dead member is named once, and not as a lost peer
+    interval: 30s
+    input_series:
+      - series: 'cairn_cluster_problems{job="cairn", instance="a", problem="member_down", member="c"}'
+        values: '1x10'
+      - series: 'cairn_members{job="cairn", instance="a", state="dead"}'
+        values: '1x10'
+      - series: 'cairn_peer_connections{job="cairn", instance="a", peer="c"}'
+        values: '0x10'
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: CairnMemberDead
+        exp_alerts:
+          - exp_labels: { severity: critical, job: cairn, member: c }
+            exp_annotations:
+              summary: 'The cluster in job cairn has unreachable members: c.'
+              runbook_url: docs/operations/alerts.md#cairnmemberdead
+      - eval_time: 2m
+        alertname: CairnPeerLost
+        exp_alerts: []
   - name: two members are disconnected
     interval: 30s
     input_series:

@@ -10,6 +10,8 @@ import type { EngineClock } from '../../engine/ports.ts'
 import { ClusterAggregator } from '../../engine/views/cluster-aggregator.ts'
 import { millis } from '../../kernel/brand.ts'
 import { CairnError } from '../../kernel/errors.ts'
+import { isReplacingCa, readMemberAuthority } from '../cluster/member-certificates.ts'
+import { managedMember, memberPaths } from '../cluster/member-paths.ts'
 import type { Settings } from '../settings/settings.ts'
 import type { RaftStatusReader } from './raft-status.ts'
 import type { SharedSettingsSource } from './shared-settings.ts'
@@ -83,6 +85,7 @@ export class ClusterHealthMonitor {
       isDataLost: store?.isDataLost ?? false,
       isCompactionRefused: store?.isCompactionRefused ?? false,
       certificates: this.#certificates(),
+      ca: readCaState(settings),
       ...sharedSettings.digests(),
     }
   }
@@ -97,6 +100,18 @@ export class ClusterHealthMonitor {
       validities[setting] = { startsAt, endsAt: seconds * 1_000 }
     }
     return validities
+  }
+}
+
+function readCaState(settings: Settings): MemberReport['ca'] {
+  if (managedMember(settings) === undefined) return 'external'
+  const paths = memberPaths(settings.server.dataDir)
+  try {
+    if (isReplacingCa(paths)) return 'replacing'
+    return readMemberAuthority(paths) === undefined ? 'missing_key' : 'ready'
+  } catch {
+    // A member with unreadable or damaged files cannot issue certificates either.
+    return 'missing_key'
   }
 }
 

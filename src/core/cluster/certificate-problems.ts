@@ -1,4 +1,4 @@
-import type { ClusterFacts } from './facts.ts'
+import type { ClusterFacts, MemberReport } from './facts.ts'
 import { listNames, type ClusterProblem } from './problems.ts'
 import type { CertificateValidity } from './raft-status.ts'
 
@@ -37,6 +37,39 @@ export function findCertificateProblems(facts: ClusterFacts): readonly ClusterPr
       ...remedyFor(first, facts),
     }
   })
+}
+
+/** Returns the problems that keep members from issuing certificates. */
+export function findCaProblems({ servers }: ClusterFacts): readonly ClusterProblem[] {
+  const namesWith = (state: MemberReport['ca']): readonly string[] =>
+    servers.filter(({ report }) => report?.ca === state).map(({ name }) => name)
+  const [replacing, keyless] = [namesWith('replacing'), namesWith('missing_key')]
+  const problem = { severity: 'warning', subjects: [] } as const
+  if (replacing.length > 0) {
+    return [
+      {
+        ...problem,
+        code: 'ca_replacement_unfinished',
+        members: replacing,
+        message: `The old CA is still trusted on ${listNames(replacing)}.`,
+        advice: 'When all members trust the new CA, run there',
+        command: 'cairn cluster replace-ca --finish',
+      },
+    ]
+  }
+  // The key can be shared only after the upgrade.
+  const isUpgraded = servers.every(({ state, report }) => state !== 'UP' || report !== undefined)
+  if (keyless.length === 0 || !isUpgraded) return []
+  return [
+    {
+      ...problem,
+      code: 'ca_key_missing',
+      members: keyless,
+      message: `The CA key is missing on ${listNames(keyless)}, so certificates are not renewed.`,
+      advice: 'If the first host is lost, run `cairn cluster replace-ca`. Otherwise, on that host',
+      command: 'cairn cluster share-ca',
+    },
+  ]
 }
 
 function* findExpiries({ now, raft, servers }: ClusterFacts): Iterable<Expiry> {
@@ -78,11 +111,17 @@ function remedyFor(
       command: `cairn cluster renew --witness ${member}=${host.includes(':') ? `[${host}]` : host}`,
     }
   }
-  if (subject === ETCD || subject.startsWith('cluster.')) {
-    return {
-      advice: 'If you issue the certificates yourself, replace the files. Otherwise, run',
-      command: subject === 'cluster.ca' ? 'cairn cluster replace-ca' : 'cairn cluster renew',
-    }
+  const ca = servers.find(({ name }) => name === member)?.report?.ca ?? 'external'
+  if (subject === 'cluster.ca' && ca !== 'external') {
+    return { advice: 'Replace the CA, starting on any member', command: 'cairn cluster replace-ca' }
+  }
+  if (subject === 'cluster.cert' && ca !== 'external') {
+    const advice = `The server should have renewed it. Find the cause on ${member}`
+    return { advice, command: 'journalctl -u cairn -g cluster_certificate_not_renewed' }
+  }
+  if (subject === ETCD) {
+    const advice = 'Replace the files if you issue them yourself. Otherwise, on the first host'
+    return { advice, command: 'cairn cluster renew' }
   }
   return {
     advice: 'Replace the certificate files, and then run',

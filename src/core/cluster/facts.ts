@@ -13,6 +13,11 @@ export interface MemberReport {
   readonly isCompactionRefused: boolean
   /** The certificates in use, by the setting that names their file. */
   readonly certificates: Readonly<Record<string, CertificateValidity>>
+  /**
+   * `missing_key` means that the member cannot renew its certificate or admit members. `external`
+   * means that the user issues the certificates.
+   */
+  readonly ca: 'ready' | 'missing_key' | 'replacing' | 'external'
   readonly settings: Digests
   readonly zones: Digests
   readonly mayDiffer: readonly string[]
@@ -35,6 +40,8 @@ export interface ClusterFacts {
   readonly servers: readonly ServerFacts[]
 }
 
+const CA_STATES = ['ready', 'missing_key', 'replacing'] as const
+
 /** Parses another member's report, which may come from another release. */
 export function parseMemberReport(value: unknown): MemberReport {
   const json = asObject<MemberReport>(value)
@@ -49,6 +56,7 @@ export function parseMemberReport(value: unknown): MemberReport {
     isDataLost: json.isDataLost === true,
     isCompactionRefused: json.isCompactionRefused === true,
     certificates: Object.fromEntries(certificates),
+    ca: CA_STATES.find((state) => state === json.ca) ?? 'external',
     settings: parseDigests(json.settings),
     zones: parseDigests(json.zones),
     mayDiffer: asStrings(json.mayDiffer),

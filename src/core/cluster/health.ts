@@ -1,5 +1,5 @@
 /** Derives the cluster's verdict and problems. Commands, the API and metrics only display them. */
-import { findCertificateProblems } from './certificate-problems.ts'
+import { findCaProblems, findCertificateProblems } from './certificate-problems.ts'
 import { findDifferences } from './differences.ts'
 import type { ClusterFacts, MemberReport, ServerFacts } from './facts.ts'
 import { listNames, type ClusterProblem } from './problems.ts'
@@ -35,6 +35,7 @@ export function assessCluster(facts: ClusterFacts): ClusterHealth {
     ...findStoppedServers(servers),
     ...findEtcdProblems(sorted),
     ...findCertificateProblems(sorted),
+    ...findCaProblems(sorted),
     ...findVersionProblems(servers),
     ...findDifferenceProblems(servers, 'settings'),
     ...findDifferenceProblems(servers, 'zones'),

@@ -12,6 +12,8 @@ export const CLUSTER_PROBLEM_CODES = [
   'compaction_refused',
   'certificate_expiring',
   'certificate_expired',
+  'ca_key_missing',
+  'ca_replacement_unfinished',
   'versions_differ',
   'setting_differs',
   'zone_differs',

@@ -78,6 +78,18 @@ test.each<[string, Changes, string, readonly string[]]>([
     'degraded 1',
     ['versions_differ a,b,c'],
   ],
+  [
+    'a missing CA key',
+    { b: { report: { ca: 'missing_key' } } },
+    'degraded 1',
+    ['ca_key_missing b'],
+  ],
+  [
+    'two trusted CAs',
+    { a: { report: { ca: 'replacing' } }, b: { report: { ca: 'missing_key' } } },
+    'degraded 1',
+    ['ca_replacement_unfinished a'],
+  ],
   ['a dead etcd', { c: NO_ETCD }, 'degraded 0', ['etcd_down c']],
   ['a dead witness', { c: { ...NO_ETCD, server: null } }, 'degraded 0', ['etcd_down c']],
   ['a stopped host', { c: OFF }, 'degraded 0', ['member_down c']],

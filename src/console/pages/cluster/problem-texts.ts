@@ -43,6 +43,14 @@ const CHINESE: Readonly<Record<string, Describe>> = {
     RENEW,
   ],
   certificate_expired: (members, subjects) => [`${members} 的证书（${subjects}）已过期。`, RENEW],
+  ca_key_missing: (members) => [
+    `${members} 缺少 CA 私钥，无法更新证书。`,
+    '如首台主机已丢失，请更换 CA；否则在该主机上运行：',
+  ],
+  ca_replacement_unfinished: (members) => [
+    `${members} 仍信任旧 CA。`,
+    '所有节点都信任新 CA 后，请在这些节点上运行：',
+  ],
   versions_differ: (_, subjects) => [`各节点的版本不同：${subjects}。`, '请完成升级：'],
   setting_differs: (members, subjects) => [`${members} 的设置 ${subjects} 与其他节点不同。`, SYNC],
   zone_differs: (members, subjects) => [`${members} 的区域 ${subjects} 与其他节点不同。`, SYNC],

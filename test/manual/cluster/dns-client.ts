@@ -78,7 +78,7 @@ const startedAt = performance.now()
 const timer = setInterval(() => {
   sendDue(udp, UDP_PER_SECOND, sendUdp)
   sendDue(tcp, TCP_PER_SECOND, sendTcp)
-}, 5)
+}, 5_000 / UDP_PER_SECOND)
 process.stderr.write('started\n')
 await text(process.stdin)
 clearInterval(timer)

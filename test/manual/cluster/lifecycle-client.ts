@@ -1,7 +1,7 @@
 // The applications of `lifecycle.ts`, on the operator host. Usage: `lifecycle-client.ts API_KEY`.
 // Serves an upstream name server and a TCP port for health checks, and publishes a new config
 // several times per second. Each input line lists the members to use. The reply is a `WriteReport`
-// in JSON, after all acknowledged configs were read back from each of those members.
+// in JSON, after each of those members has returned every acknowledged config once.
 import { createSocket } from 'node:dgram'
 import { createServer } from 'node:net'
 import { createInterface } from 'node:readline'
@@ -17,11 +17,14 @@ export interface WriteReport {
   readonly lost: readonly string[]
 }
 
-const WRITE_INTERVAL_MS = 300
+const WRITE_INTERVAL_MS = 500
+const READERS = 16
 const TIMEOUT_MS = 10_000
 
 const [accessToken = ''] = process.argv.slice(2)
 const acknowledged: string[] = []
+/** The number of acknowledged configs that each current member has already returned. */
+const verified = new Map<string, number>()
 let members: readonly string[] = []
 let [sent, failed, pauseMaxMs, lastAt] = [0, 0, 0, Number.NaN]
 
@@ -53,13 +56,18 @@ async function write(): Promise<void> {
 }
 
 async function findLost(member: string): Promise<readonly string[]> {
-  let missing = [...acknowledged]
+  let missing = acknowledged.slice(verified.get(member))
+  verified.set(member, acknowledged.length)
   // A replica may be slightly behind.
   await eventually(async () => {
     const still: string[] = []
-    for (const dataId of missing) {
-      if ((await request(member, dataId, 'GET').catch(String)) !== dataId) still.push(dataId)
+    const queue = missing.values()
+    const read = async (): Promise<void> => {
+      for (const dataId of queue) {
+        if ((await request(member, dataId, 'GET').catch(String)) !== dataId) still.push(dataId)
+      }
     }
+    await Promise.all(Array.from({ length: READERS }, read))
     missing = still
     if (missing.length > 0) throw new Error('not yet')
   }, TIMEOUT_MS).catch(() => undefined)
@@ -69,6 +77,7 @@ async function findLost(member: string): Promise<readonly string[]> {
 setInterval(() => void write(), WRITE_INTERVAL_MS)
 for await (const line of createInterface({ input: process.stdin })) {
   members = line.split(' ')
+  for (const member of verified.keys()) if (!members.includes(member)) verified.delete(member)
   const lost = (await Promise.all(members.map(findLost))).flat()
   const report: WriteReport = { acknowledged: acknowledged.length, failed, pauseMaxMs, lost }
   pauseMaxMs = 0

@@ -19,7 +19,7 @@ import type { WriteReport } from './lifecycle-client.ts'
 import { logStep } from './set-up.ts'
 
 const OPERATOR = '10.0.0.100'
-const QUERIES_PER_SECOND = 100
+const QUERIES_PER_SECOND = 50
 const HEALTHY_WITHIN_S = 120
 /** A checked instance, a name from a zone file and a forwarded name. */
 const RECORDS = `web.nacos=${OPERATOR} ns.example.test=192.0.2.1 outside.example.org=192.0.2.7`

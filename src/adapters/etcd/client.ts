@@ -181,6 +181,8 @@ export class EtcdClient implements Disposable {
     try {
       this.#token = await logInToEtcd(channel, this.#config)
       this.#status = await this.#fetchStatus(channel)
+      // A connection that outlives the client would keep a command from exiting.
+      if (this.#isClosed) throw new CairnError('unavailable', 'the etcd client is closed')
     } catch (error) {
       channel[Symbol.dispose]()
       throw error

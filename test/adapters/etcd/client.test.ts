@@ -49,6 +49,14 @@ describe.skipIf(!hasEtcd)(`a client of etcd ${hasEtcd ? '' : NO_ETCD}`, () => {
     expect(await client.call(RANGE, { from: 'a' })).toBeDefined()
   })
 
+  test('a client that is closed while it connects keeps no connection', async () => {
+    const closed = new EtcdClient({ ...access, urls: [etcd.url] })
+    const call = closed.call(RANGE, { from: 'a' })
+    closed[Symbol.dispose]()
+    await expect(call).rejects.toMatchObject({ code: 'unavailable' })
+    expect(closed.url).toBeUndefined()
+  })
+
   test('a compacted revision is not found', async () => {
     const { revision } = await client.call(TXN, put('b', '1'))
     await client.call(TXN, put('c', '1'))

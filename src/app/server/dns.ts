@@ -66,6 +66,7 @@ export class DnsSubsystem {
   #isLoaded = false
   #isWarm = false
   #complete: keyof typeof COMPLETENESS = 'always'
+  #hasLoadedZones = false
 
   constructor({ settings, build, clock, telemetry, observeDelay, systemd }: DnsSubsystemOptions) {
     const memory = makeTable(settings)
@@ -125,6 +126,7 @@ export class DnsSubsystem {
 
   async start(): Promise<void> {
     await this.#zones.load()
+    this.#hasLoadedZones = true
     await this.workers.start()
     await this.#zones.watch()
     this.#transfers?.start()
@@ -193,8 +195,9 @@ export class DnsSubsystem {
     })
   }
 
-  get zoneSources(): readonly ZoneSource[] {
-    return this.#zones.sources
+  /** Undefined until `start` has loaded the zone files. */
+  get zoneSources(): readonly ZoneSource[] | undefined {
+    return this.#hasLoadedZones ? this.#zones.sources : undefined
   }
 
   read(): DnsStats {

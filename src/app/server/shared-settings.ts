@@ -22,7 +22,7 @@ const FETCH_TIMEOUT_MS = millis(20_000)
 interface SharedSettingsDeps {
   readonly settings: Settings
   readonly rows: readonly EffectiveSetting[]
-  readonly dns: { readonly zoneSources: readonly ZoneSource[] }
+  readonly dns: { readonly zoneSources: readonly ZoneSource[] | undefined }
   readonly engine: Pick<Engine, 'cluster' | 'audit'>
 }
 
@@ -62,7 +62,7 @@ export class SharedSettingsSource {
     const settings = Object.entries({ ...values, ...contents }).map(([key, text]) => {
       return [key, createHash('sha256').update(text).digest('base64')] as const
     })
-    const zones = this.#deps.dns.zoneSources.flatMap(({ zone, digest }) =>
+    const zones = (this.#deps.dns.zoneSources ?? []).flatMap(({ zone, digest }) =>
       digest === undefined ? [] : [[zone, digest] as const],
     )
     return {
@@ -74,7 +74,7 @@ export class SharedSettingsSource {
 
   /**
    * Returns the shared settings and zone files for `installSharedSettings`. The result contains
-   * secrets. Concurrent calls share one result. Throws `too_large`.
+   * secrets. Concurrent calls share one result. Throws `too_large` or `unavailable`.
    */
   pack(): Promise<string> {
     this.#packing ??= this.#pack().finally(() => (this.#packing = undefined))
@@ -108,6 +108,8 @@ export class SharedSettingsSource {
     const { settings, dns } = this.#deps
     const format = await import('../settings/shared-bundle.ts')
     const sources = dns.zoneSources
+    // The receiver removes the zones that a bundle lacks.
+    if (sources === undefined) throw new CairnError('unavailable', 'the server is still starting')
     // A file with errors must not replace a working file on the receiver.
     const broken = sources.filter(({ isBroken }) => isBroken).map(({ zone }) => zone)
     const omitted = [...this.#mayDiffer, ...broken]

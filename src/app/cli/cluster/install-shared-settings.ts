@@ -2,7 +2,7 @@
  * Makes this host's shared settings and zone files equal to another member's. Root writes what an
  * unprivileged server sent, so only shared settings and paths within `dns.zones_dir` are accepted.
  */
-import { existsSync, readFileSync, renameSync, statSync } from 'node:fs'
+import { existsSync, linkSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { zoneNameOf } from '../../../adapters/dns/zone-files.ts'
 import { isZoneFile } from '../../../adapters/dns/zone-watcher.ts'
@@ -173,7 +173,11 @@ function installZones({ zones }: SharedBundle, directory: string, isKept: IsKept
     const old = existsSync(path) ? readFileSync(path) : undefined
     if (old?.equals(bytes) === true) continue
     const mode = old === undefined ? PUBLIC_FILE_MODE : statSync(path).mode & 0o777
-    if (old !== undefined) writeOwnedFile(path + REPLACED, old, mode)
+    if (old !== undefined) {
+      rmSync(path + REPLACED, { force: true })
+      // A copy would follow a symbolic link, and give its target to the directory's owner.
+      linkSync(path, path + REPLACED)
+    }
     writeOwnedFile(path, bytes, mode)
     lines.push(`${path} written${old === undefined ? '' : `   (was ${name}${REPLACED})`}`)
   }

@@ -1,5 +1,5 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
-import { writeFileSync } from 'node:fs'
+import { lstatSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
@@ -110,6 +110,19 @@ test('a copy removes what the source lacks, in every form, and keeps old zone fi
   expect(b.read('cairn.toml')).toContain('level = "warn" # keep')
   expect(b.read('zones/a.test.zone.replaced')).toContain('old A')
   expect(b.read('zones/b.test.zone.replaced')).toBe(ZONE)
+})
+
+test('a zone file that is a link is kept as a link, not as a copy of its target', async () => {
+  const b = new Host({ private: 'secret', 'zones/other': '' })
+  symlinkSync(join(b.dir, 'private'), join(b.dir, 'zones/a.test.zone'))
+  await b.copyFrom(new Host({ 'zones/a.test.zone': ZONE }))
+  expect([b.read('zones/a.test.zone'), b.read('private')]).toEqual([ZONE, 'secret'])
+  expect(lstatSync(join(b.dir, 'zones/a.test.zone.replaced')).isSymbolicLink()).toBe(true)
+})
+
+test('a member that has not loaded its zones yet gives no copy', async () => {
+  const deps = { ...new Host().local, dns: { zoneSources: undefined }, engine: {} as never }
+  await expect(new SharedSettingsSource(deps).pack()).rejects.toMatchObject({ code: 'unavailable' })
 })
 
 test('a change in an included file changes the digest of the zone', async () => {

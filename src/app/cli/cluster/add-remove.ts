@@ -1,6 +1,6 @@
 import { CairnError, errorMessage } from '../../../kernel/errors.ts'
 import { admitMember } from '../../cluster/admission.ts'
-import { readIdentity, requireSettledCa } from '../../cluster/member-certificates.ts'
+import { isReplacingCa, readIdentity, requireSettledCa } from '../../cluster/member-certificates.ts'
 import {
   describeTolerance,
   readLocalMembers,
@@ -59,7 +59,8 @@ export async function removeMember(name: string, host: ClusterHost): Promise<voi
   const isSelf = name === ownName(host)
   const saved = readPlan(home.file)
   // Members of older releases, and scripts written for them, learn of a removal from these files.
-  if (saved !== undefined && hasAuthority(home.file)) {
+  // A member file has one CA, so installing it would undo this host's part of a replacement.
+  if (saved !== undefined && hasAuthority(home.file) && !isReplacingCa(host.paths)) {
     await writeMemberFiles(planOf(members, saved), host)
   }
   if (isSelf && hasUnits(host)) await systemctl('disable', '--now', 'cairn', 'cairn-etcd')

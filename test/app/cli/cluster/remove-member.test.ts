@@ -1,0 +1,44 @@
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { createAuthority } from '../../../../src/adapters/certificates/authority.ts'
+import { removeMember } from '../../../../src/app/cli/cluster/add-remove.ts'
+import { describeHost, type ClusterHost } from '../../../../src/app/cli/cluster/cluster-host.ts'
+import { initCluster } from '../../../../src/app/cli/cluster/init.ts'
+import { becomeMember } from '../../../../src/app/cli/cluster/join.ts'
+import { parseMembers } from '../../../../src/app/cluster/member-list.ts'
+import { MemberStore } from '../../../../src/app/cluster/member-store.ts'
+import { listDirectory, readSettingsFiles } from '../../../../src/app/settings/files.ts'
+import { resolveSettings } from '../../../../src/app/settings/read.ts'
+import { newTempDir } from '../../../contracts/temp-dir.ts'
+
+const MEMBERS = parseMembers([{ text: 'a=127.0.0.11' }, { text: 'b=127.0.0.12' }])
+
+function readHost(file: string): ClusterHost {
+  const reader = { readFile: (path: string) => readFileSync(path, 'utf8'), listDirectory }
+  const sources = { ...readSettingsFiles(reader, file), env: {}, flags: [] }
+  const { settings, rows } = resolveSettings(sources, { name: 'a', cores: 1 })
+  return describeHost({ settings, rows, file }, () => undefined)
+}
+
+test('a removal on the host that wrote the member files keeps a CA replacement going', async () => {
+  const dir = newTempDir()
+  const file = join(dir, 'cairn.toml')
+  writeFileSync(file, `[server]\ndata_dir = "${dir}/data"\n`)
+  const files = await initCluster({ servers: MEMBERS, witness: undefined }, file, new Date())
+  for (const own of files.slice(0, 1)) becomeMember(own, readHost(file).home)
+  const host = readHost(file)
+  const next = await createAuthority(new Date())
+  const bundle = readFileSync(host.paths.ca, 'utf8') + next.cert
+  writeFileSync(host.paths.ca, bundle)
+  writeFileSync(host.paths.nextCaKey, next.key)
+  const stored = { value: '', revision: 0 }
+  const snapshot = { members: MEMBERS, tokens: [], etcdMembers: [], stored }
+  vi.spyOn(MemberStore.prototype, 'read').mockResolvedValue(snapshot)
+  vi.spyOn(MemberStore.prototype, 'remove').mockResolvedValue()
+  onTestFinished(() => void vi.restoreAllMocks())
+
+  await removeMember('b', host)
+  expect(readFileSync(host.paths.ca, 'utf8')).toBe(bundle)
+  expect(existsSync(host.paths.nextCaKey)).toBe(true)
+})

@@ -86,8 +86,10 @@ export class ClusterRequests {
     try {
       return await this.#admit(request, caller)
     } catch (error) {
-      if (error instanceof CairnError && error.code === 'permission_denied') {
-        this.#refusals.set(address, refusals + 1)
+      const code = error instanceof CairnError ? error.code : undefined
+      if (code === 'permission_denied') this.#refusals.set(address, refusals + 1)
+      // Only the holder of a valid token gets as far as the last two.
+      if (code === 'permission_denied' || code === 'already_exists' || code === 'conflict') {
         telemetry.event('warn', 'cluster_join_refused', { address, message: errorMessage(error) })
       }
       throw error

@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto'
-import { readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { expect, onTestFinished, test } from 'vitest'
 import {
   createAuthority,
@@ -10,7 +10,7 @@ import { PeerListener } from '../../../src/adapters/peers/listener.ts'
 import { sendRequest } from '../../../src/adapters/peers/requests.ts'
 import { describeHost } from '../../../src/app/cli/cluster/cluster-host.ts'
 import { joinWithToken } from '../../../src/app/cli/cluster/token-join.ts'
-import { createToken } from '../../../src/app/cluster/join-token.ts'
+import { createToken, parseToken, type StoredToken } from '../../../src/app/cluster/join-token.ts'
 import { parseMembers } from '../../../src/app/cluster/member-list.ts'
 import { memberPaths, type MemberPaths } from '../../../src/app/cluster/member-paths.ts'
 import type { MemberStore } from '../../../src/app/cluster/member-store.ts'
@@ -45,12 +45,20 @@ async function newMember(
 }
 
 /** Opens a peer port that presents `presented`, and records the requests and log events. */
-async function listen(trusted: string = CA.cert, presented: CertificateKeyPair = GOOD) {
+async function listen(
+  trusted: string = CA.cert,
+  presented: CertificateKeyPair = GOOD,
+  tokens: readonly StoredToken[] = [],
+) {
   const { paths } = await newMember(GOOD, trusted)
   const [kinds, events]: [unknown[], string[]] = [[], []]
+  const store = {
+    read: async () => ({ tokens, members: MEMBERS, etcdMembers: [] }),
+    readRaft: async () => ({ members: [] }),
+  }
   const requests = new ClusterRequests({
     paths,
-    store: { read: async () => ({ tokens: [] }) } as unknown as MemberStore,
+    store: store as unknown as MemberStore,
     clock: new SystemClock(),
     telemetry: { event: (_level, name) => void events.push(name) },
     members: () => MEMBERS,
@@ -69,7 +77,7 @@ async function listen(trusted: string = CA.cert, presented: CertificateKeyPair =
   const ask = (identity: object, request: Record<string, unknown>) => {
     return sendRequest({ ...server, ca: CA.cert, ...identity }, request, 10_000)
   }
-  return { server, ask, kinds, events }
+  return { server, ask, kinds, events, listener }
 }
 
 test('a listed server gets the CA key, and that is logged', async () => {
@@ -102,6 +110,14 @@ test('refused tokens are logged, and limited per address', async () => {
   expect(events).toEqual(Array(5).fill('cluster_join_refused'))
 })
 
+test("a valid token for a current member's name is refused, and that is logged", async () => {
+  const { text, stored } = createToken(CA, 'b', Number.MAX_SAFE_INTEGER)
+  const { ask, events } = await listen(CA.cert, GOOD, [stored])
+  const request = { kind: 'join', member: 'b=127.0.0.4', secret: parseToken(text).secret }
+  await expect(ask(OTHER_CA, request)).rejects.toThrow('is already a member')
+  expect(events).toEqual(['cluster_join_refused'])
+})
+
 test('an oversized request is not examined', async () => {
   const { ask, kinds } = await listen()
   await expect(ask({}, { kind: 'ca', pad: 'x'.repeat(5_000) })).rejects.toThrow('127.0.0.1')
@@ -121,6 +137,19 @@ test.each<[string, CertificateKeyPair, () => Promise<CertificateKeyPair>]>([
   const joined = joinWithToken({ verb: 'join-token', ...args }, host)
   await expect(joined).rejects.toThrow("does not match the token's CA")
   expect(kinds).toEqual(['ca'])
+})
+
+test('a host keeps its data if it cannot use the copied settings', async () => {
+  const { server, listener } = await listen()
+  listener.requests.handler = async () => ({ ca: CA.cert, caKey: CA.key, settings: 'damaged' })
+  const { settings, paths } = await newMember()
+  rmSync(paths.ca)
+  mkdirSync(paths.etcd)
+  const host = describeHost({ settings, rows: [], file: 'cairn.toml' }, () => undefined)
+  const { text: token } = createToken(CA, 'c', Infinity)
+  const args = { server, token, tokenFile: undefined, address: undefined, discard: true }
+  await expect(joinWithToken({ verb: 'join-token', ...args }, host)).rejects.toThrow('are damaged')
+  expect(existsSync(paths.etcd)).toBe(true)
 })
 
 async function renewTwice(settings: Settings): Promise<readonly string[]> {

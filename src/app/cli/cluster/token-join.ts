@@ -98,6 +98,11 @@ export async function joinWithToken(args: TokenJoinArgs, host: ClusterHost): Pro
   const reply = await requestAdmission(args.server, { ca, key, token, self }, host)
   const members = parseMembers(reply['members'])
   const etcdId = asString(reply['etcdId'])
+  // Both steps may refuse the reply, and the server must then keep running with its data.
+  const file = await memberFileOf(reply, { ca, key, token, self }, host)
+  const copied = installSharedSettings(asString(reply['settings']), host.local)
+  if (copied.length > 0) host.print('Copied from the cluster:')
+  for (const line of copied) host.print(`  ${line}`)
   await disableStockEtcd(host)
   const isResumed = hasClusterData && readIfPresent(paths.etcdId) === etcdId
   if (!isResumed) {
@@ -105,10 +110,6 @@ export async function joinWithToken(args: TokenJoinArgs, host: ClusterHost): Pro
     if (hasClusterData) moveEtcdData(host.home.dataDir)
     else discardLocalData(host.home.dataDir)
   }
-  const file = await memberFileOf(reply, { ca, key, token, self }, host)
-  const copied = installSharedSettings(asString(reply['settings']), host.local)
-  if (copied.length > 0) host.print('Copied from the cluster:')
-  for (const line of copied) host.print(`  ${line}`)
   // Before etcd's settings exist, because from then on systemd may start etcd.
   writeOwnedFile(paths.etcdId, etcdId, PUBLIC_FILE_MODE)
   printChanges(host, file, becomeMember(file, host.home))

@@ -96,7 +96,10 @@ function findOutage({ raft, servers }: ClusterFacts): ClusterProblem | undefined
   }
   // An expired certificate prevents new connections, but the established ones keep working.
   const isWriting = namesWhere(servers, ({ canWrite }) => canWrite).length > 0
-  if (raft.leader !== undefined || isWriting) return undefined
+  // A member notices the loss of the leader later than etcd does.
+  const voters = raft.members.filter(({ isLearner }) => !isLearner)
+  const isLeaderless = 2 * voters.filter(({ role }) => role === 'candidate').length > voters.length
+  if (raft.leader !== undefined || (isWriting && !isLeaderless)) return undefined
   return {
     code: 'no_quorum',
     severity: 'error',

@@ -113,6 +113,12 @@ test.each<[string, Changes, string, readonly string[]]>([
     ['no_quorum b,c', 'member_down b', 'member_down c'],
   ],
   [
+    'no leader, before the members notice',
+    everyone({ status: { leader: undefined } }),
+    'failing 0',
+    ['no_quorum '],
+  ],
+  [
     'lost data',
     { b: { report: { canWrite: false, isDataLost: true } } },
     'failing 0',

@@ -30,10 +30,15 @@ export const PUBLIC_FILE_MODE = 0o644
 
 /**
  * Writes a file atomically. When run as root, keeps an existing file's owner and gives a new file
- * its directory's owner, because the server runs as another user. Throws `permission_denied` if a
- * link in that user's directory would make root write elsewhere.
+ * the owner of `ownedLike` or of its directory, because the server runs as another user. Throws
+ * `permission_denied` if a link in that user's directory would make root write elsewhere.
  */
-export function writeOwnedFile(path: string, text: string | Uint8Array, mode: number): void {
+export function writeOwnedFile(
+  path: string,
+  text: string | Uint8Array,
+  mode: number,
+  ownedLike?: string,
+): void {
   makeOwnedDir(dirname(path))
   const tempPath = `${path}.part`
   rmSync(tempPath, { force: true })
@@ -46,7 +51,7 @@ export function writeOwnedFile(path: string, text: string | Uint8Array, mode: nu
     chmodSync(opened, mode)
     // In a directory such as /tmp, anyone may have created the file in order to receive a key.
     const isShared = (statSync(dirname(path)).mode & WRITABLE_BY_ALL) !== 0
-    copyOwner(existsSync(path) && !isShared ? path : dirname(path), opened)
+    copyOwner(ownedLike ?? (existsSync(path) && !isShared ? path : dirname(path)), opened)
   } catch (error) {
     rmSync(tempPath, { force: true })
     throw error

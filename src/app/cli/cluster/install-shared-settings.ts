@@ -55,7 +55,8 @@ export function installSharedSettings(packed: string, local: LocalSettings): rea
   }
   for (const [path, text] of texts) {
     if (existsSync(path)) replaceFile(path, text)
-    else writeOwnedFile(path, text, PUBLIC_FILE_MODE)
+    // The drop-in may hold secrets, so it has the same readers as the main file.
+    else writeOwnedFile(path, text, statSync(file).mode & 0o777, file)
   }
   for (const key of Object.keys(edits)) lines.push(...describeChange(key, rows, after))
   return [...lines, ...installZones(bundle, settings.dns.zonesDir, isKept)]

@@ -1,5 +1,5 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
-import { lstatSync, symlinkSync, writeFileSync } from 'node:fs'
+import { chmodSync, lstatSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
@@ -110,6 +110,13 @@ test('a copy removes what the source lacks, in every form, and keeps old zone fi
   expect(b.read('cairn.toml')).toContain('level = "warn" # keep')
   expect(b.read('zones/a.test.zone.replaced')).toContain('old A')
   expect(b.read('zones/b.test.zone.replaced')).toBe(ZONE)
+})
+
+test('copied secrets are as private as the main settings file', async () => {
+  const b = new Host({ 'conf.d/other.toml': '' })
+  chmodSync(join(b.dir, 'cairn.toml'), 0o640)
+  await b.copyFrom(new Host({ 'cairn.toml': '[notify.team]\nurl = "https://hooks.example/s"\n' }))
+  expect(statSync(join(b.dir, 'conf.d/shared.toml')).mode & 0o777).toBe(0o640)
 })
 
 test('a zone file that is a link is kept as a link, not as a copy of its target', async () => {

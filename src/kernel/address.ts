@@ -48,7 +48,10 @@ export function parseIpAddress(text: string): string | undefined {
   return bytes === undefined ? undefined : formatIPv6(bytes)
 }
 
-/** Formats an address as `host:port`, with brackets around an IPv6 address. */
+/**
+ * Formats an address as `host:port`, with brackets around an IPv6 address. The host may already
+ * have them, because the registry stores hosts as clients send them.
+ */
 export function formatAddress(host: string, port: string | number): string {
-  return `${host.includes(':') ? `[${host}]` : host}:${port}`
+  return `${host.includes(':') && !host.startsWith('[') ? `[${host}]` : host}:${port}`
 }

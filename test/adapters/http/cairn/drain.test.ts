@@ -91,9 +91,9 @@ test.each([
   expect(await fixture.json(`DELETE ${DRAIN}?${WHO}`)).toMatchObject({ drain: 'undrained' })
 })
 
-test('errors and the audit log put an IPv6 address in brackets', async () => {
+test.each(['fd00::7', '[fd00::7]'])('errors and the audit log bracket %s once', async (ip) => {
   await using fixture = new HttpFixture()
-  const address = 'serviceName=v6&ip=fd00::7&port='
+  const address = `serviceName=v6&ip=${encodeURIComponent(ip)}&port=`
   await fixture.request(`POST /nacos/v1/ns/instance?${address}80`)
   const drain = (port: number) => fixture.text(`POST /cairn/v1/instance/drain?${address}${port}`)
   expect(await drain(81)).toContain('has no instance [fd00::7]:81')

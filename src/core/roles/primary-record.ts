@@ -80,8 +80,9 @@ export const NO_RECORD: PrimaryRecord = { primary: '', term: 0, superseded: [] }
 /** Returns `host:port` in canonical spelling, with an IPv6 address in brackets. */
 export function addressOf({ ip, port }: { readonly ip: string; readonly port: number }): string {
   const v6 = ip.includes(':') ? parseIPv6(ip) : undefined
-  const host = v6 === undefined ? ip.toLowerCase().replace(/\.$/, '') : formatIPv6(v6)
-  return formatAddress(host, port)
+  if (v6 !== undefined) return formatAddress(formatIPv6(v6), port)
+  // The result is stored, so other hosts get no brackets even if they contain a colon.
+  return `${ip.toLowerCase().replace(/\.$/, '')}:${port}`
 }
 
 /** Splits a result of `addressOf`. */

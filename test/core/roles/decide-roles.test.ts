@@ -133,6 +133,13 @@ test.each([
   expect(addressOf({ ip: parseHost(host), port: parsePort('5432') })).toBe(address)
 })
 
+test.each([
+  ['[2001:DB8::7]', '[2001:db8::7]:5432'],
+  ['fe80::7%eth0', 'fe80::7%eth0:5432'],
+])('the mark of %s has the spelling that 0.3.0 stored', (host, address) => {
+  expect(addressOf({ ip: parseHost(host), port: parsePort('5432') })).toBe(address)
+})
+
 const CONTEST = { term: 4, since: 1, rivals: [{ address: 'db1' }, { address: 'db2' }] }
 
 function withFields(candidate: Candidate, fields: Partial<Observation>): Candidate {

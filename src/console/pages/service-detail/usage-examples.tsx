@@ -96,7 +96,8 @@ function exampleFor(
       ...(isPublic(namespaceId) ? [] : [`spring.cloud.nacos.discovery.namespace=${namespaceId}`]),
     ].join('\n')
   }
-  const at = port === 53 ? address : formatAddress(address, port)
+  // nginx rejects an IPv6 address without brackets.
+  const at = port === 53 && !address.includes(':') ? address : formatAddress(address, port)
   return `resolver ${at} ipv6=off;
 location / {
     set $service _all.${dns};

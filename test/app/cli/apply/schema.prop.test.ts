@@ -186,6 +186,18 @@ test.each([
   expect(isValid(inService({ instances: [address] }))).toBe(expected)
 })
 
+test.each<JsonObject>([
+  { route: [] },
+  { route: ['a=1', 'a=2', 'a=3', 'a=4', 'a=5'] },
+  { names: { a_b: 'a=b' } },
+  { check: { rise: 2 } },
+  { clusters: { 'a.b': { check: { type: 'tcp' } } } },
+  { instances: [{ weight: 1 }] },
+])('the schema and the parser reject %j', async (table) => {
+  const file = inService(table)
+  expect([isValid(file), await isParsed(file)]).toEqual([false, false])
+})
+
 test('the schema and the parser agree on the keys of every table and of every type', async () => {
   const tables: readonly (typeof inService)[] = [
     (table) => table,

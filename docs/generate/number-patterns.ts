@@ -22,9 +22,9 @@ export function integerUpTo(max: number): string {
 
 /**
  * Returns the keywords that limit a string to the durations from `minMs` to `maxMs`. In a sum such
- * as `1m30s`, they limit only each term. If `allowsSeconds` is set, a bare number is in seconds.
+ * as `1m30s`, they limit only each term. A bare number is in seconds, up to `secondsMax`.
  */
-export function durationKeywords(minMs: number, maxMs: number, allowsSeconds: boolean): object {
+export function durationKeywords(minMs: number, maxMs: number, secondsMax: number): object {
   const term = (limitOf: (unitMs: number) => number): string =>
     oneOf(
       UNIT_NAMES.filter(([ms]) => limitOf(ms) >= 0).map(([ms, names]) => {
@@ -34,9 +34,10 @@ export function durationKeywords(minMs: number, maxMs: number, allowsSeconds: bo
   const allowed = (unitMs: number): number => Math.floor((maxMs * SCALE) / unitMs)
   const tooShort = (unitMs: number): number => Math.ceil((minMs * SCALE) / unitMs) - 1
   const sum = `(?:${term(allowed)} ?)+`
-  const pattern = `^${allowsSeconds ? oneOf([sum, decimalUpTo(allowed(1_000))]) : sum}$`
+  const pattern = `^${oneOf([sum, decimalUpTo(secondsMax * SCALE)])}$`
   if (minMs === 0) return { pattern }
-  return { pattern, not: { type: 'string', pattern: `^${term(tooShort)}$` } }
+  const short = oneOf([term(tooShort), decimalUpTo(tooShort(1_000))])
+  return { pattern, not: { type: 'string', pattern: `^${short}$` } }
 }
 
 /** Matches the decimal numbers from 0 to `millionths` / 1,000,000. */

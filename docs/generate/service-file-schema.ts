@@ -40,8 +40,8 @@ function propertiesOf(
 ): JsonObject {
   const entries = Object.entries(rows).map(([name, row]) => {
     const { durationMs: range, ...schema } = row.schema
-    const allowsSeconds = [schema['type']].flat().includes('integer')
-    const limits = Array.isArray(range) ? durationKeywords(range[0], range[1], allowsSeconds) : {}
+    const secondsMax = Number(schema['maximum'])
+    const limits = Array.isArray(range) ? durationKeywords(range[0], range[1], secondsMax) : {}
     return [name, { description: toSentence(row.description), ...schema, ...limits }]
   })
   return Object.fromEntries(entries)
@@ -53,8 +53,9 @@ function typeRule(type: CheckerType): JsonObject {
   const files = [...FILE_OPTIONS.keys()].filter((key) => {
     return options.includes(FILE_OPTIONS.get(key) ?? '')
   })
+  const name = anyCase(type === 'POSTGRES' ? 'postgres(ql)?' : type.toLowerCase())
   return {
-    properties: { type: { type: 'string', pattern: `^${anyCase(type.toLowerCase())}$` } },
+    properties: { type: { type: 'string', pattern: `^${name}$` } },
     propertyNames: { enum: ['type', ...options, ...files] },
   }
 }
@@ -130,7 +131,7 @@ const STATUS = {
   type: ['integer', 'string'],
   minimum: 100,
   maximum: 599,
-  pattern: '^[1-5](\\d\\d|xx)$',
+  pattern: '^[1-5](\\d\\d|[xX]{2})$',
 }
 
 const VALUES = {
@@ -158,7 +159,12 @@ const VALUES = {
     type: 'object',
     minProperties: 1,
     maxProperties: ROUTING_LIMITS.parts,
-    additionalProperties: { type: 'number', minimum: 0, maximum: 100 },
+    additionalProperties: {
+      type: ['number', 'string'],
+      minimum: 0,
+      maximum: 100,
+      pattern: '^[\\d.]+ ?%$',
+    },
   },
   statuses: {
     anyOf: [STATUS, { type: 'array', minItems: 1, maxItems: STATUSES_MAX, items: STATUS }],

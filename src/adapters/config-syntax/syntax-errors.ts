@@ -4,6 +4,7 @@ import { isAlias, isMap, isNode, isScalar, Lexer, parseAllDocuments, visit } fro
 import type { Document } from 'yaml'
 import type { ContentSyntaxError, SyntaxErrorCode } from '../../engine/ports.ts'
 import { errorMessage } from '../../kernel/errors.ts'
+import { joinContinuationLines } from './yaml-continuations.ts'
 import { explainYamlError, type LocatedSyntaxError } from './yaml-errors.ts'
 
 /** The user-facing message for each syntax error code. The messages avoid parser terminology. */
@@ -102,16 +103,34 @@ function isJsonPrefix(text: string): boolean {
 function checkYaml(text: string): ContentSyntaxError | undefined {
   const unprintableAt = text.search(UNPRINTABLE)
   if (unprintableAt >= 0) return errorAt(text, unprintableAt, 'character')
+  let result = findYamlError(text)
+  for (let parsed = 0; typeof result === 'string'; parsed += text.length) {
+    result = findYamlError(result, parsed < REPARSED_MAX)
+  }
+  return result && errorAt(text, ...result)
+}
+
+/** Each value with unindented lines costs another parse. This limits their total characters. */
+const REPARSED_MAX = 2 ** 21
+
+/** Returns the first error, or an equivalent text of the same length to check instead. */
+function findYamlError(
+  text: string,
+  mayJoin: boolean = true,
+): LocatedSyntaxError | string | undefined {
   // The parser's own duplicate key check is quadratic, and `strict` only concerns style.
   const options = { uniqueKeys: false, strict: false, prettyErrors: false } as const
   for (const document of parseAllDocuments(text, { ...options, logLevel: 'silent' })) {
     const [error] = document.errors
-    if (error !== undefined) return errorAt(text, ...explainYamlError(text, document, error))
+    if (error !== undefined) {
+      const joined = mayJoin ? joinContinuationLines(text, document, error.pos[0]) : undefined
+      return joined ?? explainYamlError(text, document, error)
+    }
     const problem = findNodeError(text, document)
-    if (problem !== undefined) return errorAt(text, ...problem)
+    if (problem !== undefined) return problem
   }
   const tab = text.includes('\t') ? findStrayTab(text) : -1
-  return tab < 0 ? undefined : errorAt(text, tab, 'tab')
+  return tab < 0 ? undefined : [tab, 'tab']
 }
 
 /** Matches characters that YAML does not allow (YAML 1.2, chapter 5.1). */

@@ -53,7 +53,7 @@ export function explainYamlError(
   return [at, { reason: message }]
 }
 
-function isQuoted(node: Node): boolean {
+export function isQuoted(node: Node): boolean {
   return isScalar(node) && (node.type === 'QUOTE_DOUBLE' || node.type === 'QUOTE_SINGLE')
 }
 

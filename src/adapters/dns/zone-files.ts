@@ -1,3 +1,4 @@
+import { readdir } from 'node:fs/promises'
 import { relative } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { CairnError, InvariantError, errorMessage } from '../../kernel/errors.ts'
@@ -14,6 +15,8 @@ import { listZoneFiles, ZONE_SUFFIX, ZoneWatcher } from './zone-watcher.ts'
 const DIAGNOSTICS_MAX = 20
 /** Time spent updating the zone table before yielding to the event loop. */
 const SLICE_MS = 4
+/** Zone files, and hidden, temporary, backup and include files. */
+const EXPECTED_FILE = /^[.#]|^(?:readme|README)|(?:~|\.(?:zone|inc|new|tmp|bak|old|orig|md))$/
 
 export interface ZoneFilesOptions {
   readonly directory: string
@@ -60,6 +63,8 @@ export class ZoneFiles implements Disposable {
   #rounds: Promise<void> = Promise.resolve()
   /** The last reported error message, used to suppress repeats. */
   #lastError = ''
+  /** The files that have been logged as skipped. */
+  #skipped: ReadonlySet<string> = new Set()
   #isStopped = false
 
   constructor(options: ZoneFilesOptions) {
@@ -68,6 +73,7 @@ export class ZoneFiles implements Disposable {
       directory: options.directory,
       includedBy: (file) => this.#included.get(file) ?? [],
       onChange: (files) => this.#load(files),
+      onPoll: () => this.#warnOfSkipped(),
       onError: (error) => this.#reportError(error),
     })
   }
@@ -149,6 +155,23 @@ export class ZoneFiles implements Disposable {
     for (const zone of [...this.#states.keys()].filter((name) => !present.has(name))) {
       await this.#unload(zone)
     }
+    await this.#warnOfSkipped()
+  }
+
+  /** Logs each file that may be a zone under a wrong name, once. */
+  async #warnOfSkipped(): Promise<void> {
+    const { directory, telemetry } = this.#options
+    const entries = await readdir(directory, { withFileTypes: true }).catch(() => [])
+    const others = entries.filter(
+      (entry) => !entry.isDirectory() && !EXPECTED_FILE.test(entry.name),
+    )
+    const included = others.length === 0 ? [] : this.sources.flatMap(({ files }) => files)
+    const skipped = new Set(others.map(({ name }) => name)).difference(new Set(included))
+    for (const file of [...skipped.difference(this.#skipped)].slice(0, DIAGNOSTICS_MAX)) {
+      const message = `the name of a zone file must be the zone's name followed by ${ZONE_SUFFIX}`
+      telemetry.event('warn', 'zone_file_skipped', { directory, file, message })
+    }
+    this.#skipped = skipped
   }
 
   async #list(): Promise<readonly string[] | undefined> {

@@ -21,6 +21,8 @@ export interface ZoneWatcherOptions {
    * only after two consecutive scans find it in the same state.
    */
   readonly onChange: (files: readonly string[]) => Promise<void>
+  /** Called at the end of each poll. */
+  readonly onPoll: () => Promise<void>
   /** Called when a poll fails. Polling continues unless this callback throws. */
   readonly onError: (error: unknown) => void
 }
@@ -88,6 +90,7 @@ export class ZoneWatcher implements Disposable {
     let pause = POLL_MS
     try {
       pause = await this.#detectChanges()
+      await this.#options.onPoll()
     } catch (error) {
       this.#options.onError(error)
     }

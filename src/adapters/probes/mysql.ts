@@ -9,6 +9,7 @@ import { DeniedQueries } from './denied-queries.ts'
 import type { Endpoint, ResultCallback } from './endpoint.ts'
 import {
   checkRole,
+  isReadOnlyQuery,
   isReadOnly,
   readDetachedUptime,
   readProgress,
@@ -21,11 +22,6 @@ import { socketErrorResult } from './socket-errors.ts'
 /** Maximum bytes read from a database during a check. A longer response fails the check. */
 const RESPONSE_BYTES_MAX = 1_048_576
 
-/**
- * The SQL query that Nacos uses to test whether a MySQL server is a writable primary. For this
- * query, the check fails if the server is read-only. Any other query only has to succeed.
- */
-const READ_ONLY_QUERY = "show global variables where variable_name='read_only'"
 const READ_ONLY: ProbeResult = { outcome: 'failed', error: 'read_only' }
 const UNSUPPORTED_LOGIN: ProbeResult = { outcome: 'failed', error: 'login_method', denial: 'login' }
 
@@ -155,7 +151,7 @@ function offersTls(greeting: Buffer): boolean {
 /** Reads the role if the check needs one, and runs the checker's query. */
 async function runQueries(session: MysqlSession, needsRole: boolean): Promise<ProbeResult> {
   const { connection, checker } = session
-  const needsWritable = checker.command.trim().toLowerCase() === READ_ONLY_QUERY
+  const needsWritable = isReadOnlyQuery(checker.command)
   if (!needsRole && !needsWritable) return session.query(checker.command).then(() => PASSED)
   const state = await readState(session)
   const result = await checkRole(session, state)

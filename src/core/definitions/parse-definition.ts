@@ -274,7 +274,10 @@ export const TO_TEXT: Readonly<Record<ValueForm, (value: unknown) => string>> = 
     throw invalid('expected a selector such as "role=primary", or a list of selectors')
   },
   split(value) {
-    const parts = Object.entries(isTable(value) ? value : {})
+    const parts = Object.entries(isTable(value) ? value : {}).map(([selector, share]) => {
+      const hasSign = typeof share === 'string' && /^[\d.]+ ?%$/.test(share)
+      return [selector, hasSign ? Number(share.slice(0, -1)) : share] as const
+    })
     const isValid = parts.every(([selector, percent]) => {
       return (
         isSelectorText(selector) &&

@@ -62,6 +62,19 @@ describe('the zones of a directory', () => {
     expect(events).toContain('zone_unloaded z.test.')
   })
 
+  test('do not include a file with another name, which is logged once', async () => {
+    put('z.test.zone', `${HEAD}$INCLUDE hosts\n`)
+    for (const name of ['hosts', 'z.test.zone.new', 'README']) put(name, '')
+    using zones = files()
+    await zones.load()
+    await zones.watch()
+    expect(events).toEqual(['zone_loaded z.test.'])
+    put('db.example', HEAD)
+    await eventually(() => expect(events).toContain('zone_file_skipped'))
+    await zones.load()
+    expect(events.filter((name) => name === 'zone_file_skipped')).toHaveLength(1)
+  })
+
   test('are read in their encoding: Latin-1 bytes are kept, UTF-16 is decoded', async () => {
     const text = `${HEAD}caf\u00e9 A 192.0.2.2\n\\\u00e9 A 192.0.2.3\n\\\\\u00e9 A 192.0.2.4\n`
     writeFileSync(join(directory, 'z.test.zone'), text, 'latin1')

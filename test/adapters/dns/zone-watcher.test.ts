@@ -17,6 +17,7 @@ test('a failed reload is reported and retried', async () => {
   using watch = new ZoneWatcher({
     directory,
     includedBy: () => [],
+    onPoll: () => Promise.resolve(),
     onChange: async (files) => {
       changed.push(...files)
       if (changed.length === 1) throw new TypeError('no such thing')

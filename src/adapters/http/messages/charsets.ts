@@ -28,6 +28,10 @@ export function candidateCharsets(
 ): readonly string[] {
   // Java HTTP libraries declare ISO-8859-1 by default, also for forms that are escaped as UTF-8.
   if (declared === 'windows-1252') return ['utf-8', declared]
+  // The npm package nacos-config up to 2.6.1 declares GBK, but escapes its forms as UTF-8.
+  if (declared === 'gbk' && String(headers['client-version']).startsWith('nodejs-diamond-client')) {
+    return ['utf-8', declared]
+  }
   // A UTF-16 body is converted as a whole, so this one is mislabelled.
   if (declared !== undefined && !declared.startsWith('utf-')) return [declared, 'utf-8']
   const accepted = acceptedCharset(headers)

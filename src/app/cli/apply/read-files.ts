@@ -37,6 +37,8 @@ export interface ServiceFiles {
 
 export const FILE_KEYS: readonly string[] = ['namespace', 'group', 'service']
 
+const FILE_MEBIBYTES_MAX = 64
+
 /** The server applies its own, configured limits. */
 const LIMITS = { keysMax: METADATA_KEYS_MAX, bytesMax: METADATA_BYTES_MAX }
 
@@ -57,7 +59,7 @@ export async function readServiceFiles(
   const services = new Map<string, FileService>()
   const emptyFiles: string[] = []
   for (const path of files) {
-    const text = readText(path)
+    const text = readText(path, FILE_MEBIBYTES_MAX)
     const toml = typeof text === 'string' ? parseToml(path, text, 'data') : text
     if ('what' in toml) {
       errors.push(toml)

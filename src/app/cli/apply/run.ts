@@ -10,6 +10,7 @@ import { EXIT } from '../exit-codes.ts'
 import { forEachConcurrent } from '../for-each-concurrent.ts'
 import { formatJson, sanitizeForTerminal } from '../format-output.ts'
 import type { Progress } from '../progress.ts'
+import { addressWarning } from '../services/address-warning.ts'
 import { fetchServices } from '../services/list.ts'
 import { localAddressFor } from '../services/local-address.ts'
 import { readServiceFiles, type FileService } from './read-files.ts'
@@ -49,6 +50,7 @@ export async function runApply(
     for (const where of files.emptyFiles) errors.push({ where, what })
   }
   if (errors.length > 0) return reportErrors(errors, [], args, context)
+  warnOfAddresses(files.services, context)
   const { url } = context
   const unlisted = args.isPrune ? await findUnlisted(files.services, args, url) : []
   const targets: readonly Target[] = [...files.services, ...unlisted]
@@ -76,6 +78,15 @@ export async function runApply(
   const refs = files.services.map(({ ref }) => ref)
   if (args.waitSeconds !== undefined) return waitUntilUp(refs, args.waitSeconds, context)
   return args.isDryRun && changed.length > 0 ? EXIT.FAILED : 0
+}
+
+function warnOfAddresses(services: readonly FileService[], context: ClientCommandContext): void {
+  for (const { definition, locate } of services) {
+    for (const warning of new Set(definition.instances.map(({ ip }) => addressWarning(ip)))) {
+      if (warning === undefined) continue
+      context.writeStderr(`${sanitizeForTerminal(locate())}: warning: ${warning}\n`)
+    }
+  }
 }
 
 async function findLocalAddress(context: ClientCommandContext): Promise<string> {

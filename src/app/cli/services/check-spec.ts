@@ -5,6 +5,8 @@ import { isObject, parseJson, type JsonObject } from '../../../kernel/json.ts'
 import type { SettingsError } from '../../settings/toml.ts'
 import { readText } from '../apply/find-files.ts'
 
+const OPTION_FILE_MEBIBYTES_MAX = 4
+
 // A health check on the command line: `TYPE[:PATH][,OPTION=VALUE...]`, or the check's JSON form.
 
 /** Maps each option that names a file to the option that takes the file's content. */
@@ -35,7 +37,7 @@ export function readCheckSpec(text: string): JsonObject {
 
 /** Reads the file of one of the `FILE_OPTIONS`, without the white space around its content. */
 export function readOptionFile(path: string): string | SettingsError {
-  const text = readText(path)
+  const text = readText(path, OPTION_FILE_MEBIBYTES_MAX)
   if (typeof text !== 'string') return text
   return text.trim() || { where: path, what: 'the file is empty' }
 }

@@ -13,9 +13,11 @@ const NAMES = 'names.'
 export function parsePolicy(args: readonly string[]): ReadonlyMap<string, string> {
   const policy = new Map<string, string>()
   for (const arg of args) {
-    const [, typed, value = ''] = /^([^=]+)=(.*)$/s.exec(arg) ?? []
+    const [, typed, text = ''] = /^([^=]+)=(.*)$/s.exec(arg) ?? []
     if (typed === undefined) throw invalid(`expected KEY=VALUE, such as ttl=5s, not "${arg}"`)
     const key = typed.toLowerCase()
+    // The stored form has no percent signs.
+    const value = key === 'split' ? text.replaceAll(/(?<=\d) ?%(?=\s*(?:;|$))/g, '') : text
     if (policy.has(key)) throw invalid(`${key} is set twice`)
     if (key !== 'check') validateDnsSetting(key, value)
     else if (value !== '') validateCheckSpec(value)

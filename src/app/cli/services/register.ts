@@ -31,6 +31,7 @@ import { instanceParams, serviceParams } from './instance-params.ts'
 import { findService, rejectShadowing, relativeDnsName } from './resolve-service.ts'
 import type { ServiceArgs } from './usage.ts'
 import { routeUrl } from '../../remote/server-url.ts'
+import { addressWarning } from './address-warning.ts'
 
 const RESPONSE_MS = 5_000
 
@@ -46,6 +47,8 @@ export async function runRegister(
   const { weight = '1', metadata = '', check } = Object.fromEntries(flags)
   const pairs = parseMetadataFlag(metadata)
   await rejectShadowing(args, context.url)
+  const warning = addressWarning(address?.ip ?? '')
+  if (warning !== undefined) context.writeStderr(`warning: ${warning}\n`)
   // The check goes first, or the default TCP check would end the pending state.
   const change = check && (await updateCheck(args, context, readCheckSpec(check)))
   if (change && args.output === 'table') context.write(`${sanitizeForTerminal(change)}\n`)

@@ -9,6 +9,7 @@ import { groupedName } from '../../../core/registry/state.ts'
 import type { Form } from '../../remote/api-client.ts'
 import { formatJson, formatRows, type Headings, type OutputRow } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
+import { addressWarning } from './address-warning.ts'
 import { requestExplanation } from './lookups.ts'
 import { invalidMetadataLines, routeLines } from './route-text.ts'
 import { describeStatus } from './status-text.ts'
@@ -44,6 +45,7 @@ export async function runWhy(
       ...(address === undefined ? [] : [addressLine(address)]),
       ...routeLines(explanation.rcode === 'SERVFAIL' ? undefined : explanation.route),
       ...invalidMetadataLines(explanation.invalidMetadata),
+      ...addressWarningLines(explanation),
       ...statusLines(explanation),
     ]
     const lines = [headline(explanation), ...(isTable ? details : [])]
@@ -67,6 +69,11 @@ async function explainAddress(
   if (!isService || args.flags.has('type') || /\._(?:tcp|udp)\./i.test(name)) return undefined
   if (Number(srv.in) + Number(srv.out) > LARGE_SERVICE) await sleep(RATE_LIMIT_MS)
   return fetchExplanation(args, url, { name, type: 'A' })
+}
+
+function addressWarningLines({ instances }: RawExplanation): readonly string[] {
+  const hosts = new Set(asObjects<ExplainedInstance>(instances).map(({ host }) => asString(host)))
+  return [...hosts].flatMap((host) => addressWarning(host) ?? []).map((text) => `Warning: ${text}`)
 }
 
 function statusLines({ status }: RawExplanation): readonly string[] {

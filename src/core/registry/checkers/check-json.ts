@@ -26,7 +26,8 @@ export interface CheckInput {
 export function parseCheck(json: unknown): CheckInput {
   if (!isObject(json) || Array.isArray(json)) throw invalid('the check must be a JSON object')
   const { type: name, ...options } = json
-  const type = asString(name).replaceAll(/[a-z]/g, (letter) => letter.toUpperCase())
+  const written = asString(name).replaceAll(/[a-z]/g, (letter) => letter.toUpperCase())
+  const type = written === 'POSTGRESQL' ? 'POSTGRES' : written
   if (!isCheckerType(type)) throw invalid(`the check type must be one of ${CHECK_TYPE_NAMES}`)
   const fields = parseCheckOptions(type, options)
   const checker = loadChecker({ type, ...fields, ...derivedFields(type, fields) })

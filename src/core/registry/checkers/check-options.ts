@@ -27,6 +27,8 @@ interface CheckOption extends OptionType {
 
 const HEADERS_MAX = 32
 export const STATUSES_MAX = 16
+/** A larger duration needs a unit, because its author may have meant milliseconds. */
+const BARE_SECONDS_MAX = 300
 /** RFC 9110 §5.5, without `|`, which separates headers in Nacos' form. */
 const [HEADER_NAME, HEADER_VALUE] = [/^[\w!#$%&'*+.^`~-]+$/, /^[\t -{}~]*$/]
 const NO_CONTROLS = /^\P{Cc}*$/u
@@ -115,7 +117,7 @@ export function parsePath(value: unknown): string | undefined {
 function parseStatuses(value: unknown): readonly string[] | undefined {
   const items: readonly unknown[] = Array.isArray(value) ? value : [value]
   if (items.length === 0 || items.length > STATUSES_MAX) return undefined
-  const list = items.map((item) => (isObject(item) ? '' : String(item)))
+  const list = items.map((item) => (isObject(item) ? '' : String(item).toLowerCase()))
   const isValid = list.every((status) => /^[1-5](?:\d\d|xx)$/.test(status))
   return isValid ? [...new Set(list)].toSorted() : undefined
 }
@@ -132,11 +134,13 @@ function parseHeaders(value: unknown): readonly (readonly [string, string])[] | 
 }
 
 function duration(min: number, max: number): OptionType {
+  const maximum = Math.min(max / 1_000, BARE_SECONDS_MAX)
   return {
     expects: `a duration from "${formatMs(min)}" to "${formatMs(max)}"`,
-    schema: { type: 'string', durationMs: [min, max] },
+    schema: { type: ['integer', 'string'], minimum: 1, maximum, durationMs: [min, max] },
     parse(value) {
-      const ms = typeof value === 'string' ? parseDuration(value) : undefined
+      if (typeof value !== 'string' && !Number.isInteger(value)) return undefined
+      const ms = parseDuration(String(value), Number(value) <= maximum ? 1_000 : Number.NaN)
       return ms !== undefined && ms >= min && ms <= max ? ms : undefined
     },
     format: (ms) => formatMs(Number(ms)),

@@ -190,3 +190,16 @@ test('a heartbeat is accepted although its text is not UTF-8', async () => {
   const form = 'serviceName=x&beat={"ip":"1.1.1.1","port":80,"metadata":{"a":"5%ab"}}'
   expect(await fixture.text(`PUT ${INSTANCE}/beat`, form)).toMatch(/"code":10200/)
 })
+
+test.each([
+  ['nodejs-diamond-client/2.6.1', 'Z%C3%BCrich', 'Zürich'],
+  ['nodejs-diamond-client/2.6.1', '%B6%A9%B5%A5', '订单'],
+  ['1.4.8', '%C3%BC', '眉'],
+])('a form that %s labels as GBK: %s is %s', async (version, escaped, text) => {
+  await using fixture = new HttpFixture()
+  const type = 'application/x-www-form-urlencoded; charset=GBK'
+  const config = '/nacos/v1/cs/configs?dataId=a&group=G'
+  const headers = { 'content-type': type, 'client-version': version }
+  await fixture.request(`POST ${config}`, `content=${escaped}`, headers)
+  expect(await fixture.text(`GET ${config}`)).toBe(text)
+})

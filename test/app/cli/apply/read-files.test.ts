@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { formatDefinition } from '../../../../src/app/cli/apply/format-toml.ts'
 import { readServiceFiles } from '../../../../src/app/cli/apply/read-files.ts'
+import { addressWarning } from '../../../../src/app/cli/services/address-warning.ts'
 import { readCheckSpec } from '../../../../src/app/cli/services/check-spec.ts'
 import type { JsonObject } from '../../../../src/kernel/json.ts'
 
@@ -161,4 +162,37 @@ test('a service file and --check read a password file in the same way', async ()
   expect(Object.values((await read({}, directory)).tables)).toEqual([{ check }])
   expect(readCheckSpec(`redis,password_file=${directory}/password`)).toEqual(check)
   expect(() => readCheckSpec(`redis,password_file=${directory}/blank`)).toThrow('is empty')
+})
+
+test.each([
+  [
+    'check = { type = "PostgreSQL", interval = 5 }',
+    'check = { type = "postgres", interval = "5s" }',
+  ],
+  ['check = { type = "http", status = "2XX" }', 'check = { type = "http", status = "2xx" }'],
+  ['split = { "a=b" = "2.5%" }', 'split = { "a=b" = 2.5 }'],
+])('%s means %s', async (loose, exact) => {
+  const directory = writeFiles({ 'a.toml': `[service.a]\n${loose}\n[service.b]\n${exact}\n` })
+  const { services, errors } = await readServiceFiles([directory], async () => '')
+  expect(errors).toEqual([])
+  expect(services[0]?.definition).toEqual(services[1]?.definition)
+})
+
+test.each([
+  ['check = { type = "tcp", interval = 2000 }', 'must be a duration'],
+  ['route = "version!=v2"', 'operators'],
+  ['check = { type = "redis", password_file = "/dev/zero" }', '/dev/zero: larger than 4 MiB'],
+])('%s is refused', async (line, message) => {
+  const { errors } = await read({ 'a.toml': `[service.a]\n${line}\n` })
+  expect(errors).toEqual([expect.stringContaining(message)])
+})
+
+test('an endless service file is refused', async () => {
+  const { errors } = await readServiceFiles(['/dev/zero'], async () => '')
+  expect(errors).toEqual([{ where: '/dev/zero', what: 'larger than 64 MiB' }])
+})
+
+test('only wildcard addresses and ranges get a warning', () => {
+  const hosts = ['0.0.0.0', '::', '10.0.0.1-5', '10.0.0.0', '::1', '10-0-0-1.example']
+  expect(hosts.filter((host) => addressWarning(host) !== undefined)).toEqual(hosts.slice(0, 3))
 })

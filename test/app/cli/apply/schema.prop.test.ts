@@ -74,7 +74,7 @@ const NEAR_BOUNDS = [...new Set(BOUNDS.flatMap((bound) => [bound - 1, bound, bou
 const KEYWORDS =
   'auto all ALL off prefer near true No ON y maybe 2xx 6xx 07 soon tcp TCP Redis smtp'
 const TEXTS = ['', '*', 'a=b', 'a=b;c=d', '/up', 'secret', 'word', 'a.b', ':80', '[::1]:80', PEM]
-const WORDS = [...KEYWORDS.split(' '), ...TEXTS]
+const WORDS = [...KEYWORDS.split(' '), ...TEXTS, '2XX', '5%', 'PostgreSQL', '300', '301']
 const UNITS = ['ms', 's', ' sec', 'S', 'm', ' Minutes', 'h', 'd', 'w']
 
 const integer = fc.oneof(fc.constantFrom(...NEAR_BOUNDS), fc.integer({ min: -5, max: 70_000 }))

@@ -28,6 +28,7 @@ const COPIED_FILES = [
   'src/packaging/memory.sh',
   'src/packaging/node.sh',
   // Included so that a built tree can be installed locally or on another host.
+  'systemd/cairn-config@.service',
   'systemd/cairn-etcd.service',
   'systemd/cairn-register@.service',
   'systemd/cairn.service',

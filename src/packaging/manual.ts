@@ -11,7 +11,8 @@ const ANY_HOST = { name: 'HOSTNAME', cores: 1 }
 const FILES = [
   ['/etc/cairn/cairn.toml', 'settings file'],
   ['/etc/cairn/conf.d/*.toml', 'settings that override the settings file, in name order'],
-  ['/etc/cairn/register.env', 'server address and key for cairn-register@.service'],
+  ['/etc/cairn/config-*.env', 'settings of cairn-config@.service'],
+  ['/etc/cairn/register.env', 'server address and key for cairn-register@ and cairn-config@'],
   ['/etc/cairn/services', 'service files for cairn-register@.service'],
   ['/etc/cairn/zones', 'zone files'],
   ['/usr/share/doc/cairn', 'the manual, dashboards and alert rules'],

@@ -152,7 +152,10 @@ test('the unit lets password and config check threads lower their priority', () 
 
 const UNITS = [UNIT.pathname, ETCD.pathname]
 
-const ALL_UNITS = [...UNITS, new URL('cairn-register@.service', SYSTEMD).pathname]
+const ALL_UNITS = [
+  ...UNITS,
+  ...['register', 'config'].map((name) => new URL(`cairn-${name}@.service`, SYSTEMD).pathname),
+]
 
 test.skipIf(!hasSystemd).each(ALL_UNITS)(
   `systemd understands every line of %s ${NOTICE}`,

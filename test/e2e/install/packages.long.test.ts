@@ -128,7 +128,10 @@ test.skipIf(!hasDpkg)(
     const root = join(folder, 'cli')
     run('dpkg-deb', ['-x', built(/^cairn-cli_/), root])
     expect(run(join(root, 'usr/bin/cairn'), ['help', 'unit'])).toContain('cairn-register@')
-    expect(readdirSync(join(root, 'usr/lib/systemd/system'))).toEqual(['cairn-register@.service'])
+    expect(readdirSync(join(root, 'usr/lib/systemd/system'))).toEqual([
+      'cairn-config@.service',
+      'cairn-register@.service',
+    ])
     expect(readdirSync(join(root, 'etc/cairn'))).toEqual(['services'])
     expect(run('dpkg-deb', ['-f', built(/^cairn-cli_/), 'Conflicts'])).toBe('cairn\n')
   },
@@ -201,6 +204,7 @@ cairn: the server is already installed without a package
 cairn: to remove it and keep its settings and data: sh /usr/lib/cairn/uninstall.sh
 # install the CLI
 systemctl daemon-reload
+cairn-config@.service
 cairn-register@.service
 `)
   },

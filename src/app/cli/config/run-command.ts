@@ -14,8 +14,9 @@ export async function runShellCommand(
   command: string,
   timeoutMs: number,
   signal: AbortSignal,
+  variables: Readonly<Record<string, string>> = {},
 ): Promise<string | undefined> {
-  const { CAIRN_KEY: _key, ...env } = process.env
+  const { CAIRN_KEY: _key, ...env }: NodeJS.ProcessEnv = { ...process.env, ...variables }
   // `detached` gives the command its own process group. Its output goes to stderr, because
   // programs parse stdout.
   const child = spawn('/bin/sh', ['-c', command], { env, detached: true, stdio: ['ignore', 2, 2] })

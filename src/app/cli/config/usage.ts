@@ -39,7 +39,9 @@ export const CONFIG_USAGE: CommandUsage = {
     output: FORMATS,
     policy: ['abort', 'skip', 'overwrite'],
     to: undefined,
+    check: undefined,
     run: undefined,
+    once: BOOLEAN_VALUES,
     timeout: undefined,
     tag: undefined,
     ips: undefined,
@@ -63,8 +65,10 @@ export const CONFIG_USAGE: CommandUsage = {
   --type TYPE                      for set: json, yaml, toml, properties, xml, html, text
   --policy abort|skip|overwrite    for import, if a config exists; default: abort
   --to FILE                        for watch: keep the content in FILE
+  --check COMMAND                  with --to: change FILE only if COMMAND accepts $NEW_FILE
   --run COMMAND                    with --to: run COMMAND in sh after each change of FILE
-  --timeout DURATION               time limit of COMMAND; default: 60s
+  --timeout DURATION               time limit of each COMMAND; default: 60s
+  --once                           with --to: update FILE once and exit
   --tag TAG                        for gray: clients with the label Vipserver-Tag=TAG
   --ips ADDRESS,...                for gray start: clients at these addresses (beta release)
   --beta                           for gray: the release that --ips started
@@ -78,7 +82,9 @@ const TIMEOUT_MAX_MS = 86_400_000
 /** The options of `cairn config watch --to`. */
 export interface SyncOptions {
   readonly file: string
+  readonly check: string | undefined
   readonly command: string | undefined
+  readonly isOnce: boolean
   readonly timeoutMs: number
 }
 
@@ -139,13 +145,20 @@ function parseSyncOptions(
   verb: Verb,
   flags: ReadonlyMap<string, string>,
 ): SyncOptions | string | undefined {
-  const { to: file, run: command, timeout } = Object.fromEntries(flags)
-  if ((file ?? command ?? timeout) === undefined) return undefined
-  if (verb !== 'watch') return '--to, --run and --timeout apply only to config watch'
-  if (timeout !== undefined && command === undefined) return '--timeout needs --run COMMAND'
-  if (file === undefined) return '--run needs --to FILE'
+  const { to: file, check, run: command, timeout, once } = Object.fromEntries(flags)
+  const flag = ['to', 'run', 'check', 'once', 'timeout'].find((name) => flags.has(name))
+  if (flag === undefined) return undefined
+  if (verb !== 'watch') {
+    return '--to, --check, --run, --once and --timeout apply only to config watch'
+  }
+  if (timeout !== undefined && (command ?? check) === undefined) {
+    return '--timeout needs --run COMMAND or --check COMMAND'
+  }
+  if (file === undefined) return `--${flag} needs --to FILE`
   const timeoutMs = parseDuration(timeout ?? DEFAULT_TIMEOUT, 1_000) ?? 0
-  if (timeoutMs > 0 && timeoutMs <= TIMEOUT_MAX_MS) return { file, command, timeoutMs }
+  if (timeoutMs > 0 && timeoutMs <= TIMEOUT_MAX_MS) {
+    return { file, check, command, timeoutMs, isOnce: once === 'true' }
+  }
   return `--timeout must be a duration of at most 24h, such as 30s, not "${timeout}"`
 }
 

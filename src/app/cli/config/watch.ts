@@ -1,24 +1,39 @@
+import { resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { DEFAULT_GROUP } from '../../../core/registry/ids.ts'
 import { CairnError, errorMessage, invalid } from '../../../kernel/errors.ts'
 import { asString, type JsonObject } from '../../../kernel/json.ts'
 import { ConfigApi } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
+import { EXIT } from '../exit-codes.ts'
 import { formatRows, type OutputRow } from '../format-output.ts'
-import { replaceFile } from './files.ts'
 import { runShellCommand } from './run-command.ts'
+import { stageFile } from './staged-file.ts'
 import type { ConfigArgs, SyncOptions } from './usage.ts'
 
 const LONG_POLL_MS = 30_000
 /** Time allowed for a response, in addition to the duration of a long poll. */
 const RESPONSE_MS = 10_000
 const RETRY_MS = 1_000
-/** Errors that a retry is unlikely to fix. They end the command until it has synchronized once. */
+/**
+ * Errors that a retry is unlikely to fix. They end the command if they come from the first request,
+ * or from a file that has never been written.
+ */
 const STARTUP_ERRORS: ReadonlySet<string> = new Set([
   'permission_denied',
   'not_found',
   'invalid_argument',
 ])
+
+type Outcome = 'written' | 'unchanged' | 'absent' | 'check_failed' | 'command_failed'
+
+const EXIT_BY_OUTCOME: Readonly<Record<Outcome, number>> = {
+  written: 0,
+  unchanged: 0,
+  absent: EXIT.NOT_FOUND,
+  check_failed: EXIT.FAILED,
+  command_failed: EXIT.FAILED,
+}
 
 type WatchContext = Omit<ClientCommandContext, 'zone'>
 
@@ -61,14 +76,22 @@ export async function syncToFile(
     return send(api).finally(() => clearTimeout(timer))
   }
   let [lastMd5, lastError]: (string | undefined)[] = []
+  let hasWritten = false
   while (!signal.aborted) {
+    let isUnproven = lastMd5 === undefined
     try {
       const config = (await request(RESPONSE_MS, (api) => api.find(args.positionals[0]))) ?? {}
       const md5 = asString(config['md5'])
       const isNew = md5 !== lastMd5
-      if (md5 !== '') await updateFile(config, options, context, signal)
-      else if (isNew) context.writeStderr(`the config does not exist; keeping ${options.file}\n`)
+      isUnproven = !hasWritten
+      const outcome = md5 === '' ? 'absent' : await updateFile(config, options, context, signal)
+      isUnproven = false
+      hasWritten ||= outcome === 'written' || outcome === 'command_failed'
+      if (isNew && outcome === 'absent') {
+        context.writeStderr(`the config does not exist; keeping ${options.file}\n`)
+      }
       if (isNew) context.write(formatRows([changeRow(args, config)], args.output))
+      if (options.isOnce) return EXIT_BY_OUTCOME[outcome]
       if (lastError !== undefined) context.writeStderr('synchronized again\n')
       ;[lastMd5, lastError] = [md5, undefined]
       // A poll returns at once while a beta release applies to this host.
@@ -77,7 +100,7 @@ export async function syncToFile(
     } catch (error) {
       if (signal.aborted) break
       const isFatal = error instanceof CairnError && STARTUP_ERRORS.has(error.code)
-      if (isFatal && lastMd5 === undefined) throw error
+      if (options.isOnce || (isFatal && isUnproven)) throw error
       const message = errorMessage(error)
       if (message !== lastError) {
         context.writeStderr(`warning: ${message}; keeping ${options.file} and retrying\n`)
@@ -86,23 +109,35 @@ export async function syncToFile(
       await pause()
     }
   }
-  return 0
+  return options.isOnce ? EXIT.TRY_AGAIN : 0
 }
 
 async function updateFile(
   { content, encryptedDataKey }: JsonObject,
-  { file, command, timeoutMs }: SyncOptions,
+  { file, check, command, timeoutMs }: SyncOptions,
   { writeStderr }: WatchContext,
   signal: AbortSignal,
-): Promise<void> {
+): Promise<Outcome> {
   if (asString(encryptedDataKey) !== '')
     throw invalid('the config is encrypted, and config watch --to cannot decrypt it')
-  if (!replaceFile(file, asString(content))) return
-  writeStderr(`wrote ${file}\n`)
-  if (command === undefined) return
+  {
+    using staged = stageFile(file, asString(content))
+    if (staged === undefined) return 'unchanged'
+    const variables = { NEW_FILE: resolve(staged.path) }
+    const rejection =
+      check === undefined ? undefined : await runShellCommand(check, timeoutMs, signal, variables)
+    if (rejection !== undefined) {
+      writeStderr(`warning: the check ${rejection}; keeping ${file}\n`)
+      return 'check_failed'
+    }
+    const note = staged.commit() === 'renamed' ? '' : ' in place, because it cannot be replaced'
+    writeStderr(`wrote ${file}${note}\n`)
+  }
+  if (command === undefined) return 'written'
   const failure = await runShellCommand(command, timeoutMs, signal)
   if (failure === undefined) writeStderr('the command succeeded\n')
   else writeStderr(`warning: the command ${failure}; it runs again after the next change\n`)
+  return failure === undefined ? 'written' : 'command_failed'
 }
 
 function changeRow({ positionals: [name] }: ConfigArgs, config: JsonObject): OutputRow {

@@ -1,3 +1,4 @@
+import { execFileSync, spawnSync } from 'node:child_process'
 import {
   chmodSync,
   existsSync,
@@ -14,7 +15,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { runConfig } from '../../../../src/app/cli/config/commands.ts'
-import { replaceFile } from '../../../../src/app/cli/config/files.ts'
+import { stageFile } from '../../../../src/app/cli/config/staged-file.ts'
 import { parseConfigCommand } from '../../../../src/app/cli/config/usage.ts'
 import { HttpFixture } from '../../../adapters/http/fixture.ts'
 import { IS_LONG } from '../../../support/long.ts'
@@ -65,6 +66,96 @@ function watch(flags: Readonly<Record<string, string>> = {}): void {
 function read(name: string): string {
   return existsSync(join(dir, name)) ? readFileSync(join(dir, name), 'utf8') : ''
 }
+
+function replaceFile(path: string, content: string): boolean {
+  using staged = stageFile(path, content)
+  return staged?.commit() === 'renamed'
+}
+
+test('a symbolic link to a missing file creates its target, and a loop is an error', () => {
+  symlinkSync('app.conf', join(dir, 'link'))
+  replaceFile(join(dir, 'link'), 'new')
+  expect(read('app.conf')).toBe('new')
+  symlinkSync('loop', join(dir, 'loop'))
+  expect(() => replaceFile(join(dir, 'loop'), 'new')).toThrow('symbolic links')
+})
+
+const CAN_MOUNT = spawnSync('unshare', ['-m', 'true']).status === 0
+if (!CAN_MOUNT) console.warn('no right to mount: mounted files and the nginx check are not tested')
+
+test.runIf(IS_LONG && CAN_MOUNT).each([
+  ['a mount point', 'mount --bind outside in/f', 'longer text', /overwritten/],
+  [
+    'a mount point in a read-only directory',
+    'mount -B -o ro in in; mount -B outside in/f',
+    'a',
+    /overwritten/,
+  ],
+  ['a read-only mount point', 'mount -B -o ro outside in/f', 'old', /read-only file system/],
+])('%s is written in place or refused', (_, mount, expected, output) => {
+  const source = new URL('../../../../src/app/cli/config/staged-file.ts', import.meta.url)
+  const program = `const { stageFile } = await import('${source.href}')
+    using staged = stageFile('in/f', process.argv[1])
+    console.log(staged.commit())`
+  const script = `mkdir in; touch in/f; printf old > outside; ${mount}; "$@" 2>&1; ls -A in > left`
+  const command = [process.execPath, '-e', program, expected === 'old' ? 'new' : expected]
+  const args = ['-m', 'sh', '-c', script, 'sh', ...command]
+  expect(execFileSync('unshare', args, { cwd: dir, encoding: 'utf8' })).toMatch(output)
+  expect([read('outside'), read('left')]).toEqual([expected, 'f\n'])
+})
+
+test('content that fails the check never reaches the file or the command', async () => {
+  await publish('good 1')
+  watch({ check: 'grep -q good "$NEW_FILE"', run: `cat ${file} >> ${dir}/runs` })
+  await expect.poll(() => read('runs'), POLL).toBe('good 1')
+  await publish('bad')
+  await expect.poll(() => printed, POLL).toContain('the check failed with exit code 1')
+  expect(read('app.conf')).toBe('good 1')
+  await publish('good 2')
+  await expect.poll(() => read('runs'), POLL).toBe('good 1good 2')
+  expect(readdirSync(dir).toSorted()).toEqual(['app.conf', 'runs'])
+})
+
+test.each([
+  ['new', {}, 0, 'new'],
+  ['new', { check: 'false' }, 1, ''],
+  ['new', { run: 'false' }, 1, 'new'],
+  [undefined, {}, 4, ''],
+])('--once with the config %s and %j exits with %d', async (content, flags, code, written) => {
+  if (content !== undefined) await publish(content)
+  watch({ once: 'true', ...flags })
+  expect([await running, read('app.conf')]).toEqual([code, written])
+})
+
+test.runIf(IS_LONG && CAN_MOUNT && existsSync('/usr/sbin/nginx'))(
+  "the manual's check keeps a file with which nginx can start",
+  async () => {
+    const manual = readFileSync(new URL('../../../../docs/configs.md', import.meta.url), 'utf8')
+    const main = `pid ${dir}/pid; events {} http { access_log off; include ${dir}/*.conf; }`
+    writeFileSync(join(dir, 'main'), main)
+    writeFileSync(file, '')
+    const check = (/--check '(unshare.*)'/.exec(manual)?.[1] ?? '')
+      .replace('/etc/nginx/conf.d/upstreams.conf', file)
+      .replace('nginx -t', `/usr/sbin/nginx -qt -e stderr -c ${dir}/main`)
+    const good = 'upstream a { server 127.0.0.1:1; }'
+    for (const [content, code] of [
+      [good, 0],
+      ['upstream a {', 1],
+    ] as const) {
+      await publish(content)
+      watch({ once: 'true', check })
+      expect([await running, read('app.conf')]).toEqual([code, good])
+    }
+  },
+)
+
+test('an unwritable file ends the command, also if the config appears later', async () => {
+  watch({ to: dir })
+  await expect.poll(() => printed, POLL).toContain('the config does not exist')
+  const ended = running?.catch(String)
+  await publish('1')
+  expect(await ended).toContain('not a regular file')
+})
 
 test('a replaced file keeps its mode and its symbolic link, and is a new inode', () => {
   writeFileSync(file, 'old')

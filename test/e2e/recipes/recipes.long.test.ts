@@ -1,8 +1,9 @@
+import { Resolver } from 'node:dns/promises'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { DecodedPacket } from 'dns-packet'
 import { DnsClient, rcodeOf } from '../../support/dns-client.ts'
 import { ExternalResolver } from './external-resolver.ts'
-import { NacosApi } from '../../support/nacos-api.ts'
+import { EPHEMERAL, NacosApi } from '../../support/nacos-api.ts'
 import { COREDNS, HAS_COREDNS, hasServer } from '../../support/recipe.ts'
 import { eventually, TestServer } from '../../support/server.ts'
 import { HAS_UNBOUND, Unbound } from '../../support/unbound.ts'
@@ -54,6 +55,10 @@ beforeAll(async () => {
   server = await TestServer.start({
     flags: ['--dns.negative-ttl=1s', '--dns.reverse-zones=10.in-addr.arpa.', ...forward],
   })
+  const api = new NacosApi(server.url)
+  const hosts = Array.from({ length: 200 }, (_, i) => `10.20.2.${i + 1}`)
+  await Promise.all(hosts.map((ip) => api.register('large', ip, 80, EPHEMERAL)))
+  await api.register('named', 'www.lab.example', 80, EPHEMERAL)
 })
 beforeAll(async () => {
   early = await TestServer.start({ flags: ['--dns.warm-up=10m'] })
@@ -131,6 +136,9 @@ async function keepsWeights(dns: DnsClient, service: string): Promise<void> {
   }
 }
 
+/** These look up the target of a CNAME from the root servers, which the tests do not have. */
+const RECURSORS: ReadonlySet<string> = new Set(['unbound, stub', 'BIND', 'PowerDNS'])
+
 /** On a busy host a resolver may briefly mark Cairn as down and cache that. */
 const AGAIN = { retry: 2 }
 let tries = 0
@@ -156,6 +164,18 @@ describe.concurrent('the resolver recipe works with', AGAIN, () => {
       if (name === 'unbound, forward') {
         expect(dataOf(await dns.query('www.lab.example', 'A'))).toEqual(['192.0.2.80'])
       }
+    })
+
+  for (const [name, isThere, start] of BOXES)
+    test.skipIf(!isThere)(`${name}: 200 instances and a host name resolve`, async () => {
+      await using box = await start(server.dns)
+      const resolver = new Resolver()
+      resolver.setServers([`127.0.0.1:${box.port}`])
+      await eventually(async () => {
+        expect(await resolver.resolve4('_all.large.nacos')).toHaveLength(200)
+        if (upstream === undefined || RECURSORS.has(name)) return
+        expect(await resolver.resolve4('named.nacos')).toEqual(['192.0.2.80'])
+      })
     })
 
   for (const [name, isThere, start] of BOXES)

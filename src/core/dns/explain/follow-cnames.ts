@@ -55,7 +55,12 @@ function outcomeOf(target: Explanation): Pick<Explanation, 'rcode' | 'hint' | 'f
     const reason = hint ?? NOT_FORWARDED_HINT
     return { rcode: 'NOERROR', forwarded, hint: `${subject} is not resolved: ${reason}` }
   }
-  if (rcode === 'NXDOMAIN') return { rcode, forwarded, hint: `${subject} does not exist` }
+  if (rcode === 'NXDOMAIN') {
+    // Only a built-in rule answers a name without a forwarding route.
+    const isBuiltIn = forwarded !== undefined && forwarded.suffix === undefined
+    const cause = isBuiltIn && hint !== undefined ? `: ${hint}` : ''
+    return { rcode, forwarded, hint: `${subject} does not exist${cause}` }
+  }
   const problem = rcode === 'NOERROR' ? `has no ${typeName(type)} record` : `returns ${rcode}`
   return { rcode, forwarded, hint: `${subject} ${problem}${hint === undefined ? '' : `: ${hint}`}` }
 }

@@ -1,4 +1,6 @@
 import { parseDnsResponse } from '../forward/parse-response.ts'
+import { findNonexistentDomain } from '../forward/special-use-names.ts'
+import { formatName, parseName } from '../name.ts'
 import { EDE } from '../protocol.ts'
 import { SERVFAIL_HINTS } from './servfail-hints.ts'
 import type { Explanation } from './explainer.ts'
@@ -28,12 +30,20 @@ export function withForwardedAnswer(
   const answers = readAnswerRecords(message)
   const { suggestion, hint } = explanation
   const isFound = answers.length > 0
+  const cause = HINTS_BY_EDE.get(ede) ?? specialUseHint(explanation.name, forwarded)
   return {
     ...explanation,
     rcode: rcodeName(parseDnsResponse(message)?.rcode ?? 0),
     answers,
     forwarded,
     suggestion: isFound ? undefined : suggestion,
-    hint: isFound ? undefined : (HINTS_BY_EDE.get(ede) ?? (suggestion && hint)),
+    hint: isFound ? undefined : (cause ?? (suggestion && hint)),
   }
+}
+
+function specialUseHint(name: string, { suffix }: ForwardingDetails): string | undefined {
+  const domain = suffix === undefined ? findNonexistentDomain(parseName(name)) : undefined
+  if (domain === undefined) return undefined
+  const rule = 'are forwarded only if dns.forward_zones lists their domain'
+  return `names below ${formatName(domain)} ${rule}`
 }

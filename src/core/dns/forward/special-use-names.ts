@@ -97,6 +97,12 @@ export function isSpecialUse(name: Uint8Array, settings: SpecialUseSettings): bo
   return kind === 'private' ? settings.blocksPrivateReverse : kind !== undefined
 }
 
+/** Returns the special-use domain, such as `local.`, in which a name always gets NXDOMAIN. */
+export function findNonexistentDomain(name: Uint8Array): Uint8Array | undefined {
+  const match = findKind(name)
+  return match?.kind === 'none' ? name.subarray(match.at) : undefined
+}
+
 function findKind(
   name: Uint8Array,
 ): { readonly kind: SpecialUseKind; readonly at: number } | undefined {

@@ -43,6 +43,8 @@ export interface User {
   readonly password: boolean
   /** Present if the user was imported from Nacos. */
   readonly imported?: true
+  /** The salt of the imported password hash, by which a later import detects a new password. */
+  readonly importedSalt?: string
   readonly keys: readonly {
     readonly id: string
     readonly note: string

@@ -31,6 +31,8 @@ export interface Account {
   readonly signedOut?: RevokedSessions | undefined
   /** Set if `cairn import nacos` created the account. Release 0.2 did not set it. */
   readonly isImported?: true | undefined
+  /** The salt of the imported hash, which outlives that hash. Release 0.3 did not set it. */
+  readonly importedSalt?: string | undefined
 }
 
 /**
@@ -39,6 +41,11 @@ export interface Account {
  */
 export function isBcrypt({ password }: Account): boolean {
   return password?.startsWith('$2') === true
+}
+
+/** Returns the salt of a bcrypt hash. Nacos chooses a new salt whenever a password is set. */
+export function bcryptSaltOf(hash: string | undefined): string | undefined {
+  return hash?.startsWith('$2') === true ? hash.slice(7, 29) : undefined
 }
 
 export interface Role {

@@ -29,6 +29,7 @@ import {
   METRICS_ROLE,
 } from '../../core/auth/roles.ts'
 import {
+  bcryptSaltOf,
   API_KEYS_MAX,
   PERMISSIONS_MAX,
   ROLES_PER_ACCOUNT_MAX,
@@ -132,7 +133,8 @@ export class AccountAdmin {
     const { password, hash: importedHash, isAdmin, ...fields } = input
     for (const role of fields.roles) checkRole(role)
     const hash = importedHash ?? (password === undefined ? undefined : await this.#hash(password))
-    const account = { ...fields, password: hash, stamp: this.#newStamp(), keys: [] }
+    const importedSalt = bcryptSaltOf(importedHash)
+    const account = { ...fields, password: hash, importedSalt, stamp: this.#newStamp(), keys: [] }
     const { name } = account
     return this.#deps.audit.write(grant, 'account_created', name, () => {
       if (this.#exists(name) || name === ANONYMOUS) return EXISTS

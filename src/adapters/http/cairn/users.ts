@@ -1,7 +1,7 @@
 import type { User, NewKeyResponse } from '../../../api/administration.ts'
 import { parseAccountName, parseBcrypt, parseRoleName } from '../../../core/auth/ids.ts'
 import { ADMIN_ROLE } from '../../../core/auth/roles.ts'
-import { isBcrypt, type Account } from '../../../core/auth/state.ts'
+import { bcryptSaltOf, isBcrypt, type Account } from '../../../core/auth/state.ts'
 import {
   optionalParam,
   booleanParam,
@@ -147,11 +147,13 @@ function parseDays(text: string): number | undefined {
 
 function userToJson(account: Account, isAdmin: boolean): User {
   const { name, roles, password, keys, isImported } = account
+  const importedSalt = account.importedSalt ?? bcryptSaltOf(password)
   return {
     name,
     roles: isAdmin ? [ADMIN_ROLE, ...roles] : roles,
     password: password !== undefined,
     ...((isImported === true || isBcrypt(account)) && { imported: true }),
+    ...(importedSalt !== undefined && { importedSalt }),
     keys: keys.map(({ id, note, endsAt }) => ({ id, note, ends: isoDateOrNull(endsAt) })),
   }
 }

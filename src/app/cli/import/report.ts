@@ -73,6 +73,11 @@ export class ImportReport {
     this.#warnings.add(warning)
   }
 
+  /** Warns about an item that only the destination has, because the import deletes nothing. */
+  warnOfSurplus(item: string, remedy: string): void {
+    this.warn(`${item} is in Cairn but not in Nacos. If it is obsolete, remove it with ${remedy}`)
+  }
+
   /**
    * Records a shortfall if fewer entries were imported or skipped than the source registry reports.
    * `where` names the scope of the comparison, such as a namespace. A surplus in one scope does not
@@ -146,6 +151,7 @@ export class ImportReport {
       formatTable('', reasons),
       formatTable(`${SKIPPED_HEADING}\n`, skipped),
       this.#counts.has('configs') ? `${GRAY_NOTE}\n` : '',
+      this.#counts.has('instances') ? `${ORDER_NOTE}\n` : '',
       warnings.map((warning) => `warning: ${warning}\n`).join(''),
       formatTable('Compared with the source:\n', totals),
       formatTable('Missing:\n', this.#shortfalls),
@@ -164,6 +170,9 @@ const HEADINGS = { what: 'kind', same: 'unchanged', refused: 'rejected' }
 const INCOMPLETE = 'The import is incomplete. Fix any rejected items and run the command again.'
 
 const GRAY_NOTE = 'Beta and tagged releases of configs are not imported.'
+
+const ORDER_NOTE =
+  'Move an application that registers persistent instances only after all of its callers.'
 
 const SKIPPED_HEADING =
   'Ephemeral instances, not imported because their clients register them again:'

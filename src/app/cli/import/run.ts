@@ -12,7 +12,6 @@ import { failFast, isCipherId, type QueryContent } from '../../remote/encrypted-
 import {
   withoutPassword,
   hasChecks,
-  hasSettings,
   isChecked,
   namespaceForm,
   sortedJson,
@@ -34,7 +33,8 @@ import type { ImportArgs } from './usage.ts'
 import { copyUsers } from './users.ts'
 import { verifyNamespace, type NamespaceTally, type ServiceTally } from './verify.ts'
 import { routeUrl } from '../../remote/server-url.ts'
-import { formatAddress } from '../../../kernel/address.ts'
+import { createBetaReporter, type BetaReporter } from './beta-releases.ts'
+import { instanceLabel, isDeclared, warnOfServiceSurplus } from './surplus.ts'
 import { checkCopyable } from './cairn-source.ts'
 import { DNS_PREFIX } from '../../../core/definitions/kept-metadata.ts'
 import { asObject, parseJson } from '../../../kernel/json.ts'
@@ -62,8 +62,6 @@ type Job = () => Promise<void>
 const DECRYPTED =
   'is stored without a data key, and as plain text if Nacos exported it. ' +
   'Clients with the encryption plugin cannot read it: import it with --url'
-
-const SURPLUS = 'is in Cairn but not in Nacos. If it is obsolete, remove it with cairn deregister'
 
 const KEPT = 'which Nacos does not have. Use cairn policy to remove obsolete keys'
 
@@ -108,7 +106,8 @@ export async function runImport(
     const session = username === '' ? server : await server.login(username, password)
     const source = await openNacos(session)
     if (await isCairn(source, session)) importer.cairnSource = session
-    await importer.addServer(source, namespaces, queryContent)
+    const reportBeta = createBetaReporter(source, session, report)
+    await importer.addServer(source, namespaces, queryContent, reportBeta)
     if (includesUsers) await copyUsers(session, target, report)
   }
   const interrupted = context.waitForSignal().then(() => {
@@ -147,6 +146,7 @@ class Importer {
     source: NacosReadApi,
     requestedIds: readonly string[] | undefined,
     queryContent: QueryContent,
+    reportBeta: BetaReporter,
   ): Promise<void> {
     // The list only adds names and descriptions to namespaces that the user has selected.
     const listing = source.namespaces()
@@ -173,17 +173,42 @@ class Importer {
       )
       const tally: NamespaceTally = { id, serviceCount, services, importedConfigs: 0 }
       tallies.push(tally)
+      await this.#warnOfSurplus(tally, configs)
       this.#progress.add(configs.length + services.length)
       for (const name of configs) {
         jobs.push(async () => {
           const read = (): Promise<Form | undefined> => source.config(name, queryContent)
           if (await this.#copyConfig(name, read)) tally.importedConfigs++
+          await reportBeta(name)
         })
       }
       for (const service of services) jobs.push(() => this.#copyService(source, service))
     }
     await this.#run(jobs)
     for (const tally of tallies) await verifyNamespace(source, tally, this.report)
+    if (requestedIds !== undefined) return
+    for (const { namespace = '' } of (await this.#target.namespaces()) ?? []) {
+      if (!ids.includes(namespace))
+        this.report.warnOfSurplus(`namespace ${namespace}`, 'the console')
+    }
+  }
+
+  /** Warns about the configs and services of a namespace that the source does not list. */
+  async #warnOfSurplus(
+    { id, services }: NamespaceTally,
+    configs: readonly RemoteConfigName[],
+  ): Promise<void> {
+    const pathOf = ({ group, dataId }: RemoteConfigName): string => `${id}/${group}/${dataId}`
+    const existing = new Set((await this.#target.configNames(id)).map(pathOf))
+    for (const path of existing.difference(new Set(configs.map(pathOf)))) {
+      this.report.warnOfSurplus(`config ${path}`, 'the console')
+    }
+    const names = new Set((await this.#target.services(id)).map(({ serviceName }) => serviceName))
+    for (const { listed } of services) names.delete(listed.serviceName)
+    await forEachConcurrent([...names], CONCURRENCY, async (serviceName) => {
+      const service = await this.#target.service({ namespaceId: id, serviceName })
+      if (service) warnOfServiceSurplus(`${id}/${serviceName}`, service, undefined, this.report)
+    })
   }
 
   async addArchive(file: string, namespace: string): Promise<void> {
@@ -269,21 +294,25 @@ class Importer {
       tally.ephemeral = desired.ephemeral
       if (ephemeralCount > 0) this.report.skipEphemeral(path, ephemeralCount)
       if (this.cairnSource !== undefined) await checkCopyable(this.cairnSource, name)
-      const isDeclared = hasSettings(settings) || clusters.some(hasChecks)
+      const copied = isDeclared(desired) || instances.length > 0 ? desired : undefined
       const existing = await this.#target.service(name)
-      this.#warnOfSurplus(path, instances, existing?.instances ?? [])
-      if (!isDeclared && instances.length === 0) {
+      if (existing !== undefined) warnOfServiceSurplus(path, existing, copied, this.report)
+      if (copied === undefined) {
         tally.outcome = 'skipped'
         return
       }
-      if (isDeclared) await this.#putService(path, settings, existing?.settings)
+      if (isDeclared(desired)) await this.#putService(path, settings, existing?.settings)
       // Copy the clusters first, or the instances would briefly get the wrong health check.
       for (const cluster of clusters) {
         const { clusterName = '' } = cluster
         const current = existing?.clusters.find((other) => other['clusterName'] === clusterName)
         if (current === undefined && !hasChecks(cluster)) continue
         const isSame = current !== undefined && isSubset(withoutPassword(cluster), current)
-        await this.report.attempt('clusters', `${path} ${clusterName}`, () => {
+        await this.report.attempt('clusters', `${path} ${clusterName}`, async () => {
+          // Cairn does not return the password of a check, so it cannot be compared.
+          if (isSame && !isSubset(cluster, current)) {
+            await this.#server.send('PUT', CALLS.clusters[0], cluster)
+          }
           return this.#put('clusters', cluster, isSame ? cluster : current)
         })
       }
@@ -317,14 +346,6 @@ class Importer {
     }
     const merged = sortedJson({ ...metadata, ...Object.fromEntries(kept) })
     return this.#put('services', { ...desired, metadata: merged }, existing)
-  }
-
-  /** Warns about persistent instances that only the destination has. The import deletes nothing. */
-  #warnOfSurplus(path: string, source: readonly Form[], existing: readonly Form[]): void {
-    const labels = new Set(source.map(instanceLabel))
-    for (const label of new Set(existing.map(instanceLabel)).difference(labels)) {
-      this.report.warn(`instance ${path} ${label} ${SURPLUS}`)
-    }
   }
 
   /**
@@ -375,8 +396,4 @@ function withoutHealth({ healthy: _healthy, ...instance }: Form): Form {
 
 function distinct<T>(items: readonly T[], keyOf: (item: T) => string): readonly T[] {
   return [...new Map(items.map((item) => [keyOf(item), item])).values()]
-}
-
-function instanceLabel({ ip, port, clusterName }: Form): string {
-  return `${formatAddress(ip ?? '', port ?? '')} in ${clusterName}`
 }

@@ -11,6 +11,7 @@ import type { User } from '../../../api/administration.ts'
 import { ANONYMOUS } from '../../../core/auth/ids.ts'
 import { actionOf, parseRight, resourceOf } from '../../../core/auth/permissions.ts'
 import { ADMIN_ROLE } from '../../../core/auth/roles.ts'
+import { bcryptSaltOf } from '../../../core/auth/state.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { fetchAllPages } from '../../remote/api-client.ts'
 import { totalOf, undefinedIfNotFound, type NacosHttpSession } from '../../remote/nacos-http.ts'
@@ -65,6 +66,7 @@ export async function copyUsers(
   const copier = new AccountCopier(to, report, {
     users: asObjects<User>(await to.readOwn('users')),
     permissions: await listAll(to, 'permissions'),
+    sourceUsers: new Set(lists.get('users')?.map(({ username }) => asString(username))),
     sourceRoles: new Set([...lists.values()].flat().map(({ role }) => asString(role))),
   })
   for (const [kind, listed] of lists) {
@@ -79,6 +81,7 @@ export async function copyUsers(
     const source = totalOf(await readPage(from, kind, 1))
     report.compare(kind, 'all namespaces', { source, ...totals })
   }
+  copier.warnOfExtraUsers()
   copier.warnOfExtraPermissions()
 }
 
@@ -86,7 +89,8 @@ interface InitialState {
   /** The users and permissions of Cairn before the import. */
   readonly users: readonly Unvalidated<User>[]
   readonly permissions: readonly JsonObject[]
-  /** The names of all roles in Nacos. */
+  /** The names of all users and roles in Nacos. */
+  readonly sourceUsers: ReadonlySet<string>
   readonly sourceRoles: ReadonlySet<string>
 }
 
@@ -121,16 +125,18 @@ class AccountCopier {
     }
     if (isNative(existing)) {
       this.#report.warn(`user ${name} already exists in Cairn and keeps its Cairn password`)
+    } else if (!name.startsWith(LDAP_PREFIX)) {
+      warnOfNewPassword(existing, asString(password), this.#report)
     }
     return 'same'
   }
 
   async roles(item: JsonObject): Promise<Outcome> {
     const [username, role] = [checkUserName(asString(item['username'])), this.#roleOf(item)]
-    this.#seenAssignments.add(`${role} ${username}`)
     const existing = this.#users.get(username)
     const held = asStrings(existing?.roles)
     const shownRole = role === NACOS_ADMIN_ROLE ? ADMIN_ROLE : role
+    this.#seenAssignments.add(`${shownRole} ${username}`)
     if (held.includes(shownRole)) return 'same'
     if (existing !== undefined && isNative(existing) && !held.includes(ADMIN_ROLE)) {
       const advice = `If both are the same user, run: cairn role grant ${username} ${shownRole}`
@@ -159,12 +165,31 @@ class AccountCopier {
     return exists ? 'same' : 'created'
   }
 
-  /** Warns about each imported role that has a permission in Cairn which it lacks in Nacos. */
+  /** Warns about each imported user, and each role of such a user, that Nacos does not have. */
+  warnOfExtraUsers(): void {
+    for (const [name, { imported, roles }] of this.#users) {
+      if (imported !== true) continue
+      if (!this.#initial.sourceUsers.has(name)) {
+        this.#report.warnOfSurplus(`imported user ${name}`, `cairn user remove ${name}`)
+        continue
+      }
+      for (const role of asStrings(roles)) {
+        if (this.#seenAssignments.has(`${role} ${name}`)) continue
+        const command = `cairn role revoke ${name} ${role}`
+        this.#report.warnOfSurplus(`role ${role} of user ${name}`, command)
+      }
+    }
+  }
+
+  /** Warns about each permission that only Cairn has, in a role of Nacos or of an imported user. */
   warnOfExtraPermissions(): void {
+    const imported = this.#initial.users.filter((user) => user.imported === true)
+    const roles = this.#seenRoles.union(new Set(imported.flatMap((user) => asStrings(user.roles))))
     for (const item of this.#initial.permissions) {
       const [role, name] = [asString(item['role']), nameOf('permissions', item)]
-      if (!this.#seenRoles.has(role) || this.#seenPermissions.has(name)) continue
-      this.#report.warn(`permission ${name} is in Cairn but not in Nacos; imported users have it`)
+      if (!roles.has(role) || this.#seenPermissions.has(name)) continue
+      const right = `'${asString(item['resource'])}' ${asString(item['action'])}`
+      this.#report.warnOfSurplus(`permission ${name}`, `cairn role disallow ${role} ${right}`)
     }
   }
 
@@ -221,6 +246,18 @@ async function createUser(
   } else if (verifyPassword(DEFAULT_PASSWORD, hash)) {
     report.warn(`user ${username} has the default password of Nacos. Change it: ${command}`)
   }
+}
+
+/** Warns if an imported user's password may have been changed in Nacos since its import. */
+function warnOfNewPassword(user: Unvalidated<User>, hash: string, report: ImportReport): void {
+  const salt = bcryptSaltOf(hash)
+  if (salt === undefined || salt === user.importedSalt) return
+  const name = asString(user.name)
+  const change = user.importedSalt === undefined ? 'may have' : 'has'
+  report.warn(
+    `user ${name} ${change} a newer password in Nacos, which is not imported. ` +
+      `Unless you have set it in Cairn, do so: cairn user password ${name}`,
+  )
 }
 
 /**

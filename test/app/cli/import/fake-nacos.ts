@@ -160,6 +160,11 @@ export class FakeNacos implements AsyncDisposable {
     return { ...stored, content: plainText ?? content, md5: md5(content) }
   }
 
+  #beta(path: string): object | undefined {
+    const { betaIps } = this.contents.configs.get(path) ?? {}
+    return betaIps === undefined ? undefined : { betaIps }
+  }
+
   #services(namespace: string): readonly object[] {
     if (namespace !== 'dev') return []
     return [...this.contents.services].map(([name, hosts]) => ({
@@ -202,6 +207,9 @@ export class FakeNacos implements AsyncDisposable {
       'v1/console/namespaces': () => ({ code: 200, message: null, data: NAMESPACES }),
       'v1/cs/configs': (query) => {
         const { show, tenant = '', group, dataId } = query
+        if (query['beta'] === 'true') {
+          return { code: 200, data: this.#beta(`${tenant}/${group}/${dataId}`) ?? null }
+        }
         if (show === 'all') return this.#config(`${tenant}/${group}/${dataId}`)
         return this.#page(this.#names(tenant), query)
       },
@@ -242,6 +250,11 @@ export class FakeNacos implements AsyncDisposable {
         const config = this.#config(`${idOf(namespaceId)}/${groupName}/${dataId}`)
         if (config === undefined) throw new NotFound('Config not exist')
         return wrap(config)
+      },
+      'v3/admin/cs/config/beta': ({ namespaceId, groupName, dataId }) => {
+        const beta = this.#beta(`${idOf(namespaceId)}/${groupName}/${dataId}`)
+        if (beta === undefined) throw new NotFound('Config is not in beta.')
+        return wrap({ grayName: 'beta' })
       },
       'v3/admin/ns/service/list': (query) => {
         return wrap(this.#page(this.#services(idOf(query['namespaceId'])), query))

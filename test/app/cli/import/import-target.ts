@@ -24,6 +24,10 @@ export class ImportTarget implements AsyncDisposable {
     return target
   }
 
+  get url(): string {
+    return this.#url
+  }
+
   /** Runs the command. `result` is its exit code, or the error that it threw. */
   async run(flags: Flags): Promise<{ result: unknown; output: string }> {
     const args = parseImportCommand(['nacos'], new Map(Object.entries({ ...LOGIN, ...flags })), {})

@@ -91,7 +91,7 @@ export const ENVELOPE_ERRORS: ErrorFormat = {
 export const CAIRN_ERRORS: ErrorFormat = {
   name: 'own',
   isNacos: false,
-  tooLong: () => 'the request body is too large',
+  tooLong: (bytesMax) => `the request body is too large; the limit is ${bytesMax} bytes`,
   toReply({ code, message }) {
     const quoted = jsonString(message.trim().slice(0, SHORT_MESSAGE_MAX))
     return rawJsonReply(

@@ -260,7 +260,9 @@ async function explainDenial(message: string, url: URL, init: RequestInit): Prom
   const advice = `An administrator can grant a role: cairn role grant ${name || 'USER'} ROLE`
   const namespace = requestedNamespace(url, init)
   const scope = namespace === undefined ? '' : ` in namespace ${namespace}`
-  return `permission denied for ${account}${scope}. ${advice}`
+  const roles = `reader@${namespace}, client@${namespace} or writer@${namespace}`
+  const example = namespace === undefined ? '' : `, such as ${roles}`
+  return `permission denied for ${account}${scope}. ${advice}${example}`
 }
 
 /** Returns the namespace in which a request needs permission, or undefined if it names none. */
@@ -295,7 +297,8 @@ const NO_KEY = 'Use sudo on the server, or set CAIRN_KEY (see cairn help user).'
 const NEW_KEY = 'An administrator can create a new one: cairn user key USER'
 const STALE_OPERATOR_KEY =
   'the server rejected the operator key from the data directory. ' +
-  'Check that server.data_dir matches the running server, or set CAIRN_KEY.'
+  'Check that server.data_dir matches the running server. ' +
+  'CAIRN_KEY is used only if that directory has no readable key.'
 
 /**
  * Returns the OS user name to record as the author of a change, or '' if the user ID has no name,

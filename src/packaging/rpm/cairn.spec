@@ -4,7 +4,8 @@
 set -e
 if [ "$1" = 1 ]; then
   [ -e /etc/cairn/cairn.toml ] || install -m 644 /usr/lib/cairn/cairn.toml /etc/cairn/
-  systemctl --quiet enable cairn.service
+  # A masked unit cannot be enabled.
+  systemctl --quiet enable cairn.service || true
 fi
 [ -d /run/systemd/system ] || exit 0
 if ! sh /usr/lib/cairn/check-settings.sh; then

@@ -247,7 +247,8 @@ test('a clone fails if none of its ids exists', async () => {
   const unknown = { cfgId: 7, dataId: 'other' }
   for (const clone of [`POST ${V1}?clone=true`, `POST ${V3}/clone`]) {
     const response = await fixture.json(clone, JSON.stringify([unknown]))
-    expect(response).toMatchObject({ code: 100005, data: { succCount: 0 } })
+    const message = 'none of the selected configs exists'
+    expect(response).toMatchObject({ code: 100005, message, data: { succCount: 0 } })
   }
   const partial = await fixture.json(`POST ${V1}?clone=true`, JSON.stringify([unknown, known]))
   expect(partial).toMatchObject({ code: 200, data: { succCount: 1 } })

@@ -11,7 +11,7 @@ import {
   V3_CONFIG_PARAMS,
   type ConfigParamNames,
 } from '../../../core/nacos/parse-config.ts'
-import { resultMessage, resultJson } from '../../../core/nacos/result.ts'
+import { resultMessage } from '../../../core/nacos/result.ts'
 import type { Config, Release } from '../../../core/config/state.ts'
 import {
   rawJsonReply,
@@ -36,7 +36,7 @@ export interface ConfigApiVersion {
   /** The response when a compare-and-swap publish fails because the config has changed. */
   readonly casFailure: HttpReply
   /** Builds the response to a failed clone or import. The HTTP status is 200. */
-  readonly copyFailure: (code: CopyErrorCode) => HttpReply
+  readonly copyFailure: (code: CopyErrorCode, message?: string) => HttpReply
   /** The response for a history entry that does not exist. */
   readonly missingEntry: HttpReply
   /**
@@ -64,12 +64,16 @@ function envelopeV1(code: number, message: string | null, data: string): HttpRep
   return rawJsonReply(`{"code":${code},"message":${JSON.stringify(message)},"data":${data}}`)
 }
 
+function copyFailure(code: CopyErrorCode, message: string = resultMessage(code)): HttpReply {
+  return envelopeV1(code, message, NOTHING_COPIED)
+}
+
 export const CONFIG_V1: ConfigApiVersion = {
   dialect: V1_CONFIG_PARAMS,
   wrap: (data) => rawJsonReply(data),
   report: (message, data) => envelopeV1(200, message, data),
   casFailure: textReply('caused: Cas publish fail, server md5 may have changed.;', 500),
-  copyFailure: (code) => envelopeV1(code, resultMessage(code), NOTHING_COPIED),
+  copyFailure,
   missingEntry: rawJsonReply(''),
   listeners(_queryType, md5s) {
     // The misspelling matches Nacos.
@@ -84,7 +88,7 @@ const ENVELOPE = {
   wrap: resultReply,
   report: (_message: string | null, data: string): HttpReply => resultReply(data),
   casFailure: errorResultReply(500, 20005, 'Cas publish fail, server md5 may have changed.'),
-  copyFailure: (code: CopyErrorCode): HttpReply => rawJsonReply(resultJson(code, NOTHING_COPIED)),
+  copyFailure,
 }
 
 export const CONFIG_V2: ConfigApiVersion = {

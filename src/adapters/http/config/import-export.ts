@@ -38,7 +38,9 @@ export function cloneConfigsEndpoint(
       if (list.length === 0) return api.copyFailure(100006)
       const copied = await copies.clone(grant, list, onExisting, author)
       // Like Nacos, fail if none of the ids exists.
-      if (copied !== 'no_namespace' && isEmpty(copied)) return api.copyFailure(100005)
+      if (copied !== 'no_namespace' && isEmpty(copied)) {
+        return api.copyFailure(100005, 'none of the selected configs exists')
+      }
       return copiedReply(api, 'Clone Completed Successfully', copied, [])
     },
   })

@@ -66,7 +66,7 @@ test('an oversized body is rejected in the Cairn error format', async () => {
   const answer = await fixture.request(`POST ${DRAIN}`, 'a'.repeat(11 * 2 ** 20))
   expect([answer.status, JSON.parse(answer.text)]).toEqual([
     413,
-    { code: 'too_large', message: 'the request body is too large' },
+    { code: 'too_large', message: expect.stringMatching(/too large; the limit is \d+ bytes/) },
   ])
 })
 

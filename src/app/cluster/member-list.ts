@@ -49,7 +49,10 @@ export function findEtcdMember(
   etcdMembers: readonly EtcdMember[],
   member: Pick<MemberSetting, 'host'>,
 ): EtcdMember | undefined {
-  return etcdMembers.find(({ peerUrls }) => peerUrls.some((url) => isUrlOf(member, url)))
+  // The client URL identifies a member whose etcd.yaml moves Raft traffic to another network.
+  return etcdMembers.find(({ peerUrls, clientUrls }) => {
+    return [...peerUrls, ...clientUrls].some((url) => isUrlOf(member, url))
+  })
 }
 
 /**

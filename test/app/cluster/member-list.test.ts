@@ -43,6 +43,12 @@ test.each<[string, ClusterMember, readonly EtcdMember[], readonly ClusterMember[
     [etcd('', B.host, true)],
     [member(B.text, 5)],
   ],
+  [
+    'with Raft on another network stays',
+    B,
+    [{ ...etcd('b', '10.1.0.2'), clientUrls: ['https://10.0.0.2:2379'] }],
+    [B],
+  ],
   ['that votes has joined', member(B.text, 5), [ETCD_B], [B]],
   [
     'is found in any spelling',

@@ -37,11 +37,13 @@ export function membersToJson(members: readonly ClusterMember[]): readonly JsonO
 
 /** Reads a member list from JSON, skipping invalid entries. */
 export function parseMembers(json: unknown): readonly ClusterMember[] {
-  return asObjects(json).flatMap(({ text, isWitness, joiningSince: since }) => {
-    const member = parseMemberSetting(asString(text))
-    const joiningSince = typeof since === 'number' ? since : undefined
-    return member === undefined ? [] : { ...member, isWitness: isWitness === true, joiningSince }
-  })
+  return asObjects(json).flatMap((entry) => parseMember(entry) ?? [])
+}
+
+function parseMember({ text, isWitness, joiningSince }: JsonObject): ClusterMember | undefined {
+  const member = parseMemberSetting(asString(text))
+  const since = typeof joiningSince === 'number' ? joiningSince : undefined
+  return member && { ...member, isWitness: isWitness === true, joiningSince: since }
 }
 
 /** Returns the entry of etcd's own member list that belongs to a member, if there is one. */

@@ -30,7 +30,7 @@ export interface ClusterSubsystemOptions {
 /** The parts of the server that admitting a member needs, and that are created after the peers. */
 interface ClusterHooks {
   readonly featureGate: FeatureGate | undefined
-  sharedSettings(): Promise<string>
+  readonly sharedSettings: () => Promise<string>
 }
 
 /**

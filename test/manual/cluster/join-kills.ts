@@ -1,10 +1,13 @@
 // Kills `cairn cluster init` and `join` before each of their steps, and repeats the command. A step
 // is the replacement of a file or a call of systemctl. Requires root and Debian's etcd-server.
+//
+// Usage: `join-kills.ts [INIT [JOIN]]`, where the numbers are the first steps to test.
 import assert from 'node:assert/strict'
 import { Machines } from './machines.ts'
 import { expectAnswer, HOSTS, logStep, register } from './set-up.ts'
 
 const KILLER = `let left = Number(process.env.KILL_AT)
+delete process.env.NODE_OPTIONS
 for (const [module, name] of [['fs', 'renameSync'], ['child_process', 'execFile']]) {
   const real = require(module)[name]
   require(module)[name] = (...args) => {
@@ -13,6 +16,7 @@ for (const [module, name] of [['fs', 'renameSync'], ['child_process', 'execFile'
   }
 }`.replaceAll("'", '"')
 
+const [firstInit = 1, firstJoin = 1] = process.argv.slice(2).map(Number)
 using machines = new Machines()
 const installed = machines.install()
 
@@ -31,7 +35,7 @@ function addServer(name: keyof typeof HOSTS): void {
   machines.do(name, 'systemctl enable --now cairn')
 }
 
-for (let step = 1; ; step++) {
+for (let step = firstInit; ; step++) {
   addServer('a')
   register(machines, 'a', 'before', '10.9.0.1')
   const wasKilled = interrupt('a', 'cairn cluster init', step)
@@ -39,7 +43,7 @@ for (let step = 1; ; step++) {
   if (!wasKilled) break
   machines.destroy('a')
 }
-for (let step = 1; ; step++) {
+for (let step = firstJoin; ; step++) {
   addServer('b')
   const [, command = ''] = machines.do('a', 'cairn cluster token b').split('\n')
   const wasKilled = interrupt('b', command, step)

@@ -50,8 +50,8 @@ export const MEMBER_PROMOTE: EtcdMethod<string, readonly EtcdMember[]> = {
 
 /** etcd method that makes the member with the given ID the leader. Only the leader accepts it. */
 export const MOVE_LEADER: EtcdMethod<string, void> = {
+  ...MEMBER_REMOVE,
   path: '/etcdserverpb.Maintenance/MoveLeader',
-  encode: MEMBER_REMOVE.encode,
   decode: () => undefined,
 }
 

@@ -54,7 +54,8 @@ export async function initCluster(
   savePlan(settingsFile, plan)
   saveAuthority(settingsFile, authority)
   // This host may not be a member, and then no server could fetch the CA key from another.
-  return files.map((file) => (isServer(file) ? { ...file, caKey: authority.key } : file))
+  const withCaKey = (file: MemberFile): MemberFile => ({ ...file, caKey: authority.key })
+  return files.map((file) => (isServer(file) ? withCaKey(file) : file))
 }
 
 /**

@@ -29,6 +29,7 @@ import { planOf, withSources, type ClusterPlan } from '../../../../src/app/cli/c
 import { checkSourceAddresses } from '../../../../src/app/cli/cluster/source-addresses.ts'
 import { listDirectory } from '../../../../src/app/settings/files.ts'
 import { parseCommandLine } from '../../../../src/app/cli/argv.ts'
+import { parseMembers } from '../../../../src/app/cluster/member-list.ts'
 import { memberPaths } from '../../../../src/app/cluster/member-paths.ts'
 import { readPlan, requireAuthority } from '../../../../src/app/cli/cluster/ca-files.ts'
 
@@ -277,7 +278,7 @@ describe('a host', () => {
   test('that was added later always gets files that join the existing etcd', async () => {
     await fileOf('b')
     const { plan, ...authority } = readAuthority()
-    const list = [...THREE, 'd=10.0.0.4'].map((text) => ({ ...memberAt(text), isWitness: false }))
+    const list = parseMembers([...THREE, 'd=10.0.0.4'].map((text) => ({ text })))
     const files = await issueMemberFiles(authority, planOf(list, { ...plan, added: ['c'] }), NOW)
     expect(files.map(({ state }) => state)).toEqual(['new', 'new', 'existing', 'existing'])
   })

@@ -235,7 +235,9 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
   }
 
   #finishLoading(result: SnapshotLoadResult): void {
-    this.records.stale.removeUnconfirmed(result.isComplete, this.#syncState.isComplete)
+    // The only member of a cluster has no peer that could confirm its old records.
+    const isPeerComplete = result.isComplete && this.#deps.peers.others.length > 0
+    this.records.stale.removeUnconfirmed(isPeerComplete, this.#syncState.isComplete)
     this.#syncState.onLoaded(result)
     this.#isLoaded = true
     this.#deps.membership.refresh()

@@ -108,12 +108,11 @@ test.skipIf(!hasEtcd)(
     await using c = new Host(`${network}.3`)
     writeFileSync(a.pathOf('conf.d/dns.toml'), `[dns]\nforward = ["${network}.9"]\n`)
     const standalone = await a.start()
-    const instance = 'ns/instance?port=80&metadata={"preserved.heart.beat.timeout":"600000",'
-    await a.request('POST', 'ns/instance?serviceName=db&ip=10.9.0.1&port=80&ephemeral=false')
-    await a.request(
-      'POST',
-      `${instance}"preserved.ip.delete.timeout":"600000"}&serviceName=web&ip=10.9.0.2`,
-    )
+    const lease = '{"preserved.heart.beat.timeout":"900000","preserved.ip.delete.timeout":"900000"}'
+    for (const query of ['db&ip=10.9.0.1&ephemeral=false', `web&ip=10.9.0.2&metadata=${lease}`]) {
+      const path = `ns/instance?port=80&serviceName=${query}`
+      await eventually(async () => expect(await a.request('POST', path)).toBe('ok'))
+    }
     await a.do(`cluster init a=${network}.1`)
     // Acknowledged after `init`, by the server that is still standalone.
     expect(await a.request('POST', 'cs/configs?dataId=first&group=G&content=kept')).toBe('true')

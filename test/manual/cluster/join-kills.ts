@@ -20,7 +20,7 @@ const [firstInit = 1, firstJoin = 1] = process.argv.slice(2).map(Number)
 using machines = new Machines()
 const installed = machines.install()
 
-/** Runs a command, killed at the given step, and then again. Returns false if it has no such step. */
+/** Kills a command at a step, and runs it again. Returns false if it has no such step. */
 function interrupt(name: string, command: string, step: number): boolean {
   const env = `KILL_AT=${step} NODE_OPTIONS='--require ./kill.cjs'`
   const { status, stderr } = machines.run(name, `echo '${KILLER}' >kill.cjs; ${env} ${command}`)

@@ -21,7 +21,8 @@ interface Imports {
   readonly verdicts: readonly SourceVerdict[]
 }
 
-const IMPORTS = new WeakMap<RegistryService, Imports>()
+/** Also caches the absence of verdicts, because lists look up a service once per instance. */
+const IMPORTS = new WeakMap<RegistryService, Imports | undefined>()
 
 /** Returns a service's routing, including the names and routes that its imports bring along. */
 export function serviceRoutingOf(service: RegistryService): Routing {
@@ -84,14 +85,13 @@ function labelOf(service: RegistryService, route: Route): string {
 
 function importsOf(service: RegistryService): Imports | undefined {
   if (!service.instances.hasImports) return undefined
-  let imports = IMPORTS.get(service)
-  if (imports === undefined) {
-    const verdicts = service.instances.list.flatMap((instance) => verdictOf(instance) ?? [])
-    if (verdicts.length === 0) return undefined
-    imports = { verdicts, routing: mergeRouting(service, verdicts), roles: mergeRoles(service) }
-    IMPORTS.set(service, imports)
-  }
-  return imports
+  return IMPORTS.getOrInsertComputed(service, mergeImports)
+}
+
+function mergeImports(service: RegistryService): Imports | undefined {
+  const verdicts = service.instances.list.flatMap((instance) => verdictOf(instance) ?? [])
+  if (verdicts.length === 0) return undefined
+  return { verdicts, routing: mergeRouting(service, verdicts), roles: mergeRoles(service) }
 }
 
 function mergeRouting(service: RegistryService, verdicts: readonly SourceVerdict[]): Routing {

@@ -83,7 +83,7 @@ export function mergeRecord(
     if (isElsewhere) return { send: 'version' }
     if (context.isLive && ageMs > TOMBSTONE_TTL_MS - MARGIN_MS) return {}
     const change = { ...fromPeer, kind: 'instance_removed', key, reason: 'deregistered' } as const
-    return { record: { ...record, ended: Number(sent.value) }, change }
+    return { record: { ...record, ended: Number(sent.value) }, change: { ...change, ageMs } }
   }
   const after = readInstanceRecord(key, sent.value)
   const isOld = context.isLive && ageMs > heartbeatTimeoutMs(after, true) - MARGIN_MS

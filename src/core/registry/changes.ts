@@ -61,6 +61,8 @@ interface InstanceRemoved {
   readonly key: InstanceKey
   readonly reason: RemoveReason
   readonly origin?: Origin
+  /** How long ago, at most, another member removed the instance, in ms. Defaults to 0. */
+  readonly ageMs?: number
 }
 
 /** A change to the registry. Only `applyChanges` applies it. */

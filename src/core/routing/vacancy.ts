@@ -5,7 +5,7 @@ import type { StatusReason } from './status-reasons.ts'
 const LOSSES = ['expired', 'deregistered', 'retired', 'deleted'] as const
 
 /** Members' records with times that differ by less than this describe the same loss. */
-const SAME_LOSS_MS = 5_000
+export const SAME_LOSS_MS = 5_000
 
 /**
  * The record of a service that has lost its last instance, apart from drained and disabled ones. It
@@ -23,6 +23,11 @@ export interface Vacancy {
   readonly last?: { readonly ip: string; readonly port: number } | undefined
   /** True if a client has queried or subscribed to the service since the loss, on any member. */
   readonly isInDemand?: true | undefined
+  /**
+   * True if the recording member may have been away at the time of the loss. It then knows neither
+   * when and how the instance left, nor whether the service was deleted afterwards.
+   */
+  readonly isUnwitnessed?: true | undefined
 }
 
 /** Returns the reason for the status of a service without instances. */
@@ -42,11 +47,12 @@ export function worseLoss(a: Vacancy, b: Vacancy): Vacancy {
 }
 
 /**
- * Merges another member's record into this member's. The later loss wins. For the same loss, a
- * deletion wins, and then an outage. Returns `own` if nothing changes.
+ * Merges another member's record into this member's. A witness wins, and then the later loss. For
+ * the same loss, a deletion wins, and then an outage. Returns `own` if nothing changes.
  */
 export function mergeVacancies(own: Vacancy | undefined, other: Vacancy): Vacancy {
   if (own === undefined) return other
+  if (own.isUnwitnessed !== other.isUnwitnessed) return own.isUnwitnessed ? other : own
   if (Math.abs(own.at - other.at) >= SAME_LOSS_MS) return other.at > own.at ? other : own
   if (own.loss === 'deleted') return own
   return other.loss === 'deleted' || (isOutage(other) && !isOutage(own)) ? other : own
@@ -54,10 +60,16 @@ export function mergeVacancies(own: Vacancy | undefined, other: Vacancy): Vacanc
 
 /** Reads a record that any release may have written. Returns undefined if it is not understood. */
 export function readVacancy(json: unknown): Vacancy | undefined {
-  const { at, loss: text, last, isInDemand } = asObject(json)
+  const { at, loss: text, last, isInDemand, isUnwitnessed } = asObject(json)
   const loss = LOSSES.find((known) => known === text)
   if (loss === undefined || typeof at !== 'number') return undefined
   const { ip, port } = asObject(last)
   const address = ip === undefined ? undefined : { ip: asString(ip), port: Number(port) }
-  return { at, loss, last: address, isInDemand: isInDemand === true || undefined }
+  return {
+    at,
+    loss,
+    last: address,
+    isInDemand: isInDemand === true || undefined,
+    isUnwitnessed: isUnwitnessed === true || undefined,
+  }
 }

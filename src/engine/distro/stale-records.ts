@@ -108,7 +108,8 @@ export class StaleRecords {
       const replica = this.#replicas.get(name)
       if (replica === undefined) return []
       const { ref, key } = replica
-      return [{ kind: 'instance_removed', ref, key, reason: 'expired', origin: 'member' }]
+      const ageMs = this.#deps.clock.now() - replica.lastSeenAt
+      return [{ kind: 'instance_removed', ref, key, reason: 'expired', origin: 'member', ageMs }]
     })
     this.#deps.registry.commit(changes)
   }

@@ -27,7 +27,7 @@ import {
   statusesKey,
   type DatedStatus,
 } from '../../core/routing/status-record.ts'
-import { isOutage, worseLoss, type Vacancy } from '../../core/routing/vacancy.ts'
+import { isOutage, SAME_LOSS_MS, type Vacancy } from '../../core/routing/vacancy.ts'
 import { millis } from '../../kernel/brand.ts'
 import type { CheckLateness } from '../health/check-lateness.ts'
 import type { EngineClock } from '../ports.ts'
@@ -43,6 +43,8 @@ const SLICE = 2_000
  * Roles are unknown at first, so a database passes through another status.
  */
 const SETTLE_MS = 15_000
+/** For this long after a start, a member may still expire instances that left during its absence. */
+const CATCH_UP_MS = 120_000
 const HOSTS = { isPublishable: isPublishableHost }
 
 type Problem = Exclude<Severity, 'ok'>
@@ -196,13 +198,16 @@ export class NameStatuses implements Disposable {
   }
 
   #recordLoss(change: AppliedChange & { readonly kind: 'instance_removed' }): void {
-    const { ref, before } = change
-    // A starting member also removes instances that were deregistered while it was away.
-    const isExpired = causeOfChange(change) === 'silent' && this.#startedAt !== undefined
+    const { ref, before, ageMs = 0 } = change
+    const { clock, queries } = this.#deps
+    // A member that returns also removes instances that were deregistered while it was away.
+    const isPast = this.#startedAt === undefined || ageMs >= SAME_LOSS_MS
+    const isExpired = causeOfChange(change) === 'silent' && !isPast
+    const isCatchingUp = isPast || clock.now() - (this.#startedAt ?? 0) < CATCH_UP_MS
+    const isUnwitnessed = (isCatchingUp && (queries?.others.length ?? 0) > 0) || undefined
     const loss = isWithdrawn(before) ? 'retired' : isExpired ? 'expired' : 'deregistered'
     const last = { ip: before.ip, port: before.port }
-    const vacancy: Vacancy = { at: this.#deps.clock.wall(), loss, last }
-    this.#vacancies.set(ref, worseLoss(this.#vacancies.find(ref) ?? vacancy, vacancy))
+    this.#vacancies.recordLoss(ref, { at: clock.wall() - ageMs, loss, last, isUnwitnessed })
   }
 
   #mark(ref: ServiceRef): void {

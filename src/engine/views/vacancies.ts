@@ -4,7 +4,7 @@ import { routingOf } from '../../core/registry/routing.ts'
 import { findService, serviceId, type ServiceRef } from '../../core/registry/state.ts'
 import { isVacant } from '../../core/routing/name-status.ts'
 import { decodeVacancies, encodeVacancies, vacancyKey } from '../../core/routing/status-record.ts'
-import { isOutage, mergeVacancies, type Vacancy } from '../../core/routing/vacancy.ts'
+import { isOutage, mergeVacancies, worseLoss, type Vacancy } from '../../core/routing/vacancy.ts'
 import type { ClusterQueries } from '../distro/cluster-queries.ts'
 import type { EngineClock, EphemeralStore, ZonePublisher } from '../ports.ts'
 import type { ServiceSubscriptions } from '../push/subscriptions.ts'
@@ -87,6 +87,13 @@ export class Vacancies {
     this.#onChange(ref)
   }
 
+  /** Records the loss of an instance. The other members correct a loss that they know better. */
+  recordLoss(ref: ServiceRef, loss: Vacancy): void {
+    const vacancy = worseLoss(this.find(ref) ?? loss, loss)
+    if (vacancy === loss && loss.isUnwitnessed) this.#publish(ref, vacancy)
+    else this.set(ref, vacancy)
+  }
+
   /** Records that someone has deleted the service, and tells the other members. */
   markDeleted(ref: ServiceRef): void {
     this.#publish(ref, { at: this.#deps.clock.wall(), loss: 'deleted' })
@@ -147,7 +154,7 @@ export class Vacancies {
       const own = this.find(ref)
       const merged = mergeVacancies(own, other)
       if (merged !== own) this.set(ref, merged)
-      else if (isOutage(other) && !isOutage(merged)) corrections.push([ref, merged])
+      else if (needsCorrection(other, merged)) corrections.push([ref, merged])
     }
     this.#send(corrections, [from])
   }
@@ -162,4 +169,9 @@ export class Vacancies {
 
 function awaitsDemand(ref: ServiceRef, { loss, isInDemand }: Vacancy): boolean {
   return loss === 'deregistered' && isInDemand !== true && !isDubboConsumers(ref)
+}
+
+/** Returns true if the sender of the record `other` must be told that `own` has won the merge. */
+function needsCorrection(other: Vacancy, own: Vacancy): boolean {
+  return other.isUnwitnessed !== own.isUnwitnessed || (isOutage(other) && !isOutage(own))
 }

@@ -181,6 +181,39 @@ test('deleting a vanished service ends its outage on all members, even on one th
   expect(a.statuses.recordDeletion(ORDERS)).toBe(false)
 })
 
+test.each([
+  ['expired', 'deregistered', 'down expired'],
+  ['deleted', 'expired', 'stopped deleted'],
+  ['retired', 'expired', 'stopped retired'],
+] as const)('a restarted member learns that a service %s in its absence', (fate, reason, text) => {
+  const [clock, members] = [new SimClock(), []]
+  const witness = new StatusFixture(clock, undefined, members)
+  clock.pass(HOUR)
+  witness.put({ ...ONE, enabled: fate !== 'retired' })
+  witness.remove(ONE, 'expired')
+  if (fate === 'deleted') witness.statuses.recordDeletion(ORDERS)
+  clock.pass(600_000)
+  const restarted = new StatusFixture(clock, undefined, members)
+  restarted.put(ONE)
+  clock.pass(30_000)
+  restarted.remove(ONE, reason)
+  for (const waitMs of [2_000, 60_000]) {
+    clock.pass(waitMs)
+    expect([witness.text(), restarted.text()]).toEqual([text, text])
+  }
+})
+
+test('an instance that left during a long partition is no outage when the partition ends', () => {
+  const [a, b] = cluster()
+  b.put(ONE)
+  a.clock.pass(2 * HOUR)
+  const removal = { kind: 'instance_removed', ref: ORDERS, key: ONE.key } as const
+  b.registry.commit([{ ...removal, reason: 'expired', origin: 'member', ageMs: 2 * HOUR }])
+  b.subscribed.add('orders')
+  a.clock.pass(60_000)
+  expect([a.text(), b.text()]).toEqual(['stopped no_instances', 'stopped no_instances'])
+})
+
 test('a flood of finished jobs does not displace an outage', () => {
   const fixture = vanished('expired')
   for (let n = 0; n < 10_050; n++) {

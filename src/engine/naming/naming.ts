@@ -88,7 +88,7 @@ export interface NamingDeps {
 }
 
 interface VacancyObserver {
-  recordLookup(ref: ServiceRef): void
+  recordLookup(ref: ServiceRef, isSubscriber: boolean): void
   recordDeletion(ref: ServiceRef): boolean
 }
 
@@ -122,9 +122,9 @@ export class Naming {
   }
 
   /** Like `find`, for a client that wants to call the service. That counts as demand. */
-  discover(grant: Grant<ReadService>): RegistryService | undefined {
+  discover(grant: Grant<ReadService>, isSubscriber = false): RegistryService | undefined {
     const service = this.find(grant)
-    this.statuses?.recordLookup(grant.action.service)
+    this.statuses?.recordLookup(grant.action.service, isSubscriber)
     return service
   }
 

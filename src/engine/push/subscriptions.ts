@@ -26,6 +26,8 @@ export interface ServiceSubscriber {
   readonly client: NamingClient
   /** The requested clusters, exactly as the client wrote them. */
   readonly clustersText?: string
+  /** True if polls renew the subscription, which then outlasts a client that has stopped. */
+  readonly isPolled?: true
   /** Sends the service's current instance list. */
   push(service: RegistryService, end: PushCallback): void
 }
@@ -111,6 +113,10 @@ class ActiveSubscription implements Delivery, ClientSubscription, SubscriptionHa
 
   get client(): NamingClient {
     return this.#subscriber.client
+  }
+
+  get isPolled(): boolean {
+    return this.#subscriber.isPolled === true
   }
 
   send(end: PushCallback): boolean {
@@ -238,10 +244,10 @@ export class ServiceSubscriptions {
     return this.#byService.get(serviceId(ref))?.subscriptions.size ?? 0
   }
 
-  /** Returns true if a client other than a bridge subscribes to the service on this member. */
+  /** Returns true if a connected client other than a bridge subscribes to the service here. */
   hasClients(ref: ServiceRef): boolean {
-    const subscriptions = this.#byService.get(serviceId(ref))?.subscriptions
-    return subscriptions?.values().some(({ client }) => client.app !== BRIDGE_APP_NAME) === true
+    const all = this.#byService.get(serviceId(ref))?.subscriptions.values()
+    return all?.some(({ client, isPolled }) => !isPolled && client.app !== BRIDGE_APP_NAME) === true
   }
 
   /** Subscriptions by client id. Clients without subscriptions are omitted. */

@@ -152,8 +152,8 @@ export class NameStatuses implements Disposable {
   }
 
   /** Records that a Nacos client has asked for a service's instances. */
-  recordLookup(ref: ServiceRef): void {
-    this.#vacancies.markInDemand(ref)
+  recordLookup(ref: ServiceRef, isSubscriber = false): void {
+    this.#vacancies.markInDemand(ref, isSubscriber)
   }
 
   /** Records that a service without instances is deleted. Returns true if this ends an outage. */

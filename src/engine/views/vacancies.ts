@@ -100,11 +100,11 @@ export class Vacancies {
   }
 
   /** Records that a client has asked for the service's instances. */
-  markInDemand(ref: ServiceRef): void {
+  markInDemand(ref: ServiceRef, isSubscriber = false): void {
     const vacancy = this.find(ref)
-    if (vacancy !== undefined && awaitsDemand(ref, vacancy)) {
-      this.#publish(ref, { ...vacancy, isInDemand: true })
-    }
+    if (vacancy === undefined || !awaitsDemand(ref, vacancy)) return
+    if (isSubscriber && this.#deps.clock.wall() - vacancy.at < SUBSCRIBER_GRACE_MS) return
+    this.#publish(ref, { ...vacancy, isInDemand: true })
   }
 
   /** Starts noticing DNS queries for a service, if these would make its vacancy an outage. */

@@ -2,6 +2,7 @@ import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
 import { once } from 'node:events'
 import { gunzipSync } from 'node:zlib'
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import { ref } from '../../core/registry/build.ts'
 import { HttpFixture } from './fixture.ts'
 import { eventually } from '../../support/eventually.ts'
 
@@ -178,4 +179,17 @@ test('an invalid port is rejected or ignored as in Nacos', async () => {
   for (const port of ['', '0', '-1', '65536'])
     expect((await fixture.request(list + port)).status).toBe(200)
   expect(fixture.pushes.size).toBe(0)
+})
+
+test('a subscriber that stops with its service is no demand, but a later poll is', async () => {
+  const reasons = (): readonly string[] =>
+    fixture.member.nameStatuses.statusesOf(ref('x'))[0].reasons
+  await change('POST', '1.1.1.1')
+  await client.poll('x')
+  await change('DELETE', '1.1.1.1')
+  await client.poll('x')
+  fixture.clock.pass(20_000)
+  expect(reasons()).toEqual(['deregistered'])
+  await client.poll('x')
+  expect(reasons()).toEqual(['in_demand'])
 })

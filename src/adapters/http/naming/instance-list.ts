@@ -31,9 +31,9 @@ export function instanceListEndpoint(
     },
     access: readsService,
     handle({ query, listener }, grant) {
-      // A subscription counts as demand by itself, and a bridge is no client.
-      const isLookup = listener === undefined && !query.isForBridge
-      const service = isLookup ? deps.naming.discover(grant) : deps.naming.find(grant)
+      const service = query.isForBridge
+        ? deps.naming.find(grant)
+        : deps.naming.discover(grant, listener !== undefined)
       const isPushed = listener !== undefined && deps.pushes.subscribe(grant, query, listener)
       const cacheMs = isPushed ? PUSHED_CACHE_MS : deps.switches.current.defaultCacheMillis
       return sharedReply(wrap, encodeInstanceListParts(service, query, orderedWall(), cacheMs))

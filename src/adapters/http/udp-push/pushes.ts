@@ -151,6 +151,7 @@ export class UdpPushes implements Disposable {
     const watch: Watch = { key, query, receiver, ...initial }
     watch.subscription = this.#deps.subscriptions.subscribe(grant, {
       client: receiver.client,
+      isPolled: true,
       push: (service, end) => void this.#push(watch, service, end),
     })
     return watch

@@ -43,7 +43,7 @@ const SLICE = 2_000
  * Roles are unknown at first, so a database passes through another status.
  */
 const SETTLE_MS = 15_000
-/** For this long after a start, a member may still expire instances that left during its absence. */
+/** For this long after a start, a member may still expire instances that left in its absence. */
 const CATCH_UP_MS = 120_000
 const HOSTS = { isPublishable: isPublishableHost }
 

@@ -41,14 +41,14 @@ async function fetchMemberStatus(
   const { id, name, isLearner, clientUrls, peerUrls } = member
   const host = hostOf(clientUrls[0] ?? peerUrls[0])
   const listed = { id, name, host, isLearner }
+  const ask = async (url: string): Promise<EtcdMemberStatus> => {
+    using channel = await EtcdChannel.open(url, config.tls, ETCD_DEADLINE_MS)
+    const status = await callLocally(channel, config, MEMBER_STATUS)
+    const quotaBytes = status.quotaBytes ?? (await quotas?.read(url, config.tls))
+    return { ...listed, status: { ...status, quotaBytes }, certificate: channel.certificate }
+  }
   try {
-    const replies = clientUrls.map(async (url) => {
-      using channel = await EtcdChannel.open(url, config.tls, ETCD_DEADLINE_MS)
-      const status = await callLocally(channel, config, MEMBER_STATUS)
-      const quotaBytes = status.quotaBytes ?? (await quotas?.read(url, config.tls))
-      return { ...listed, status: { ...status, quotaBytes }, certificate: channel.certificate }
-    })
-    return await Promise.any(replies)
+    return await Promise.any(clientUrls.map(ask))
   } catch (error) {
     const errors: readonly unknown[] = error instanceof AggregateError ? error.errors : []
     return { ...listed, status: undefined, isCertificateExpired: errors.some(isExpiryError) }

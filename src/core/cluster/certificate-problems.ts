@@ -28,13 +28,15 @@ export function findCertificateProblems(facts: ClusterFacts): readonly ClusterPr
     const members = [first, ...rest].map(({ member }) => member)
     const name = subject === ETCD ? 'of etcd' : subject
     const when = isExpired ? 'has expired' : `expires in ${days < 2 ? 'less than 2' : days} days`
+    const { advice, command } = remedyFor(first, facts)
     return {
       code: isExpired ? 'certificate_expired' : 'certificate_expiring',
       severity: isExpired ? 'error' : 'warning',
       members,
       subjects: [subject],
       message: `The certificate ${name} on ${listNames(members)} ${when}.`,
-      ...remedyFor(first, facts),
+      advice,
+      command,
     }
   })
 }

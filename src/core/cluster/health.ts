@@ -125,24 +125,24 @@ function findCutOffMembers(servers: readonly ServerFacts[]): readonly ClusterPro
 }
 
 function findStoppedServers(servers: readonly ServerFacts[]): readonly ClusterProblem[] {
-  return servers
-    .filter(({ state }) => state !== 'UP')
-    .map(({ name, state }) => {
-      const problem = { severity: 'error', members: [name], subjects: [] } as const
-      if (state === 'STARTING') {
-        const message = `Member ${name} is starting.`
-        const advice = `Wait, or follow its progress on ${name}`
-        const command = 'journalctl -u cairn -f'
-        return { ...problem, code: 'member_starting', message, advice, command }
-      }
-      return {
-        ...problem,
-        code: 'member_down',
-        message: `Member ${name} is unreachable.`,
-        advice: `If it is lost, run \`cairn cluster remove ${name}\`. Otherwise, on ${name}`,
-        command: 'systemctl start cairn',
-      }
-    })
+  return servers.filter(({ state }) => state !== 'UP').map(describeStoppedServer)
+}
+
+function describeStoppedServer({ name, state }: ServerFacts): ClusterProblem {
+  const problem = { severity: 'error', members: [name], subjects: [] } as const
+  if (state === 'STARTING') {
+    const message = `Member ${name} is starting.`
+    const advice = `Wait, or follow its progress on ${name}`
+    const command = 'journalctl -u cairn -f'
+    return { ...problem, code: 'member_starting', message, advice, command }
+  }
+  return {
+    ...problem,
+    code: 'member_down',
+    message: `Member ${name} is unreachable.`,
+    advice: `If it is lost, run \`cairn cluster remove ${name}\`. Otherwise, on ${name}`,
+    command: 'systemctl start cairn',
+  }
 }
 
 function etcdNameOf({ name, host }: RaftMember): string {

@@ -34,14 +34,14 @@ interface Change {
 type Changes = Readonly<Record<string, Change>>
 
 function assess(changes: Changes, names = 'abc') {
-  const all = names.split('').map((name) => ({ name, host: `${name}.test`, ...changes[name] }))
+  const all = Array.from(names, (name) => ({ name, host: `${name}.test`, ...changes[name] }))
   const servers = all.flatMap(({ name, host, server, report }): ServerFacts[] => {
     const said = { ...parseMemberReport({ name }), ...report }
     return server === null
       ? []
       : [{ name, host, state: 'UP', version: '0.4.0', report: said, ...server }]
   })
-  const members = all.map(({ name, host, etcd, status }) => {
+  const members = Array.from(all, ({ name, host, etcd, status }) => {
     return { id: name, name, host, isLearner: false, status: { ...STATUS, ...status }, ...etcd }
   })
   return assessCluster({ now: 0, raft: buildRaftView(members), servers })

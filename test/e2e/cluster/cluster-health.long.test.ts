@@ -105,9 +105,9 @@ async function expectNamed(servers: readonly TestServer[], { code, text, alert }
       expect(await statusOf(server, true)).toEqual({ code: 1, text: expect.stringMatching(text) })
       expect((await statusOf(server, false)).code).toBe(0)
       const { findings } = await checkServer(server.url, undefined)
-      const members = findings.filter(({ check }) => check === 'members')
-      expect(members[0]?.status).toMatch(/warn|fail/)
-      expect(members[0]?.message).toMatch(text)
+      const finding = findings.find(({ check }) => check === 'members')
+      expect(finding?.status).toMatch(/warn|fail/)
+      expect(finding?.message).toMatch(text)
     }
   })
   await expectAlerts(servers, code, alert)

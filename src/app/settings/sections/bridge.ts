@@ -134,6 +134,15 @@ function describeBridge(define: DefineSetting, name: BridgeName): BridgeSettings
       doc: 'After an outage of this length, imported instances that are unreachable are removed.',
       mustMatch: 'value',
     }),
+    ...describeLimits(define, section),
+  }
+}
+
+function describeLimits(
+  define: DefineSetting,
+  section: string,
+): Pick<BridgeSettings, 'servicesMax' | 'instancesMax' | 'requestsMax'> {
+  return {
     servicesMax: define(`${section}.services_max`, integer(1, 100_000), 10_000, {
       doc: 'Maximum number of imported services.',
       mustMatch: 'value',

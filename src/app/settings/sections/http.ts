@@ -101,6 +101,15 @@ export function describeHttp(define: DefineSetting, memory: MemoryDefaults): Htt
     eventStreamsMax: define('http.event_streams_max', integer(0, 100_000), 500, {
       doc: 'Maximum live-update connections from the console. Each uses a few KB.',
     }),
+    ...describeSubscriptions(define, memory),
+  }
+}
+
+function describeSubscriptions(
+  define: DefineSetting,
+  memory: MemoryDefaults,
+): Pick<HttpSettings, 'subscriptionsMax' | 'subscriptionsPerClientMax'> {
+  return {
     subscriptionsMax: define(
       'http.subscriptions_max',
       integer(0, 10_000_000),

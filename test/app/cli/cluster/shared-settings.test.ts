@@ -153,8 +153,9 @@ test('a broken zone and whatever either member lists in cluster.may_differ are n
   expect(await b.copyFrom(a)).toBe('')
 })
 
+const zone = (path: string) => ({ zones: [{ zone: 'a.test.', files: { [path]: '' } }] })
+
 describe('nothing is written if the copy has', () => {
-  const zone = (path: string) => ({ zones: [{ zone: 'a.test.', files: { [path]: '' } }] })
   test.each<[string, Partial<SharedBundle>, string]>([
     ['a setting that is not shared', { values: { 'backup.keep': '1' } }, 'not a shared setting'],
     ['an unknown setting', { values: { 'dns.future': '1' } }, 'unknown key'],
@@ -174,11 +175,12 @@ describe('nothing is written if the copy has', () => {
   })
 })
 
+const sharedOn = (name: string, cores: number, memoryBytes: number) => {
+  const sources = { file: undefined, env: {}, flags: [] }
+  return resolveSettings(sources, { name, cores, memoryBytes }).rows.filter((row) => row.shared)
+}
+
 test('no shared setting has a default that depends on the host', () => {
-  const sharedOn = (name: string, cores: number, memoryBytes: number) => {
-    const sources = { file: undefined, env: {}, flags: [] }
-    return resolveSettings(sources, { name, cores, memoryBytes }).rows.filter((row) => row.shared)
-  }
   expect(sharedOn('a', 1, 2 ** 29)).toEqual(sharedOn('b', 64, 2 ** 36))
 })
 

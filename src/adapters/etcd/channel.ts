@@ -69,8 +69,10 @@ export class EtcdChannel implements Disposable {
 
   /** Connects to an etcd member. Rejects with `unavailable`. */
   static async open(url: string, tls: EtcdTls, deadlineMs: number): Promise<EtcdChannel> {
-    const options: SecureClientSessionOptions = {
+    const abandon = new AbortController()
+    const options: SecureClientSessionOptions & { readonly signal: AbortSignal } = {
       ...tls,
+      signal: abandon.signal,
       minVersion: 'TLSv1.2',
       settings: { initialWindowSize: WINDOW_BYTES, enablePush: false },
     }
@@ -92,8 +94,10 @@ export class EtcdChannel implements Disposable {
     session.on('error', (error) => fail(error.message, error))
     session.once('close', () => fail('the connection was closed'))
     const timer = setTimeout(() => {
-      // Reject now: a session connecting to a powered-off host closes only minutes after `destroy`.
       fail('the connection timed out')
+      // `destroy` alone leaves a socket that connects to a powered-off host open for minutes,
+      // which keeps a command from exiting.
+      abandon.abort()
       session.destroy()
     }, deadlineMs)
     try {

@@ -11,7 +11,7 @@ import type { NameStatus, StatusReason } from './status-reasons.ts'
 import { isOutage, reasonOfVacancy, type Vacancy } from './vacancy.ts'
 
 /** How long new instances may wait for their first successful check before the name is down. */
-export const FIRST_CHECK_GRACE_MS = 60_000
+const FIRST_CHECK_GRACE_MS = 60_000
 
 /** The statuses of a service's own name and then of its extra names. */
 export type ServiceStatuses<Status = NameStatus> = readonly [own: Status, ...extra: Status[]]
@@ -24,6 +24,8 @@ export interface StatusContext {
   readonly vacancy?: Vacancy | undefined
   /** The statuses so far. A name that is down gets no grace period for new instances. */
   readonly before?: readonly NameStatus[] | undefined
+  /** The instances that have left since `before` without being withdrawn first. */
+  readonly departed?: readonly Instance[] | undefined
   readonly areChecksLate?: boolean
   /** Returns true if a host can appear in a DNS record. */
   readonly isPublishable: (host: string) => boolean
@@ -32,6 +34,7 @@ export interface StatusContext {
 type Verdict = Omit<NameStatus, 'extraName'>
 
 const OK: Verdict = { status: 'ok', reasons: [] }
+const NO_MATCH: Verdict = { status: 'down', reasons: ['no_match'] }
 const ALL_OK: ServiceStatuses = [OK]
 
 /**
@@ -112,6 +115,11 @@ function judgeName(
     isLost || service.instances.size === 0
       ? reasonOfVacancy(vacancy)
       : findOutageReason(service, plan, graceFrom)
+  // A withdrawn instance does not explain the loss of the last one that served the route.
+  if (reason === 'drained' && !route.isByRole && route.isImported !== true && !isVacant(service)) {
+    const hasLostInstance = selectableBy(plan, context.departed ?? []).length > 0
+    if (hasLostInstance || before?.reasons[0] === 'no_match') return NO_MATCH
+  }
   return { status: INTENDED.has(reason) ? 'stopped' : 'down', reasons: [reason] }
 }
 

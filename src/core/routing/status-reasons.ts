@@ -1,9 +1,9 @@
 /** The statuses of a DNS name. `down` and `stopped` both mean that no healthy instance answers. */
 export const NAME_STATUSES = ['ok', 'degraded', 'down', 'stopped'] as const
-export type StatusCode = (typeof NAME_STATUSES)[number]
+type StatusCode = (typeof NAME_STATUSES)[number]
 
 /** The reasons for a status, with their descriptions. The codes are part of the API. */
-export const STATUS_REASON_TEXT = {
+const STATUS_REASON_TEXT = {
   // degraded
   monitor_login: "the primary rejects the check's login, so a failover would go unseen",
   superseded_running: 'a superseded primary still accepts writes',

@@ -1,5 +1,6 @@
 import { isPublishableHost } from '../../core/dns/compile/address.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
+import type { Instance } from '../../core/registry/instance.ts'
 import { DEFAULT_ROUTING, routingOf } from '../../core/registry/routing.ts'
 import {
   emptyService,
@@ -85,6 +86,8 @@ export class NameStatuses implements Disposable {
   /** The services with a name in the grace period for first checks. */
   readonly #starting = new Map<string, ServiceRef>()
   readonly #dirty = new Map<string, ServiceRef>()
+  /** The instances in traffic that routed services have lost since their last evaluation. */
+  readonly #departed = new Map<string, Instance[]>()
   /** The statuses that the previous process stored. */
   readonly #saved = new Map<string, readonly [ServiceRef, readonly DatedStatus[]]>()
   readonly #listeners: StatusListener[] = []
@@ -181,6 +184,7 @@ export class NameStatuses implements Disposable {
       if (service !== undefined && hasInstances) {
         this.#vacancies.delete(ref)
         if (this.#keepsStatus(change, service)) continue
+        if (change.kind === 'instance_removed') this.#recordDeparture(service, change.before)
       } else if (change.kind === 'instance_removed') this.#recordLoss(change)
       else if (change.kind === 'service_removed') {
         if (change.isIdle !== true) this.recordDeletion(ref)
@@ -195,6 +199,11 @@ export class NameStatuses implements Disposable {
     if (change.before?.copiedFrom !== undefined) return false
     if (this.#entries.size > 0 && this.#entries.has(serviceId(ref))) return false
     return isOrdinary(change.after, HOSTS)
+  }
+
+  #recordDeparture({ ref, settings }: RegistryService, instance: Instance): void {
+    if (routingOf(settings) === DEFAULT_ROUTING || isWithdrawn(instance)) return
+    this.#departed.getOrInsert(serviceId(ref), []).push(instance)
   }
 
   #recordLoss(change: AppliedChange & { readonly kind: 'instance_removed' }): void {
@@ -242,6 +251,7 @@ export class NameStatuses implements Disposable {
       now: clock.wall(),
       vacancy: this.#vacancies.find(ref),
       before,
+      departed: this.#departed.get(serviceId(ref)),
       areChecksLate: lateness.isLate(ref),
       isPublishable: isPublishableHost,
     })
@@ -255,6 +265,7 @@ export class NameStatuses implements Disposable {
     const before: readonly DatedStatus[] = this.#entries.get(id)?.statuses ?? []
     const saved = this.#saved.get(id)?.[1] ?? []
     const derived = this.#derive(ref, before.length > 0 ? before : saved)
+    this.#departed.delete(id)
     const hasProblem = derived.some((name) => severityOf(name) !== 'ok')
     if (!hasProblem && before.length === 0) return derived
     const [own, ...extra] = derived

@@ -266,3 +266,25 @@ test.each([
   expect(reasons()).toEqual(['deleted'])
   expect(await member.naming.deleteService(toWrite(ORDERS))).toBe('not_found')
 })
+
+test.each([
+  ['expires', 'down no_match'],
+  ['is disabled first', 'stopped drained'],
+])('beside a disabled instance, the last one of a route %s', (how, expected) => {
+  const fixture = new StatusFixture()
+  const settings = { ...DEFAULT_SETTINGS, metadata: new Map([['dns.route', 'v=1']]) }
+  fixture.registry.commit([{ kind: 'service_put', ref: ORDERS, settings, declared: true }])
+  const metadata = new Map([['v', '1']])
+  const serving = instance(1, { metadata })
+  for (const each of [serving, instance(2, { metadata, enabled: false }), instance(3)]) {
+    fixture.put(each)
+  }
+  expect(fixture.text()).toBe('ok')
+  if (how !== 'expires') fixture.put({ ...serving, enabled: false })
+  fixture.remove(serving, 'expired')
+  expect(fixture.text()).toBe(expected)
+  fixture.put(instance(4))
+  expect(fixture.text()).toBe(expected)
+  fixture.put(serving)
+  expect(fixture.text()).toBe('ok')
+})

@@ -49,7 +49,7 @@ export type DatabaseState =
   | 'no_lock'
 
 /** What a check can learn from a database. A `locked` database does not admit the check. */
-export type Appearance = 'primary' | 'replica' | 'locked' | 'nothing'
+type Appearance = 'primary' | 'replica' | 'locked' | 'nothing'
 
 export interface Database {
   readonly instance: Instance

@@ -46,6 +46,7 @@ export function describeHealth(define: DefineSetting): HealthSettings {
     }),
     keepPrimaryMs: define('health.keep_primary', duration('0s', '24h'), KEEP_PRIMARY_MS, {
       doc: 'How long DNS keeps a primary that rejects the login of its check or is full.',
+      mustMatch: 'value',
     }),
     checkNetworks: define('health.check_networks', listType(NETWORK, 0), ALL_NETWORKS, {
       doc: 'Networks that health checks may connect to.',

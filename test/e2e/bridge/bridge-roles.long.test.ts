@@ -20,7 +20,10 @@ class FakeRedis implements Disposable {
   readonly #server = createServer((socket) => {
     socket.on('error', () => {})
     socket.on('data', (data) => {
-      if (this.role === undefined) return void socket.destroy()
+      if (this.role === undefined) {
+        socket.destroy()
+        return
+      }
       if (/PING/i.test(String(data))) socket.write('+PONG\r\n')
       if (/ROLE/i.test(String(data))) socket.write(ROLE_REPLIES[this.role])
       if (/INFO/i.test(String(data))) socket.write('$0\r\n\r\n')

@@ -27,13 +27,12 @@ export async function checkCopyable(
   const checks: Partial<Record<keyof ServiceChecksResponse, unknown>> = asObject(
     await read('service/checks'),
   )
-  const loses = (what: string): Error => invalid(`the import cannot copy ${what}. ${ADVICE}`)
-  if ((checks.check ?? null) !== null) throw loses("the service's health check")
-  if (!asObjects(checks.clusters).every(isNacosCheck)) throw loses("a cluster's health check")
+  if ((checks.check ?? null) !== null) throw cannotCopy("the service's health check")
+  if (!asObjects(checks.clusters).every(isNacosCheck)) throw cannotCopy("a cluster's health check")
   const { instances } = asObject(await read('service'))
   const stored = asObjects(instances).filter(({ isEphemeral }) => isEphemeral === false)
-  if (stored.some(({ state }) => state === 'draining')) throw loses('the drain of an instance')
-  if (stored.some(({ reason }) => reason === 'pending')) throw loses('a pending instance')
+  if (stored.some(({ state }) => state === 'draining')) throw cannotCopy('the drain of an instance')
+  if (stored.some(({ reason }) => reason === 'pending')) throw cannotCopy('a pending instance')
 }
 
 function isNacosCheck({ check, hasPassword }: Readonly<Record<string, unknown>>): boolean {
@@ -42,4 +41,8 @@ function isNacosCheck({ check, hasPassword }: Readonly<Record<string, unknown>>)
   if (known === undefined || hasPassword === true) return false
   const { status = 200 } = options
   return typeof status === 'number' && Object.keys(options).every((key) => known.includes(key))
+}
+
+function cannotCopy(what: string): Error {
+  return invalid(`the import cannot copy ${what}. ${ADVICE}`)
 }

@@ -390,10 +390,11 @@ describe('an address that moves to another cluster', () => {
   })
 })
 
+const addresses = (net: number): readonly string[] =>
+  Array.from({ length: net === 1 ? 40 : 55 }, (_, i) => `10.0.${net}.${i + 1}:80`)
+
 test('a large definition replaces and prunes instances in several parts', async () => {
   await using http = new Fixture()
-  const addresses = (net: number): readonly string[] =>
-    Array.from({ length: net === 1 ? 40 : 55 }, (_, i) => `10.0.${net}.${i + 1}:80`)
   await http.apply({ instances: addresses(1), ttl: 5 }, 'owner=a')
   await http.apply({ instances: addresses(2).slice(0, 1) }, 'owner=b')
   await http.apply(
@@ -405,14 +406,14 @@ test('a large definition replaces and prunes instances in several parts', async 
   expect(http.ttl).toBeUndefined()
 })
 
-describe('an extra name of another service', () => {
-  async function withHolder(label: string): Promise<Fixture> {
-    const http = new Fixture()
-    const metadata = `dns.name.${label}=*`
-    await http.text('POST /nacos/v1/ns/service?serviceName=orders', `metadata=${metadata}`)
-    return http
-  }
+async function withHolder(label: string): Promise<Fixture> {
+  const http = new Fixture()
+  const metadata = `dns.name.${label}=*`
+  await http.text('POST /nacos/v1/ns/service?serviceName=orders', `metadata=${metadata}`)
+  return http
+}
 
+describe('an extra name of another service', () => {
   test.each([
     ['reports', { names: { reports: '*' } }],
     ['db', { ttl: 5 }],

@@ -3,7 +3,7 @@
  * unprivileged server sent, so only shared settings and paths within `dns.zones_dir` are accepted.
  */
 import { existsSync, linkSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { zoneNameOf } from '../../../adapters/dns/zone-files.ts'
 import { isZoneFile } from '../../../adapters/dns/zone-watcher.ts'
 import { isExempt } from '../../../core/cluster/differences.ts'
@@ -17,7 +17,7 @@ import {
 } from '../../owned-files.ts'
 import { readNamedFile } from '../../server/shared-settings.ts'
 import { planSettingEdits, type SettingChanges } from '../../settings/edit.ts'
-import { listDirectory, listDropIns } from '../../settings/files.ts'
+import { DEFAULT_FILE, listDirectory, listDropIns } from '../../settings/files.ts'
 import { resolveSettings, type EffectiveSetting, type SettingsResult } from '../../settings/read.ts'
 import { unpackBundle, type SharedBundle } from '../../settings/shared-bundle.ts'
 import { parseToml } from '../../settings/toml.ts'
@@ -29,6 +29,8 @@ const DROP_IN = 'shared.toml'
 const FILES_DIRECTORY = 'shared-files'
 /** The suffix of the previous version of a zone file, with which the server ignores the file. */
 const REPLACED = '.replaced'
+/** The working directory of cairn.service, which is also its data directory. */
+const SERVICE_DIRECTORY = '/var/lib/cairn'
 
 type IsKept = (subject: string) => boolean
 
@@ -59,7 +61,17 @@ export function installSharedSettings(packed: string, local: LocalSettings): rea
     else writeOwnedFile(path, text, statSync(file).mode & 0o777, file)
   }
   for (const key of Object.keys(edits)) lines.push(...describeChange(key, rows, after))
-  return [...lines, ...installZones(bundle, settings.dns.zonesDir, isKept)]
+  return [...lines, ...installZones(bundle, findZonesDir(local), isKept)]
+}
+
+/** Returns the server's zone directory, whatever the working directory of the command is. */
+export function findZonesDir({ settings, rows, file }: LocalSettings): string {
+  const isService = file === DEFAULT_FILE && settings.server.dataDir === SERVICE_DIRECTORY
+  return isService ? resolve(SERVICE_DIRECTORY, writtenZonesDir(rows)) : settings.dns.zonesDir
+}
+
+function writtenZonesDir(rows: readonly EffectiveSetting[]): string {
+  return String(JSON.parse(rowOf(rows, 'dns.zones_dir')?.formatted ?? '""'))
 }
 
 /**
@@ -71,8 +83,7 @@ export function sharedSettingsNotice(
   ownName: string,
 ): string | undefined {
   const subjects = rows.filter(({ shared }) => shared?.isDefault === false).map(({ key }) => key)
-  const directory: unknown = JSON.parse(rowOf(rows, 'dns.zones_dir')?.formatted ?? '""')
-  if (listDirectory(String(directory)).some(isZoneFile)) subjects.push('zone files')
+  if (listDirectory(writtenZonesDir(rows)).some(isZoneFile)) subjects.push('zone files')
   if (subjects.length === 0) return undefined
   return (
     `Member files do not contain these, which must match on all members: ${subjects.join(', ')}\n` +

@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { ZoneFiles } from '../../../../src/adapters/dns/zone-files.ts'
 import {
+  findZonesDir,
   installSharedSettings,
   sharedSettingsNotice,
 } from '../../../../src/app/cli/cluster/install-shared-settings.ts'
@@ -117,6 +118,15 @@ test('copied secrets are as private as the main settings file', async () => {
   chmodSync(join(b.dir, 'cairn.toml'), 0o640)
   await b.copyFrom(new Host({ 'cairn.toml': '[notify.team]\nurl = "https://hooks.example/s"\n' }))
   expect(statSync(join(b.dir, 'conf.d/shared.toml')).mode & 0o777).toBe(0o640)
+})
+
+test.each([
+  [{}, '/var/lib/cairn/zones'],
+  [{ CAIRN_DNS_ZONES_DIR: '/etc/cairn/zones' }, '/etc/cairn/zones'],
+])('with the settings %j, the zones of the service are in %s', (zones, expected) => {
+  const env = { CAIRN_SERVER_DATA_DIR: '/var/lib/cairn', ...zones }
+  const local = resolveSettings({ file: undefined, env, flags: [] }, { name: 'a', cores: 1 })
+  expect(findZonesDir({ ...local, file: '/etc/cairn/cairn.toml' })).toBe(expected)
 })
 
 test('a zone file that is a link is kept as a link, not as a copy of its target', async () => {

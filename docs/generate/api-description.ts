@@ -75,6 +75,8 @@ function toOpenApi(definition: Definition | boolean): Schema {
   const hasValues = typeof values === 'object' && values.not === undefined
   return {
     type,
+    // Without a format, generators for Go choose float32, which rounds counters and revisions.
+    ...(type === 'number' && { format: 'double' }),
     ...others,
     ...(only !== undefined && { enum: [only] }),
     ...(items !== undefined && { items: toOpenApi(items) }),

@@ -23,7 +23,13 @@ const { operations, schemas } = JSON.parse(
   readonly schemas: Readonly<Record<string, Schema>>
 }
 
-const ajv = new Ajv({ schemas, allErrors: true, validateSchema: false, inlineRefs: false })
+const ajv = new Ajv({
+  schemas,
+  allErrors: true,
+  validateSchema: false,
+  inlineRefs: false,
+  formats: { double: true },
+})
 
 /**
  * Throws if the JSON of a request or a successful response differs from the OpenAPI document.

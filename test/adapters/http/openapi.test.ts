@@ -197,3 +197,10 @@ test('the routes without a documented example respond as described', async () =>
   expect(JSON.parse(payload)).toMatchObject({ configs: [{ name: 'a' }] })
   checkAgainstSchema(`POST ${url}`, 'response', payload)
 })
+
+test('every number in a schema has a format with double precision', async () => {
+  await using fixture = new HttpFixture()
+  const { components } = await fixture.json('GET /openapi.json')
+  const numbers = JSON.stringify(components).match(/"type":"number"(?:,"format":"\w+")?/g)
+  expect(new Set(numbers)).toEqual(new Set(['"type":"number","format":"double"']))
+})

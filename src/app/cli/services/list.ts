@@ -1,4 +1,5 @@
 import type { Me, NamespaceJson, VisibleNamespace } from '../../../api/administration.ts'
+import type { OverviewResponse, ProblemJson } from '../../../api/overview.ts'
 import type {
   NameStatusJson,
   ServiceListResponse,
@@ -104,7 +105,11 @@ export async function fetchServices(
   owner: string = '',
 ): Promise<readonly ServiceRow[]> {
   const requested = args.flags.get('namespace')
-  const namespaces = requested === undefined ? await namespacesOf(url, owner) : [requested]
+  const namespaces = new Set(requested === undefined ? await namespacesOf(url, owner) : [requested])
+  // A vanished service has no owner. A server that is too old lists only the namespace ''.
+  if (requested === undefined && owner === '' && !namespaces.has('')) {
+    for (const namespace of await fetchVanishedNamespaces(url)) namespaces.add(namespace)
+  }
   const rows: ServiceRow[] = []
   for (const namespace of namespaces)
     rows.push(...(await fetchInNamespace(namespace, args, url, owner)))
@@ -126,6 +131,22 @@ async function namespacesOf(url: string, owner: string): Promise<readonly string
   } catch (error) {
     // The server still runs an older version that lacks these routes.
     if (error instanceof CairnError && error.code === 'not_found') return ['']
+    throw error
+  }
+}
+
+/**
+ * Returns the namespaces of the services that are down without instances. If all services of a
+ * namespace have left the registry, `namespacesOf` omits the namespace.
+ */
+async function fetchVanishedNamespaces(url: string): Promise<readonly string[]> {
+  try {
+    const { needs } = asObject<OverviewResponse>(await getCairnApi(url, 'overview'))
+    return asObjects<ProblemJson>(needs)
+      .filter(({ code }) => code === 'no_instance')
+      .map(({ namespace }) => asString(namespace))
+  } catch (error) {
+    if (error instanceof CairnError && error.code === 'not_found') return []
     throw error
   }
 }

@@ -80,6 +80,22 @@ function randomize({ member }: HttpFixture, rng: SeededRng, name: string): void 
   ])
 }
 
+test('a vanished service is listed while it is down, even if its namespace is empty', async () => {
+  await using fixture = new HttpFixture()
+  const { registry, nameStatuses } = fixture.member
+  const url = await fixture.server.listen({ host: '127.0.0.1', port: 0 })
+  const [orders, after] = [ref('orders'), instance(1)]
+  registry.commit([{ kind: 'instance_put', ref: orders, after, reason: 'registered' }])
+  registry.commit([
+    { kind: 'instance_removed', ref: orders, key: after.key, reason: 'deregistered' },
+  ])
+  registry.commit([{ kind: 'service_removed', ref: orders, isIdle: true }])
+  nameStatuses.recordLookup(orders)
+  expect(await fetchServices({ name: '', flags: new Map() }, url)).toMatchObject([
+    { service: 'orders', status: 'down', reasons: ['in_demand'] },
+  ])
+})
+
 test.for(SEEDS)(
   'every reader agrees with the DNS answer: seed %i',
   { timeout: 60_000 },

@@ -56,7 +56,10 @@ interface Entry {
   readonly statuses: ServiceStatuses<DatedStatus>
 }
 
-/** Called when a name of a service begins or ends a problem, or its reasons change. */
+/**
+ * Called when a name of a service begins or ends a problem, or its reasons change. In the first
+ * call after a start, `before` has the statuses that the previous process stored.
+ */
 type StatusListener = (ref: ServiceRef, before: readonly DatedStatus[]) => void
 
 interface Deps extends VacanciesDeps {
@@ -90,6 +93,8 @@ export class NameStatuses implements Disposable {
   readonly #departed = new Map<string, Instance[]>()
   /** The statuses that the previous process stored. */
   readonly #saved = new Map<string, readonly [ServiceRef, readonly DatedStatus[]]>()
+  /** The IDs in `#saved` that have not been evaluated since the start. */
+  readonly #resuming = new Set<string>()
   readonly #listeners: StatusListener[] = []
   readonly #slicer: TimeSlicer
   #ticker: Disposable | undefined
@@ -121,7 +126,10 @@ export class NameStatuses implements Disposable {
   /** Call after the stored state has been restored. */
   start(): void {
     this.#startedAt = this.#deps.clock.now()
-    for (const [ref] of this.#saved.values()) this.#mark(ref)
+    for (const [id, [ref]] of this.#saved) {
+      this.#resuming.add(id)
+      this.#mark(ref)
+    }
     for (const { ref } of this.#entries.values()) this.#mark(ref)
     this.#ticker = this.#deps.clock.every(TICK_MS, () => this.#tick())
   }
@@ -264,6 +272,7 @@ export class NameStatuses implements Disposable {
     this.#dirty.delete(id)
     const before: readonly DatedStatus[] = this.#entries.get(id)?.statuses ?? []
     const saved = this.#saved.get(id)?.[1] ?? []
+    const isResuming = this.#resuming.delete(id)
     const derived = this.#derive(ref, before.length > 0 ? before : saved)
     this.#departed.delete(id)
     const hasProblem = derived.some((name) => severityOf(name) !== 'ok')
@@ -280,7 +289,9 @@ export class NameStatuses implements Disposable {
     if (isChanged || !this.#isSettled) {
       this.#deps.copy.put(statusesKey(ref), hasProblem ? () => text : undefined)
     }
-    if (isChanged) for (const listener of this.#listeners) listener(ref, before)
+    if (isChanged || isResuming) {
+      for (const listener of this.#listeners) listener(ref, isResuming ? saved : before)
+    }
     return statuses
   }
 

@@ -4,9 +4,9 @@ import type { NameStatus } from '../../core/routing/status-reasons.ts'
 import type { NameStatuses } from './name-statuses.ts'
 
 /**
- * Calls `record` when names of a service go down or cease to be down, with an edit of the field
- * `status`, or `status.LABEL` for an extra name. Unknown roles are passed over, because they
- * concern one member and follow every start.
+ * Calls `record` when names of a service go down, become contested or cease to be down, with an
+ * edit of the field `status`, or `status.LABEL` for an extra name. Unknown roles are passed over,
+ * because they concern one member and follow every start.
  */
 export function onOutageEdits(
   nameStatuses: Pick<NameStatuses, 'onChange' | 'statusesOf'>,
@@ -31,10 +31,18 @@ export function onOutageEdits(
 
 function editOf(before: readonly NameStatus[], name: NameStatus): readonly FieldEdit[] {
   const { extraName, status, reasons } = name
-  const from = sameName(before, name)?.status ?? (reasons[0] === 'in_demand' ? 'stopped' : 'ok')
-  if ((from === 'down') === (status === 'down')) return []
+  const earlier = sameName(before, name)
+  const from = earlier?.status ?? (reasons[0] === 'in_demand' ? 'stopped' : 'ok')
   const field = extraName === undefined ? 'status' : `status.${extraName}`
-  return [{ field, from, to: reasons.length === 0 ? status : `${status} (${reasons[0]})` }]
+  if ((from === 'down') !== (status === 'down')) return [{ field, from, to: textOf(name) }]
+  // A contest begins as `no_primary`, until both servers have confirmed their claims.
+  const isNewContest = reasons[0] === 'contested' && earlier?.reasons[0] !== 'contested'
+  if (earlier?.status !== 'down' || !isNewContest) return []
+  return [{ field, from: textOf(earlier), to: textOf(name) }]
+}
+
+function textOf({ status, reasons }: NameStatus): string {
+  return reasons.length === 0 ? status : `${status} (${reasons[0]})`
 }
 
 function sameName(all: readonly NameStatus[], { extraName }: NameStatus): NameStatus | undefined {

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import type { ConnectionId } from '../../../src/core/registry/ids.ts'
+import type { InstanceRole } from '../../../src/core/registry/roles.ts'
 import { DEFAULT_SETTINGS, findService } from '../../../src/core/registry/state.ts'
 import { onOutageEdits } from '../../../src/engine/views/outage-edits.ts'
 import { instance, ref } from '../../core/registry/build.ts'
@@ -241,6 +242,32 @@ test('the history gets the start and the end of an outage, but not unknown roles
     clock.pass(1_000)
   }
   expect(edits).toEqual(['ok > down (no_primary)', 'down > ok'])
+})
+
+test('the history names a contest once, even across a restart, and gets its end', () => {
+  const [clock, copy] = [new SimClock(), new MemoryEphemeralStore()]
+  const edits: string[] = []
+  const run = (roles: readonly (InstanceRole | undefined)[]): void => {
+    const fixture = new StatusFixture(clock, copy)
+    const { registry, statuses } = fixture
+    onOutageEdits(statuses, (_, list) => edits.push(...list.map((e) => `${e.from} > ${e.to}`)))
+    registry.commit([{ kind: 'service_put', ref: ORDERS, settings: BY_ROLE, declared: true }])
+    fixture.put(ONE)
+    for (const role of roles) {
+      registry.commitRoles([{ ref: ORDERS, roles: role && new Map([[ONE.key, role]]) }])
+      clock.pass(20_000)
+    }
+    statuses[Symbol.dispose]()
+  }
+  run(['primary', 'replica', 'contested'])
+  expect(edits.splice(0)).toEqual([
+    'ok > down (no_primary)',
+    'down (no_primary) > down (contested)',
+  ])
+  run([undefined, 'contested'])
+  expect(edits).toEqual([])
+  run([undefined, 'primary'])
+  expect(edits).toEqual(['down > ok'])
 })
 
 test.each([

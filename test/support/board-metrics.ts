@@ -62,9 +62,17 @@ export async function emptyIn(port: number, exprs: readonly string[]): Promise<r
   return empty
 }
 
-/** Returns the Prometheus queries of all panels of a dashboard. */
+/**
+ * Metrics that have series only during an incident. `primary.long.test.ts` and the tests of late
+ * checks cause those incidents.
+ */
+const INCIDENT_METRICS = /cairn_primary_unconfirmed|cairn_check_late_services/
+
+/** Returns the Prometheus queries of a dashboard's panels, except those of `INCIDENT_METRICS`. */
 export function exprsOf({ sections }: Dashboard): readonly string[] {
-  return sections.flatMap(({ panels }) => panels.flatMap(({ queries }) => queries.map(exprOf)))
+  return sections
+    .flatMap(({ panels }) => panels.flatMap(({ queries }) => queries.map(exprOf)))
+    .filter((expr) => !INCIDENT_METRICS.test(expr))
 }
 
 /** Returns the metrics that the queries use but the scrape lacks. */

@@ -12,6 +12,10 @@ test('every example matches its documented route', () => {
 
 test('the documented examples run in order, and each returns 200', async () => {
   await using fixture = new HttpFixture()
+  // The examples about primaries use the service from the failover guide.
+  const db = { instances: ['10.0.0.12:5432'], check: { type: 'postgres' }, route: 'role=primary' }
+  const definition = new URLSearchParams({ definition: JSON.stringify(db) }).toString()
+  await fixture.request('PUT /cairn/v1/service/definition?serviceName=db', definition)
   const failed: string[] = []
   for (const { method, path, form } of EXAMPLES) {
     const { status, text } = await fixture.request(`${method} ${path}`, form)

@@ -1,8 +1,10 @@
 import { describe, expect, test, vi } from 'vitest'
+import { createMetrics } from '../../../src/adapters/telemetry/metrics.ts'
 import { PASSED } from '../../../src/core/health/check.ts'
 import { parseCheck } from '../../../src/core/registry/checkers/check-json.ts'
 import type { Instance } from '../../../src/core/registry/instance.ts'
 import type { ServiceRef } from '../../../src/core/registry/state.ts'
+import { someSources } from '../../adapters/telemetry/sources.ts'
 import { instance, ref } from '../../core/registry/build.ts'
 import { HEALTHY_TARGET, LOST, type ProbeBehavior } from '../../sim/prober.ts'
 import { build, find, HEALTH, type EngineFixture } from '../build.ts'
@@ -133,6 +135,8 @@ describe('late checks', () => {
     const hanging = await addLoad(built, { ...LONG_TIMEOUTS, services: 1, size: 200 })
     built.clock.pass(300_000)
     expect(read()).toEqual({ changes: [true], counts: { a: 1 }, log: ['checks_late'] })
+    const { body } = await createMetrics(someSources({ engine: () => built.member })).render()
+    expect(body).toContain('cairn_check_late_services{namespace="a"} 1')
     for (const one of hanging) {
       if (end === 'recover') setBehavior(built, one, HEALTHY_TARGET)
       else await built.member.naming.deregister(toWrite(ref('s0', '', 'a')), one.key)

@@ -134,8 +134,8 @@ test('an encrypted config keeps its data key when its archive is imported again'
   expect(await read()).toMatchObject({ content: 'x', encryptedDataKey: 'k' })
   // The stored key does not apply to different content.
   await fixture.request('POST /nacos/v1/cs/configs', `${name}&content=y&encryptedDataKey=l`)
-  await cairn(`import ${zip}`, { policy: 'overwrite' })
-  expect(await read()).toMatchObject({ content: 'x', encryptedDataKey: '' })
+  await expect(cairn(`import ${zip}`, { policy: 'overwrite' })).rejects.toThrow('is encrypted')
+  expect(await read()).toMatchObject({ content: 'y', encryptedDataKey: 'l' })
 })
 
 test('archive entries that an import ignores are listed', async () => {

@@ -32,6 +32,10 @@ const REPLACED = '.replaced'
 /** The working directory of cairn.service, which is also its data directory. */
 const SERVICE_DIRECTORY = '/var/lib/cairn'
 
+const FORWARDER_KEYS = new Set(['dns.forward', 'dns.forward_zones'])
+/** Matches a loopback upstream in a formatted value, but not a zone like `127.in-addr.arpa.`. */
+const LOOPBACK_UPSTREAM = /(?<=")(?:\w+:\/\/)?(?:127(?:\.\d+){3}|\[::1\]):\d+/g
+
 type IsKept = (subject: string) => boolean
 
 /**
@@ -60,7 +64,9 @@ export function installSharedSettings(packed: string, local: LocalSettings): rea
     // The drop-in may hold secrets, so it has the same readers as the main file.
     else writeOwnedFile(path, text, statSync(file).mode & 0o777, file)
   }
-  for (const key of Object.keys(edits)) lines.push(...describeChange(key, rows, after))
+  for (const key of Object.keys(edits)) {
+    lines.push(...describeChange(key, rows, after), ...warnOfLoopbackUpstreams(key, after))
+  }
   return [...lines, ...installZones(bundle, findZonesDir(local), isKept)]
 }
 
@@ -173,6 +179,20 @@ function describeChange(
   return [`${key} = ${row.formatted} in ${path}${was}`]
 }
 
+/** Returns a warning if a copied setting forwards to a resolver that each host must run itself. */
+function warnOfLoopbackUpstreams(
+  key: string,
+  rows: readonly EffectiveSetting[],
+): readonly string[] {
+  if (!FORWARDER_KEYS.has(key)) return []
+  const upstreams = new Set(rowOf(rows, key)?.formatted.match(LOOPBACK_UPSTREAM))
+  if (upstreams.size === 0) return []
+  return [
+    `Warning: ${key} now sends queries to this host itself, at ${[...upstreams].join(', ')}.`,
+    '  Run that resolver here too, or set an address that all members can reach.',
+  ]
+}
+
 /** Writes the zone files. Replaced files and the files of other zones are kept under a new name. */
 function installZones({ zones }: SharedBundle, directory: string, isKept: IsKept): string[] {
   const copied = zones.filter(({ zone }) => !isKept(zone))
@@ -191,13 +211,13 @@ function installZones({ zones }: SharedBundle, directory: string, isKept: IsKept
       linkSync(path, path + REPLACED)
     }
     writeOwnedFile(path, bytes, mode)
-    lines.push(`${path} written${old === undefined ? '' : `   (was ${name}${REPLACED})`}`)
+    lines.push(`${path} written${old === undefined ? '' : `   (old file: ${name}${REPLACED})`}`)
   }
   for (const name of listDirectory(directory).filter(isZoneFile)) {
     if (files.has(name) || isKept(zoneNameOf(name))) continue
     const path = join(directory, name)
     renameSync(path, path + REPLACED)
-    lines.push(`${path} removed   (was ${name}${REPLACED})`)
+    lines.push(`${path} removed   (old file: ${name}${REPLACED})`)
   }
   return lines
 }

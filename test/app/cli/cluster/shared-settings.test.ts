@@ -113,6 +113,17 @@ test('a copy removes what the source lacks, in every form, and keeps old zone fi
   expect(b.read('zones/b.test.zone.replaced')).toBe(ZONE)
 })
 
+test.each([
+  ['forward = ["10.0.0.2", "127.0.0.1:5353"]', '127.0.0.1:5353'],
+  ['forward = ["::1"]', '[::1]:53'],
+  ['forward_zones = { "consul." = ["127.0.0.2:8600"] }', '127.0.0.2:8600'],
+  ['forward_zones = { "127.10.in-addr.arpa." = ["10.127.0.1"] }', undefined],
+  ['recursion_allow = ["127.0.0.1/32"]', undefined],
+])('a copy of %s warns of the loopback upstream %s', async (setting, upstream) => {
+  const printed = await new Host().copyFrom(new Host({ 'cairn.toml': setting }))
+  expect(/Warning: .* at (.*)\.\n/.exec(printed)?.[1]).toBe(upstream)
+})
+
 test('copied secrets are as private as the main settings file', async () => {
   const b = new Host({ 'conf.d/other.toml': '' })
   chmodSync(join(b.dir, 'cairn.toml'), 0o640)

@@ -248,6 +248,7 @@ function findDifferenceProblems(
     const noun = subjects.length === 1 ? kind.slice(0, -1) : kind
     const verb = subjects.length === 1 ? 'differs' : 'differ'
     const sides = `${listNames(others)} from ${listNames(reference)}`
+    const choice = 'Sync all members from the one that is right.'
     const sync = `cairn cluster sync ${reference[0]}`
     return {
       code: kind === 'zones' ? 'zone_differs' : 'setting_differs',
@@ -255,7 +256,7 @@ function findDifferenceProblems(
       members: others,
       subjects,
       message: `The ${noun} ${listNames(subjects)} ${verb} on ${sides}.`,
-      advice: `If ${reference[0]} is right, run as root on ${listNames(others)}`,
+      advice: `${choice} If that is ${reference[0]}, run as root on ${listNames(others)}`,
       command: kind === 'zones' ? sync : `${sync} && systemctl restart cairn`,
     }
   })

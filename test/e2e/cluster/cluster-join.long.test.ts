@@ -146,7 +146,7 @@ test.skipIf(!hasEtcd)(
     expect(await writeUntil([a, b, c], isDone)).toEqual(new Set(['true']))
 
     // The first certificates have expired, so etcd must have loaded the renewed ones.
-    expect(await c.do('cluster remove a')).toContain('a has held the CA key')
+    expect(await c.do('cluster remove a')).toMatch(/cluster token a\na has held the CA key/)
     expect(await first.ended()).toBe(0)
     await expect(a.start()).rejects.toThrow('a was removed from its cluster')
     await eventually(async () => {

@@ -54,6 +54,7 @@ export async function removeMember(name: string, host: ClusterHost): Promise<voi
   await retry(host, () => cluster.store.remove(name))
   saveLocalMembers(home.dataDir, members)
   print(`Removed ${name}. ${describeTolerance(members)}`)
+  if (!member.isWitness) print(`To add a host in its place: cairn cluster token ${name}`)
   const risk = member.isWitness ? 'still has a valid certificate' : 'has held the CA key'
   print(`${name} ${risk}. If its disk may be in other hands: cairn cluster replace-ca`)
   const isSelf = name === ownName(host)

@@ -12,8 +12,10 @@ import type { Registry } from '../registry.ts'
 
 /** How long a vacancy is remembered. An expiry is remembered for as long as its service exists. */
 const RETENTION_MS = 3_600_000
-/** Maximum number of vacancies, at about 500 bytes each. */
+/** Number of vacancies, at about 500 bytes each, beyond which only outages are added. */
 const ENTRIES_MAX = 10_000
+/** Number of vacancies beyond which the oldest outage is forgotten. */
+const OUTAGES_MAX = 100_000
 /** Number of the oldest vacancies among which one that is no outage is evicted first. */
 const EVICTION_SCAN = 100
 /** Clients that stop together with a service may keep their subscriptions for this long. */
@@ -77,7 +79,8 @@ export class Vacancies {
     this.#onChange(ref)
     if (this.#entries.size <= ENTRIES_MAX) return
     const oldest = this.#entries.values().take(EVICTION_SCAN).toArray()
-    const evicted = oldest.find((entry) => !isOutage(entry.vacancy)) ?? oldest[0]
+    const harmless = [...oldest, { ref, vacancy }].find((entry) => !isOutage(entry.vacancy))
+    const evicted = harmless ?? (this.#entries.size > OUTAGES_MAX ? oldest[0] : undefined)
     if (evicted !== undefined) this.delete(evicted.ref)
   }
 

@@ -107,7 +107,7 @@ describe.skipIf(!CAN_RUN)('cairn doctor', () => {
     const { code, findings, problems } = doctor({ args: ['orders'] })
     expect(problems).toEqual([])
     expect(findings.map(({ check }) => check).join(' ')).toBe(
-      'http clock ready credentials members grpc dns-udp dns-tcp name host resolver outside',
+      'http clock ready credentials members grpc dns-udp dns-tcp name status host resolver outside',
     )
     expect(code).toBe(0)
   })

@@ -220,6 +220,8 @@ async function formWithOldRelease(trial: Trial): Promise<readonly [Host, Host, H
   for (const host of [a, b, c]) trial.quietly(host, 'systemctl restart --no-block cairn')
   await sleep(5_000)
   for (const host of [a, b, c]) trial.quietly(host, 'cairn health --wait 120')
+  // In a cluster's first minute, no member has all records, so a restart waits for every peer.
+  await sleep(60_000)
   return [a, b, c]
 }
 

@@ -40,8 +40,8 @@ export async function planRestoredPrimaries(
   if (uncheckedCount > 0) {
     warnings.push(
       `warning: the recorded primaries of ${uncheckedCount} database service(s) may be out of ` +
-        'date. If another server claims the role, that is a contest, and DNS returns no primary. ' +
-        'Check each service with: cairn primary SERVICE',
+        'date. If the servers disagree with a record, that is a contest, and DNS returns no ' +
+        'primary. Check each service with: cairn primary SERVICE',
     )
   }
   return { changes, warnings }

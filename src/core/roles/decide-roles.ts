@@ -90,8 +90,10 @@ function decideByClaims(input: RoleInput): RoleDecision {
   const { candidates, record } = input
   const eligible = candidates.filter(({ address }) => !record.superseded.includes(address))
   const unmarked = claimantsAmong(eligible)
-  // The marks in a backup may be out of date.
-  const rivals = record.restored === undefined ? unmarked : claimantsAmong(candidates)
+  // The marks in a backup may be out of date, unless its primary still claims the role.
+  const areMarksCurrent =
+    record.restored === undefined || unmarked.some(({ address }) => address === record.primary)
+  const rivals = areMarksCurrent ? unmarked : claimantsAmong(candidates)
   return decideContest(input, rivals) ?? decideSuccession(input, unmarked, eligible)
 }
 

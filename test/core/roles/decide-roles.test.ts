@@ -184,7 +184,11 @@ test.each([
   ['agrees', ['primary', 'replica'], { primary: 'db1', restored: undefined }],
   ['predates a failback', ['replica', 'primary'], { primary: 'db2', superseded: [] }],
   ['names a dead server', [undefined, 'primary'], { contest: { rivals: CONTEST.rivals } }],
-  ['has marked a claimant', ['primary', 'primary'], { contest: { rivals: CONTEST.rivals } }],
+  [
+    'has marked the other claimant',
+    ['primary', 'primary'],
+    { primary: 'db1', superseded: ['db2'], restored: undefined },
+  ],
 ] as const)('a restored record that %s is compared with the claims', (_, roles, expected) => {
   const record = restoredRecord({ ...RECORD, superseded: ['db2'] }, undefined, 0)
   const decision = decide(record, seen(1, roles[0], 1_500), seen(2, roles[1], 1_500))

@@ -38,11 +38,15 @@ test('commands that succeed with limited permissions are not counted as denied',
   await run('register pay 127.0.0.3:80 --persistent --group shop --namespace prod', writeOnly)
   await run('deregister pay 127.0.0.3:80 --group shop --namespace prod', writeOnly)
   await run('deregister pay.shop.prod.nacos 127.0.0.2:80', key)
+  // A client that still asks for the emptied service makes it down.
+  const pay = 'serviceName=pay&groupName=shop&namespaceId=prod'
+  const headers = { authorization: `Bearer ${key}` }
+  await (await fetch(`${server.url}/nacos/v1/ns/instance/list?${pay}`, { headers })).text()
   const metrics = await (await fetch(`${server.url}/metrics`)).text()
   const counts = metrics.match(/^cairn_refused_total.*/gm) ?? []
   expect(counts.length).toBeGreaterThan(0)
   expect(counts.filter((line) => !line.endsWith(' 0'))).toEqual([])
-  // The page is public, but the two emptied services are not.
+  // The page is public, but the emptied service is not.
   expect(metrics).not.toContain('"pay"')
-  expect(metrics).toContain('cairn_services_omitted{health="down"} 2\n')
+  expect(metrics).toContain('cairn_services_omitted{health="down"} 1\n')
 })

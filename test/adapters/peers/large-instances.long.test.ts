@@ -24,11 +24,12 @@ const ORDERS = ref('orders')
 
 describe.skipIf(!hasOpenssl)('the largest instances that settings allow', () => {
   test('are replicated to running members and to a member that starts later', async () => {
+    // Building these stalls the process, which would make running members load their data again.
+    const instances = [...largest(), instance(1)]
     await using all = await RealPeers.start(['a', 'b', 'c'])
     const members = all.members.map((peers) => memberOf(peers))
     await Promise.all(members.map((member) => member.start()))
     const [a, b, c] = members
-    const instances = [...largest(), instance(1)]
     for (const entry of instances) void a?.naming.register(toWrite(ORDERS), entry)
     for (const member of [b, c]) await until(() => hasInstances(member, instances))
     c?.[Symbol.dispose]()

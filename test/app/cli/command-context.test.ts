@@ -14,7 +14,8 @@ function createSetup(line: string, file: string): Setup {
     argv: line.split(' '),
     env: {},
     host: { name: 'vm1', cores: 4 },
-    baseDir: '',
+    // A data directory in the checkout would supply an operator key.
+    baseDir: '/nonexistent',
     build: { version: '0.1.0', node: '26.10.0', platform: 'linux-x64' },
     readFile: () => file,
     listDirectory: () => [],

@@ -75,7 +75,7 @@ export function readMemberAuthority(
 }
 
 /** The way to give the CA key to a member that lacks it. */
-export const MISSING_CA_KEY_ADVICE: string =
+const MISSING_CA_KEY_ADVICE: string =
   'run `cairn cluster share-ca` on the host that ran `cairn cluster init`, or ' +
   '`cairn cluster replace-ca` if that host is lost'
 

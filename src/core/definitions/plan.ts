@@ -283,9 +283,12 @@ class Planner {
    */
   #findKeysInUse(settings: ServiceSettings, keys: readonly string[]): readonly string[] {
     if (!keys.includes(ROUTE_POLICY_KEY) || !routingOf(settings).route.isByRole) return []
-    const instances = this.#service?.instances.list ?? []
-    if (instances.every(({ metadata }) => metadata.get(OWNER_KEY) === this.#request.owner))
-      return []
+    const { definition, owner } = this.#request
+    // The request takes over the instances that it lists.
+    const listed = new Set(definition?.instances.map(keyOf))
+    const isOwn = ({ key, metadata, copiedFrom }: Instance): boolean =>
+      metadata.get(OWNER_KEY) === owner || (listed.has(key) && copiedFrom === undefined)
+    if ((this.#service?.instances.list ?? []).every(isOwn)) return []
     return keys.filter((key) => key === ROUTE_POLICY_KEY || isCheckPolicyKey(key))
   }
 

@@ -182,6 +182,14 @@ describe('policy', () => {
   })
 })
 
+test('a request that takes over the last instance of another owner prunes its role route', () => {
+  const service = new Service()
+  service.apply({ instances: [ONE] }, { owner: 'b' })
+  service.apply({ route: 'role=primary' }, { owner: 'a' })
+  const options = { owner: 'a', isPrune: true, isForce: true }
+  expect(service.apply({ instances: [ONE] }, options)).toContain('remove route')
+})
+
 describe('in any sequence of requests', () => {
   const tables = fc.record(
     {

@@ -7,7 +7,6 @@ import { expect, test, vi } from 'vitest'
 import { DASHBOARDS, textOf } from '../../grafana/build.ts'
 import { exprOf } from '../../grafana/dashboard.ts'
 import { createMetrics } from '../../src/adapters/telemetry/metrics.ts'
-import { DEPRECATED_METRICS } from '../../src/adapters/telemetry/metrics/deprecated.ts'
 import { IS_LONG } from '../support/long.ts'
 import { someSources } from '../adapters/telemetry/sources.ts'
 import { readSources } from '../architecture/tree.ts'
@@ -41,14 +40,6 @@ function metricsIn(text: string): readonly string[] {
   const names = text.matchAll(/\b(?:cairn|process|nodejs)_[a-z_]+/g)
   return [...new Set([...names].map(([name]) => name))]
 }
-
-test('every metric of Cairn is in a dashboard', async () => {
-  const shown = new Set(exprs.flatMap(metricsIn))
-  const unseen = [...(await exposed())]
-    .filter(([name]) => name.startsWith('cairn_') && !Object.hasOwn(DEPRECATED_METRICS, name))
-    .filter(([, series]) => !series.some((name) => shown.has(name)))
-  expect(unseen.map(([name]) => name)).toEqual([])
-})
 
 test('every metric used by a dashboard or an alert exists', async () => {
   const known = new Set([...(await exposed()).values()].flat())

@@ -5,7 +5,7 @@ import { createCollectors } from './collectors.ts'
  * Help texts, by metric name, of metrics that earlier releases exported. They are still exported
  * with a constant value of 0.
  */
-export const DEPRECATED_METRICS: Readonly<Record<string, string>> = {
+const DEPRECATED_METRICS: Readonly<Record<string, string>> = {
   cairn_dns_stranger_cut_total: 'Deprecated and always 0. Kept for existing queries.',
 }
 

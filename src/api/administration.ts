@@ -41,6 +41,8 @@ export interface User {
   /** The user's roles, which may include `admin`. */
   readonly roles: readonly string[]
   readonly password: boolean
+  /** An opaque value that changes with the password. Absent before 0.4.0. */
+  readonly passwordVersion?: string
   /** Present if the user was imported from Nacos. */
   readonly imported?: true
   /** The salt of the imported password hash, by which a later import detects a new password. */

@@ -1,7 +1,7 @@
 import { effect } from '@preact/signals'
 import { render } from 'preact'
 import type { ChangeJson } from '../api/history.ts'
-import { isSignedOut } from './api/client.ts'
+import { isSignedOut, onPermissionDenied } from './api/client.ts'
 import { disconnectedSince, startLiveUpdates, onLiveEvent } from './api/live.ts'
 import { loadMe, me, namespace, renewSession } from './api/me.ts'
 import { isSessionExpired } from './api/session.ts'
@@ -31,6 +31,7 @@ effect(() => {
     updateRouteQuery({ namespace: first.id })
   }
 })
+onPermissionDenied(loadMe)
 void loadMe()
 startLiveUpdates()
 // Refresh the service and config counts in the menu.

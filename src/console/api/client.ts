@@ -12,8 +12,25 @@ export class ApiRequestError extends Error {
   }
 }
 
-/** True after a 401 response, which makes the console prompt for the password. */
+/** Returns true if the server rejected a write because its parameter `expected` did not match. */
+export function isStaleWrite(error: unknown): boolean {
+  return error instanceof ApiRequestError && error.message.includes('since you read it')
+}
+
+export const ME_API = 'cairn/v1/me'
+
+/** True once the session has ended, which makes the console prompt for the password. */
 export const isSignedOut = signal(false)
+
+let checkSession = async (): Promise<void> => {}
+
+/**
+ * Sets the function that runs before a 403 is reported. A browser without a session gets 403, not
+ * 401, after somebody has enabled authentication.
+ */
+export function onPermissionDenied(check: () => Promise<void>): void {
+  checkSession = check
+}
 
 /** Request parameters. Undefined values are omitted. */
 export type ApiParams = Readonly<Record<string, string | number | boolean | undefined>>
@@ -134,12 +151,13 @@ interface Init extends RequestInit {
 
 async function call(url: string, init: Init, tries: number = TRIES_MAX): Promise<Response> {
   const sentAt = Date.now()
+  const secret = sessionSecret.peek()
   let response: Response
   try {
     const headers = {
       ...init.headers,
       ...CONSOLE_HEADER,
-      'cairn-session': sessionSecret.peek() ?? '',
+      'cairn-session': secret ?? '',
     }
     response = await fetch(relativeUrl(url), { credentials: 'same-origin', ...init, headers })
   } catch {
@@ -147,10 +165,15 @@ async function call(url: string, init: Init, tries: number = TRIES_MAX): Promise
   }
   updateClockOffset(response, sentAt)
   if (response.ok) return response
-  if (response.status === 401 && !url.startsWith('login')) isSignedOut.value = true
+  // The response to a request of an earlier session says nothing about the current one.
+  const isOfSession = !url.startsWith('login') && secret === sessionSecret.peek()
+  if (isOfSession && response.status === 401) isSignedOut.value = true
+  if (isOfSession && response.status === 403 && url !== ME_API) await checkSession()
+  const status =
+    response.status === 403 && isOfSession && isSignedOut.peek() ? 401 : response.status
   const message = errorMessageOf(await response.text())
   if (tries > 1 && message.includes(NOTHING_CHANGED)) return call(url, init, tries - 1)
-  throw new ApiRequestError(response.status, message)
+  throw new ApiRequestError(status, message)
 }
 
 async function parseResponse<Result>(response: Response): Promise<Result> {

@@ -33,6 +33,8 @@ interface StreamListener {
    */
   onLost(since: Date): void
   onLive(): void
+  /** Called when the server responds with an error, as it does after the session has ended. */
+  onRefused(): void
 }
 
 /** A server-sent event stream that survives disconnections and server restarts. */
@@ -73,7 +75,10 @@ export class ReconnectingEventStream {
     this.#lastEventAt = this.#openedAt
     this.#hasEventId = false
     source.addEventListener('open', () => this.#onOpen())
-    source.addEventListener('error', () => this.#onDisconnect(new Date()))
+    source.addEventListener('error', () => {
+      this.#onDisconnect(new Date())
+      if (source.readyState === EventSource.CLOSED) this.#listener.onRefused()
+    })
     source.addEventListener('rest', (event) => this.#recordEvent(event))
     source.addEventListener('change', (event) => {
       this.#recordEvent(event)

@@ -1,7 +1,7 @@
 import { effect, signal } from '@preact/signals'
 import { namespaceId } from '../shell/router.ts'
 import { authorizedUrl, isSignedOut } from './client.ts'
-import { meError, viewer } from './me.ts'
+import { loadMe, meError, viewer } from './me.ts'
 import { ReconnectingEventStream, type LiveEvent } from './event-stream.ts'
 
 /**
@@ -67,6 +67,7 @@ export function startLiveUpdates(): void {
 
 const STREAM_LISTENER = {
   onEvent: emit,
+  onRefused: (): void => void loadMe(),
   onDisconnect(since: Date): void {
     disconnectedSince.value = since
   },

@@ -1,7 +1,7 @@
 import { batch, computed, signal } from '@preact/signals'
 import { namespaceId } from '../shell/router.ts'
 import type { Me } from '../../api/administration.ts'
-import { apiGet, isSignedOut, ApiRequestError, apiSend } from './client.ts'
+import { apiGet, isSignedOut, ME_API, ApiRequestError, apiSend } from './client.ts'
 import { isRenewalDue, saveSession, sessionSecret, type SessionResponse } from './session.ts'
 
 /** The current user, their permissions and server information. Undefined until loaded. */
@@ -27,14 +27,26 @@ let lastApplied = 0
 export async function loadMe(): Promise<void> {
   const sequence = ++requestCount
   try {
-    const response = await apiGet<Me>('cairn/v1/me')
+    const response = await apiGet<Me>(ME_API)
     // Accept this response even if a newer request is pending, or a slow server would never get one
     // applied.
-    if (sequence > lastApplied) applyMe(response, sequence)
+    if (sequence <= lastApplied) return
+    // The page and its open dialogs stay as they are while the user signs in again.
+    if (hasLostAccess(me.peek(), response)) isSignedOut.value = true
+    else applyMe(response, sequence)
   } catch (error) {
     if (sequence < lastApplied) return
     meError.value = error instanceof ApiRequestError ? error : new ApiRequestError(0, String(error))
   }
+}
+
+function needsSignIn({ isOpen, name, namespaces }: Me): boolean {
+  return !isOpen && name === null && namespaces.length === 0
+}
+
+function hasLostAccess(before: Me | undefined, after: Me): boolean {
+  if (before === undefined || needsSignIn(before)) return false
+  return needsSignIn(after) || (before.name !== null && after.name === null && !after.isOpen)
 }
 
 function applyMe(response: Me, sequence: number): void {
@@ -86,6 +98,7 @@ export async function endSession(): Promise<void> {
   } finally {
     // Sign out in the browser even if the server failed to record it.
     me.value = undefined
+    isSignedOut.value = false
     saveSession(undefined)
     lastApplied = requestCount
     await loadMe()
@@ -96,7 +109,7 @@ export async function endSession(): Promise<void> {
 export const mustSignIn = computed(() => {
   const { value } = me
   if (value === undefined) return meError.value?.status === 401
-  return !value.isOpen && value.name === null && value.namespaces.length === 0
+  return needsSignIn(value)
 })
 
 /**

@@ -2,11 +2,12 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import type { ChangeJson } from '../../api/history.ts'
 import { apiGet, ApiRequestError, buildApiUrl, type ApiParams } from './client.ts'
 import { onLiveEvent } from './live.ts'
+import { Staleness } from './staleness.ts'
 
 /** Minimum delay before a refetch, so that a burst of changes causes one request. */
 const DEBOUNCE_MS = 400
 /**
- * The delay before a refetch is this multiple of the previous request's duration, so that slow
+ * The delay before a refetch is this multiple of the recent requests' duration, so that slow
  * queries repeat less often and each window's server load is bounded.
  */
 const BACKOFF_FACTOR = 20
@@ -48,11 +49,15 @@ interface CachedResponse<Data> {
 interface QueryRef {
   isRelevant: (change: ChangeJson) => boolean
   /**
-   * A counter that numbers the requests. A response is ignored if the counter has advanced after
-   * its request was sent.
+   * A counter that numbers the requests. A response is ignored if that of a later request is
+   * already shown.
    */
   count: number
+  /** The number of the latest request whose outcome is shown. */
+  shown: number
   tookMs: number
+  tookMsBefore: number
+  readonly staleness: Staleness
 }
 
 /**
@@ -67,23 +72,36 @@ export function useQuery<Data>(
   const url = path === undefined ? undefined : buildApiUrl(path, params)
   const [cached, setCached] = useState<CachedResponse<Data>>()
   const [refusal, setRefusal] = useState<ApiRequestError>()
-  const latest = useRef<QueryRef>({ isRelevant, count: 0, tookMs: 0 })
+  const latest = useRef<QueryRef>({
+    isRelevant,
+    count: 0,
+    shown: 0,
+    tookMs: 0,
+    tookMsBefore: 0,
+    staleness: new Staleness(),
+  })
   latest.current.isRelevant = isRelevant
 
   const refetch = (): void => {
     if (url === undefined) return
     const sequence = ++latest.current.count
-    const isLatest = (): boolean => sequence === latest.current.count
     const started = performance.now()
+    const accept = (): boolean => {
+      if (sequence <= latest.current.shown) return false
+      latest.current.shown = sequence
+      latest.current.staleness.onResponse(started)
+      return true
+    }
     apiGet<Data>(url).then(
       (data) => {
+        latest.current.tookMsBefore = latest.current.tookMs
         latest.current.tookMs = performance.now() - started
-        if (!isLatest()) return
+        if (!accept()) return
         setCached({ url, value: data })
         setRefusal(undefined)
       },
       (error: unknown) => {
-        if (!isLatest()) return
+        if (!accept()) return
         const failure =
           error instanceof ApiRequestError ? error : new ApiRequestError(0, String(error))
         setRefusal(failure)
@@ -103,12 +121,13 @@ export function useQuery<Data>(
     const stop = refetchOnEvents(latest.current, refetch)
     return () => {
       stop()
-      latest.current.count++
+      latest.current.shown = latest.current.count
     }
   }, [url])
 
   const put = (next: Data): void => {
-    latest.current.count++
+    latest.current.shown = latest.current.count
+    latest.current.staleness.onResponse(performance.now())
     if (url !== undefined) setCached({ url, value: next })
   }
   const isEarlier = cached !== undefined && cached.url !== url
@@ -120,6 +139,7 @@ function refetchOnEvents(latest: QueryRef, refetch: () => void): () => void {
   let timer: ReturnType<typeof setTimeout> | undefined
   const stop = onLiveEvent((event) => {
     if (typeof event !== 'string' && !latest.isRelevant(event)) return
+    latest.staleness.onChange()
     const isResumed = event === 'back'
     // The displayed data is stale after a gap, so skip the backoff.
     if (isResumed) clearTimeout(timer)
@@ -129,15 +149,18 @@ function refetchOnEvents(latest: QueryRef, refetch: () => void): () => void {
         timer = undefined
         refetch()
       },
-      isResumed ? DEBOUNCE_MS : refetchDelay(latest.tookMs),
+      isResumed ? DEBOUNCE_MS : refetchDelay(latest),
     )
   })
   return () => {
     stop()
     clearTimeout(timer)
+    latest.staleness.clear()
   }
 }
 
-function refetchDelay(tookMs: number): number {
-  return Math.min(BACKOFF_MS_MAX, Math.max(DEBOUNCE_MS, (tookMs - LATENCY_MS) * BACKOFF_FACTOR))
+function refetchDelay({ tookMs, tookMsBefore }: QueryRef): number {
+  // One slow response is the network's doing. A query that costs the server much is always slow.
+  const backoffMs = (Math.min(tookMs, tookMsBefore) - LATENCY_MS) * BACKOFF_FACTOR
+  return Math.min(BACKOFF_MS_MAX, Math.max(DEBOUNCE_MS, backoffMs))
 }

@@ -8,10 +8,14 @@ import { Button } from './button.tsx'
 export type FormValues = Readonly<Record<string, string>>
 
 interface Props {
+  /** A literal that names the dialog's case in `test/e2e/console/dialog-cases.ts`. */
+  readonly name: string
   readonly title: string
   /** The label of the submit button. */
   readonly confirmText: string
   readonly isReady?: boolean
+  /** Set if saving deletes or overwrites something. */
+  readonly isDestructive?: boolean
   readonly save: (values: FormValues) => Promise<unknown>
   /** Called after the dialog closes, so that the parent can unmount it. */
   readonly onClose: () => void
@@ -19,7 +23,8 @@ interface Props {
 }
 
 /** A modal form. If saving fails, the dialog stays open and shows the error. */
-export function FormDialog({ title, confirmText, isReady = true, save, onClose, children }: Props) {
+export function FormDialog(props: Props) {
+  const { name, title, confirmText, isReady = true, isDestructive, save, onClose, children } = props
   const id = useId()
   const dialog = useRef<HTMLDialogElement>(null)
   const [errorText, setErrorText] = useState('')
@@ -27,6 +32,7 @@ export function FormDialog({ title, confirmText, isReady = true, save, onClose, 
   useEffect(() => dialog.current?.showModal(), [])
   const submit = async (form: HTMLFormElement): Promise<void> => {
     setBusy(true)
+    setErrorText('')
     try {
       await save(readFormValues(form))
       dialog.current?.close()
@@ -36,7 +42,7 @@ export function FormDialog({ title, confirmText, isReady = true, save, onClose, 
     }
   }
   return (
-    <dialog ref={dialog} aria-labelledby={id} onClose={onClose}>
+    <dialog ref={dialog} data-name={name} aria-labelledby={id} onClose={onClose}>
       <form
         onSubmit={(event) => {
           event.preventDefault()
@@ -46,19 +52,28 @@ export function FormDialog({ title, confirmText, isReady = true, save, onClose, 
         <h2 id={id}>{title}</h2>
         {children}
         {errorText !== '' && (
-          <p class="note bad" role="alert">
+          <p class="note bad save-error" role="alert" ref={scrollIntoView}>
             {errorText}
           </p>
         )}
         <div class="actions">
           <Button text={shellTexts().cancel} onClick={() => dialog.current?.close()} />
-          <button type="submit" class="button main" disabled={isBusy || !isReady}>
+          <button
+            type="submit"
+            class={isDestructive ? 'button danger' : 'button main'}
+            disabled={isBusy || !isReady}
+          >
             {confirmText}
           </button>
         </div>
       </form>
     </dialog>
   )
+}
+
+/** The end of a long dialog may be out of view when the user submits with Enter. */
+function scrollIntoView(element: HTMLElement | null): void {
+  element?.scrollIntoView({ block: 'center' })
 }
 
 function readFormValues(form: HTMLFormElement): FormValues {

@@ -3,6 +3,7 @@ import { useEffect, useState } from 'preact/hooks'
 import { disconnectedSince } from '../api/live.ts'
 import type { QueryState } from '../api/use-query.ts'
 import { namespaceId } from '../shell/router.ts'
+import { describeServerError } from '../shell/server-errors.ts'
 import { shellTexts } from '../shell/texts.ts'
 import { Button } from './button.tsx'
 
@@ -38,7 +39,7 @@ export function QueryError({
   refusal: NonNullable<QueryState<unknown>['refusal']>
 }) {
   const texts = shellTexts()
-  const { status, message } = refusal
+  const { status } = refusal
   if (status === 401) return <p class="note">{texts.signInFirst}</p>
   if (status === 403) {
     return (
@@ -52,7 +53,8 @@ export function QueryError({
   return (
     <div class="note bad" role="alert">
       <span>
-        <b>{status === 0 ? texts.unreachable : texts.loadFailed}</b> {message}
+        <b>{status === 0 ? texts.unreachable : texts.loadFailed}</b>{' '}
+        {status !== 0 && describeServerError(refusal)}
       </span>
       <span class="end">
         <Button variant="small" text={texts.retry} onClick={refetch} />

@@ -44,7 +44,7 @@ export function ConfirmDialogHost() {
       <p>{value.text}</p>
       <div class="actions">
         <Button text={shellTexts().cancel} onClick={() => value.answer(false)} />
-        <Button variant="main" text={value.confirmText} onClick={() => value.answer(true)} />
+        <Button variant="danger" text={value.confirmText} onClick={() => value.answer(true)} />
       </div>
     </dialog>
   )

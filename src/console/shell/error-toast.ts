@@ -1,4 +1,5 @@
 import { ApiRequestError } from '../api/client.ts'
+import { describeServerError } from './server-errors.ts'
 import { shellTexts } from './texts.ts'
 import { toast } from './toast.tsx'
 
@@ -18,7 +19,10 @@ export function userErrorMessage(error: unknown): string {
   if (!(error instanceof ApiRequestError))
     return error instanceof Error ? error.message : String(error)
   if (error.status === 0) return texts.unreachable
-  return error.status === 403 ? texts.readOnly : `${texts.actionFailed} ${error.message}`
+  if (error.status === 401) return texts.sessionEnded
+  return error.status === 403
+    ? texts.readOnly
+    : `${texts.actionFailed} ${describeServerError(error)}`
 }
 
 /**

@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks'
 import { isPaused, liveness } from '../api/live.ts'
+import { isBehind } from '../api/staleness.ts'
 import { me, endSession } from '../api/me.ts'
 import { ChangePasswordDialog } from '../pages/sign-in/change-password-dialog.tsx'
 import { signInTexts } from '../pages/sign-in/texts.ts'
@@ -125,14 +126,15 @@ function togglePause(): void {
 function LiveIndicator() {
   const texts = shellTexts()
   const now = liveness.value
+  const state = now.state === 'live' && isBehind.value ? 'behind' : now.state
   const text =
     now.state === 'lost'
       ? texts.disconnectedSince(shortTime(now.since.toISOString(), true))
-      : texts[now.state]
+      : texts[state === 'behind' ? state : now.state]
   return (
     <button
       type="button"
-      class={`live ${now.state}`}
+      class={`live ${state}`}
       aria-pressed={now.state === 'live'}
       onClick={togglePause}
     >

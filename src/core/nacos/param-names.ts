@@ -158,7 +158,7 @@ type CheckParam = 'check' | 'dryRun' | 'pending' | 'owner'
 /** Cairn-specific parameters for an override's scope and duration. */
 type OverrideParam = 'scope' | 'for'
 
-type DefinitionParam = 'definition' | 'prune' | 'force' | 'ownUnit'
+type DefinitionParam = 'definition' | 'prune' | 'force' | 'ownUnit' | 'expected'
 
 /** Maximum length of a flag or number. Valid values are shorter. */
 const SHORT = 40
@@ -211,6 +211,7 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   healthChecker: 4_096,
   // Enough for a bundle of CA certificates.
   check: 24_576,
+  expected: 32_768,
   dryRun: SHORT,
   definition: BY_SETTING,
   prune: SHORT,

@@ -152,10 +152,12 @@ export class AccountAdmin {
     grant: Grant<AdminAction | ChangePassword>,
     name: AccountName,
     password: string,
+    check?: (before: Account) => void,
   ): Promise<Done | 'not_found'> {
     const hash = await this.#hash(password)
     const stamp = this.#newStamp()
     return this.#updateAccount(grant, 'password_changed', name, name, (account) => {
+      check?.(account)
       return { ...account, password: hash, stamp, signedOut: undefined }
     })
   }

@@ -1,5 +1,5 @@
 import type { AccountName } from '../../core/auth/ids.ts'
-import { isBcrypt, type SigningKey } from '../../core/auth/state.ts'
+import { isBcrypt, type Account, type SigningKey } from '../../core/auth/state.ts'
 import { sessionId, sessionStart } from '../../core/auth/revoked-sessions.ts'
 import { signToken, verifyToken, type Claims } from '../../core/auth/tokens.ts'
 import { CairnError, ignore, LimitedError } from '../../kernel/errors.ts'
@@ -228,6 +228,7 @@ export class Sessions {
     grant: Grant<ChangePassword>,
     password: string,
     oldPassword: string,
+    check?: (before: Account) => void,
   ): Promise<'done' | 'not_found'> {
     const { accountAdmin, clock, logins } = this.#deps
     const { account } = grant.action
@@ -241,7 +242,7 @@ export class Sessions {
       const message = 'too many password changes: try again in a minute'
       throw new LimitedError(message, CHANGE_REFILL_MS / 1_000)
     }
-    return accountAdmin.setPassword(grant, account, password)
+    return accountAdmin.setPassword(grant, account, password, check)
   }
 
   /** Returns the newest signing key that all members have. Rotates the key every 30 days. */

@@ -67,9 +67,11 @@ export class Namespaces implements EntryConsumer<NamespaceEntry> {
   update(
     grant: Grant<AdminAction>,
     update: NamespaceUpdate,
+    check?: (before: NamespaceInfo | undefined) => void,
   ): MaybePromise<'updated' | 'not_found'> {
     return this.#audit.write(grant, 'namespace_changed', update.id, () => {
       const existing = this.#namespaces.get(update.id)
+      check?.(existing)
       if (existing === undefined || existing.id === PUBLIC_INFO.id) return NOT_FOUND
       return { changes: [toEntry({ ...existing, ...update })], outcome: 'updated' }
     })

@@ -465,12 +465,14 @@ export class ConfigStore {
   updateDetails(
     grant: Grant<WriteConfig>,
     details: Partial<ConfigDetails>,
+    check?: (before: ConfigDetails) => void,
   ): MaybePromise<'described' | 'not_found'> {
     const ref = grant.action.config
     const outcome = this.#deps.durable.write<'described' | 'not_found'>(grant, () => {
       const existing = this.#configs.get(configPath(ref))
       checkMirroredWrite(existing, this.sources, undefined)
       if (existing === undefined) return { changes: [], outcome: 'not_found' }
+      check?.(existing)
       const next = { ...existing, ...details }
       this.#quota.check(existing, next)
       return { changes: [headEntry(ref, next)], outcome: 'described' }

@@ -160,15 +160,20 @@ export class Naming {
    * Registers or replaces an instance. The call also counts as a heartbeat. An ephemeral instance
    * becomes healthy unless its health checks are failing; an existing persistent instance keeps its
    * last check result. If an open connection registered the instance earlier, the instance stays
-   * tied to it.
+   * tied to it. Nothing changes if `check` throws.
    */
-  register(grant: Grant<WriteService>, spec: InstanceSpec): MaybePromise<RegistrationOutcome> {
+  register(
+    grant: Grant<WriteService>,
+    spec: InstanceSpec,
+    check?: (exists: boolean) => void,
+  ): MaybePromise<RegistrationOutcome> {
     const ref = grant.action.service
     const key = keyOfSpec(spec)
     return this.#decide(grant, spec.kind, () => {
       const { builder, connections } = this.#deps
       const service = this.#service(ref)
       const before = unlessImported(service?.instances.get(key))
+      check?.(before !== undefined)
       const connection = spec.connection ?? connections.ownerOf(ref, before)
       const after = builder.register(grant, { service, before }, spec, connection)
       if (before !== undefined && isSameInstance(before, after)) return this.#touch(grant, before)
@@ -402,10 +407,12 @@ export class Naming {
   setCheck(
     grant: Grant<WriteService>,
     { cluster, input, isDryRun }: CheckRequest,
+    check?: (before: ServiceSettings) => void,
   ): MaybePromise<CheckChange & { readonly isChanged: boolean }> {
     const ref = grant.action.service
     return this.#decide(grant, 'persistent', () => {
       const before = this.#service(ref)?.settings ?? DEFAULT_SETTINGS
+      check?.(before)
       const change = setCheck(before, cluster, input)
       const outcome = { ...change, isChanged: change.settings !== before }
       if (!outcome.isChanged) return { outcome }

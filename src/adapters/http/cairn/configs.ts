@@ -48,6 +48,7 @@ import {
   isoDate,
   listReply,
 } from './json-replies.ts'
+import { parsePrecondition } from '../precondition.ts'
 
 /** Maximum length of an application name, as in Nacos' database schema. */
 const APP_LENGTH_MAX = 128
@@ -194,17 +195,22 @@ function updateDetails({ configs }: HttpDeps): AnyEndpoint {
       const config = parseConfigRef(params, V3_CONFIG_PARAMS)
       const details = parseDetails(params, V3_CONFIG_PARAMS)
       const app = params.get('appName')
-      if (app === undefined) return { config, details }
+      const check = parsePrecondition(params)
+      if (app === undefined) return { config, details, check }
       if (app.length > APP_LENGTH_MAX)
         throw invalid(`appName must have at most ${APP_LENGTH_MAX} characters`)
-      return { config, details: { ...details, app } }
+      return { config, details: { ...details, app }, check }
     },
     access: writesConfig,
-    handle: ({ config, details }, grant) =>
-      mapMaybePromise(configs.updateDetails(grant, details), (outcome) => {
+    handle: ({ config, details, check }, grant) => {
+      const pending = configs.updateDetails(grant, details, ({ description, app, labels }) =>
+        check({ description, app, labels }),
+      )
+      return mapMaybePromise(pending, (outcome) => {
         if (outcome === 'described') return EMPTY_JSON_REPLY
         throw new CairnError('not_found', `config ${config.group}/${config.dataId} does not exist`)
-      }),
+      })
+    },
   })
 }
 

@@ -36,6 +36,7 @@ import { requireInstance } from './instance-params.ts'
 import { readsService, writesService } from '../auth-actions.ts'
 import { isoDate, jsonReply } from './json-replies.ts'
 import { parseListLimit } from './limit-param.ts'
+import { parsePrecondition } from '../precondition.ts'
 
 /** The default and maximum number of instances in a response of GET /service/checks. */
 const INSTANCES_MAX = 1_000
@@ -112,10 +113,21 @@ function updateEndpoint(
       cluster: parseCluster(params),
       isDryRun: booleanParam(params, 'dryRun', false),
       input: parseInput(params),
+      check: parsePrecondition(params),
     }),
     access: writesService,
-    async handle({ ref, ...request }, grant) {
-      const { isChanged, isPasswordChanged, checker } = await naming.setCheck(grant, request)
+    async handle({ ref, check, ...request }, grant) {
+      const { cluster } = request
+      const checkUnchanged = (before: ServiceSettings): void => {
+        const stored =
+          cluster === undefined ? before.check : ownCheckerOf(before.clusters.get(cluster))
+        check(checkSettingToJson(stored))
+      }
+      const { isChanged, isPasswordChanged, checker } = await naming.setCheck(
+        grant,
+        request,
+        checkUnchanged,
+      )
       if (isChanged && !request.isDryRun) {
         const operation = checker === undefined ? 'check_removed' : 'check_set'
         void audit.log(grant, operation, `${ref.namespace}/${ref.group}/${ref.name}`, 'done')

@@ -7,6 +7,7 @@ import type { HttpDeps } from '../dependencies.ts'
 import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import { instanceIdentityToJson } from './instance-params.ts'
 import { jsonReply } from './json-replies.ts'
+import { parsePrecondition } from '../precondition.ts'
 
 /** Returns the endpoint that registers a persistent instance and reports whether it changed. */
 export function persistentInstanceEndpoint({ naming, limits }: HttpDeps): AnyEndpoint {
@@ -16,10 +17,12 @@ export function persistentInstanceEndpoint({ naming, limits }: HttpDeps): AnyEnd
       ref: parseServiceRef(params),
       instance: parseInstance(params, limits.metadata, 'persistent'),
       isPending: booleanParam(params, 'pending', false),
+      check: parsePrecondition(params),
     }),
     access: writesService,
-    async handle({ ref, instance, isPending }, grant) {
-      const outcome = await naming.register(grant, { ...instance, pending: isPending || undefined })
+    async handle({ ref, instance, isPending, check }, grant) {
+      const spec = { ...instance, pending: isPending || undefined }
+      const outcome = await naming.register(grant, spec, (exists) => check({ exists }))
       return jsonReply({
         ...instanceIdentityToJson(ref, instance),
         outcome,

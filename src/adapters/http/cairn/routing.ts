@@ -10,6 +10,7 @@ import type { HttpDeps } from '../dependencies.ts'
 import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import { jsonReply } from './json-replies.ts'
 import { parseListLimit } from './limit-param.ts'
+import { parsePrecondition } from '../precondition.ts'
 
 /** The default and maximum number of instances in a response of GET /service/routing. */
 const INSTANCES_MAX = 1_000
@@ -58,11 +59,13 @@ export function thresholdEndpoint({ naming }: HttpDeps): AnyEndpoint {
       if (protectThreshold < 0 || protectThreshold > 1) {
         throw invalid(`protectThreshold must be between 0 and 1, got ${protectThreshold}`)
       }
-      return { ref: parseServiceRef(params), protectThreshold }
+      return { ref: parseServiceRef(params), protectThreshold, check: parsePrecondition(params) }
     },
     access: writesService,
-    async handle({ protectThreshold }, grant) {
-      const outcome = await naming.updateService(grant, { protectThreshold })
+    async handle({ protectThreshold, check }, grant) {
+      const outcome = await naming.updateService(grant, { protectThreshold }, (before) =>
+        check({ protectThreshold: before.protectThreshold }),
+      )
       if (outcome === 'not_found') throw new CairnError('not_found', 'the service does not exist')
       return jsonReply({ protectThreshold } satisfies ThresholdResponse)
     },

@@ -9,6 +9,7 @@ import {
   requiredParam,
 } from '../../../core/nacos/params.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
+import { md5 } from '../../../kernel/hash.ts'
 import { millis } from '../../../kernel/brand.ts'
 import { endpoint, mapMaybePromise, type AnyEndpoint } from '../endpoint.ts'
 import type { ApiRequest } from '../messages/request.ts'
@@ -16,6 +17,7 @@ import type { HttpDeps } from '../dependencies.ts'
 import type { HttpReply } from '../messages/send.ts'
 import { admin } from '../auth-actions.ts'
 import { isoDateOrNull, EMPTY_JSON_REPLY, jsonReply } from './json-replies.ts'
+import { parsePrecondition } from '../precondition.ts'
 
 type UserDeps = Pick<HttpDeps, 'accounts' | 'accountAdmin' | 'sessions' | 'clock'>
 
@@ -95,10 +97,15 @@ function passwordEndpoint({ sessions }: UserDeps): AnyEndpoint {
       name: parseUsername(request),
       password: requiredParam(request.params, 'newPassword'),
       old: optionalParam(request.params, 'oldPassword'),
+      check: parsePrecondition(request.params),
     }),
     access: ({ name }) => ({ action: 'change_password', account: name }),
-    handle: async ({ name, password, old }, grant) =>
-      userChangeReply(await sessions.changePassword(grant, password, old), name),
+    handle: async ({ name, password, old, check }, grant) => {
+      const outcome = await sessions.changePassword(grant, password, old, (account) =>
+        check({ passwordVersion: passwordVersionOf(account) }),
+      )
+      return userChangeReply(outcome, name)
+    },
   })
 }
 
@@ -145,6 +152,11 @@ function parseDays(text: string): number | undefined {
   throw invalid(`days must be between 1 and ${DAYS_MAX}, got ${text}`)
 }
 
+/** The stamp is random and changes with the password, so its hash reveals nothing. */
+function passwordVersionOf({ stamp }: Account): string {
+  return md5(String(stamp))
+}
+
 function userToJson(account: Account, isAdmin: boolean): User {
   const { name, roles, password, keys, isImported } = account
   const importedSalt = account.importedSalt ?? bcryptSaltOf(password)
@@ -152,6 +164,7 @@ function userToJson(account: Account, isAdmin: boolean): User {
     name,
     roles: isAdmin ? [ADMIN_ROLE, ...roles] : roles,
     password: password !== undefined,
+    passwordVersion: passwordVersionOf(account),
     ...((isImported === true || isBcrypt(account)) && { imported: true }),
     ...(importedSalt !== undefined && { importedSalt }),
     keys: keys.map(({ id, note, endsAt }) => ({ id, note, ends: isoDateOrNull(endsAt) })),

@@ -26,6 +26,7 @@ import {
   type HttpReply,
 } from '../messages/send.ts'
 import { admin, listsNamespaces } from '../auth-actions.ts'
+import { parsePrecondition } from '../precondition.ts'
 
 type NamespaceDeps = Pick<HttpDeps, 'namespaces' | 'configs'>
 
@@ -91,9 +92,15 @@ function writeEndpoints(
   // Nacos also responds `true` for an unknown namespace.
   const update = endpoint({
     route: `PUT ${path}`,
-    parse: ({ params }) => parseNamespaceUpdate(params),
+    parse: ({ params }) => ({
+      input: parseNamespaceUpdate(params),
+      check: parsePrecondition(params),
+    }),
     access: admin,
-    handle: (input, grant) => mapMaybePromise(namespaces.update(grant, input), () => done),
+    handle({ input, check }, grant) {
+      const outcome = namespaces.update(grant, input, (before) => check(before && { ...before }))
+      return mapMaybePromise(outcome, () => done)
+    },
   })
   const remove = endpoint({
     route: `DELETE ${path}`,

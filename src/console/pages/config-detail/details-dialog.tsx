@@ -6,10 +6,21 @@ import { FormDialog, FormField, type FormValues } from '../../components/form-di
 import { CONFIG_API, fetchConfig } from '../config-list/publish.ts'
 import { configTexts } from './texts.ts'
 import type { ConfigEditor } from './use-config-editor.ts'
+import { useEdit } from '../../components/use-edit.ts'
 
 const TAGS_MAX = 5
 const TAG_LENGTH_MAX = 64
 const NO_DETAILS = { description: '', app: '', labels: [], use: '', effect: '', schema: '' }
+
+type Details = Pick<NonNullable<ConfigResponse['about']>, 'description' | 'app' | 'labels'>
+
+function toFields({ description, app, labels }: Details): FormValues {
+  return { desc: description, appName: app, configTags: labels.join(',') }
+}
+
+function fromFields({ desc = '', appName = '', configTags = '' }: FormValues): Details {
+  return { description: desc, app: appName, labels: configTags.split(',').filter(Boolean) }
+}
 
 interface Props {
   readonly editor: ConfigEditor
@@ -24,9 +35,14 @@ interface Props {
 export function DetailsDialog({ editor, about = NO_DETAILS, onClose }: Props) {
   const { configId, config, setConfig, write } = editor
   const texts = configTexts()
-  const before = { desc: about.description, appName: about.app, configTags: about.labels.join(',') }
-  const send = async (details: typeof before): Promise<void> => {
-    await apiSend('PUT', `${CONFIG_API}/details`, { ...configId, ...details })
+  const edit = useEdit<Details, string>(about, {
+    read: async () => (await fetchConfig(configId)).about ?? undefined,
+    fieldsOf: toFields,
+    labels: { desc: texts.description, appName: texts.app, configTags: texts.tagsField },
+  })
+  const send = async (to: Details, { description, app, labels }: Details): Promise<void> => {
+    const expected = JSON.stringify({ description, app, labels })
+    await apiSend('PUT', `${CONFIG_API}/details`, { ...configId, ...toFields(to), expected })
     setConfig(await fetchConfig(configId))
   }
   const save = async ({ desc = '', app = '', tags = '' }: FormValues): Promise<void> => {
@@ -37,15 +53,31 @@ export function DetailsDialog({ editor, about = NO_DETAILS, onClose }: Props) {
       write({ about: { ...about, description: desc.trim(), app: app.trim(), labels } })
       return
     }
-    await send({ desc: desc.trim(), appName: app.trim(), configTags: labels.join(',') })
-    toast(texts.detailsSaved, () => void toastOnError(send(before)))
+    const edited = toFields({ description: desc.trim(), app: app.trim(), labels })
+    await edit.save(edited, async (fields, from) => {
+      const to = fromFields(fields)
+      await send(to, from)
+      toast(texts.detailsSaved, () => void toastOnError(send(from, to)))
+    })
   }
+  const { loaded } = edit
   return (
-    <FormDialog title={texts.editDetails} confirmText={texts.save} save={save} onClose={onClose}>
+    <FormDialog
+      name="config-details"
+      title={texts.editDetails}
+      confirmText={texts.save}
+      save={save}
+      onClose={onClose}
+    >
       <p class="quiet">{config.about === null ? texts.detailsInDraft : texts.detailsHint}</p>
-      <FormField label={texts.description} name="desc" maxLength={128} defaultValue={before.desc} />
-      <FormField label={texts.app} name="app" maxLength={128} defaultValue={before.appName} />
-      <FormField label={texts.tagsField} name="tags" defaultValue={about.labels.join(', ')} />
+      <FormField
+        label={texts.description}
+        name="desc"
+        maxLength={128}
+        defaultValue={loaded.description}
+      />
+      <FormField label={texts.app} name="app" maxLength={128} defaultValue={loaded.app} />
+      <FormField label={texts.tagsField} name="tags" defaultValue={loaded.labels.join(', ')} />
     </FormDialog>
   )
 }

@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks'
+import type { ConfigResponse } from '../../../api/configs.ts'
 import { toastOnError } from '../../shell/error-toast.ts'
 import { toast } from '../../shell/toast.tsx'
 import { fillText } from '../../components/fill-text.ts'
@@ -11,6 +12,7 @@ import { fetchConfig, postConfig, type GrayTarget } from '../config-list/publish
 import { grayTexts } from './gray-texts.ts'
 import { configTexts } from './texts.ts'
 import type { ConfigEditor } from './use-config-editor.ts'
+import { useEdit } from '../../components/use-edit.ts'
 
 const MODES = ['addresses', 'tag'] as const
 /** The most client addresses that the dialog offers as checkboxes. Others must be typed. */
@@ -30,17 +32,32 @@ export function StartGrayDialog({ editor, onClose }: Props) {
   const [tag, setTag] = useState('')
   const addresses = splitAddresses(addressText)
   const target: GrayTarget = mode === 'tag' ? { tag } : { addresses }
-  const replaced = grayReleasesOf(editor.config).find((entry) => entry.target.tag === target.tag)
+  const label = mode === 'tag' ? texts.tagChannel(tag) : texts.betaChannel
+  const releaseIn = (config: ConfigResponse): GrayRelease | undefined =>
+    grayReleasesOf(config).find((entry) => entry.target.tag === target.tag)
+  const edit = useEdit(editor.config, {
+    read: () => fetchConfig(editor.configId),
+    fieldsOf(config) {
+      const release = releaseIn(config)
+      return { [label]: release === undefined ? '' : configTexts().version(release.number) }
+    },
+  })
+  const save = (): Promise<void> =>
+    edit.save({ [label]: texts.start }, (_, from) =>
+      startGrayRelease(editor, target, releaseIn(from)?.md5 ?? ''),
+    )
+  const replaced = releaseIn(editor.config)
   const clients = editor.clients.value?.clients ?? []
   const matching = clients.filter((client) =>
     mode === 'tag' ? client.tag === tag : addresses.includes(client.address),
   )
   return (
     <FormDialog
+      name="start-gray"
       title={texts.title}
       confirmText={texts.start}
       isReady={mode === 'tag' ? tag !== '' : addresses.length > 0}
-      save={() => startGrayRelease(editor, target, replaced?.md5 ?? '')}
+      save={save}
       onClose={onClose}
     >
       <p>{texts.text}</p>
@@ -156,6 +173,12 @@ async function startGrayRelease(
   const texts = grayTexts()
   const invalid = target.addresses?.find((address) => !isIpAddress(address))
   if (invalid !== undefined) throw new Error(texts.notAnAddress(invalid))
+  // A promotion merges only what is published after the start, so the draft must be up to date.
+  const fresh = await fetchConfig(configId)
+  if ((fresh.published?.md5 ?? '') !== draft.base.md5) {
+    setConfig(fresh)
+    throw new Error(texts.draftOutdated)
+  }
   const encryptedDataKey = draft.encryptedDataKey ?? now.encryptedDataKey ?? ''
   const about = config.about ?? draft.about
   await postConfig(configId, { ...draft, encryptedDataKey, about, expectedMd5, target })
@@ -179,6 +202,7 @@ export function PublishDuringGrayDialog({
   const stop = releases.filter(({ channel }) => stopping.includes(channel))
   return (
     <FormDialog
+      name="publish-during-gray"
       title={texts.publishTitle}
       confirmText={publishLabel(editor, stop)}
       save={() => publish(stop)}

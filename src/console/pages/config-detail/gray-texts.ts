@@ -17,6 +17,7 @@ export const grayTexts = defineTexts(
     replaces: (version: string) => `This replaces the gray release of ${version.toLowerCase()}.`,
     start: 'Start gray release',
     started: 'Gray release started',
+    draftOutdated: 'Not started: somebody else has published. Cancel, and review your draft again.',
     beta: (version: string, addresses: string) => `${version} is in beta on ${addresses}.`,
     tagged: (version: string, tag: string) =>
       `${version} is released to clients with the label Vipserver-Tag=${tag}.`,
@@ -61,6 +62,7 @@ export const grayTexts = defineTexts(
     replaces: (version) => `将替换正在灰度的${version}。`,
     start: '开始灰度',
     started: '已开始灰度',
+    draftOutdated: '未开始灰度：其他人发布了新版本。请取消，并重新检查草稿。',
     beta: (version, addresses) => `${version} 正在灰度：${addresses}。`,
     tagged: (version, tag) => `${version} 正在灰度：标签 Vipserver-Tag=${tag}。`,
     listeners: (count) => `${number(count)} 个监听者。`,

@@ -53,6 +53,8 @@ export function BulkDeleteDialog({
   }
   return (
     <FormDialog
+      name="delete-configs"
+      isDestructive
       title={texts.removeTitle(texts.count(rows.length))}
       confirmText={texts.remove}
       isReady={typed.trim() === String(rows.length)}

@@ -41,6 +41,7 @@ export function CloneDialog({
   }
   return (
     <FormDialog
+      name="clone-configs"
       title={texts.copyMany(rows.length)}
       confirmText={texts.preview}
       save={preview}

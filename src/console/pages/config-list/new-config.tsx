@@ -26,6 +26,7 @@ export function NewConfig({ groups }: { groups: readonly string[] }) {
       />
       {isOpen && (
         <FormDialog
+          name="new-config"
           title={texts.create}
           confirmText={texts.submit}
           save={openEditor}

@@ -1,4 +1,4 @@
-import { apiSend } from '../../api/client.ts'
+import { apiGet, ApiRequestError, apiSend } from '../../api/client.ts'
 import { loadMe, me } from '../../api/me.ts'
 import { toastOnError } from '../../shell/error-toast.ts'
 import { toast } from '../../shell/toast.tsx'
@@ -22,14 +22,34 @@ export async function submitNewNamespace({
   toast(namespacesTexts().created(name))
 }
 
+/** Returns a namespace with its stored name and description. Rejects with 404 if it has none. */
+export async function fetchNamespace(space: NamespaceListItem): Promise<NamespaceListItem> {
+  type Stored = { readonly data: { namespaceShowName: string; namespaceDesc: string } }
+  const { data } = await apiGet<Stored>(NAMESPACE_API, { namespaceId: space.id })
+  return {
+    ...space,
+    name: data.namespaceShowName,
+    description: data.namespaceDesc,
+    isCreated: true,
+  }
+}
+
+/** Saves a namespace's name and description. Rejects with 409 if they are no longer `from`. */
 export async function submitNamespaceRename(
-  { id, isCreated }: NamespaceListItem,
+  { id, isCreated, ...from }: NamespaceListItem,
   { name = '', description = '' }: FormValues,
 ): Promise<void> {
   // A namespace that exists only implicitly must be created before the Nacos API can update it.
   const idParams = isCreated ? { namespaceId: id } : { customNamespaceId: id }
   const about = { namespaceName: name, namespaceDesc: description }
-  await apiSend(isCreated ? 'PUT' : 'POST', NAMESPACE_API, { ...idParams, ...about })
+  const expected = JSON.stringify({ name: from.name, description: from.description })
+  try {
+    await apiSend(isCreated ? 'PUT' : 'POST', NAMESPACE_API, { ...idParams, ...about, expected })
+  } catch (error) {
+    // Nacos' API reports an existing namespace with status 400.
+    const exists = error instanceof ApiRequestError && error.message.includes('already exist')
+    throw exists ? new ApiRequestError(409, error.message) : error
+  }
   await loadMe()
   toast(namespacesTexts().saved(name))
 }

@@ -1,8 +1,14 @@
 import { useState } from 'preact/hooks'
 import { FormField, FormDialog } from '../../components/form-dialog.tsx'
-import { submitNewNamespace, submitNamespaceDelete, submitNamespaceRename } from './actions.ts'
+import {
+  fetchNamespace,
+  submitNewNamespace,
+  submitNamespaceDelete,
+  submitNamespaceRename,
+} from './actions.ts'
 import type { NamespaceListItem } from './namespace-rows.ts'
 import { namespacesTexts } from './texts.ts'
+import { useEdit } from '../../components/use-edit.ts'
 
 /** The dialog that is open on the namespaces page, and the namespace it applies to. */
 export type NamespaceDialogState =
@@ -33,6 +39,7 @@ function CreateDialog({ onClose, refetch }: CommonProps) {
   const texts = namespacesTexts()
   return (
     <FormDialog
+      name="new-namespace"
       title={texts.create}
       confirmText={texts.submit}
       save={(values) => submitNewNamespace(values).then(refetch)}
@@ -54,11 +61,19 @@ function CreateDialog({ onClose, refetch }: CommonProps) {
 
 function RenameDialog({ space, onClose, refetch }: CommonProps & { space: NamespaceListItem }) {
   const texts = namespacesTexts()
+  const edit = useEdit(space, {
+    read: () => fetchNamespace(space),
+    fieldsOf: ({ name, description }) => ({ name, description }),
+    labels: { name: texts.name, description: texts.description },
+  })
   return (
     <FormDialog
+      name="edit-namespace"
       title={texts.editTitle(space.name)}
       confirmText={texts.save}
-      save={(values) => submitNamespaceRename(space, values).then(refetch)}
+      save={(values) =>
+        edit.save(values, (to, from) => submitNamespaceRename(from, to)).then(refetch)
+      }
       onClose={onClose}
     >
       <p class="quiet">{texts.idStays}</p>
@@ -90,6 +105,8 @@ function DeleteDialog({ space, onClose, refetch }: CommonProps & { space: Namesp
   const { id, name, services, configs } = space
   return (
     <FormDialog
+      name="delete-namespace"
+      isDestructive
       title={texts.removeTitle(name)}
       confirmText={texts.remove}
       isReady={typed.trim() === name.trim()}

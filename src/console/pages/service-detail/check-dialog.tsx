@@ -3,9 +3,10 @@ import type {
   CheckSettingJson,
   CheckTestResponse,
   CheckUpdateResponse,
+  ServiceChecksResponse,
   ServiceResponse,
 } from '../../../api/services.ts'
-import { apiSend, type ApiParams } from '../../api/client.ts'
+import { apiGet, apiSend, type ApiParams } from '../../api/client.ts'
 import { Button } from '../../components/button.tsx'
 import { FormDialog, FormField } from '../../components/form-dialog.tsx'
 import { toastOnError, userErrorMessage } from '../../shell/error-toast.ts'
@@ -20,6 +21,7 @@ import { formatInstanceEndpoint, type ServiceTabProps } from './instance-params.
 import { OwnerWarning, policyOwners } from './owners.tsx'
 import { PasswordWarning } from './password-warning.tsx'
 import { metadataTexts } from './texts.tsx'
+import { useEdit } from '../../components/use-edit.ts'
 
 export const CHECK_API = 'cairn/v1/service/check'
 const CLUSTER_LIST_ID = 'clusters-of-service'
@@ -53,20 +55,24 @@ export function CheckDialog({ serviceId, service, refetch, stored, taken, onClos
   const mayKeep = stored.hasPassword && isSameLogin && !isTyped
   const check = mayKeep && isPasswordRemoved ? { ...edited, password: '' } : edited
   const keepsPassword = mayKeep && !isPasswordRemoved
+  const edit = useEdit<CheckSettingJson, unknown>(stored, {
+    read: () => fetchCheck(params),
+    fieldsOf: toFields,
+    labels: { ...texts.options, type: texts.type, hasPassword: texts.options.password },
+  })
   const save = async (): Promise<void> => {
     const isTaken = stored.cluster === '' && taken.includes(params.clusterName ?? '')
     if (isTaken) throw new Error(texts.clusterExists)
-    const { passwordChanged } = await putCheck(params, check)
-    refetch()
-    const undo = async (): Promise<void> => {
-      if (await toastOnError(restoreCheck(params, stored))) toast(texts.restored)
-      refetch()
-    }
-    // A replaced password cannot be read back, so that change has no undo.
-    toast(texts.saved, stored.hasPassword && passwordChanged ? undefined : () => void undo())
+    await edit.save({ ...toFields({ ...stored, check }), ...check }, (fields, from) => {
+      const { hasPassword: _, ...merged } = fields
+      // The options of different types cannot be combined.
+      const to = from.check?.type === check.type ? { ...merged, type: check.type } : check
+      return saveCheck(params, to, from, refetch)
+    })
   }
   return (
     <FormDialog
+      name="check"
       title={stored.cluster ? texts.titleOf(stored.cluster) : texts.title}
       confirmText={metadataTexts().save}
       {...{ save, onClose }}
@@ -98,11 +104,48 @@ export function CheckDialog({ serviceId, service, refetch, stored, taken, onClos
   )
 }
 
+/** Returns a check's options as the form would submit them, so that only edits count as changes. */
+function toFields({ check, hasPassword }: CheckSettingJson): Readonly<Record<string, unknown>> {
+  const options = check === null ? {} : toCheck(toCheckForm(check), check)
+  return hasPassword ? { ...options, hasPassword: checkTexts().stored } : options
+}
+
+async function fetchCheck({ clusterName, ...serviceId }: ApiParams): Promise<CheckSettingJson> {
+  const all = await apiGet<ServiceChecksResponse>(`${CHECK_API}s`, { ...serviceId, limit: 1 })
+  if (clusterName === undefined) return all
+  const own = all.clusters.find(({ cluster }) => cluster === clusterName)
+  return own ?? { check: null, hasPassword: false }
+}
+
+async function saveCheck(
+  params: ApiParams,
+  check: Check,
+  from: CheckSettingJson,
+  refetch: () => void,
+): Promise<void> {
+  const texts = checkTexts()
+  const saved = await putCheck(expecting(params, from), check)
+  refetch()
+  const undo = async (): Promise<void> => {
+    if (await toastOnError(restoreCheck(expecting(params, saved), from))) toast(texts.restored)
+    refetch()
+  }
+  // A replaced password cannot be read back, so that change has no undo.
+  toast(texts.saved, from.hasPassword && saved.passwordChanged ? undefined : () => void undo())
+}
+
+function expecting(params: ApiParams, { check, hasPassword }: CheckSettingJson): ApiParams {
+  return { ...params, expected: JSON.stringify({ check, hasPassword }) }
+}
+
 function putCheck(params: ApiParams, check: Check): Promise<CheckUpdateResponse> {
   return apiSend('PUT', CHECK_API, { ...params, check: JSON.stringify(check) })
 }
 
-function restoreCheck(params: ApiParams, { check, hasPassword }: ScopedCheck): Promise<unknown> {
+function restoreCheck(
+  params: ApiParams,
+  { check, hasPassword }: CheckSettingJson,
+): Promise<unknown> {
   if (check === null) return apiSend('DELETE', CHECK_API, params)
   const removesPassword = !hasPassword && fieldsOf(check.type).includes('password')
   return putCheck(params, removesPassword ? { ...check, password: '' } : check)

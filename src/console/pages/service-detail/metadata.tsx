@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks'
-import { sendJson } from '../../api/client.ts'
+import { apiGet, sendJson } from '../../api/client.ts'
 import { mayWriteServices } from '../../api/me.ts'
-import type { InstanceJson } from '../../../api/services.ts'
+import type { InstanceJson, ServiceResponse } from '../../../api/services.ts'
 import { STORED_POLICY_KEYS } from '../../../core/registry/policy-keys.ts'
 import { toastOnError, readOnlyReason } from '../../shell/error-toast.ts'
 import { toast } from '../../shell/toast.tsx'
@@ -12,9 +12,11 @@ import { filledPairs, hasDuplicateKeys, PairsEditor, type Pair } from './pairs-e
 import { metadataTexts } from './texts.tsx'
 import {
   formatInstanceEndpoint,
+  instanceRowKey,
   type ServiceTabProps,
   type ServiceIdParams,
 } from './instance-params.ts'
+import { useEdit } from '../../components/use-edit.ts'
 
 type Pairs = Readonly<Record<string, string>>
 
@@ -56,6 +58,28 @@ export async function saveMetadata(
   toast(message, () => void undo())
 }
 
+/** Starts an edit of the metadata `pairs`. `submit` saves it and shows `message` with an undo. */
+export function useMetadataEdit(
+  target: MetadataTarget,
+  pairs: Pairs,
+): { readonly loaded: Pairs; readonly submit: (edited: Pairs, message: string) => Promise<void> } {
+  const { serviceId, instance } = target
+  const edit = useEdit(pairs, {
+    fieldsOf: (version) => version,
+    async read() {
+      const service = await apiGet<ServiceResponse>('cairn/v1/service', { ...serviceId })
+      if (instance === undefined) return service.metadata
+      const key = instanceRowKey(instance)
+      return service.instances.find((other) => instanceRowKey(other) === key)?.metadata
+    },
+  })
+  return {
+    loaded: edit.loaded,
+    submit: (edited, message) =>
+      edit.save(edited, (to, from) => saveMetadata(target, { from, to }, message)),
+  }
+}
+
 interface DialogProps extends MetadataTarget {
   readonly pairs: Pairs
   /** The owners whose service files set this metadata. */
@@ -69,8 +93,7 @@ interface DialogProps extends MetadataTarget {
  */
 export function MetadataDialog({ pairs, owners, onClose, ...target }: DialogProps) {
   const texts = metadataTexts()
-  // Keep the metadata as it was when the dialog opened.
-  const [from] = useState(pairs)
+  const { submit } = useMetadataEdit(target, pairs)
   const [rows, setRows] = useState<readonly Pair[]>(Object.entries(pairs))
   const name =
     target.instance === undefined
@@ -80,10 +103,11 @@ export function MetadataDialog({ pairs, owners, onClose, ...target }: DialogProp
   const to = Object.fromEntries(filledPairs(rows))
   return (
     <FormDialog
+      name="metadata"
       title={texts.title(name)}
       confirmText={texts.save}
       isReady={!hasDuplicateKeys(rows)}
-      save={() => saveMetadata(target, { from, to }, texts.saved(name))}
+      save={() => submit(to, texts.saved(name))}
       onClose={onClose}
     >
       <OwnerWarning owners={owners} />

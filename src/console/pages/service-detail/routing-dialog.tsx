@@ -4,7 +4,7 @@ import { useQuery } from '../../api/use-query.ts'
 import { FormDialog, FormField } from '../../components/form-dialog.tsx'
 import { SelectField } from './form-fields.tsx'
 import { affectsService, type ServiceTabProps } from './instance-params.ts'
-import { saveMetadata } from './metadata.tsx'
+import { useMetadataEdit } from './metadata.tsx'
 import { OwnerWarning, policyOwners } from './owners.tsx'
 import { filledPairs, hasDuplicateKeys, PairsEditor } from './pairs-editor.tsx'
 import {
@@ -18,6 +18,7 @@ import {
 import { routingTexts } from './routing-texts.ts'
 import { ROUTING_API, ShareTable } from './share-table.tsx'
 import { metadataTexts } from './texts.tsx'
+import { describeServerError } from '../../shell/server-errors.ts'
 
 const CANARY_PERCENT = '5'
 const PREVIEW_MAX = 100
@@ -34,8 +35,7 @@ interface Props extends ServiceTabProps {
 export function RoutingDialog({ isCanary, onClose, ...props }: Props) {
   const { service } = props
   const texts = routingTexts()
-  // Keep the metadata as it was when the dialog opened, so that a concurrent change is a conflict.
-  const [from] = useState(service.metadata)
+  const { loaded: from, submit } = useMetadataEdit(props, service.metadata)
   const selectors = useMemo(() => suggestSelectors(service.instances), [service.instances])
   const [form, setForm] = useState<RoutingForm>(() => {
     const stored = toRoutingForm(from)
@@ -60,10 +60,11 @@ export function RoutingDialog({ isCanary, onClose, ...props }: Props) {
   )
   return (
     <FormDialog
+      name="routing"
       title={isCanary ? texts.startCanary : texts.edit}
       confirmText={metadataTexts().save}
       isReady={!isEmptyCanary && !hasDuplicateKeys(form.names) && !hasDuplicateKeys(form.split)}
-      save={() => saveMetadata(props, { from, to: withRouting(from, form) }, texts.saved)}
+      save={() => submit(withRouting(from, form), texts.saved)}
       onClose={onClose}
     >
       <p class="quiet">{texts.dnsOnly}</p>
@@ -138,7 +139,7 @@ function Preview({ serviceId, service, form }: ServiceTabProps & { form: Routing
   return (
     <section class="field-group share-preview" aria-busy={isEarlier || metadata !== typed}>
       <h3>{routingTexts().preview}</h3>
-      <div role="status">{refusal && <p class="note bad">{refusal.message}</p>}</div>
+      <div role="status">{refusal && <p class="note bad">{describeServerError(refusal)}</p>}</div>
       {value && !refusal && <ShareTable service={service} routing={value} />}
     </section>
   )

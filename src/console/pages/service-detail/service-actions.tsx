@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks'
 import type { RegisterResponse } from '../../../api/services.ts'
 import { STANDBY_KEY } from '../../../core/registry/routing.ts'
-import { apiSend } from '../../api/client.ts'
+import { apiSend, isStaleWrite } from '../../api/client.ts'
 import { Button } from '../../components/button.tsx'
 import { FormDialog, FormField, type FormValues } from '../../components/form-dialog.tsx'
 import { toast } from '../../shell/toast.tsx'
@@ -38,11 +38,6 @@ function AddInstanceDialog(props: ServiceTabProps & { onClose: () => void }) {
   const save = async (values: FormValues): Promise<void> => {
     const [ip, port] = [(values['ip'] ?? '').trim(), Number(values['port'])]
     const clusterName = (values['cluster'] ?? '').trim() || 'DEFAULT'
-    // The request would silently replace the weight and metadata of an existing instance.
-    const exists = service.instances.some(
-      (other) => other.ip === ip && other.port === port && other.cluster === clusterName,
-    )
-    if (exists) throw new Error(texts.instanceExists(formatInstanceEndpoint({ ip, port })))
     const pairs = [...filledPairs(rows), ...(isStandby ? [[STANDBY_KEY, 'true'] as const] : [])]
     const added = await apiSend<RegisterResponse>('PUT', 'cairn/v1/instance', {
       ...serviceId,
@@ -52,12 +47,18 @@ function AddInstanceDialog(props: ServiceTabProps & { onClose: () => void }) {
       weight: values['weight'],
       metadata: JSON.stringify(Object.fromEntries(pairs)),
       pending: true,
+      // The request would otherwise replace the weight and metadata of an existing instance.
+      expected: JSON.stringify({ exists: false }),
+    }).catch((error: unknown) => {
+      if (!isStaleWrite(error)) throw error
+      throw new Error(texts.instanceExists(formatInstanceEndpoint({ ip, port })))
     })
     refetch()
     toast(texts.instanceAdded(formatInstanceEndpoint(added)))
   }
   return (
     <FormDialog
+      name="add-instance"
       title={texts.addTitle}
       confirmText={texts.add}
       isReady={!hasDuplicateKeys(rows)}

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
-import type { AddressOverrideJson } from '../../../api/services.ts'
-import { apiSend } from '../../api/client.ts'
+import type { AddressOverrideJson, ServiceResponse } from '../../../api/services.ts'
+import { apiGet, apiSend } from '../../api/client.ts'
 import { mayWriteServices } from '../../api/me.ts'
 import { Button } from '../../components/button.tsx'
 import { FormDialog } from '../../components/form-dialog.tsx'
@@ -15,6 +15,7 @@ import { formatInstanceEndpoint, type ServiceTabProps } from './instance-params.
 import { describeOverride } from './override-note.tsx'
 import { OwnerMark, OwnerWarning, policyOwners } from './owners.tsx'
 import { metadataTexts, serviceTexts } from './texts.tsx'
+import { useEdit } from '../../components/use-edit.ts'
 
 /** Shows a service's protection threshold, its owners, and the overrides that have no instance. */
 export function SettingsPanel(props: ServiceTabProps) {
@@ -49,16 +50,11 @@ export function SettingsPanel(props: ServiceTabProps) {
   )
 }
 
-function Threshold({ serviceId, service, refetch }: ServiceTabProps) {
+function Threshold(props: ServiceTabProps) {
+  const { service } = props
   const texts = adminTexts()
   const [isOpen, setOpen] = useState(false)
   const owners = policyOwners(service, (key) => key === 'protect_threshold')
-  const save = async (protectThreshold: number, previous?: number): Promise<void> => {
-    await apiSend('PUT', 'cairn/v1/service/threshold', { ...serviceId, protectThreshold })
-    refetch()
-    const undo = previous === undefined ? undefined : () => void toastOnError(save(previous))
-    toast(texts.thresholdSaved(protectThreshold), undo)
-  }
   return (
     <dd>
       {number(service.protectThreshold, 4)} <OwnerMark owners={owners} />
@@ -70,18 +66,44 @@ function Threshold({ serviceId, service, refetch }: ServiceTabProps) {
           onClick={() => setOpen(true)}
         />
       )}
-      {isOpen && (
-        <FormDialog
-          title={texts.threshold}
-          confirmText={metadataTexts().save}
-          save={(values) => save(Number(values['protectThreshold']), service.protectThreshold)}
-          onClose={() => setOpen(false)}
-        >
-          <OwnerWarning owners={owners} />
-          <ThresholdField value={service.protectThreshold} />
-        </FormDialog>
-      )}
+      {isOpen && <ThresholdDialog {...props} owners={owners} onClose={() => setOpen(false)} />}
     </dd>
+  )
+}
+
+function ThresholdDialog(
+  props: ServiceTabProps & { owners: readonly string[]; onClose: () => void },
+) {
+  const { serviceId, service, refetch, owners, onClose } = props
+  const texts = adminTexts()
+  const edit = useEdit(service.protectThreshold, {
+    read: async () =>
+      (await apiGet<ServiceResponse>('cairn/v1/service', { ...serviceId })).protectThreshold,
+    fieldsOf: (value) => ({ value }),
+    labels: { value: texts.threshold },
+  })
+  const send = async (protectThreshold: number, from: number, mayUndo: boolean): Promise<void> => {
+    const expected = JSON.stringify({ protectThreshold: from })
+    await apiSend('PUT', 'cairn/v1/service/threshold', { ...serviceId, protectThreshold, expected })
+    refetch()
+    const undo = (): void => void toastOnError(send(from, protectThreshold, false))
+    toast(texts.thresholdSaved(protectThreshold), mayUndo ? undo : undefined)
+  }
+  return (
+    <FormDialog
+      name="threshold"
+      title={texts.threshold}
+      confirmText={metadataTexts().save}
+      save={({ protectThreshold }) =>
+        edit.save({ value: Number(protectThreshold) }, ({ value = 0 }, from) =>
+          send(value, from, true),
+        )
+      }
+      onClose={onClose}
+    >
+      <OwnerWarning owners={owners} />
+      <ThresholdField value={edit.loaded} />
+    </FormDialog>
   )
 }
 

@@ -39,7 +39,12 @@ function CreateDialog({ onClose }: { onClose: () => void }) {
   // The server would read the part before `@@` as the group.
   const rules = { required: true, pattern: '(?!.*@@).*\\S.*', spellcheck: false }
   return (
-    <FormDialog title={texts.createService} confirmText={texts.create} {...{ save, onClose }}>
+    <FormDialog
+      name="new-service"
+      title={texts.createService}
+      confirmText={texts.create}
+      {...{ save, onClose }}
+    >
       <FormField label={texts.serviceName} name="name" {...rules} placeholder="orders" />
       <FormField label={texts.group} name="group" {...rules} defaultValue="DEFAULT_GROUP" />
       <ThresholdField value={0} />

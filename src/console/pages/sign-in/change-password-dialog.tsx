@@ -23,7 +23,13 @@ export function ChangePasswordDialog({ name, onClose }: { name: string; onClose:
     toast(texts.changed)
   }
   return (
-    <FormDialog title={texts.change} confirmText={texts.submit} save={save} onClose={onClose}>
+    <FormDialog
+      name="change-password"
+      title={texts.change}
+      confirmText={texts.submit}
+      save={save}
+      onClose={onClose}
+    >
       <p class="quiet">{texts.endsOthers}</p>
       <input hidden readOnly name="username" autocomplete="username" value={name} />
       <FormField

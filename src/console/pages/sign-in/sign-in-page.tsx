@@ -1,4 +1,7 @@
 import { useEffect, useRef } from 'preact/hooks'
+import { endSession, me } from '../../api/me.ts'
+import { Button } from '../../components/button.tsx'
+import { toastOnError } from '../../shell/error-toast.ts'
 import { shellTexts } from '../../shell/texts.ts'
 import { toggleTheme } from '../../shell/theme.ts'
 import { CairnLogo } from '../../components/icon.tsx'
@@ -54,19 +57,29 @@ export function ReauthDialog() {
   const texts = signInTexts()
   const dialog = useRef<HTMLDialogElement>(null)
   useEffect(() => dialog.current?.showModal(), [])
+  const hadSession = (me.value?.name ?? null) !== null
   return (
     <dialog
       ref={dialog}
       class="sign-in"
       aria-labelledby="session-expired"
       onCancel={(event) => event.preventDefault()}
+      // Browsers close a dialog on the second Escape regardless.
+      onClose={() => dialog.current?.showModal()}
     >
       <SignInForm>
         <div>
-          <h2 id="session-expired">{texts.sessionExpired}</h2>
+          <h2 id="session-expired">{hadSession ? texts.sessionExpired : texts.authEnabled}</h2>
           <p class="quiet">{texts.sessionExpiredNote}</p>
         </div>
       </SignInForm>
+      <div class="actions">
+        <Button
+          variant="small plain"
+          text={texts.leave}
+          onClick={() => toastOnError(endSession())}
+        />
+      </div>
     </dialog>
   )
 }

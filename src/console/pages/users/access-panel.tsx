@@ -117,6 +117,8 @@ function AuthModeDialog({ access, users, what, refetch, onClose }: ChangeProps) 
   }
   return (
     <FormDialog
+      name="authentication"
+      isDestructive={!isEnabling}
       title={isEnabling ? texts.enableTitle : texts.disableTitle}
       confirmText={isEnabling ? texts.confirmEnable : texts.confirmDisable}
       save={save}

@@ -1,4 +1,4 @@
-import type { PermissionJson } from '../../../api/administration.ts'
+import type { PermissionJson, User } from '../../../api/administration.ts'
 import { apiSend } from '../../api/client.ts'
 import { loadMe, me } from '../../api/me.ts'
 import { toastOnError } from '../../shell/error-toast.ts'
@@ -23,8 +23,12 @@ export async function createUser(name: string, password: string, role: string): 
   toast(usersTexts().created(name))
 }
 
-export async function setPassword(name: string, password: string): Promise<void> {
-  await apiSend('PUT', `${USERS_API}/password`, { username: name, newPassword: password })
+export async function setPassword(
+  { name, passwordVersion }: User,
+  password: string,
+): Promise<void> {
+  const expected = JSON.stringify({ passwordVersion })
+  await apiSend('PUT', `${USERS_API}/password`, { username: name, newPassword: password, expected })
   toast(usersTexts().passwordSet(name))
 }
 

@@ -59,8 +59,13 @@ export function RoleFields({ roles, mayBeNone = false }: Props) {
 
 /** A namespace dropdown. `all` is the label of an optional entry for all namespaces. */
 export function NamespaceSelect({ all }: { all?: string }) {
+  const [selected, setSelected] = useState(namespace.value?.id ?? 'public')
   return (
-    <select name="namespace" defaultValue={namespace.value?.id}>
+    <select
+      name="namespace"
+      value={selected}
+      onChange={({ currentTarget }) => setSelected(currentTarget.value)}
+    >
       {all !== undefined && <option value="*">{all}</option>}
       {me.value?.namespaces.map(({ id, name }) => (
         <option key={id} value={id}>

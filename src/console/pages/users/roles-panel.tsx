@@ -81,6 +81,7 @@ function NewPermissionDialog({ roles, refetch, onClose }: Props & { onClose: () 
   }
   return (
     <FormDialog
+      name="add-permission"
       title={texts.addPermission}
       confirmText={texts.add}
       save={(values) =>

@@ -4,7 +4,7 @@ import { useQuery } from '../../api/use-query.ts'
 import { deferredGoTo, linkTo } from '../../shell/router.ts'
 import { Button } from '../../components/button.tsx'
 import { Copyable } from '../../components/copyable.tsx'
-import { FormField, FormDialog } from '../../components/form-dialog.tsx'
+import { FormField, FormDialog, type FormValues } from '../../components/form-dialog.tsx'
 import { PageHeader } from '../../components/page-header.tsx'
 import { Panel } from '../../components/panel.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
@@ -23,6 +23,7 @@ import { GeneratedPasswordField } from './password-field.tsx'
 import { RoleFields, roleFromForm } from './role-fields.tsx'
 import { usersTexts } from './texts.ts'
 import { permissionLabel } from './permission-labels.ts'
+import { apiGet, isStaleWrite } from '../../api/client.ts'
 
 /**
  * A built-in role that every caller has while only some namespaces require authentication. It
@@ -73,10 +74,10 @@ export function UserPage({ name }: { name: string }) {
           )
         }
       </QueryResult>
-      {open !== undefined && (
+      {open !== undefined && user !== undefined && (
         <Dialog
           open={open}
-          name={name}
+          user={user}
           roles={roles.value ?? []}
           refetch={refetch}
           onClose={() => setOpen(undefined)}
@@ -220,18 +221,20 @@ function CredentialsPanel({ user, refetch, setOpen }: CredentialsProps) {
 
 interface DialogProps {
   readonly open: DialogKind
-  readonly name: string
+  readonly user: User
   readonly roles: readonly RoleJson[]
   readonly refetch: () => void
   readonly onClose: () => void
 }
 
-function Dialog({ open, name, roles, refetch, onClose }: DialogProps) {
+function Dialog({ open, user, roles, refetch, onClose }: DialogProps) {
+  const { name } = user
   const texts = usersTexts()
   if (open === 'key') return <NewKeyDialog name={name} refetch={refetch} onClose={onClose} />
   if (open === 'role') {
     return (
       <FormDialog
+        name="grant-role"
         title={texts.grantRoleTo(name)}
         confirmText={texts.grant}
         save={(values) => submitRoleGrant(name, roleFromForm(values)).then(refetch)}
@@ -241,11 +244,31 @@ function Dialog({ open, name, roles, refetch, onClose }: DialogProps) {
       </FormDialog>
     )
   }
+  return <ResetPasswordDialog {...{ user, refetch, onClose }} />
+}
+
+function ResetPasswordDialog({ user, refetch, onClose }: Omit<DialogProps, 'open' | 'roles'>) {
+  const texts = usersTexts()
+  const { name } = user
+  const [seen, setSeen] = useState(user)
+  const save = async ({ password = '' }: FormValues): Promise<void> => {
+    try {
+      await setPassword(seen, password)
+    } catch (error) {
+      if (!isStaleWrite(error)) throw error
+      const [current = seen] = await apiGet<readonly User[]>('cairn/v1/users', { username: name })
+      setSeen(current)
+      throw new Error(texts.passwordConflict, { cause: error })
+    }
+    refetch()
+  }
   return (
     <FormDialog
+      name="reset-password"
+      isDestructive
       title={texts.newPasswordFor(name)}
       confirmText={texts.reset}
-      save={({ password = '' }) => setPassword(name, password).then(refetch)}
+      save={save}
       onClose={onClose}
     >
       <p class="quiet">{texts.endsLogins}</p>
@@ -258,12 +281,13 @@ function NewKeyDialog({
   name,
   refetch,
   onClose,
-}: Pick<DialogProps, 'name' | 'refetch' | 'onClose'>) {
+}: Pick<DialogProps, 'refetch' | 'onClose'> & { name: string }) {
   const texts = usersTexts()
   const [key, setKey] = useState('')
   if (key !== '') return <CreatedKeyDialog name={name} text={key} onClose={onClose} />
   return (
     <FormDialog
+      name="new-key"
       title={texts.newKeyFor(name)}
       confirmText={texts.createKey}
       save={async ({ note = '', days = '' }) => {

@@ -134,6 +134,7 @@ function NewAccount({ roles, refetch, onClose }: NewAccountProps) {
   const texts = usersTexts()
   return (
     <FormDialog
+      name="new-user"
       title={texts.create}
       confirmText={texts.submit}
       save={(values) =>

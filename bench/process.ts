@@ -152,6 +152,10 @@ export class BenchProcess implements AsyncDisposable {
     return this.#output.said
   }
 
+  get isRunning(): boolean {
+    return this.#child.exitCode === null && this.#child.signalCode === null
+  }
+
   /** Registers a directory to delete on disposal. */
   owns(directory: string): this {
     this.#directories.push(directory)

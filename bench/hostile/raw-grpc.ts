@@ -10,6 +10,7 @@ const [DATA, HEADERS, RST_STREAM, SETTINGS, PING, WINDOW_UPDATE] = [0, 1, 3, 4, 
 const END_STREAM = 1
 const END_HEADERS = 4
 const HEAD = 9
+const CANCEL = Buffer.of(0, 0, 0, 8)
 /** `:method: POST`, `:scheme: http` and `:authority: x`, as HPACK has them. */
 const POST = Buffer.of(0x83, 0x86, 0x01, 1, 0x78)
 /** Concurrent requests. The server allows 100. */
@@ -38,17 +39,32 @@ export class RawGrpc {
   #ended = 0
   /** Whether the client acknowledges short pushes, as real clients do. */
   acknowledgesPushes = false
+  /** Called for each push that the client has acknowledged. */
+  onPush: ((type: string, body: string) => void) | undefined
+  onClose: (() => void) | undefined
+  /** The callbacks of `request`, by stream. */
+  readonly #requests = new Map<number, (response: Buffer | undefined) => void>()
   #wake: () => void = () => undefined
 
   private constructor(socket: Socket) {
     this.#socket = socket
     socket.on('data', (chunk: Buffer) => this.#read(chunk))
-    socket.once('close', () => this.#wake())
+    socket.once('close', () => {
+      this.#wake()
+      for (const finish of this.#requests.values()) finish(undefined)
+      this.onClose?.()
+    })
   }
 
   /** Connects and completes the Nacos connection setup. */
-  static async open(port: number, localAddress: string = '127.0.0.1'): Promise<RawGrpc> {
-    const socket = connect({ host: '127.0.0.1', port, localAddress, noDelay: true })
+  static async open(
+    port: number,
+    localAddress: string = '127.0.0.1',
+    host: string = '127.0.0.1',
+    timeoutMs: number = 0,
+  ): Promise<RawGrpc> {
+    const socket = connect({ host, port, localAddress, noDelay: true })
+    socket.setTimeout(timeoutMs, () => socket.destroy())
     socket.on('error', () => undefined)
     const client = new RawGrpc(socket)
     const window = Buffer.of(0x3f, 0xff, 0, 0)
@@ -63,7 +79,27 @@ export class RawGrpc {
       ]),
     )
     await client.#until(() => client.#isSetUp)
+    socket.setTimeout(0)
     return client
+  }
+
+  /** Returns a short response. Returns undefined if the call times out or the connection ends. */
+  request(message: Buffer, timeoutMs: number): Promise<Buffer | undefined> {
+    if (this.isClosed) return Promise.resolve(undefined)
+    this.#socket.write(this.#write(message))
+    const stream = this.#stream
+    return new Promise((resolve) => {
+      const finish = (response: Buffer | undefined): void => {
+        clearTimeout(timer)
+        this.#requests.delete(stream)
+        resolve(response)
+      }
+      const timer = setTimeout(() => {
+        this.#socket.write(frame(RST_STREAM, 0, stream, CANCEL))
+        finish(undefined)
+      }, timeoutMs)
+      this.#requests.set(stream, finish)
+    })
   }
 
   /** Sends the message `count` times and resolves when all calls have completed. */
@@ -122,6 +158,9 @@ export class RawGrpc {
         this.#isSetUp = true
         if (this.acknowledgesPushes) this.#acknowledge(this.#bytes.subarray(at + HEAD, end))
       }
+      if (type === DATA && this.#requests.size > 0) {
+        this.#requests.get(this.#bytes.readUInt32BE(at + 5))?.(this.#bytes.subarray(at + HEAD, end))
+      }
       if (type === RST_STREAM || (type === HEADERS && (flags & END_STREAM) !== 0)) this.#ended++
       at = end
     }
@@ -136,5 +175,6 @@ export class RawGrpc {
     this.#socket.write(
       frame(DATA, 0, 1, encodeGrpcFrame(type.replace(/Request$/, 'Response'), answer)),
     )
+    this.onPush?.(type, body)
   }
 }

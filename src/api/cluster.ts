@@ -71,6 +71,11 @@ export interface MemberJson {
   readonly hears: readonly PeerLivenessJson[] | null
   /** True if the cluster keeps working when this member stops. */
   readonly mayStop: boolean
+  /**
+   * True if the member's server is up and has no instances that wait for their clients to register
+   * again, or if the member runs only etcd. The cluster has settled when all members have.
+   */
+  readonly isSettled: boolean
 }
 export interface PeerLivenessJson {
   /** The peer's name, or its address if the name is unknown. */

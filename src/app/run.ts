@@ -19,6 +19,7 @@ import { listDirectory } from './settings/files.ts'
 import type { RunningServer } from './server/server.ts'
 import { connectSystemd } from './server/systemd.ts'
 import type { Settings } from './settings/settings.ts'
+import { DRAIN_MAX_MS } from '../adapters/grpc/gradual-drain.ts'
 import { formatSettingsErrors } from './settings/show.ts'
 
 const PACKAGE_JSON = new URL('../../package.json', import.meta.url)
@@ -187,7 +188,8 @@ async function serve(command: Extract<Command, { kind: 'serve' }>, build: Build)
   const signal = await stopping.promise
   log.event('info', 'stopping', { signal })
   status?.stopping()
-  setTimeout(() => process.exit(EXIT.INTERNAL), settings.server.drainMs + STOP_MAX_MS).unref()
+  const drainMs = Math.max(settings.server.drainMs, server.cluster === undefined ? 0 : DRAIN_MAX_MS)
+  setTimeout(() => process.exit(EXIT.INTERNAL), drainMs + STOP_MAX_MS).unref()
   await server.stop()
   log.event('info', 'stopped', {})
   log.flush()

@@ -13,6 +13,9 @@ import { GrpcDispatcher, type UnaryRequest, type Response } from './dispatcher.t
 const INVALID_ARGUMENT = 3
 const RESOURCE_EXHAUSTED = 8
 
+/** A request that is queued for this long may miss the 3 s after which clients change servers. */
+const DELAYED_MS = 2_000
+
 const LEASE_REQUESTS = /^(?:HealthCheck|(?:Batch|Persistent)?Instance)Request$/
 
 /** Serves unary gRPC calls, which have one request and one response. */
@@ -106,11 +109,14 @@ export class UnaryCallHandler {
       return
     }
     const queueKey = LEASE_REQUESTS.test(message.type) ? leaseQueueKey(client) : client
+    const queuedAt = this.#deps.clock.now()
     this.#deps.scheduler.run(queueKey, () => {
+      const now = this.#deps.clock.now()
+      if (now - queuedAt >= DELAYED_MS) connection.delayedAt = now
       this.#release(client, length)
       this.#clients.arriving.reserve(-bytes)
       // Skip a cancelled call, which could undo changes that the client has made since.
-      if (!stream.isClosed) this.#handle(connection, stream, message)
+      if (!stream.isClosed) this.#handle(connection, stream, message, now)
     })
   }
 
@@ -136,9 +142,13 @@ export class UnaryCallHandler {
     else this.#queuedSize.delete(client)
   }
 
-  #handle(connection: GrpcConnection, stream: Http2Stream, message: UnaryRequest): void {
+  #handle(
+    connection: GrpcConnection,
+    stream: Http2Stream,
+    message: UnaryRequest,
+    startedAt: number,
+  ): void {
     if (connection.isReleased) return
-    const startedAt = this.#deps.clock.now()
     this.#clients.recordActivity(connection, message.sentAfter)
     const result = this.#requests.dispatch(message, connection)
     const send = (response: Response): void => {

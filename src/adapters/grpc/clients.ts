@@ -50,6 +50,9 @@ const DENIED_TIMEOUT_MS = 60_000
 /** Maximum connections closed per second because all their requests were denied. */
 const DENIED_CLOSES_MAX = 50
 
+/** A client that disconnects this soon after a redirection or a delay is changing servers. */
+const MOVE_MS = 30_000
+
 type Cause = (typeof CAUSES)[number]
 
 /** Tracks the open gRPC connections and closes those that misbehave, exceed limits or are dead. */
@@ -227,10 +230,9 @@ export class GrpcClients {
     if (this.#shared.watches > watchesMax) this.#closeLargest('watches', (other) => other.watches)
   }
 
-  /** Tells all clients to reconnect to another server, because this one is stopping. */
-  redirectAll(): void {
+  /** Keeps the instances of all connections that end from now on, because the server is stopping. */
+  keepInstances(): void {
     this.#isStopping = true
-    this.redirect(this.#open, '')
   }
 
   /**
@@ -243,7 +245,10 @@ export class GrpcClients {
     const target = to === '' ? {} : { serverIp, serverPort }
     const body = { headers: {}, requestId: nextPushId(), module: 'internal', ...target }
     const frame = encodeGrpcFrame('ConnectResetRequest', JSON.stringify(body))
-    for (const { setup, pushes } of batch) if (setup !== undefined) pushes?.write(frame, now)
+    for (const connection of batch) {
+      connection.redirectedAt = now
+      if (connection.setup !== undefined) connection.pushes?.write(frame, now)
+    }
   }
 
   stop(): void {
@@ -332,9 +337,11 @@ export class GrpcClients {
     else this.#closed.delete(client)
   }
 
-  #lossOf({ id, closedAt, lastSeenAt }: GrpcConnection): readonly [ConnectionId, DisconnectReason] {
-    const isTimedOut = closedAt - lastSeenAt > this.#deps.limits.silentMs
-    return [id, isTimedOut ? 'unheard' : 'disconnected']
+  #lossOf(connection: GrpcConnection): readonly [ConnectionId, DisconnectReason] {
+    const { id, closedAt, lastSeenAt, redirectedAt = -Infinity, delayedAt = -Infinity } = connection
+    if (closedAt - lastSeenAt > this.#deps.limits.silentMs) return [id, 'unheard']
+    const hasMoved = closedAt - Math.max(redirectedAt, delayedAt) < MOVE_MS
+    return [id, hasMoved ? 'moved' : 'disconnected']
   }
 }
 

@@ -36,6 +36,10 @@ export class GrpcConnection {
   probedAt = 0
   /** Time at which either side closed the connection. */
   closedAt = 0
+  /** Time at which the client was last asked to connect to another server. */
+  redirectedAt: number | undefined
+  /** Time at which a request last left the queue so late that the client may have given up. */
+  delayedAt: number | undefined
   /**
    * True once the closed connection has been cleaned up. Its remaining requests are then ignored,
    * so that they cannot register anything.

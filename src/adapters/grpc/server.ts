@@ -15,6 +15,7 @@ import { GrpcClients } from './clients.ts'
 import type { GrpcConnection } from './connection.ts'
 import type { GrpcDeps, GrpcLimits } from './dependencies.ts'
 import { BidiStreamHandler } from './bidi-stream.ts'
+import { drainGradually } from './gradual-drain.ts'
 
 /**
  * Size of the TCP accept queue. It is large because all clients connect at once after a restart.
@@ -25,7 +26,7 @@ const TICK_MS = millis(1_000)
 /** The Nacos gRPC server. Each TCP connection is one client. */
 export class GrpcServer {
   readonly #limits: GrpcLimits
-  readonly #naming: GrpcDeps['naming']
+  readonly #deps: Pick<GrpcDeps, 'naming' | 'connections' | 'clock'>
   readonly #clients: GrpcClients
   readonly #calls: UnaryCallHandler
   readonly #bidi: BidiStreamHandler
@@ -36,7 +37,7 @@ export class GrpcServer {
 
   constructor(deps: GrpcDeps) {
     this.#limits = deps.limits
-    this.#naming = deps.naming
+    this.#deps = deps
     this.#proxyProtocol = deps.proxyProtocol
     this.#clients = new GrpcClients(deps)
     this.#calls = new UnaryCallHandler(deps, this.#clients)
@@ -81,10 +82,18 @@ export class GrpcServer {
     return typeof bound === 'object' && bound !== null ? bound.port : port
   }
 
-  /** Stops accepting connections and tells connected clients to move to another server. */
-  drain(): void {
+  /**
+   * Stops accepting connections and tells connected clients to move to another server. If other
+   * members can take the clients, moves them gradually and resolves when all have left.
+   */
+  async drain(hasPeers: boolean): Promise<void> {
+    const { connections, clock } = this.#deps
     this.#close()
-    this.#clients.redirectAll()
+    this.#clients.keepInstances()
+    if (!hasPeers) return this.#clients.redirect(this.#clients, '')
+    const requestsOf = ({ id, watches }: GrpcConnection): number =>
+      connections.serviceCountOf(id) + watches
+    await drainGradually(this.#clients, requestsOf, clock)
   }
 
   /**
@@ -104,7 +113,7 @@ export class GrpcServer {
 
   #accept(socket: Socket): void {
     // A client retries a connection indefinitely, but may repeat its registrations only once.
-    const { isLoading } = this.#naming
+    const { isLoading } = this.#deps.naming
     if (isLoading) this.#clients.count('loading')
     if (!isLoading && this.#clients.admits(socket.remoteAddress ?? '')) this.#http2.accept(socket)
     else socket.destroy()

@@ -2,7 +2,7 @@ import type { CertificateExpiries } from '../../adapters/tls/pem-files.ts'
 import { TlsFiles, type TlsFilesOptions } from '../../adapters/tls/tls-files.ts'
 import { GRPC_TIMEOUTS } from '../../adapters/grpc/dependencies.ts'
 import { GrpcServer } from '../../adapters/grpc/server.ts'
-import type { GrpcClientAdmin } from '../../adapters/http/dependencies.ts'
+import type { ClusterView, GrpcClientAdmin } from '../../adapters/http/dependencies.ts'
 import type { Log } from '../../adapters/telemetry/log.ts'
 import type { Metrics } from '../../adapters/telemetry/metrics.ts'
 import type { GrpcStats } from '../../adapters/telemetry/metrics/grpc.ts'
@@ -14,6 +14,7 @@ import type { EngineClock, Telemetry } from '../../engine/ports.ts'
 import { InvariantError } from '../../kernel/errors.ts'
 import type { FairScheduler } from '../../kernel/fair-scheduler.ts'
 import type { BoundAddresses } from './banner.ts'
+import { startClientBalance } from './client-balance.ts'
 import { PortError } from '../../kernel/port-error.ts'
 import type { Settings } from '../settings/settings.ts'
 import { createProxyProtocolReader } from './proxy-protocol.ts'
@@ -38,7 +39,9 @@ export class GrpcSubsystem implements GrpcClientAdmin {
   readonly #clock: EngineClock
   readonly #server: GrpcServer
   readonly #tls: TlsFiles | undefined
+  readonly #log: Pick<Log, 'event'>
   #listening: BoundAddresses | undefined
+  #balance: Disposable | undefined
 
   constructor({
     settings,
@@ -53,6 +56,7 @@ export class GrpcSubsystem implements GrpcClientAdmin {
     this.#settings = settings
     this.#engine = engine
     this.#clock = clock
+    this.#log = log
     this.#server = new GrpcServer({
       ...engine,
       clock,
@@ -103,9 +107,19 @@ export class GrpcSubsystem implements GrpcClientAdmin {
     this.#listening = { addresses: http.addresses, port: bound }
   }
 
-  /** Rejects new clients so that they go to another server. Connected clients stay. */
-  drain(): void {
-    this.#server.drain()
+  /** Starts to balance the clients among the members of a cluster. */
+  balance(view: Pick<ClusterView, 'members'>, isSettled: () => boolean): void {
+    const { cluster } = this.#engine
+    if (cluster === undefined) return
+    const { clients } = this.#server
+    const ports = { settings: this.#settings, clock: this.#clock, telemetry: this.#log }
+    this.#balance = startClientBalance({ ...ports, cluster, clients, view, isSettled })
+  }
+
+  /** Rejects new clients, and moves the connected ones to other servers. */
+  drain(): Promise<void> {
+    this.#balance?.[Symbol.dispose]()
+    return this.#server.drain((this.#engine.cluster?.membership.living.length ?? 1) > 1)
   }
 
   /** Reloads the TLS certificate. */

@@ -13,6 +13,7 @@ interface HostStatsDeps {
   readonly certificates: () => CertificateExpiries
   readonly clock: Pick<EngineClock, 'after'>
   readonly history: Pick<DnsTimeSeries, 'answersPerSecond'>
+  readonly isSettled: () => boolean
 }
 
 /** Creates the collector of host statistics for all cluster members. */
@@ -22,6 +23,7 @@ export function createHostStats({
   certificates,
   clock,
   history,
+  isSettled,
 }: HostStatsDeps): HostStatsView {
   const { cluster } = engine
   const look = (): HostSample => {
@@ -29,7 +31,7 @@ export function createHostStats({
     const { connections: clients, cpu, load } = readOperatorCounts(engine)
     const revision = engine.durable.appliedRevision
     const machine = readLocalStats(settings, certificates())
-    return { ...machine, answersPerSecond, clients, cpu, load, revision }
+    return { ...machine, answersPerSecond, clients, cpu, load, revision, isSettled: isSettled() }
   }
   return new HostStatsView({ cluster, clock, sample: look })
 }

@@ -137,7 +137,7 @@ export class HttpListeners {
     this.#metrics = throttleMetrics(options.clock, () => options.metrics.render())
     this.#port = options.settings.http.port
     const { settings, build, clock, peers, engine } = options
-    this.#machines = createHostStats(options)
+    this.#machines = createHostStats({ ...options, isSettled: () => this.isSettled })
     this.#dnsStats = createDnsStats(options)
     this.cluster = createClusterView({
       selfAddress: () => this.#selfAddress(),
@@ -164,6 +164,11 @@ export class HttpListeners {
   get isOpenToNetwork(): boolean {
     const { engine, settings } = this.#options
     return engine.accounts.isOpen && !isLoopbackOnly(settings.server.listen)
+  }
+
+  /** Whether this server serves clients, and no instance waits for its client to register again. */
+  get isSettled(): boolean {
+    return this.#state === 'ready' && this.#options.engine.cluster?.distro.isSettled !== false
   }
 
   setReady(): void {

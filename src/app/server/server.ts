@@ -146,6 +146,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     if (!isStopping) http.setReady()
   })
   cluster?.announce(http.listening)
+  grpc.balance(http.cluster, () => http.isSettled)
   const completenessCheck = dns.trackCompleteness(engine, clock)
   const historyTrim = scheduleHistoryTrim(engine.history, clock)
   const healthRefresh = http.health.start()
@@ -174,10 +175,13 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     stop: async () => {
       isStopping = true
       http.drain()
-      grpc.drain()
       dns.drain()
       for (const task of [historyTrim, completenessCheck, healthRefresh]) task[Symbol.dispose]()
-      await Promise.all([setTimeout(settings.server.drainMs), engine.bridges.handOver()])
+      await Promise.all([
+        setTimeout(settings.server.drainMs),
+        grpc.drain(),
+        engine.bridges.handOver(),
+      ])
       await stop(true)
     },
   }

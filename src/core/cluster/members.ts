@@ -12,8 +12,8 @@ export const DEAD_MS = 10_000
 const WINDOW = 16
 const ENDED_MAX = 8
 /**
- * Liveness reports omit peer processes that have not been seen for this long. The instances of such
- * a process have already been removed.
+ * Liveness reports omit peer processes that have not been seen for this long. The records of such a
+ * process carry their own age.
  */
 const SIGHTING_AGE_MAX_MS = 60_000
 
@@ -133,6 +133,12 @@ export class FailureDetector {
     const peer = this.#peers.get(name)
     const at = peer?.start === start ? peer.at : peer?.ended.get(start)
     return now - Math.max(at ?? -Infinity, peer?.reported.get(start) ?? -Infinity)
+  }
+
+  /** Returns true if the given process was replaced, or if all members suspect it. */
+  isLost(name: MemberName, start: number, now: number): boolean {
+    const isReplaced = (this.#peers.get(name)?.start ?? Infinity) > start
+    return isReplaced || this.timeSinceSeen(name, start, now) >= SUSPECT_MS
   }
 
   /**

@@ -1,7 +1,8 @@
+import type { MemberName, MemberProcess } from '../cluster/ids.ts'
 import type { InstanceKey } from '../registry/ids.ts'
 import type { ServiceRef } from '../registry/state.ts'
 import type { RecordId } from './ids.ts'
-import { GONE, type ConnectionOwner, type RecordVersion } from './record.ts'
+import { GONE, OPEN, type ConnectionOwner, type RecordVersion } from './record.ts'
 
 /** Replication metadata of one ephemeral instance. */
 export interface ReplicaRecord extends RecordVersion {
@@ -45,6 +46,8 @@ export class Replicas {
   /** Tombstones in arrival order. */
   readonly #tombstones = new Map<RecordId, ReplicaRecord>()
   readonly #tombstonesMax: number
+  /** The number of open records that each process holds, by member and start. */
+  readonly #held = new Map<MemberName, Map<number, number>>()
   #size = 0
 
   constructor(tombstonesMax: number) {
@@ -93,6 +96,13 @@ export class Replicas {
     for (const bucket of this.#buckets) yield* bucket?.values() ?? []
   }
 
+  /** Yields the processes that hold the connection of at least one open record. */
+  *holders(): Iterable<MemberProcess> {
+    for (const [member, starts] of this.#held) {
+      for (const start of starts.keys()) yield { member, start }
+    }
+  }
+
   /** Stores a record. Returns the tombstone that was evicted to make room, if any. */
   put(replica: ReplicaRecord): ReplicaRecord | undefined {
     this.delete(replica.name)
@@ -100,6 +110,7 @@ export class Replicas {
     const bucket = (this.#buckets[index] ??= new Map())
     bucket.set(replica.name, replica)
     this.#size++
+    this.#countHeld(replica, 1)
     this.#toggleDigest(replica)
     if (replica.stage !== GONE) return undefined
     this.#tombstones.set(replica.name, replica)
@@ -116,6 +127,7 @@ export class Replicas {
     bucket?.delete(name)
     this.#tombstones.delete(name)
     this.#size--
+    this.#countHeld(existing, -1)
     this.#toggleDigest(existing)
   }
 
@@ -128,6 +140,14 @@ export class Replicas {
       .toArray()
     for (const { name } of expired) this.delete(name)
     return expired
+  }
+
+  #countHeld({ stage, holder }: ReplicaRecord, change: number): void {
+    if (stage !== OPEN || holder === undefined) return
+    const starts = this.#held.getOrInsertComputed(holder.member, () => new Map())
+    const count = (starts.get(holder.start) ?? 0) + change
+    if (count > 0) starts.set(holder.start, count)
+    else starts.delete(holder.start)
   }
 
   /**

@@ -49,6 +49,8 @@ const STALL_MS = 3_000
  * during the stall and their senders may have died since.
  */
 const STALE_MS = 1_000
+/** A client may still answer for this long after a stall that has made it choose another member. */
+const LEAVING_MS = 5_000
 /**
  * After a long partition, old instances are removed unless a peer confirms them. Instances with a
  * heartbeat within this time are exempt.
@@ -84,6 +86,8 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
   #lateMs = 0
   readonly #syncState: SyncState
   #resumedAt = Number.NEGATIVE_INFINITY
+  /** When this member could serve clients again after its last stall. Infinity until then. */
+  #recoveredAt = Number.NEGATIVE_INFINITY
   #isLoaded = false
   #onLoaded: (() => void) | undefined
 
@@ -156,6 +160,13 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     return this.isReady && this.#syncState.hasLiveness
   }
 
+  /** Whether this member is ready, and no instance waits for its client to register again. */
+  get isSettled(): boolean {
+    const { replicas, ages } = this.records
+    const hasOrphans = [...replicas.holders()].some((process) => ages.isLost(process))
+    return this.isReady && !hasOrphans && !this.#deps.connections.hasDeparted
+  }
+
   /** Returns the highest replication lag in milliseconds since the previous call, and resets it. */
   takeMaxLag(): number {
     const lateMs = this.#lateMs
@@ -185,6 +196,11 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     if (this.isReady) this.#deps.registry.commit(this.records.registrations.missing(connection))
   }
 
+  hasStalledSince(lastSeenAt: number): boolean {
+    this.#deps.stalls.lastStall()
+    return lastSeenAt < this.#recoveredAt + LEAVING_MS
+  }
+
   close(connection: ConnectionId): void {
     this.records.registrations.close(connection)
   }
@@ -210,7 +226,9 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
 
   /** Handles a process stall, after which the local state may be stale. */
   #onStall(stallMs: number): void {
+    this.#recoveredAt = Math.max(this.#recoveredAt, this.#deps.clock.now())
     if (stallMs <= STALL_MS) return
+    this.#recoveredAt = Infinity
     this.#resumedAt = this.#deps.clock.now()
     this.#syncState.invalidate()
     // Peers got the heartbeats meanwhile. If none reports them, the timeouts restart.
@@ -240,6 +258,7 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     this.records.stale.removeUnconfirmed(isPeerComplete, this.#syncState.isComplete)
     this.#syncState.onLoaded(result)
     this.#isLoaded = true
+    if (this.#recoveredAt === Infinity) this.#recoveredAt = this.#deps.clock.now()
     this.#deps.membership.refresh()
     const records = this.records.replicas.size
     const fields = { isFull: result.isComplete, records }
@@ -329,6 +348,7 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     this.#deps.stalls.lastStall()
     if (!this.#isLoaded) return
     this.#deps.membership.refresh()
+    this.#deps.connections.closeDeparted()
     this.records.pruneTombstones()
     if (this.#syncState.isComplete) this.records.stale.recordAlive()
     this.#decisions.promoteLocal((replica) => this.#isAuthority(replica))
@@ -462,6 +482,6 @@ function heartbeatGraceMs(
   if (times !== DISCONNECTED_TIMES)
     return grace + minGraceMs(times) + (isAuthority(lease) ? 0 : NON_OWNER_DELAY_MS)
   const replica = records.find(ref, key)
-  const holderIdleMs = replica ? records.ages.holderAgeOf(replica) : Infinity
-  return Math.max(grace, now - renewedAt - holderIdleMs)
+  if (replica?.stage !== OPEN) return grace
+  return Math.max(grace, now - renewedAt - records.ages.ageOf(replica, now - countsFrom))
 }

@@ -106,7 +106,7 @@ export class ExpiryDecisions {
     const instance = this.#records.instanceOf(current)
     if (current.stage === GONE || instance === undefined) return true
     const countedMs = this.#deps.health.now - this.#syncState.countsFrom
-    const idleMs = Math.min(this.#records.ages.ageOf(current), countedMs)
+    const idleMs = this.#records.ages.ageOf(current, countedMs)
     if (idleMs < heartbeatTimeoutMs(instance, decision.isGone) - HEARTBEAT_SKEW_MS) return false
     this.#apply(current, instance, decision.isGone)
     return true

@@ -6,7 +6,7 @@ import {
   type UnreachableProcess,
 } from '../../core/cluster/members.ts'
 import type { HeartbeatSource } from '../../core/health/heartbeat-sources.ts'
-import type { MemberName } from '../../core/cluster/ids.ts'
+import type { MemberName, MemberProcess } from '../../core/cluster/ids.ts'
 import { ownerOf } from '../../core/cluster/owner-of.ts'
 import { groupedName, type ServiceRef } from '../../core/registry/state.ts'
 import type { EngineClock, Peers, Telemetry } from '../ports.ts'
@@ -148,6 +148,11 @@ export class Membership {
    */
   timeSinceContact(name: MemberName, start: number): number {
     return this.#members.timeSinceSeen(name, start, this.#ports.clock.now())
+  }
+
+  /** Returns true if a peer's process has ended or is unreachable, so its clients must move. */
+  isLost({ member, start }: MemberProcess): boolean {
+    return this.#members.isLost(member, start, this.#ports.clock.now())
   }
 
   /**

@@ -1,4 +1,5 @@
 import { GONE, isHeldBy, OPEN, type ConnectionOwner } from '../../core/distro/record.ts'
+import { ReconnectWave } from '../../core/distro/reconnect-wave.ts'
 import type { ReplicaRecord } from '../../core/distro/replicas.ts'
 import type { MemberProcess } from '../../core/cluster/ids.ts'
 import type { Registry } from '../registry.ts'
@@ -22,6 +23,7 @@ export interface DistroDeps extends Pick<EnginePorts, 'clock' | 'telemetry' | 'c
 /** Computes how long ago each Distro record's instance was last seen alive. */
 export class RecordAges {
   readonly #deps: Pick<DistroDeps, 'clock' | 'health' | 'membership' | 'self'>
+  readonly #wave = new ReconnectWave()
 
   constructor(deps: Pick<DistroDeps, 'clock' | 'health' | 'membership' | 'self'>) {
     this.#deps = deps
@@ -29,13 +31,33 @@ export class RecordAges {
 
   /**
    * Returns the milliseconds since the instance was last seen alive, or since removal for a
-   * tombstone.
+   * tombstone. An instance's time is limited to `maxMs`, and excludes the time for which the cluster
+   * may have kept its client from registering again. Peers receive this age, so older releases
+   * accept the instance too.
    */
-  ageOf(replica: ReplicaRecord): number {
+  ageOf(replica: ReplicaRecord, maxMs: number = Infinity): number {
     const { clock, health } = this.#deps
     if (replica.stage === GONE) return clock.now() - replica.lastSeenAt
     const idleMs = health.timeSinceHeartbeat(replica.ref, replica.key) ?? 0
-    return Math.max(0, Math.min(idleMs, this.holderAgeOf(replica)))
+    const holderMs = this.holderAgeOf(replica)
+    const ageMs = Math.max(0, Math.min(idleMs, holderMs, maxMs))
+    if (replica.stage !== OPEN || replica.holder === undefined) return ageMs
+    return this.#wave.countedMs(ageMs, clock.now(), holderMs === Infinity ? ageMs : holderMs)
+  }
+
+  /** Returns true if the process has ended or is unreachable, so its clients must register again. */
+  isLost(process: MemberProcess): boolean {
+    const { membership, self } = this.#deps
+    return process.member === self.member
+      ? process.start !== self.start
+      : membership.isLost(process)
+  }
+
+  /** Notes whether a record's next version shows that a lost member's client is back. */
+  onReplace(before: ReplicaRecord | undefined, { stage, holder }: ReplicaRecord): void {
+    if (before?.stage !== OPEN || before.holder === undefined) return
+    const hasMoved = stage === OPEN && holder !== undefined && holder.since > before.holder.since
+    if (hasMoved && this.isLost(before.holder)) this.#wave.recordReturn(this.#deps.clock.now())
   }
 
   /**

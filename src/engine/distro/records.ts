@@ -100,6 +100,7 @@ export class DistroRecords {
       lastSeenAt: clock.now(),
       ended,
     }
+    this.ages.onReplace(existing, replica)
     this.#put(replica)
     this.#trackRegistration(replica, after)
     this.#onChanged(name)
@@ -287,6 +288,7 @@ export class DistroRecords {
       context,
     )
     if (change?.kind === 'instance_put') this.quota.check(ref, instance, change.after)
+    if (record !== undefined && context.isLive) this.ages.onReplace(previous, record)
     if (record !== undefined) this.#put(record)
     if (record !== undefined && registration !== undefined)
       this.#trackRegistration(record, registration)

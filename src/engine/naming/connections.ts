@@ -1,3 +1,4 @@
+import { ReconnectWave } from '../../core/distro/reconnect-wave.ts'
 import type { HeartbeatSource } from '../../core/health/heartbeat-sources.ts'
 import type { RegistryChange, AppliedChange } from '../../core/registry/changes.ts'
 import type { NamingClient } from '../../core/registry/clients.ts'
@@ -21,7 +22,10 @@ interface ConnectedClient extends NamingClient {
   lastSeenAt: Millis
 }
 
-export type DisconnectReason = 'disconnected' | 'unheard'
+/** `unheard` is an idle timeout. `moved` means that this server redirected the client or was slow. */
+export type DisconnectReason = 'disconnected' | 'unheard' | 'moved'
+
+type ClosedConnection = readonly [ConnectionId, DisconnectReason]
 
 const DISCONNECT_REASONS: ReadonlySet<string> = new Set(['disconnected', 'unheard', 'restored'])
 
@@ -32,6 +36,13 @@ const NONE: ReadonlySet<InstanceKey> = new Set()
  * s.
  */
 const IDLE_MS = 10_000
+/**
+ * How long the instances of a departed connection stay healthy. The Java client registers again
+ * within 3 s, and the Python client within 30 s.
+ */
+const DEPARTED_MS = 40_000
+/** No further departed connection is closed in one call once this many services are affected. */
+const DEPARTED_SERVICES_MAX = 2_000
 
 /**
  * Ties ephemeral instances to the client connections that registered them, and marks them unhealthy
@@ -49,6 +60,12 @@ export class ClientConnections {
    * older connection. The older one takes them over at its next message.
    */
   readonly #toReclaim = new Map<ConnectionId, (readonly [ServiceRef, InstanceKey])[]>()
+  /**
+   * When each connection ended that its client closed because of this cluster member. Clients close
+   * the old connection before they register on the new one, so it counts as open until they have.
+   */
+  readonly #departed = new Map<ConnectionId, Millis>()
+  readonly #wave = new ReconnectWave()
   /** The cluster's replication layer. Undefined on a standalone server. */
   cluster: NamingCluster | undefined
 
@@ -70,9 +87,15 @@ export class ClientConnections {
     return this.#open
   }
 
+  /** Whether instances wait for a client that this member has sent or driven away. */
+  get hasDeparted(): boolean {
+    return this.#departed.size > 0
+  }
+
   *heartbeatSources(): Iterable<HeartbeatSource> {
     const now = this.#clock.now()
-    for (const { ip, port, lastSeenAt } of this.#open.values()) {
+    for (const [connection, { ip, port, lastSeenAt }] of this.#open) {
+      if (this.#departed.has(connection)) continue
       // An open socket proves nothing, because it stays open for a while after a network failure.
       const silentMs = now - lastSeenAt
       yield { address: ip, port, silentMs, isOnTime: silentMs < IDLE_MS }
@@ -165,20 +188,52 @@ export class ClientConnections {
 
   /**
    * Closes connections and marks their instances unhealthy. The instances expire later unless they
-   * are registered again. Each entry pairs a connection with the reason, where `unheard` means an
-   * idle timeout. If another open connection registered the same instance earlier, it takes the
-   * instance over at its next message.
+   * are registered again. If another open connection registered the same instance earlier, it takes
+   * the instance over at its next message. A connection that ended because of this cluster member
+   * is left to `closeDeparted`.
    */
-  closeAll(closed: readonly (readonly [ConnectionId, DisconnectReason])[]): void {
+  closeAll(closed: readonly ClosedConnection[]): void {
+    const { departed = [], ended = [] } = Object.groupBy(closed, (entry) =>
+      this.#isDeparture(entry) ? 'departed' : 'ended',
+    )
+    for (const [connection] of departed) this.#departed.getOrInsert(connection, this.#clock.now())
+    this.#close(ended, 0)
+  }
+
+  /** Closes the departed connections whose clients have registered elsewhere or are overdue. */
+  closeDeparted(): void {
+    const now = this.#clock.now()
+    const closed: ClosedConnection[] = []
+    let services = 0
+    for (const [connection, since] of this.#departed) {
+      const count = this.#held.serviceCountOf(connection)
+      if (count > 0 && this.#wave.countedMs(now - since, now) < DEPARTED_MS) continue
+      closed.push([connection, 'disconnected'])
+      services += count
+      if (services >= DEPARTED_SERVICES_MAX) break
+    }
+    if (closed.length > 0) this.#close(closed, DEPARTED_MS)
+  }
+
+  #isDeparture([connection, reason]: ClosedConnection): boolean {
+    const client = this.#open.get(connection)
+    if (this.cluster === undefined || client === undefined) return false
+    if (this.#held.serviceCountOf(connection) === 0) return false
+    return reason === 'moved' || this.cluster.hasStalledSince(client.lastSeenAt)
+  }
+
+  /** Closes connections that ended `ageMs` ago. */
+  #close(closed: readonly ClosedConnection[], ageMs: number): void {
     const wall = this.#clock.wall()
     const changes: RegistryChange[] = []
     for (const [connection] of closed) {
       this.#open.delete(connection)
+      this.#departed.delete(connection)
       this.#toReclaim.delete(connection)
     }
     for (const [connection, reason] of closed) {
       for (const [ref, key] of this.#held.take(connection)) {
-        changes.push(...this.#markDisconnected(ref, key, wall, reason))
+        changes.push(...this.#markDisconnected(ref, key, wall, reason, ageMs))
       }
       this.cluster?.close(connection)
     }
@@ -187,7 +242,8 @@ export class ClientConnections {
 
   /** Returns true if an open connection to this server holds the instance. */
   #holds(ref: ServiceRef, { connection, key }: Instance): boolean {
-    return connection !== undefined && this.#held.has(connection, this.#ownRef(ref), key)
+    if (connection === undefined || this.#departed.has(connection)) return false
+    return this.#held.has(connection, this.#ownRef(ref), key)
   }
 
   #heldBy(connection: ConnectionId, ref: ServiceRef): readonly InstanceKey[] {
@@ -203,7 +259,8 @@ export class ClientConnections {
     ref: ServiceRef,
     key: InstanceKey,
     wall: Millis,
-    reason: DisconnectReason,
+    cause: DisconnectReason,
+    ageMs: number,
   ): readonly RegistryChange[] {
     const before = this.#registry.find(ref, key)
     if (before === undefined) return []
@@ -214,7 +271,8 @@ export class ClientConnections {
       this.#toReclaim.set(earlier, reclaimable)
     }
     const after = withInstanceFields(before, { healthy: false }, wall)
-    return [{ kind: 'instance_put', ref, after, reason }]
+    const reason = cause === 'unheard' ? cause : 'disconnected'
+    return [{ kind: 'instance_put', ref, after, reason, ...(ageMs > 0 && { ageMs }) }]
   }
 
   /**
@@ -246,6 +304,8 @@ export class ClientConnections {
     if (owner !== undefined && owner === before?.connection) return
     if (before?.connection !== undefined && before.connection !== owner) {
       if (owner !== undefined && this.#holds(ref, before)) this.#shadowed.add(ref, before)
+      if (this.#departed.has(before.connection) && change.reason === 'updated')
+        this.#wave.recordReturn(this.#clock.now())
       this.#held.delete(before.connection, ref, before.key)
     }
     if (after === undefined) this.#shadowed.remove(ref, key)

@@ -41,6 +41,11 @@ export interface HostStats {
    */
   readonly revision: number | null
   /**
+   * False while the member starts or stops, or has instances that wait for their clients to
+   * register again. Members before 0.4.0 do not report it, and count as settled.
+   */
+  readonly isSettled: boolean
+  /**
    * Counts of the services and instances that the member owns. Null while counting or in standalone
    * mode.
    */
@@ -63,6 +68,7 @@ export type HostSample = Pick<
   | 'cpu'
   | 'load'
   | 'revision'
+  | 'isSettled'
 >
 
 interface Deps {
@@ -136,6 +142,7 @@ function parseHostStats(text: string): HostStats {
     cpu: numberOf('cpu'),
     load: numberOf('load'),
     revision: numberOf('revision'),
+    isSettled: json['isSettled'] !== false,
     owned: isObject(owned)
       ? { services: Number(owned['services']), instances: Number(owned['instances']) }
       : null,

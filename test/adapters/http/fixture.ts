@@ -350,6 +350,7 @@ const MACHINES: readonly HostStats[] = [
     cpu: 0.25,
     load: 0.5,
     revision: 7,
+    isSettled: true,
     owned: { services: 2, instances: 5 },
     hears: [
       { name: 'm2', silentMs: 6_000 },
@@ -366,6 +367,7 @@ const MACHINES: readonly HostStats[] = [
     cpu: null,
     load: null,
     revision: null,
+    isSettled: true,
     owned: null,
     hears: [{ name: 'm1', silentMs: 300 }],
   },

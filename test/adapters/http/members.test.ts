@@ -81,7 +81,13 @@ function lastSeen(name: string, silentMs = 300): PeerLastSeen {
 
 test('a member that is the only one to reach another may not stop', async () => {
   const figures = { answersPerSecond: null, clients: null, cpu: null, load: null, revision: null }
-  const machine = { startedAt: 0, freeBytes: 0, certificateEndsAt: null, ...figures }
+  const machine = {
+    startedAt: 0,
+    freeBytes: 0,
+    certificateEndsAt: null,
+    isSettled: true,
+    ...figures,
+  }
   const machines = [
     { name: 'm1', ...machine, owned: null, hears: [lastSeen('m2'), lastSeen('m3', 60_000)] },
     { name: 'm2', ...machine, owned: null, hears: [lastSeen('m1'), lastSeen('m3')] },

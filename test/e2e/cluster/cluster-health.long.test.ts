@@ -52,7 +52,7 @@ async function problemsOf({ url }: TestServer): Promise<readonly string[]> {
 async function statusOf({ url }: TestServer, strict: boolean) {
   let text = ''
   const write = (part: string) => void (text += part)
-  const args = { verb: 'status', output: 'table', strict } as const
+  const args = { verb: 'status', output: 'table', strict, wait: false } as const
   const code = await showClusterStatus(args, { url, write, writeStderr: write })
   return { code, text }
 }

@@ -16,6 +16,7 @@ const HOST_STATS = {
   cpu: 0.5,
   load: 1,
   revision: 4,
+  isSettled: false,
 }
 const MEMBERS: readonly MemberView[] = [
   { name: A, state: 'alive', silentMs: 0.4 },

@@ -165,7 +165,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: "cluster downtime counts towards a peer's expiry decision",
     seed: 91,
     file: VERDICTS,
-    find: 'Math.min(this.#records.ages.ageOf(current), countedMs)',
+    find: 'this.#records.ages.ageOf(current, countedMs)',
     put: 'this.#records.ages.ageOf(current) + 0 * countedMs',
   },
   {

@@ -105,6 +105,7 @@ function memberToJson(
     hears: machine?.hears?.map(peerContactToJson) ?? null,
     revision: machine?.revision ?? null,
     mayStop,
+    isSettled: server === undefined || (server.state === 'UP' && machine?.isSettled === true),
   }
 }
 

@@ -1,3 +1,6 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { SETTLE_MAX_MS } from '../../../core/distro/reconnect-wave.ts'
+import { CairnError, errorMessage } from '../../../kernel/errors.ts'
 import type {
   ClusterHealthJson,
   ClusterProblemJson,
@@ -15,6 +18,7 @@ import type { ClusterArgs } from './usage.ts'
 import { routeUrl } from '../../remote/server-url.ts'
 
 const MIB = 2 ** 20
+const POLL_INTERVAL_MS = 1_000
 const NO_VERDICT = 'This server is older than 0.4.0, so it does not report problems.'
 
 /**
@@ -22,10 +26,12 @@ const NO_VERDICT = 'This server is older than 0.4.0, so it does not report probl
  * `--strict` if it has any problem.
  */
 export async function showClusterStatus(
-  { output, strict }: Extract<ClusterArgs, { readonly verb: 'status' }>,
+  { output, strict, wait }: Extract<ClusterArgs, { readonly verb: 'status' }>,
   { url, write, writeStderr }: Pick<ClientCommandContext, 'url' | 'write' | 'writeStderr'>,
 ): Promise<number> {
-  const response = asObject<ClusterResponse>(await getCairnApi(url, 'cluster'))
+  const read = async (): Promise<Unvalidated<ClusterResponse>> =>
+    asObject<ClusterResponse>(await getCairnApi(url, 'cluster'))
+  const response = await (wait ? readWhenSettled(read, writeStderr) : read())
   const members = asObjects(response.members)
   const health = asObject<ClusterHealthJson>(response.health)
   const outage = outageOf(response)
@@ -35,6 +41,45 @@ export async function showClusterStatus(
   else if (strict && isFailure) writeStderr(`${summary}\n`)
   write(formatRows(output === 'table' ? members.map(statusRow) : members.map(rawRow), output))
   return isFailure ? 1 : 0
+}
+
+/** Polls until every member has settled. The server may still be starting. */
+async function readWhenSettled(
+  read: () => Promise<Unvalidated<ClusterResponse>>,
+  writeStderr: (text: string) => void,
+): Promise<Unvalidated<ClusterResponse>> {
+  const deadline = performance.now() + SETTLE_MAX_MS
+  let shown = ''
+  for (;;) {
+    let obstacle: string | undefined
+    try {
+      const response = await read()
+      obstacle = findUnsettled(asObjects<MemberJson>(response.members))
+      if (obstacle === undefined) return response
+    } catch (error) {
+      if (!(error instanceof CairnError && ['unavailable', 'timeout'].includes(error.code)))
+        throw error
+      obstacle = errorMessage(error)
+    }
+    if (performance.now() > deadline) {
+      throw new CairnError('timeout', `the cluster has not settled: ${obstacle}`)
+    }
+    if (obstacle !== shown) writeStderr(`Waiting: ${obstacle}\n`)
+    shown = obstacle
+    await sleep(POLL_INTERVAL_MS)
+  }
+}
+
+/** Returns why the cluster has not settled. A server before 0.4.0 only knows who is up. */
+function findUnsettled(members: readonly Unvalidated<MemberJson>[]): string | undefined {
+  const names = (found: typeof members): string =>
+    found.map(({ name, address }) => asString(name) || asString(address)).join(', ')
+  const down = members.filter(({ server }) => server !== null && server !== 'UP')
+  if (down.length > 0) return `not up: ${names(down)}`
+  const unsettled = members.filter(({ isSettled }) => isSettled === false)
+  return unsettled.length === 0
+    ? undefined
+    : `clients are still moving, as seen by ${names(unsettled)}`
 }
 
 function formatHealth({ verdict, problems }: Unvalidated<ClusterHealthJson>): string {

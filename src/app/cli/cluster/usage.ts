@@ -47,6 +47,7 @@ export const CLUSTER_USAGE: CommandUsage = {
     finish: BOOLEAN_VALUES,
     discard: BOOLEAN_VALUES,
     strict: BOOLEAN_VALUES,
+    wait: BOOLEAN_VALUES,
     output: FORMATS,
     namespace: undefined,
     group: undefined,
@@ -65,6 +66,7 @@ export const CLUSTER_USAGE: CommandUsage = {
             remove a member, dead or alive, or revoke its token
   status    show the cluster's health, its problems and the state of each member
               --strict               exit with 1 if there is any problem
+              --wait                 first wait until the cluster has settled after a restart
               -o table|json|yaml
   sync MEMBER
             copy the shared settings and zone files of that member to this host
@@ -102,7 +104,12 @@ export type ClusterArgs =
   | { readonly verb: 'share-ca' }
   | { readonly verb: 'replace-ca'; readonly file: string | undefined; readonly finish: boolean }
   | { readonly verb: 'join'; readonly file: string; readonly discard: boolean }
-  | { readonly verb: 'status'; readonly output: Format; readonly strict: boolean }
+  | {
+      readonly verb: 'status'
+      readonly output: Format
+      readonly strict: boolean
+      readonly wait: boolean
+    }
   | { readonly verb: 'sync'; readonly name: string }
   | {
       readonly verb: 'owner'
@@ -165,7 +172,8 @@ export function parseClusterCommand(
     if (first !== undefined) return `usage: cairn cluster ${verb}`
     if (verb === 'share-ca') return { verb }
     if (verb === 'rescue') return { verb, discard }
-    return { verb, output: formatIn(flags), strict: flags.get('strict') === 'true' }
+    const [strict, wait] = [flags.get('strict') === 'true', flags.get('wait') === 'true']
+    return { verb, output: formatIn(flags), strict, wait }
   }
   const usage = `usage: cairn cluster ${verb} ${SYNOPSES[verb]}`
   if (more.length > 0) return usage

@@ -12,6 +12,8 @@ export interface MemberSummary {
   readonly isLeader: boolean
   /** True if the member is still joining. */
   readonly isLearner: boolean
+  /** True if the server that was asked says that the member has not settled. */
+  readonly isUnsettled: boolean
 }
 
 /**
@@ -19,13 +21,14 @@ export interface MemberSummary {
  * cluster.
  */
 export function parseMembers(text: string): readonly MemberSummary[] {
-  return asObjects(parseJson(text)).map(({ name, address, server, role }) => ({
+  return asObjects(parseJson(text)).map(({ name, address, server, role, isSettled: settled }) => ({
     name: asString(name),
     address: asString(address),
     server: asString(server),
     isLeader: asString(role) === 'leader',
     // A member whose etcd has never started has no name.
     isLearner: asString(role) === 'learner' || asString(name) === '',
+    isUnsettled: settled === 'false',
   }))
 }
 
@@ -40,6 +43,17 @@ export function downPeers(
   const isGood = ({ server, address }: MemberSummary): boolean =>
     server === 'UP' || server === '' || addresses.includes(address)
   return members.filter((member) => !isGood(member)).map(({ name }) => name)
+}
+
+/**
+ * Returns true if the members other than the host with `addresses` have settled. That host may be
+ * the one that needs the new version to recover.
+ */
+export function isSettled(
+  members: readonly MemberSummary[],
+  addresses: readonly string[],
+): boolean {
+  return members.every(({ isUnsettled, address }) => !isUnsettled || addresses.includes(address))
 }
 
 /**

@@ -1,9 +1,10 @@
 import { hostname, userInfo } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { SETTLE_MAX_MS } from '../../../core/distro/reconnect-wave.ts'
 import { errorMessage } from '../../../kernel/errors.ts'
 import { forEachConcurrent } from '../for-each-concurrent.ts'
 import type { DeployHost } from './host.ts'
-import { leaderLast, downPeers } from './members.ts'
+import { leaderLast, downPeers, isSettled } from './members.ts'
 import type { DeployOutcome, HostPlan } from './report.ts'
 
 /** Maximum number of new servers that are started concurrently. */
@@ -30,11 +31,13 @@ export async function rollOut(
   log: DeployLog,
 ): Promise<readonly DeployOutcome[]> {
   const outcomes = new Map<string, DeployOutcome>()
+  let previous: DeployJob | undefined
   const run = async (job: DeployJob): Promise<void> => {
     const isStopped = [...outcomes.values()].some(
       ({ result }) => !['done', 'same'].includes(result),
     )
-    outcomes.set(job.host, await activate(job, isStopped, log))
+    outcomes.set(job.host, await activate(job, isStopped, previous, log))
+    if (job.facts.isMember) previous = job
   }
   const { install = [], others = [] } = Object.groupBy(jobs, ({ action }) =>
     action === 'install' ? 'install' : 'others',
@@ -57,6 +60,7 @@ async function inOrder(jobs: readonly DeployJob[]): Promise<readonly DeployJob[]
 async function activate(
   job: DeployJob,
   isStopped: boolean,
+  previous: DeployJob | undefined,
   log: DeployLog,
 ): Promise<DeployOutcome> {
   const { host, machine, facts, action, version } = job
@@ -69,9 +73,9 @@ async function activate(
   if (action === 'nothing') return finish('same', before)
   if (isStopped) return finish('left', before)
   try {
-    const down = facts.isMember ? await awaitPeers(job) : []
-    if (down.length > 0) {
-      logLine(`this host was skipped because another member is down: ${down.join(', ')}`)
+    const obstacle = facts.isMember ? await awaitPeers(job, previous, log) : undefined
+    if (obstacle !== undefined) {
+      logLine(`this host was skipped because ${obstacle}`)
       return finish('left', before)
     }
     const result = await machine.activate(action === 'back' ? 'back' : 'switch', DEPLOYER, logLine)
@@ -84,14 +88,31 @@ async function activate(
 }
 
 /**
- * Waits until the other members are up, so that two are never down at once. Returns the names of
- * those still down at the timeout.
+ * Waits until the other members are up, so that two are never down at once, and then until the
+ * cluster has settled. Returns the reason not to restart the host, if one remains. `previous` is
+ * the member that was restarted last. It is asked too, because a server before 0.4.0 cannot tell
+ * whether the cluster has settled.
  */
-async function awaitPeers({ machine, facts }: DeployJob): Promise<readonly string[]> {
-  const deadline = performance.now() + PEERS_UP_TIMEOUT_MS
-  for (;;) {
-    const down = downPeers(await machine.members(), facts.addresses)
-    if (down.length === 0 || performance.now() > deadline) return down
-    await sleep(POLL_INTERVAL_MS)
+export async function awaitPeers(
+  { host, machine, facts }: DeployJob,
+  previous: DeployJob | undefined,
+  log: DeployLog,
+): Promise<string | undefined> {
+  const startedAt = performance.now()
+  let upAt = startedAt
+  for (let hasLogged = false; ; await sleep(POLL_INTERVAL_MS)) {
+    const members = await machine.members()
+    const down = downPeers(members, facts.addresses)
+    const now = performance.now()
+    if (down.length > 0) {
+      if (now - upAt > PEERS_UP_TIMEOUT_MS) return `another member is down: ${down.join(', ')}`
+      continue
+    }
+    upAt = now
+    const views = [members, (await previous?.machine.members()) ?? []]
+    if (views.every((view) => isSettled(view, facts.addresses))) return undefined
+    if (now - startedAt > SETTLE_MAX_MS) return 'the cluster has not settled'
+    if (!hasLogged) log(`${host}: waiting until the cluster has settled\n`)
+    hasLogged = true
   }
 }

@@ -3,6 +3,7 @@ import { parseMemberName, type MemberName } from '../../../core/cluster/ids.ts'
 import { tryParse } from '../../../kernel/try-parse.ts'
 import { millis, type Millis } from '../../../kernel/brand.ts'
 import {
+  BOOLEAN,
   duration,
   OPTIONAL_NAME,
   OPTIONAL_PATH,
@@ -31,6 +32,8 @@ export interface ClusterSection {
   readonly etcdPasswordFile: string
   /** The settings, named sections and zones in which this member may differ from the others. */
   readonly mayDiffer: readonly string[]
+  /** Whether this member sends its excess gRPC clients to other members. */
+  readonly rebalance: boolean
 }
 
 export interface MemberSetting {
@@ -103,6 +106,9 @@ export function describeCluster(define: DefineSetting): ClusterSection {
     }),
     etcdPasswordFile: define('cluster.etcd_password_file', OPTIONAL_PATH, '', {
       doc: 'File that contains the password of cluster.etcd_user.',
+    }),
+    rebalance: define('cluster.rebalance', BOOLEAN, true, {
+      doc: 'Slowly send gRPC clients beyond an equal share to the other members.',
     }),
     mayDiffer: define('cluster.may_differ', listType(textType('a setting or zone', 255), 0), [], {
       doc: 'Settings and zones that this member neither compares nor copies: "dns.forward".',

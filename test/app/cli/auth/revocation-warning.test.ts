@@ -9,7 +9,7 @@ type Revisions = readonly (number | null)[]
 
 function machine(revision: number | null, index: number): HostStats {
   const load = { answersPerSecond: null, clients: null, cpu: null, load: null }
-  const host = { startedAt: 1, freeBytes: 1, certificateEndsAt: null }
+  const host = { startedAt: 1, freeBytes: 1, certificateEndsAt: null, isSettled: true }
   return { name: `m${index + 1}`, ...host, ...load, owned: null, hears: null, revision }
 }
 

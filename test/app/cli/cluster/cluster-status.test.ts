@@ -11,7 +11,7 @@ test('the status shows the commit of each member that reports one', async () => 
   const status = async (output: 'table' | 'json'): Promise<string> => {
     let printed = ''
     await showClusterStatus(
-      { verb: 'status', strict: false, output },
+      { verb: 'status', strict: false, wait: false, output },
       { url, write: (text) => (printed += text), writeStderr: () => undefined },
     )
     return printed
@@ -25,4 +25,26 @@ test('the status shows the commit of each member that reports one', async () => 
   expect(await fixture.json('GET /cairn/v1/cluster')).toMatchObject({
     members: [{ commit: '1a2b3c4d' }, { commit: null }, { commit: null }],
   })
+})
+
+test('--wait returns when every member is up and has settled, and says what it waits for', async () => {
+  const figures = { answersPerSecond: null, clients: null, cpu: null, load: null, revision: null }
+  const host = { startedAt: 0, freeBytes: 0, certificateEndsAt: null, owned: null, hears: null }
+  const waits: string[] = []
+  const list = async () =>
+    ['m1', 'm2', 'm3'].map((name) => {
+      return { name, ...host, ...figures, isSettled: name !== 'm2' || waits.length > 1 }
+    })
+  await using fixture = new HttpFixture({ hostStats: { list } })
+  const url = await fixture.server.listen({ host: '127.0.0.1', port: 0 })
+  const writeStderr = (text: string): void => {
+    waits.push(text)
+    fixture.members = fixture.members.map((member) => ({ ...member, state: 'UP' }))
+  }
+  const args = { verb: 'status', strict: false, wait: true, output: 'json' } as const
+  expect(await showClusterStatus(args, { url, write: () => undefined, writeStderr })).toBe(0)
+  expect(waits).toEqual([
+    'Waiting: not up: 10.0.0.2, 10.0.0.3\n',
+    'Waiting: clients are still moving, as seen by 10.0.0.2\n',
+  ])
 })

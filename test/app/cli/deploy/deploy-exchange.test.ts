@@ -10,6 +10,7 @@ const MEMBERS: readonly MemberSummary[] = ['a', 'b', 'c'].map((name, at) => {
     server: 'UP',
     isLeader: name === 'a',
     isLearner: false,
+    isUnsettled: false,
   }
 })
 

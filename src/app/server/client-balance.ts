@@ -1,0 +1,56 @@
+import type { GrpcClients } from '../../adapters/grpc/clients.ts'
+import { startRebalancer } from '../../adapters/grpc/rebalancer.ts'
+import type { ClusterView } from '../../adapters/http/dependencies.ts'
+import type { ClientLoad } from '../../core/cluster/rebalance.ts'
+import type { Engine } from '../../engine/engine.ts'
+import type { EngineClock, Telemetry } from '../../engine/ports.ts'
+import { ClusterAggregator } from '../../engine/views/cluster-aggregator.ts'
+import { asObject, asString } from '../../kernel/json.ts'
+import type { Settings } from '../settings/settings.ts'
+
+interface ClientBalanceDeps {
+  readonly settings: Settings
+  readonly cluster: NonNullable<Engine['cluster']>
+  readonly clients: GrpcClients
+  readonly clock: EngineClock
+  readonly telemetry: Pick<Telemetry, 'event'>
+  readonly view: Pick<ClusterView, 'members'>
+  readonly isSettled: () => boolean
+}
+
+/**
+ * Reports this member's gRPC clients to the other members, and rebalances them if that is enabled.
+ * Members before 0.4.0 do not report, so no client moves until all live members are upgraded.
+ */
+export function startClientBalance(deps: ClientBalanceDeps): Disposable | undefined {
+  const { settings, clients, clock, view } = deps
+  const { queries, membership } = deps.cluster
+  const hasGrpc = settings.grpc.port !== 'off'
+  const ownLoad = (): ClientLoad => ({
+    name: queries.self,
+    start: Math.round(performance.timeOrigin),
+    clients: hasGrpc ? clients.size : null,
+    isSettled: deps.isSettled(),
+  })
+  const aggregator = new ClusterAggregator('clients', { queries, clock }, ownLoad, parseLoad)
+  if (!hasGrpc || !settings.cluster.rebalance) return undefined
+  return startRebalancer({
+    ...deps,
+    self: queries.self,
+    loads: async () => {
+      const { said, silent } = await aggregator.collect()
+      return silent.some((name) => membership.living.includes(name)) ? undefined : said
+    },
+    addressOf: (member) => view.members().find(({ name }) => name === member)?.address ?? '',
+  })
+}
+
+function parseLoad(value: unknown): ClientLoad {
+  const { name, start, clients, isSettled } = asObject<ClientLoad>(value)
+  return {
+    name: asString(name),
+    start: Number(start),
+    clients: typeof clients === 'number' ? clients : null,
+    isSettled: isSettled === true,
+  }
+}

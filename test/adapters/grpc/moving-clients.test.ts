@@ -1,0 +1,80 @@
+import { expect, test, vi } from 'vitest'
+import { drainGradually, DRAIN_MAX_MS } from '../../../src/adapters/grpc/gradual-drain.ts'
+import { startRebalancer } from '../../../src/adapters/grpc/rebalancer.ts'
+import { GrpcFixture } from './fixture.ts'
+import { register } from './requests.ts'
+
+function redirected({ server }: GrpcFixture): number {
+  return [...server.clients].filter(({ redirectedAt }) => redirectedAt !== undefined).length
+}
+
+test('a stopping member disconnects a client that ignores the redirection', async () => {
+  await using fixture = await GrpcFixture.start()
+  const client = await fixture.connect()
+  await client.request('InstanceRequest', register('orders', 1))
+  const drained = fixture.server.drain(true)
+  expect((await client.next()).type).toBe('ConnectResetRequest')
+  fixture.built.clock.pass(1_100)
+  await drained
+  await client.closed
+  await fixture.until(() => fixture.server.clients.size === 0)
+  expect(fixture.hosts('orders')).toBe('10.0.0.1:8080/DEFAULT+')
+})
+
+test.each(['redirected', 'delayed', 'served'])('a client that was %s disconnects', async (how) => {
+  await using fixture = await GrpcFixture.start()
+  const { member, clock } = fixture.built
+  const closeAll = vi.spyOn(member.connections, 'closeAll')
+  const client = await fixture.connect()
+  if (how === 'redirected') fixture.server.clients.redirect(fixture.server.clients, '')
+  vi.spyOn(fixture.turns, 'run').mockImplementationOnce((_client, task) => {
+    clock.pass(how === 'delayed' ? 2_000 : 100)
+    task()
+  })
+  await client.request('HealthCheckRequest')
+  client[Symbol.dispose]()
+  await fixture.until(() => fixture.server.clients.size === 0)
+  const reason = how === 'served' ? 'disconnected' : 'moved'
+  expect(closeAll).toHaveBeenCalledWith([[expect.any(String), reason]])
+})
+
+test.each([
+  [2_490, 2_000, 3],
+  [1_000_000, 7_600, 3],
+])('clients with %i requests each are redirected gradually', async (requests, ms, count) => {
+  await using fixture = await GrpcFixture.start()
+  const { clock } = fixture.built
+  for (let i = 0; i < 5; i++) await fixture.connect()
+  const drained = drainGradually(fixture.server.clients, () => requests, clock)
+  const connections = [...fixture.server.clients]
+  expect(redirected(fixture)).toBe(1)
+  clock.pass(ms)
+  expect(connections.filter(({ redirectedAt }) => redirectedAt !== undefined)).toHaveLength(count)
+  clock.pass(DRAIN_MAX_MS - ms)
+  await drained
+  expect(connections.every(({ redirectedAt }) => redirectedAt !== undefined)).toBe(true)
+})
+
+test('the rebalancer recommends the emptiest member, and asks each connection once', async () => {
+  await using fixture = await GrpcFixture.start()
+  const { clock } = fixture.built
+  const [first, second] = [await fixture.connect(), await fixture.connect()]
+  const loads = Object.entries({ a: 2, b: 1, c: 0 }).map(([name, clients]) => {
+    return { name, clients, start: 0, isSettled: true }
+  })
+  const events: string[] = []
+  using _rebalancer = startRebalancer({
+    self: 'a',
+    clients: fixture.server.clients,
+    clock,
+    telemetry: { event: (_level, name) => void events.push(name) },
+    loads: async () => loads,
+    addressOf: (member) => `${member}.test:8848`,
+  })
+  for (let round = 0; round < 12; round++) {
+    clock.pass(5_000)
+    for (const client of [first, second]) await client.request('HealthCheckRequest')
+  }
+  expect(events).toEqual(['clients_rebalanced', 'clients_rebalanced'])
+  expect((await first.next()).json).toMatchObject({ serverIp: 'c.test', serverPort: '8848' })
+})

@@ -7,6 +7,8 @@
 #   back WHO            like switch, but with the previously installed tree
 #   members             print the output of `cairn cluster status`
 #   add_etcd            install etcd, from the package on standard input if there is one
+#   add_keepalived      install keepalived from the host's package sources
+#   float ADDRESS       set the floating address, or remove it with `off`
 #   found NAME=ADDRESS  make this server a cluster of one
 #   token NAME          print a join token
 #   join MEMBER OWN     join through the address MEMBER, with the token on standard input
@@ -54,6 +56,8 @@ look() {
   if ls /etc/cairn/conf.d/*.toml >/dev/null 2>&1; then fact drop_ins yes; fi
   if [ -e /etc/cairn/etcd.yaml ]; then fact member yes; fi
   if [ -x /usr/bin/etcd ] || [ -x /usr/local/bin/etcd ]; then fact etcd yes; fi
+  if [ -x /usr/sbin/keepalived ]; then fact keepalived yes; fi
+  if [ -e /run/cairn-keepalived/keepalived.conf ]; then fact floating yes; fi
   for program in apt-get tar; do command -v $program >/dev/null || fact "no_$program" yes; done
   fact service "$(systemctl is-active cairn.service 2>/dev/null || true)"
   fact enabled "$(systemctl is-enabled cairn.service 2>/dev/null || true)"
@@ -136,9 +140,21 @@ add_etcd() {
   rm $run/etcd-server.deb
 }
 
+# The package's own service stays inactive, because it has no configuration or is not enabled.
+add_keepalived() {
+  if command -v apt-get >/dev/null; then
+    set -- env DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends
+  else
+    set -- dnf install -q -y
+  fi
+  output=$("$@" keepalived 2>&1) || fail "cannot install keepalived: $(emit "$output" | tail -n 1)"
+}
+
 cluster() { output=$($lib/cairn cluster "$@" 2>&1) || fail "$output"; }
 
 found() { cluster init "$1"; }
+
+float() { cluster float "$1"; }
 
 token() {
   cluster token "$1"
@@ -270,7 +286,7 @@ what=$1
 shift
 case "$what" in
 look | lock | put | members | add_etcd | follow | exchange) "$what" "$@" ;;
-found | token | join | trust_ca | finish_ca) "$what" "$@" ;;
+found | token | join | trust_ca | finish_ca | add_keepalived | float) "$what" "$@" ;;
 switch) start $lib.new "$@" ;;
 back) start $lib.old "$@" ;;
 *) fail "unknown action: $what" ;;

@@ -43,7 +43,7 @@ units='cairn.service cairn-etcd.service'
 if has_systemd; then systemctl disable --now --quiet $units 2>/dev/null || true; fi
 rm -rf "$to"/usr/lib/cairn "$to"/usr/lib/cairn.* "$to/usr/bin/cairn" "$to/usr/share/bash-completion/completions/cairn"
 rm -rf "$to/usr/share/man/man1/cairn.1.gz" "$to/usr/share/doc/cairn"
-for unit in $units cairn-config@.service cairn-register@.service; do rm -f "$to/usr/lib/systemd/system/$unit"; done
+for unit in $units cairn-keepalived.service cairn-config@.service cairn-register@.service; do rm -f "$to/usr/lib/systemd/system/$unit"; done
 rm -rf "$to/var/cache/cairn" "$to/var/cache/private/cairn"
 if has_systemd; then systemctl daemon-reload; fi
 

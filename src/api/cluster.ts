@@ -7,6 +7,13 @@ export interface ClusterResponse {
   readonly revision: number | null
   readonly members: readonly MemberJson[]
   readonly health: ClusterHealthJson
+  /** Empty without `cluster.floating_address`. Has two entries while that setting is changed. */
+  readonly floatingAddresses: readonly FloatingAddressJson[]
+}
+export interface FloatingAddressJson {
+  readonly address: string
+  /** The names of the reachable members that hold the address, normally one. */
+  readonly holders: readonly string[]
 }
 export interface ClusterHealthJson {
   /** `failing` means that durable writes fail on all members. */

@@ -30,6 +30,7 @@ const COPIED_FILES = [
   // Included so that a built tree can be installed locally or on another host.
   'systemd/cairn-config@.service',
   'systemd/cairn-etcd.service',
+  'systemd/cairn-keepalived.service',
   'systemd/cairn-register@.service',
   'systemd/cairn.service',
   'systemd/cairn.toml',

@@ -86,7 +86,7 @@ CONTROL
   if [ "$1" = cairn ]; then
     cat <<CONTROL
 Depends: init-system-helpers (>= 1.54), libatomic1, libc6 (>= 2.28), libstdc++6
-Suggests: etcd-client, etcd-server, prometheus
+Suggests: etcd-client, etcd-server, keepalived, prometheus
 Conflicts: cairn-cli
 Replaces: cairn-cli
 CONTROL
@@ -115,7 +115,8 @@ stage() {
   rm "$stage/etc/cairn/cairn.toml"
   # The copies of the units in /usr/lib/cairn stay, because `cairn deploy` installs them elsewhere.
   [ "$1" = cairn ] || (cd "$stage" && rm -r etc/cairn/conf.d etc/cairn/zones \
-    usr/lib/systemd/system/cairn.service usr/lib/systemd/system/cairn-etcd.service)
+    usr/lib/systemd/system/cairn.service usr/lib/systemd/system/cairn-etcd.service \
+    usr/lib/systemd/system/cairn-keepalived.service)
 }
 
 # build_deb PACKAGE ARCH

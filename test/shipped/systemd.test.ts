@@ -154,6 +154,7 @@ const UNITS = [UNIT.pathname, ETCD.pathname]
 
 const ALL_UNITS = [
   ...UNITS,
+  new URL('cairn-keepalived.service', SYSTEMD).pathname,
   ...['register', 'config'].map((name) => new URL(`cairn-${name}@.service`, SYSTEMD).pathname),
 ]
 

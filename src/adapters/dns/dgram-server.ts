@@ -67,7 +67,7 @@ export class DgramServer implements UdpEngine {
     const endpoint = { kind: 'dgram', address, port } as const
     const { keeper } = this.#deps
     try {
-      const fd = keeper?.reopen(endpoint)
+      const fd = keeper?.open(endpoint)
       const bound = once(socket, 'listening')
       socket.bind(fd === undefined ? { port, address } : { fd })
       await bound

@@ -17,7 +17,7 @@ export async function listenOn(
   keeper: SocketKeeper | undefined,
 ): Promise<number> {
   const endpoint = { kind: 'tcp', address, port } as const
-  const fd = keeper?.reopen(endpoint)
+  const fd = keeper?.open(endpoint)
   const options = {
     host: address,
     port,

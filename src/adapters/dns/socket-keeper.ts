@@ -1,14 +1,15 @@
-import { SYS, type Libc } from '../libc/libc.ts'
+import { openLibc, SYS, type Libc } from '../libc/libc.ts'
 import { removeDescriptor, storeDescriptor } from '../systemd/descriptor-store.ts'
 import type { Notify } from '../systemd/notify-socket.ts'
 import { storedName } from './stored-sockets.ts'
-import { SystemError } from './udp-batch/socket.ts'
+import { NativeSockets, SystemError } from './udp-batch/socket.ts'
 import type { BatchSocket, KeptSocket } from './worker-data.ts'
 
 type Endpoint = Pick<KeptSocket, 'kind' | 'address' | 'port'>
 
 export interface SocketKeeperOptions {
   readonly worker: number
+  readonly floatingAddress?: string | undefined
   /** Access to the file descriptor store. Undefined unless systemd runs the server. */
   readonly systemd: { readonly libc: Libc; readonly notify: Notify } | undefined
   /** Called with all kept sockets, after one is opened and before one is closed. */
@@ -25,6 +26,7 @@ export interface SocketKeeperOptions {
 export class SocketKeeper {
   readonly #options: SocketKeeperOptions
   #sockets: readonly KeptSocket[] = []
+  #native: NativeSockets | undefined
   #isLeavingStored = false
 
   constructor(options: SocketKeeperOptions) {
@@ -36,12 +38,21 @@ export class SocketKeeper {
     this.#sockets = [...this.#sockets, ...sockets]
   }
 
-  /** Returns a new descriptor of a kept socket for Node to own, or undefined if none matches. */
-  reopen({ kind, address, port }: Endpoint): number | undefined {
+  /**
+   * Returns a descriptor for Node to own: that of a kept socket, or of a new socket on the floating
+   * address. Returns undefined if Node must open the socket itself.
+   */
+  open(endpoint: Endpoint): number | undefined {
+    const { kind, address, port } = endpoint
     const kept = this.#sockets.find((socket) => {
       return socket.kind === kind && socket.address === address && socket.port === port
     })
-    return kept && this.#duplicate(kept.fd)
+    if (kept !== undefined) return this.#duplicate(kept.fd)
+    if (address !== this.#options.floatingAddress) return undefined
+    this.#native ??= new NativeSockets(openLibc(), address)
+    const fd = this.#native.openForNode(kind === 'tcp', address, port)
+    this.keep(endpoint, fd)
+    return fd
   }
 
   /** Keeps a socket that Node has opened. Ignores port 0, which differs at every start. */

@@ -71,6 +71,8 @@ export type UdpEngineName = 'batch' | 'dgram'
 
 export interface UdpSettings {
   readonly engine: UdpEngineName
+  /** An address to listen on, for all transports, even while the host does not have it. */
+  readonly floatingAddress?: string | undefined
   /** Whether the worker thread runs with real-time scheduling priority. */
   readonly isRealtime: boolean
   readonly receiveBufferBytes: number

@@ -97,10 +97,10 @@ export class DnsWorkerPool {
   constructor(options: DnsWorkerPoolOptions) {
     this.#options = options
     this.#listen = options.listen
-    this.#addresses = expandWildcards(options.listen)
     this.#ports = options.ports
     this.#unbound = new UnboundAddresses(options.telemetry)
     this.#shared = options.shared
+    this.#addresses = this.#listAddresses()
     this.#counters = Array.from(
       { length: Math.min(options.workers, READERS_MAX) },
       () => new SharedArrayBuffer(COUNTER_SLOTS * 8),
@@ -123,7 +123,9 @@ export class DnsWorkerPool {
   async start(): Promise<void> {
     this.#isStarted = true
     await this.#dropAbsentLoopback()
-    for (const address of this.#addresses) await this.#probe(address)
+    for (const address of this.#addresses) {
+      if (address !== this.#shared.udp.floatingAddress) await this.#probe(address)
+    }
     for (const index of this.#counters.keys()) {
       this.#sockets.set(index, this.#options.systemd?.sockets.take(index) ?? [])
     }
@@ -387,8 +389,13 @@ export class DnsWorkerPool {
     else listening.reject(portError(first))
   }
 
+  #listAddresses(): readonly string[] {
+    const { floatingAddress } = this.#shared.udp
+    return expandWildcards(this.#listen.concat(floatingAddress ?? []))
+  }
+
   #rescanAddresses(): void {
-    const addresses = expandWildcards(this.#listen)
+    const addresses = this.#listAddresses()
     const isSame =
       addresses.length === this.#addresses.length &&
       addresses.every((address) => this.#addresses.includes(address))

@@ -343,9 +343,10 @@ function connectSystemd(notifySocket: string): SocketKeeperOptions['systemd'] {
   return { libc, notify: openNotifySocket(libc, notifySocket) }
 }
 
-function openKeeper({ worker, notifySocket }: DnsWorkerData): SocketKeeper {
+function openKeeper({ worker, notifySocket, udp }: DnsWorkerData): SocketKeeper {
   return new SocketKeeper({
     worker,
+    floatingAddress: udp.floatingAddress,
     systemd: notifySocket === undefined ? undefined : connectSystemd(notifySocket),
     onChange: (sockets) => post({ kind: 'sockets', sockets }),
   })

@@ -1,4 +1,5 @@
 import { Registry } from 'prom-client'
+import type { FloatingReport } from '../../core/cluster/facts.ts'
 import type { ClusterAssessment } from '../../core/cluster/health.ts'
 import type { PeerStats } from '../../core/cluster/peer-stats.ts'
 import type { StoreStatus } from '../../core/cluster/raft-status.ts'
@@ -8,7 +9,10 @@ import { declareAccessMetrics } from './metrics/access.ts'
 import { declareBackupMetrics, type BackupStats } from './metrics/backups.ts'
 import { declareBridgeMetrics } from './metrics/bridges.ts'
 import { declareCheckMetrics, declareServiceMetrics } from './metrics/health-checks.ts'
-import { declareClusterHealthMetrics } from './metrics/cluster-health.ts'
+import {
+  declareClusterHealthMetrics,
+  declareFloatingAddressMetrics,
+} from './metrics/cluster-health.ts'
 import { declareClusterMetrics } from './metrics/cluster.ts'
 import { declareConfigMetrics } from './metrics/config.ts'
 import { declareDnsForward } from './metrics/dns-forward.ts'
@@ -74,6 +78,8 @@ export interface MetricSources {
   readonly backups: () => BackupStats
   readonly peers: () => PeerStats | undefined
   readonly clusterHealth: () => ClusterAssessment | undefined
+  /** Returns undefined without a floating address. */
+  readonly floatingAddress: () => FloatingReport | undefined
   readonly sharedStore: () => StoreStatus | undefined
   /**
    * Returns the expiry time of each TLS certificate in Unix seconds, keyed by the setting that
@@ -106,6 +112,7 @@ export function createMetrics(sources: MetricSources): Metrics {
   )
   declareRaftMetrics(from(sources.sharedStore))
   declareClusterHealthMetrics(from(sources.clusterHealth))
+  declareFloatingAddressMetrics(from(sources.floatingAddress))
   declareClusterMetrics(from(() => engine()?.cluster))
   declareStorageMetrics(registry, storage, engine)
   declareHistoryMetrics(from(sources.history))

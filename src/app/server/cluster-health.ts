@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto'
 import type { ClusterView } from '../../adapters/http/dependencies.ts'
 import type { CertificateExpiries } from '../../adapters/tls/pem-files.ts'
 import { parseMemberReport, type MemberReport } from '../../core/cluster/facts.ts'
+import { findHolders } from '../../core/cluster/floating-address.ts'
 import { assessCluster, type ClusterAssessment } from '../../core/cluster/health.ts'
 import type { CertificateValidity } from '../../core/cluster/raft-status.ts'
 import { splitAddress } from '../../core/nacos/encode-members.ts'
@@ -13,6 +14,7 @@ import { CairnError } from '../../kernel/errors.ts'
 import { isReplacingCa, readMemberAuthority } from '../cluster/member-certificates.ts'
 import { managedMember, memberPaths } from '../cluster/member-paths.ts'
 import type { Settings } from '../settings/settings.ts'
+import type { FloatingAddress } from './floating-address.ts'
 import type { RaftStatusReader } from './raft-status.ts'
 import type { SharedSettingsSource } from './shared-settings.ts'
 import type { Storage } from './storage.ts'
@@ -28,6 +30,7 @@ interface ClusterHealthDeps {
   readonly storage: Pick<Storage, 'shared'>
   readonly sharedSettings: Pick<SharedSettingsSource, 'digests'>
   readonly certificates: () => CertificateExpiries
+  readonly floating: Pick<FloatingAddress, 'report'> | undefined
 }
 
 /** Gathers the facts from etcd and all members, from which `assessCluster` derives the health. */
@@ -72,7 +75,8 @@ export class ClusterHealthMonitor {
       const host = splitAddress(address)[0].replace(/^\[|\]$/g, '')
       return { name, host, state, version, report: said.find((report) => report.name === name) }
     })
-    this.#latest = { raft, health: assessCluster({ now: clock.wall(), raft, servers }) }
+    const health = assessCluster({ now: clock.wall(), raft, servers })
+    this.#latest = { raft, health, floatingAddresses: findHolders(servers) }
     return this.#latest
   }
 
@@ -86,6 +90,7 @@ export class ClusterHealthMonitor {
       isCompactionRefused: store?.isCompactionRefused ?? false,
       certificates: this.#certificates(),
       ca: readCaState(settings),
+      floating: this.#deps.floating?.report(),
       ...sharedSettings.digests(),
     }
   }

@@ -45,6 +45,7 @@ import { createDnsStats } from './dns/stats.ts'
 import { readForwarding } from './dns/forward-status.ts'
 import { isAbsentLoopback, isLoopbackOnly, withoutCovered } from './listen-addresses.ts'
 import type { BackupManager } from './backups.ts'
+import type { FloatingAddress } from './floating-address.ts'
 import { serverWarnings as serverConcernsOf } from './health-warnings.ts'
 import type { DnsTimeSeries } from './dns-time-series.ts'
 import type { RaftStatusReader } from './raft-status.ts'
@@ -102,6 +103,7 @@ export interface HttpListenersOptions {
   readonly peers: PeerNetwork | undefined
   readonly certificates: () => CertificateExpiries
   readonly sharedSettings: SharedSettingsSource
+  readonly floating: FloatingAddress | undefined
   readonly raft: Pick<RaftStatusReader, 'read'>
   /**
    * Returns the interface for listing and redirecting gRPC clients, or undefined if the gRPC
@@ -169,6 +171,10 @@ export class HttpListeners {
   /** Whether this server serves clients, and no instance waits for its client to register again. */
   get isSettled(): boolean {
     return this.#state === 'ready' && this.#options.engine.cluster?.distro.isSettled !== false
+  }
+
+  get isReady(): boolean {
+    return this.#readiness().ready
   }
 
   setReady(): void {

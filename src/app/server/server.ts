@@ -28,6 +28,7 @@ import { BackupManager } from './backups.ts'
 import { createBridgeLoader } from './bridge-loader.ts'
 import { ClusterSubsystem } from './cluster.ts'
 import { DnsSubsystem } from './dns.ts'
+import { FloatingAddress } from './floating-address.ts'
 import { GrpcSubsystem } from './grpc.ts'
 import { RaftStatusReader } from './raft-status.ts'
 import { SharedSettingsSource } from './shared-settings.ts'
@@ -93,6 +94,7 @@ interface Subsystems {
   readonly passwords: PasswordHasher
   readonly pushes: UdpPushes
   readonly sharedSettings: SharedSettingsSource
+  readonly floating: FloatingAddress | undefined
 }
 
 /**
@@ -107,13 +109,14 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   const secrets = new LastGoodFiles(options.log)
   limitListCache(settings.naming.memoryMax / 8)
   const subsystems = createSubsystems(options, backups, raft)
-  const { engine, dns, http, grpc, cluster } = subsystems
+  const { engine, dns, http, grpc, cluster, floating } = subsystems
   let memberPublisher: Disposable | undefined
   const stop = async (hasStarted: boolean): Promise<void> => {
     backups.stop()
     memberPublisher?.[Symbol.dispose]()
     await stopSubsystems(subsystems)
     await storage.stop()
+    floating?.[Symbol.dispose]()
     // DNS stops last, which shortens the time that queries wait during a restart.
     await dns.stop(hasStarted)
   }
@@ -133,6 +136,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     await http.start()
     memberPublisher = publishMembersToDns(http.cluster, (all) => dns.publishMembers(all), clock)
     await dns.start()
+    await floating?.start({ addresses: dns.workers.listening, port: dns.workers.port })
     await grpc.start(http.listening)
     await backups.start()
   } catch (error) {
@@ -181,6 +185,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
         setTimeout(settings.server.drainMs),
         grpc.drain(),
         engine.bridges.handOver(),
+        floating?.release(),
       ])
       await stop(true)
     },
@@ -294,7 +299,12 @@ function createSubsystems(
     addresses: settings.server.listen,
   }))
   const sharedSettings = new SharedSettingsSource({ settings, rows, dns, engine })
+  const floating = (subsystems.floating = createFloatingAddress(
+    { settings, log, storage },
+    subsystems,
+  ))
   const http = (subsystems.http = new HttpListeners({
+    floating,
     sharedSettings,
     settings,
     rows,
@@ -320,7 +330,22 @@ function createSubsystems(
   }))
   const grpcOptions = { settings, log, onFatalError, engine, clock, scheduler, metrics }
   const grpc = (subsystems.grpc = new GrpcSubsystem(grpcOptions))
-  return { engine, dns, http, grpc, cluster, checks, passwords, pushes, sharedSettings }
+  return { engine, dns, http, grpc, cluster, checks, passwords, pushes, sharedSettings, floating }
+}
+
+function createFloatingAddress(
+  { settings, log, storage }: Pick<ServerOptions, 'settings' | 'log' | 'storage'>,
+  subsystems: Readonly<PartialSubsystems>,
+): FloatingAddress | undefined {
+  return FloatingAddress.create({
+    settings,
+    log,
+    condition: () => ({
+      isReady: subsystems.http?.isReady === true,
+      hasMajority: subsystems.engine?.cluster?.membership.isStable !== false,
+      reachesEtcd: storage.shared?.store.stats().isReachable === true,
+    }),
+  })
 }
 
 /** The subsystems that have been constructed so far. */
@@ -351,6 +376,7 @@ function createServerMetrics(
     backups: () => backups.read(),
     peers: () => subsystems.cluster?.read(),
     clusterHealth: () => subsystems.http?.health.latest,
+    floatingAddress: () => subsystems.floating?.report(),
     sharedStore: () => storage.shared?.store.stats(),
     certificates: () => certificateExpiries(subsystems, storage),
     log: () => log,

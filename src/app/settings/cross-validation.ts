@@ -18,6 +18,7 @@ export function crossValidate(settings: Settings, rows: Rows): readonly Settings
     ...checkLocalities(settings, originOf),
     ...checkViewLimits(settings, originOf),
     ...checkCluster(settings, originOf),
+    ...checkFloatingAddress(settings, originOf),
     ...checkBridges(settings, rows),
     ...checkWebhooks(settings, rows),
   ]
@@ -180,6 +181,17 @@ function* checkCluster(
   if (names.length === 1 || needed.length === 0) return
   const missing = needed.map((name) => `cluster.${name}`).join(', ')
   yield { where: originOf(key), what: `${key}: a cluster of several members requires ${missing}` }
+}
+
+function* checkFloatingAddress(
+  { server, cluster: { floatingAddress, members } }: Settings,
+  originOf: OriginLookup,
+): Iterable<SettingsError> {
+  const key = 'cluster.floating_address'
+  const self = members.find(({ name }) => name === server.name)
+  if (!server.listen.includes(floatingAddress) && self?.host !== floatingAddress) return
+  const what = `${key}: must be neither this member's own address nor in server.listen`
+  yield { where: originOf(key), what }
 }
 
 function* checkBridges({ bridge }: Settings, rows: Rows): Iterable<SettingsError> {

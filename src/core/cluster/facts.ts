@@ -21,6 +21,14 @@ export interface MemberReport {
   readonly settings: Digests
   readonly zones: Digests
   readonly mayDiffer: readonly string[]
+  /** Undefined if the member has no floating address. */
+  readonly floating?: FloatingReport | undefined
+}
+
+export interface FloatingReport {
+  readonly address: string
+  readonly isHeld: boolean
+  readonly hasKeepalived: boolean
 }
 
 export interface ServerFacts {
@@ -60,7 +68,14 @@ export function parseMemberReport(value: unknown): MemberReport {
     settings: parseDigests(json.settings),
     zones: parseDigests(json.zones),
     mayDiffer: asStrings(json.mayDiffer),
+    floating: parseFloatingReport(json.floating),
   }
+}
+
+function parseFloatingReport(value: unknown): FloatingReport | undefined {
+  const { address, isHeld, hasKeepalived } = asObject<FloatingReport>(value)
+  if (typeof address !== 'string') return undefined
+  return { address, isHeld: isHeld === true, hasKeepalived: hasKeepalived === true }
 }
 
 function parseDigests(value: unknown): Digests {

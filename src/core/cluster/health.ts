@@ -2,6 +2,7 @@
 import { findCaProblems, findCertificateProblems } from './certificate-problems.ts'
 import { findDifferences } from './differences.ts'
 import type { ClusterFacts, MemberReport, ServerFacts } from './facts.ts'
+import { findFloatingProblems, type FloatingAddressHolders } from './floating-address.ts'
 import { listNames, type ClusterProblem } from './problems.ts'
 import type { RaftMember, RaftView } from './raft-status.ts'
 
@@ -20,6 +21,7 @@ export interface ClusterHealth {
 export interface ClusterAssessment {
   readonly raft: RaftView
   readonly health: ClusterHealth
+  readonly floatingAddresses: readonly FloatingAddressHolders[]
 }
 
 /** The share of etcd's quota from which its size is a problem. */
@@ -34,6 +36,7 @@ export function assessCluster(facts: ClusterFacts): ClusterHealth {
     ...(outage === undefined ? findCutOffMembers(servers) : [outage]),
     ...findStoppedServers(servers),
     ...findEtcdProblems(sorted),
+    ...findFloatingProblems(servers),
     ...findCertificateProblems(sorted),
     ...findCaProblems(sorted),
     ...findVersionProblems(servers),

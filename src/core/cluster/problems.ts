@@ -17,6 +17,9 @@ export const CLUSTER_PROBLEM_CODES = [
   'versions_differ',
   'setting_differs',
   'zone_differs',
+  'floating_address_unheld',
+  'floating_address_shared',
+  'keepalived_down',
 ] as const
 
 export interface ClusterProblem {

@@ -299,7 +299,7 @@ export class HttpFixture implements AsyncDisposable {
         const servers = this.members.map(({ name, address: host, state, version }) => {
           return { name, host, state, version, report: undefined }
         })
-        return { raft, health: assessCluster({ now: 0, raft, servers }) }
+        return { raft, health: assessCluster({ now: 0, raft, servers }), floatingAddresses: [] }
       },
       raft: () => Promise.resolve(standaloneRaftView('test')),
       cluster: { members: () => this.members, ownerOf: () => '10.0.0.2:8848' },

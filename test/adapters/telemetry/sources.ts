@@ -106,8 +106,9 @@ export function someSources(changes: Partial<MetricSources> = {}): MetricSources
     backups: () => ({ made: 2, failed: 1, lastSeconds: 1_800_000_000, lastBytes: 5_000 }),
     clusterHealth: () => {
       const raft = standaloneRaftView('a')
-      return { raft, health: assessCluster({ now: 0, raft, servers: [] }) }
+      return { raft, health: assessCluster({ now: 0, raft, servers: [] }), floatingAddresses: [] }
     },
+    floatingAddress: () => ({ address: '10.0.0.53', isHeld: true, hasKeepalived: true }),
     sharedStore: () => ({
       isReachable: true,
       isDataLost: false,

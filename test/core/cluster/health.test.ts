@@ -204,3 +204,28 @@ test('a difference names the setting and the command, but no digest', () => {
   ])
   expect(JSON.stringify(problems)).not.toContain('DIGEST')
 })
+
+const floating = (isHeld: boolean, hasKeepalived = true): Change => ({
+  report: { floating: { address: '10.0.0.53', isHeld, hasKeepalived } },
+})
+const BACKUPS = everyone(floating(false))
+
+test.each<[string, Changes, readonly string[]]>([
+  ['one holder', { ...BACKUPS, b: floating(true) }, []],
+  ['no holder', BACKUPS, ['floating_address_unheld ']],
+  ['a dead holder', { ...BACKUPS, a: OFF }, ['member_down a', 'floating_address_unheld ']],
+  ['a silent member', { ...BACKUPS, a: { server: { report: undefined } } }, []],
+  [
+    'two holders',
+    { ...everyone(floating(true)), b: floating(false) },
+    ['floating_address_shared a,c'],
+  ],
+  [
+    'no keepalived',
+    { ...BACKUPS, a: floating(true), c: floating(false, false) },
+    ['keepalived_down c'],
+  ],
+])('the problems of a floating address with %s', (_, changes, expected) => {
+  const { problems } = assess(changes)
+  expect(problems.map(({ code, members }) => `${code} ${members.join()}`)).toEqual(expected)
+})

@@ -74,6 +74,17 @@ export class Machines implements Disposable {
     }
   }
 
+  /** Cuts a machine off from the network, or reconnects it. The machine's link stays up. */
+  setConnected(name: string, isConnected: boolean): void {
+    this.#inNet(
+      'ip',
+      'link',
+      'set',
+      `to-${name}`,
+      ...(isConnected ? ['master', 'br0'] : ['nomaster']),
+    )
+  }
+
   /** Returns the working directory for commands on a machine. */
   homeOf(address: string): string {
     return join(this.#dir, address)

@@ -1,6 +1,7 @@
 // Runs every shell block of the cluster pages on fresh machines, verbatim and in the order printed.
 // Requires root, etcd-server and etcd-client. With `-v`, prints the output of the blocks.
 import assert from 'node:assert/strict'
+import { awaitHolder, followClientsPage } from './clients-page.ts'
 import { Machines, retry } from './machines.ts'
 import { readBlocks, runBlock } from './page-blocks.ts'
 import { expectAnswer, NAMES, register, logStep } from './set-up.ts'
@@ -75,6 +76,8 @@ register(machines, 'a', 'before', '10.9.0.1')
 assert.match(follow('Form a cluster'), /tolerates no failure[^]*tolerates the loss of 1/)
 assert.match(follow('Connect clients'), /^10\.9\.0\.7$/m)
 expectCluster('c', 'a', 'b')
+// The floating address stays set during the following changes of members.
+followClientsPage(machines, installed)
 
 add('d', 'e')
 assert.match(follow('Grow or shrink'), /5 voting members and tolerates the loss of 2/)
@@ -88,6 +91,8 @@ machines.do(
 replace('a')
 assert.match(follow('Replace a member'), /tolerates the loss of 1/)
 expectCluster('a', 'b', 'c')
+machines.do('a', 'systemctl is-active cairn-keepalived')
+awaitHolder(machines, [...NAMES, 'd'])
 
 // As in a cluster that 0.3.0 has made, only the first host has the key, beside its settings.
 for (const name of NAMES) machines.do(name, 'mv /var/lib/cairn/cluster/ca.key .')

@@ -91,7 +91,7 @@ export class BatchUdpServer implements UdpEngine {
     this.#client = responder.client
     this.#handler = new QueryHandler({ ...shared, responder, proto: UDP })
     this.#fast = shared.openFastPath(this.#client)
-    this.#sockets = new NativeSockets(libc)
+    this.#sockets = new NativeSockets(libc, this.#deps.settings.floatingAddress)
     this.#wait = new LoopWait(libc)
     this.#v4 = new ReceiveTable(libc, false)
     this.#v6 = new ReceiveTable(libc, true)

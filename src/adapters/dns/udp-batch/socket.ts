@@ -29,14 +29,17 @@ export class SystemError extends Error {
 /** Opens and closes native UDP sockets for one thread. */
 export class NativeSockets {
   readonly #libc: Libc
+  readonly #floatingAddress: string | undefined
   /** Sockets on which IP fragmentation has been enabled. */
   readonly #fragmenting = new Set<number>()
   /** Scratch buffer for a socket address, an option value or the `SO_MEMINFO` result. */
   readonly #block: NativeBlock
   readonly #length: NativeBlock
 
-  constructor(libc: Libc) {
+  /** `floatingAddress` can be bound while the host does not have it. */
+  constructor(libc: Libc, floatingAddress?: string) {
     this.#libc = libc
+    this.#floatingAddress = floatingAddress
     this.#block = libc.allocate(64)
     this.#length = libc.allocate(8)
   }
@@ -60,12 +63,28 @@ export class NativeSockets {
       this.#setOptions(fd, isV6, hasInfo)
       this.setBufferSizes(fd, receiveBufferBytes)
       if (port !== 0) this.#reusePort(fd)
-      const size = this.#putAddress(address, port)
-      if (functions.bind(fd, this.#block.address, size) !== 0) throw this.#error('bind')
+      this.#bind(fd, address, port)
       // For port 0, enable sharing only after bind, or the kernel could pick a port that others
       // share.
       if (port === 0) this.#reusePort(fd)
       return { fd, address, port: this.#portOf(fd), isV6, hasInfo }
+    } catch (error) {
+      this.close(fd)
+      throw error
+    }
+  }
+
+  /** Returns a bound socket for Node, which cannot set IP_FREEBIND. Throws a `SystemError`. */
+  openForNode(isTcp: boolean, address: string, port: number): number {
+    const family = address.includes(':') ? SYS.AF_INET6 : SYS.AF_INET
+    const kind = (isTcp ? SYS.SOCK_STREAM : SYS.SOCK_DGRAM) | SYS.SOCK_NONBLOCK | SYS.SOCK_CLOEXEC
+    const fd = this.#libc.functions.socket(family, kind, 0)
+    if (fd < 0) throw this.#error('socket')
+    try {
+      if (isTcp) this.#set(fd, SYS.SOL_SOCKET, SYS.SO_REUSEADDR, 1)
+      this.#reusePort(fd)
+      this.#bind(fd, address, port)
+      return fd
     } catch (error) {
       this.close(fd)
       throw error
@@ -87,6 +106,12 @@ export class NativeSockets {
     const length = this.#length.address
     const result = functions.getsockopt(fd, SYS.SOL_SOCKET, SYS.SO_MEMINFO, address, length)
     return result === 0 ? view.getUint32(MEMINFO_DROPS, true) : 0
+  }
+
+  #bind(fd: number, address: string, port: number): void {
+    if (address === this.#floatingAddress) this.#set(fd, SYS.IPPROTO_IP, SYS.IP_FREEBIND, 1)
+    const size = this.#putAddress(address, port)
+    if (this.#libc.functions.bind(fd, this.#block.address, size) !== 0) throw this.#error('bind')
   }
 
   #reusePort(fd: number): void {

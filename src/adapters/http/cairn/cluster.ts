@@ -24,13 +24,14 @@ export function clusterEndpoint(deps: HttpDeps): AnyEndpoint {
     parse: () => undefined,
     access: admin,
     async handle(_input, grant) {
-      const [{ raft, health }, machines] = await Promise.all([
+      const [{ raft, health, floatingAddresses }, machines] = await Promise.all([
         deps.clusterHealth(grant),
         deps.hostStats.list(grant),
       ])
       return jsonReply({
         ...clusterToJson(raft, deps.cluster.members(), machines),
         health,
+        floatingAddresses,
       } satisfies ClusterResponse)
     },
   })
@@ -40,7 +41,7 @@ function clusterToJson(
   view: RaftView,
   servers: readonly ListedMember[],
   machines: readonly HostStats[],
-): Omit<ClusterResponse, 'health'> {
+): Omit<ClusterResponse, 'health' | 'floatingAddresses'> {
   const { members, leader, isFull } = view
   const [self] = servers
   const serverOf = ({ host }: RaftMember): ListedMember | undefined =>

@@ -1,3 +1,4 @@
+import type { FloatingReport } from '../../../core/cluster/facts.ts'
 import type { ClusterAssessment } from '../../../core/cluster/health.ts'
 import { CLUSTER_PROBLEM_CODES, type ClusterProblem } from '../../../core/cluster/problems.ts'
 import type { EtcdStatus, RaftView } from '../../../core/cluster/raft-status.ts'
@@ -36,6 +37,14 @@ export function declareClusterHealthMetrics({ gauge }: MetricCollectors<ClusterA
     'Size at which each reachable etcd member stops accepting writes.',
     ({ raft }) => perEtcdMember(raft, ({ quotaBytes }) => quotaBytes),
     'member',
+  )
+}
+
+export function declareFloatingAddressMetrics({ gauge }: MetricCollectors<FloatingReport>): void {
+  gauge(
+    'cairn_floating_address_held',
+    '1 if this member holds the floating address. Absent without cluster.floating_address.',
+    ({ isHeld }) => Number(isHeld),
   )
 }
 

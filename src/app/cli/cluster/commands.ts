@@ -7,9 +7,11 @@ import { addMember, removeMember, renewMemberFiles, shareCaKey } from './add-rem
 import { hasAuthority } from './ca-files.ts'
 import { describeHost, type ClusterHost } from './cluster-host.ts'
 import { findEtcd } from './find-etcd.ts'
+import { setFloatingAddress } from './float.ts'
 import { formCluster } from './form-cluster.ts'
 import { distributeFiles, initCluster, joinWithFile } from './init.ts'
 import { isForLocalHost } from './join.ts'
+import { superviseKeepalived } from './keepalived.ts'
 import { readMemberFile } from './member-file.ts'
 import { dropOldCa, trustNewCa } from './replace-ca.ts'
 import { rescue } from './rescue.ts'
@@ -21,7 +23,7 @@ import { disableStockEtcd } from './units.ts'
 import type { ClusterArgs, InitialMembers } from './usage.ts'
 
 /** The subcommands that work on this host's files and on etcd, instead of calling the server. */
-type LocalArgs = Exclude<ClusterArgs, { readonly verb: 'status' | 'owner' | 'sync' }>
+type LocalArgs = Exclude<ClusterArgs, { readonly verb: 'status' | 'owner' | 'sync' | 'keepalived' }>
 
 /** The exit code EX_UNAVAILABLE from sysexits.h. */
 const EXIT_UNAVAILABLE = 69
@@ -31,6 +33,7 @@ export async function runCluster(args: ClusterArgs, context: CommandContext): Pr
   if (args.verb === 'status') return showClusterStatus(args, context)
   if (args.verb === 'owner') return showOwner(args, context)
   if (args.verb === 'sync') return syncSharedSettings(args.name, context)
+  if (args.verb === 'keepalived') return superviseKeepalived(args.directory, context)
   const host = describeHost(context.local, (line) => context.write(`${line}\n`))
   if (needsEtcd(args, host) && findEtcd() === undefined) {
     host.print('cairn: etcd is not installed. On Debian or Ubuntu: apt install etcd-server')
@@ -66,6 +69,8 @@ function runLocally(args: LocalArgs, host: ClusterHost): Promise<void> {
       return removeMember(args.name, host)
     case 'renew':
       return renewMemberFiles(args.sources, args.witness, host)
+    case 'float':
+      return setFloatingAddress(args.address, host)
     case 'share-ca':
       return shareCaKey(host)
     case 'replace-ca':

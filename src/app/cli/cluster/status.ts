@@ -5,10 +5,11 @@ import type {
   ClusterHealthJson,
   ClusterProblemJson,
   ClusterResponse,
+  FloatingAddressJson,
   MemberJson,
 } from '../../../api/cluster.ts'
 import type { Unvalidated } from '../../../kernel/json.ts'
-import { asObjects, asObject, asString, type JsonObject } from '../../../kernel/json.ts'
+import { asObjects, asObject, asString, asStrings, type JsonObject } from '../../../kernel/json.ts'
 import { requestOrThrow, getCairnApi } from '../../remote/api-client.ts'
 import { formatRows, type OutputRow } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
@@ -37,7 +38,7 @@ export async function showClusterStatus(
   const outage = outageOf(response)
   const summary = response.health === undefined ? (outage ?? NO_VERDICT) : formatHealth(health)
   const isFailure = outage !== undefined || (strict && health.status !== 'healthy')
-  if (output === 'table') write(`${summary}\n\n`)
+  if (output === 'table') write(`${[summary, ...formatHolders(response)].join('\n\n')}\n\n`)
   else if (strict && isFailure) writeStderr(`${summary}\n`)
   write(formatRows(output === 'table' ? members.map(statusRow) : members.map(rawRow), output))
   return isFailure ? 1 : 0
@@ -87,6 +88,13 @@ function formatHealth({ verdict, problems }: Unvalidated<ClusterHealthJson>): st
     return `- ${asString(message)}\n  ${asString(advice)}:\n    ${asString(command)}`
   })
   return [asString(verdict), ...paragraphs].join('\n\n')
+}
+
+function formatHolders({ floatingAddresses }: Unvalidated<ClusterResponse>): readonly string[] {
+  return asObjects<FloatingAddressJson>(floatingAddresses).map(({ address, holders }) => {
+    const names = asStrings(holders).join(', ') || 'no reachable member'
+    return `Floating address ${asString(address)}: held by ${names}`
+  })
 }
 
 function outageOf(response: Unvalidated<ClusterResponse>): string | undefined {

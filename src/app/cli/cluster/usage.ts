@@ -13,6 +13,7 @@ import { parseMemberName } from '../../../core/cluster/ids.ts'
 import type { CommandUsage } from '../command-types.ts'
 import {
   formatMemberSetting,
+  parseFloatingAddress,
   parseMemberSetting,
   type MemberSetting,
 } from '../../settings/sections/cluster.ts'
@@ -28,6 +29,8 @@ const VERBS = [
   'renew',
   'rescue',
   'sync',
+  'float',
+  'keepalived',
   'share-ca',
   'replace-ca',
 ] as const
@@ -70,6 +73,10 @@ export const CLUSTER_USAGE: CommandUsage = {
               -o table|json|yaml
   sync MEMBER
             copy the shared settings and zone files of that member to this host
+  float ADDRESS|off
+            let this member hold a floating address for DNS; restarts the server
+  keepalived DIRECTORY
+            run keepalived for that address, as cairn-keepalived.service does
   owner SERVICE
             show which member runs the heartbeat and health checks of a service
               --namespace ID, --group NAME
@@ -101,6 +108,8 @@ export type ClusterArgs =
   | { readonly verb: 'init-alone'; readonly member: MemberSetting | undefined }
   | { readonly verb: 'token'; readonly names: readonly string[]; readonly lifetimeMs: number }
   | TokenJoinArgs
+  | { readonly verb: 'float'; /** Empty for `off`. */ readonly address: string }
+  | { readonly verb: 'keepalived'; readonly directory: string }
   | { readonly verb: 'share-ca' }
   | { readonly verb: 'replace-ca'; readonly file: string | undefined; readonly finish: boolean }
   | { readonly verb: 'join'; readonly file: string; readonly discard: boolean }
@@ -183,6 +192,8 @@ export function parseClusterCommand(
   }
   if (first === undefined) return usage
   if (verb === 'join') return parseJoin(first, flags, discard)
+  if (verb === 'float') return parseFloatCommand(first)
+  if (verb === 'keepalived') return { verb, directory: first }
   if (verb === 'remove' || verb === 'sync') return { verb, name: first }
   const [namespace = '', group = ''] = [flags.get('namespace'), flags.get('group')]
   return { verb, service: first, namespace, group }
@@ -193,8 +204,16 @@ const SYNOPSES = {
   owner: 'SERVICE',
   remove: 'NAME',
   sync: 'MEMBER',
+  float: 'ADDRESS|off',
+  keepalived: 'DIRECTORY',
   'replace-ca': '[FILE | --finish]',
 } as const
+
+function parseFloatCommand(text: string): ClusterArgs | string {
+  const address = text === 'off' ? '' : parseFloatingAddress(text)
+  if (address !== undefined) return { verb: 'float', address }
+  return `invalid floating address ${text}: expected one such as 10.0.0.53, or off`
+}
 
 function parseTokenRequest(
   names: readonly string[],

@@ -33,6 +33,9 @@ export interface RemoteHostInfo {
   readonly hasDropIns: boolean
   readonly isMember: boolean
   readonly hasEtcd: boolean
+  readonly hasKeepalived: boolean
+  /** True if the host takes part in a floating address. */
+  readonly runsKeepalived: boolean
   readonly isActive: boolean
   readonly sockets: readonly BoundSocket[]
 }
@@ -77,6 +80,8 @@ export function parseHostInfo(text: string): RemoteHostInfo | undefined {
     hasDropIns: fields.has('drop_ins'),
     isMember: fields.has('member'),
     hasEtcd: fields.has('etcd'),
+    hasKeepalived: fields.has('keepalived'),
+    runsKeepalived: fields.has('floating'),
     isActive: field('service') === 'active',
     sockets: rows.flatMap(([name, value]) => (name === 'socket' ? parseSocket(value) : [])),
   }

@@ -142,6 +142,15 @@ export class DeployHost implements Disposable {
     await this.#runOrThrow(['add_etcd'], bytes)
   }
 
+  /** Installs keepalived from the host's own package sources. */
+  async installKeepalived(): Promise<void> {
+    await this.#runOrThrow(['add_keepalived'])
+  }
+
+  async setFloatingAddress(address: string): Promise<void> {
+    await this.#runOrThrow(['float', address])
+  }
+
   /** Makes this host's server a cluster of one, as the member `name`. */
   async initCluster(name: string): Promise<void> {
     await this.#runOrThrow(['found', formatMemberSetting(name, this.address)])

@@ -8,6 +8,12 @@ import type { ClientCommandContext } from '../command-types.ts'
 import { forEachConcurrent } from '../for-each-concurrent.ts'
 import type { RemoteHostInfo, BoundSocket } from './host-facts.ts'
 import { installEtcd, makeCluster, replaceCa } from './cluster.ts'
+import {
+  applyFloatingAddress,
+  floatingFaults,
+  installKeepalived,
+  needsKeepalived,
+} from './floating-address.ts'
 import { rollOut, DEPLOYER, type DeployJob, type DeployLog } from './rollout.ts'
 import { connectHosts, type HostError } from './connect-hosts.ts'
 import type { DeployHost } from './host.ts'
@@ -62,7 +68,10 @@ export async function runDeploy(
   const isReadOnly = args.isDryRun || fleet.faults.length > 0
   const { jobs, faults: errors } = await inspectHosts(fleet.hosts, goal, isReadOnly, writeStderr)
   if (fleet.faults.length + errors.length > 0) return stop([...fleet.faults, ...errors], jobs)
-  const unaddressed = args.isCluster ? addressFaults(jobs) : []
+  const unaddressed = [
+    ...(args.isCluster ? addressFaults(jobs) : []),
+    ...floatingFaults(args, jobs),
+  ]
   if (unaddressed.length > 0) return stop(unaddressed, jobs)
   const plan = formatDeployPlan(jobs)
   if (args.isDryRun) {
@@ -96,6 +105,8 @@ async function changeCluster(
   try {
     if (args.replacesCa) await replaceCa(jobs, note)
     if (args.isCluster) note(formatNextSteps(await makeCluster(jobs, note)))
+    if (args.floatingAddress !== undefined)
+      await applyFloatingAddress(args.floatingAddress, jobs, note)
     return []
   } catch (error) {
     const errors = [{ host: jobs.map(({ host }) => host).join(' '), what: errorMessage(error) }]
@@ -147,13 +158,15 @@ async function inspectHosts(
 
 /** Uploads the new build beside the running one on each host. Clients are not affected yet. */
 async function uploadAll(
-  { settings, isCluster }: DeployArgs,
+  args: DeployArgs,
   { todo, jobs }: { readonly todo: readonly DeployJob[]; readonly jobs: readonly DeployJob[] },
   tree: BuildTree,
   nodes: ReadonlyMap<string, string>,
   note: DeployLog,
 ): Promise<readonly HostError[]> {
   const errors: HostError[] = []
+  const { settings, isCluster } = args
+  const isFloating = needsKeepalived(args, jobs)
   const fingerprint = nodeFingerprint()
   const payloads = new Map<string, Promise<Payload>>()
   const payloadFor = ({ machine, node }: RemoteHostInfo): Promise<Payload> => {
@@ -163,18 +176,23 @@ async function uploadAll(
     payloads.set(key, payload)
     return payload
   }
-  await forEachConcurrent(isCluster ? jobs : todo, UPLOAD_CONCURRENCY, async (job) => {
-    const { host, machine, facts, action } = job
-    try {
-      if (isCluster) await installEtcd(job, note)
-      if (action === 'back' || action === 'nothing') return
-      const { bytes, sha256 } = await payloadFor(facts)
-      note(`${host}: uploading Cairn, ${Math.round(bytes.length / 1e6)} MB\n`)
-      await machine.upload(bytes, sha256)
-    } catch (error) {
-      errors.push({ host, what: errorMessage(error) })
-    }
-  })
+  await forEachConcurrent(
+    isCluster || isFloating ? jobs : todo,
+    UPLOAD_CONCURRENCY,
+    async (job) => {
+      const { host, machine, facts, action } = job
+      try {
+        if (isCluster) await installEtcd(job, note)
+        if (isFloating) await installKeepalived(job, note)
+        if (action === 'back' || action === 'nothing') return
+        const { bytes, sha256 } = await payloadFor(facts)
+        note(`${host}: uploading Cairn, ${Math.round(bytes.length / 1e6)} MB\n`)
+        await machine.upload(bytes, sha256)
+      } catch (error) {
+        errors.push({ host, what: errorMessage(error) })
+      }
+    },
+  )
   return errors
 }
 

@@ -1,4 +1,5 @@
 import { BOOLEAN_VALUES, checkFlagValues } from '../flags.ts'
+import { parseFloatingAddress } from '../../settings/sections/cluster.ts'
 import type { CommandUsage } from '../command-types.ts'
 
 export const DEPLOY_USAGE: CommandUsage = {
@@ -10,6 +11,7 @@ export const DEPLOY_USAGE: CommandUsage = {
     rollback: BOOLEAN_VALUES,
     cluster: BOOLEAN_VALUES,
     'replace-ca': BOOLEAN_VALUES,
+    'floating-address': undefined,
     openssh: BOOLEAN_VALUES,
     settings: undefined,
     node: undefined,
@@ -25,6 +27,8 @@ export const DEPLOY_USAGE: CommandUsage = {
   --dry-run          show the plan without changing anything
   --yes              skip the confirmation; required without a terminal
   --cluster          make the hosts a cluster of three or five, or add the new ones to it
+  --floating-address ADDRESS|off
+                     give the cluster a floating address for DNS; name all its members
   --replace-ca       replace the CA of the cluster; name all its members
   --settings FILE    cairn.toml for new servers; existing servers keep their settings
   --rollback         restore the previously installed version
@@ -43,6 +47,8 @@ export interface DeployArgs {
   readonly isRollback: boolean
   readonly isCluster: boolean
   readonly replacesCa: boolean
+  /** An IP address or `off`. Undefined leaves the floating address as it is. */
+  readonly floatingAddress: string | undefined
   readonly isOpenSsh: boolean
   readonly settings: string | undefined
   readonly node: string | undefined
@@ -71,8 +77,17 @@ export function parseDeployCommand(
   if (replacesCa && (isCluster || isOn('rollback'))) {
     return '--replace-ca cannot be combined with --cluster or --rollback'
   }
+  const floating = flags.get('floating-address')
+  const floatingAddress = floating === 'off' ? floating : parseFloatingAddress(floating ?? '')
+  if (floating !== undefined && floatingAddress === undefined) {
+    return '--floating-address must be an address such as 10.0.0.53, or off'
+  }
+  if (floating !== undefined && isOn('rollback')) {
+    return '--floating-address and --rollback cannot be combined'
+  }
   return {
     hosts,
+    floatingAddress,
     replacesCa,
     isDryRun: isOn('dry-run'),
     isConfirmed: isOn('yes'),

@@ -12,6 +12,7 @@ import { transferAccess } from './transfer-acl.ts'
 import { dnsViewsOf } from '../../settings/dns-views.ts'
 import { forwardData } from './forward-settings.ts'
 import type { AnswersSetting } from '../../settings/sections/dns/answers.ts'
+import { floatingAddressOf } from '../../cluster/floating-address.ts'
 import type { Settings } from '../../settings/settings.ts'
 
 /** Converts the DNS settings to the zone table's configuration. */
@@ -88,7 +89,12 @@ export function dnsWorkerConfig(
     namespaceAliases: dns.namespaceAliases,
     gate,
     tls,
-    udp: { engine, isRealtime: dns.realtime, receiveBufferBytes: dns.receiveBufferBytes },
+    udp: {
+      engine,
+      isRealtime: dns.realtime,
+      receiveBufferBytes: dns.receiveBufferBytes,
+      floatingAddress: floatingAddressOf(settings),
+    },
     tcp: {
       connectionsMax: Math.ceil(dns.tcpConnectionsMax / dns.workers),
       connectionsPerClientMax: dns.tcpConnectionsPerClientMax,

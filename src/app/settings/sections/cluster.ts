@@ -1,4 +1,4 @@
-import { formatAddress, splitHostAndPort } from '../../../kernel/address.ts'
+import { formatAddress, parseIpAddress, splitHostAndPort } from '../../../kernel/address.ts'
 import { parseMemberName, type MemberName } from '../../../core/cluster/ids.ts'
 import { tryParse } from '../../../kernel/try-parse.ts'
 import { millis, type Millis } from '../../../kernel/brand.ts'
@@ -34,6 +34,8 @@ export interface ClusterSection {
   readonly mayDiffer: readonly string[]
   /** Whether this member sends its excess gRPC clients to other members. */
   readonly rebalance: boolean
+  /** The address that keepalived moves between the members, or empty if there is none. */
+  readonly floatingAddress: string
 }
 
 export interface MemberSetting {
@@ -81,6 +83,20 @@ function readEtcd(text: string): string | undefined {
   return isEtcd && url.username + url.search + url.hash === '' ? url.origin : undefined
 }
 
+const FLOATING_ADDRESS: SettingType<string> = stringType(
+  'an address such as 10.0.0.53, or "" for none',
+  (text) => (text === '' ? text : parseFloatingAddress(text)),
+)
+
+/** Matches unspecified, loopback, link-local, multicast and broadcast addresses. */
+const NOT_FLOATING = /^(?:(?:0|127|169\.254|22[4-9]|2[3-5]\d)\.|::|fe[89ab].:|ff..:)/
+
+/** Returns an IP address in canonical form, or undefined if members cannot pass it around. */
+export function parseFloatingAddress(text: string): string | undefined {
+  const address = parseIpAddress(text)
+  return address === undefined || NOT_FLOATING.test(address) ? undefined : address
+}
+
 export function describeCluster(define: DefineSetting): ClusterSection {
   return {
     members: define('cluster.members', listType(MEMBER, 0), [], {
@@ -112,6 +128,10 @@ export function describeCluster(define: DefineSetting): ClusterSection {
     }),
     mayDiffer: define('cluster.may_differ', listType(textType('a setting or zone', 255), 0), [], {
       doc: 'Settings and zones that this member neither compares nor copies: "dns.forward".',
+    }),
+    floatingAddress: define('cluster.floating_address', FLOATING_ADDRESS, '', {
+      doc: "Unused address in the members' subnet that one of them holds for DNS. Needs keepalived.",
+      mustMatch: 'value',
     }),
   }
 }

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { floatingFaults, needsKeepalived } from '../../../../src/app/cli/deploy/floating-address.ts'
 import { parseHostInfo, type RemoteHostInfo } from '../../../../src/app/cli/deploy/host-facts.ts'
 import {
   actionFor,
@@ -139,4 +140,23 @@ test('hosts are required and must be unique', () => {
   expect(parseDeployCommand(['a'], new Map([['rollback', 'true']]))).toMatchObject({
     isRollback: true,
   })
+})
+
+test('a floating address needs a cluster, and an address that no host uses', () => {
+  const faults = (floatingAddress: string, ...lines: readonly string[]) =>
+    floatingFaults({ floatingAddress, isCluster: false }, [{ host: 'a', facts: facts(...lines) }])
+  expect(faults('10.0.0.53')[0]?.what).toContain('add --cluster')
+  expect(faults('10.0.0.1', 'member=yes')[0]?.what).toContain('own address')
+  expect(faults('10.0.0.53', 'member=yes', 'floating=yes', 'addresses=10.0.0.53')).toEqual([])
+  const parse = (value: string) => parseDeployCommand(['a'], new Map([['floating-address', value]]))
+  expect(parse('off')).toMatchObject({ floatingAddress: 'off' })
+  expect(parse('10.0.0.53/24')).toContain('must be an address')
+})
+
+test('a host that joins a cluster with a floating address gets keepalived', () => {
+  const args = { floatingAddress: undefined, isCluster: true }
+  const jobs = [{ facts: facts() }, { facts: facts('floating=yes') }]
+  expect(needsKeepalived(args, jobs)).toBe(true)
+  expect(needsKeepalived(args, jobs.slice(0, 1))).toBe(false)
+  expect(needsKeepalived({ ...args, floatingAddress: 'off' }, jobs)).toBe(false)
 })

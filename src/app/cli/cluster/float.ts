@@ -1,0 +1,75 @@
+import { existsSync, statSync } from 'node:fs'
+import { networkInterfaces } from 'node:os'
+import { join } from 'node:path'
+import { CairnError, invalid } from '../../../kernel/errors.ts'
+import { readIfPresent } from '../../cluster/member-certificates.ts'
+import { currentCluster, readLocalMembers, requireMembership } from '../../cluster/member-list.ts'
+import { managedMember } from '../../cluster/member-paths.ts'
+import { replaceFile, writeOwnedFile } from '../../owned-files.ts'
+import { planSettingEdits } from '../../settings/edit.ts'
+import { formatTomlString } from '../../settings/value-types.ts'
+import { awaitServer, retry, type ClusterHost } from './cluster-host.ts'
+import { addressLine, findInterface } from './keepalived-config.ts'
+import { CONFIG_FILE, requireKeepalived } from './keepalived.ts'
+import { hasUnits, systemctl } from './units.ts'
+
+const UNIT = 'cairn-keepalived'
+const KEY = 'cluster.floating_address'
+
+/**
+ * Runs `cairn cluster float`, which sets this member's floating address, or removes it if `address`
+ * is empty. Restarts the server unless the address is already in effect.
+ */
+export async function setFloatingAddress(address: string, host: ClusterHost): Promise<void> {
+  const { settings, home, print } = host
+  if (address !== '') requireUsable(address, host)
+  const isChanged = settings.cluster.floatingAddress !== address
+  if (isChanged) saveSetting(address, host)
+  if (!hasUnits(host)) {
+    print('To apply it, restart the server.')
+    if (address === '') return
+    return print(`Then run as root: cairn cluster keepalived /run/${UNIT} --config ${home.file}`)
+  }
+  if (isChanged || !(await isInEffect(address))) await systemctl('restart', 'cairn')
+  const self = managedMember(settings)
+  if (self !== undefined) await awaitServer(host, self, () => Promise.resolve())
+  await retry(host, async () => {
+    if (await isInEffect(address)) return
+    throw new CairnError('unavailable', `${UNIT} is not ready: see \`journalctl -u ${UNIT}\``)
+  })
+  const result = address === '' ? 'has no floating address' : `can hold ${address}`
+  print(`This member ${result}. All members need the same: see \`cairn cluster status\`.`)
+}
+
+function requireUsable(address: string, { settings }: ClusterHost): void {
+  if (settings.cluster.etcd.length === 0) {
+    const message = 'this server is not in a cluster: create one with `cairn cluster init`'
+    throw new CairnError('not_found', message)
+  }
+  requireMembership(settings)
+  const members = readLocalMembers(settings) ?? currentCluster(settings).members
+  const owner = members.find(({ host }) => host === address)
+  if (owner !== undefined)
+    throw invalid(`${address} belongs to ${owner.name}: choose an unused one`)
+  findInterface(address, networkInterfaces())
+  requireKeepalived()
+}
+
+function saveSetting(address: string, { home, print }: ClusterHost): void {
+  const value = address === '' ? undefined : formatTomlString(address)
+  for (const [path, text] of planSettingEdits(home.file, 'cluster.toml', { [KEY]: value })) {
+    if (existsSync(path)) replaceFile(path, text)
+    else writeOwnedFile(path, text, statSync(home.file).mode & 0o777, home.file)
+    print(value === undefined ? `${KEY} removed from ${path}` : `${KEY} = ${value} in ${path}`)
+  }
+}
+
+async function isInEffect(address: string): Promise<boolean> {
+  const isActive = await systemctl('is-active', '--quiet', UNIT).then(
+    () => true,
+    () => false,
+  )
+  if (address === '') return !isActive
+  const config = readIfPresent(join('/run', UNIT, CONFIG_FILE)) ?? ''
+  return isActive && config.includes(` ${addressLine(address)}\n`)
+}

@@ -1,0 +1,74 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs'
+import { networkInterfaces } from 'node:os'
+import { join, resolve } from 'node:path'
+import { SILENT_PRIORITY, STOPPING_PRIORITY } from '../../../core/cluster/floating-address.ts'
+import { CairnError } from '../../../kernel/errors.ts'
+import {
+  awaitRelease,
+  floatingAddressOf,
+  floatingSocketPath,
+} from '../../cluster/floating-address.ts'
+import type { CommandContext } from '../command-types.ts'
+import { findInterface, formatKeepalivedConfig } from './keepalived-config.ts'
+import { ServerPriority } from './server-priority.ts'
+
+/** cairn-keepalived.service has the same path in its condition. */
+const KEEPALIVED = '/usr/sbin/keepalived'
+export const CONFIG_FILE = 'keepalived.conf'
+
+export function requireKeepalived(): void {
+  if (existsSync(KEEPALIVED)) return
+  const advice = 'run `apt install keepalived` or `dnf install keepalived`'
+  throw new CairnError('not_found', `keepalived is not installed: ${advice}`)
+}
+
+/**
+ * Runs `cairn cluster keepalived`, which writes the configuration of keepalived to `directory`,
+ * runs keepalived, and keeps its priority up to date. Returns at once without a floating address.
+ */
+export async function superviseKeepalived(
+  directory: string,
+  { local: { settings }, write, waitForSignal }: CommandContext,
+): Promise<number> {
+  const address = floatingAddressOf(settings)
+  if (address === undefined) return 0
+  requireKeepalived()
+  const interfaceName = findInterface(address, networkInterfaces())
+  const pathOf = (name: string): string => join(resolve(directory), name)
+  const setPriority = (priority: number): void => {
+    // keepalived reads the file whenever it changes, and must not find it empty.
+    writeFileSync(pathOf('priority.part'), `${priority - 1}\n`)
+    renameSync(pathOf('priority.part'), pathOf('priority'))
+  }
+  mkdirSync(directory, { recursive: true })
+  setPriority(SILENT_PRIORITY)
+  const config = formatKeepalivedConfig(address, interfaceName, pathOf('priority'))
+  writeFileSync(pathOf(CONFIG_FILE), config)
+  const signal = waitForSignal()
+  const files = ['-f', pathOf(CONFIG_FILE), '-p', pathOf('main.pid'), '-r', pathOf('vrrp.pid')]
+  const flags = ['--vrrp', '--dont-fork', '--log-console', '--no-syslog']
+  const keepalived = spawn(KEEPALIVED, [...flags, ...files], { stdio: 'inherit' })
+  const exit = once(keepalived, 'exit').then(() => false)
+  // After an unexpected error, keepalived would keep the address at an outdated priority.
+  process.once('exit', () => keepalived.kill())
+  let [priority, ceiling] = [SILENT_PRIORITY, Number.POSITIVE_INFINITY]
+  const apply = (reported: number): void => {
+    priority = Math.min(reported, ceiling)
+    setPriority(priority)
+    write(`priority ${priority}\n`)
+  }
+  using _server = new ServerPriority(address, floatingSocketPath(settings), apply)
+  if (!(await Promise.race([signal, exit]))) {
+    const status = keepalived.signalCode ?? `status ${keepalived.exitCode}`
+    throw new CairnError('unavailable', `keepalived ended with ${status}`)
+  }
+  // If another member takes the address before keepalived drops it, no query is lost.
+  ceiling = STOPPING_PRIORITY
+  apply(priority)
+  await awaitRelease(address)
+  keepalived.kill()
+  await exit
+  return 0
+}

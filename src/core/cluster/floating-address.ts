@@ -1,0 +1,88 @@
+/** Decides which member should hold the floating address, and finds the problems with it. */
+import type { ServerFacts } from './facts.ts'
+import { listNames, type ClusterProblem } from './problems.ts'
+
+export interface MemberCondition {
+  readonly isStopping: boolean
+  readonly isReady: boolean
+  readonly hasMajority: boolean
+  readonly reachesEtcd: boolean
+}
+
+/**
+ * The VRRP priority of a member that does not answer DNS. It is not a fault state, because probes
+ * that fail on all members must not leave the address without a holder.
+ */
+export const SILENT_PRIORITY = 10
+export const STOPPING_PRIORITY = 50
+
+/**
+ * Returns the VRRP priority of a member that answers DNS. Each condition outweighs all later ones.
+ * Members in the same condition are equal, so one that returns does not take the address back.
+ */
+export function floatingPriority(member: MemberCondition): number {
+  if (member.isStopping) return STOPPING_PRIORITY
+  const { isReady, hasMajority, reachesEtcd } = member
+  return 100 + (isReady ? 80 : 0) + (hasMajority ? 40 : 0) + (reachesEtcd ? 20 : 0)
+}
+
+export interface FloatingAddressHolders {
+  readonly address: string
+  readonly holders: readonly string[]
+}
+
+/** Returns each floating address that a member reports. There are two while it is being changed. */
+export function findHolders(servers: readonly ServerFacts[]): readonly FloatingAddressHolders[] {
+  const reports = servers.flatMap(({ name, report }) => {
+    return report?.floating === undefined ? [] : [{ name, ...report.floating }]
+  })
+  return [...Map.groupBy(reports, ({ address }) => address)].map(([address, members]) => {
+    return { address, holders: members.filter(({ isHeld }) => isHeld).map(({ name }) => name) }
+  })
+}
+
+export function* findFloatingProblems(servers: readonly ServerFacts[]): Iterable<ClusterProblem> {
+  // A running member that did not report may be the holder.
+  const isComplete = servers.every(({ report, state }) => report !== undefined || state === 'DOWN')
+  for (const { address, holders } of findHolders(servers)) {
+    if (holders.length === 0 && isComplete) yield describeUnheld(address)
+    if (holders.length > 1) yield describeShared(address, holders)
+  }
+  for (const { name, state, report } of servers) {
+    if (state !== 'UP' || report?.floating?.hasKeepalived !== false) continue
+    const { address } = report.floating
+    yield {
+      code: 'keepalived_down',
+      severity: 'warning',
+      members: [name],
+      subjects: [address],
+      message: `keepalived does not run on ${name}, so ${name} cannot take over ${address}.`,
+      advice: `Install keepalived if it is missing, and run on ${name}`,
+      command: `cairn cluster float ${address}`,
+    }
+  }
+}
+
+function describeUnheld(address: string): ClusterProblem {
+  return {
+    code: 'floating_address_unheld',
+    severity: 'error',
+    members: [],
+    subjects: [address],
+    message: `No reachable member holds the floating address ${address}.`,
+    advice: 'Find the cause on each member',
+    command: 'journalctl -u cairn-keepalived',
+  }
+}
+
+function describeShared(address: string, holders: readonly string[]): ClusterProblem {
+  return {
+    code: 'floating_address_shared',
+    severity: 'warning',
+    members: holders,
+    subjects: [address],
+    message: `Several members hold the floating address ${address}: ${listNames(holders)}.`,
+    advice: 'Let VRRP (IP protocol 112, multicast) pass between them. With firewalld',
+    command: 'firewall-cmd --permanent --add-protocol=vrrp && firewall-cmd --reload',
+  }
+}

@@ -282,7 +282,7 @@ export interface ServiceChecksResponse extends CheckSettingJson {
   readonly service: string
   /** The clusters that have their own check. */
   readonly clusters: readonly (CheckSettingJson & { readonly cluster: string })[]
-  /** The member that runs the checks. Null on a standalone server. */
+  /** The member whose check results these are. Null on a standalone server. */
   readonly owner: string | null
   /** False if the owner did not respond, so that results are missing or old. */
   readonly isCurrent: boolean

@@ -29,6 +29,7 @@ import { InstanceBuilder } from './naming/instance-builder.ts'
 import { restoreInstances } from './distro/restore-ephemeral.ts'
 import { watchConfigNames, watchServiceNames } from './push/fuzzy-watch-sources.ts'
 import type { FuzzyWatches } from './push/fuzzy-watches.ts'
+import { CheckHandover } from './distro/check-handover.ts'
 import { ClusterQueries } from './distro/cluster-queries.ts'
 import { FeatureGate } from './distro/feature-gate.ts'
 import { OwnedCounts } from './distro/owned-counts.ts'
@@ -144,6 +145,7 @@ interface Cluster {
   readonly distro: Distro
   readonly owned: OwnedCounts
   readonly queries: ClusterQueries
+  readonly handover: CheckHandover
 }
 
 /**
@@ -222,15 +224,16 @@ export function createEngine(
     naming: (): Naming => naming,
   })
   const connections = new ClientConnections(registry, clock, builder)
+  const { features } = ports
+  const featureGate = features && new FeatureGate({ clock, durable, features })
+  const isCheckedByAll = (ref: ServiceRef): boolean => roles.isShared(ref)
   const cluster = joinCluster(
     ports,
-    { registry, durable, health, connections, bridges, stalls },
+    { registry, durable, health, connections, bridges, stalls, featureGate, isCheckedByAll },
     settings,
   )
   const distro = cluster?.distro
   connections.cluster = distro
-  const { features } = ports
-  const featureGate = features && new FeatureGate({ clock, durable, features })
   if (featureGate !== undefined) durable.addConsumer(featureGate)
   builder.featureGate = featureGate
   const changeLogger = new ChangeLogger(telemetry, clock, settings.loggedChangesMax ?? 0)
@@ -252,7 +255,7 @@ export function createEngine(
     cluster: distro,
   })
   const overrides = new InstanceOverrides({ registry, clock, expiryClock, builder, naming })
-  const roles = new RoleDriver(
+  const roles: RoleDriver = new RoleDriver(
     { ...ports, registry, durable, records: primaries, featureGate, probes, stalls, cluster },
     settings.keepPrimaryMs,
   )
@@ -291,6 +294,7 @@ export function createEngine(
       subscriptions,
       health,
       probes,
+      roles,
       primaries,
       cluster,
       namespaces,
@@ -326,6 +330,7 @@ export function createEngine(
       bridges,
       failedLogins,
       distro,
+      cluster?.handover,
       featureGate,
       drains,
       overrides,
@@ -457,6 +462,8 @@ function joinCluster(
   ports: EnginePorts,
   deps: Pick<Engine, 'registry' | 'health' | 'connections' | 'bridges' | 'stalls'> & {
     readonly durable: StoreClient
+    readonly featureGate: FeatureGate | undefined
+    readonly isCheckedByAll: (ref: ServiceRef) => boolean
   },
   { limits }: EngineSettings,
 ): Cluster | undefined {
@@ -469,5 +476,6 @@ function joinCluster(
   const distro = new Distro({ ...deps, ...ports, peers: queries, membership, limits, self })
   const owned = new OwnedCounts({ ...deps, membership, clock })
   deps.bridges.join(new BridgeOwners({ clock, membership, distro, queries }))
-  return { membership, distro, owned, queries }
+  const handover = new CheckHandover({ ...deps, clock, self, membership, queries })
+  return { membership, distro, owned, queries, handover }
 }

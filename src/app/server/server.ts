@@ -185,6 +185,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
         setTimeout(settings.server.drainMs),
         grpc.drain(),
         engine.bridges.handOver(),
+        engine.cluster?.handover.begin(),
         floating?.release(),
       ])
       await stop(true)

@@ -289,13 +289,14 @@ function isSameRivals(a: readonly Rival[], b: readonly Rival[]): boolean {
 
 /** Returns the record with the start of the login rule, which is undefined if it keeps nobody. */
 function withLockout(input: RoleInput, since: number | undefined): PrimaryRecord {
-  const { candidates, record, now, wall } = input
+  const { candidates, record, recordSince, now, wall } = input
   const isStored = record.keptSince !== undefined
+  const results = candidates.filter(({ address }) => address === record.primary)
+  // Members whose results differ must not undo each other's writes without checking again.
+  if (keysCheckedBefore(results, recordSince).length > 0) return record
   if (since === undefined) {
     // The first check after a start often cannot run, and only the record knows of the rule then.
-    const isUntried = candidates.some(({ address, seen }) => {
-      return address === record.primary && seen?.untried !== undefined
-    })
+    const isUntried = results.some(({ seen }) => seen?.untried !== undefined)
     return isStored && !isUntried ? { ...record, keptSince: undefined } : record
   }
   if (isStored || now - since < STORED_LOCKOUT_MS) return record

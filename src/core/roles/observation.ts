@@ -1,4 +1,4 @@
-// What a member knows of one instance from its own checks. All times are monotonic.
+// What a member knows of one instance from checks. All times are monotonic.
 
 import type { ProbeResult } from '../health/check.ts'
 import type { Evidence } from '../health/evidence.ts'
@@ -12,6 +12,8 @@ export interface Observation {
   readonly role: ProbeResult['role']
   /** True if the check failed. A claim of a failing instance only blocks other claimants. */
   readonly hasFailed: boolean
+  /** The error code of a failed check. */
+  readonly error?: string | undefined
   /** When the check started. The database had the role at some later moment. */
   readonly startedAt: number
   /** When the first of the consecutive results with this role arrived. */
@@ -27,12 +29,15 @@ export interface Observation {
   readonly untried?: { readonly last: Observation | undefined } | undefined
 }
 
+/** The results that may precede a lockout. Among members, an earlier entry outweighs a later one. */
+export const BEFORE_LOCKOUT = ['replica', 'primary', 'nothing', 'failure'] as const
+
 /** Consecutive checks to which the database responded, but did not admit the check's account. */
 interface Lockout {
   /** When the first of those results arrived. */
   readonly since: number
   /** The result before them. It is `nothing` if they are this member's first results. */
-  readonly after: 'primary' | 'replica' | 'failure' | 'nothing'
+  readonly after: (typeof BEFORE_LOCKOUT)[number]
 }
 
 /** An instance that has a health check. */
@@ -63,6 +68,7 @@ export function observe(
   return {
     role,
     hasFailed: result.outcome !== 'passed',
+    error: result.error || undefined,
     startedAt,
     since: isCurrent && before.role === role ? before.since : now,
     expiresAt: startedAt + EXPIRY_INTERVALS * intervalMs,
@@ -72,6 +78,18 @@ export function observe(
     lockout: denial && (last?.lockout ?? { since: now, after: resultKindOf(last) }),
     untried: result.outcome === 'untried' ? { last } : undefined,
   }
+}
+
+/**
+ * Returns a member's observation with its lockout beginning anew, if `merged` shows that another
+ * member has since read the role. A lockout of one member alone must not use up the login rule.
+ */
+export function restartLockout(own: Observation, merged: Observation): Observation {
+  const { lockout } = own
+  if (lockout === undefined || merged.role === undefined || merged.startedAt <= lockout.since) {
+    return own
+  }
+  return { ...own, lockout: { since: merged.startedAt, after: resultKindOf(merged) } }
 }
 
 function resultKindOf(seen: Observation | undefined): Lockout['after'] {

@@ -129,17 +129,20 @@ export class CheckResultSync {
     for (const { path, stamp, state, failure } of found) {
       const { ref, key } = readInstanceKey(path)
       reported.add(path)
-      if (this.#deps.membership.ownerOf(ref) !== origin || this.#versionOf({ ref, key }) > stamp)
-        continue
+      if (!this.#isDecidedBy(origin, ref) || this.#versionOf({ ref, key }) > stamp) continue
       if (state !== UNKNOWN) changes.push(...this.#changeTo(state, { ref, key }, failure))
     }
     for (const [path, target] of parts > 0 ? this.#down : []) {
       const isOmitted = target.name % parts === part && !reported.has(path)
-      if (!isOmitted || this.#deps.membership.ownerOf(target.ref) !== origin) continue
+      if (!isOmitted || !this.#isDecidedBy(origin, target.ref)) continue
       if (!this.#isNewlyPending(target)) changes.push(...this.#changeTo(UP, target))
     }
     this.#deps.registry.commit(changes)
     return true
+  }
+
+  #isDecidedBy(member: MemberName, ref: ServiceRef): boolean {
+    return this.#deps.membership.ownerOf(ref) === member && !this.#deps.isCheckedByAll(ref)
   }
 
   /** Returns true if the owner may have omitted a pending instance because it is not yet known. */

@@ -35,14 +35,17 @@ export class Membership {
   readonly #ports: MembershipPorts
   readonly #members: FailureDetector
   #living: readonly MemberName[]
+  #owners: readonly MemberName[]
+  /** The `start` of each member's process that has announced its stop. */
+  readonly #leaving = new Map<MemberName, number>()
   /**
    * Since when a majority has been continuously reachable. Undefined if it is not reachable now.
    */
   #majoritySince: number | undefined
   /** When a majority was last reachable. */
   #majorityAt: number
-  /** When the set of live members last changed. */
-  #livingSince: number
+  /** When the set of owners last changed. */
+  #ownersSince: number
   /**
    * Send times of this member's recent status reports, by sequence number. Key 0 holds the time at
    * which this member started.
@@ -56,8 +59,8 @@ export class Membership {
     const { self, others } = ports.peers
     this.#members = new FailureDetector(self)
     this.#members.setPeers(others, ports.clock.now())
-    this.#living = [self, ...others]
-    this.#livingSince = this.#majorityAt = ports.clock.now()
+    this.#living = this.#owners = [self, ...others]
+    this.#ownersSince = this.#majorityAt = ports.clock.now()
   }
 
   /** All members, including unreachable ones. */
@@ -78,6 +81,11 @@ export class Membership {
     return this.#living
   }
 
+  /** The members that own services: the living ones, unless they are stopping. */
+  get owners(): readonly MemberName[] {
+    return this.#owners
+  }
+
   /** The cluster size, including this member and unreachable ones. */
   get size(): number {
     return 1 + this.#ports.peers.others.length
@@ -85,7 +93,7 @@ export class Membership {
 
   /** Returns the member responsible for a service's heartbeat expiry and health checks. */
   ownerOf(ref: ServiceRef): MemberName {
-    return ownerOf(`${ref.namespace}\n${groupedName(ref)}`, this.#living)
+    return ownerOf(`${ref.namespace}\n${groupedName(ref)}`, this.#owners)
   }
 
   isOwner(ref: ServiceRef): boolean {
@@ -103,12 +111,22 @@ export class Membership {
 
   /** Whether this member has had time to health-check all instances that it owns. */
   get hasChecked(): boolean {
-    return this.#ports.clock.now() - this.#livingSince >= CHECKED_MS
+    return this.#ports.clock.now() - this.#ownersSince >= CHECKED_MS
   }
 
   /** Records a status report from a member. Returns false if it is a duplicate or outdated. */
   acceptReport(name: MemberName, start: number, sequence: number): boolean {
-    return this.#members.recordReport(name, start, sequence, this.#ports.clock.now())
+    const isNew = this.#members.recordReport(name, start, sequence, this.#ports.clock.now())
+    if (isNew && start !== this.#leaving.get(name) && this.#leaving.delete(name)) {
+      this.#assignOwners()
+    }
+    return isNew
+  }
+
+  /** Takes a stopping process out of the owners, until the member's next process reports. */
+  markLeaving({ member, start }: MemberProcess): void {
+    this.#leaving.set(member, start)
+    this.#assignOwners()
   }
 
   /** Records the send time of one of this member's status reports. */
@@ -176,7 +194,7 @@ export class Membership {
   resetStability(): void {
     const now = this.#ports.clock.now()
     this.#majoritySince = undefined
-    this.#livingSince = now
+    this.#ownersSince = now
   }
 
   /** Registers a callback for when a member dies or comes back. */
@@ -196,7 +214,15 @@ export class Membership {
     if (living.join() === this.#living.join()) return
     this.#notifyChanges(living)
     this.#living = living
-    this.#livingSince = now
+    this.#assignOwners()
+  }
+
+  #assignOwners(): void {
+    const staying = this.#living.filter((name) => !this.#leaving.has(name))
+    const owners = staying.length > 0 ? staying : this.#living
+    if (owners.join() === this.#owners.join()) return
+    this.#owners = owners
+    this.#ownersSince = this.#ports.clock.now()
   }
 
   #notifyChanges(living: readonly MemberName[]): void {

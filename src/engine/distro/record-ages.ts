@@ -18,6 +18,8 @@ export interface DistroDeps extends Pick<EnginePorts, 'clock' | 'telemetry' | 'c
   readonly limits: NamingLimits
   /** The identity of this member's current process. */
   readonly self: MemberProcess
+  /** Returns true if this member decides the health of a service's instances, whoever owns it. */
+  readonly isCheckedByAll: (ref: ServiceRef) => boolean
 }
 
 /** Computes how long ago each Distro record's instance was last seen alive. */

@@ -37,6 +37,8 @@ export interface ProbeTarget extends ScheduledProbe {
   wasSlow: boolean
   /** Number of consecutive checks that the prober skipped because of overload. */
   skipped: number
+  /** Number of consecutive checks that failed while those of another member passed. */
+  overruled: number
   /** When the instance stopped responding to checks. Undefined if it responded to the last one. */
   unresponsiveSince: number | undefined
   /** The instance's current health in the registry. */
@@ -217,6 +219,7 @@ export class CheckTargets {
       startedAt: Number.NEGATIVE_INFINITY,
       wasSlow: false,
       skipped: 0,
+      overruled: 0,
       isHealthy: false,
       isOwned: false,
       wasReached: false,

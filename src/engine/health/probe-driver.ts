@@ -4,6 +4,7 @@ import { CheckQueue, type CheckPath } from '../../core/health/check-queue.ts'
 import {
   checkTimeoutMs,
   thresholdsOf,
+  PASSED,
   type HealthCheck,
   type ProbeResult,
 } from '../../core/health/check.ts'
@@ -19,7 +20,9 @@ import type { InstancePut } from '../../core/registry/changes.ts'
 import { readFailure } from '../../core/registry/check-failures.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import type { Instance } from '../../core/registry/instance.ts'
-import { serviceId, type ServiceRef } from '../../core/registry/state.ts'
+import { groupedName, serviceId, type ServiceRef } from '../../core/registry/state.ts'
+import type { Observation } from '../../core/roles/observation.ts'
+import { addressOf } from '../../core/roles/primary-record.ts'
 import { CheckLateness } from './check-lateness.ts'
 import { CheckCounts, type CheckDelayHistogram } from './check-metrics.ts'
 import { CheckTargets, type UnverifiedPredicate, type ProbeTarget } from './check-targets.ts'
@@ -37,6 +40,8 @@ const MIN_INTERVAL_MS = 10
 const OVERLOAD_ERRORS: ReadonlySet<string> = new Set(['busy', 'too_many_on_host'])
 /** A service is late once this many consecutive checks of an instance were skipped for overload. */
 const SKIPS_MAX = 3
+/** Consecutive failures of an instance that passes elsewhere, after which a warning is logged. */
+const OVERRULED_MAX = 5
 /** Maximum delay before a check that could not start is tried again. */
 const RETRY_MS = 1_000
 /** The share of the concurrency limit that tests of unsaved checks may occupy. */
@@ -81,6 +86,16 @@ interface ProbeDriverDeps extends Pick<
   readonly switches: SwitchStore
   /** Returns true if another member checks the service's instances. */
   readonly isOwnedByPeer: (ref: ServiceRef) => boolean
+}
+
+/** What the checks of a service that routes by role need to know. */
+interface RoleChecks {
+  /** Returns true if every member checks the service and decides the health of its instances. */
+  isShared(ref: ServiceRef): boolean
+  /** Returns true if the login rule keeps an instance, so that its failed checks do not count. */
+  isKept(ref: ServiceRef, key: InstanceKey): boolean
+  /** Returns the result, of any member, that counts in place of this member's latest one. */
+  verdictOn(ref: ServiceRef, key: InstanceKey): Observation | undefined
 }
 
 /** An instance's health check settings and recent results. */
@@ -138,8 +153,7 @@ export class ProbeDriver implements Disposable {
    * reported.
    */
   imports: { isUnverified: UnverifiedPredicate } | undefined
-  /** Returns true if an instance's failed checks must not make it unhealthy at present. */
-  isExcused: (ref: ServiceRef, key: InstanceKey) => boolean = () => false
+  roles: RoleChecks | undefined
 
   /**
    * If `keepWhenIsolated` is set, check timeouts do not mark instances unhealthy while this cluster
@@ -227,6 +241,20 @@ export class ProbeDriver implements Disposable {
     this.#release(target)
     this.#probe(target, now, path)
     this.#arm()
+  }
+
+  /** Works like `checkNow`, but lets a running check finish instead. */
+  recheck(ref: ServiceRef, key: InstanceKey, since: number): void {
+    const target = this.#targets.find(ref, key)
+    if (target !== undefined && !this.#running.has(target)) this.checkNow(ref, key, since)
+  }
+
+  /** Ends the failure of an instance's checks, on the evidence of another member. */
+  markUp(ref: ServiceRef, key: InstanceKey): void {
+    const [target, instance] = [this.#targets.find(ref, key), this.#deps.registry.find(ref, key)]
+    if (target === undefined || instance === undefined) return
+    target.streak.failed = 0
+    this.#commitResult(ref, instance, true)
   }
 
   /**
@@ -327,12 +355,17 @@ export class ProbeDriver implements Disposable {
    */
   #claim(target: ProbeTarget, now: Millis): boolean {
     // Only this member can tell which imported instances are unverified.
-    const isOwned = target.isImported || !this.#deps.isOwnedByPeer(target.ref)
+    const isOwned =
+      target.isImported || this.#isShared(target) || !this.#deps.isOwnedByPeer(target.ref)
     this.#targets.setOwned(target, isOwned)
     if (isOwned) return true
     target.streak.passed = target.streak.failed = target.started = 0
     this.#schedule.addAt(target, now + takeoverPollMs(target.check))
     return false
+  }
+
+  #isShared({ ref, check }: ProbeTarget): boolean {
+    return check.reportsRole === true && this.roles?.isShared(ref) === true
   }
 
   #release(target: ProbeTarget): void {
@@ -402,11 +435,34 @@ export class ProbeDriver implements Disposable {
     if (target.skipped >= SKIPS_MAX) this.lateness.report(ref)
     for (const listener of this.#listeners) listener({ ref, key, check, result, startedAt, at })
     this.#recordReachability(target, result, now)
-    if (this.#mayBeIsolated(target, result, now)) return
+    const verdict = this.#isShared(target) ? this.#consultPeers(target, result) : result
+    if (!this.#mayBeIsolated(target, verdict, now)) this.#updateHealth(target, verdict)
+  }
+
+  /** Returns the result that counts for an instance that every member checks. */
+  #consultPeers(target: ProbeTarget, own: ProbeResult): ProbeResult {
+    const { ref, key, check } = target
+    // A check that could not run must not count this member's previous result again.
+    if (own.outcome === 'untried') return own
+    const verdict = this.roles?.verdictOn(ref, key)
+    const isOverruled = verdict?.hasFailed === false && own.outcome !== 'passed'
+    target.overruled = isOverruled ? target.overruled + 1 : 0
+    if (target.overruled === OVERRULED_MAX) {
+      const names = { namespace: ref.namespace, service: groupedName(ref) }
+      const fields = { ...names, instance: addressOf(check), error: own.error }
+      this.#deps.telemetry.event('warn', 'check_overruled', fields)
+    }
+    if (verdict === undefined) return own
+    return verdict.hasFailed ? { outcome: 'failed', error: verdict.error ?? '' } : PASSED
+  }
+
+  #updateHealth(target: ProbeTarget, result: ProbeResult): void {
+    const { ref, key, check } = target
     updateStreak(target.streak, result)
     const instance = this.#deps.registry.find(ref, key)
     if (instance === undefined || result.outcome === 'untried') return
-    if (result.denial !== undefined && this.isExcused(ref, key)) return
+    const mayBeKept = check.reportsRole === true && result.outcome !== 'passed'
+    if (mayBeKept && this.roles?.isKept(ref, key) === true) return
     const decision = healthChangeOf(target.streak, instance, thresholdsOf(check))
     if (decision === 'up') this.#commitResult(ref, instance, true)
     else if (decision === 'down' || hasNewFailure(instance, result)) {

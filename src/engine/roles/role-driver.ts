@@ -1,4 +1,5 @@
 import { millis, type Millis } from '../../kernel/brand.ts'
+import type { MemberName } from '../../core/cluster/ids.ts'
 import { ROLE_INTERVAL_MS } from '../../core/health/check.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
 import { LEVELS } from '../../core/registry/features.ts'
@@ -18,15 +19,9 @@ import {
   type LoginRuleInput,
   type RoleDecision,
 } from '../../core/roles/decide-roles.ts'
-import {
-  limitExpiry,
-  observe,
-  EXPIRY_INTERVALS,
-  type Candidate,
-  type Observation,
-} from '../../core/roles/observation.ts'
+import { observe, EXPIRY_INTERVALS, type Candidate } from '../../core/roles/observation.ts'
 import { addressOf, NO_RECORD, type Contest } from '../../core/roles/primary-record.ts'
-import type { RoleView } from '../../core/roles/role-messages.ts'
+import type { ReceivedResult, RoleView, SharedResult } from '../../core/roles/role-messages.ts'
 import type { ClusterQueries } from '../distro/cluster-queries.ts'
 import type { FeatureGate } from '../distro/feature-gate.ts'
 import type { Membership } from '../distro/membership.ts'
@@ -36,7 +31,8 @@ import type { Registry } from '../registry.ts'
 import type { StallDetector } from '../stall-detector.ts'
 import type { StoreClient } from '../store-client.ts'
 import type { PrimaryRecords } from './primary-records.ts'
-import { isNewer, RoleExchange, type ViewOrigin } from './role-exchange.ts'
+import { isNewer, REACH_MS, RoleExchange, type MessageOrigin } from './role-exchange.ts'
+import { isSameFinding, ServiceResults } from './service-results.ts'
 
 /** The default time for which the login rule keeps a primary. */
 export const KEEP_PRIMARY_MS: Millis = millis(3_600_000)
@@ -45,6 +41,11 @@ const TICK_MS = millis(50)
 const BATCH_MS = millis(5)
 /** Roles are withdrawn this long before they expire, so that the DNS table is updated in time. */
 const MARGIN_MS = 100
+/**
+ * How long a confirmed record supports the answer that there is no primary. It is less than
+ * `REACH_MS`, so a member that is cut off answers SERVFAIL before it loses its peers' results.
+ */
+const NO_PRIMARY_MS = 1_200
 /** A decision reads every instance, so results of a larger service wait for the next tick. */
 const IMMEDIATE_MAX = 32
 /** Interval between searches for primary records without a service. */
@@ -55,7 +56,10 @@ interface RoleDriverDeps extends Pick<EnginePorts, 'clock' | 'rng' | 'telemetry'
   readonly durable: StoreClient
   readonly records: PrimaryRecords
   readonly featureGate: Pick<FeatureGate, 'supports'> | undefined
-  readonly probes: Pick<ProbeDriver, 'onResult' | 'find' | 'checkNow' | 'isExcused'>
+  readonly probes: Pick<
+    ProbeDriver,
+    'onResult' | 'find' | 'checkNow' | 'recheck' | 'markUp' | 'roles'
+  >
   readonly stalls: Pick<StallDetector, 'onStall' | 'lastStall'>
   readonly cluster:
     | { readonly membership: Membership; readonly queries: ClusterQueries }
@@ -65,7 +69,9 @@ interface RoleDriverDeps extends Pick<EnginePorts, 'clock' | 'rng' | 'telemetry'
 /** An uninterrupted period in which this member checks a service. */
 interface Tenure {
   readonly startedAt: number
-  readonly seen: Map<InstanceKey, Observation>
+  readonly results: ServiceResults
+  /** The instances whose latest results the peers have not been sent. */
+  readonly unsent: Set<InstanceKey>
   /** True once every instance has had a result. Until then, this member decides nothing. */
   isInformed: boolean
   /** True while a decision waits for results. */
@@ -81,13 +87,13 @@ interface CheckedInstances {
 interface RoleService {
   readonly ref: ServiceRef
   readonly id: string
-  /** Undefined while another member owns the service. */
+  /** Undefined while only another member checks the service. */
   tenure: Tenure | undefined
   view: RoleView | undefined
   /** The contest that this member has seen. It outlasts the claims while the store is down. */
   contest: Contest | undefined
   /** The sender of the last view that a peer supplied. */
-  origin: ViewOrigin | undefined
+  origin: MessageOrigin | undefined
   /** When the first of the published roles expires. */
   expiresAt: number
   /** When the service must be updated next. */
@@ -95,9 +101,10 @@ interface RoleService {
 }
 
 /**
- * Maintains the roles of the services that route by role. For a service that this member owns, it
- * decides the roles from check results and sends them to the other members. For every service, it
- * publishes the roles to the registry and withdraws them when they expire.
+ * Maintains the roles of the services that route by role, publishes them to the registry and
+ * withdraws them when they expire. Every member checks each service, shares its results and decides
+ * from those of all members. While a member is older, only a service's owner checks and decides, and
+ * the others use its view. The owner always sends that view, so members may switch at any time.
  */
 export class RoleDriver implements Disposable {
   readonly records: PrimaryRecords
@@ -105,11 +112,14 @@ export class RoleDriver implements Disposable {
   readonly #keepMs: number
   readonly #exchange: RoleExchange | undefined
   readonly #services = new Map<string, RoleService>()
-  #living: Membership['living'] | undefined
+  #owners: Membership['owners'] | undefined
+  /** Whether every member checks the services. */
+  #isShared = false
   #ticker: Disposable | undefined
   #batchTimer: Disposable | undefined
   #orphanTimer: Disposable | undefined
   #isRunning = false
+  #startedAt = 0
 
   /** `keepMs` is the time for which the login rule keeps a primary. */
   constructor(deps: RoleDriverDeps, keepMs: number = KEEP_PRIMARY_MS) {
@@ -123,18 +133,25 @@ export class RoleDriver implements Disposable {
         ...deps,
         queries: deps.cluster.queries,
         onView: (id, view, origin) => this.#onView(id, view, origin),
+        onResult: (result, origin) => this.#onPeerResult(result, origin),
+        onContact: () => this.#resendResults(),
       })
     deps.registry.onCommit((changes) => {
       for (const change of changes) this.#onChange(change)
     })
     deps.probes.onResult((event) => this.#onResult(event))
-    deps.probes.isExcused = (ref, key) => this.#isKept(ref, key)
+    deps.probes.roles = {
+      isShared: (ref) => this.isShared(ref),
+      isKept: (ref, key) => this.#isKept(ref, key),
+      verdictOn: (ref, key) => this.#resultsOf(ref)?.verdictOn(key, deps.clock.now()),
+    }
     deps.stalls.onStall(() => this.#onStall())
   }
 
   /** Starts deciding. Call it once the store and all instances have been loaded. */
   start(): void {
     this.#isRunning = true
+    this.#startedAt = this.#deps.clock.now()
     this.#startTicker()
     this.#orphanTimer = this.#deps.clock.every(ORPHANS_MS, () => this.records.removeOrphans())
   }
@@ -145,6 +162,21 @@ export class RoleDriver implements Disposable {
       const service = findService(this.#deps.registry.snapshot, ref)
       if (service !== undefined) yield service
     }
+  }
+
+  /** Returns true if every member checks a service, and decides its roles and its health. */
+  isShared(ref: ServiceRef): boolean {
+    return this.#isShared && this.#services.size > 0 && this.#services.has(serviceId(ref))
+  }
+
+  /**
+   * Returns the member whose results best explain the roles of a service: the one with the most
+   * passed checks, preferably this one. Returns undefined unless every member checks the service.
+   */
+  findBestChecker(ref: ServiceRef): MemberName | undefined {
+    const results = this.isShared(ref) ? this.#resultsOf(ref) : undefined
+    const { clock, cluster } = this.#deps
+    return cluster && results?.findBestChecker(cluster.queries.self, clock.now())
   }
 
   [Symbol.dispose](): void {
@@ -166,7 +198,7 @@ export class RoleDriver implements Disposable {
     const id = serviceId(ref)
     const state = this.#services.get(id)
     if (state !== undefined) {
-      if (change.kind === 'instance_removed') state.tenure?.seen.delete(change.key)
+      if (change.kind === 'instance_removed') state.tenure?.results.delete(change.key)
       state.dueAt = 0
     } else if (change.kind === 'service_put' && usesRoles(change.settings)) {
       const empty = { tenure: undefined, view: undefined, contest: undefined, origin: undefined }
@@ -205,31 +237,68 @@ export class RoleDriver implements Disposable {
     const { tenure } = state
     if (tenure === undefined || startedAt < tenure.startedAt) return
     const { intervalMs = ROLE_INTERVAL_MS } = check
-    const before = tenure.seen.get(key)
+    const before = tenure.results.own.get(key)
     const after = observe(before, result, { startedAt, now: this.#deps.clock.now(), intervalMs })
-    tenure.seen.set(key, after)
-    const isChanged =
-      after.role !== before?.role ||
-      after.hasFailed !== before?.hasFailed ||
-      after.lockout !== before?.lockout
-    if (!(isChanged || tenure.isWaiting) || !this.#isRunning) return
+    tenure.results.own.set(key, after)
+    tenure.unsent.add(key)
+    if ((isSameFinding(before, after) && !tenure.isWaiting) || !this.#isRunning) return
     if ((findService(this.#deps.registry.snapshot, ref)?.instances.size ?? 0) > IMMEDIATE_MAX) {
       state.dueAt = 0
-    } else if (this.#publish([state])) this.#tickSoon()
+      return
+    }
+    this.#publish([state])
+    this.#tickSoon()
+  }
+
+  #onPeerResult(result: ReceivedResult, origin: MessageOrigin): void {
+    const { service, key, seen } = result
+    const state = this.#isShared ? this.#services.get(service) : undefined
+    if (state?.tenure === undefined || this.#deps.probes.find(state.ref, key) === undefined) return
+    const { results, isWaiting } = state.tenure
+    const isChanged = results.receive(result, origin)
+    if (isChanged && !isSameFinding(results.own.get(key), seen)) {
+      this.#deps.probes.recheck(state.ref, key, seen.startedAt)
+    }
+    if (!isChanged && !isWaiting) return
+    state.dueAt = 0
+    this.#tickSoon()
+  }
+
+  #resendResults(): void {
+    for (const { tenure } of this.#services.values()) {
+      for (const key of tenure?.results.own.keys() ?? []) tenure?.unsent.add(key)
+    }
+  }
+
+  #takeUnsent({ ref, id: service, tenure }: RoleService): readonly SharedResult[] {
+    if (tenure === undefined || tenure.unsent.size === 0) return []
+    const keys = this.#isShared ? [...tenure.unsent] : []
+    tenure.unsent.clear()
+    return keys.flatMap((key) => {
+      const seen = tenure.results.own.get(key)
+      if (seen === undefined || seen.untried !== undefined) return []
+      return { service, key, seen, isHealthy: this.#deps.registry.find(ref, key)?.healthy === true }
+    })
+  }
+
+  #resultsOf(ref: ServiceRef): ServiceResults | undefined {
+    return this.#services.get(serviceId(ref))?.tenure?.results
   }
 
   /** Returns true if the login rule keeps an instance, so that its failed checks do not count. */
   #isKept(ref: ServiceRef, key: InstanceKey): boolean {
-    const seen = this.#services.get(serviceId(ref))?.tenure?.seen.get(key)
+    const input = this.#ruleInputOf(ref)
+    const seen = this.#resultsOf(ref)?.merge(key, input.now, Number.POSITIVE_INFINITY)
     const instance = seen?.lockout && this.#deps.registry.find(ref, key)
     if (instance === undefined) return false
-    return isKeptByLoginRule({ key, address: addressOf(instance), seen }, this.#ruleInputOf(ref))
+    return isKeptByLoginRule({ key, address: addressOf(instance), seen }, input)
   }
 
-  #onView(id: string, view: RoleView, origin: ViewOrigin): void {
+  #onView(id: string, view: RoleView, origin: MessageOrigin): void {
     const state = this.#services.get(id)
     if (state === undefined || !isNewer(origin, state.origin)) return
     if (this.#deps.cluster?.membership.ownerOf(state.ref) !== origin.member) return
+    if (state.tenure?.isInformed === true) return
     state.view = view
     state.origin = origin
     state.dueAt = 0
@@ -248,38 +317,49 @@ export class RoleDriver implements Disposable {
     const now = this.#deps.clock.now()
     const states = [...this.#services.values()]
     this.#publish(states.filter(({ dueAt }) => dueAt <= now))
-    this.#exchange?.flush(states.some(({ tenure }) => tenure !== undefined))
+    const results = states.flatMap((state) => this.#takeUnsent(state))
+    const isDeciding = states.some(({ tenure }) => tenure !== undefined)
+    this.#exchange?.flush(results, isDeciding)
     if (this.#services.size > 0) return
     this.#ticker?.[Symbol.dispose]()
     this.#ticker = undefined
   }
 
-  /** Updates services and publishes their roles. Returns true if any role has changed. */
-  #publish(states: readonly RoleService[]): boolean {
+  /** Updates services and publishes their roles. */
+  #publish(states: readonly RoleService[]): void {
     const { clock, registry, zones } = this.#deps
     const changes = states.flatMap((state) => this.#update(state))
     registry.commitRoles(changes)
     for (const { ref, view, expiresAt } of states) {
       zones.confirmRoles?.(ref, view === undefined ? 0 : expiresAt - clock.now())
     }
-    return changes.length > 0
   }
 
   #refreshOwners(): void {
     this.#deps.stalls.lastStall()
-    const living = this.#deps.cluster?.membership.living
-    if (living === this.#living) return
-    this.#living = living
+    const { cluster, featureGate } = this.#deps
+    const owners = cluster?.membership.owners
+    const isShared = cluster !== undefined && featureGate?.supports(LEVELS.V0_4) !== false
+    if (owners === this.#owners && isShared === this.#isShared) return
+    this.#owners = owners
+    this.#isShared = isShared
     for (const state of this.#services.values()) this.#trackOwner(state)
+    this.#resendResults()
   }
 
   #trackOwner(state: RoleService): void {
-    const { cluster, clock } = this.#deps
-    if (cluster?.membership.isOwner(state.ref) === false) state.tenure = undefined
+    if (!this.#isShared) state.tenure?.results.forgetPeers()
+    if (!this.#isShared && !this.#isOwner(state)) state.tenure = undefined
     else if (state.tenure === undefined) {
-      state.tenure = { startedAt: clock.now(), seen: new Map(), isInformed: false, isWaiting: true }
+      const results = new ServiceResults((peer) => this.#exchange?.reachableUntil(peer) ?? 0)
+      const startedAt = this.#deps.clock.now()
+      state.tenure = { startedAt, results, unsent: new Set(), isInformed: false, isWaiting: true }
       state.dueAt = 0
     }
+  }
+
+  #isOwner({ ref }: RoleService): boolean {
+    return this.#deps.cluster?.membership.isOwner(ref) !== false
   }
 
   /** Brings a service's view up to date. Returns the change to publish, if there is one. */
@@ -316,31 +396,65 @@ export class RoleDriver implements Disposable {
   }
 
   #decide(state: RoleService, tenure: Tenure, service: RegistryService): void {
-    const { ref, id } = state
+    const { ref } = state
     const now = this.#deps.clock.now()
     const checked = this.#candidatesOf(service, tenure)
     const { candidates, intervalMs } = checked
-    const missing = candidates.filter(({ seen }) => seen === undefined).map(({ key }) => key)
-    tenure.isInformed ||= missing.length === 0
-    state.dueAt = now + intervalMs / 2
+    const lapseAt = tenure.results.nextLapse(now + MARGIN_MS)
+    state.dueAt = Math.min(now + intervalMs / 2, lapseAt - MARGIN_MS)
+    tenure.isInformed ||= this.#hasAllResults(tenure, candidates)
     if (!tenure.isInformed) {
-      for (const key of missing) this.#deps.probes.checkNow(ref, key, tenure.startedAt)
-      // The former owner's view stays until it expires or a result contradicts it.
+      for (const { key } of candidates) this.#deps.probes.checkNow(ref, key, tenure.startedAt)
+      state.dueAt = Math.min(state.dueAt, now + REACH_MS / 4)
+      // The owner's view stays until it expires or a result contradicts it.
       if (state.view === undefined || !contradicts(candidates, state.view)) return
-      state.view = { ...state.view, until: now }
-      this.#exchange?.send(id, state.view)
+      this.#setView(state, { ...state.view, until: now })
       return
     }
+    this.#adoptHealth(ref, tenure, candidates)
     const { roles, isPrimaryKept, write, outdated, since } = this.#decisionOf(state, checked)
     tenure.isWaiting = outdated.length > 0
     for (const key of outdated) this.#deps.probes.checkNow(ref, key, since)
     if (write !== undefined) this.records.update(ref, () => this.#recordToStore(state, tenure))
     const syncedAt = Math.min(now, this.#exchange?.syncedAt ?? now)
     const primary = roles.values().find(({ role }) => role === 'primary')
-    const until = Math.min(syncedAt + EXPIRY_INTERVALS * intervalMs, primary?.until ?? Infinity)
+    const answerUntil = primary?.until ?? (this.#isShared ? syncedAt + NO_PRIMARY_MS : Infinity)
+    const until = Math.min(syncedAt + EXPIRY_INTERVALS * intervalMs, answerUntil)
     const term = this.records.find(ref)?.record.term ?? 0
-    state.view = { term, until: Math.max(until, now), roles, isPrimaryKept }
-    this.#exchange?.send(id, state.view)
+    // A confirmation of the record causes no update, so a view that has lapsed polls for it.
+    if (until <= now + MARGIN_MS) state.dueAt = Math.min(state.dueAt, now + MARGIN_MS)
+    this.#setView(state, { term, until: Math.max(until, now), roles, isPrimaryKept })
+  }
+
+  #setView(state: RoleService, view: RoleView): void {
+    state.view = view
+    if (this.#isOwner(state)) this.#exchange?.send(state.id, view)
+  }
+
+  /** Returns true if each instance has a result, and no reachable peer's result is overdue. */
+  #hasAllResults({ results, startedAt }: Tenure, candidates: readonly Candidate[]): boolean {
+    if (candidates.some(({ seen }) => seen === undefined)) return false
+    const now = this.#deps.clock.now()
+    if (!this.#isShared || now >= Math.max(startedAt, this.#startedAt) + REACH_MS) return true
+    return (this.#deps.cluster?.queries.others ?? []).every((peer) => {
+      const isReachable = (this.#exchange?.reachableUntil(peer) ?? 0) > now
+      return !isReachable || candidates.every(({ key }) => results.hasResultOf(peer, key))
+    })
+  }
+
+  /**
+   * Makes instances healthy that work and are healthy on a peer. A member that was stopped or cut
+   * off would otherwise withhold the primary until its own next check.
+   */
+  #adoptHealth(ref: ServiceRef, { results }: Tenure, candidates: readonly Candidate[]): void {
+    const { clock, registry, probes } = this.#deps
+    const now = clock.now()
+    for (const { key } of candidates) {
+      if (registry.find(ref, key)?.down !== 'checks') continue
+      if (!results.ofPeers(key, now).some(({ isHealthy }) => isHealthy)) continue
+      const isWorking = results.verdictOn(key, now)?.hasFailed === false || this.#isKept(ref, key)
+      if (isWorking) probes.markUp(ref, key)
+    }
   }
 
   /** Decides again just before a write, because results and ownership may have changed. */
@@ -375,21 +489,21 @@ export class RoleDriver implements Disposable {
     }
   }
 
-  #candidatesOf({ ref, instances }: RegistryService, { seen }: Tenure): CheckedInstances {
+  #candidatesOf({ ref, instances }: RegistryService, { results }: Tenure): CheckedInstances {
+    const now = this.#deps.clock.now() + MARGIN_MS
     const candidates: Candidate[] = []
     let shortestMs: number | undefined
     for (const instance of instances.list) {
       const { key } = instance
       const check = this.#deps.probes.find(ref, key)?.check
       if (check === undefined) {
-        seen.delete(key)
+        results.delete(key)
         continue
       }
       const { intervalMs = ROLE_INTERVAL_MS } = check
       shortestMs = Math.min(shortestMs ?? Infinity, intervalMs)
-      const latest = seen.get(key)
-      const address = addressOf(instance)
-      candidates.push({ key, address, seen: latest && limitExpiry(latest, intervalMs) })
+      const seen = results.merge(key, now, intervalMs)
+      candidates.push({ key, address: addressOf(instance), seen })
     }
     return { candidates, intervalMs: shortestMs ?? ROLE_INTERVAL_MS }
   }

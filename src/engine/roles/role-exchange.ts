@@ -4,7 +4,10 @@ import {
   decodeRoleMessage,
   encodeRoleMessage,
   encodeRoleView,
+  encodeSharedResult,
+  type ReceivedResult,
   type RoleView,
+  type SharedResult,
 } from '../../core/roles/role-messages.ts'
 import type { ClusterQueries } from '../distro/cluster-queries.ts'
 import type { EnginePorts } from '../ports.ts'
@@ -14,13 +17,15 @@ import type { PrimaryRecords } from './primary-records.ts'
 const TOPIC = 'roles'
 /** Interval of messages without views, and of read barriers. */
 const BEAT_MS = 250
-/** Characters of views after which another message begins, to stay in the smallest size class. */
+/** A peer that has been silent for this long is unreachable, and its results do not count. */
+export const REACH_MS = 1_500
+/** Characters after which another message begins, to stay in the smallest size class. */
 const MESSAGE_LENGTH = 12_000
 /** Upper bound of the rate at which two members' clocks drift apart. */
 const DRIFT = 0.002
 
-/** The position of a view in the order of everything that this member has received. */
-export interface ViewOrigin {
+/** The position of a message in the order of everything that this member has received. */
+export interface MessageOrigin {
   readonly member: MemberName
   readonly boot: number
   readonly sequence: number
@@ -41,12 +46,15 @@ interface RoleExchangeDeps extends Pick<EnginePorts, 'clock' | 'rng'> {
   readonly queries: Pick<ClusterQueries, 'others' | 'handle' | 'notify'>
   readonly durable: Pick<StoreClient, 'afterSync'>
   readonly records: Pick<PrimaryRecords, 'digest'>
-  readonly onView: (service: string, view: RoleView, origin: ViewOrigin) => void
+  readonly onView: (service: string, view: RoleView, origin: MessageOrigin) => void
+  readonly onResult: (result: ReceivedResult, origin: MessageOrigin) => void
+  /** Called when a peer may have missed results, because it has started or was unreachable. */
+  readonly onContact: () => void
 }
 
 /**
- * Sends role views to the other members and receives theirs. Each message states its send time on
- * the recipient's own clock, derived from the recipient's latest message, so expiry needs no
+ * Exchanges role views and check results with the other members. Each message states its send time
+ * on the recipient's own clock, derived from the recipient's latest message, so expiry needs no
  * synchronized clocks and no bound on delays.
  */
 export class RoleExchange {
@@ -60,7 +68,11 @@ export class RoleExchange {
   #beatAt = Number.NEGATIVE_INFINITY
   /** When the last successful read barrier started. */
   #barrierAt = Number.NEGATIVE_INFINITY
+  /** The latest such time of a peer that held the same records as this member. */
+  #peerBarrierAt = Number.NEGATIVE_INFINITY
   #isBarrierRunning = false
+  /** When this process sent its first message. Peers count as reachable for a while after it. */
+  #openedAt = Number.POSITIVE_INFINITY
 
   constructor(deps: RoleExchangeDeps) {
     this.#deps = deps
@@ -69,11 +81,16 @@ export class RoleExchange {
 
   /**
    * The last time at which this member's primary records were known to be current. The store
-   * confirms that. While it has no quorum, agreement with every other member does.
+   * confirms that, directly or through a peer. Without a quorum, agreement with all peers does.
    */
   get syncedAt(): number {
     const agreed = this.#deps.queries.others.map((peer) => this.#agreedAt.get(peer) ?? -Infinity)
-    return Math.max(this.#barrierAt, Math.min(...agreed))
+    return Math.max(this.#barrierAt, this.#peerBarrierAt, Math.min(...agreed))
+  }
+
+  /** Returns the time from which a peer counts as unreachable, unless it sends another message. */
+  reachableUntil(peer: MemberName): number {
+    return (this.#clocks.get(peer)?.receivedAt ?? this.#openedAt) + REACH_MS
   }
 
   /** Queues a view for the next `flush`, replacing an earlier view of the service. */
@@ -81,45 +98,40 @@ export class RoleExchange {
     this.#outbox.set(service, view)
   }
 
-  /** Sends the queued views. `isOwner` is true if this member owns a service with a role route. */
-  flush(isOwner: boolean): void {
+  /** Sends the queued views and `results`. `isDeciding` is true if this member decides roles. */
+  flush(results: readonly SharedResult[], isDeciding: boolean): void {
     const now = this.#deps.clock.now()
+    this.#openedAt = Math.min(this.#openedAt, now)
     const isBeatDue = now - this.#beatAt >= BEAT_MS
     if (isBeatDue) this.#beatAt = now
-    if (isBeatDue && isOwner) void this.#runBarrier(now)
-    let batch: string[] = []
-    let length = 0
-    for (const [service, view] of this.#outbox) {
-      const text = encodeRoleView(service, view, now)
-      batch.push(text)
-      length += text.length
-      if (length < MESSAGE_LENGTH) continue
-      this.#broadcast(batch, now)
-      batch = []
-      length = 0
-    }
+    if (isBeatDue && isDeciding) void this.#runBarrier(now)
+    const views = Array.from(this.#outbox, ([service, view]) => encodeRoleView(service, view, now))
     this.#outbox.clear()
-    if (batch.length > 0 || isBeatDue) this.#broadcast(batch, now)
+    for (const batch of batchesOf(views)) this.#broadcast(batch, [], now)
+    for (const batch of batchesOf(results.map(encodeSharedResult))) this.#broadcast([], batch, now)
+    if (isBeatDue && views.length + results.length === 0) this.#broadcast([], [], now)
   }
 
   /** Discards everything that depends on this member's clock having run without a gap. */
   reset(): void {
     this.#boot = 0
-    this.#barrierAt = Number.NEGATIVE_INFINITY
+    this.#barrierAt = this.#peerBarrierAt = Number.NEGATIVE_INFINITY
+    this.#openedAt = Number.POSITIVE_INFINITY
     this.#agreedAt.clear()
     this.#clocks.clear()
     this.#outbox.clear()
   }
 
-  #broadcast(views: readonly string[], now: number): void {
+  #broadcast(views: readonly string[], results: readonly string[], now: number): void {
     const { queries, records, rng } = this.#deps
     this.#boot ||= rng.u32() + 1
-    const header = { boot: this.#boot, sequence: ++this.#sequence, now }
+    const header = { boot: this.#boot, sequence: ++this.#sequence, now, barrierAt: this.#barrierAt }
     for (const peer of queries.others) {
       const clock = this.#clocks.get(peer)
       const sentAt = clock === undefined ? 0 : clock.sentAt + (now - clock.receivedAt) * (1 - DRIFT)
       const fields = { ...header, digest: records.digest, recipient: clock?.boot ?? 0, sentAt }
-      queries.notify(peer, TOPIC, encodeRoleMessage(fields, clock === undefined ? [] : views))
+      const text = encodeRoleMessage(fields, clock ? views : [], clock ? results : [])
+      queries.notify(peer, TOPIC, text)
     }
   }
 
@@ -131,13 +143,17 @@ export class RoleExchange {
     if (last?.boot !== boot || last.sequence < sequence) {
       this.#clocks.set(member, { boot, sequence, sentAt: message.now, receivedAt })
     }
+    if (last?.boot !== boot || receivedAt - last.receivedAt >= REACH_MS) this.#deps.onContact()
     // Times on the clock of an earlier process mean nothing.
     if (this.#boot === 0 || message.recipient !== this.#boot) return
     if (message.digest === this.#deps.records.digest) {
       this.#agreedAt.set(member, Math.max(sentAt, this.#agreedAt.get(member) ?? sentAt))
+      const barrierAt = sentAt - (message.now - message.barrierAt) * (1 + DRIFT)
+      this.#peerBarrierAt = Math.max(this.#peerBarrierAt, barrierAt)
     }
     const origin = { member, boot, sequence, sentAt }
     for (const [service, view] of message.views) this.#deps.onView(service, view, origin)
+    for (const result of message.results) this.#deps.onResult(result, origin)
   }
 
   async #runBarrier(startedAt: number): Promise<void> {
@@ -154,8 +170,23 @@ export class RoleExchange {
   }
 }
 
-/** Returns true if a view from `origin` replaces a view from `held`. */
-export function isNewer(origin: ViewOrigin, held: ViewOrigin | undefined): boolean {
+/** Splits encoded entries into the contents of messages. */
+function* batchesOf(entries: readonly string[]): Iterable<readonly string[]> {
+  let batch: string[] = []
+  let length = 0
+  for (const entry of entries) {
+    batch.push(entry)
+    length += entry.length
+    if (length < MESSAGE_LENGTH) continue
+    yield batch
+    batch = []
+    length = 0
+  }
+  if (batch.length > 0) yield batch
+}
+
+/** Returns true if a message from `origin` replaces what a message from `held` said. */
+export function isNewer(origin: MessageOrigin, held: MessageOrigin | undefined): boolean {
   if (held === undefined) return true
   const isSameProcess = origin.member === held.member && origin.boot === held.boot
   return isSameProcess ? origin.sequence > held.sequence : origin.sentAt > held.sentAt

@@ -16,6 +16,7 @@ import type { ClusterQueries } from '../distro/cluster-queries.ts'
 import type { Membership } from '../distro/membership.ts'
 import type { InstanceCheckStatus, ProbeDriver } from '../health/probe-driver.ts'
 import type { Registry } from '../registry.ts'
+import type { RoleDriver } from '../roles/role-driver.ts'
 
 const TOPIC = 'check-results'
 const OUTCOMES: readonly ProbeResult['outcome'][] = ['passed', 'failed', 'silent', 'untried']
@@ -23,7 +24,7 @@ const OUTCOMES: readonly ProbeResult['outcome'][] = ['passed', 'failed', 'silent
 type Results = Omit<InstanceCheckStatus, 'check'>
 
 export interface ServiceCheckResults {
-  /** The member that runs the service's checks. Undefined in standalone mode. */
+  /** The member whose results these are. Undefined in standalone mode. */
   readonly owner: string | undefined
   /** False if the owner did not respond, so that the results are missing or old. */
   readonly isCurrent: boolean
@@ -40,6 +41,7 @@ interface InstanceCondition {
 interface Deps {
   readonly registry: Pick<Registry, 'snapshot'>
   readonly probes: Pick<ProbeDriver, 'find'>
+  readonly roles: Pick<RoleDriver, 'findBestChecker'>
   readonly cluster:
     | { readonly membership: Membership; readonly queries: ClusterQueries }
     | undefined
@@ -60,12 +62,12 @@ export class ServiceChecksView {
   ): Promise<ServiceCheckResults> {
     const { cluster } = this.#deps
     const statuses = this.#local(ref, keys)
-    const owner = cluster?.membership.ownerOf(ref)
-    if (cluster === undefined || owner === cluster.queries.self || statuses.size === 0) {
+    const owner = this.#deps.roles.findBestChecker(ref) ?? cluster?.membership.ownerOf(ref)
+    if (!cluster || owner === undefined || owner === cluster.queries.self || statuses.size === 0) {
       return { owner, isCurrent: true, statuses }
     }
     const query = { owner, service: serviceRecordKey(ref), keys: [...statuses.keys()] }
-    const { answers } = await cluster.queries.query(TOPIC, JSON.stringify(query))
+    const { answers } = await cluster.queries.query(TOPIC, JSON.stringify(query), { to: [owner] })
     const reply = answers.find((answer) => answer !== '')
     const remote = parseReply(reply ?? '')
     for (const [key, local] of statuses) {

@@ -1,6 +1,7 @@
 import type { Audit } from '../auth/audit.ts'
 import type { DeniedHeartbeats } from '../auth/denied-heartbeats.ts'
 import type { PrimaryRecords } from '../roles/primary-records.ts'
+import type { RoleDriver } from '../roles/role-driver.ts'
 import type { Registry } from '../registry.ts'
 import type { ConfigStore } from '../config/store.ts'
 import type { Namespaces } from '../config/namespaces.ts'
@@ -62,6 +63,7 @@ interface ViewSources {
   readonly subscriptions: ServiceSubscriptions
   readonly health: LeaseExpiry
   readonly probes: ProbeDriver
+  readonly roles: RoleDriver
   readonly primaries: PrimaryRecords
   readonly namespaces: Namespaces
   readonly configs: ConfigStore

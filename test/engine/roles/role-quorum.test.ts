@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest'
 import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
+import type { SimHost } from '../../sim/cluster/host.ts'
+import type { SimTargets } from '../../sim/prober.ts'
 import { SimRandom } from '../../sim/random.ts'
 import { KEEP_MS, RoleSimulation, SERVICE, STORE } from '../../sim/roles/simulation.ts'
 
@@ -22,6 +24,25 @@ function answersOf({ hosts, databases }: RoleSimulation): readonly (number | str
   })
 }
 
+/** Returns the successive answers of the members. An unhealthy primary counts as NODATA. */
+async function answersDuring(sim: RoleSimulation, ms: number): Promise<readonly string[]> {
+  const seen: string[] = []
+  for (let passed = 0; passed < ms; passed += 20) {
+    await sim.pass(20)
+    const answers = answersOf(sim).map((answer, i) => {
+      const key = sim.databases[Number(answer) - 1]?.instance.key
+      const isUnhealthy = key && sim.hosts[i]?.member?.registry.find(SERVICE, key)?.healthy !== true
+      return isUnhealthy === true ? 'NODATA' : answer
+    })
+    if (seen.at(-1) !== answers.join()) seen.push(answers.join())
+  }
+  return seen
+}
+
+function ownerIn({ hosts }: RoleSimulation): SimHost {
+  return hosts.find(({ member }) => member?.cluster?.membership.isOwner(SERVICE)) as SimHost
+}
+
 test('without a quorum the recorded primary is still returned, but a new one is not', async () => {
   const sim = await startCluster()
   for (const { name } of sim.hosts) sim.cut(name, STORE, 20_000)
@@ -42,14 +63,76 @@ test('an isolated member answers SERVFAIL although it reaches the recorded prima
   expect(answersOf(sim)).toEqual(['SERVFAIL', 1, 1])
 })
 
-test('a failover during which the owner is killed takes at most 15 s', async () => {
+test('a failover during which the owner is killed takes at most 3 s', async () => {
   const sim = await startCluster()
-  const owner = sim.hosts.find(({ member }) => member?.cluster?.membership.isOwner(SERVICE))
-  owner?.kill(false)
+  const owner = ownerIn(sim)
+  owner.kill(false)
   sim.setState(sim.databases[0], 'unreachable')
   sim.setState(sim.databases[1], 'primary')
-  await sim.pass(15_000)
+  await sim.pass(3_000)
   expect(answersOf(sim).filter((_, i) => sim.hosts[i] !== owner)).toEqual([2, 2])
+})
+
+test('one member that reaches the primary keeps it in the answers of all', async () => {
+  const sim = await startCluster()
+  const [owner, [{ instance }]] = [ownerIn(sim), sim.databases]
+  const [other, witness] = sim.hosts.filter((host) => host !== owner)
+  for (const host of [owner, other]) sim.cut(host?.name ?? '', instance.ip, 60_000)
+  expect(await answersDuring(sim, 40_000)).toEqual(['1,1,1'])
+  expect(owner.member?.roles.findBestChecker(SERVICE)).toBe(witness?.name)
+})
+
+test('a stray copy does not win at a member that cannot reach the primary', async () => {
+  const sim = await startCluster()
+  const [owner, [primary, copy]] = [ownerIn(sim), sim.databases]
+  sim.cut(owner.name, primary.instance.ip, 60_000)
+  await sim.pass(5_000)
+  sim.setState(copy, 'primary')
+  expect((await answersDuring(sim, 5_000)).join()).not.toContain('2')
+  expect(sim.readRecord()).toMatchObject({ primary: primary.address, contest: { term: 2 } })
+})
+
+test('a member that is cut off never answers NODATA, and does not disturb the others', async () => {
+  const sim = await startCluster()
+  const owner = ownerIn(sim)
+  const others = sim.hosts.filter((host) => host !== owner).map(({ name }) => name)
+  const servers = sim.databases.map(({ instance }) => instance.ip)
+  for (const other of [...others, ...servers, STORE]) sim.cut(owner.name, other, 12_000)
+  const alone = sim.hosts.map((host) => (host === owner ? 'SERVFAIL' : 1)).join()
+  expect(await answersDuring(sim, 14_000)).toEqual(['1,1,1', alone, '1,1,1'])
+})
+
+test('a member that has lost the store confirms its record through one peer', async () => {
+  const sim = await startCluster()
+  sim.hosts[2]?.kill(false)
+  sim.cut('a', STORE, 20_000)
+  await sim.pass(10_000)
+  expect(answersOf(sim)).toEqual([1, 1, 'SERVFAIL'])
+})
+
+test('only the owner checks while a member is older, and the switch fails no lookup', async () => {
+  const sim = await startCluster()
+  const checkers = async (): Promise<readonly string[]> => {
+    for (const { prober } of sim.hosts) prober?.checked.splice(0)
+    expect(await answersDuring(sim, 4_000)).toEqual(['1,1,1'])
+    return sim.hosts.filter(({ prober }) => prober?.checked.length !== 0).map(({ name }) => name)
+  }
+  for (const { name } of sim.hosts) sim.mixedUntil.set(name, sim.clock.now() + 8_000)
+  await checkers()
+  expect(await checkers()).toEqual([ownerIn(sim).name])
+  expect(await checkers()).toEqual(['a', 'b', 'c'])
+})
+
+test('a member that was locked out alone does not shorten the login rule', async () => {
+  const sim = await startCluster()
+  const [primary] = sim.databases
+  const targets = sim.hosts[0]?.prober?.targets as SimTargets
+  const behaviorOf = targets.get.bind(targets)
+  const finding = { outcome: 'failed', error: 'authentication', denial: 'login' } as const
+  targets.get = (what) => (what === primary.address ? { afterMs: 2, finding } : behaviorOf(what))
+  await sim.pass(2 * KEEP_MS)
+  for (const { name } of sim.hosts.slice(1)) sim.cut(name, primary.instance.ip, 60_000)
+  expect(await answersDuring(sim, KEEP_MS / 2)).toEqual(['1,1,1'])
 })
 
 test('a contest that begins without a quorum outlasts the failure of a rival', async () => {
@@ -63,14 +146,14 @@ test('a contest that begins without a quorum outlasts the failure of a rival', a
   expect(sim.readRecord()?.contest?.rivals).toHaveLength(2)
 })
 
-test('the next owner continues the login rule, and its time limit', async () => {
+test('the other members continue the login rule, and its time limit', async () => {
   const sim = await startCluster()
   const [primary] = sim.databases
   primary.denial = 'login'
   sim.refresh(primary)
   await sim.pass(4_000)
-  const owner = sim.hosts.find(({ member }) => member?.cluster?.membership.isOwner(SERVICE))
-  owner?.kill(false)
+  const owner = ownerIn(sim)
+  owner.kill(false)
   const survivors = (): unknown => answersOf(sim).filter((_, i) => sim.hosts[i] !== owner)
   await sim.pass(12_000)
   expect(survivors()).toEqual([1, 1])

@@ -6,7 +6,7 @@ import { connectionAddress, type ConnectionId } from '../../../src/core/registry
 import { NO_CREDENTIALS } from '../../../src/engine/auth/authenticator.ts'
 import type { StoreEvent } from '../../../src/core/store/events.ts'
 import { createEngine, type Engine } from '../../../src/engine/engine.ts'
-import type { EngineClock, DurableStore, Peers } from '../../../src/engine/ports.ts'
+import type { EngineClock, DurableStore, PeerFeatures, Peers } from '../../../src/engine/ports.ts'
 import { HEALTH, DEFAULT_NAMING_LIMITS, DEFAULT_CONFIG_LIMITS } from '../../engine/build.ts'
 import { MemoryHistory } from '../../engine/memory-history.ts'
 import type { SimRandom } from '../random.ts'
@@ -47,6 +47,8 @@ export interface SimHostDeps {
   readonly keepsHistory: boolean
   /** How long the login rule keeps a primary. */
   readonly keepPrimaryMs?: Millis
+  /** Returns the feature level that a member sees in its peers. By default, it is the latest. */
+  readonly peerLevelAt?: (member: MemberName) => number
   /** A new process begins. */
   readonly onStart: (host: SimHost, member: Engine) => void
   /** Called when the member starts accepting clients. */
@@ -145,6 +147,7 @@ export class SimHost {
         prober: this.prober,
         passwords: new SimPasswords(),
         ...(this.#deps.isStandalone === true ? {} : { peers: this.#peers(boot) }),
+        ...this.#features(),
         history: this.#deps.keepsHistory ? this.history : undefined,
       },
       {
@@ -267,6 +270,14 @@ export class SimHost {
       known.askedAt = now
       if (this.#deps.isThere(id, this)) this.isActive(id)
     }
+  }
+
+  #features(): { readonly features?: PeerFeatures } {
+    const { peerLevelAt, names, isStandalone } = this.#deps
+    if (peerLevelAt === undefined || isStandalone === true) return {}
+    const others = names().filter((name) => name !== this.name)
+    const featureLevelOf = (): number => peerLevelAt(this.name)
+    return { features: { others, isConnected: () => true, featureLevelOf } }
   }
 
   #peers(boot: number): Peers {

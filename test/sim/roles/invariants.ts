@@ -5,7 +5,14 @@ import type { ServiceRoles } from '../../../src/core/registry/state.ts'
 import type { SimHost } from '../cluster/host.ts'
 import { Violation } from '../invariants.ts'
 import { RecordRules } from './record-rules.ts'
-import { KEEP_MS, MAX_LAG_MS, SERVICE, type Database, type RoleSimulation } from './simulation.ts'
+import {
+  KEEP_MS,
+  MAX_LAG_MS,
+  SERVICE,
+  SINGLE_RECOVERY_MS,
+  type Database,
+  type RoleSimulation,
+} from './simulation.ts'
 
 /** Three intervals, plus the drift of the simulated clocks. */
 const EXPIRY_MS = 3_020
@@ -13,6 +20,8 @@ const EXPIRY_MS = 3_020
 const PROMOTION_MS = 3_000
 /** The documented time from the end of a fault, such as a killed owner, to correct answers. */
 const RECOVERY_MS = 15_000
+/** The documented time for which a member with an outdated record may return no primary. */
+const OUTDATED_MS = 1_220
 /** Expiry, plus the time that a result may be in flight. */
 const LINGER_MS = 7_000
 /** The time in which checks change an instance's health, including a timeout and three failures. */
@@ -78,7 +87,10 @@ export class RoleInvariants {
     for (const host of hosts) {
       const roles = host.member && host.zones?.rolesOf(SERVICE)
       const failure =
-        this.#rules.failure ?? this.#checkSafety(roles) ?? this.#checkProgress(host, roles)
+        this.#rules.failure ??
+        this.#checkSafety(roles) ??
+        this.#checkOutdated(host, roles) ??
+        this.#checkProgress(host, roles)
       if (failure !== undefined) throw new Violation(`${clock.now()} ${host.name}: ${failure}`)
       for (const kind of roles?.values() ?? ['unknown']) this.#count(kind)
     }
@@ -142,6 +154,21 @@ export class RoleInvariants {
     return undefined
   }
 
+  /** A member that has missed a new primary answers SERVFAIL, so that resolvers ask another. */
+  #checkOutdated({ member }: SimHost, roles: ServiceRoles | undefined): string | undefined {
+    const { clock, mixedUntil } = this.#sim
+    const { record, terms, restoredAt } = this.#rules
+    const { storedAt = Infinity } = terms.at(-1) ?? {}
+    const known = member?.roles.records.find(SERVICE)?.record
+    const isOutdated = known !== undefined && known.primary !== record.primary
+    if (!isOutdated || clock.now() - storedAt <= OUTDATED_MS || restoredAt >= storedAt)
+      return undefined
+    if (Math.max(0, ...mixedUntil.values()) > clock.now() - EXPIRY_MS) return undefined
+    this.#count('outdated record')
+    const isEmpty = roles !== undefined && !new Set(roles.values()).has('primary')
+    return isEmpty ? `answers NODATA, although ${record.primary} is stored` : undefined
+  }
+
   #mayBeContested(): boolean {
     const { clock, faultUntil } = this.#sim
     const { rivals, contestAt, restoredAt } = this.#rules
@@ -190,12 +217,12 @@ export class RoleInvariants {
     const { terms, storedAt, restoredAt } = this.#rules
     const now = clock.now()
     const index = terms.findLastIndex(({ primary }) => primary === address)
-    const term = terms[index]
-    if (term === undefined) return `returns ${address} before it is stored`
-    term.returnedAt ??= now
-    const later = terms.slice(index + 1)
-    if (later.some(({ returnedAt = now }) => now - returnedAt > EXPIRY_MS)) {
-      return `returns ${address} three intervals after another member returned its successor`
+    if (index < 0) return `returns ${address} before it is stored`
+    if (now - (terms[index + 1]?.storedAt ?? now) > EXPIRY_MS) {
+      return `returns ${address} three intervals after its successor was stored`
+    }
+    if (now - (this.#rules.contestSince ?? now) > EXPIRY_MS) {
+      return `returns ${address} three intervals after a contest was stored`
     }
     const from = now - LINGER_MS
     const { since = Infinity, parties = [] } = this.#dispute ?? {}
@@ -209,12 +236,22 @@ export class RoleInvariants {
     return isContested ? `returns ${address} beside another claimant` : undefined
   }
 
-  /** Without faults, every member has exactly the true roles within 3 s of a change. */
+  /**
+   * Without faults, every member has exactly the true roles within 3 s of a change. So does every
+   * working member while one other is down, or while one cannot reach a database.
+   */
   #checkProgress(host: SimHost, roles: ServiceRoles | undefined): string | undefined {
-    const { clock, databases, faultUntil } = this.#sim
+    const { clock, databases, faultUntil, hasSingleFaults, downUntil } = this.#sim
     const from = clock.now() - PROMOTION_MS
-    if (clock.now() < faultUntil + RECOVERY_MS || !host.isStarted) return undefined
+    const recoveredAt = hasSingleFaults
+      ? (downUntil.get(host.name) ?? SINGLE_RECOVERY_MS) + SINGLE_RECOVERY_MS
+      : faultUntil + RECOVERY_MS
+    if (clock.now() < recoveredAt || !host.isStarted) return undefined
     if (roles === undefined) return 'answers SERVFAIL without a fault'
+    if (clock.now() < faultUntil) {
+      const isDown = downUntil.values().some((until) => until > clock.now())
+      this.#count(isDown ? 'another member down' : 'a member cut off from a database')
+    }
     const isSteady = databases.every((database) => {
       const { appearance, state, isRegistered, reinstatedUntil, namedUntil } = database
       const changes = [appearance.since(from), state.since(from), isRegistered.since(from - 500)]
@@ -231,6 +268,7 @@ export class RoleInvariants {
       const role = roles.get(database.instance.key)
       const failure =
         (isSteady ? this.#checkRole(database, role) : undefined) ??
+        (isSteady && role === 'primary' ? checkReturned(host, database) : undefined) ??
         this.#checkHealth(host, database)
       if (failure !== undefined) return failure
     }
@@ -305,4 +343,13 @@ export class RoleInvariants {
     const isRight = isHealthy === (link.current === 'current')
     return isRight ? undefined : `the replica ${address} is ${link.current}, healthy: ${isHealthy}`
   }
+}
+
+/** DNS returns a confirmed primary only if it is also healthy. */
+function checkReturned({ member }: SimHost, database: Database): string | undefined {
+  const { instance, address, appearance } = database
+  const isHealthy = member?.registry.find(SERVICE, instance.key)?.healthy === true
+  return isHealthy || appearance.current !== 'primary'
+    ? undefined
+    : `the primary ${address} is unhealthy`
 }

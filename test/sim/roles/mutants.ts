@@ -8,6 +8,8 @@ const RECORDS = 'src/engine/roles/primary-records.ts'
 const MESSAGES = 'src/core/roles/role-messages.ts'
 const DRIVER = 'src/engine/roles/role-driver.ts'
 const EXCHANGE = 'src/engine/roles/role-exchange.ts'
+const RESULTS = 'src/engine/roles/service-results.ts'
+const PROBES = 'src/engine/health/probe-driver.ts'
 
 /** Injected bugs in the handling of database roles that the role simulation must detect. */
 export const ROLE_MUTANTS: readonly Mutant[] = [
@@ -145,7 +147,7 @@ export const ROLE_MUTANTS: readonly Mutant[] = [
     put: 'now',
   },
   {
-    name: 'an isolated owner trusts its stale record',
+    name: 'an isolated member trusts its stale record',
     seed: 23,
     file: DRIVER,
     find: 'Math.min(now, this.#exchange?.syncedAt ?? now)',
@@ -155,8 +157,8 @@ export const ROLE_MUTANTS: readonly Mutant[] = [
     name: 'agreement with one other member confirms a stale record',
     seed: 33,
     file: EXCHANGE,
-    find: 'Math.max(this.#barrierAt, Math.min(...agreed))',
-    put: 'Math.max(this.#barrierAt, ...agreed)',
+    find: 'this.#peerBarrierAt, Math.min(...agreed))',
+    put: 'this.#peerBarrierAt, ...agreed)',
   },
   {
     name: 'DNS workers keep answering while the main thread is stalled',
@@ -171,5 +173,54 @@ export const ROLE_MUTANTS: readonly Mutant[] = [
     file: DRIVER,
     find: 'for (const key of outdated) this.#deps.probes.checkNow(ref, key, since)',
     put: '',
+  },
+  {
+    name: 'only the owner checks, so the name fails with that member',
+    seed: 9,
+    file: DRIVER,
+    find: 'cluster !== undefined && featureGate?.supports(LEVELS.V0_4) !== false',
+    put: 'false',
+  },
+  {
+    name: 'a member that cannot reach the primary ignores the results of its peers',
+    seed: 9,
+    file: RESULTS,
+    find: 'own === undefined ? ofPeers : [own, ...ofPeers]',
+    put: 'own === undefined ? ofPeers : [own]',
+  },
+  {
+    name: 'a member that cannot reach the primary makes it unhealthy',
+    seed: 9,
+    file: PROBES,
+    find: 'this.#isShared(target) ? this.#consultPeers(target, result) : result',
+    put: 'result',
+  },
+  {
+    name: 'the results of a silent peer count for ever',
+    seed: 9,
+    file: RESULTS,
+    find: '.filter((each) => this.#endOf(each) > now)',
+    put: '',
+  },
+  {
+    name: 'a peer with other records confirms a stale record',
+    seed: 9,
+    file: EXCHANGE,
+    find: 'message.digest === this.#deps.records.digest',
+    put: 'true',
+  },
+  {
+    name: 'a member with a stale record answers NODATA',
+    seed: 9,
+    file: DRIVER,
+    find: 'this.#isShared ? syncedAt + NO_PRIMARY_MS : Infinity',
+    put: 'Infinity',
+  },
+  {
+    name: 'a confirmation of the record lasts for four intervals',
+    seed: 9,
+    file: DRIVER,
+    find: 'syncedAt + EXPIRY_INTERVALS * intervalMs',
+    put: 'syncedAt + 4 * intervalMs',
   },
 ]

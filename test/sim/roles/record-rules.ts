@@ -10,8 +10,6 @@ const WRITE_MS = 25_000
 interface Term {
   readonly primary: string
   readonly storedAt: number
-  /** When any member first returned this primary. */
-  returnedAt?: number
 }
 
 /** Follows the stored record, and keeps the first write that breaks a rule. */
@@ -22,6 +20,8 @@ export class RecordRules {
   restoredAt: number = Number.NEGATIVE_INFINITY
   /** When the store last had a contest. */
   contestAt: number = Number.NEGATIVE_INFINITY
+  /** Since when the store has had a contest. Undefined if it has none. */
+  contestSince: number | undefined
   failure: string | undefined
   readonly #sim: RoleSimulation
   /** The primary of a restored backup for which no other record vouches. */
@@ -67,6 +67,7 @@ export class RecordRules {
   #follow(record: PrimaryRecord): void {
     this.storedAt = this.#sim.clock.now()
     if (this.record.contest !== undefined) this.contestAt = this.storedAt
+    this.contestSince = record.contest && (this.contestSince ?? this.storedAt)
     const { primary } = record
     if (primary !== this.record.primary) this.terms.push({ primary, storedAt: this.storedAt })
     this.record = record

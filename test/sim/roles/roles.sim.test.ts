@@ -6,7 +6,7 @@ import { ROLE_MUTANTS } from './mutants.ts'
 import { runSeed } from './run.ts'
 
 /** Together, these seeds reach every row. */
-const SHORT_SEEDS = [1, 5, 6, 7, 9, 60]
+const SHORT_SEEDS = [1, 5, 6, 7, 19, 60]
 const SEEDS = IS_LONG ? Array.from({ length: 100 }, (_, i) => i + 1) : SHORT_SEEDS
 
 /** The situations of the table in docs/services/database-roles.md, as the invariants count them. */
@@ -31,6 +31,9 @@ const ROWS = [
   'replica behind',
   'replica disconnected',
   'lag without a primary',
+  'outdated record',
+  'another member down',
+  'a member cut off from a database',
 ]
 
 test('the role rules hold, in runs that reach every row of their table', async () => {

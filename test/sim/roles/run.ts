@@ -9,8 +9,19 @@ const SCENARIO_MS = 70_000
 /** Time after the scenario in which all faults end and the members must recover. */
 const RECOVERY_MS = 40_000
 const SAMPLE_MS = 40
-/** The faults of two of five seeds. The others have all kinds. */
-const FAULTS: readonly Faults[] = ['none', 'store']
+/** The faults by the last digit of the seed. */
+const FAULTS: readonly Faults[] = [
+  'none',
+  'store',
+  'versions',
+  'all',
+  'all',
+  'none',
+  'store',
+  'all',
+  'all',
+  'single',
+]
 
 export interface RoleRun {
   readonly violation: string | undefined
@@ -23,7 +34,7 @@ export async function runSeed(seed: number): Promise<RoleRun> {
   const random = new SimRandom(seed)
   const sim = new RoleSimulation(seed % 4 === 0 ? 1 : 3, random.fork('world'), seed % 7 === 0)
   const invariants = new RoleInvariants(sim)
-  new RoleScenario(sim, random.fork('scenario')).schedule(SCENARIO_MS, FAULTS[seed % 5] ?? 'all')
+  new RoleScenario(sim, random.fork('scenario')).schedule(SCENARIO_MS, FAULTS[seed % 10] ?? 'all')
   let violation: string | undefined
   try {
     await sim.start()

@@ -7,13 +7,15 @@ import type { SimRandom } from '../random.ts'
 import {
   FORCING_OPERATOR,
   SERVICE,
+  SINGLE_RECOVERY_MS,
   STORE,
   type Database,
   type DatabaseState,
   type RoleSimulation,
 } from './simulation.ts'
 
-export type Faults = 'none' | 'store' | 'all'
+/** `single` faults strike one member at a time. `versions` adds older members to `all`. */
+export type Faults = 'none' | 'store' | 'single' | 'versions' | 'all'
 type Action = () => void
 
 const FAILURES = ['stopped', 'unreachable', 'pooler_only', 'no_quorum'] as const
@@ -44,11 +46,19 @@ export class RoleScenario {
       this.#sim.setState(database, i === 0 || random.coin(0.15) ? 'primary' : 'replica')
     }
     // Lag and the login rule's limit show only in quiet periods.
-    const gapMaxMs = faults === 'all' ? 9_000 : 16_000
+    const hasAllFaults = faults === 'all' || faults === 'versions'
+    const gapMaxMs = hasAllFaults || faults === 'single' ? 9_000 : 16_000
+    this.#sim.hasSingleFaults = faults === 'single'
     for (let at = 4_000; at < endMs; at += random.between(4_000, gapMaxMs)) {
       clock.at(at, () => this.#changeDatabases())
-      if (faults === 'all' && random.coin(0.7)) {
+      if (hasAllFaults && random.coin(0.7)) {
         clock.at(at + random.between(-3_000, 1_500), () => this.#injectFault())
+      }
+      if (faults === 'single' && at > 8_000) {
+        clock.at(at + random.between(-3_000, 1_500), () => this.#injectSingleFault())
+      }
+      if (faults === 'versions' && random.coin(0.5)) {
+        clock.at(at + random.between(-3_000, 1_500), () => this.#mixVersions())
       }
     }
   }
@@ -130,7 +140,7 @@ export class RoleScenario {
   /** Starts a copy as a second primary and restarts the real one, at times without a store. */
   #startStaleCopy(copy: Database, primary: Database): void {
     const sim = this.#sim
-    if (this.#faults !== 'none' && this.#random.coin(0.6)) {
+    if (this.#faults !== 'none' && !sim.hasSingleFaults && this.#random.coin(0.6)) {
       for (const { name } of sim.hosts) sim.cut(name, STORE, 7_000)
     }
     this.#set(copy, 'primary', 0)
@@ -208,6 +218,48 @@ export class RoleScenario {
       () => this.#splitBrain(this.#anyHost()),
       loseQuorum,
     ])()
+  }
+
+  /** Takes one member out or cuts it off from the primary, once the previous fault is over. */
+  #injectSingleFault(): void {
+    const sim = this.#sim
+    const random = this.#random
+    if (sim.faultUntil + SINGLE_RECOVERY_MS > sim.clock.now()) return
+    const forMs = random.pick([random.between(300, 2_400), random.between(3_000, 14_000)])
+    const owner = sim.hosts.find(({ member }) => member?.cluster?.membership.isOwner(SERVICE))
+    const host = (random.coin(0.7) ? owner : undefined) ?? this.#anyHost()
+    sim.faultUntil = sim.memberFaultUntil = sim.clock.now() + forMs
+    if (random.coin(0.35)) return sim.cut(host.name, this.#find('primary').instance.ip, forMs)
+    sim.downUntil.set(host.name, sim.faultUntil)
+    const stop = (): void => {
+      void host.member?.cluster?.handover.begin()
+      this.#after(200, () => this.#restart(host, forMs - 200))
+    }
+    const cutOff = (): void => {
+      const peers = sim.hosts.filter((other) => other !== host).map(({ name }) => name)
+      const servers = sim.databases.map(({ instance }) => instance.ip)
+      for (const other of [...peers, STORE, ...servers]) sim.cut(host.name, other, forMs)
+    }
+    random.pick<Action>([
+      stop,
+      () => this.#restart(host, forMs),
+      () => this.#pause(host, forMs),
+      cutOff,
+    ])()
+  }
+
+  /** Makes the members see an older peer. They notice its arrival and its upgrade at other times. */
+  #mixVersions(): void {
+    const sim = this.#sim
+    const random = this.#random
+    const forMs = random.between(1_000, 12_000)
+    sim.trace(`mixed versions for ${forMs}`)
+    for (const { name } of sim.hosts.filter(() => random.coin(0.8))) {
+      const until = sim.clock.now() + forMs + random.between(0, 2_000)
+      this.#after(random.between(0, 900), () => sim.mixedUntil.set(name, until))
+      sim.faultUntil = Math.max(sim.faultUntil, until)
+      sim.memberFaultUntil = Math.max(sim.memberFaultUntil, until)
+    }
   }
 
   /**

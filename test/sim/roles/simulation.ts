@@ -3,6 +3,7 @@ import { CairnError } from '../../../src/kernel/errors.ts'
 import { parseMemberName } from '../../../src/core/cluster/ids.ts'
 import { NO_QUORUM, PASSED, type ProbeResult } from '../../../src/core/health/check.ts'
 import { parseCheck } from '../../../src/core/registry/checkers/check-json.ts'
+import { LEVELS } from '../../../src/core/registry/features.ts'
 import { parseHost } from '../../../src/core/registry/ids.ts'
 import type { Instance } from '../../../src/core/registry/instance.ts'
 import {
@@ -80,6 +81,8 @@ export const KEEP_MS: Millis = millis(20_000)
 /** The address of the only operator who uses `--force`. */
 export const FORCING_OPERATOR = '10.9.9.1'
 export const MAX_LAG_MS = 2_000
+/** The time from the end of a single fault until the member answers correctly again. */
+export const SINGLE_RECOVERY_MS = 3_000
 /** The name of the store in `SimNetwork.cut`. */
 export const STORE = 'store'
 export const SERVICE: ServiceRef = ref('db')
@@ -98,6 +101,12 @@ export class RoleSimulation {
   memberFaultUntil = 0
   /** The end of the last period in which a member may have missed changes in the store. */
   storeFaultUntil = 0
+  /** Whether faults strike one member at a time, and leave the store and the other members alone. */
+  hasSingleFaults = false
+  /** For each member, the end of the last single fault that kept it from working. */
+  readonly downUntil: Map<string, number> = new Map()
+  /** For each member, the end of the last period in which it saw a peer of release 0.3.0. */
+  readonly mixedUntil: Map<string, number> = new Map()
   /** Whether a manager with a leader lock decides the roles. */
   readonly isManaged: boolean
   onRestore: (restore: Restore) => void = () => {}
@@ -128,6 +137,9 @@ export class RoleSimulation {
         wallErrorMs: 2_000,
         keepsHistory: false,
         keepPrimaryMs: KEEP_MS,
+        peerLevelAt: (member) => {
+          return this.clock.now() < (this.mixedUntil.get(member) ?? 0) ? LEVELS.V0_3 : LEVELS.V0_4
+        },
         onStart: () => {},
         onReady: () => {},
       })
@@ -135,13 +147,13 @@ export class RoleSimulation {
   }
 
   /** Declares the service, registers the databases and starts the members. */
-  async start(): Promise<void> {
+  async start(metadata = new Map([['dns.route', 'role=primary']])): Promise<void> {
     const { checker: check } = parseCheck({
       type: this.isManaged ? 'patroni' : 'postgres',
       port: this.databases[0].instance.port,
+      interval: '1s',
       max_lag: `${MAX_LAG_MS}ms`,
     })
-    const metadata = new Map([['dns.route', 'role=primary']])
     const value = encodeServiceSettings({ ...DEFAULT_SETTINGS, metadata, check })
     this.#write({ key: serviceRecordKey(SERVICE), value })
     for (const database of this.databases) this.setRegistered(database, true)

@@ -58,21 +58,23 @@ export class NameServers {
   }
 
   /**
-   * Waits until all running members agree which of them checks a service, and returns its name.
+   * Waits until all running members agree which of them owns a service, and returns its name.
    * They disagree for a moment after a member has returned.
    */
   waitForOwner(serviceName: string): Promise<string> {
-    const path = `/cairn/v1/service/checks?serviceName=${serviceName}`
+    const path = `/nacos/v1/ns/operator/distro/server?serviceName=${serviceName}`
     return eventually(async () => {
       const bodies = await Promise.all(this.#running.map((member) => send(member, path)))
-      const owners = new Set(bodies.map((body) => (JSON.parse(body) as { owner: string }).owner))
+      const owners = new Set(
+        bodies.map((body) => NAMES.find((name) => body.includes(hostOf(name)))),
+      )
       const [owner] = owners
       if (owner === undefined || owners.size > 1) throw new Error(`owners: ${[...owners].join()}`)
       return owner
     })
   }
 
-  /** Kills the member that checks a service, together with its etcd, as a host failure does. */
+  /** Kills the member that owns a service, together with its etcd, as a host failure does. */
   async killOwner(serviceName: string): Promise<void> {
     const owner = await this.waitForOwner(serviceName)
     const member = this.#running.find(({ name }) => name === owner)

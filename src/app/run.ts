@@ -82,7 +82,8 @@ async function runCommand(
       })
       // Resolve file arguments relative to the caller's directory.
       process.chdir(callerDirectory() || '.')
-      process.exitCode = await command.job(context)
+      const { withFailover } = await import('./remote/api-client.ts')
+      process.exitCode = await withFailover(context.servers, () => command.job(context))
     } else if (command.kind === 'backup') await makeBackup(command, writeLine)
     else if (command.kind === 'extract') await extractSettings(command, writeLine)
     else await restoreBackup(command, writeLine)

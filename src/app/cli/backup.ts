@@ -22,7 +22,7 @@ import type { BackupEntry } from '../../core/store/backup-lines.ts'
 import { revision } from '../../core/store/ids.ts'
 import { CairnError, systemErrorCode } from '../../kernel/errors.ts'
 import { readAccessMode, saveAccessMode } from '../server/access-mode.ts'
-import { hasOperatorKey, withKey } from '../server/operator-key.ts'
+import { hasOperatorKey, localServerFirst, withKey } from '../server/operator-key.ts'
 import { copyOwner } from '../owned-files.ts'
 import { errorWithAdvice, fetchWithKey } from '../remote/api-client.ts'
 import { currentCluster } from '../cluster/member-list.ts'
@@ -32,7 +32,8 @@ import { renameStore } from '../server/standalone-migration.ts'
 import { DURABLE_DB_FILE } from '../server/storage.ts'
 import { planRestoredPrimaries } from './restore-primaries.ts'
 import type { Settings } from '../settings/settings.ts'
-import { routeUrl } from '../remote/server-url.ts'
+import { ServerList } from '../remote/server-list.ts'
+import { displayUrl, routeUrl } from '../remote/server-url.ts'
 import { rejectForeignResponse } from '../remote/foreign-response.ts'
 import { formatAddress } from '../../kernel/address.ts'
 
@@ -45,7 +46,8 @@ interface BackupArgs {
 type PrintLine = (line: string) => void
 
 interface MakeBackupArgs extends BackupArgs {
-  readonly url: string | undefined
+  /** The servers from `--server`. Without any, the local server is backed up. */
+  readonly urls: readonly string[]
   /** The settings directory to include, if any. */
   readonly settingsDir?: string | undefined
 }
@@ -98,15 +100,20 @@ async function backUpData(
   args: MakeBackupArgs,
   target: string,
 ): Promise<BackupWriteResult & { readonly source: string }> {
-  const url = args.url ?? localServerUrl(args.settings)
-  const text = await fetchBackup(withKey(url, args.settings, process.env), url)
+  const addKey = (url: string): string => withKey(url, args.settings, process.env)
+  if (args.urls.length > 1) {
+    return downloadFromAny(new ServerList(localServerFirst(args.urls, addKey), addKey), target)
+  }
+  const [url = localServerUrl(args.settings)] = args.urls
+  const isServerGiven = args.urls.length > 0
+  const text = await fetchBackup(addKey(url), url)
   if (text !== undefined) return { source: url, ...(await writeBackup(text, target)) }
   const { dataDir } = args.settings.server
   const path = join(dataDir, DURABLE_DB_FILE)
-  if (args.url === undefined) checkDirAccess(dataDir, constants.R_OK | constants.X_OK)
-  const isLocal = args.url === undefined && existsSync(path)
+  if (!isServerGiven) checkDirAccess(dataDir, constants.R_OK | constants.X_OK)
+  const isLocal = !isServerGiven && existsSync(path)
   if (!isLocal) {
-    const detail = args.url === undefined ? `, and ${path} does not exist` : ''
+    const detail = isServerGiven ? '' : `, and ${path} does not exist`
     throw new CairnError('not_found', `cannot connect to ${url}${detail}`)
   }
   const isReadOnly = !isWritable(dataDir) || !isWritable(path)
@@ -115,6 +122,16 @@ async function backUpData(
   if (isReadOnly) copyStore(path, storePath)
   await using store = await SqliteStore.open(storePath)
   return { source: dataDir, ...(await writeBackup(streamBackup(store), target)) }
+}
+
+function downloadFromAny(servers: ServerList, target: string): ReturnType<typeof backUpData> {
+  const download = async (url: string, signal: AbortSignal): ReturnType<typeof backUpData> => {
+    const source = displayUrl(url)
+    const text = await fetchBackup(url, source, signal)
+    if (text === undefined) throw new CairnError('unavailable', `cannot connect to ${source}`)
+    return { source, ...(await writeBackup(text, target)) }
+  }
+  return servers.run(download, { isIdempotent: true })
 }
 
 function isWritable(path: string): boolean {
@@ -256,10 +273,7 @@ async function restoreCluster(
     settings.server.dataDir,
     `replaced-${formatFileTimestamp(new Date())}.backup`,
   )
-  const { lines } = await makeBackup(
-    { settings, target: savedPath, url: undefined },
-    () => undefined,
-  )
+  const { lines } = await makeBackup({ settings, target: savedPath, urls: [] }, () => undefined)
   copyOwner(settings.server.dataDir, savedPath)
   print(`replacing ${lines} entries in the cluster; they are backed up in ${savedPath}`)
   using client = new EtcdClient(access)
@@ -284,8 +298,9 @@ export function localServerUrl({ server, http }: Settings): string {
 export async function fetchBackup(
   target: string,
   url: string,
+  signal: AbortSignal | null = null,
 ): Promise<AsyncIterable<Uint8Array> | undefined> {
-  const response = await fetchWithKey(routeUrl(target, '/cairn/v1/backup'), {}).catch(
+  const response = await fetchWithKey(routeUrl(target, '/cairn/v1/backup'), { signal }).catch(
     (error: unknown) => {
       if (isConnectionRefused(error)) return undefined
       throw new CairnError('unavailable', `cannot connect to ${url}: ${String(error)}`)

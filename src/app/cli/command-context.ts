@@ -1,5 +1,6 @@
 import { resolve } from 'node:path'
-import { withKey } from '../server/operator-key.ts'
+import { ServerList } from '../remote/server-list.ts'
+import { localServerFirst, withKey } from '../server/operator-key.ts'
 import { localServerUrl } from './backup.ts'
 import type { Command } from './parse-command.ts'
 import { InvalidSettingsError } from './exit-codes.ts'
@@ -23,7 +24,7 @@ const UNRELATED_SECTION = /^(?!http\.|server\.)[a-z]+\./
  * errors may affect the server's address.
  */
 export function createCommandContext(
-  { settings, rows, file, url, mistakes }: CommandInput,
+  { settings, rows, file, urls, mistakes }: CommandInput,
   env: Env,
   io: Pick<CommandContext, 'write' | 'writeStderr' | 'waitForSignal'>,
 ): CommandContext {
@@ -32,18 +33,25 @@ export function createCommandContext(
   const dns = { ...settings.dns, zonesDir: resolve(settings.dns.zonesDir) }
   const local: LocalSettings = { settings: { ...settings, server, dns }, rows, file }
   const isAddressValid = mistakes.every(isUnrelatedToAddress)
-  const target = url ?? localServerUrl(settings)
+  const [target = localServerUrl(settings)] = urls
+  // Do not send the local server's key to a different server.
+  const own = isAddressValid ? server : { ...server, listen: [] }
+  const addKey = (url: string): string => withKey(url, { ...settings, server: own }, env)
+  const servers =
+    urls.length > 1 ? new ServerList(localServerFirst(urls, addKey), addKey) : undefined
   const [zone = ''] = settings.dns.zone
   let isWarned = mistakes.length === 0
   return {
     ...io,
     zone,
+    servers,
+    isServerGiven: urls.length > 0,
     get local() {
       if (mistakes.length > 0) throw new InvalidSettingsError(formatSettingsErrors(mistakes))
       return local
     },
     get url() {
-      if (url === undefined && !isAddressValid) {
+      if (urls.length === 0 && !isAddressValid) {
         const advice =
           'cairn: cannot determine the server address because of these errors; use --server URL\n'
         throw new InvalidSettingsError(formatSettingsErrors(mistakes) + advice)
@@ -53,9 +61,7 @@ export function createCommandContext(
           `${formatSettingsErrors(mistakes)}cairn: connecting to ${target} despite these errors\n`,
         )
       isWarned = true
-      // Do not send the local server's key to a different server.
-      const own = isAddressValid ? server : { ...server, listen: [] }
-      return withKey(target, { ...settings, server: own }, env)
+      return servers?.url ?? addKey(target)
     },
   }
 }

@@ -1,5 +1,6 @@
 import type { CommandHelp } from './local-command-help.ts'
 import type { Flags } from './flags.ts'
+import type { ServerList } from '../remote/server-list.ts'
 import type { EffectiveSetting, Env } from '../settings/read.ts'
 import type { Settings } from '../settings/settings.ts'
 
@@ -21,6 +22,8 @@ export interface ClientCommandContext {
    * server writes a new key at each start, so long-running commands must read this property again.
    */
   readonly url: string
+  /** Set if `--server` lists several members. `url` is then the member in use. */
+  readonly servers?: ServerList | undefined
   /** The first zone in the `dns.zone` setting, under which services have their DNS names. */
   readonly zone: string
   readonly write: (text: string) => void
@@ -41,6 +44,8 @@ export interface ClientCommandContext {
  */
 export interface CommandContext extends ClientCommandContext {
   readonly local: LocalSettings
+  /** False if neither `--server` nor CAIRN_SERVER is set, so that `url` is the local server. */
+  readonly isServerGiven: boolean
 }
 
 /** Runs a parsed command and resolves to its exit code. */

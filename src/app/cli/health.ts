@@ -17,7 +17,7 @@ const PROBE_TIMEOUT_MS = 3_000
 const REQUIRED_SUCCESSES = 5
 const PROBE_INTERVAL_MS = 1_000
 
-type HealthContext = Pick<ClientCommandContext, 'url' | 'write' | 'writeStderr'>
+type HealthContext = Pick<ClientCommandContext, 'url' | 'servers' | 'write' | 'writeStderr'>
 
 interface ProbeResult {
   readonly isReady: boolean
@@ -29,8 +29,9 @@ interface ProbeResult {
  * Runs `cairn health`. Returns 0 if the server is ready. Otherwise prints the reason to standard
  * error and returns 1.
  */
-export async function runHealth({ url, write, writeStderr }: HealthContext): Promise<number> {
-  const { isReady, said } = await probeReadiness(url)
+export async function runHealth(context: HealthContext): Promise<number> {
+  const { write, writeStderr } = context
+  const { isReady, said } = await probeReadiness(context)
   if (isReady) write(said)
   else writeStderr(said)
   return isReady ? 0 : 1
@@ -43,13 +44,15 @@ export async function runHealth({ url, write, writeStderr }: HealthContext): Pro
 export async function awaitHealth(
   seconds: number,
   settings: Settings,
-  { url, write, writeStderr }: HealthContext,
+  context: HealthContext,
 ): Promise<number> {
+  const { write, writeStderr } = context
   const deadline = performance.now() + seconds * 1_000
-  const isLocal = new URL(url).origin === new URL(localServerUrl(settings)).origin
   let successes = 0
   for (;;) {
-    const { isReady, said } = await probeReadiness(url)
+    const { isReady, said } = await probeReadiness(context)
+    const { url } = context
+    const isLocal = new URL(url).origin === new URL(localServerUrl(settings)).origin
     const problem = isReady ? await probeDns(isLocal ? url : undefined, settings) : said
     successes = problem === undefined ? successes + 1 : 0
     if (successes === REQUIRED_SUCCESSES) {
@@ -64,7 +67,16 @@ export async function awaitHealth(
   }
 }
 
-async function probeReadiness(url: string): Promise<ProbeResult> {
+/** Probes the server, or the best member of a list. */
+async function probeReadiness({ url, servers }: HealthContext): Promise<ProbeResult> {
+  try {
+    return await (servers?.run(fetchReadiness, { isIdempotent: true }) ?? fetchReadiness(url))
+  } catch (error) {
+    return { isReady: false, said: `cairn: ${errorMessage(error)}\n` }
+  }
+}
+
+async function fetchReadiness(url: string): Promise<ProbeResult> {
   const signal = AbortSignal.timeout(PROBE_TIMEOUT_MS)
   try {
     const response = await fetchWithKey(routeUrl(url, '/readyz?verbose'), { signal })
@@ -72,8 +84,8 @@ async function probeReadiness(url: string): Promise<ProbeResult> {
     if (!/(?:^|\n)(?:ok|not ready)$/.test(text)) throw foreignResponseError(response.status, url)
     return { isReady: response.ok, said: `${text}\n` }
   } catch (error) {
-    if (error instanceof CairnError) return { isReady: false, said: `cairn: ${error.message}\n` }
-    return { isReady: false, said: `cairn: cannot connect to ${new URL(url).origin}\n` }
+    if (error instanceof CairnError) throw error
+    throw new CairnError('unavailable', `cannot connect to ${new URL(url).origin}`)
   }
 }
 

@@ -128,6 +128,6 @@ function generalHelp(): string {
 Usage: cairn COMMAND
 ${lines.join('')}  More commands: ${SECONDARY_COMMANDS.join(', ')}
   -c, --config FILE    TOML settings file; default: /etc/cairn/cairn.toml and conf.d/*.toml
-      --server URL     server to connect to (or CAIRN_SERVER); default: the local server
+      --server URL,... servers to connect to (or CAIRN_SERVER); default: the local server
 `
 }

@@ -22,7 +22,7 @@ import type { SettingsError } from '../settings/toml.ts'
 import type { Settings } from '../settings/settings.ts'
 import type { HostFacts } from '../settings/define-setting.ts'
 import { COMMAND_SPECS } from './command-table.ts'
-import { parseServerUrl } from '../settings/urls.ts'
+import { parseServerList } from '../settings/urls.ts'
 import type { Build } from '../build.ts'
 
 /** The process inputs needed to parse the command line, injected by the caller. */
@@ -47,10 +47,10 @@ export type Command =
    * caller prints after it has also checked the zone files.
    */
   | (Runnable<'check'> & { readonly text: string })
-  /** `cairn backup`. `url` is the server address from `--server` or CAIRN_SERVER, if set. */
+  /** `cairn backup`. `urls` are the servers from `--server` or CAIRN_SERVER, if any. */
   | (Runnable<'backup'> & {
       readonly target: string
-      readonly url: string | undefined
+      readonly urls: readonly string[]
       readonly settingsDir: string | undefined
     })
   | (Runnable<'restore'> & { readonly target: string })
@@ -58,7 +58,7 @@ export type Command =
   | { readonly kind: 'extract'; readonly target: string; readonly directory: string }
   | (Runnable<'job'> & {
       readonly job: CommandJob
-      readonly url: string | undefined
+      readonly urls: readonly string[]
       /** Errors in the settings. Each invalid setting has fallen back to its default. */
       readonly mistakes: readonly SettingsError[]
     })
@@ -102,15 +102,11 @@ export function readCommand(context: CliContext): Command {
   const runnable = { settings, rows, warnings, file }
   if (command === 'restore') return { kind: command, ...runnable, target }
   const server = parsed.server ?? (context.env['CAIRN_SERVER'] || undefined)
-  const url = server === undefined ? undefined : parseServerUrl(server)
-  if (server !== undefined && url === undefined) {
-    return usageError([
-      `--server (CAIRN_SERVER) must be a URL such as http://10.0.0.1:8848, not ${server}`,
-    ])
-  }
+  const urls = server === undefined ? [] : parseServerList(server)
+  if (typeof urls === 'string') return usageError([`--server (CAIRN_SERVER) ${urls}`])
   if (command === 'backup') {
     return backupCommand(
-      { kind: command, ...runnable, target, url },
+      { kind: command, ...runnable, target, urls },
       parsed.switches.has('with-settings'),
     )
   }
@@ -118,7 +114,7 @@ export function readCommand(context: CliContext): Command {
     const job = spec.parse(parsed.args, parsed.options, context.env)
     return typeof job === 'string'
       ? usageError([job], command)
-      : { kind: 'job', ...runnable, job, url, mistakes: errors }
+      : { kind: 'job', ...runnable, job, urls, mistakes: errors }
   }
   if (!parsed.switches.has('check-config')) return { kind: 'serve', ...runnable }
   const files = [...(file === undefined ? [] : [file]), ...loaded.dropIns]
@@ -130,8 +126,8 @@ function backupCommand(
   withSettings: boolean,
 ): Command {
   if (!withSettings) return { ...command, settingsDir: undefined }
-  const { file, url } = command
-  if (url !== undefined) {
+  const { file, urls } = command
+  if (urls.length > 0) {
     const advice = 'run it on the server, without --server or CAIRN_SERVER'
     return usageError([`--with-settings reads the files of this host: ${advice}`], 'backup')
   }

@@ -1,3 +1,4 @@
+import { AsyncLocalStorage } from 'node:async_hooks'
 import { userInfo } from 'node:os'
 import type { Me, VisibleNamespace } from '../../api/administration.ts'
 import type { Unvalidated } from '../../kernel/json.ts'
@@ -6,7 +7,8 @@ import { asObjects, asObject, parseJson, asString, type JsonObject } from '../..
 import { CairnError, errorMessage, type ErrorCode } from '../../kernel/errors.ts'
 import { didYouMean } from '../settings/suggest.ts'
 import { foreignResponseError, rejectForeignResponse } from './foreign-response.ts'
-import { routeUrl, serverOf } from './server-url.ts'
+import type { ServerList } from './server-list.ts'
+import { routeOn, routeUrl, serverOf } from './server-url.ts'
 
 const CONFIGS = '/nacos/v3/admin/cs/'
 
@@ -162,13 +164,64 @@ async function isLarge({ body }: RequestInit): Promise<boolean> {
 }
 
 /**
- * Sends a request and throws unless the status is successful. `explain` builds the error from the
- * response.
+ * The writes that may be sent to a second member if their outcome is unknown. Each sets a state.
+ * Publishing a config is missing because it adds a version and could overwrite a newer one.
  */
-export async function requestOrThrow(
+const IDEMPOTENT_WRITES: ReadonlySet<string> = new Set([
+  'POST /nacos/v1/cs/configs/listener',
+  'POST /nacos/v3/client/ns/instance',
+  'DELETE /nacos/v3/client/ns/instance',
+  'PUT /cairn/v1/instance',
+  'POST /cairn/v1/instance/drain',
+  'DELETE /cairn/v1/instance/drain',
+  'POST /cairn/v1/instance/override',
+  'DELETE /cairn/v1/instance/override',
+  'PUT /cairn/v1/service/check',
+  'DELETE /cairn/v1/service/check',
+  'PUT /cairn/v1/service/definition',
+  'DELETE /cairn/v1/service/definition',
+])
+
+const activeList = new AsyncLocalStorage<ServerList | undefined>()
+
+/** Runs a command, during which a request for any member of `list` goes to the best member. */
+export function withFailover<T>(list: ServerList | undefined, command: () => T): T {
+  return activeList.run(list, command)
+}
+
+/**
+ * Sends a request and throws unless the status is successful. `explain` builds the error from the
+ * response. A request with its own `explain` is for another registry, and never fails over.
+ */
+export function requestOrThrow(
   url: string | URL,
   init: RequestInit,
   explain: ResponseErrorMapper = errorWithAdvice,
+): Promise<Response> {
+  const list = explain === errorWithAdvice ? activeList.getStore() : undefined
+  const route = list && routeOn(list.servers, new URL(url))
+  if (list === undefined || route === undefined) return requestOnce(url, init, explain)
+  const { method = 'GET' } = init
+  const isIdempotent = method === 'GET' || IDEMPOTENT_WRITES.has(`${method} ${route}`)
+  const attempt = async (server: string, signal: AbortSignal): Promise<Response> => {
+    const target = routeUrl(server, route + new URL(url).search)
+    const response = await requestOnce(target, { ...init, signal }, explain)
+    // A member can also fail in the middle of the body. The clone leaves the body buffered.
+    await response
+      .clone()
+      .arrayBuffer()
+      .catch(() => {
+        throw new CairnError('unavailable', `${target.origin} did not finish its response`)
+      })
+    return response
+  }
+  return list.run(attempt, { isIdempotent, signal: init.signal })
+}
+
+async function requestOnce(
+  url: string | URL,
+  init: RequestInit,
+  explain: ResponseErrorMapper,
 ): Promise<Response> {
   const response = await fetchWithKey(url, init).catch(async (error: unknown) => {
     const cause = error instanceof Error ? (error.cause ?? error) : error
@@ -187,7 +240,9 @@ export async function requestOrThrow(
     }
     const [summary = '', isCertificate] = reason.split('; if the root CA')
     const advice = isCertificate === undefined ? '' : `. ${PRIVATE_CA_ADVICE}`
-    throw new CairnError('unavailable', `cannot connect to ${origin}: ${summary}${advice}`)
+    throw new CairnError('unavailable', `cannot connect to ${origin}: ${summary}${advice}`, {
+      cause,
+    })
   })
   // Requests with another error mapper go to Nacos, whose servlet container has HTML error pages.
   if (explain === errorWithAdvice) await rejectForeignResponse(response, url)

@@ -18,6 +18,14 @@ export function serverOf(route: URL): URL {
   return server
 }
 
+/** Returns the route from which `routeUrl` made `url`, or undefined if none of `servers` has it. */
+export function routeOn(servers: readonly string[], url: URL): string | undefined {
+  const [route] = /\/cairn\/v1\/.*|\/nacos\/(?:v[123]\/.*|serverlist)$/.exec(url.pathname) ?? []
+  if (route === undefined) return undefined
+  const isListed = servers.some((server) => displayUrl(routeUrl(server, route)) === displayUrl(url))
+  return isListed ? route : undefined
+}
+
 /** Formats a server URL for display, without its API key. */
 export function displayUrl(server: string | URL): string {
   const { origin, pathname } = new URL(server)

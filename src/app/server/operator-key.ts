@@ -62,6 +62,14 @@ export function isLocalServerUrl(url: string): boolean {
   return new URL(url).username === OPERATOR
 }
 
+/** Moves the server on this host to the front, because only that server accepts the operator key. */
+export function localServerFirst(
+  urls: readonly string[],
+  addKey: (url: string) => string,
+): readonly string[] {
+  return [...new Set([...urls.filter((url) => isLocalServerUrl(addKey(url))), ...urls])]
+}
+
 /**
  * Copies the API key from the URL `from` into `url`, and returns the result. The administrator key
  * from the local data directory is not copied, because only the local server accepts it.

@@ -3,6 +3,7 @@ import { formatAddress, splitHostAndPort } from '../../kernel/address.ts'
 import { isIPv4, parseIpBytes } from '../../kernel/ip.ts'
 
 const DEFAULT_PORT = 8848
+const SERVERS_MAX = 16
 const SCHEME = /^https?:\/\//i
 
 /**
@@ -21,6 +22,26 @@ export function parseServerUrl(text: string): string | undefined {
   }
   const url = `http://${userInfo}${formatAddress(host, port)}${path}`
   return URL.canParse(url) ? url : undefined
+}
+
+/**
+ * Parses the value of `--server`: addresses that are separated by commas. Returns an error message
+ * for invalid input.
+ */
+export function parseServerList(text: string): readonly string[] | string {
+  const entries = text.split(',').map((entry) => entry.trim())
+  const advice = 'must be a URL such as http://10.0.0.1:8848'
+  const urls = new Set<string>()
+  for (const entry of entries.filter(Boolean)) {
+    const url = parseServerUrl(entry)
+    if (url === undefined) return `${advice}, not ${entry}`
+    urls.add(url)
+  }
+  if (urls.size === 0) return `${advice}, not ${text}`
+  if (urls.size > SERVERS_MAX) return `must list at most ${SERVERS_MAX} servers`
+  // A forgotten scheme would send the key in plain text as soon as a member fails.
+  const schemes = new Set([...urls].map((url) => new URL(url).protocol))
+  return schemes.size > 1 ? 'must have https:// in all of its URLs or in none' : [...urls]
 }
 
 /**

@@ -38,6 +38,7 @@ test('the status shows a bridge that has received no response yet', async () => 
   let printed = ''
   const io: CommandContext = {
     url: origin.replace(host, `${key}@${host}`),
+    isServerGiven: true,
     zone: 'nacos.',
     write: (text) => void (printed += text),
     writeStderr: () => {},

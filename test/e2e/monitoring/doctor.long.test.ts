@@ -23,13 +23,15 @@ interface Options {
   args?: string[]
   env?: string[]
   on?: Machine
+  /** With '', the command runs as on a host that has no server. */
   url?: string
 }
 
 /** Runs `cairn doctor` in a machine, and returns its exit code, its findings and its problems. */
 function doctor({ args = [], env = [], on = machine, url = on.server.url }: Options = {}) {
   const server = url.replace('127.0.0.1', ADDRESS)
-  const command = [process.execPath, MAIN, 'doctor', ...args, '--server', server, '-o', 'json']
+  const flags = url === '' ? ['--http.port=1'] : ['--server', server]
+  const command = [process.execPath, MAIN, 'doctor', ...args, ...flags, '-o', 'json']
   const output = on.inside('env', ...env, 'sh', '-c', 'timeout 60 "$@"; echo $?', 'sh', ...command)
   const [, json = '', code] = /^([^]*\])\n(\d+)\n$/.exec(output) ?? [undefined, output]
   const findings: Finding[] = JSON.parse(json)
@@ -78,6 +80,7 @@ function shiftClock(seconds: number) {
 function restore() {
   machine.succeeds('nft', 'flush ruleset')
   machine.write('/etc/resolv.conf', `nameserver ${ADDRESS}\n`)
+  machine.succeeds('sh', '-c', 'chmod 644 /etc/resolv.conf; rm -f /etc/cairn/register.env')
   machine.write('/etc/hosts', '127.0.0.1 localhost\n')
   machine.write('/etc/nsswitch.conf', 'hosts: files dns\n')
 }
@@ -104,10 +107,10 @@ describe.skipIf(!CAN_RUN)('cairn doctor', () => {
   })
 
   test('passes if Cairn is the resolver', () => {
-    const { code, findings, problems } = doctor({ args: ['orders'] })
+    const { code, findings, problems } = doctor({ args: ['orders.nacos'] })
     expect(problems).toEqual([])
     expect(findings.map(({ check }) => check).join(' ')).toBe(
-      'http clock ready credentials members grpc dns-udp dns-tcp name status host resolver outside',
+      'http clock ready credentials members grpc dns-udp dns-tcp name status host resolver lookup failover outside',
     )
     expect(code).toBe(0)
   })
@@ -211,6 +214,79 @@ describe.skipIf(!CAN_RUN)('cairn doctor', () => {
     expectFailure({ args: ['orders.nacos'] }, /^fail host: \/etc\/hosts overrides DNS for orders/)
     machine.write('/etc/nsswitch.conf', 'hosts: files\n')
     expectFailure({}, /^fail host: .*nsswitch.conf does not list dns/)
+  })
+
+  test('finds the server through the resolver, and sends it no key', () => {
+    const options = { url: '', args: ['orders.nacos'], env: ['CAIRN_KEY=for-another-server'] }
+    const { code, findings, problems } = doctor(options)
+    expect([code, problems]).toEqual([0, []])
+    expect(findings.slice(0, 2).map(({ message }) => message)).toEqual([
+      `checking http://${ADDRESS}:8848, from the resolver's answer`,
+      'credentials are sent only to a server that you name',
+    ])
+  })
+
+  test("finds the servers in the units' settings, and names the one that is down", () => {
+    machine.write('/etc/cairn/register.env', `CAIRN_SERVER="${ADDRESS_2},${ADDRESS}"\n`)
+    expect(doctor({ url: '' })).toMatchObject({
+      code: 0,
+      problems: [expect.stringMatching(/^warn server: http:..10.0.0.54:8848 failed.*register.env/)],
+    })
+  })
+
+  test('reports a short name that the search list does not complete', () => {
+    expectFailure({ args: ['orders'] }, /^fail lookup: .*resolve orders:.*add nacos to the search/)
+    machine.write('/etc/resolv.conf', `nameserver ${ADDRESS}\nsearch nacos\noptions timeout:2\n`)
+    const { findings, problems } = doctor({ args: ['orders'] })
+    expect(problems).toEqual([])
+    expect(findings.find(({ check }) => check === 'failover')?.message).toMatch(/lookups fail$/)
+  })
+
+  test('reports an nsswitch.conf that ends lookups before DNS', () => {
+    machine.write('/etc/nsswitch.conf', 'hosts: files [NOTFOUND=return] dns\n')
+    expectFailure({ args: ['orders.nacos'] }, /^fail lookup: .*can end a lookup before DNS/)
+  })
+
+  test('reports a resolv.conf that only root can read', () => {
+    machine.succeeds('chmod', '600', '/etc/resolv.conf')
+    expectFailure({}, /^fail host: ordinary users cannot read.*chmod 644/)
+  })
+
+  test('reports an old resolver that is listed first, and the delay if it fails', async () => {
+    await using _ = await startDnsmasq(machine, '127.0.0.8', '--local=/#/')
+    machine.write('/etc/resolv.conf', `nameserver 127.0.0.8\nnameserver ${ADDRESS}\n`)
+    expectFailure({ url: '' }, /^fail resolver: resolver 127.0.0.8 returns NXDOMAIN/)
+    const reversed = `nameserver ${ADDRESS}\nnameserver 127.0.0.8\noptions timeout:2\n`
+    machine.write('/etc/resolv.conf', reversed)
+    expect(doctor().findings.find(({ check }) => check === 'failover')?.message).toBe(
+      `if resolver ${ADDRESS} stops responding, every lookup takes 2 s longer`,
+    )
+  })
+
+  test('warns about a resolver that does not resolve an outside name', async () => {
+    await using _ = await startDnsmasq(machine, '127.0.0.7', FORWARD_ZONE)
+    machine.write('/etc/resolv.conf', `nameserver ${ADDRESS}\nnameserver 127.0.0.7\n`)
+    expect(doctor({ args: ['--outside=db.example.net'] }).problems).toEqual([
+      expect.stringMatching(/^warn outside: resolver 127.0.0.7 .*depend on resolver 10.0.0.53/),
+    ])
+  })
+
+  test('does not blame the upstream servers if UDP is blocked', () => {
+    drop('udp dport 53')
+    expectFailure(
+      { url: '' },
+      /^fail dns-udp: .*Allow UDP port 53/,
+      /^fail resolver: .*not respond/,
+    )
+  })
+
+  test('reports a service that has passed no check', async () => {
+    await using on = await Machine.start('--dns.port=53', '--health.checks=true', ...PORTS)
+    on.write('/etc/resolv.conf', `nameserver ${ADDRESS}\n`)
+    const form = 'serviceName=fresh&ip=10.0.0.54&port=80&pending=true'
+    on.succeeds('curl', '-sf', '-XPUT', '-d', form, `${on.server.url}/cairn/v1/instance`)
+    const { code, problems } = doctor({ on, args: ['fresh.nacos', '--outside=off'] })
+    expect([code, problems[0]]).toEqual([1, expect.stringMatching(/^fail name: .*cairn why fresh/)])
   })
 
   test('reports an unknown name', () => {

@@ -5,13 +5,19 @@ import { writeFileSync } from 'node:fs'
 import { createServer, type AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { freePort } from '../../support/free-port.ts'
+import { NacosApi } from '../../support/nacos-api.ts'
 import { runCairn, TestServer, type CairnRunResult } from '../../support/server.ts'
 
 let server: TestServer
 
 beforeAll(async () => {
   server = await TestServer.start()
-  writeFileSync(join(server.folder, 'systemctl'), '#!/bin/sh\necho "$STATE"\n', { mode: 0o755 })
+  writeFileSync(
+    join(server.folder, 'systemctl'),
+    '#!/bin/sh\n[ "$1" = show ] && echo "$STATE" || echo "$JOB"\n',
+    { mode: 0o755 },
+  )
 })
 afterAll(() => server[Symbol.asyncDispose]())
 
@@ -28,13 +34,45 @@ function writeService(name: string, key = 'instances', port: number = server.htt
 
 async function isDrained(name: string): Promise<boolean> {
   const response = await fetch(`${server.url}/cairn/v1/service?serviceName=${name}`)
-  const { instances } = (await response.json()) as { instances: { drain?: unknown }[] }
-  expect(instances).toHaveLength(1)
-  return Boolean(instances[0]?.drain)
+  const { instances } = (await response.json()) as { instances: { ip: string; drain?: unknown }[] }
+  const own = instances.filter(({ ip }) => ip === '127.0.0.1')
+  expect(own).toHaveLength(1)
+  return Boolean(own[0]?.drain)
 }
+
+/** Registers a healthy instance on another host, which can take over the traffic. */
+async function addPeer(name: string): Promise<void> {
+  await new NacosApi(server.url).register(name, '127.0.0.2', 80, '&ephemeral=false')
+}
+
+test('the only working instance is drained only if nothing else would remove it', async () => {
+  writeService('cache')
+  await cairn('unit start app app.toml')
+  await addPeer('cache')
+  await cairn('drain cache 127.0.0.2:80')
+  const stop = async (job: string): Promise<string> =>
+    (await cairn('unit stop app app.toml', { STATE: 'active', JOB: job })).stdout
+  expect(await stop('7 app.service restart waiting')).toMatch(/not drained, because.*\n$/)
+  expect(await isDrained('cache')).toBe(false)
+  const file = `[service.cache]\ninstances = [":${server.http}"]\ncheck = { type = "none" }\n`
+  writeFileSync(join(server.folder, 'app.toml'), file)
+  await cairn('unit reload app app.toml')
+  expect(await stop('7 app.service stop waiting')).toMatch(/ is drained\n$/)
+})
+
+test('a unit and a backup use the second server of a list if the first is down', async () => {
+  const env = { CAIRN_SERVER: `127.0.0.1:${await freePort()},${server.url}` }
+  writeService('listed')
+  await addPeer('listed')
+  expect(await cairn('unit start app app.toml', env)).toMatchObject({ code: 0 })
+  await cairn('unit stop app app.toml', env)
+  expect(await isDrained('listed')).toBe(true)
+  expect((await cairn('backup listed.backup', env)).stdout).toContain(`backup of ${server.url}`)
+})
 
 test("a start ends the unit's own drain, but not an operator's", async () => {
   writeService('web')
+  await addPeer('web')
   expect(await cairn('unit start app app.toml')).toMatchObject({ code: 0 })
   expect((await cairn('unit stop app app.toml', { STATE: 'active' })).stdout).toMatch(
     /waiting \d s/,
@@ -51,6 +89,7 @@ test("a start ends the unit's own drain, but not an operator's", async () => {
 
 test('an invalid file neither prevents the drain nor leaves the instance drained', async () => {
   writeService('api')
+  await addPeer('api')
   await cairn('unit start app app.toml')
   writeService('api', 'instanzes')
   // The application has crashed, so there is nothing to wait for.

@@ -90,7 +90,7 @@ function warnOfAddresses(services: readonly FileService[], context: ClientComman
 }
 
 async function findLocalAddress(context: ClientCommandContext): Promise<string> {
-  const address = await localAddressFor(context.url)
+  const address = await localAddressFor(context)
   if (address.startsWith('127.') || address === '::1') {
     const advice = "write this host's network address in the file, or use it in --server"
     const problem = `:PORT means ${address}, which other hosts cannot reach`

@@ -51,7 +51,7 @@ export function moveEtcdData(dataDir: string): void {
 
 async function backUpAndCount(settings: Settings, target: string): Promise<number> {
   try {
-    await makeBackup({ settings, target, url: undefined }, () => undefined)
+    await makeBackup({ settings, target, urls: [] }, () => undefined)
     return await countEntries(target)
   } catch (error) {
     if (error instanceof CairnError && error.code === 'not_found') return 0

@@ -83,6 +83,10 @@ export async function syncToFile(
       const config = (await request(RESPONSE_MS, (api) => api.find(args.positionals[0]))) ?? {}
       const md5 = asString(config['md5'])
       const isNew = md5 !== lastMd5
+      // After a failover, such a member could take the file back to an older version.
+      if (isNew && lastMd5 !== undefined && context.servers?.isDegraded === true) {
+        throw new CairnError('unavailable', 'no server is ready and has a quorum')
+      }
       isUnproven = !hasWritten
       const outcome = md5 === '' ? 'absent' : await updateFile(config, options, context, signal)
       isUnproven = false

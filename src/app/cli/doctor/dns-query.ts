@@ -20,7 +20,7 @@ export interface DnsAddress {
 
 export interface DnsQuery {
   readonly name: string
-  readonly type: 'A' | 'AAAA' | 'SOA'
+  readonly type: 'A' | 'AAAA' | 'SOA' | 'SRV'
   /** Sets the CD bit, which disables DNSSEC validation in a resolver. */
   readonly isCheckingDisabled?: boolean
 }
@@ -34,7 +34,7 @@ export interface DnsResponse {
   readonly isAuthoritative: boolean
   /** True if the resolver marks the answer as stale (RFC 8914 §4.4). */
   readonly isStale: boolean
-  /** The answer records of the queried type, and CNAME records. */
+  /** The answer records of the queried type, and CNAME records. An SRV's `data` is its port. */
   readonly records: readonly { readonly data: string; readonly ttl: number }[]
 }
 
@@ -78,8 +78,14 @@ function isStaleOption(option: EdnsOption): boolean {
   return 'infoCode' in option && option.infoCode === Packet.EDE.STALE_ANSWER
 }
 
-function toRecord({ address, domain, primary, ttl }: Resource): DnsResponse['records'][number] {
-  return { data: address ?? domain ?? primary ?? '', ttl }
+function toRecord({
+  address,
+  domain,
+  primary,
+  port,
+  ttl,
+}: Resource): DnsResponse['records'][number] {
+  return { data: address ?? domain ?? primary ?? String(port ?? ''), ttl }
 }
 
 async function exchangeUdp(

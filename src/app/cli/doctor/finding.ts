@@ -5,6 +5,7 @@ export const TIMEOUT_MS = 3_000
 
 /** The stable identifiers of the checks, as printed. */
 export type CheckName =
+  | 'server'
   | 'http'
   | 'ready'
   | 'certificate'
@@ -19,6 +20,8 @@ export type CheckName =
   | 'host'
   | 'resolver'
   | 'cache'
+  | 'lookup'
+  | 'failover'
   | 'outside'
 
 /** The result of one check. Only `fail` makes the command exit with code 1. */

@@ -3,7 +3,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { formatAddress } from '../../../kernel/address.ts'
 import { isLoopbackOnly } from '../../server/listen-addresses.ts'
 import type { Probe } from './direct-checks.ts'
-import { describeResponse, hasRecords, queryDns, type DnsAddress } from './dns-query.ts'
+import { describeResponse, hasRecords, queryDns } from './dns-query.ts'
+import type { DnsAddress, DnsResponse } from './dns-query.ts'
 import { describeCause, fail, ok, skip, warn, type Finding } from './finding.ts'
 import type { HostConfig } from './host-config.ts'
 
@@ -22,7 +23,7 @@ const SHARE_MAX = 0.7
 export interface DnsSetup {
   readonly zone: string
   readonly server: DnsAddress
-  /** The addresses of all Cairn members, to recognize a resolver that is Cairn itself. */
+  /** The members' own addresses, to recognize a resolver that is Cairn itself. */
   readonly members: readonly DnsAddress[]
   /** Undefined if the server's DNS port does not respond. */
   readonly probe: Probe | undefined
@@ -34,6 +35,10 @@ export function checkHost({ host, zone }: DnsSetup, name: string | undefined): F
   if (!host.usesDns) {
     const message = 'programs send no DNS queries, because /etc/nsswitch.conf does not list dns'
     return fail('host', message, 'Add dns to the line that starts with "hosts:".')
+  }
+  if (!host.isReadableByAll) {
+    const message = 'ordinary users cannot read /etc/resolv.conf, so their programs do not use it'
+    return fail('host', message, 'Run: chmod 644 /etc/resolv.conf')
   }
   const pinned = [...host.hosts.keys()].filter((key) => key === name || key.endsWith(`.${zone}`))
   if (pinned.length > 0) {
@@ -172,43 +177,59 @@ async function sample(server: DnsAddress, query: Probe['query']): Promise<readon
  * Checks that a name outside Cairn's zones resolves. A network may have no outside DNS at all, so
  * the default name fails the check only if Cairn is the resolver.
  */
-export async function checkOutside(setup: DnsSetup, chosen: string | undefined): Promise<Finding> {
-  if (chosen === 'off') return skip('outside', 'disabled with --outside off')
+export async function checkOutside(
+  setup: DnsSetup,
+  chosen: string | undefined,
+): Promise<readonly Finding[]> {
+  if (chosen === 'off') return [skip('outside', 'disabled with --outside off')]
   const name = chosen ?? DEFAULT_OUTSIDE
-  const results = await Promise.all(
+  const all = await Promise.all(
     setup.host.resolvers.map(async (resolver) => {
-      return { resolver, response: await queryDns(resolver, { name, type: 'A' }) }
+      const [response, own] = await Promise.all([
+        queryDns(resolver, { name, type: 'A' }),
+        queryDns(resolver, { name: setup.zone, type: 'SOA' }),
+      ])
+      return { resolver, response, isSilent: (response.rcode ?? own.rcode) === undefined }
     }),
   )
+  // The check `resolver` reports a silent resolver. Its upstream servers are not the cause.
+  const results = all.filter(({ isSilent }) => !isSilent)
   // The C library tries the next resolver after any other result.
   const final = results.find(({ response }) => /^(?:NOERROR|NXDOMAIN)$/.test(response.rcode ?? ''))
-  const result = final ?? results[0]
-  if (result === undefined) return skip('outside', 'the host has no resolver')
-  const { resolver, response } = result
-  if (response.rcode === 'NOERROR') return ok('outside', `${nameOf(resolver)} resolves ${name}`)
-  // The check `resolver` reports a closed port. The upstream servers are not the cause.
-  if (results.every((each) => each.response.cause === 'ECONNREFUSED')) {
-    return skip('outside', 'no resolver is running')
+  const used = final ?? results[0]
+  if (used === undefined) return [skip('outside', 'no resolver responds')]
+  const describe = ({ resolver, response }: typeof used): readonly [string, string] => [
+    `${nameOf(resolver)} returns ${describeResponse(response)} for ${name}`,
+    outsideAdvice(response, name, isCairn(resolver, setup)),
+  ]
+  if (used.response.rcode !== 'NOERROR') {
+    const [message, advice] = describe(used)
+    const isRequired = chosen !== undefined || (!final && isCairn(used.resolver, setup))
+    const otherwise = 'In a network without outside DNS, use --outside off.'
+    return [(isRequired ? fail : warn)('outside', message, `${advice} ${otherwise}`)]
   }
-  const message = `${nameOf(resolver)} returns ${describeResponse(response)} for ${name}`
-  const otherwise = 'In a network without outside DNS, use --outside off.'
-  if (final !== undefined || !isCairn(resolver, setup)) {
-    const advice = `Check the resolver's upstream servers. ${otherwise}`
-    return (chosen === undefined ? warn : fail)('outside', message, advice)
-  }
-  const advice =
-    response.rcode !== undefined && !response.isRecursive
-      ? 'Cairn does not forward queries for this host. Set dns.forward to your upstream DNS ' +
+  return results.map((result) => {
+    const subject = nameOf(result.resolver)
+    if (result.response.rcode === 'NOERROR') return ok('outside', `${subject} resolves ${name}`)
+    const [message, advice] = describe(result)
+    const risk = `Outside names depend on ${nameOf(used.resolver)}.`
+    return warn('outside', message, `${risk} ${advice}`)
+  })
+}
+
+function outsideAdvice({ rcode, isRecursive }: DnsResponse, name: string, isOwn: boolean): string {
+  if (!isOwn || rcode === 'NXDOMAIN') return "Check the resolver's upstream servers."
+  return rcode !== undefined && !isRecursive
+    ? 'Cairn does not forward queries for this host. Set dns.forward to your upstream DNS ' +
         'servers, and check that dns.recursion_allow includes this host.'
-      : `The servers in dns.forward do not respond; cairn why ${name} has details.`
-  return fail('outside', message, `${advice} ${otherwise}`)
+    : `The servers in dns.forward do not respond; cairn why ${name} has details.`
 }
 
-function isCairn({ host, port }: DnsAddress, { members }: DnsSetup): boolean {
-  return members.some((member) => member.host === host && member.port === port)
+function isCairn({ host, port }: DnsAddress, { server, members }: DnsSetup): boolean {
+  return [server, ...members].some((member) => member.host === host && member.port === port)
 }
 
-function nameOf({ host, port }: DnsAddress): string {
+export function nameOf({ host, port }: DnsAddress): string {
   if (host === SYSTEMD_RESOLVED) return `systemd-resolved (${host})`
   return `resolver ${port === 53 ? host : formatAddress(host, port)}`
 }

@@ -8,8 +8,10 @@ import { EXIT } from '../exit-codes.ts'
 import { formatRows, sanitizeForTerminal } from '../format-output.ts'
 import { checkDnsPort, checkName, probeName, type Probe } from './direct-checks.ts'
 import { hasRecords, type DnsAddress } from './dns-query.ts'
-import { fail, type Finding } from './finding.ts'
+import { findServer } from './find-server.ts'
+import { fail, skip, type Finding } from './finding.ts'
 import { readHostConfig } from './host-config.ts'
+import { checkFailover, checkLookup } from './lookup-checks.ts'
 import { checkCertificate, checkGrpc, GRPC_OFF, type HttpAddress } from './port-checks.ts'
 import { checkHost, checkOutside, checkResolvers, type DnsSetup } from './resolver-checks.ts'
 import { checkServer, checkStatus, getJson } from './server-checks.ts'
@@ -20,16 +22,23 @@ const NAMESPACES_MAX = 5
 
 /** Runs `cairn doctor`. Returns 1 if a check fails, and 0 otherwise. */
 export async function runDoctor(args: DoctorArgs, context: CommandContext): Promise<number> {
-  const { url } = context
+  const target = await findServer(args, context)
+  const { url } = target
   const http = httpAddressOf(url)
   const [server, certificate, grpc] = await Promise.all([
-    checkServer(url, args.login),
+    checkServer(url, target.isTrusted ? args.login : undefined),
     http.isTls ? checkCertificate(http) : [],
     checkGrpc(http),
   ])
-  const dns = await checkDns(args, context, server.me)
+  const dns = await checkDns(args, context, url, server.me)
   const isGrpcOff = server.me?.hasGrpc === false
-  const findings = [...server.findings, ...certificate, isGrpcOff ? GRPC_OFF : grpc, ...dns]
+  const findings = [
+    ...target.findings,
+    ...server.findings,
+    ...certificate,
+    isGrpcOff ? GRPC_OFF : grpc,
+    ...dns,
+  ]
   const rows = findings.map((finding) => ({ ...finding }))
   context.write(args.output === 'table' ? formatReport(findings) : formatRows(rows, args.output))
   return findings.some(({ status }) => status === 'fail') ? EXIT.FAILED : 0
@@ -48,33 +57,35 @@ function httpAddressOf(url: string): HttpAddress {
 async function checkDns(
   args: DoctorArgs,
   context: CommandContext,
+  url: string,
   me: Unvalidated<Me> | undefined,
 ): Promise<readonly Finding[]> {
   const zone = (asString(me?.zone) || context.zone).replace(/\.$/, '').toLowerCase()
   const name = args.name?.includes('.') === false ? `${args.name}.${zone}` : args.name
-  const hostName = args.dnsServer?.host ?? httpAddressOf(context.url).host
+  const hostName = args.dnsServer?.host ?? httpAddressOf(url).host
   const host = await lookup(hostName, { order: 'ipv4first' }).catch(() => undefined)
   if (host === undefined) {
     return [fail('dns-udp', `the host name ${hostName} does not resolve`, 'Use an IP address.')]
   }
-  const server = { host: host.address, port: args.dnsServer?.port ?? dnsPortOf(args, context, me) }
+  const server = {
+    host: host.address,
+    port: args.dnsServer?.port ?? dnsPortOf(args, context, url, me),
+  }
   const [udp, tcp] = await Promise.all([
     checkDnsPort(server, zone, 'udp'),
     checkDnsPort(server, zone, 'tcp'),
   ])
   const findings = [udp, tcp]
   let probe: Probe | undefined
-  let members = [server]
+  let members: readonly DnsAddress[] = []
   if (udp.status === 'ok') {
     const own = await probeName(server, `_members.${zone}`)
-    const others = own.response.records.map(({ data }) => ({ ...server, host: data }))
-    members = [server, ...others]
+    members = own.response.records.map(({ data }) => ({ ...server, host: data }))
     probe = name === undefined ? undefined : await probeName(server, name)
     if (probe !== undefined) findings.push(checkName(probe, zone))
-    if (name !== undefined && me !== undefined)
-      findings.push(...(await checkStatus(context.url, name)))
+    if (name !== undefined && me !== undefined) findings.push(...(await checkStatus(url, name)))
     if (probe === undefined || !hasRecords(probe.response)) {
-      const candidates = [await probeService(context.url, me, server), own]
+      const candidates = [await probeService(url, me, server), own]
       probe = candidates.find((candidate) => candidate && hasRecords(candidate.response))
     }
   }
@@ -83,16 +94,26 @@ async function checkDns(
     checkResolvers(setup),
     checkOutside(setup, args.outside),
   ])
-  return [...findings, checkHost(setup, name), ...resolvers, outside]
+  findings.push(checkHost(setup, name), ...resolvers)
+  const isExplained = findings.some(({ check, status }) => status === 'fail' && check !== 'status')
+  const real = isExplained
+    ? skip('lookup', 'fix the failures above first')
+    : await checkLookup(args.name ?? probe?.query.name, setup)
+  return [...findings, real, checkFailover(setup, Number(me?.members) > 1), ...outside]
 }
 
 /** Returns the DNS port that the server reports, or else the most likely one. */
-function dnsPortOf(args: DoctorArgs, context: CommandContext, me?: Unvalidated<Me>): number {
+function dnsPortOf(
+  args: DoctorArgs,
+  context: CommandContext,
+  url: string,
+  me?: Unvalidated<Me>,
+): number {
   if (args.dnsServer !== undefined) return 53
   const { port } = asObject<Me['dns']>(me?.dns)
   if (typeof port === 'number') return port
   const { settings } = context.local
-  const isLocal = new URL(context.url).host === new URL(localServerUrl(settings)).host
+  const isLocal = new URL(url).host === new URL(localServerUrl(settings)).host
   return isLocal ? settings.dns.port : 53
 }
 

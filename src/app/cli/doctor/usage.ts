@@ -7,9 +7,10 @@ export const DOCTOR_USAGE: CommandUsage = {
   usage: 'doctor [NAME]',
   summary: 'find out why a name does not resolve or a client cannot connect',
   details: `  Checks the ports, credentials, certificate, clock and members, and then DNS:
-  directly, through this host's resolvers, and for caches on the way. NAME is a service
-  name to check, such as orders.nacos. Exits with code 1 if a check fails. Contacts
-  only the server and the resolvers in /etc/resolv.conf.
+  directly, through each of this host's resolvers, and as programs look names up. NAME
+  is the name that your programs use, such as orders.nacos. Exits with code 1 if a check
+  fails. Without --server, it checks the local server, the servers in
+  /etc/cairn/register.env, or the members that the resolvers name.
   --dns-server HOST[:PORT]   the server's DNS address, if a proxy or port mapping changes it
   --outside NAME             an outside name that must resolve (default: example.com), or off
   --username NAME            also log in as this Nacos user; set NACOS_PASSWORD too

@@ -73,10 +73,11 @@ const PARTIAL = 'The import is partial. Run the same command again to copy the r
  */
 export async function runImport(
   { from, isJson }: ImportArgs,
-  context: Pick<ClientCommandContext, 'url' | 'write' | 'waitForSignal'>,
+  context: Pick<ClientCommandContext, 'url' | 'servers' | 'write' | 'waitForSignal'>,
   progress: Progress,
 ): Promise<number> {
-  const { url, write } = context
+  const { write } = context
+  const url = (await context.servers?.select()) ?? context.url
   const requests = new AbortController()
   const targetUrl = routeUrl(url, '/nacos/').href
   const target = new NacosHttpSession(

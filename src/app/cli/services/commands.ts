@@ -47,7 +47,7 @@ function resolving(handler: VerbHandler): VerbHandler {
   return async (args, context) => {
     const resolved = await resolveService(args, context)
     if (args.address?.ip !== '') return handler(resolved, context)
-    const address = { ...args.address, ip: await localAddressFor(context.url) }
+    const address = { ...args.address, ip: await localAddressFor(context) }
     return handler({ ...resolved, address }, context)
   }
 }

@@ -150,7 +150,10 @@ async function keepRegistered(
   const log = (line: string): void => {
     if (isRegistered) write(`${line.replace('nacos: ', '')}\n`)
   }
-  const servers = (await discoverServers(url)).map((server) => new URL(server))
+  await context.servers?.select()
+  const servers = (context.servers?.urls ?? (await discoverServers(url))).map(
+    (server) => new URL(server),
+  )
   const nacos = new Nacos(servers.map(withExplicitPort), { namespace, log }, createRuntime(context))
   try {
     await nacos.register(service, instance)
@@ -182,9 +185,11 @@ function createRuntime(command: ClientCommandContext): ClientRuntime {
     run(server, _signal, request) {
       // Re-read the URL, because a restarted server has a new key for local commands.
       const { url } = command
-      const own = new URL(url)
-      const isOwn = own.hostname.replace(/^\[(.*)\]$/, '$1') === server.host
-      const { password } = isOwn ? own : new URL(withSameKey(own.origin, url))
+      const address = `//${formatAddress(server.host, server.port)}/`
+      const named = (command.servers?.urls ?? [url]).find((candidate) => {
+        return withExplicitPort(new URL(candidate)).includes(address)
+      })
+      const { password } = new URL(named ?? withSameKey(new URL(url).origin, url))
       return request(password === '' ? undefined : decodeURIComponent(password))
     },
   }

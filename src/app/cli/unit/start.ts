@@ -82,7 +82,7 @@ async function register(
   context: ClientCommandContext,
   waitsForPorts: boolean,
 ): Promise<number> {
-  const localAddress = await localAddressFor(context.url)
+  const localAddress = await localAddressFor(context)
   const owner = ownerOf(localAddress, args.unit)
   const paths = [args.file]
   const { services } = await readServiceFiles(paths, () => Promise.resolve(localAddress))

@@ -14,11 +14,14 @@ import {
   ownerOf,
   withSavedInstances,
 } from './instances.ts'
+import { isChecked, isIrreplaceable } from './last-instance.ts'
 import { withTimeout } from './timeout.ts'
 import type { UnitArgs } from './usage.ts'
 
 /** Measured from the start of the process, and below the unit's `TimeoutStopSec` of 30 s. */
 const STOP_DEADLINE_MS = 28_000
+/** Enough for a member to notice that it has lost its quorum, and for another to take over. */
+const FAILOVER_TIMEOUT_MS = 10_000
 const SYSTEMCTL_TIMEOUT_MS = 2_000
 
 /**
@@ -29,7 +32,8 @@ export async function stopUnit(args: UnitArgs, context: ClientCommandContext): P
   const { write, writeStderr } = context
   // systemd also runs this command after a failed registration, while the application runs.
   if (args.env['SERVICE_RESULT'] === 'exit-code') return 0
-  const clearInMs = await withTimeout(drain(args, context)).catch((error: unknown) => {
+  const timeoutMs = context.servers && FAILOVER_TIMEOUT_MS
+  const clearInMs = await withTimeout(drain(args, context), timeoutMs).catch((error: unknown) => {
     writeStderr(`cairn: ${args.unit} stops without a drain: ${errorMessage(error)}\n`)
     return 0
   })
@@ -47,16 +51,27 @@ export async function stopUnit(args: UnitArgs, context: ClientCommandContext): P
 }
 
 /** Drains the unit's instances, and returns the time until no DNS cache can hold any of them. */
-async function drain(args: UnitArgs, { url, write }: ClientCommandContext): Promise<number> {
-  const localAddress = await localAddressFor(url)
+async function drain(args: UnitArgs, context: ClientCommandContext): Promise<number> {
+  const { url, write } = context
+  const localAddress = await localAddressFor(context)
   const owner = ownerOf(localAddress, args.unit)
   const { services } = await readServiceFiles([args.file], () => Promise.resolve(localAddress))
   let longestMs = 0
-  for (const instance of withSavedInstances(listInstances(services), args)) {
+  const instances = withSavedInstances(listInstances(services), args)
+  for (const instance of instances) {
+    const isLast = await isIrreplaceable(instance, instances, url)
+    // Without a check, only the drain keeps a stopped instance out of DNS once another starts.
+    if (isLast && (isRestarting(args.unit) || (await isChecked(instance, url)))) {
+      write(
+        `${describeInstance(instance)} is not drained, because no other instance can take over\n`,
+      )
+      continue
+    }
     const form = { ...instance, owner }
     const response = await callCairnApi(url, 'POST', 'instance/drain', form).catch(ignoreNotFound)
     if (response === undefined) continue
     write(`${describeInstance(instance)} is drained\n`)
+    if (isLast) continue
     longestMs = Math.max(longestMs, Number(asObject<DrainResponse>(response).clearInMs ?? 0))
   }
   return longestMs
@@ -64,8 +79,18 @@ async function drain(args: UnitArgs, { url, write }: ClientCommandContext): Prom
 
 /** Returns true if systemd reports that the application no longer runs. */
 function hasExited(unit: string): boolean {
-  const args = ['show', '--property=ActiveState', '--value', '--', `${unit}.service`]
+  const state = systemctl(['show', '--property=ActiveState', '--value'], unit)
+  return state !== undefined && !['active', 'reloading', 'refreshing'].includes(state)
+}
+
+/** Returns true if systemd will start the application again as soon as it has stopped. */
+function isRestarting(unit: string): boolean {
+  return /\srestart\s/.test(systemctl(['list-jobs', '--no-legend', '--full'], unit) ?? '')
+}
+
+/** Returns the output of a `systemctl` command about a unit, or undefined if the command fails. */
+function systemctl(args: readonly string[], unit: string): string | undefined {
   const options = { encoding: 'utf8', timeout: SYSTEMCTL_TIMEOUT_MS } as const
-  const { status, stdout } = spawnSync('systemctl', args, options)
-  return status === 0 && !['active', 'reloading', 'refreshing'].includes(stdout.trim())
+  const { status, stdout } = spawnSync('systemctl', [...args, '--', `${unit}.service`], options)
+  return status === 0 ? stdout.trim() : undefined
 }

@@ -19,7 +19,8 @@ export const UNIT_USAGE: CommandUsage = {
             application is not yet listening, run retry in the background
   retry     like start, but keep trying in the foreground
   reload    like start, but try only once
-  stop      drain the instances, and wait at most 30 s for DNS caches to expire
+  stop      drain the instances if others can take over, and wait at most 30 s for DNS
+            caches to expire
 
   For the guide, see docs/services/ordinary-programs.md.
 `,

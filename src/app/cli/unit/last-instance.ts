@@ -1,0 +1,54 @@
+/**
+ * Draining an instance that no other can replace only empties its name, for longer than a restart
+ * takes. If the server does not tell, these functions return the result that leads to a drain.
+ */
+import type {
+  InstanceChecksResponse,
+  InstanceJson,
+  ServiceResponse,
+} from '../../../api/services.ts'
+import { CairnError } from '../../../kernel/errors.ts'
+import { asObject, asObjects, type Unvalidated } from '../../../kernel/json.ts'
+import { getCairnApi } from '../../remote/api-client.ts'
+import type { UnitInstance } from './instances.ts'
+
+/** A service with this many instances is assumed to have a working one. */
+const LISTED_MAX = 100
+
+/** Returns true if only instances of the stopping unit can take the traffic of `instance`. */
+export async function isIrreplaceable(
+  instance: UnitInstance,
+  stopping: readonly UnitInstance[],
+  url: string,
+): Promise<boolean> {
+  const { namespaceId, serviceName } = instance
+  const query = { namespaceId, serviceName, limit: String(LISTED_MAX) }
+  const service = await getCairnApi(url, 'service', query).catch(ignoreRejection)
+  const listed = asObjects<InstanceJson>(asObject<ServiceResponse>(service).instances)
+  const own = listed.find((other) => isSameAddress(other, instance))
+  if (own === undefined || listed.length >= LISTED_MAX) return false
+  // A replica cannot stand in for the primary.
+  if (own.role === 'primary') return true
+  const siblings = stopping.filter((other) => {
+    return other.namespaceId === namespaceId && other.serviceName === serviceName
+  })
+  return !listed.some((other) => {
+    return other.state === 'well' && !siblings.some((sibling) => isSameAddress(other, sibling))
+  })
+}
+
+/** Returns true if a health check will notice that the instance has stopped. */
+export async function isChecked(instance: UnitInstance, url: string): Promise<boolean> {
+  const response = await getCairnApi(url, 'instance/checks', instance).catch(ignoreRejection)
+  const { checker = 'NONE' } = asObject<InstanceChecksResponse>(response)
+  return checker !== 'NONE'
+}
+
+function isSameAddress({ ip, port }: Unvalidated<InstanceJson>, instance: UnitInstance): boolean {
+  return ip === instance.ip && String(port) === instance.port
+}
+
+function ignoreRejection(error: unknown): undefined {
+  if (error instanceof CairnError && error.code !== 'unavailable') return undefined
+  throw error
+}

@@ -1,3 +1,4 @@
+import { randomInt } from 'node:crypto'
 import { EtcdClient, type EtcdClientOptions } from '../../adapters/etcd/client.ts'
 import { MEMBERS_KEY } from '../../adapters/etcd/keys.ts'
 import {
@@ -8,6 +9,7 @@ import {
   type EtcdMember,
 } from '../../adapters/etcd/proto/cluster.ts'
 import { RANGE, TXN } from '../../adapters/etcd/proto/kv.ts'
+import { LEASE_GRANT } from '../../adapters/etcd/proto/lease.ts'
 import type { EtcdMethod } from '../../adapters/etcd/proto/wire.ts'
 import { readRaftStatus } from '../../adapters/etcd/raft-status.ts'
 import { buildRaftView, type RaftView } from '../../core/cluster/raft-status.ts'
@@ -36,6 +38,14 @@ export interface MemberSnapshot extends MemberList {
   readonly etcdMembers: readonly EtcdMember[]
   /** The stored value, and the revision of its last change. 0 if there is none yet. */
   readonly stored: { readonly value: string; readonly revision: number }
+}
+
+export interface ClusterLock {
+  readonly key: string
+  /** The time after which the lock of a killed command ends. */
+  readonly seconds: number
+  /** The reason that a command gives while it waits for the lock. */
+  readonly busyMessage: string
 }
 
 /**
@@ -107,6 +117,21 @@ export class MemberStore {
     }
     const after = await this.read()
     await this.save(after, { members: after.members.filter((other) => other.name !== name) })
+  }
+
+  /** Takes a lock until it is disposed. The same `holder` may take it again. */
+  async lock({ key, seconds, busyMessage }: ClusterLock, holder: string): Promise<AsyncDisposable> {
+    const lease = randomInt(1, 2 ** 47)
+    await this.#client.call(LEASE_GRANT, { id: lease, seconds })
+    const success = [{ put: key, value: holder, lease }]
+    const isHeld = { key, value: holder }
+    for (const condition of [{ key, revision: 0 }, isHeld]) {
+      const request = { compare: [condition], success, failure: [] }
+      if (!(await this.#client.call(TXN, request)).hasSucceeded) continue
+      const release = { compare: [isHeld], success: [{ delete: key }], failure: [] }
+      return { [Symbol.asyncDispose]: () => this.#client.call(TXN, release).then(ignore, ignore) }
+    }
+    throw new CairnError('unavailable', busyMessage)
   }
 
   /** Hands the leadership to a follower, which spares the cluster an election timeout. */

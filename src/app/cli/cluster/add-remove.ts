@@ -1,3 +1,5 @@
+import { isEtcdFull } from '../../../adapters/etcd/errors.ts'
+import { REMOVAL_KEY } from '../../../adapters/etcd/keys.ts'
 import { CairnError, errorMessage } from '../../../kernel/errors.ts'
 import { admitMember } from '../../cluster/admission.ts'
 import { isReplacingCa, readIdentity, requireSettledCa } from '../../cluster/member-certificates.ts'
@@ -9,6 +11,7 @@ import {
 } from '../../cluster/member-list.ts'
 import { managedMember } from '../../cluster/member-paths.ts'
 import { askMember } from '../../cluster/member-requests.ts'
+import type { ClusterLock, MemberStore } from '../../cluster/member-store.ts'
 import type { MemberSetting } from '../../settings/sections/cluster.ts'
 import { hasAuthority, readPlan, requireAuthority, savePlan } from './ca-files.ts'
 import { connect, ownName, retry, type ClusterHost } from './cluster-host.ts'
@@ -16,6 +19,12 @@ import { distributeFiles, issueMemberFiles } from './init.ts'
 import { planOf, withSources, type ClusterPlan } from './plan.ts'
 import { localSourceAddresses } from './source-addresses.ts'
 import { hasUnits, systemctl } from './units.ts'
+
+const REMOVAL_LOCK: ClusterLock = {
+  key: REMOVAL_KEY,
+  seconds: 60,
+  busyMessage: 'another member is being removed',
+}
 
 /** Runs `cairn cluster add`, which admits a member without a token and writes member files. */
 export async function addMember(member: ClusterMember, host: ClusterHost): Promise<void> {
@@ -34,10 +43,13 @@ export async function addMember(member: ClusterMember, host: ClusterHost): Promi
 export async function removeMember(name: string, host: ClusterHost): Promise<void> {
   const { home, print } = host
   using cluster = connect(host)
-  const before = await retry(host, () => cluster.store.read()).catch((error: unknown) => {
+  await retry(host, () => cluster.store.read()).catch((error: unknown) => {
     const advice = 'A removal needs a quorum. If that is lost for good, run `cairn cluster rescue`'
     throw new CairnError('unavailable', `${errorMessage(error)}\n${advice}`, { cause: error })
   })
+  await using lock = new AsyncDisposableStack()
+  lock.use(await retry(host, () => lockRemoval(cluster.store, name), 2_000 * REMOVAL_LOCK.seconds))
+  const before = await retry(host, () => cluster.store.read())
   const member = before.members.find((candidate) => candidate.name === name)
   if (member === undefined) {
     if (!before.tokens.some((token) => token.name === name)) {
@@ -52,6 +64,7 @@ export async function removeMember(name: string, host: ClusterHost): Promise<voi
     throw new CairnError('conflict', `${name} is the last server of the cluster`)
   }
   await retry(host, () => cluster.store.remove(name))
+  await lock.disposeAsync()
   saveLocalMembers(home.dataDir, members)
   print(`Removed ${name}. ${describeTolerance(members)}`)
   if (!member.isWitness) print(`To add a host in its place: cairn cluster token ${name}`)
@@ -66,6 +79,17 @@ export async function removeMember(name: string, host: ClusterHost): Promise<voi
   }
   if (isSelf && hasUnits(host)) await systemctl('disable', '--now', 'cairn', 'cairn-etcd')
   else print(`On ${name}: systemctl disable --now cairn cairn-etcd`)
+}
+
+/** Keeps two simultaneous removals from each counting on the server that the other removes. */
+async function lockRemoval(store: MemberStore, name: string): Promise<AsyncDisposable | undefined> {
+  try {
+    return await store.lock(REMOVAL_LOCK, name)
+  } catch (error) {
+    // A full etcd stores no lock, but can still remove a member.
+    if (error instanceof CairnError && isEtcdFull(error)) return undefined
+    throw error
+  }
 }
 
 /** Runs `cairn cluster renew`, which writes member files. With `witness`, only that host's. */

@@ -1,7 +1,7 @@
 // Replacing the CA takes two rounds over all members. In the first, each trusts the new CA besides
 // the old one. The servers then switch to their new certificates. In the second, each stops
 // trusting the old CA. The state is in each host's files, so any step can be repeated.
-import { randomInt, X509Certificate } from 'node:crypto'
+import { X509Certificate } from 'node:crypto'
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import {
   createAuthority,
@@ -10,10 +10,8 @@ import {
   type CertificateKeyPair,
 } from '../../../adapters/certificates/authority.ts'
 import { RESTART_KEY } from '../../../adapters/etcd/keys.ts'
-import { TXN } from '../../../adapters/etcd/proto/kv.ts'
-import { LEASE_GRANT } from '../../../adapters/etcd/proto/lease.ts'
 import type { PeerIdentity } from '../../../adapters/peers/identity.ts'
-import { CairnError, ignore, invalid } from '../../../kernel/errors.ts'
+import { CairnError, invalid } from '../../../kernel/errors.ts'
 import {
   completeSwitch,
   findAuthority,
@@ -28,6 +26,7 @@ import {
 import type { ClusterMember } from '../../cluster/member-list.ts'
 import { managedMember } from '../../cluster/member-paths.ts'
 import { findUnreachable, readNextIdentity } from '../../cluster/member-requests.ts'
+import type { ClusterLock } from '../../cluster/member-store.ts'
 import { PRIVATE_FILE_MODE, PUBLIC_FILE_MODE, writeOwnedFile } from '../../owned-files.ts'
 import { deleteAuthority } from './ca-files.ts'
 import {
@@ -45,8 +44,11 @@ const PEM_KEY = /-----BEGIN PRIVATE KEY-----[^-]+-----END PRIVATE KEY-----\n?/
 const PREPARED_MS = 30 * 86_400_000
 /** A witness cannot renew its certificate, whatever `cluster.cert_lifetime` says. */
 const WITNESS_MS = 1_095 * 86_400_000
-/** The time after which the lock of an interrupted restart is released. */
-const LOCK_SECONDS = 60
+const RESTART_LOCK: ClusterLock = {
+  key: RESTART_KEY,
+  seconds: 60,
+  busyMessage: 'another member is restarting its etcd',
+}
 
 /** Makes this member trust the CA in `file`, or a new CA that is then written to a file. */
 export async function trustNewCa(file: string | undefined, host: ClusterHost): Promise<void> {
@@ -173,29 +175,13 @@ async function restartEtcd(host: ClusterHost): Promise<void> {
   if (hasUnits(host)) {
     using cluster = connect(host)
     const name = ownName(host)
-    await retry(host, () => lockRestart(cluster, name), 2_000 * LOCK_SECONDS)
-    try {
-      await retry(host, () => requireActive(cluster, name))
-      await systemctl('restart', 'cairn-etcd')
-      await retry(host, () => requireActive(cluster, undefined))
-    } finally {
-      const compare = [{ key: RESTART_KEY, value: name }]
-      const request = { compare, success: [{ delete: RESTART_KEY }], failure: [] }
-      await cluster.client.call(TXN, request).catch(ignore)
-    }
+    const lock = (): Promise<AsyncDisposable> => cluster.store.lock(RESTART_LOCK, name)
+    await using _ = await retry(host, lock, 2_000 * RESTART_LOCK.seconds)
+    await retry(host, () => requireActive(cluster, name))
+    await systemctl('restart', 'cairn-etcd')
+    await retry(host, () => requireActive(cluster, undefined))
   } else print('Restart the etcd of this member now, before you continue on another.')
   rmSync(paths.restartMarker)
-}
-
-async function lockRestart({ client }: ClusterConnection, name: string): Promise<void> {
-  const lease = randomInt(1, 2 ** 47)
-  await client.call(LEASE_GRANT, { id: lease, seconds: LOCK_SECONDS })
-  const success = [{ put: RESTART_KEY, value: name, lease }]
-  for (const condition of [{ revision: 0 }, { value: name }]) {
-    const compare = [{ key: RESTART_KEY, ...condition }]
-    if ((await client.call(TXN, { compare, success, failure: [] })).hasSucceeded) return
-  }
-  throw new CairnError('unavailable', 'another member is restarting its etcd')
 }
 
 /** Throws `unavailable` unless the etcd of every member but `except` takes part in Raft. */

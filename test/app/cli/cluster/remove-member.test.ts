@@ -10,6 +10,7 @@ import { parseMembers } from '../../../../src/app/cluster/member-list.ts'
 import { MemberStore } from '../../../../src/app/cluster/member-store.ts'
 import { listDirectory, readSettingsFiles } from '../../../../src/app/settings/files.ts'
 import { resolveSettings } from '../../../../src/app/settings/read.ts'
+import { CairnError } from '../../../../src/kernel/errors.ts'
 import { newTempDir } from '../../../contracts/temp-dir.ts'
 
 const MEMBERS = parseMembers([{ text: 'a=127.0.0.11' }, { text: 'b=127.0.0.12' }])
@@ -21,22 +22,46 @@ function readHost(file: string): ClusterHost {
   return describeHost({ settings, rows, file }, () => undefined)
 }
 
-test('a removal on the host that wrote the member files keeps a CA replacement going', async () => {
+/** Returns the host of a, in a cluster whose member list and lock are kept in memory. */
+async function newMember(): Promise<ClusterHost> {
   const dir = newTempDir()
   const file = join(dir, 'cairn.toml')
   writeFileSync(file, `[server]\ndata_dir = "${dir}/data"\n`)
   const files = await initCluster({ servers: MEMBERS, witness: undefined }, file, new Date())
   for (const own of files.slice(0, 1)) becomeMember(own, readHost(file).home)
-  const host = readHost(file)
+  let members = MEMBERS
+  let isLocked = false
+  const stored = { value: '', revision: 0 }
+  vi.spyOn(MemberStore.prototype, 'read').mockImplementation(async () => {
+    return { members, tokens: [], etcdMembers: [], stored }
+  })
+  vi.spyOn(MemberStore.prototype, 'remove').mockImplementation(async (name) => {
+    members = members.filter((member) => member.name !== name)
+  })
+  vi.spyOn(MemberStore.prototype, 'lock').mockImplementation(async () => {
+    if (isLocked) throw new CairnError('unavailable', 'locked')
+    isLocked = true
+    return { [Symbol.asyncDispose]: async () => void (isLocked = false) }
+  })
+  onTestFinished(() => void vi.restoreAllMocks())
+  return readHost(file)
+}
+
+test('of two simultaneous removals, the one that would leave no server fails', async () => {
+  const host = await newMember()
+  const results = await Promise.allSettled([removeMember('b', host), removeMember('a', host)])
+  expect(results).toMatchObject([
+    { status: 'fulfilled' },
+    { reason: { message: 'a is the last server of the cluster' } },
+  ])
+})
+
+test('a removal on the host that wrote the member files keeps a CA replacement going', async () => {
+  const host = await newMember()
   const next = await createAuthority(new Date())
   const bundle = readFileSync(host.paths.ca, 'utf8') + next.cert
   writeFileSync(host.paths.ca, bundle)
   writeFileSync(host.paths.nextCaKey, next.key)
-  const stored = { value: '', revision: 0 }
-  const snapshot = { members: MEMBERS, tokens: [], etcdMembers: [], stored }
-  vi.spyOn(MemberStore.prototype, 'read').mockResolvedValue(snapshot)
-  vi.spyOn(MemberStore.prototype, 'remove').mockResolvedValue()
-  onTestFinished(() => void vi.restoreAllMocks())
 
   await removeMember('b', host)
   expect(readFileSync(host.paths.ca, 'utf8')).toBe(bundle)

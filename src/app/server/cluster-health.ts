@@ -96,16 +96,23 @@ export class ClusterHealthMonitor {
   }
 
   #certificates(): MemberReport['certificates'] {
-    const { certificates, storage } = this.#deps
+    const { certificates, settings, storage } = this.#deps
     const validities: Record<string, CertificateValidity> = {}
     for (const [setting, seconds] of Object.entries(certificates())) {
       const pem = setting === 'cluster.cert' ? storage.shared?.credentials.tls.cert : undefined
-      const startsAt =
-        pem === undefined ? undefined : new X509Certificate(pem).validFromDate.getTime()
-      validities[setting] = { startsAt, endsAt: seconds * 1_000 }
+      const endsAt = seconds * 1_000
+      validities[setting] = { startsAt: startOf(pem, endsAt, settings), endsAt }
     }
     return validities
   }
+}
+
+/** Returns the start of the lifetime of `pem`, the certificate in `cluster.cert`, in Unix ms. */
+function startOf(pem: string | undefined, endsAt: number, settings: Settings): number | undefined {
+  if (pem === undefined) return undefined
+  // A renewed certificate is backdated to the start of its CA.
+  if (managedMember(settings) !== undefined) return endsAt - settings.cluster.certLifetimeMs
+  return new X509Certificate(pem).validFromDate.getTime()
 }
 
 function readCaState(settings: Settings): MemberReport['ca'] {

@@ -94,16 +94,22 @@ function* findExpiries({ now, raft, servers }: ClusterFacts): Iterable<Expiry> {
   }
   for (const { name, host, certificate, isCertificateExpired } of raft.members) {
     // A member and its etcd share one certificate.
-    const own = servers.find((server) => server.host === host)?.report?.certificates['cluster.cert']
+    const report = servers.find((server) => server.host === host)?.report
+    const own = report?.certificates['cluster.cert']
     if (own !== undefined && (certificate?.endsAt ?? own.endsAt) === own.endsAt) continue
     const member = name || host
-    if (certificate !== undefined) yield* check(member, ETCD, certificate)
-    else if (isCertificateExpired === true) yield { member, subject: ETCD, days: undefined }
+    if (certificate !== undefined) {
+      // Around a renewal, etcd and the report show successive certificates of the same lifetime.
+      const isRenewed = own?.startsAt !== undefined && report?.ca !== 'external'
+      const { endsAt } = certificate
+      const startsAt = isRenewed ? own.startsAt + endsAt - own.endsAt : certificate.startsAt
+      yield* check(member, ETCD, { startsAt, endsAt })
+    } else if (isCertificateExpired === true) yield { member, subject: ETCD, days: undefined }
   }
 }
 
 function remedyFor(
-  { member, subject }: Expiry,
+  { member, subject, days }: Expiry,
   { raft, servers }: ClusterFacts,
 ): Pick<ClusterProblem, 'advice' | 'command'> {
   const host = raft.members.find(({ name }) => name === member)?.host
@@ -116,6 +122,10 @@ function remedyFor(
   const ca = servers.find(({ name }) => name === member)?.report?.ca ?? 'external'
   if (subject === 'cluster.ca' && ca !== 'external') {
     return { advice: 'Replace the CA, starting on any member', command: 'cairn cluster replace-ca' }
+  }
+  if (subject === 'cluster.cert' && ca === 'missing_key' && days === undefined) {
+    const advice = `Without the CA key, ${member} must join again. Run on another member`
+    return { advice, command: `cairn cluster remove ${member} && cairn cluster token ${member}` }
   }
   if (subject === 'cluster.cert' && ca !== 'external') {
     const advice = `The server should have renewed it. Find the cause on ${member}`

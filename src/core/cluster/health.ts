@@ -73,7 +73,8 @@ function namesWhere(
 }
 
 /** Returns the reason why writes fail on all members, if there is one. */
-function findOutage({ raft, servers }: ClusterFacts): ClusterProblem | undefined {
+function findOutage(facts: ClusterFacts): ClusterProblem | undefined {
+  const { raft, servers } = facts
   const holders = namesWhere(servers, ({ isDataLost }) => isDataLost)
   if (holders.length > 0) {
     return {
@@ -109,9 +110,24 @@ function findOutage({ raft, servers }: ClusterFacts): ClusterProblem | undefined
     members: raft.members.filter(({ role }) => role === 'unreachable').map(etcdNameOf),
     subjects: [],
     message: 'The cluster has no leader. Writes fail until a majority of the members is reachable.',
-    advice: 'Start the stopped members. If they are lost for good, run on a remaining member',
-    command: 'cairn cluster rescue',
+    ...remedyForNoQuorum(facts),
   }
+}
+
+function remedyForNoQuorum({
+  now,
+  servers,
+}: ClusterFacts): Pick<ClusterProblem, 'advice' | 'command'> {
+  const [expired] = namesWhere(servers, ({ certificates }) => {
+    return (certificates['cluster.cert']?.endsAt ?? now) < now
+  })
+  // The others may have a quorum and only refuse this member. A rescue would then split the cluster.
+  if (expired !== undefined) {
+    const advice = `The others refuse the expired certificate of ${expired}. First ask one of them`
+    return { advice, command: 'cairn cluster status' }
+  }
+  const advice = 'Start the stopped members. If they are lost for good, run on a remaining member'
+  return { advice, command: 'cairn cluster rescue' }
 }
 
 function findCutOffMembers(servers: readonly ServerFacts[]): readonly ClusterProblem[] {

@@ -158,6 +158,17 @@ test.each<[string, Changes, string, readonly string[]]>([
     [],
   ],
   [
+    'a short-lived certificate that was renewed after the report',
+    {
+      a: {
+        report: { ...ownCertificate(DAY, -2 * DAY).report, ca: 'ready' },
+        etcd: { certificate: { startsAt: -999 * DAY, endsAt: 3 * DAY } },
+      },
+    },
+    'healthy 1',
+    [],
+  ],
+  [
     'a witness with 29 days left',
     { c: { ...ownCertificate(29 * DAY), server: null } },
     'degraded 1',
@@ -228,4 +239,12 @@ test.each<[string, Changes, readonly string[]]>([
 ])('the problems of a floating address with %s', (_, changes, expected) => {
   const { problems } = assess(changes)
   expect(problems.map(({ code, members }) => `${code} ${members.join()}`)).toEqual(expected)
+})
+
+test('a member that is refused for its expired certificate is told to rejoin, not to rescue', () => {
+  const report = { ...ownCertificate(-1).report, ca: 'missing_key', canWrite: false } as const
+  const { problems } = assess({ a: OFF, b: OFF, c: { ...NO_ETCD, report } })
+  const commands = problems.map(({ command }) => command)
+  expect(commands).toContain('cairn cluster remove c && cairn cluster token c')
+  expect(commands).not.toContain('cairn cluster rescue')
 })

@@ -144,6 +144,7 @@ test.skipIf(!hasEtcd)(
     const before = renewals()
     const isDone = (): boolean => renewals().every((count, at) => count >= (before[at] ?? 0) + 3)
     expect(await writeUntil([a, b, c], isDone)).toEqual(new Set(['true']))
+    await eventually(() => b.do('cluster status --strict'))
 
     // The first certificates have expired, so etcd must have loaded the renewed ones.
     expect(await c.do('cluster remove a')).toMatch(/cluster token a\na has held the CA key/)

@@ -17,6 +17,7 @@ import { eventually, makeDirectory, runCairn, TestServer } from '../../support/s
 
 const RULES = join(import.meta.dirname, '../../../grafana/alerts/cairn.rules.yml')
 const CAN_RUN = hasEtcd && spawnSync('promtool', ['--version']).error === undefined
+const ETCD_VERSION = spawnSync('etcd', ['--version'], { encoding: 'utf8' }).stdout ?? ''
 const QUOTA = `--quota-backend-bytes=${16 * 2 ** 20}`
 const ZONE = '$TTL 60\n@ SOA ns hostmaster 1 60 60 60 60\n@ NS ns\nns A 10.0.0.1\n'
 const SECRET = '00112233445566778899aabbccddeeff'
@@ -257,6 +258,19 @@ async function startRestrictingProxy(etcd: EtcdProcess, mayCompact: () => boolea
   return { url: `http://127.0.0.1:${port}`, [Symbol.dispose]: dispose }
 }
 
+async function expectRefusedCompaction(a: TestServer): Promise<void> {
+  let version = 0
+  await eventually(async () => {
+    await publish(a, `${version++}`.padEnd(50_000, 'x'))
+    expect(a.log.map(({ event }) => event)).toContain('compaction_refused')
+  })
+  await expectNamed([a], {
+    code: 'compaction_refused',
+    text: /refuses compaction/,
+    alert: 'CairnEtcdCompactionRefused',
+  })
+}
+
 test.skipIf(!CAN_RUN)(
   'a refused compaction is named until the user may compact (skipped without etcd and promtool)',
   async () => {
@@ -264,18 +278,32 @@ test.skipIf(!CAN_RUN)(
     let mayCompact = false
     using proxy = await startRestrictingProxy(etcd, () => mayCompact)
     await using a = await TestServer.start({ flags: [`--cluster.etcd=${proxy.url}`] })
-    let version = 0
-    await eventually(async () => {
-      await publish(a, `${version++}`.padEnd(50_000, 'x'))
-      expect(a.log.map(({ event }) => event)).toContain('compaction_refused')
-    })
-    await expectNamed([a], {
-      code: 'compaction_refused',
-      text: /refuses compaction/,
-      alert: 'CairnEtcdCompactionRefused',
-    })
+    await expectRefusedCompaction(a)
     mayCompact = true
     await expectHealthy([a])
     await expect(etcdctl(etcd, 'get x --rev=2')).rejects.toThrow('has been compacted')
+  },
+)
+
+test.runIf(CAN_RUN && /Version: 3\.[6-9]/.test(ETCD_VERSION))(
+  'etcd refuses the compaction until the user has the role root (skipped without etcd 3.6 in PATH)',
+  async () => {
+    const [started] = (await startEtcds(['a'], [QUOTA])) as [EtcdProcess]
+    await using etcd = started
+    using folder = new DisposableStack()
+    const path = folder.adopt(makeDirectory(), (made) => rmSync(made, { recursive: true }))
+    writeFileSync(join(path, 'password'), SECRET, { mode: 0o600 })
+    for (const name of ['root', 'cairn']) {
+      await etcdctl(etcd, `user add ${name}:${SECRET}`)
+      await etcdctl(etcd, `role add ${name}`)
+      await etcdctl(etcd, `user grant-role ${name} ${name}`)
+    }
+    await etcdctl(etcd, 'role grant-permission cairn --prefix readwrite cairn/')
+    await etcdctl(etcd, 'auth enable')
+    const login = ['--cluster.etcd_user=cairn', `--cluster.etcd_password_file=${path}/password`]
+    await using a = await TestServer.start({ flags: [`--cluster.etcd=${etcd.url}`, ...login] })
+    await expectRefusedCompaction(a)
+    await etcdctl(etcd, `--user=root:${SECRET} user grant-role cairn root`)
+    await expectHealthy([a])
   },
 )

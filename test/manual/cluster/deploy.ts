@@ -1,6 +1,6 @@
 // Tests `cairn deploy` against minimal Debian machines with real systemd and sshd. Requires root,
 // debootstrap and systemd-container. Usage: `deploy.ts [BASE]`, where BASE is a debootstrap tree
-// that is not modified.
+// with keepalived, which is not modified.
 import assert from 'node:assert/strict'
 import { eventually } from '../../support/eventually.ts'
 import { BootedMachines } from './booted.ts'
@@ -15,7 +15,7 @@ const FAULTS = {
 
 const HOSTS = ['a', 'b', 'c'].map((name, at) => ({ name, address: `10.0.0.${at + 1}` }))
 
-await using machines = new BootedMachines(process.argv[2])
+await using machines = new BootedMachines(process.argv[2], 'bookworm', ['keepalived'])
 for (const { name, address } of HOSTS) {
   await machines.add(name, address)
   machines.operate(`ssh-keyscan ${address} 2>/dev/null >>/root/.ssh/known_hosts`)
@@ -61,6 +61,10 @@ machines.operate(`PATH=${programs}:$PATH ${cairn} deploy ${all} --cluster --yes`
 machines.do('a', 'cairn register orders 10.9.0.7:80 --persistent')
 await eventually(() => assert.match(machines.do('c', 'cairn services'), /^orders /m))
 logStep('the hosts form a cluster')
+
+machines.operate(`${cairn} deploy ${all} --floating-address 10.0.0.53 --yes`)
+assert.match(machines.do('a', 'cairn cluster status'), /10\.0\.0\.53: held by [abc]\n/)
+logStep('the cluster has a floating address')
 
 const CA = 'cat /var/lib/cairn/cluster/ca.crt'
 const oldCa = machines.do('c', CA)

@@ -9,8 +9,8 @@ import { replaceFile, writeOwnedFile } from '../../owned-files.ts'
 import { planSettingEdits } from '../../settings/edit.ts'
 import { formatTomlString } from '../../settings/value-types.ts'
 import { awaitServer, retry, type ClusterHost } from './cluster-host.ts'
-import { addressLine, findInterface } from './keepalived-config.ts'
-import { CONFIG_FILE, requireKeepalived } from './keepalived.ts'
+import { findInterface, withFullPrefix } from './keepalived-config.ts'
+import { ADDRESS_FILE, requireKeepalived } from './keepalived.ts'
 import { hasUnits, systemctl } from './units.ts'
 
 const UNIT = 'cairn-keepalived'
@@ -70,6 +70,6 @@ async function isInEffect(address: string): Promise<boolean> {
     () => false,
   )
   if (address === '') return !isActive
-  const config = readIfPresent(join('/run', UNIT, CONFIG_FILE)) ?? ''
-  return isActive && config.includes(` ${addressLine(address)}\n`)
+  const running = readIfPresent(join('/run', UNIT, ADDRESS_FILE)) ?? ''
+  return isActive && running.startsWith(`${withFullPrefix(address)} `)
 }

@@ -11,12 +11,14 @@ import {
   floatingSocketPath,
 } from '../../cluster/floating-address.ts'
 import type { CommandContext } from '../command-types.ts'
-import { findInterface, formatKeepalivedConfig } from './keepalived-config.ts'
+import { findInterface, formatKeepalivedConfig, withFullPrefix } from './keepalived-config.ts'
 import { ServerPriority } from './server-priority.ts'
 
 /** cairn-keepalived.service has the same path in its condition. */
 const KEEPALIVED = '/usr/sbin/keepalived'
-export const CONFIG_FILE = 'keepalived.conf'
+const CONFIG_FILE = 'keepalived.conf'
+/** Holds the arguments with which the unit's `ip address delete` cleans up. */
+export const ADDRESS_FILE = 'address'
 
 export function requireKeepalived(): void {
   if (existsSync(KEEPALIVED)) return
@@ -46,9 +48,11 @@ export async function superviseKeepalived(
   setPriority(SILENT_PRIORITY)
   const config = formatKeepalivedConfig(address, interfaceName, pathOf('priority'))
   writeFileSync(pathOf(CONFIG_FILE), config)
+  writeFileSync(pathOf(ADDRESS_FILE), `${withFullPrefix(address)} dev ${interfaceName}\n`)
   const signal = waitForSignal()
   const files = ['-f', pathOf(CONFIG_FILE), '-p', pathOf('main.pid'), '-r', pathOf('vrrp.pid')]
-  const flags = ['--vrrp', '--dont-fork', '--log-console', '--no-syslog']
+  // If keepalived's VRRP process dies, this process ends too, and the server reports the loss.
+  const flags = ['--vrrp', '--dont-fork', '--dont-respawn', '--log-console', '--no-syslog']
   const keepalived = spawn(KEEPALIVED, [...flags, ...files], { stdio: 'inherit' })
   const exit = once(keepalived, 'exit').then(() => false)
   // After an unexpected error, keepalived would keep the address at an outdated priority.

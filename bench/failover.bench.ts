@@ -19,7 +19,7 @@ const USAGE = `Usage: node bench/failover.bench.ts [OPTIONS] [${DATABASES.join('
 
   --rounds N           crashes of the primary per database (default: 20)
   --other-rounds N     host losses and switchovers of each kind (default: 5)
-  --cluster-rounds N   crashes that also kill the checking member of three (default: 3)
+  --cluster-rounds N   crashes that also kill the owning member of three (default: 3)
 
 Exits with 1 if a result misses its target.`
 
@@ -36,7 +36,7 @@ const SCENARIOS: ReadonlyMap<StepName, Scenario> = new Map([
   ['hostLoss', { label: 'host loss', reachesReplica: false, delayMaxMs: 3_000 }],
   ['switchover', { label: 'switchover', reachesReplica: false, delayMaxMs: 3_000 }],
   ['switchoverWithoutDrain', { label: 'switchover, no drain', delayMaxMs: 3_000 }],
-  ['crashWithOwner', { label: 'cluster: crash', reachesReplica: false, delayMaxMs: 15_000 }],
+  ['crashWithOwner', { label: 'cluster: crash', reachesReplica: false, delayMaxMs: 3_000 }],
 ])
 
 async function main(): Promise<void> {

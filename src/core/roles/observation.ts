@@ -29,7 +29,7 @@ export interface Observation {
   readonly untried?: { readonly last: Observation | undefined } | undefined
 }
 
-/** The results that may precede a lockout. Among members, an earlier entry outweighs a later one. */
+/** The results that may precede a lockout. Among members, an earlier entry counts more. */
 export const BEFORE_LOCKOUT = ['replica', 'primary', 'nothing', 'failure'] as const
 
 /** Consecutive checks to which the database responded, but did not admit the check's account. */

@@ -103,8 +103,8 @@ interface RoleService {
 /**
  * Maintains the roles of the services that route by role, publishes them to the registry and
  * withdraws them when they expire. Every member checks each service, shares its results and decides
- * from those of all members. While a member is older, only a service's owner checks and decides, and
- * the others use its view. The owner always sends that view, so members may switch at any time.
+ * from those of all members. While a member is older, only a service's owner checks and decides,
+ * and the others use its view. The owner always sends that view, so members may switch at any time.
  */
 export class RoleDriver implements Disposable {
   readonly records: PrimaryRecords

@@ -42,7 +42,7 @@ describe.concurrent('a name that routes to the primary', () => {
   )
 
   test.skipIf(missing.includes('postgres') || !hasEtcd)(
-    'follows a failover that kills the checking member, and keeps the old primary out',
+    'follows a failover that kills the owning member, and keeps the old primary out',
     async () => {
       const events: StepName[] = ['returnAsPrimary', 'restartCairn', 'isolatePrimary', 'killOwner']
       const steps: StepName[] = ['crashWithOwner', ...events, 'reconnectPrimary']

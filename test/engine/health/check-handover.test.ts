@@ -17,7 +17,7 @@ function ownersOn(hosts: readonly SimHost[]): readonly unknown[] {
   return [...new Set(hosts.map(({ member }) => member?.cluster?.membership.ownerOf(SERVICE)))]
 }
 
-test('the checks of a stopping member continue on another, and return after its start', async () => {
+test('another member runs the checks of a stopping one until it has started again', async () => {
   const { sim, owner, others } = await startCluster()
   const [database] = sim.databases
   void owner.member?.cluster?.handover.begin()

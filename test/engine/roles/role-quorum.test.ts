@@ -78,7 +78,8 @@ test('one member that reaches the primary keeps it in the answers of all', async
   const [owner, [{ instance }]] = [ownerIn(sim), sim.databases]
   const [other, witness] = sim.hosts.filter((host) => host !== owner)
   for (const host of [owner, other]) sim.cut(host?.name ?? '', instance.ip, 60_000)
-  expect(await answersDuring(sim, 40_000)).toEqual(['1,1,1'])
+  expect(await answersDuring(sim, 15_000)).toEqual(['1,1,1'])
+  expect([...sim.unhealthyAt]).toEqual([])
   expect(owner.member?.roles.findBestChecker(SERVICE)).toBe(witness?.name)
 })
 

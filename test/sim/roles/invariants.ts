@@ -268,11 +268,21 @@ export class RoleInvariants {
       const role = roles.get(database.instance.key)
       const failure =
         (isSteady ? this.#checkRole(database, role) : undefined) ??
-        (isSteady && role === 'primary' ? checkReturned(host, database) : undefined) ??
+        (isSteady && role === 'primary' ? this.#checkReturned(host, database) : undefined) ??
         this.#checkHealth(host, database)
       if (failure !== undefined) return failure
     }
     return undefined
+  }
+
+  /** DNS returns a confirmed primary only if it is healthy, also between two samples. */
+  #checkReturned({ name, member }: SimHost, database: Database): string | undefined {
+    const { clock, unhealthyAt } = this.#sim
+    const { instance, address, appearance } = database
+    const hasFlapped = (unhealthyAt.get(`${name} ${instance.key}`) ?? 0) > clock.now() - 100
+    const isHealthy = member?.registry.find(SERVICE, instance.key)?.healthy === true && !hasFlapped
+    if (isHealthy || appearance.current !== 'primary') return undefined
+    return `the primary ${address} is unhealthy`
   }
 
   #checkRole(database: Database, actual: string | undefined): string | undefined {
@@ -343,13 +353,4 @@ export class RoleInvariants {
     const isRight = isHealthy === (link.current === 'current')
     return isRight ? undefined : `the replica ${address} is ${link.current}, healthy: ${isHealthy}`
   }
-}
-
-/** DNS returns a confirmed primary only if it is also healthy. */
-function checkReturned({ member }: SimHost, database: Database): string | undefined {
-  const { instance, address, appearance } = database
-  const isHealthy = member?.registry.find(SERVICE, instance.key)?.healthy === true
-  return isHealthy || appearance.current !== 'primary'
-    ? undefined
-    : `the primary ${address} is unhealthy`
 }

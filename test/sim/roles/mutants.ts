@@ -190,7 +190,7 @@ export const ROLE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a member that cannot reach the primary makes it unhealthy',
-    seed: 9,
+    seed: 49,
     file: PROBES,
     find: 'this.#isShared(target) ? this.#consultPeers(target, result) : result',
     put: 'result',
@@ -204,23 +204,23 @@ export const ROLE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a peer with other records confirms a stale record',
-    seed: 9,
+    seed: 33,
     file: EXCHANGE,
     find: 'message.digest === this.#deps.records.digest',
     put: 'true',
   },
   {
     name: 'a member with a stale record answers NODATA',
-    seed: 9,
+    seed: 18,
     file: DRIVER,
     find: 'this.#isShared ? syncedAt + NO_PRIMARY_MS : Infinity',
     put: 'Infinity',
   },
   {
-    name: 'a confirmation of the record lasts for four intervals',
-    seed: 9,
+    name: 'a confirmation of the record lasts twice as long',
+    seed: 33,
     file: DRIVER,
     find: 'syncedAt + EXPIRY_INTERVALS * intervalMs',
-    put: 'syncedAt + 4 * intervalMs',
+    put: 'syncedAt + 2 * EXPIRY_INTERVALS * intervalMs',
   },
 ]

@@ -220,7 +220,7 @@ export class RoleScenario {
     ])()
   }
 
-  /** Takes one member out or cuts it off from the primary, once the previous fault is over. */
+  /** Takes one member out or cuts it off from databases, once the previous fault is over. */
   #injectSingleFault(): void {
     const sim = this.#sim
     const random = this.#random
@@ -229,7 +229,11 @@ export class RoleScenario {
     const owner = sim.hosts.find(({ member }) => member?.cluster?.membership.isOwner(SERVICE))
     const host = (random.coin(0.7) ? owner : undefined) ?? this.#anyHost()
     sim.faultUntil = sim.memberFaultUntil = sim.clock.now() + forMs
-    if (random.coin(0.35)) return sim.cut(host.name, this.#find('primary').instance.ip, forMs)
+    if (random.coin(0.35)) {
+      const lost = forMs > 3_000 ? sim.databases : [this.#find('primary')]
+      for (const { instance } of lost) sim.cut(host.name, instance.ip, forMs)
+      return
+    }
     sim.downUntil.set(host.name, sim.faultUntil)
     const stop = (): void => {
       void host.member?.cluster?.handover.begin()
@@ -248,7 +252,7 @@ export class RoleScenario {
     ])()
   }
 
-  /** Makes the members see an older peer. They notice its arrival and its upgrade at other times. */
+  /** Makes the members see an older peer. Each notices its arrival and its upgrade separately. */
   #mixVersions(): void {
     const sim = this.#sim
     const random = this.#random

@@ -101,12 +101,14 @@ export class RoleSimulation {
   memberFaultUntil = 0
   /** The end of the last period in which a member may have missed changes in the store. */
   storeFaultUntil = 0
-  /** Whether faults strike one member at a time, and leave the store and the other members alone. */
+  /** Whether faults strike one member at a time, and spare the store and the other members. */
   hasSingleFaults = false
   /** For each member, the end of the last single fault that kept it from working. */
   readonly downUntil: Map<string, number> = new Map()
   /** For each member, the end of the last period in which it saw a peer of release 0.3.0. */
   readonly mixedUntil: Map<string, number> = new Map()
+  /** When each member last made an instance unhealthy, by member and instance key. */
+  readonly unhealthyAt: Map<string, number> = new Map()
   /** Whether a manager with a leader lock decides the roles. */
   readonly isManaged: boolean
   onRestore: (restore: Restore) => void = () => {}
@@ -140,7 +142,14 @@ export class RoleSimulation {
         peerLevelAt: (member) => {
           return this.clock.now() < (this.mixedUntil.get(member) ?? 0) ? LEVELS.V0_3 : LEVELS.V0_4
         },
-        onStart: () => {},
+        onStart: (_host, { registry }) => {
+          registry.onCommit((changes) => {
+            for (const change of changes) {
+              if (change.kind !== 'instance_put' || change.after.healthy) continue
+              this.unhealthyAt.set(`${name} ${change.after.key}`, this.clock.now())
+            }
+          })
+        },
         onReady: () => {},
       })
     })

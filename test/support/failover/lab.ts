@@ -33,7 +33,7 @@ export type StepName =
   | 'crash'
   /** The same, but connections to the old primary time out. */
   | 'hostLoss'
-  /** Kills the primary and the checking member with its etcd, and promotes the replica. */
+  /** Kills the primary and the service's owner with its etcd, and promotes the replica. */
   | 'crashWithOwner'
   /** Starts the old primary as a replica, and any killed member. */
   | 'rejoin'

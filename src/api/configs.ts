@@ -61,6 +61,15 @@ export interface PromotionResponse {
   readonly md5: string
 }
 
+export interface PromotionPreviewResponse {
+  /** True if promoting would revert a change that was published after the gray release began. */
+  readonly isOvertaken: boolean
+  readonly gray: ConfigText
+  readonly published: ConfigText | null
+  /** The formal release when the gray release began. Null if there was none or it has expired. */
+  readonly base: ConfigText | null
+}
+
 export interface ReleaseInfo {
   readonly type: string
   readonly md5: string

@@ -60,7 +60,9 @@ export interface ApiResponses {
   'GET /configs': configs.ConfigListResponse
   'GET /config': configs.ConfigResponse
   'GET /config/tagged': configs.ConfigText
+  'GET /config/promotion': configs.PromotionPreviewResponse
   'POST /config/promote': configs.PromotionResponse
+  'POST /config/merge': configs.PromotionResponse
   'PUT /config/details': EmptyResponse
   'GET /config/versions': configs.ConfigVersions
   'GET /config/version': configs.ConfigVersionResponse

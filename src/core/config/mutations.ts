@@ -48,25 +48,30 @@ export interface Promotion extends Pick<ConfigPublication, 'expectedMd5' | 'mess
   readonly channel: ReleaseChannel
   /** The MD5 that the promoted release must have. Undefined skips the check. */
   readonly md5: string | undefined
+  /** Whether to overwrite a formal release that was published after the gray release began. */
+  readonly isForced: boolean
+  /** The result of merging the two releases, which is published instead. An empty type is kept. */
+  readonly merged?: { readonly content: string; readonly type: string }
 }
 
 /** Returns the publication that carries out a promotion. The config keeps its metadata. */
 export function promotedPublication(
   gray: { readonly config: Config; readonly release: Release; readonly content: string },
-  { channel, expectedMd5, message }: Promotion,
+  { channel, expectedMd5, message, merged }: Promotion,
 ): ConfigPublication {
   const { description, use, effect, schema } = gray.config
   const { type, encryptedDataKey, version } = gray.release
   return {
     channel: FORMAL,
     addresses: [],
-    content: gray.content,
-    type,
+    content: merged?.content ?? gray.content,
+    type: merged?.type || type,
     encryptedDataKey,
     details: { description, use, effect, schema },
     app: undefined,
     labels: undefined,
-    expectedMd5,
+    // The check for an overtaken release holds only for the formal release that it saw.
+    expectedMd5: expectedMd5 ?? gray.config.formal?.md5 ?? '',
     message: message || gray.release.message,
     promotes: { channel, version },
   }

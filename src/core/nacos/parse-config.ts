@@ -133,15 +133,21 @@ export function parsePublication(
 
 /** Parses a request to promote the release that `tag` or `beta=true` selects. */
 export function parsePromotion(params: RequestParams, casMd5: string): Promotion {
-  const tagged = parseChannel(params)
-  const isBeta = parseFlag(optionalParam(params, 'beta'), false)
-  if (isBeta === (tagged.kind === 'tag')) throw invalid('specify either tag or beta=true')
   return {
-    channel: isBeta ? BETA : tagged,
+    channel: parseGrayChannel(params),
     md5: optionalParam(params, 'md5') || undefined,
     expectedMd5: readMd5(casMd5),
     message: detail(params, 'changeMessage'),
+    isForced: false,
   }
+}
+
+/** Parses the choice of a tagged release or the beta release. */
+export function parseGrayChannel(params: RequestParams): ReleaseChannel {
+  const tagged = parseChannel(params)
+  const isBeta = parseFlag(optionalParam(params, 'beta'), false)
+  if (isBeta === (tagged.kind === 'tag')) throw invalid('specify either tag or beta=true')
+  return isBeta ? BETA : tagged
 }
 
 /** Parses an update of a config's descriptive fields. Absent fields are left unchanged. */

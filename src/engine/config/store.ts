@@ -22,6 +22,7 @@ import {
   readVersion,
   type ConfigHead,
 } from '../../core/config/records.ts'
+import { findGrayBase } from '../../core/config/gray-base.ts'
 import { withVersionNumbers } from '../../core/config/version-numbers.ts'
 import type { ConfigCriteria, ResultPage, PageQuery } from '../../core/config/search.ts'
 import {
@@ -312,13 +313,14 @@ export class ConfigStore {
 
   /**
    * Publishes the content of a beta or tagged release as the formal release and removes the former,
-   * in one write. Returns the promoted release, or `stale` if a release is not the expected one.
+   * in one write. Returns the new MD5, `stale` if a release is not the expected one, or
+   * `overtaken` if an unforced promotion would revert a later change of the formal release.
    */
   async promote(
     grant: Grant<WriteConfig>,
     promotion: Promotion,
     reportedUser: string,
-  ): Promise<Release | 'stale' | 'not_found'> {
+  ): Promise<Pick<Release, 'md5'> | 'stale' | 'overtaken' | 'not_found'> {
     await this.sync(grant)
     const read = (): MaybePromise<ServedConfig | undefined> => {
       const config = this.#configs.get(configPath(grant.action.config))
@@ -327,8 +329,11 @@ export class ConfigStore {
     const gray = await read()
     if (gray === undefined) return 'not_found'
     if ((promotion.md5 ?? gray.release.md5) !== gray.release.md5) return 'stale'
-    const outcome = await this.publish(grant, promotedPublication(gray, promotion), reportedUser)
-    return outcome === 'stale' ? outcome : gray.release
+    const history = promotion.isForced ? undefined : await this.#history(grant.action.config)
+    if (history && findGrayBase(gray.config, gray.channel, history).isOvertaken) return 'overtaken'
+    const publication = promotedPublication(gray, promotion)
+    const outcome = await this.publish(grant, publication, reportedUser)
+    return outcome === 'stale' ? outcome : { md5: md5(publication.content) }
   }
 
   /** Publishes a config into the grant's namespace. */

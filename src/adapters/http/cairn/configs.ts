@@ -9,12 +9,10 @@ import {
 } from '../../../core/config/state.ts'
 import { optionalParam, parseInteger, requiredParam } from '../../../core/nacos/params.ts'
 import {
-  parseAuthor,
   parseChannel,
   parseConfigRef,
   parseDetails,
   parseLabels,
-  parsePromotion,
   V3_CONFIG_PARAMS,
 } from '../../../core/nacos/parse-config.ts'
 import { parseNamespaceId } from '../../../core/registry/ids.ts'
@@ -28,7 +26,6 @@ import type {
   SyntaxCheckResponse,
   ConfigClientsResponse,
   ConfigListResponse,
-  PromotionResponse,
   ReleaseInfo,
   ConfigRow,
   ConfigResponse,
@@ -62,7 +59,6 @@ export function consoleConfigEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
     listConfigs,
     getConfig,
     getTagged,
-    promote,
     listVersions,
     getVersion,
     listClients,
@@ -236,28 +232,7 @@ function getTagged({ configs }: HttpDeps): AnyEndpoint {
   })
 }
 
-/** Returns the endpoint that makes a beta or tagged release the formal release. */
-function promote({ configs }: HttpDeps): AnyEndpoint {
-  return endpoint({
-    route: 'POST /config/promote',
-    parse: (request) => ({
-      config: parseConfigRef(request.params, V3_CONFIG_PARAMS),
-      promotion: parsePromotion(request.params, request.header('casmd5')),
-      author: parseAuthor(request.params),
-    }),
-    access: writesConfig,
-    async handle({ promotion, author }, grant) {
-      const outcome = await configs.promote(grant, promotion, author)
-      if (outcome === 'not_found') throw missingRelease(promotion.channel)
-      if (outcome === 'stale') {
-        throw new CairnError('conflict', 'the config has changed; nothing was promoted')
-      }
-      return jsonReply({ md5: outcome.md5 } satisfies PromotionResponse)
-    },
-  })
-}
-
-function missingRelease(channel: ReleaseChannel): CairnError {
+export function missingRelease(channel: ReleaseChannel): CairnError {
   const release = channel.kind === 'tag' ? `release with the tag ${channel.tag}` : 'beta release'
   return new CairnError('not_found', `the config has no ${release}`)
 }
@@ -269,7 +244,10 @@ function detailsToJson(config: Config | undefined): ConfigResponse['about'] {
   return { app, labels, description, use, effect, schema }
 }
 
-function contentToJson({ release, content }: ServedConfig): ConfigText {
+export function contentToJson({
+  release,
+  content,
+}: Pick<ServedConfig, 'release' | 'content'>): ConfigText {
   const { encryptedDataKey } = release
   return { ...releaseToJson(release), encryptedDataKey, content }
 }

@@ -32,6 +32,7 @@ import { settingsEndpoint, sharedSettingsEndpoint } from './settings.ts'
 import { meEndpoint, signInEndpoints } from './sign-in.ts'
 import { cairnUserEndpoints } from './users.ts'
 import { webhookEndpoints } from './webhooks.ts'
+import { promotionEndpoints } from './promotion.ts'
 
 /**
  * Registers Cairn's own API, for features that Nacos lacks. Parameters come in the query or a form,
@@ -71,6 +72,7 @@ export function cairnRoutes(routes: HttpRouter, deps: HttpDeps): void {
     ...definitionEndpoints(deps),
     ...backupEndpoints(deps),
     ...consoleConfigEndpoints(deps),
+    ...promotionEndpoints(deps),
     persistentInstanceEndpoint(deps),
     ...drainEndpoints(deps),
     ...overrideEndpoints(deps),

@@ -11,8 +11,8 @@ const ARGUMENTS = {
 
 type Action = keyof typeof ARGUMENTS
 
-/** The flags that select a gray release. */
-export const GRAY_FLAGS: readonly string[] = ['tag', 'ips', 'beta']
+/** The flags that apply only to `cairn config gray`. */
+export const GRAY_FLAGS: readonly string[] = ['tag', 'ips', 'beta', 'force']
 
 /** Selects a tagged release, or the beta release if `tag` is undefined. */
 export interface GraySelector {
@@ -28,6 +28,7 @@ export interface GrayArgs {
   readonly file: string
   /** Undefined only for a `show` that lists all gray releases. */
   readonly selector: GraySelector | undefined
+  readonly isForced: boolean
 }
 
 /** Parses the arguments of `cairn config gray`. Returns an error message if they are invalid. */
@@ -43,7 +44,9 @@ export function parseGrayCommand(
   const selector = parseSelector(action, flags)
   if (typeof selector === 'string') return selector
   const [dataId = '', file = ''] = positionals
-  return { action, dataId, file, selector }
+  if (flags.has('force') && action !== 'promote')
+    return '--force applies only to config gray promote'
+  return { action, dataId, file, selector, isForced: flags.get('force') === 'true' }
 }
 
 function parseSelector(

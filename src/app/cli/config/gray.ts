@@ -2,6 +2,7 @@ import type {
   ConfigClientsResponse,
   ConfigResponse,
   ConfigText,
+  PromotionPreviewResponse,
   ReleaseInfo,
 } from '../../../api/configs.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
@@ -56,8 +57,35 @@ export async function runGray(context: GrayContext, gray: GrayArgs): Promise<voi
     return report('stopped')
   }
   const beta = String(selector.tag === undefined)
-  await api.postCairn('promote', { ...params, beta, md5: asString(existing.info.md5) })
+  const published = asObject<ConfigText>(config.published)
+  if (!gray.isForced && (await isOvertaken(api, { ...params, beta }, existing.info, published))) {
+    const change =
+      config.published === null ? 'was deleted' : `got version ${Number(published.number)}`
+    throw new CairnError(
+      'conflict',
+      `${dataId} ${change} after ${labelOf(selector)} began, and promoting would revert that: ` +
+        'merge the two with "Publish to all" in the console, or overwrite with --force',
+    )
+  }
+  const force = String(gray.isForced)
+  await api.postCairn('promote', { ...params, beta, force, md5: asString(existing.info.md5) })
   return report('promoted')
+}
+
+/** Returns true if the formal release has changed since the gray release began. */
+async function isOvertaken(
+  api: ConfigApi,
+  params: Form,
+  gray: Unvalidated<ReleaseInfo>,
+  published: Unvalidated<ReleaseInfo>,
+): Promise<boolean> {
+  try {
+    return (await api.getCairn<PromotionPreviewResponse>('promotion', params)).isOvertaken === true
+  } catch (error) {
+    if (!(error instanceof CairnError) || error.code !== 'not_found') throw error
+    // Before 0.4.0, a server has no such route and promotes without any check.
+    return Number(published.number) > Number(gray.number) && published.md5 !== gray.md5
+  }
 }
 
 async function fetchConfig(api: ConfigApi, dataId: string): Promise<Unvalidated<ConfigResponse>> {

@@ -46,6 +46,7 @@ export const CONFIG_USAGE: CommandUsage = {
     tag: undefined,
     ips: undefined,
     beta: BOOLEAN_VALUES,
+    force: BOOLEAN_VALUES,
   },
   details: `  get DATAID              print the content
   set DATAID FILE         publish a file; - is standard input
@@ -72,6 +73,7 @@ export const CONFIG_USAGE: CommandUsage = {
   --tag TAG                        for gray: clients with the label Vipserver-Tag=TAG
   --ips ADDRESS,...                for gray start: clients at these addresses (beta release)
   --beta                           for gray: the release that --ips started
+  --force                          for gray promote: overwrite what was published meanwhile
   -o, --output table|json|yaml
 `,
 }

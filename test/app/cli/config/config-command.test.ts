@@ -271,6 +271,18 @@ test('a gray release is started, shown, stopped and promoted', async () => {
   await expect(cairn(`gray start typo ${tagged}`, { tag: 'blue' })).rejects.toThrow('not found')
 })
 
+test('a promotion reverts a later publish only with --force', async () => {
+  await cairn(`set late.txt ${fileOf('late-1', 'one')}`)
+  await cairn(`gray start late.txt ${fileOf('late-2', 'two')}`, { tag: 'blue' })
+  await cairn(`set late.txt ${fileOf('late-3', 'fix')}`)
+  await expect(cairn('gray promote late.txt', { tag: 'blue' })).rejects.toThrow(
+    /version 3.*--force/,
+  )
+  expect(await cairn('get late.txt')).toBe('fix')
+  await cairn('gray promote late.txt', { tag: 'blue', force: 'true' })
+  expect(await cairn('get late.txt')).toBe('two')
+})
+
 test.each([
   ['set a file', { tag: 'blue' }, '--tag applies only to config gray'],
   ['gray stop a', {}, 'config gray stop needs either --tag TAG or --beta'],

@@ -1,0 +1,113 @@
+import type { PromotionPreviewResponse, PromotionResponse } from '../../../api/configs.ts'
+import { findGrayBase } from '../../../core/config/gray-base.ts'
+import type { Promotion } from '../../../core/config/mutations.ts'
+import { FORMAL } from '../../../core/config/state.ts'
+import { booleanParam, optionalParam, requiredParam } from '../../../core/nacos/params.ts'
+import {
+  parseAuthor,
+  parseConfigRef,
+  parseConfigType,
+  parseGrayChannel,
+  parsePromotion,
+  V3_CONFIG_PARAMS,
+} from '../../../core/nacos/parse-config.ts'
+import type { ConfigStore } from '../../../engine/config/store.ts'
+import { CairnError, invalid } from '../../../kernel/errors.ts'
+import { readsConfig, writesConfig } from '../auth-actions.ts'
+import type { HttpDeps } from '../dependencies.ts'
+import { endpoint, type AnyEndpoint } from '../endpoint.ts'
+import type { HttpReply } from '../messages/send.ts'
+import { contentToJson, missingRelease } from './configs.ts'
+import { jsonReply } from './json-replies.ts'
+
+/** Returns the endpoints that make a beta or tagged release the formal release. */
+export function promotionEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
+  return [previewEndpoint(deps), promoteEndpoint(deps), mergeEndpoint(deps)]
+}
+
+function previewEndpoint({ configs }: HttpDeps): AnyEndpoint {
+  return endpoint({
+    route: 'GET /config/promotion',
+    parse: ({ params }) => ({
+      config: parseConfigRef(params, V3_CONFIG_PARAMS),
+      channel: parseGrayChannel(params),
+    }),
+    access: readsConfig,
+    async handle({ channel }, grant) {
+      const [gray, formal] = await Promise.all([
+        configs.readChannel(grant, channel),
+        configs.readChannel(grant, FORMAL),
+      ])
+      if (gray === undefined) throw missingRelease(channel)
+      const config = { ...gray.config, formal: formal?.release }
+      const { isOvertaken, base } = findGrayBase(config, channel, await configs.history(grant))
+      const content = base && (await configs.contentOf(grant, base))
+      return jsonReply({
+        isOvertaken,
+        gray: contentToJson(gray),
+        published: formal === undefined ? null : contentToJson(formal),
+        base: base && content !== undefined ? contentToJson({ release: base, content }) : null,
+      } satisfies PromotionPreviewResponse)
+    },
+  })
+}
+
+function promoteEndpoint({ configs }: HttpDeps): AnyEndpoint {
+  return endpoint({
+    route: 'POST /config/promote',
+    parse: (request) => ({
+      config: parseConfigRef(request.params, V3_CONFIG_PARAMS),
+      promotion: {
+        ...parsePromotion(request.params, request.header('casmd5')),
+        isForced: booleanParam(request.params, 'force', false),
+      },
+      author: parseAuthor(request.params),
+    }),
+    access: writesConfig,
+    handle: async ({ promotion, author }, grant) =>
+      toReply(await configs.promote(grant, promotion, author), promotion),
+  })
+}
+
+/** A separate route, because an older member would ignore `content` and overwrite. */
+function mergeEndpoint({ configs, limits }: HttpDeps): AnyEndpoint {
+  return endpoint({
+    route: 'POST /config/merge',
+    bytesMax: limits.bodyBytesMax,
+    parse(request) {
+      const { params } = request
+      const config = parseConfigRef(params, V3_CONFIG_PARAMS)
+      const content = requiredParam(params, 'content')
+      const type = optionalParam(params, 'type')
+      const merged = { content, type: type && parseConfigType(type) }
+      const promotion = parsePromotion(params, request.header('casmd5'))
+      return {
+        config,
+        promotion: { ...promotion, merged, isForced: true },
+        author: parseAuthor(params),
+      }
+    },
+    access: writesConfig,
+    async handle({ promotion, author }, grant) {
+      if (promotion.expectedMd5 === undefined) throw invalid('the header casMd5 is required')
+      if (promotion.merged.content.trim() === '') throw invalid('a config cannot be empty')
+      return toReply(await configs.promote(grant, promotion, author), promotion)
+    },
+  })
+}
+
+function toReply(
+  outcome: Awaited<ReturnType<ConfigStore['promote']>>,
+  { channel }: Promotion,
+): HttpReply {
+  if (outcome === 'not_found') throw missingRelease(channel)
+  if (outcome === 'stale') {
+    throw new CairnError('conflict', 'the config has changed; nothing was promoted')
+  }
+  if (outcome === 'overtaken') {
+    const problem = 'the formal release has changed since the gray release began'
+    const remedy = 'merge the two in the console, or overwrite the change with force=true'
+    throw new CairnError('conflict', `${problem}: ${remedy}`)
+  }
+  return jsonReply({ md5: outcome.md5 } satisfies PromotionResponse)
+}

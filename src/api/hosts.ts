@@ -24,4 +24,6 @@ export interface HostInstanceJson extends Pick<
   readonly name: string
   /** True if no other host has a healthy instance of the service. */
   readonly isLast: boolean
+  /** Present if an override keeps the address offline after the application restarts. */
+  readonly isKeptOffline?: true | undefined
 }

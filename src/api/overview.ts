@@ -52,6 +52,8 @@ export interface ProblemJson extends Partial<NameStatusJson> {
    */
   readonly dnsAnswer?: 'healthy' | 'fail_open' | 'empty' | undefined
   readonly count: number
+  /** How many of a service's unhealthy instances are pending. Absent if none is. */
+  readonly pending?: number | undefined
   readonly of: number
   readonly since: string | null
 }

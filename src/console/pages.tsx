@@ -1,5 +1,6 @@
 import type { ComponentType } from 'preact'
 import type { Me } from '../api/administration.ts'
+import { me } from './api/me.ts'
 import { lazyPage } from './shell/lazy-page.tsx'
 import { shellTexts } from './shell/texts.ts'
 import type { IconName } from './components/icon.tsx'
@@ -57,6 +58,8 @@ export interface ConsolePage {
   readonly isSidebarOnly?: true
   /** Set if the page is listed under "Settings" in the menu. */
   readonly isSetting?: true
+  /** Set if only administrators may open the page, so that menus hide it from other users. */
+  readonly isAdminOnly?: true
   /** Returns the count shown beside the page's name in the menu. */
   readonly count?: (namespace: Me['namespaces'][number]) => number
   /** The page's component. `path` holds the decoded route segments after the first. */
@@ -100,6 +103,7 @@ export const PAGES: readonly ConsolePage[] = [
   {
     at: 'cluster',
     key: 'm',
+    isAdminOnly: true,
     icon: 'nodes',
     name: () => shellTexts().cluster,
     component: ClusterPage,
@@ -123,6 +127,7 @@ export const PAGES: readonly ConsolePage[] = [
   {
     at: 'people',
     key: 'p',
+    isAdminOnly: true,
     isSetting: true,
     icon: 'people',
     name: () => shellTexts().accessControl,
@@ -131,6 +136,7 @@ export const PAGES: readonly ConsolePage[] = [
   {
     at: 'integrations',
     key: 'i',
+    isAdminOnly: true,
     isSetting: true,
     icon: 'link',
     name: () => shellTexts().integrations,
@@ -139,9 +145,15 @@ export const PAGES: readonly ConsolePage[] = [
   {
     at: 'settings',
     key: 'e',
+    isAdminOnly: true,
     isSetting: true,
     icon: 'sliders',
     name: () => shellTexts().settings,
     component: SettingsPage,
   },
 ]
+
+/** Returns the pages that the current user may open, in menu order. */
+export function visiblePages(): readonly ConsolePage[] {
+  return PAGES.filter(({ isAdminOnly }) => isAdminOnly !== true || me.value?.isAdmin !== false)
+}

@@ -13,6 +13,7 @@ export const HAS_CHROMIUM: boolean = PROGRAM !== undefined
 /** One browser shared by all tests of a file. Each page has its own browser context. */
 export class TestBrowser {
   #browser: Promise<Browser> | undefined
+  readonly #errors: string[] = []
 
   constructor() {
     afterAll(async () => await (await this.#browser)?.close())
@@ -27,28 +28,46 @@ export class TestBrowser {
     job: (page: Page) => Promise<void>,
     options: BrowserContextOptions = {},
   ): Promise<void> {
+    const errors: string[] = []
+    const page = await this.#newPage(options, errors)
+    const context = page.context()
+    try {
+      await page.goto(url)
+      await job(page)
+      expect(errors).toEqual([])
+    } finally {
+      // An intercepted request may still be in flight.
+      for (const tab of context.pages()) await tab.unrouteAll({ behavior: 'ignoreErrors' })
+      await context.close()
+    }
+  }
+
+  /** Opens a page that several tests share. Each of them should check `takeErrors`. */
+  async open(url: string): Promise<Page> {
+    const page = await this.#newPage({}, this.#errors)
+    await page.goto(url)
+    return page
+  }
+
+  /** Returns the errors that the pages from `open` have reported since the last call. */
+  takeErrors(): readonly string[] {
+    return this.#errors.splice(0)
+  }
+
+  async #newPage(options: BrowserContextOptions, errors: string[]): Promise<Page> {
     // Chromium's sandbox does not work as root.
     const args = process.getuid?.() === 0 ? ['--no-sandbox'] : []
     this.#browser ??= chromium.launch({ executablePath: PROGRAM ?? '', args })
     const browser = await this.#browser
     const context = await browser.newContext({ locale: 'en-GB', ...options })
     context.setDefaultTimeout(HANG_MS)
-    const errors: string[] = []
-    try {
-      const page = await context.newPage()
-      page.on('pageerror', (error) => errors.push(error.message))
-      page.on('console', (message) => {
-        // Each test checks rejected requests itself.
-        const isRefusal = message.text().startsWith('Failed to load resource')
-        if (message.type() === 'error' && !isRefusal) errors.push(message.text())
-      })
-      await page.goto(url)
-      await job(page)
-      expect(errors).toEqual([])
-    } finally {
-      // An intercepted request may still be in flight.
-      for (const page of context.pages()) await page.unrouteAll({ behavior: 'ignoreErrors' })
-      await context.close()
-    }
+    const page = await context.newPage()
+    page.on('pageerror', (error) => errors.push(error.message))
+    page.on('console', (message) => {
+      // Each test checks rejected requests itself.
+      const isRefusal = message.text().startsWith('Failed to load resource')
+      if (message.type() === 'error' && !isRefusal) errors.push(message.text())
+    })
+    return page
   }
 }

@@ -1,13 +1,14 @@
 import { afterAll, afterEach, beforeEach } from 'vitest'
-import type { TestServer } from './server.ts'
 
 /**
  * Shares one server among the tests of a file or `describe`, because a start costs two seconds of
  * CPU. The server is replaced after a failed test, so that no state leaks into the next test or a
  * retry.
  */
-export function sharedServer(start: () => Promise<TestServer>): () => TestServer {
-  let server: TestServer | undefined
+export function sharedServer<Server extends AsyncDisposable>(
+  start: () => Promise<Server>,
+): () => Server {
+  let server: Server | undefined
   const stop = async (): Promise<void> => {
     await server?.[Symbol.asyncDispose]()
     server = undefined

@@ -16,28 +16,31 @@ export function ChangeFeed({
   changes,
   isNamed = false,
   max = Infinity,
+  isCut = false,
 }: {
   changes: readonly ChangeJson[]
   isNamed?: boolean
   max?: number
+  /** Set if older changes are missing, so that the last row may stand for more than it counts. */
+  isCut?: boolean
 }) {
   if (changes.length === 0) return <p class="inset quiet">{feedTexts().empty}</p>
+  const rows = mergePublishes(mergeInstanceChanges(changes))
   return (
     <ul class="feed">
-      {mergePublishes(mergeInstanceChanges(changes))
-        .slice(0, max)
-        .map((change) => (
-          <li key={`${change.at}${change.name}${change.what}${change.instance}`}>
-            <Time at={change.at} seconds />
-            <div>
-              <ChangeSentence change={change} isNamed={isNamed} />
-              {change.count === 1 && change.error !== undefined && (
-                <small>{describeCheckError(change.error)}</small>
-              )}
-              {change.by !== null && <small>{feedTexts().by(change.by)}</small>}
-            </div>
-          </li>
-        ))}
+      {rows.slice(0, max).map((change) => (
+        <li key={`${change.at}${change.name}${change.what}${change.instance}`}>
+          <Time at={change.at} seconds />
+          <div>
+            <ChangeSentence change={change} isNamed={isNamed} />
+            {isCut && change === rows.at(-1) && change.count > 1 && feedTexts().orMore}
+            {change.count === 1 && change.error !== undefined && (
+              <small>{describeCheckError(change.error)}</small>
+            )}
+            {change.by !== null && <small>{feedTexts().by(change.by)}</small>}
+          </div>
+        </li>
+      ))}
     </ul>
   )
 }
@@ -46,7 +49,7 @@ export function ChangeFeed({
 export function ChangeSentence({ change, isNamed }: { change: ChangeJson; isNamed: boolean }) {
   const { subject, namespace, group, name } = change
   if (name === '') return describeBulkChange(change)
-  const text = describeChange(change)
+  const text = releaseOf(change) === undefined ? describeChange(change) : <Release {...change} />
   if (!isNamed) return text
   if (subject === 'member') {
     return (
@@ -59,6 +62,33 @@ export function ChangeSentence({ change, isNamed }: { change: ChangeJson; isName
   return (
     <>
       <a href={linkTo([page, group, name], { namespace })}>{name}</a> {text}
+    </>
+  )
+}
+
+/** Returns the edit that holds the version numbers of a config's new formal release. */
+function releaseOf({ subject, edits }: ChangeJson) {
+  return subject === 'config' ? edits?.find(({ field }) => field === 'version') : undefined
+}
+
+/** Describes a publish with its version, which links to the diff, and its change message. */
+function Release(change: ChangeJson) {
+  const { namespace, group, name, edits } = change
+  const { from = '', to = '' } = releaseOf(change) ?? {}
+  const note = edits?.find(({ field }) => field === 'note')?.to
+  const version = feedTexts().version(to)
+  const diff = linkTo(['configs', group, name, 'history'], { namespace, from, to })
+  return (
+    <>
+      {subjectTexts().published}{' '}
+      {from === '' ? (
+        version
+      ) : (
+        <a class="link" href={diff}>
+          {version}
+        </a>
+      )}{' '}
+      {note !== undefined && <q>{note}</q>}
     </>
   )
 }
@@ -95,7 +125,8 @@ function mergePublishes(changes: readonly ChangeJson[]): readonly ChangeJson[] {
 
 function isSameBatch(a: ChangeJson, b: ChangeJson): boolean {
   const isPublished = a.subject === 'config' && a.what === 'published' && a.name !== ''
-  if (a.edits !== undefined || b.edits !== undefined) return false
+  const isGray = (change: ChangeJson): boolean => change.edits !== undefined && !releaseOf(change)
+  if (isGray(a) || isGray(b)) return false
   const fields = ['subject', 'what', 'namespace', 'by'] as const
   return isPublished && b.name !== '' && fields.every((field) => a[field] === b[field])
 }

@@ -1,5 +1,6 @@
 import type { ChangeJson } from '../../api/history.ts'
 import { defineTexts } from '../i18n.ts'
+import { statusTexts } from './status-texts.ts'
 
 type FieldEdit = NonNullable<ChangeJson['edits']>[number]
 
@@ -7,6 +8,7 @@ interface EditTexts {
   /** Labels for the first part of a field's name. */
   readonly fields: ReadonlyMap<string, string>
   readonly cluster: (name: string, field: string) => string
+  readonly statuses: ReadonlyMap<string, string>
   readonly none: string
   readonly changed: (field: string) => string
   readonly more: (count: string) => string
@@ -22,6 +24,7 @@ const editTexts = defineTexts<EditTexts>(
       ['gray', 'gray release'],
     ]),
     cluster: (name, field) => `${field} in cluster ${name}`,
+    statuses: new Map([['ok', 'healthy']]),
     none: 'none',
     changed: (field) => `${field} changed`,
     more: (count) => `${count} more`,
@@ -37,11 +40,18 @@ const editTexts = defineTexts<EditTexts>(
       ['status', '状态'],
       ['roles', '主从角色'],
       ['gray', '灰度发布'],
+      ['primary', '主库'],
       ['owners', '所有者'],
       ['selector', '选择器'],
       ['overrides', '覆盖设置'],
     ]),
     cluster: (name, field) => `集群 ${name} 的${field}`,
+    statuses: new Map([
+      ['ok', '正常'],
+      ['degraded', '降级'],
+      ['down', '故障'],
+      ['stopped', '已停止'],
+    ]),
     none: '无',
     changed: (field) => `${field}有变化`,
     more: (count) => `另有 ${count} 项`,
@@ -55,9 +65,17 @@ export function describeEdits(edits: readonly FieldEdit[]): string {
   const describe = ({ field, from, to }: FieldEdit): string => {
     if (field === 'more') return texts.more(to)
     if (from === '' && to === '') return texts.changed(labelOf(field))
+    if (/^status\b/.test(field)) return `${labelOf(field)} ${statusOf(from)} → ${statusOf(to)}`
     return `${labelOf(field)} ${from || texts.none} → ${to || texts.none}`
   }
   return edits.map(describe).join(texts.separator)
+}
+
+/** Translates a name's status as the server records it, such as `down (no_primary)`. */
+function statusOf(text: string): string {
+  const { none, statuses } = editTexts()
+  const words = new Map([...statuses, ...Object.entries(statusTexts().reasons)])
+  return text.replaceAll(/\w+/g, (word) => words.get(word) ?? word) || none
 }
 
 function labelOf(field: string): string {

@@ -4,6 +4,7 @@ import { defineTexts } from '../i18n.ts'
 const routeTexts = defineTexts(
   {
     route: (steps: string) => `Route: ${steps}.`,
+    noRoute: 'All instances take part.',
     invalidRoute: 'The route is invalid, so no instance is returned.',
     step: (step: string) => `The step ${step} answers.`,
     noStep: 'No healthy instance matches.',
@@ -14,6 +15,7 @@ const routeTexts = defineTexts(
   },
   {
     route: (steps) => `路由：${steps}。`,
+    noRoute: '所有实例都参与应答。',
     invalidRoute: '路由无效，不会返回任何实例。',
     step: (step) => `当前由步骤 ${step} 应答。`,
     noStep: '没有匹配的健康实例。',
@@ -37,7 +39,11 @@ export function describeRoute({ steps, step, isByRole, split }: RouteJson): {
     isByRole ? texts.byRole : '',
     parts.length > 0 ? texts.split(parts.join(', ')) : '',
   ]
-  return { title: texts.route(steps.join('; ')), detail: sentences.filter(Boolean).join(' ') }
+  const text = steps.join('; ')
+  return {
+    title: text === '*' ? texts.noRoute : texts.route(text),
+    detail: sentences.filter(Boolean).join(' '),
+  }
 }
 
 export function describeInvalidMetadata({ key, message, instance }: InvalidMetadataJson): string {

@@ -21,3 +21,12 @@ export function digArguments(name: string, type?: string): string {
   const flag = /^[-+@%]/.test(name) ? '-q ' : ''
   return flag + quoteWord(name) + (type === undefined ? '' : ` ${quoteWord(type)}`)
 }
+
+/** Returns the commands that replace the member `name` through the member at `address`. */
+export function replaceCommands(name: string, address: string): readonly [string, string, string] {
+  return [
+    `cairn cluster remove ${quoteWord(name)}`,
+    `cairn cluster token ${quoteWord(name)}`,
+    `cairn cluster join ${quoteWord(address)} --token TOKEN`,
+  ]
+}

@@ -5,6 +5,7 @@
 export const SERVER_MESSAGES: readonly (readonly [template: string, chinese: string])[] = [
   ['*since you read it*', '内容已被其他人修改或删除，未做任何更改。'],
   ['the config has changed; nothing was promoted', '配置已被其他人修改，未全量发布。'],
+  ['the formal release has changed since*', '灰度开始后正式版本已被修改，未全量发布。'],
   ['the write conflicts with concurrent changes*', '与其他修改冲突，请重试。'],
   [
     'the change was stored, but this member has not applied it yet',
@@ -23,6 +24,8 @@ export const SERVER_MESSAGES: readonly (readonly [template: string, chinese: str
   ['the config has no *', '此灰度已结束。'],
   ['webhook * does not exist', 'Webhook $1 不存在。'],
   ['the service does not exist', '服务不存在。'],
+  ['specified service * already exists!', '服务 $1 已存在。'],
+  ['instance not found', '实例不存在。'],
   ['no such service', '服务不存在。'],
   [
     '* is imported by bridge.*: change it in the remote registry*',

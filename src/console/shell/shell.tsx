@@ -1,7 +1,7 @@
 import { useEffect } from 'preact/hooks'
 import { liveness } from '../api/live.ts'
 import { isUpdated, me, meError, namespace, loadMe } from '../api/me.ts'
-import { PAGES, type ConsolePage } from '../pages.tsx'
+import { PAGES, visiblePages, type ConsolePage } from '../pages.tsx'
 import { cliCommand } from '../components/cli-command.ts'
 import { CairnLogo, Icon } from '../components/icon.tsx'
 import { QueryError } from '../components/query-result.tsx'
@@ -33,9 +33,9 @@ const NACOS_PAGES: Readonly<Record<string, string>> = {
   welcome: 'overview',
 }
 
-const MAIN_PAGES = PAGES.filter(({ isSetting }) => isSetting !== true)
-const PHONE_PAGES = MAIN_PAGES.filter(({ isSidebarOnly }) => isSidebarOnly !== true)
-const SETTINGS_PAGES = PAGES.filter(({ isSetting }) => isSetting === true)
+const mainPages = () => visiblePages().filter(({ isSetting }) => isSetting !== true)
+const phonePages = () => mainPages().filter(({ isSidebarOnly }) => isSidebarOnly !== true)
+const settingsPages = () => visiblePages().filter(({ isSetting }) => isSetting === true)
 
 /** The console layout: navigation, top bar and the page for the current route. */
 export function Shell() {
@@ -73,7 +73,7 @@ export function Shell() {
           </main>
         </div>
         <nav class="pill-nav" aria-label={texts.pages}>
-          {PHONE_PAGES.map((entry) => (
+          {phonePages().map((entry) => (
             <PageLink key={entry.at} page={entry} isActive={entry === page} size={20} />
           ))}
           <SettingsLink isActive={page?.isSetting === true} />
@@ -106,13 +106,13 @@ function Sidebar({ activePage }: { activePage: ConsolePage | undefined }) {
         Cairn
       </a>
       <nav class="nav" aria-label={texts.pages}>
-        {MAIN_PAGES.map((page) => (
+        {mainPages().map((page) => (
           <PageLink key={page.at} page={page} isActive={page === activePage} />
         ))}
       </nav>
       <nav class="nav" aria-label={texts.settings}>
         <p class="nav-title">{texts.settings}</p>
-        {SETTINGS_PAGES.map((page) => (
+        {settingsPages().map((page) => (
           <PageLink key={page.at} page={page} isActive={page === activePage} />
         ))}
       </nav>
@@ -156,7 +156,7 @@ function PageLink({
  * to the others.
  */
 function SettingsLink({ isActive }: { isActive: boolean }) {
-  const [first] = SETTINGS_PAGES
+  const [first] = settingsPages()
   if (first === undefined) return null
   return (
     <a href={linkTo([first.at])} aria-current={isActive ? 'page' : undefined}>
@@ -169,7 +169,7 @@ function SettingsLink({ isActive }: { isActive: boolean }) {
 function SettingsTabs({ activePage }: { activePage: ConsolePage }) {
   return (
     <nav class="tabs only-narrow" aria-label={shellTexts().settings}>
-      {SETTINGS_PAGES.map((entry) => (
+      {settingsPages().map((entry) => (
         <a
           key={entry.at}
           href={linkTo([entry.at])}

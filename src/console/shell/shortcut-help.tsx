@@ -1,6 +1,6 @@
 import { signal } from '@preact/signals'
 import { useEffect, useRef } from 'preact/hooks'
-import { PAGES } from '../pages.tsx'
+import { visiblePages } from '../pages.tsx'
 import { Button } from '../components/button.tsx'
 import { writeLocalStorage, readLocalStorage } from './local-storage.ts'
 import { shellTexts } from './texts.ts'
@@ -34,7 +34,7 @@ export function ShortcutHelp() {
     [['j', 'k'], texts.keyRows],
     [['x'], texts.keySelect],
     [['u'], texts.undo],
-    ...PAGES.map(({ key, name }) => [['g', key], name()] as const),
+    ...visiblePages().map(({ key, name }) => [['g', key], name()] as const),
     [['Esc'], texts.keyLeave],
   ] as const
   return (

@@ -1,4 +1,4 @@
-import { PAGES } from '../pages.tsx'
+import { visiblePages } from '../pages.tsx'
 import { goTo } from './router.ts'
 import { blurField } from './focus.ts'
 import { areShortcutsEnabled, isShortcutHelpOpen } from './shortcut-help.tsx'
@@ -24,7 +24,7 @@ export function installShortcuts(): void {
     const { key, timeStamp } = event
     const isSecond = timeStamp - since < SEQUENCE_MS
     since = key === 'g' ? timeStamp : -Infinity
-    const page = isSecond ? PAGES.find((entry) => entry.key === key) : undefined
+    const page = isSecond ? visiblePages().find((entry) => entry.key === key) : undefined
     if (page !== undefined) goTo([page.at])
     else if (key === '/') {
       event.preventDefault()

@@ -96,7 +96,7 @@ function secretEdit(field: string, from: unknown, to: unknown): readonly FieldEd
   return isSame ? [] : [{ field, from: '', to: '' }]
 }
 
-function limitEdits(edits: readonly FieldEdit[]): readonly FieldEdit[] | undefined {
+export function limitEdits(edits: readonly FieldEdit[]): readonly FieldEdit[] | undefined {
   if (edits.length === 0) return undefined
   const kept = edits.slice(0, EDITS_MAX).map(({ field, from, to }) => {
     return { field: shorten(field), from: shorten(from), to: shorten(to) }

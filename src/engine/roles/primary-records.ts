@@ -146,6 +146,7 @@ export class PrimaryRecords implements EntryConsumer<RecordChange> {
     grant: Grant<WriteService>,
     instance: Pick<Instance, 'ip' | 'port'>,
     isForced: boolean,
+    check?: (before: PrimaryRecord) => void,
   ): MaybePromise<'named' | 'unchanged' | 'not_found'> {
     const { audit, registry, featureGate } = this.#deps
     const ref = grant.action.service
@@ -155,6 +156,7 @@ export class PrimaryRecords implements EntryConsumer<RecordChange> {
       const service = findService(registry.snapshot, ref)
       if (service === undefined) return { changes: [], outcome: 'not_found' }
       const record = this.find(ref)?.record ?? NO_RECORD
+      check?.(record)
       // A stored contest must have a way out, and older members understand the resulting record.
       if (record.contest === undefined) featureGate?.checkOperation('name a primary', LEVELS.V0_4)
       const request = {

@@ -1,7 +1,7 @@
 import { CONFIG_PREFIX, configPath } from '../../core/config/keys.ts'
 import type { Config, ConfigRef } from '../../core/config/state.ts'
 import type { FieldEdit } from '../../core/history/change-types.ts'
-import { editsOf } from '../../core/history/field-edits.ts'
+import { editsOf, limitEdits } from '../../core/history/field-edits.ts'
 import { REQUESTED_REASONS, type AppliedChange } from '../../core/registry/changes.ts'
 import type { Instance } from '../../core/registry/instance.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
@@ -181,7 +181,8 @@ export class RecentChangeLog {
     // The config may have been written through another member.
     const by = writer ?? (config?.formal?.by || undefined)
     const version = versionsOf(config ?? before)
-    const edits = config?.formal?.version === before?.formal?.version ? GRAY_EDIT : undefined
+    const edits =
+      config?.formal?.version === before?.formal?.version ? GRAY_EDIT : releaseEdits(config, before)
     this.#addEvent('config', action, { namespace, group, name }, { by, version, edits })
   }
 
@@ -247,4 +248,18 @@ function versionsOf(config: Config | undefined): string {
   if (config === undefined) return ''
   const releases = [config.formal, config.beta, ...config.tagged.values()]
   return releases.map((release) => release?.version).join()
+}
+
+/** Describes a new formal release by its version numbers and its change message. */
+function releaseEdits(
+  config: Config | undefined,
+  before: Config | undefined,
+): readonly FieldEdit[] | undefined {
+  if (config?.formal === undefined) return undefined
+  const { number, message } = config.formal
+  const version = { field: 'version', from: `${before?.formal?.number || ''}`, to: `${number}` }
+  return limitEdits([
+    version,
+    ...(message === '' ? [] : [{ field: 'note', from: '', to: message }]),
+  ])
 }

@@ -18,7 +18,7 @@ test.skipIf(!HAS_CHROMIUM)(
       let answer: object = { leader: 'a', isFull: false, members: MEMBERS }
       await showMembers(page, () => answer)
       await page.getByRole('heading', { name: 'All 3 members are healthy' }).waitFor()
-      await page.getByText('tolerates the failure of any one member').waitFor()
+      await page.getByText('tolerates the loss of 1 member').waitFor()
       const order = page.getByRole('table', { name: 'Upgrade or restart order' }).getByRole('row')
       expect((await order.allInnerTexts()).map((row) => /Member \w/.exec(row)?.[0])).toEqual([
         'Member b',
@@ -40,7 +40,11 @@ test.skipIf(!HAS_CHROMIUM)(
       )
       const problem = { code: 'zone_differs', severity: 'warning', members: ['c'], subjects: [] }
       const texts = { message: 'A zone differs.', advice: 'Run', command: 'cairn cluster sync a' }
-      const health = { status: 'degraded', problems: [{ ...problem, ...texts }] }
+      const health = {
+        status: 'degraded',
+        toleratedFailures: 1,
+        problems: [{ ...problem, ...texts }],
+      }
       answer = { leader: 'a', isFull: false, members: MEMBERS, health }
       await page.getByRole('heading', { name: 'The cluster needs attention' }).waitFor()
       await page.getByText('cairn cluster sync a').waitFor()

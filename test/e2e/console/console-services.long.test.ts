@@ -101,8 +101,8 @@ test.skipIf(!HAS_CHROMIUM || !HAS_REDIS)(
       expect(await auditPage(page, 'superseded')).toEqual([])
       await second.kill()
       await resolves()
-      await button(page, 'Reinstate').click()
-      await submit(page, 'Reinstate')
+      await button(page, `Make ${first.host}:${first.port} the primary`).click()
+      await submit(page, 'Make primary')
       await resolves(first.host)
 
       await button(page, 'Delete service').click()
@@ -241,7 +241,7 @@ describe.skipIf(!HAS_CHROMIUM)('service administration (skipped without Chromium
       expect(await auditPage(page, 'drained-host')).toEqual([])
       await page.reload()
       await button(page, 'Return to service').click()
-      await page.getByText('5 instances returned to service. 1 instance drained or').waitFor()
+      await page.getByText('5 instances returned to service. 1 instance still offline').waitFor()
       expect(await hostCounts()).toMatchObject({ hosts: [{ well: 5, draining: 0, off: 1 }] })
     })
   })
@@ -259,7 +259,9 @@ describe.skipIf(!HAS_CHROMIUM)('service administration (skipped without Chromium
       }
       await drain()
       await page.getByRole('button', { name: 'Undo' }).click()
-      await page.getByText('1 instance returned to service. 1 instance drained or').waitFor()
+      await page
+        .getByText('1 instance returned to service. 1 instance drained separately')
+        .waitFor()
       await drain()
       await page.getByText('All instances are out of traffic.').waitFor()
       await api().register('late', host, 82, '&namespaceId=elsewhere')

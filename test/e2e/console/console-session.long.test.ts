@@ -5,7 +5,9 @@ import type { Page } from 'playwright-core'
 import { describe, expect, test } from 'vitest'
 import { HAS_CHROMIUM, TestBrowser } from '../../support/browser.ts'
 import { startSecured } from './secured-server.ts'
-import { eventually } from '../../support/server.ts'
+import { NacosApi } from '../../support/nacos-api.ts'
+import { eventually, TestServer } from '../../support/server.ts'
+import { auditLanguages } from './page-audit.ts'
 
 const browser = new TestBrowser()
 
@@ -68,6 +70,25 @@ describe.skipIf(!HAS_CHROMIUM)('console sessions (skipped without Chromium)', ()
     })
   })
 
+  test('a page asks for a password when somebody enables authentication', async () => {
+    await using server = await TestServer.start()
+    const api = new NacosApi(server.url)
+    await api.call('POST', '/cairn/v1/users?username=root&password=a-long-one&admin=true')
+    await api.call('POST', '/cairn/v1/users?username=ops&password=a-long-one&role=writer@public')
+    await browser.visit(`${server.url}/#/services`, async (page) => {
+      await page.getByRole('button', { name: 'Create service' }).click()
+      await page.getByLabel('Service name').fill('billing')
+      await api.call('POST', '/cairn/v1/access/close')
+      await page.getByRole('heading', { name: 'authentication is now enabled' }).waitFor()
+      expect(await auditLanguages(page, 'sign in again')).toEqual([])
+      await signIn(page, 'a-long-one')
+      await page.getByRole('dialog').getByRole('button', { name: 'Create' }).click()
+      await page.getByRole('heading', { name: 'billing' }).waitFor()
+      const settings = page.getByRole('navigation', { name: 'Settings' }).getByRole('link')
+      expect(await settings.allInnerTexts()).toEqual(['Namespaces'])
+    })
+  })
+
   test('input extends a session, and an unattended page is signed out', async () => {
     const closed = await startSecured(['--access.console-idle-timeout=8s'])
     await using server = closed.server
@@ -84,8 +105,9 @@ describe.skipIf(!HAS_CHROMIUM)('console sessions (skipped without Chromium)', ()
       })
       await page.getByRole('link', { name: 'orders' }).click()
       await page.getByRole('row', { name: '10.0.0.1:80' }).waitFor()
-      await page.getByRole('heading', { name: 'Sign in' }).waitFor()
+      await page.getByRole('heading', { name: 'Your session has ended' }).waitFor()
       await signIn(page, closed.password)
+      await page.getByRole('dialog').waitFor({ state: 'detached' })
     })
   })
 })

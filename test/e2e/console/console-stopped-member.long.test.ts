@@ -9,7 +9,7 @@ import { HAS_CHROMIUM, TestBrowser } from '../../support/browser.ts'
 import { hasOpenssl } from '../../support/certificate.ts'
 import { OtherUser, reviewAndPublish, write } from './config-page.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
-import { auditPage, LOCALES } from './page-audit.ts'
+import { auditLanguages, auditPage, LOCALES } from './page-audit.ts'
 import {
   DATABASE_SERVICE,
   loadRealisticData,
@@ -76,6 +76,14 @@ test.skipIf(!HAS_CHROMIUM || !hasOpenssl || !hasEtcd)(
       await problems.getByText('Member c is unreachable').waitFor()
       await problems.getByText('Bridge old is disconnected').waitFor()
       await problems.getByText('Webhook team is failing').waitFor()
+      await page.getByText('The cluster tolerates no further failure.').waitFor()
+      await problems.getByRole('link', { name: 'c', exact: true }).click()
+      await page.getByRole('button', { name: 'cairn cluster remove c', exact: true }).waitFor()
+      await page.getByRole('button', { name: 'cairn cluster token c', exact: true }).waitFor()
+      await page
+        .getByRole('button', { name: /^cairn cluster join [\d.]+ --token TOKEN$/ })
+        .waitFor()
+      expect(await auditLanguages(page, 'cluster with a dead member')).toEqual([])
       const menu = await page.locator('.side .nav a').all()
       const pages = await Promise.all(menu.map((link) => link.getAttribute('href')))
       expect(pages).toContain('#/integrations')

@@ -120,7 +120,7 @@ describe.skipIf(!HAS_CHROMIUM)('the console (skipped without Chromium)', () => {
     })
   })
 
-  test('the first load is at most 300 KB', async () => {
+  test('the first load is below 200 KB', async () => {
     let bytes = 0
     await browser.visit(server().url, async (page) => {
       page.on('response', (response) => {
@@ -134,7 +134,7 @@ describe.skipIf(!HAS_CHROMIUM)('the console (skipped without Chromium)', () => {
       await page.getByRole('heading', { level: 1 }).waitFor()
       await eventually(() => expect(bytes).toBeGreaterThan(10_000))
     })
-    expect(bytes).toBeLessThan(300_000)
+    expect(bytes).toBeLessThan(200_000)
   })
 
   test('one field finds services, configs, and why a name has no address', async () => {

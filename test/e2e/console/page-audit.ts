@@ -64,6 +64,17 @@ export async function auditPage(page: Page, label: string): Promise<readonly str
   return found
 }
 
+/** Audits an English page in both languages without reloading it, so an open dialog stays. */
+export async function auditLanguages(page: Page, label: string): Promise<readonly string[]> {
+  const found: string[] = []
+  for (const next of ['zh-CN', 'en']) {
+    found.push(...(await auditPage(page, label)))
+    await page.locator(`.top-end > button[lang="${next}"]`).dispatchEvent('click')
+    await page.locator(`html[lang="${next}"]`).waitFor()
+  }
+  return found
+}
+
 async function findViolations(page: Page): Promise<readonly string[]> {
   await page.emulateMedia({ colorScheme: 'dark', reducedMotion: 'reduce' })
   const dark = await page.evaluate<AxeResults>(`axe.run(${CONTRAST})`)

@@ -64,6 +64,8 @@ export const MEMBERS: readonly (Readonly<Record<string, unknown>> & PeerStates)[
 /** Mocks the cluster API so that the page shows the result of `answer` from its next request on. */
 export async function showMembers(page: Page, answer: () => object): Promise<void> {
   await page.route('**/cairn/v1/cluster', async (route) => {
-    await route.fulfill({ json: { health: { status: 'healthy', problems: [] }, ...answer() } })
+    await route.fulfill({
+      json: { health: { status: 'healthy', toleratedFailures: 1, problems: [] }, ...answer() },
+    })
   })
 }

@@ -42,7 +42,8 @@ export function hostEndpoints({ hostViews, clock }: HttpDeps): readonly AnyEndpo
 
 function instanceToJson({ ref, instance, reason, ...status }: HostInstanceView): HostInstanceJson {
   const { namespace, group, name } = ref
-  const { ip, port, cluster, kind, drain, copiedFrom } = instance
+  const { ip, port, cluster, kind, drain, copiedFrom, override } = instance
+  const isKeptOffline = override?.scope === 'address' && reason === 'switched_off'
   return {
     namespace,
     group,
@@ -53,6 +54,7 @@ function instanceToJson({ ref, instance, reason, ...status }: HostInstanceView):
     isEphemeral: kind === 'ephemeral',
     copiedFrom,
     ...status,
+    isKeptOffline: isKeptOffline || undefined,
     reason: reason ?? null,
     drain: instanceDrainToJson(drain),
   }

@@ -75,6 +75,7 @@ function serviceProblemToJson(service: DegradedService): ProblemJson {
       ? service.dnsAnswer
       : undefined,
     count: code === 'all_drained' ? draining + off : unhealthy,
+    pending: service.pending,
     of: well + unhealthy + draining + off,
     ...nameStatusToJson(worst),
   }

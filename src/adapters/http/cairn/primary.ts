@@ -18,6 +18,7 @@ import { readsService, writesService } from '../auth-actions.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import { isoDate, jsonReply } from './json-replies.ts'
+import { parsePrecondition } from '../precondition.ts'
 
 const SERVERS_MAX = 1_000
 
@@ -123,10 +124,13 @@ function nameEndpoint({ roles }: HttpDeps): AnyEndpoint {
     parse: ({ params }) => ({
       ...parseServer(params),
       isForced: booleanParam(params, 'force', false),
+      check: parsePrecondition(params),
     }),
     access: writesService,
-    async handle({ ref, isForced, ...address }, grant) {
-      const outcome = await roles.records.name(grant, address, isForced)
+    async handle({ ref, isForced, check, ...address }, grant) {
+      const outcome = await roles.records.name(grant, address, isForced, ({ primary }) =>
+        check({ recordedPrimary: primary || null }),
+      )
       if (outcome === 'not_found') throw new CairnError('not_found', 'no such service')
       return jsonReply({
         namespace: ref.namespace,

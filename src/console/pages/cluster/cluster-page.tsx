@@ -21,8 +21,6 @@ import { deadPeersOf } from './connectivity-order.ts'
 
 /** Poll interval for the cluster state, because replication lag changes without an event. */
 const POLL_MS = 5_000
-/** The problems that `RecoveryAlert` explains. */
-const IN_ALERT: ReadonlySet<string> = new Set(['no_quorum', 'etcd_full'])
 
 /** Shows the cluster's members and which of them can be stopped safely. */
 export function ClusterPage() {
@@ -53,9 +51,7 @@ function Members() {
             <ClusterHeader {...cluster} />
             <div class="stack">
               <RecoveryAlert {...cluster} />
-              <ProblemList
-                problems={cluster.health.problems.filter(({ code }) => !IN_ALERT.has(code))}
-              />
+              <ProblemList {...cluster} />
               <div class="grid3">
                 {sortMembersBySeverity(cluster.members).map((member) => (
                   <ClusterMemberCard key={`${member.name} ${member.address}`} member={member} />
@@ -85,7 +81,11 @@ function ClusterHeader(cluster: ClusterResponse) {
   return (
     <PageHeader
       title={headlineOf(cluster)}
-      note={health.status === 'failing' ? clusterTexts().stillWorks : describeStoppable(members)}
+      note={
+        health.status === 'failing'
+          ? clusterTexts().stillWorks
+          : `${problemTexts().tolerates(health.toleratedFailures)} ${describeStoppable(members)}`
+      }
     />
   )
 }
@@ -110,14 +110,13 @@ function headlineOf({ leader, isFull, members, health }: ClusterResponse): strin
   return texts.allHealthy(members.length)
 }
 
+/** Says which members may stop. Returns '' if any of them may. */
 function describeStoppable(members: readonly MemberJson[]): string {
   const texts = clusterTexts()
   const up = members.filter((member) => memberStateOf(member) !== 'silent')
   const stoppable = up.filter((member) => member.mayStop)
   if (stoppable.length === 0) return texts.noneMayStop
-  return stoppable.length === up.length
-    ? texts.anyMayStop
-    : texts.mayStop(stoppable.map(memberLabel))
+  return stoppable.length === up.length ? '' : texts.mayStop(stoppable.map(memberLabel))
 }
 
 /** Shows recovery instructions while durable writes fail. */

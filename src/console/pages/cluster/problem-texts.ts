@@ -1,5 +1,5 @@
 import type { ClusterProblemJson } from '../../../api/cluster.ts'
-import { defineTexts } from '../../i18n.ts'
+import { defineTexts, plural } from '../../i18n.ts'
 
 /** A problem's message, and the advice that precedes its command. */
 type Description = readonly [message: string, advice: string]
@@ -62,8 +62,28 @@ function inEnglish({ message, advice }: ClusterProblemJson): Description {
 }
 
 export const problemTexts = defineTexts(
-  { needsAttention: 'The cluster needs attention', describe: inEnglish },
   {
+    needsAttention: 'The cluster needs attention',
+    describe: inEnglish,
+    tolerates: (count: number): string =>
+      count === 0
+        ? 'The cluster tolerates no further failure.'
+        : `The cluster tolerates the loss of ${plural(count, 'member', 'members')}.`,
+    restart: (name: string) => `If the host still works, run as root on ${name}:`,
+    replace: (name: string) => `If the host is lost, replace ${name}. Run each command as root:`,
+    removeStep: (on: string) => `On ${on}, remove the member:`,
+    tokenStep: (on: string) => `On ${on}, create a token for the new host:`,
+    joinStep:
+      'Install Cairn and etcd on the new host, which may have the old address. Join with that token:',
+  },
+  {
+    tolerates: (count) =>
+      count === 0 ? '集群无法再承受节点故障。' : `集群可承受 ${count} 个节点故障。`,
+    restart: (name) => `如果主机仍可用，请在 ${name} 上以 root 运行：`,
+    replace: (name) => `如果主机已无法恢复，请替换 ${name}。以下命令均以 root 运行：`,
+    removeStep: (on) => `在 ${on} 上移除该节点：`,
+    tokenStep: (on) => `在 ${on} 上为新主机创建令牌：`,
+    joinStep: '在新主机上安装 Cairn 和 etcd（可沿用原地址），然后用该令牌加入：',
     needsAttention: '集群需要处理',
     describe: (problem) =>
       CHINESE[problem.code]?.(

@@ -1,24 +1,63 @@
-import type { ClusterProblemJson } from '../../../api/cluster.ts'
+import type { ClusterResponse, MemberJson } from '../../../api/cluster.ts'
 import { Copyable } from '../../components/copyable.tsx'
 import { Icon } from '../../components/icon.tsx'
+import { replaceCommands } from '../../components/shell-words.ts'
+import { memberLabel, memberStateOf } from './members.ts'
 import { problemTexts } from './problem-texts.ts'
 
+/** The problems that `RecoveryAlert` explains. */
+const IN_ALERT: ReadonlySet<string> = new Set(['no_quorum', 'etcd_full'])
+
 /** Lists the problems that `cairn cluster status` shows, each with the command that fixes it. */
-export function ProblemList({ problems }: { readonly problems: readonly ClusterProblemJson[] }) {
+export function ProblemList({ health, members, leader }: ClusterResponse) {
+  const texts = problemTexts()
+  // Members can be removed only while there is a majority.
+  const survivor =
+    leader === null
+      ? undefined
+      : members.find((member) => member.server === 'UP' && memberStateOf(member) === 'up')
   return (
     <>
-      {problems.map((problem) => {
-        const tone = problem.severity === 'error' ? 'bad' : 'warn'
-        const [message, advice] = problemTexts().describe(problem)
-        return (
-          <div key={problem.message} class={`note ${tone}`}>
-            <Icon name={tone} size={18} />
-            <span>
-              <b>{message}</b> {advice} <Copyable text={problem.command} isShown />
-            </span>
-          </div>
-        )
-      })}
+      {health.problems
+        .filter(({ code }) => !IN_ALERT.has(code))
+        .map((problem) => {
+          const tone = problem.severity === 'error' ? 'bad' : 'warn'
+          const [message, advice] = texts.describe(problem)
+          const [name = ''] = problem.members
+          const isReplaceable = problem.code === 'member_down' && survivor !== undefined
+          return (
+            <div key={problem.message} class={`note problem ${tone}`}>
+              <Icon name={tone} size={18} />
+              <div>
+                <b>{message}</b> {isReplaceable ? texts.restart(name) : advice}{' '}
+                <Copyable text={problem.command} isShown />
+                {isReplaceable && <ReplaceSteps name={name} survivor={survivor} />}
+              </div>
+            </div>
+          )
+        })}
+    </>
+  )
+}
+
+function ReplaceSteps({ name, survivor }: { name: string; survivor: MemberJson }) {
+  const texts = problemTexts()
+  const [remove, token, join] = replaceCommands(name, survivor.address)
+  const steps = [
+    [texts.removeStep(memberLabel(survivor)), remove],
+    [texts.tokenStep(memberLabel(survivor)), token],
+    [texts.joinStep, join],
+  ] as const
+  return (
+    <>
+      <p>{texts.replace(name)}</p>
+      <ol>
+        {steps.map(([text, command]) => (
+          <li key={command}>
+            {text} <Copyable text={command} isShown />
+          </li>
+        ))}
+      </ol>
     </>
   )
 }

@@ -28,7 +28,6 @@ export const clusterTexts = defineTexts(
     isFull: 'etcd is out of space',
     stillWorks:
       'DNS, heartbeats and ephemeral instance registration still work. Configs cannot be changed.',
-    anyMayStop: 'The cluster tolerates the failure of any one member.',
     mayStop: (names: readonly string[]) => `Only ${either(names)} can be stopped safely.`,
     noneMayStop:
       'Do not stop another member: the cluster would lose quorum and could not save changes.',
@@ -97,7 +96,6 @@ export const clusterTexts = defineTexts(
     noMajority: '多数节点失联',
     isFull: 'etcd 的存储空间已满',
     stillWorks: 'DNS 解析、心跳和临时实例注册不受影响，暂时无法修改配置。',
-    anyMayStop: '任意 1 个节点停机都不影响集群。',
     mayStop: (names) => `目前只有 ${either(names)} 可以安全停机。`,
     noneMayStop: '请勿再停止其他节点，否则集群将失去多数派，无法保存变更。',
     start: (names) => `请启动 ${either(names)}。`,

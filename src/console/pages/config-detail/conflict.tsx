@@ -4,8 +4,8 @@ import { contentOf, hasSameKey, rebase } from './draft.ts'
 import { configTexts } from './texts.ts'
 import type { ConfigEditor } from './use-config-editor.ts'
 
-type Choice = 'mine' | 'theirs' | 'both'
-const CHOICES = ['mine', 'theirs', 'both'] as const
+export type Choice = 'mine' | 'theirs' | 'both'
+export const CHOICES = ['mine', 'theirs', 'both'] as const
 
 /** Shows conflicting lines of a merge side by side and lets the user resolve each conflict. */
 export function ConflictResolver({
@@ -18,16 +18,18 @@ export function ConflictResolver({
   const texts = configTexts()
   const { config, draft, now, setDraft } = editor
   const [choiceMap, setChoiceMap] = useState<ReadonlyMap<number, Choice>>(new Map())
-  const conflicts = parts.flatMap((part, i) => ('same' in part ? [] : [i]))
   const author = config.published?.by ?? texts.anotherUser
   const version = texts.version(now.number).toLowerCase()
+  const names = { mine: texts.yours, theirs: texts.theirs(author), both: texts.both }
   const isSameKey = draft === undefined || hasSameKey(draft, now)
   const choices = isSameKey ? CHOICES : CHOICES.filter((choice) => choice !== 'both')
   const apply = (): void => {
     if (draft === undefined) return
-    const lines = parts.flatMap((part, i) => linesFor(part, choiceMap.get(i) ?? 'mine'))
     const useTheirs = !isSameKey && choiceMap.get(0) === 'theirs'
-    const merged = { ...rebase(draft, now), content: lines.join('\n') }
+    const merged = {
+      ...rebase(draft, now),
+      content: resolvedText(parts, choiceMap) ?? draft.content,
+    }
     setDraft(useTheirs ? { ...merged, ...contentOf(now) } : merged)
   }
   return (
@@ -38,10 +40,39 @@ export function ConflictResolver({
           <p>{texts.resolveConflicts}</p>
         </div>
       </header>
+      <ConflictChoices {...{ parts, choices, names, choiceMap, setChoiceMap }} />
+      <div class="foot">
+        <button
+          type="button"
+          class="button main"
+          disabled={resolvedText(parts, choiceMap) === undefined}
+          onClick={apply}
+        >
+          {texts.resolve}
+        </button>
+      </div>
+    </section>
+  )
+}
+
+interface ChoicesProps {
+  readonly parts: readonly MergeSection[]
+  readonly choices: readonly Choice[]
+  readonly names: Readonly<Record<Choice, string>>
+  /** The choices made so far, by index in `parts`. */
+  readonly choiceMap: ReadonlyMap<number, Choice>
+  readonly setChoiceMap: (next: ReadonlyMap<number, Choice>) => void
+}
+
+/** Shows one group of radio buttons for each conflict of a merge. */
+export function ConflictChoices({ parts, choices, names, choiceMap, setChoiceMap }: ChoicesProps) {
+  const texts = configTexts()
+  const conflicts = parts.flatMap((part, i) => ('same' in part ? [] : [i]))
+  return (
+    <>
       {conflicts.map((i, at) => {
         const part = parts[i]
         if (part === undefined || 'same' in part) return null
-        const names = { mine: texts.yours, theirs: texts.theirs(author), both: texts.both }
         return (
           <fieldset key={i}>
             <legend>{texts.conflictNumber(at + 1, conflicts.length)}</legend>
@@ -62,18 +93,17 @@ export function ConflictResolver({
           </fieldset>
         )
       })}
-      <div class="foot">
-        <button
-          type="button"
-          class="button main"
-          disabled={choiceMap.size < conflicts.length}
-          onClick={apply}
-        >
-          {texts.resolve}
-        </button>
-      </div>
-    </section>
+    </>
   )
+}
+
+/** Returns the text of a merge, or undefined while a conflict has no choice. */
+export function resolvedText(
+  parts: readonly MergeSection[],
+  choiceMap: ReadonlyMap<number, Choice>,
+): string | undefined {
+  if (parts.some((part, i) => !('same' in part) && !choiceMap.has(i))) return undefined
+  return parts.flatMap((part, i) => linesFor(part, choiceMap.get(i) ?? 'mine')).join('\n')
 }
 
 function Lines({ lines }: { lines: readonly string[] }) {

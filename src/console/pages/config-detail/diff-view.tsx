@@ -10,6 +10,8 @@ type Lines = readonly (readonly HighlightToken[])[]
 
 /** The number of unchanged lines shown around each change. */
 const CONTEXT_LINES = 8
+/** Browsers limit the rows of a grid, so a longer diff is shown in one column. */
+const GRID_ROWS_MAX = 5_000
 
 interface DiffProps {
   readonly before: string
@@ -57,7 +59,7 @@ export function LayoutToggle({
 }
 
 /** Shows the diff of two texts, side by side or unified. */
-export function DiffView({ layout, ...sides }: DiffProps & { layout: DiffLayout }) {
+export function DiffView({ layout: chosen, ...sides }: DiffProps & { layout: DiffLayout }) {
   const { before, after, type, comparison, titles } = sides
   const texts = configTexts()
   const [isExpanded, setExpanded] = useState(false)
@@ -67,6 +69,8 @@ export function DiffView({ layout, ...sides }: DiffProps & { layout: DiffLayout 
   const rows = isExpanded ? comparison.rows : near
   const hidden = comparison.rows.length - near.length
   const [old, next] = titles
+  const layout = rows.length > GRID_ROWS_MAX ? 'one' : chosen
+  const side = { class: 'one-side', style: { gridRow: `span ${Math.max(1, rows.length)}` } }
   return (
     <>
       {layout === 'two' && (
@@ -80,20 +84,15 @@ export function DiffView({ layout, ...sides }: DiffProps & { layout: DiffLayout 
       )}
       <div class="diff">
         {layout === 'one' ? (
-          <div
-            class="only-one"
-            tabIndex={0}
-            role="group"
-            aria-label={`${old.title}, ${next.title}`}
-          >
+          <div class="only-one" role="group" aria-label={`${old.title}, ${next.title}`}>
             <UnifiedDiff rows={rows} lines={[linesA, linesB]} />
           </div>
         ) : (
           <>
-            <div tabIndex={0} role="group" aria-label={old.title}>
+            <div {...side} role="group" aria-label={old.title}>
               <Column rows={rows} lines={linesA} side="a" />
             </div>
-            <div tabIndex={0} role="group" aria-label={next.title}>
+            <div {...side} role="group" aria-label={next.title}>
               <Column rows={rows} lines={linesB} side="b" />
             </div>
           </>

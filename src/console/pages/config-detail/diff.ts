@@ -31,6 +31,7 @@ export interface TextDiff {
 const NO_MARKS = { marksA: [], marksB: [] } as const
 /** How many lines ahead to search for a modified version of a removed line. */
 const LOOKAHEAD_LINES = 40
+const LONG_LINE = 40
 
 export function diffTexts(before: string, after: string): TextDiff {
   // Omit the empty line after the final newline unless only one of the texts has it.
@@ -118,7 +119,8 @@ function expandToWords(line: string, from: number, to: number): CharRange {
 
 /**
  * Returns true if two lines are similar enough to be shown as one modified line. Their common
- * prefix and suffix together must cover at least half of the longer line.
+ * prefix and suffix together must cover at least half of the longer line, or the words that they
+ * share must.
  */
 function isSimilar(first: string, second: string): boolean {
   const [a, b] = [first.trim(), second.trim()]
@@ -128,5 +130,13 @@ function isSimilar(first: string, second: string): boolean {
   while (start < short && a[start] === b[start]) start++
   let end = 0
   while (end < short - start && a.at(-1 - end) === b.at(-1 - end)) end++
-  return (start + end) * 2 >= Math.max(a.length, b.length)
+  const longest = Math.max(a.length, b.length)
+  if ((start + end) * 2 >= longest) return true
+  // A long line, such as a JDBC URL, may have changed near both of its ends.
+  return short >= LONG_LINE && sharedLength(a, b) * 2 >= longest
+}
+
+function sharedLength(a: string, b: string): number {
+  const words = new Set(a.match(/\w+/g))
+  return (b.match(/\w+/g) ?? []).filter((word) => words.has(word)).join('').length
 }

@@ -1,40 +1,52 @@
-import { apiSend } from '../../api/client.ts'
+import { useState } from 'preact/hooks'
 import { mayWriteConfigs } from '../../api/me.ts'
-import { confirmDialog } from '../../shell/confirm-dialog.tsx'
 import { toastOnError } from '../../shell/error-toast.ts'
 import { linkTo } from '../../shell/router.ts'
 import { toast } from '../../shell/toast.tsx'
 import { Button } from '../../components/button.tsx'
 import { Icon } from '../../components/icon.tsx'
-import {
-  grayReleasesOf,
-  saveGrayRelease,
-  stopGrayReleases,
-  type GrayRelease,
-} from '../config-list/gray-releases.ts'
-import { CONFIG_API, fetchConfig } from '../config-list/publish.ts'
+import { grayReleasesOf, stopGrayReleases, type GrayRelease } from '../config-list/gray-releases.ts'
+import { fetchConfig } from '../config-list/publish.ts'
 import { restartGrayReleases } from '../config-list/revert.ts'
 import { grayTexts } from './gray-texts.ts'
 import { configTexts } from './texts.ts'
-import { announcePublish, type ConfigEditor } from './use-config-editor.ts'
-
-/** The value of the `casMd5` header that expects no formal release. */
-const NO_MD5 = '0'
+import { fetchPromotion, PromoteDialog, type Promotion } from './promote-dialog.tsx'
+import type { ConfigEditor } from './use-config-editor.ts'
 
 /** Shows a banner for each gray release, with buttons to stop it or publish it to all clients. */
 export function GrayBanners({ editor }: { editor: ConfigEditor }) {
   const releases = grayReleasesOf(editor.config)
-  if (releases.length === 0) return null
+  // The dialog outlives its banner, so that it can report that somebody else ended the release.
+  const [promotion, setPromotion] = useState<Promotion>()
   return (
-    <div class="gray-banners">
-      {releases.map((release) => (
-        <GrayBanner key={release.channel} editor={editor} release={release} />
-      ))}
-    </div>
+    <>
+      {releases.length > 0 && (
+        <div class="gray-banners">
+          {releases.map((release) => (
+            <GrayBanner
+              key={release.channel}
+              {...{ editor, release }}
+              onPromote={() =>
+                toastOnError(fetchPromotion(editor.configId, release).then(setPromotion))
+              }
+            />
+          ))}
+        </div>
+      )}
+      {promotion && (
+        <PromoteDialog editor={editor} loaded={promotion} onClose={() => setPromotion(undefined)} />
+      )}
+    </>
   )
 }
 
-function GrayBanner({ editor, release }: { editor: ConfigEditor; release: GrayRelease }) {
+interface BannerProps {
+  readonly editor: ConfigEditor
+  readonly release: GrayRelease
+  readonly onPromote: () => unknown
+}
+
+function GrayBanner({ editor, release, onPromote }: BannerProps) {
   const texts = grayTexts()
   const { configId, config, clients } = editor
   const { addresses, tag } = release.target
@@ -42,12 +54,15 @@ function GrayBanner({ editor, release }: { editor: ConfigEditor; release: GrayRe
   const text =
     tag === undefined ? texts.beta(version, addresses.join(', ')) : texts.tagged(version, tag)
   const listeners = clients.value?.clients.filter((client) => client.release === release.channel)
+  const { published } = config
+  const isOlder = published !== null && (published.number ?? 0) > (release.number ?? 0)
   const history = ['configs', configId.groupName, configId.dataId, 'history']
   return (
     <div class="note warn">
       <Icon name="clock" />
       <span>
-        {text} {listeners && texts.listeners(listeners.length)}
+        {text} {listeners && texts.listeners(listeners.length)}{' '}
+        {isOlder && texts.publishedSince(configTexts().version(published.number), published.by)}
       </span>
       <span class="end">
         {config.published !== null && release.number !== null && (
@@ -63,11 +78,7 @@ function GrayBanner({ editor, release }: { editor: ConfigEditor; release: GrayRe
               label={texts.stopVersion(version)}
               onClick={() => toastOnError(stop(editor, release))}
             />
-            <Button
-              variant="small"
-              text={texts.promote}
-              onClick={() => toastOnError(confirmAndPromote(editor, release))}
-            />
+            <Button variant="small" text={texts.promote} onClick={onPromote} />
           </>
         )}
       </span>
@@ -88,27 +99,4 @@ async function stop(
   }
   toast(texts.stopped, stopped.length === 0 ? undefined : () => void toastOnError(restart()))
   setConfig(await fetchConfig(configId))
-}
-
-/** Makes a gray release the formal release. Rejects if either differs from what the page shows. */
-async function confirmAndPromote(editor: ConfigEditor, release: GrayRelease): Promise<void> {
-  const texts = grayTexts()
-  const { configId, config, now } = editor
-  const hasOthers = grayReleasesOf(config).length > 1
-  const isConfirmed = await confirmDialog({
-    title: texts.promoteTitle(configTexts().version(release.number)),
-    text: hasOthers ? `${texts.promoteText} ${texts.othersContinue}` : texts.promoteText,
-    confirmText: texts.promote,
-  })
-  if (!isConfirmed) return
-  const { md5, message: changeMessage, target } = release
-  const saved = await saveGrayRelease(configId, release)
-  const selector = target.tag === undefined ? { beta: true } : { tag: target.tag }
-  await apiSend(
-    'POST',
-    `${CONFIG_API}/promote`,
-    { ...configId, ...selector, md5, changeMessage },
-    { casmd5: now.md5 || NO_MD5 },
-  )
-  await announcePublish(editor, saved?.content, saved === undefined ? [] : [saved])
 }

@@ -1,4 +1,4 @@
-import { useEffect, useMemo, useState } from 'preact/hooks'
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import type {
   ConfigResponse,
   ConfigClientsResponse,
@@ -56,6 +56,8 @@ export interface ConfigEditor extends DraftState {
   /** The merge sections, if the draft conflicts with another user's release. */
   readonly conflict: readonly MergeSection[] | undefined
   readonly remoteChange: RemoteChange | undefined
+  /** The content that this page last promoted, which is not another user's change. */
+  readonly ownContent: { current: string | undefined }
   readonly write: (change: Partial<ConfigDraft>) => void
   /** Replaces the loaded config with a newer response. */
   readonly setConfig: (config: ConfigResponse) => void
@@ -87,6 +89,7 @@ export function useConfigEditor(configId: ConfigIdParams): ConfigEditorResult {
   const draftState = useDraft(configId)
   const { draft, setDraft } = draftState
   const [remoteChange, setRemoteChange] = useState<RemoteChange>()
+  const ownContent = useRef<string>(undefined)
   const now = useMemo(() => baseOf(config?.published ?? null, typeFromFileName(dataId)), [config])
   const reconciled = useMemo(
     () => (config === undefined || draft === undefined ? undefined : reconcileDraft(draft, now)),
@@ -97,7 +100,9 @@ export function useConfigEditor(configId: ConfigIdParams): ConfigEditorResult {
     if (reconciled?.kind !== 'merged' && reconciled?.kind !== 'deleted') return
     setDraft(reconciled.draft)
     const { by = null, number = null } = config?.published ?? {}
-    setRemoteChange({ kind: reconciled.kind, by, number })
+    setRemoteChange(
+      now.content === ownContent.current ? undefined : { kind: reconciled.kind, by, number },
+    )
   }, [reconciled])
   const hasDraft = draft !== undefined
   useEffect(() => {
@@ -115,7 +120,7 @@ export function useConfigEditor(configId: ConfigIdParams): ConfigEditorResult {
   }
   const versions = history.value?.versions ?? []
   const conflict = reconciled?.kind === 'conflict' ? reconciled.parts : undefined
-  const state = { configId, config, now, changes, versions, clients, conflict, write }
+  const state = { configId, config, now, changes, versions, clients, conflict, write, ownContent }
   const putConfig = (next: ConfigResponse): void => {
     query.setValue(next)
     history.refetch()

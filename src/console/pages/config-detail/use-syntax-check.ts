@@ -49,7 +49,10 @@ export function useSyntaxCheck(
  * Requests confirmation if the content has syntax errors or cannot be checked. Returns false if the
  * user cancels. Rejects if the namespace would not accept the content, or if the request fails.
  */
-export async function confirmSyntax(dataId: string, draft: ConfigDraft): Promise<boolean> {
+export async function confirmSyntax(
+  dataId: string,
+  draft: ConfigDraft | DraftBase,
+): Promise<boolean> {
   const texts = configTexts()
   const { mistakes, isTooLarge, isRejected } = await check(dataId, draft)
   const [first] = mistakes

@@ -48,12 +48,18 @@ export function ConfigsPage() {
     ({ subject }) => subject === 'config',
   )
   const configs = result.value?.configs ?? []
+  // The header counts the whole namespace, and the list's footer counts the matches.
+  const isFiltered = isLong || Boolean(query.get('text'))
   const options = useMemo(() => filterOptionsOf(configs), [configs])
   return (
     <>
       <PageHeader
         title={texts.title}
-        note={result.value !== undefined && texts.count(result.value.count)}
+        note={
+          namespace.value !== undefined &&
+          result.value !== undefined &&
+          texts.count(isFiltered ? namespace.value.configs : result.value.count)
+        }
       >
         <div class="actions">
           <BulkActions hasSome={configs.length > 0} />

@@ -1,5 +1,6 @@
 import type { ConfigResponse } from '../../../api/configs.ts'
-import { apiGet, apiSend } from '../../api/client.ts'
+import { apiGet, ApiRequestError, apiSend } from '../../api/client.ts'
+import { configsTexts } from './texts.ts'
 
 /** Identifies a config, in the form of request parameters. */
 export interface ConfigIdParams {
@@ -36,7 +37,7 @@ export function fetchConfig(configId: ConfigIdParams): Promise<ConfigResponse> {
   return apiGet<ConfigResponse>(CONFIG_API, { ...configId })
 }
 
-/** Publishes a config. Rejects if another user has published in the meantime. */
+/** Publishes a config. Rejects with 409 if another user has published in the meantime. */
 export async function postConfig(
   configId: ConfigIdParams,
   input: ConfigPublishForm,
@@ -60,6 +61,10 @@ export async function postConfig(
   await apiSend('POST', PUBLISH_API, params, {
     ...(expectedMd5 === '' ? { 'if-none-match': '*' } : { casmd5: expectedMd5 }),
     ...(addresses === undefined ? {} : { betaips: addresses.join(',') }),
+  }).catch((error: unknown) => {
+    // Nacos reports a failed compare-and-set with status 500.
+    const isStale = error instanceof ApiRequestError && error.message.startsWith('Cas publish fail')
+    throw isStale ? new ApiRequestError(409, configsTexts().changedSince) : error
   })
 }
 

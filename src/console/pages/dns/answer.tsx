@@ -22,7 +22,7 @@ export function DnsAnswerPanel({ explanation }: { explanation: DnsExplainRespons
         <h2>{texts.answer}</h2>
         <span class="end">{texts.from(rcode, server)}</span>
       </header>
-      <pre class="screen" tabIndex={0}>
+      <pre class="screen wrapped">
         {answer.length === 0 && (
           <i>{hidden === undefined ? texts.noRecords(bareName, type) : texts.hidden}</i>
         )}

@@ -27,12 +27,11 @@ export const answerReasonTexts = defineTexts<Readonly<Record<ExplainedInstance['
     not_selected: "does not match the name's route",
     later_step: 'fallback: an earlier step of the route has a healthy instance',
     standby: 'standby: used only if no other instance is healthy',
-    zero_share: 'its part of the split has 0% of the traffic',
+    zero_share: 'the traffic split gives it 0%',
     no_role:
       'no role is confirmed: no check has read one, or it is not stored yet; see cairn primary',
-    superseded:
-      'claims to be primary, but another instance has replaced it; see cairn primary and reinstate',
-    contested: 'contests the primary role with another instance; decide with cairn primary',
+    superseded: 'claims to be primary, but another instance has replaced it',
+    contested: 'contests the primary role with another instance',
   },
   {
     healthy: '健康',
@@ -60,8 +59,8 @@ export const answerReasonTexts = defineTexts<Readonly<Record<ExplainedInstance['
     standby: '备用实例：仅在其他实例均不健康时使用',
     zero_share: '所在分流部分的比例为 0%',
     no_role: '角色未确认：检查尚未读到角色，或角色尚未保存；参见 cairn primary',
-    superseded: '自称主库，但已被其他实例取代；参见 cairn primary 和 cairn reinstate',
-    contested: '多个实例都曾自称主库；请用 cairn primary 指定主库',
+    superseded: '自称主库，但已被其他实例取代',
+    contested: '多个实例都曾自称主库',
   },
 )
 

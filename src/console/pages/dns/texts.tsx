@@ -87,7 +87,8 @@ export const dnsTexts = defineTexts(
       asked: 'The queried name sets the number of instances.',
       setting: 'The service settings set the number of instances.',
       only_one: 'Only one instance is eligible.',
-      weights_differ: 'The weights differ, so Cairn selects at random by weight.',
+      weights_differ:
+        'Weights or a traffic split give them unequal shares, so Cairn selects at random by share.',
       same_network: 'Only the nearest address is returned, because clients would reorder several.',
       up_to_8: 'Up to 8 addresses are returned, shuffled for each query.',
       cname: 'A name can have only one CNAME, so Cairn selects at random by weight.',
@@ -175,7 +176,7 @@ export const dnsTexts = defineTexts(
       asked: '数量由域名指定',
       setting: '数量由服务设置决定',
       only_one: '只有一个可解析实例',
-      weights_differ: '权重不同，按权重选择。',
+      weights_differ: '权重或分流使各实例的占比不同，按占比随机选择。',
       same_network: '只返回最近的一个：多个地址会被客户端重新排序。',
       up_to_8: '最多 8 个，每次顺序不同。',
       cname: '按权重随机选择，因为一个域名只能有一条 CNAME。',

@@ -1,8 +1,15 @@
 import type { HostInstanceJson } from '../../../api/hosts.ts'
+import { apiSend } from '../../api/client.ts'
 import { runBulkJob } from '../../shell/bulk-job.tsx'
 import { confirmDialog } from '../../shell/confirm-dialog.tsx'
+import { toastOnError } from '../../shell/error-toast.ts'
 import { toast } from '../../shell/toast.tsx'
-import { sendInstanceAction, type InstanceAction } from '../service-detail/instance-requests.ts'
+import { instanceParamsOf, type ServiceIdParams } from '../service-detail/instance-params.ts'
+import {
+  DRAIN_API,
+  sendInstanceAction,
+  sendKeepOffline,
+} from '../service-detail/instance-requests.ts'
 import { listOf } from '../service-list/texts.ts'
 import { hostTexts } from './texts.ts'
 
@@ -11,6 +18,11 @@ import { hostTexts } from './texts.ts'
  * so an instance that was drained or taken offline for another reason stays out of traffic.
  */
 const DRAIN_OWNER = 'host-drain'
+/**
+ * The label that an operator's earlier drain has during a host drain. It records that the instance
+ * was online. Returning the host to service removes the label and keeps the drain.
+ */
+const EARLIER_OWNER = 'host-drain-earlier'
 
 type Instances = readonly HostInstanceJson[]
 
@@ -19,80 +31,105 @@ export function isOnline({ reason }: HostInstanceJson): boolean {
 }
 
 export function isHostDrained({ drain }: HostInstanceJson): boolean {
-  return drain?.owner === DRAIN_OWNER
+  return drain?.owner === DRAIN_OWNER || drain?.owner === EARLIER_OWNER
 }
 
-/** Drains a host's instances from DNS and takes them offline, after confirmation. */
-export async function confirmAndDrainHost(
-  host: string,
-  all: Instances,
-  refetch: () => void,
-): Promise<void> {
+function wasDrainedByOperator({ drain }: HostInstanceJson): boolean {
+  return drain?.by === 'operator' && (drain.owner ?? EARLIER_OWNER) === EARLIER_OWNER
+}
+
+/** Describes what draining the `targets` of a host does, and what it puts at risk. */
+export function describeDrain(targets: Instances): string {
   const texts = hostTexts()
-  const targets = all.filter(isOnline)
   const warn = (describe: (names: string) => string, matches: Instances): string =>
-    matches.length === 0 ? '' : describe(listOf([...new Set(matches.map(({ name }) => name))]))
+    matches.length === 0 ? '' : describe(namesOf(matches))
   const last = targets.filter(({ isLast, state }) => isLast && state === 'well')
   const primaries = targets.filter(({ role }) => role === 'primary')
-  const text = sentences(
+  return sentences(
     warn(texts.drainsLast, last),
     warn(texts.drainsPrimary, primaries),
     texts.drainText(targets.length),
   )
-  const title = texts.drainTitle(host)
-  if (await confirmDialog({ title, text, confirmText: texts.drain })) await drain(targets, refetch)
+}
+
+/** Drains instances from DNS and takes them offline. Rejects if none could be changed. */
+export async function drainHost(
+  targets: Instances,
+  keepsOffline: boolean,
+  refetch: () => void,
+): Promise<void> {
+  const texts = hostTexts()
+  const { done, failure } = await run(texts.draining, targets, async (id, instance) => {
+    // The label comes first, so that an interrupted drain can be ended too.
+    if (wasDrainedByOperator(instance)) {
+      const label = { owner: EARLIER_OWNER, force: true }
+      await apiSend('POST', DRAIN_API, { ...instanceParamsOf(id, instance), ...label })
+    } else await sendInstanceAction(id, instance, 'drain', DRAIN_OWNER)
+    await sendInstanceAction(id, instance, 'off')
+    const mayRestart = instance.isEphemeral && instance.copiedFrom === undefined
+    if ((keepsOffline || instance.isKeptOffline) && mayRestart) await sendKeepOffline(id, instance)
+  })
+  refetch()
+  if (done.length === 0) throw new Error(failure)
+  toast(sentences(texts.drained(done.length), failure), () => void restore(done, refetch, 0))
 }
 
 /** Ends the host drain of a host's instances. */
 export async function restoreHost(all: Instances, refetch: () => void): Promise<void> {
-  const others = all.filter((instance) => !isHostDrained(instance))
-  const keptOut = others.filter((instance) => instance.drain !== null || !isOnline(instance))
-  await restore(all.filter(isHostDrained), refetch, keptOut.length)
+  const offline = all.filter((instance) => !isHostDrained(instance) && !isOnline(instance))
+  await restore(all.filter(isHostDrained), refetch, offline.length)
 }
 
-async function drain(targets: Instances, refetch: () => void): Promise<void> {
+/** Brings instances online after confirmation. An instance loses its label when it restarts. */
+export async function confirmAndBringOnline(
+  offline: Instances,
+  refetch: () => void,
+): Promise<void> {
   const texts = hostTexts()
-  // The label comes first, so that an interrupted drain can be ended too.
-  const { done, failure } = await run(texts.draining, targets, ['drain', 'off'])
+  const [title, text] = [texts.onlineTitle(offline.length), texts.onlineText(namesOf(offline))]
+  if (!(await confirmDialog({ title, text, confirmText: texts.online }))) return
+  const { done, failure } = await run(texts.restoring, offline, (id, instance) =>
+    sendInstanceAction(id, instance, 'on'),
+  )
   refetch()
-  const undo = done.length === 0 ? undefined : () => void restore(done, refetch, 0)
-  toast(sentences(texts.drained(done.length), failure), undo)
+  toast(sentences(texts.areOnline(done.length), failure))
 }
 
-async function restore(targets: Instances, refetch: () => void, keptOut: number): Promise<void> {
+async function restore(targets: Instances, refetch: () => void, offline: number): Promise<void> {
   const texts = hostTexts()
-  const { done, failure } = await run(texts.restoring, targets, ['on', 'undrain'])
+  const { done, failure } = await run(texts.restoring, targets, async (id, instance) => {
+    // Only its remote registry can take an imported instance offline, so only its drain ends.
+    if (instance.copiedFrom === undefined) await sendInstanceAction(id, instance, 'on')
+    if (wasDrainedByOperator(instance)) await sendInstanceAction(id, instance, 'drain')
+    else await sendInstanceAction(id, instance, 'undrain', DRAIN_OWNER)
+  })
   refetch()
-  // An undo brings these instances online, but does not end their earlier drains.
-  const draining = done.filter((target) => target.drain !== null && !isHostDrained(target)).length
+  const draining = done.filter(({ drain }) => drain !== null && drain.owner !== DRAIN_OWNER).length
   const text = sentences(
     texts.restored(done.length - draining),
     failure,
-    keptOut + draining > 0 ? texts.keptOut(keptOut + draining) : '',
+    draining > 0 ? texts.stillDrained(draining) : '',
+    offline > 0 ? texts.stillOffline(offline) : '',
   )
-  toast(text, done.length === 0 ? undefined : () => void drain(done, refetch))
+  const undo = (): void => void toastOnError(drainHost(done, false, refetch))
+  toast(text, done.length === 0 ? undefined : undo)
 }
 
 async function run(
   progress: string,
   targets: Instances,
-  actions: readonly InstanceAction[],
+  change: (serviceId: ServiceIdParams, instance: HostInstanceJson) => Promise<unknown>,
 ): Promise<{ readonly done: Instances; readonly failure: string }> {
   const { done, error = '' } = await runBulkJob(progress, targets, async (instance) => {
     const { namespace: namespaceId, group: groupName, name: serviceName } = instance
-    for (const action of actions) {
-      // Only its remote registry can take an imported instance offline, so only its drain ends.
-      if (action === 'on' && instance.copiedFrom !== undefined) continue
-      await sendInstanceAction(
-        { namespaceId, groupName, serviceName },
-        instance,
-        action,
-        DRAIN_OWNER,
-      )
-    }
+    await change({ namespaceId, groupName, serviceName }, instance)
   })
   const rest = targets.length - done.length
   return { done, failure: rest === 0 ? '' : sentences(hostTexts().failed(rest), error) }
+}
+
+function namesOf(instances: Instances): string {
+  return listOf([...new Set(instances.map(({ name }) => name))])
 }
 
 function sentences(...parts: readonly string[]): string {

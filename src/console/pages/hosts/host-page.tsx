@@ -1,8 +1,10 @@
+import { useState } from 'preact/hooks'
 import type { HostInstanceJson, HostResponse } from '../../../api/hosts.ts'
 import { isPublic, me, namespaceLabel } from '../../api/me.ts'
 import { usePolling } from '../../api/use-polling.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { Button } from '../../components/button.tsx'
+import { FormDialog } from '../../components/form-dialog.tsx'
 import { PageHeader } from '../../components/page-header.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
 import { StateLabel } from '../../components/state.tsx'
@@ -12,10 +14,18 @@ import { isPhone } from '../../shell/is-mobile.ts'
 import { linkTo } from '../../shell/router.ts'
 import { adminTexts, detailTexts } from '../service-detail/admin-texts.ts'
 import { isClearOfCaches, useRefetchAtDeadline } from '../service-detail/drain-safety.ts'
+import { CheckboxField } from '../service-detail/form-fields.tsx'
 import { RoleTag } from '../service-detail/instance-details.tsx'
 import { instanceRowKey } from '../service-detail/instance-params.ts'
 import { serviceTexts } from '../service-detail/texts.tsx'
-import { confirmAndDrainHost, isHostDrained, isOnline, restoreHost } from './drain-host.ts'
+import {
+  confirmAndBringOnline,
+  describeDrain,
+  drainHost,
+  isHostDrained,
+  isOnline,
+  restoreHost,
+} from './drain-host.ts'
 import { hostTexts } from './texts.ts'
 
 const NO_INSTANCES: HostResponse['instances'] = []
@@ -39,6 +49,10 @@ export function HostPage({ host }: { host: string }) {
   const instances = value?.instances ?? NO_INSTANCES
   useRefetchAtDeadline(instances, refetch)
   const writable = instances.filter((instance) => namespaceOf(instance)?.mayWriteServices)
+  const offline = writable.filter(
+    (instance) => !isOnline(instance) && instance.copiedFrom === undefined,
+  )
+  const [targets, setTargets] = useState<HostResponse['instances']>()
   return (
     <>
       <PageHeader
@@ -50,11 +64,14 @@ export function HostPage({ host }: { host: string }) {
           {writable.some(isHostDrained) && (
             <Button text={texts.restore} onClick={() => restoreHost(instances, refetch)} />
           )}
+          {offline.length > 0 && !writable.some(isHostDrained) && (
+            <Button text={texts.online} onClick={() => confirmAndBringOnline(offline, refetch)} />
+          )}
           {writable.some(isOnline) && (
             <Button
               variant="main"
               text={texts.drain}
-              onClick={() => confirmAndDrainHost(host, instances, refetch)}
+              onClick={() => setTargets(instances.filter(isOnline))}
             />
           )}
         </div>
@@ -63,7 +80,44 @@ export function HostPage({ host }: { host: string }) {
       <section class="panel">
         <QueryResult query={query}>{(list) => <InstanceTable {...list} />}</QueryResult>
       </section>
+      {targets && (
+        <DrainDialog {...{ host, targets, refetch }} onClose={() => setTargets(undefined)} />
+      )}
     </>
+  )
+}
+
+interface DrainProps {
+  readonly host: string
+  readonly targets: HostResponse['instances']
+  readonly refetch: () => void
+  readonly onClose: () => void
+}
+
+function DrainDialog({ host, targets, refetch, onClose }: DrainProps) {
+  const texts = hostTexts()
+  const [keepsOffline, setKeepsOffline] = useState(false)
+  return (
+    <FormDialog
+      name="drain-host"
+      title={texts.drainTitle(host)}
+      confirmText={texts.drain}
+      isDestructive
+      save={() => drainHost(targets, keepsOffline, refetch)}
+      onClose={onClose}
+    >
+      <p>{describeDrain(targets)}</p>
+      {targets.some(({ isEphemeral }) => isEphemeral) && (
+        <>
+          <CheckboxField
+            label={detailTexts().keepOffline}
+            checked={keepsOffline}
+            onChange={setKeepsOffline}
+          />
+          <p class="field-hint">{texts.restartHint}</p>
+        </>
+      )}
+    </FormDialog>
   )
 }
 

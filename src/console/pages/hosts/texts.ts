@@ -23,8 +23,8 @@ export const hostTexts = defineTexts(
     drain: 'Drain host',
     drainTitle: (host: string) => `Drain ${host}?`,
     drainText: (count: number) =>
-      `${instances(count)} will be drained from DNS and taken offline for Nacos clients. ` +
-      'An ephemeral instance that registers again after a restart can receive traffic again.',
+      `${instances(count)} will be drained from DNS and taken offline for Nacos clients.`,
+    restartHint: 'Otherwise an application that restarts registers again and receives traffic.',
     drainsLast: (services: string) => `No healthy instance would remain for ${services}.`,
     drainsPrimary: (services: string) => `The host is the database primary of ${services}.`,
     draining: 'Draining the host…',
@@ -33,8 +33,13 @@ export const hostTexts = defineTexts(
     restoring: 'Returning the host to service…',
     restored: (count: number) => `${instances(count)} returned to service.`,
     failed: (count: number) => `${instances(count)} could not be changed.`,
-    keptOut: (count: number) =>
-      `${instances(count)} drained or taken offline separately, and left that way.`,
+    stillDrained: (count: number) => `${instances(count)} drained separately, and left that way.`,
+    stillOffline: (count: number) => `${instances(count)} still offline.`,
+    online: 'Bring online',
+    onlineTitle: (count: number) => `Bring ${instances(count)} online?`,
+    onlineText: (services: string) =>
+      `Somebody may have taken these offline on purpose: ${services}. Their drains continue.`,
+    areOnline: (count: number) => `${instances(count)} brought online.`,
     partlyDrained: (count: number) =>
       `Not safe to stop: ${instances(count)} on this host can still receive traffic.`,
     waiting: (time: string) => `All instances are offline. DNS caches expire at ${time}.`,
@@ -66,9 +71,8 @@ export const hostTexts = defineTexts(
     onlyHost: '没有其他健康主机',
     drain: '整机摘流',
     drainTitle: (host) => `对 ${host} 摘流？`,
-    drainText: (count) =>
-      `将从 DNS 中摘除 ${number(count)} 个实例，并对 Nacos 客户端下线。` +
-      '临时实例在应用重启并重新注册后，可能再次接收流量。',
+    drainText: (count) => `将从 DNS 中摘除 ${number(count)} 个实例，并对 Nacos 客户端下线。`,
+    restartHint: '否则应用重启后会重新注册并接收流量。',
     drainsLast: (services) => `${services} 将没有健康实例。`,
     drainsPrimary: (services) => `此主机是 ${services} 的数据库主库。`,
     draining: '正在整机摘流…',
@@ -77,7 +81,12 @@ export const hostTexts = defineTexts(
     restoring: '正在恢复流量…',
     restored: (count) => `${number(count)} 个实例已恢复。`,
     failed: (count) => `${number(count)} 个实例未能修改。`,
-    keptOut: (count) => `${number(count)} 个实例是单独摘流或下线的，保持不变。`,
+    stillDrained: (count) => `${number(count)} 个实例是单独摘流的，保持摘流。`,
+    stillOffline: (count) => `${number(count)} 个实例仍处于下线状态。`,
+    online: '全部上线',
+    onlineTitle: (count) => `上线 ${number(count)} 个实例？`,
+    onlineText: (services) => `这些实例可能是有意下线的：${services}。已有的摘流不会取消。`,
+    areOnline: (count) => `${number(count)} 个实例已上线。`,
     partlyDrained: (count) => `尚不能停机：此主机上仍有 ${number(count)} 个实例可能接收流量。`,
     waiting: (time) => `所有实例已下线。DNS 缓存将于 ${time} 过期。`,
     isOut: '所有实例均已不再分配流量。',

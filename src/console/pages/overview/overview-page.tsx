@@ -19,17 +19,19 @@ import { useBridges, useWebhooks } from '../integrations/status.ts'
 import { ConnectPanel } from './connect-panel.tsx'
 import { describeServiceStates, headlineOf } from './headline.ts'
 import {
+  clusterProblems,
   countProblems,
   integrationProblems,
   totalOf,
   type Problem,
   type ProblemCounts,
 } from './problems.ts'
-import { MembersPanel } from './members-panel.tsx'
+import { MembersPanel, useCluster } from './members-panel.tsx'
 import { overviewTexts } from './texts.ts'
 import { fillText } from '../../components/fill-text.ts'
 
 const POLL_MS = 10_000
+const CHANGES_MAX = 100
 const RECENT_CHANGES = 10
 /** The number of problems listed before the user expands the list. */
 const PROBLEMS_MAX = 8
@@ -44,22 +46,23 @@ export function OverviewPage() {
   usePolling(query.refetch, POLL_MS)
   const changes = useQuery<ChangesResponse>(
     'cairn/v1/changes',
-    { namespaceId: namespaceId.value, limit: 100 },
+    { namespaceId: namespaceId.value, limit: CHANGES_MAX },
     () => true,
   )
-  const integrations = integrationProblems(
-    useBridges().value ?? [],
-    useWebhooks().value?.webhooks ?? [],
-  )
+  const cluster = useCluster()
+  const derived = [
+    ...clusterProblems(cluster?.value?.health.problems ?? []),
+    ...integrationProblems(useBridges().value ?? [], useWebhooks().value?.webhooks ?? []),
+  ]
   const list = changes.value?.changes ?? []
   return (
     <QueryResult query={query}>
       {(overview) => {
         // Every page already has a banner for disabled authentication.
-        const problems = [...overview.needs, ...integrations]
+        const problems = [...overview.needs, ...derived]
           .filter(({ code }) => code !== 'open')
           .toSorted((a, b) => Number(a.level === 'warn') - Number(b.level === 'warn'))
-        const counts = { ...overview.counts, ...countProblems(integrations), open: 0 }
+        const counts = { ...overview.counts, ...countProblems(derived), open: 0 }
         const isEmpty = overview.services === 0
         return (
           <>
@@ -76,10 +79,17 @@ export function OverviewPage() {
                   link={[feedTexts().all, linkTo(['changes'])]}
                 >
                   <QueryResult query={changes}>
-                    {() => <ChangeFeed changes={list} isNamed max={RECENT_CHANGES} />}
+                    {() => (
+                      <ChangeFeed
+                        changes={list}
+                        isNamed
+                        max={RECENT_CHANGES}
+                        isCut={list.length === CHANGES_MAX}
+                      />
+                    )}
                   </QueryResult>
                 </Panel>
-                {isClustered.value && me.value?.isAdmin === true && <MembersPanel />}
+                {cluster !== undefined && <MembersPanel query={cluster} />}
                 <TopNamesPanel />
               </div>
             </div>
@@ -217,7 +227,9 @@ function ProblemItem({ problem }: { problem: Problem }) {
 /** Returns the link to the page that explains a problem, or undefined if there is no such page. */
 function detailsLinkOf({ code, namespace, group, name }: Problem): string | undefined {
   if (/^(?:bridge|webhook)_/.test(code)) return linkTo(['integrations'])
-  if (code === 'member_silent') return linkTo(['cluster'])
+  if (/^(?:member_silent|no_majority|cluster_problem)$/.test(code)) {
+    return me.value?.isAdmin !== true ? undefined : linkTo(['cluster'])
+  }
   if (code === 'broken_zone') return linkTo(['dns'])
   if (namespace === null || group === null || name === null) return undefined
   return linkTo(['services', group, name], { namespace })

@@ -1,15 +1,18 @@
 import type { BridgeJson } from '../../../api/bridges.ts'
+import type { ClusterProblemJson } from '../../../api/cluster.ts'
 import type { ProblemJson } from '../../../api/overview.ts'
 import type { WebhookJson } from '../../../api/webhooks.ts'
+import { problemTexts } from '../cluster/problem-texts.ts'
 import { bridgeStateOf, describeBridgeErrors } from '../integrations/bridge-state.ts'
 
-/** A problem from the server's overview, or one derived from a bridge's or webhook's status. */
+/** A problem from the server's overview, or from the cluster's, a bridge's or a webhook's status. */
 export interface Problem extends Omit<ProblemJson, 'code'> {
   readonly code:
     | ProblemJson['code']
     | 'bridge_disconnected'
     | 'bridge_incomplete'
     | 'webhook_failing'
+    | 'cluster_problem'
   /** The first error of a bridge, or the last one of a webhook. */
   readonly error?: string | undefined
 }
@@ -37,6 +40,19 @@ export function integrationProblems(
     return [{ ...SERVER_WIDE, ...details, code: 'webhook_failing', level: 'warn' }]
   })
   return [...ofBridges, ...ofWebhooks]
+}
+
+/** The cluster's problems that the server's overview also lists. */
+const IN_OVERVIEW: ReadonlySet<string> = new Set(['member_down', 'no_quorum'])
+
+/** Returns the cluster's other problems, such as settings that differ. `name` is the message. */
+export function clusterProblems(problems: readonly ClusterProblemJson[]): readonly Problem[] {
+  return problems.flatMap((problem): readonly Problem[] => {
+    if (IN_OVERVIEW.has(problem.code)) return []
+    const [name] = problemTexts().describe(problem)
+    const level = problem.severity === 'error' ? 'bad' : 'warn'
+    return [{ ...SERVER_WIDE, code: 'cluster_problem', level, name }]
+  })
 }
 
 export function countProblems(problems: readonly Problem[]): ProblemCounts {

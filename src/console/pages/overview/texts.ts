@@ -80,7 +80,8 @@ const PROBLEMS_EN: Readonly<Record<Code, ProblemTexts>> = {
     detail: () => 'DNS returns no addresses yet.',
   },
   unhealthy: {
-    summary: ({ count, of }) => `{name} has ${number(count)} of ${instanceCount(of)} unhealthy`,
+    summary: ({ count, of, pending }) =>
+      `{name} has ${number(count)} of ${instanceCount(of)} ${pending === count ? 'pending' : 'unhealthy'}`,
     detail: (problem) => reasonsOf(problem, '. ') + DNS_ANSWERS_EN[problem.dnsAnswer ?? 'healthy'],
   },
   all_drained: {
@@ -90,6 +91,10 @@ const PROBLEMS_EN: Readonly<Record<Code, ProblemTexts>> = {
   member_silent: {
     summary: () => 'Member {name} is unreachable',
     detail: ({ name }) => `Its address is ${name}. The other members have taken over.`,
+  },
+  cluster_problem: {
+    summary: () => '{name}',
+    detail: () => 'The Cluster page has the command that repairs this.',
   },
   broken_zone: {
     summary: ({ count }) => `{name} has ${plural(count, 'error', 'errors')}`,
@@ -144,7 +149,8 @@ const PROBLEMS_ZH: Readonly<Record<Code, ProblemTexts>> = {
     detail: () => 'DNS 暂无可返回的地址。',
   },
   unhealthy: {
-    summary: ({ count, of }) => `{name} ${number(of)} 个实例中有 ${number(count)} 个不健康`,
+    summary: ({ count, of, pending }) =>
+      `{name} ${number(of)} 个实例中有 ${number(count)} 个${pending === count ? '待检查' : '不健康'}`,
     detail: (problem) => reasonsOf(problem, '。') + DNS_ANSWERS_ZH[problem.dnsAnswer ?? 'healthy'],
   },
   all_drained: {
@@ -155,6 +161,7 @@ const PROBLEMS_ZH: Readonly<Record<Code, ProblemTexts>> = {
     summary: () => '节点 {name} 失联',
     detail: ({ name }) => `地址为 ${name}，已由其他节点接管。`,
   },
+  cluster_problem: { summary: () => '{name}', detail: () => '修复命令见集群管理页面。' },
   broken_zone: {
     summary: ({ count }) => `{name} 有 ${number(count)} 处错误`,
     detail: () => 'DNS 继续使用上一个版本，错误位置见日志。',

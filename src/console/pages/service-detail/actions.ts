@@ -4,7 +4,12 @@ import { toastOnError } from '../../shell/error-toast.ts'
 import { confirmDialog } from '../../shell/confirm-dialog.tsx'
 import { toast } from '../../shell/toast.tsx'
 import { shortTime } from '../../components/time.tsx'
-import { sendInstanceAction, INSTANCE_API } from './instance-requests.ts'
+import {
+  sendInstanceAction,
+  sendKeepOffline,
+  INSTANCE_API,
+  OVERRIDE_API,
+} from './instance-requests.ts'
 import {
   instanceRowKey,
   formatInstanceEndpoint,
@@ -19,8 +24,6 @@ import { instanceOwners, withOwnerWarning } from './owners.tsx'
 import { subscriberWarning } from './drain-safety.ts'
 import type { WeightDraft } from './weight-shares.ts'
 import { serviceTexts } from './texts.tsx'
-
-const OVERRIDE_API = 'cairn/v1/instance/override'
 
 /** Removes an override after confirmation. `lines` describe the values that are lost. */
 export async function confirmAndClearOverride(
@@ -102,20 +105,13 @@ export class InstanceActions {
     toast(text(formatInstanceEndpoint(instance)), () => void this.setEnabled(instance, !enabled))
   }
 
-  /** Keeps an ephemeral instance offline when its client registers it anew. */
   async keepOffline(instance: InstanceJson): Promise<void> {
-    const params = instanceParamsOf(this.#serviceId, instance)
-    await this.#run(apiSend('POST', OVERRIDE_API, { ...params, enabled: false, scope: 'address' }))
+    await this.#run(sendKeepOffline(this.#serviceId, instance))
   }
 
   async clearOverride(instance: InstanceJson): Promise<void> {
     const lines = instance.override ? describeOverride(instance.override) : []
     await confirmAndClearOverride(this.#serviceId, instance, lines)
-    this.#refetch()
-  }
-
-  async reinstate(instance: InstanceJson): Promise<void> {
-    await confirmAndReinstate(this.#serviceId, formatInstanceEndpoint(instance))
     this.#refetch()
   }
 

@@ -152,7 +152,7 @@ export const detailTexts = defineTexts(
     reinstateTitle: (address: string) => `Allow ${address} to be the primary again?`,
     reinstateText:
       'It may lack writes that the newer primary accepted. Stop or demote the newer primary ' +
-      'first: if both claim the role, DNS returns neither until you name one with cairn primary.',
+      'first: if both claim the role, DNS returns neither until you choose one on this page.',
     reinstated: (address: string) => `${address} is no longer marked as superseded.`,
     madeStandby: (address: string) => `${address} is now a standby.`,
     madeRegular: (address: string) => `${address} is no longer a standby.`,
@@ -187,7 +187,7 @@ export const detailTexts = defineTexts(
     reinstateTitle: (address) => `允许 ${address} 重新成为主库？`,
     reinstateText:
       '它可能缺少新主库已接受的写入。请先停止新主库或将其降为从库：' +
-      '两者同时自称主库时，DNS 都不返回，直到用 cairn primary 指定其中之一。',
+      '两者同时自称主库时，DNS 都不返回，直到你在此页面指定其中之一。',
     reinstated: (address) => `${address} 已不再标记为被取代。`,
     madeStandby: (address) => `${address} 已设为备用实例。`,
     madeRegular: (address) => `${address} 已不再是备用实例。`,

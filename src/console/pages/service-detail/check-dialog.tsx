@@ -87,7 +87,12 @@ export function CheckDialog({ serviceId, service, refetch, stored, taken, onClos
         value={form.type}
         onSelect={(type) => setForm({ ...form, type })}
       />
-      <CheckFields form={form} onChange={setForm} keepsPassword={keepsPassword} />
+      <CheckFields
+        form={form}
+        onChange={setForm}
+        keepsPassword={keepsPassword}
+        usesRoles={service.usesRoles}
+      />
       {mayKeep && (
         <CheckboxField
           label={texts.removePassword}

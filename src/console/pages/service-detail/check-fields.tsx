@@ -12,10 +12,17 @@ const EXAMPLES: Partial<Readonly<Record<OptionName, string>>> = {
   headers: 'Host: shop.example.com',
   authority: 'orders.example.com',
   max_lag: '10s',
-  interval: '5s',
-  timeout: '500ms',
-  rise: '3',
-  fall: '3',
+}
+
+/** Returns the values that empty fields stand for. Routing by role makes checks more frequent. */
+function defaultsOf(type: string, usesRoles: boolean): Partial<Record<OptionName, string>> {
+  const isRoleCheck = usesRoles && /^(?:mysql|postgres|redis|patroni)$/.test(type)
+  return {
+    interval: isRoleCheck ? '1s' : '2–7s',
+    timeout: `${TYPES_BY_NAME.get(type)?.timeoutMs ?? 1_500}ms`,
+    rise: isRoleCheck ? '1' : '3',
+    fall: '3',
+  }
 }
 
 interface Props {
@@ -23,6 +30,7 @@ interface Props {
   readonly onChange: (form: CheckForm) => void
   /** True if an empty password field keeps a stored password. */
   readonly keepsPassword: boolean
+  readonly usesRoles: boolean
 }
 
 /** The fields for the options of the selected type of check. */
@@ -50,7 +58,8 @@ export function CheckFields(props: Props) {
   )
 }
 
-function OptionField({ name, form, onChange, keepsPassword }: Props & { name: OptionName }) {
+function OptionField(props: Props & { name: OptionName }) {
+  const { name, form, onChange, keepsPassword, usesRoles } = props
   const texts = checkTexts()
   const label = texts.options[name]
   const value = form[name] ?? ''
@@ -60,9 +69,12 @@ function OptionField({ name, form, onChange, keepsPassword }: Props & { name: Op
   }
   const defaultPort = `${TYPES_BY_NAME.get(form.type)?.port ?? texts.instancePort}`
   const example = EXAMPLES[name]
+  const fallback = defaultsOf(form.type, usesRoles)[name]
+  const hint =
+    fallback === undefined ? example && texts.example(example) : texts.byDefault(fallback)
   const field = {
     value,
-    placeholder: name === 'port' ? defaultPort : example && texts.example(example),
+    placeholder: name === 'port' ? defaultPort : hint,
     spellcheck: false,
     onInput: ({ currentTarget }: { currentTarget: { value: string } }) => set(currentTarget.value),
   }

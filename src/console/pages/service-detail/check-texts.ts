@@ -38,6 +38,7 @@ export const checkTexts = defineTexts(
     appliesTo:
       'Applies to persistent instances, and to ephemeral instances with the metadata ' +
       'health.check=true. Other instances rely on heartbeats.',
+    byDefault: (value: string) => `default: ${value}`,
     edit: 'Edit check',
     editOf: (cluster: string) => `Edit check of cluster ${cluster}`,
     addCluster: 'Add a check for one cluster',
@@ -99,6 +100,7 @@ export const checkTexts = defineTexts(
     titleOf: (cluster) => `集群 ${cluster} 的健康检查`,
     isDefault: 'TCP（默认）',
     appliesTo: '适用于持久化实例，以及带有元数据 health.check=true 的临时实例。其他实例依靠心跳。',
+    byDefault: (value) => `默认 ${value}`,
     edit: '编辑检查',
     editOf: (cluster) => `编辑检查：集群 ${cluster}`,
     addCluster: '为某个集群单独设置',

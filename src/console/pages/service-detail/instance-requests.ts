@@ -2,7 +2,8 @@ import type { InstanceJson } from '../../../api/services.ts'
 import { apiSend } from '../../api/client.ts'
 import { instanceParamsOf, type InstanceId, type ServiceIdParams } from './instance-params.ts'
 
-const DRAIN_API = 'cairn/v1/instance/drain'
+export const OVERRIDE_API = 'cairn/v1/instance/override'
+export const DRAIN_API = 'cairn/v1/instance/drain'
 export const INSTANCE_API = 'nacos/v3/admin/ns/instance'
 
 /** A reversible operator action on an instance. */
@@ -31,6 +32,15 @@ export async function sendInstanceAction(
   if (action === 'undrain') return apiSend('DELETE', DRAIN_API, { ...params, owner })
   await apiSend('PUT', `${INSTANCE_API}/partial`, { ...params, enabled: action === 'on' })
   return {}
+}
+
+/** Keeps an ephemeral instance offline when its client registers it anew. */
+export async function sendKeepOffline(
+  serviceId: ServiceIdParams,
+  instance: InstanceId,
+): Promise<void> {
+  const params = instanceParamsOf(serviceId, instance)
+  await apiSend('POST', OVERRIDE_API, { ...params, enabled: false, scope: 'address' })
 }
 
 /** Returns true if the action would change the instance's state. */

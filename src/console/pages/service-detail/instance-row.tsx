@@ -274,10 +274,6 @@ function NoteButton(props: ButtonProps & { readonly using: string | undefined })
       </>
     )
   }
-  if (instance.role === 'superseded') {
-    const act = (): Promise<void> => actions.reinstate(instance)
-    return <ActionButton text={detailTexts().reinstate} {...{ disabledReason, act }} />
-  }
   if (instance.reason !== 'silent') return null
   return (
     <>

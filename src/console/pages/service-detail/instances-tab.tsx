@@ -21,6 +21,7 @@ import { InstanceTableRow } from './instance-row.tsx'
 import { MetadataDialog, ServiceMetadata } from './metadata.tsx'
 import { InstanceDetails } from './instance-details.tsx'
 import { instanceOwners, OwnerWarning } from './owners.tsx'
+import { PrimaryPanel } from './primary-panel.tsx'
 import { InvalidMetadataNotes, RoleSetupNote, RouteNote, StatusNotes } from './routing-notes.tsx'
 import { SettingsPanel } from './settings-panel.tsx'
 import type { InstancesTabProps } from './instance-params.ts'
@@ -53,6 +54,7 @@ export function InstancesTab({ serviceId, service, refetch, put }: InstancesTabP
           </p>
         )}
         <StatusNotes service={service} />
+        <PrimaryPanel {...{ serviceId, service, refetch }} />
         <InvalidMetadataNotes service={service} />
         <RoleSetupNote {...{ serviceId, service, refetch }} tab="" />
         <RouteNote service={service} />

@@ -19,6 +19,7 @@ export function ServiceActions(props: ServiceTabProps) {
   return (
     <div class="actions service-actions">
       <Button
+        variant="plain"
         text={texts.deleteService}
         onClick={() => confirmAndDeleteService(props.serviceId, props.service)}
       />

@@ -87,6 +87,57 @@ test('changes that affect only gray releases are marked', async () => {
     expect(
       configs.map(({ edits }) => edits),
       route,
-    ).toEqual([gray, gray, undefined])
+    ).toEqual([gray, gray, [{ field: 'version', from: '', to: '1' }]])
   }
+})
+
+/** Runs steps such as `formal=a`, `gray=b`, `stop` and `delete` on a new config. */
+async function replay(fixture: HttpFixture, steps: string): Promise<void> {
+  for (const step of steps.split(' ')) {
+    const [kind, content] = step.split('=')
+    const config = kind === 'gray' || kind === 'stop' ? `${APP}&tag=blue` : APP
+    await (content === undefined
+      ? fixture.text(`DELETE /nacos/v3/admin/cs/config?${config}`)
+      : fixture.text(PUBLISH, `${config}&content=${content}`))
+  }
+}
+
+test.for([
+  ['formal=a gray=b', false, 'a'],
+  ['formal=a gray=b formal=c', true, 'a'],
+  ['formal=a gray=b formal=c formal=d', true, 'a'],
+  ['formal=a gray=b formal=c gray=d', true, 'a'],
+  ['formal=a gray=b formal=c stop gray=b', true, 'a'],
+  ['formal=a gray=b formal=c stop gray=d', false, 'c'],
+  ['formal=a gray=b formal=c formal=a', false, 'a'],
+  ['formal=a gray=b formal=b', false, 'a'],
+  ['formal=a gray=b delete', true, 'a'],
+  ['gray=b', false, undefined],
+  ['gray=b formal=c', true, undefined],
+] as const)('after %s, a promotion needs force: %s', async ([steps, isOvertaken, base]) => {
+  await using fixture = new HttpFixture()
+  await replay(fixture, steps)
+  expect(await fixture.json(`GET /cairn/v1/config/promotion?${APP}&tag=blue`)).toMatchObject({
+    isOvertaken,
+    base: base === undefined ? null : { content: base },
+  })
+  expect((await fixture.request(PROMOTE, `${APP}&tag=blue`)).status).toBe(isOvertaken ? 409 : 200)
+  const forced = await fixture.request(PROMOTE, `${APP}&tag=blue&force=true`)
+  expect(forced.status).toBe(isOvertaken ? 200 : 404)
+})
+
+test('a merge replaces only the formal release that its author has seen', async () => {
+  await using fixture = new HttpFixture()
+  await replay(fixture, 'formal=a gray=b formal=c')
+  const merge = async (headers: Record<string, string>): Promise<number> =>
+    (await fixture.request('POST /cairn/v1/config/merge', `${APP}&tag=blue&content=bc`, headers))
+      .status
+  expect((await fixture.request(PROMOTE, `${APP}&tag=blue`, { casmd5: md5('c') })).status).toBe(409)
+  expect(await merge({})).toBe(400)
+  expect(await merge({ casmd5: md5('a') })).toBe(409)
+  expect(await merge({ casmd5: md5('c') })).toBe(200)
+  expect(await fixture.json(`GET /cairn/v1/config?${APP}`)).toMatchObject({
+    published: { content: 'bc' },
+    tagged: [],
+  })
 })

@@ -1,0 +1,166 @@
+import { useMemo, useState } from 'preact/hooks'
+import type { PromotionPreviewResponse } from '../../../api/configs.ts'
+import { apiGet, ApiRequestError, apiSend, type ApiParams } from '../../api/client.ts'
+import { FormDialog } from '../../components/form-dialog.tsx'
+import { grayReleasesOf, saveGrayRelease, type GrayRelease } from '../config-list/gray-releases.ts'
+import { CONFIG_API, fetchConfig, type ConfigIdParams } from '../config-list/publish.ts'
+import { CHOICES, ConflictChoices, resolvedText, type Choice } from './conflict.tsx'
+import { grayTexts } from './gray-texts.ts'
+import { mergeThreeWay, type MergeSection } from './merge.ts'
+import { configTexts } from './texts.ts'
+import { announcePublish, type ConfigEditor } from './use-config-editor.ts'
+import { confirmSyntax } from './use-syntax-check.ts'
+import { VersionDiff } from './version-diff.tsx'
+
+/** The value of the `casMd5` header that expects no formal release. */
+const NO_MD5 = '0'
+const NO_CHOICES: ReadonlyMap<number, Choice> = new Map()
+
+/** A gray release with the versions that its promotion has to reconcile. */
+export interface Promotion extends PromotionPreviewResponse {
+  readonly release: GrayRelease
+}
+
+export async function fetchPromotion(
+  configId: ConfigIdParams,
+  release: GrayRelease,
+): Promise<Promotion> {
+  const params = paramsOf(configId, release)
+  return { ...(await apiGet<PromotionPreviewResponse>(`${CONFIG_API}/promotion`, params)), release }
+}
+
+function paramsOf(configId: ConfigIdParams, { target: { tag } }: GrayRelease): ApiParams {
+  return { ...configId, ...(tag === undefined ? { beta: true } : { tag }) }
+}
+
+/** Merges an overtaken gray release. Returns undefined if that is unnecessary or impossible. */
+function mergeOf({
+  isOvertaken,
+  base,
+  gray,
+  published,
+}: Promotion): readonly MergeSection[] | undefined {
+  if (!isOvertaken || base === null || published === null) return undefined
+  if ([base, gray, published].some(({ encryptedDataKey }) => encryptedDataKey !== ''))
+    return undefined
+  return mergeThreeWay(base.content, gray.content, published.content)
+}
+
+interface Props {
+  readonly editor: ConfigEditor
+  readonly loaded: Promotion
+  readonly onClose: () => void
+}
+
+/** Shows what all clients will receive, including what was published during the gray release. */
+export function PromoteDialog({ editor, loaded, onClose }: Props) {
+  const texts = grayTexts()
+  const { version, both } = configTexts()
+  const [promotion, setPromotion] = useState(loaded)
+  const [choiceMap, setChoiceMap] = useState(NO_CHOICES)
+  const { isOvertaken, gray, published } = promotion
+  const parts = useMemo(() => mergeOf(promotion), [promotion])
+  const content = parts === undefined ? gray.content : resolvedText(parts, choiceMap)
+  const overwrites = isOvertaken && parts === undefined
+  const current = published === null ? texts.noVersion : version(published.number)
+  const save = async (): Promise<void> => {
+    try {
+      await promote(editor, promotion, parts && content)
+    } catch (error) {
+      if (!(error instanceof ApiRequestError) || error.status !== 409) throw error
+      const fresh = await fetchPromotion(editor.configId, promotion.release)
+      if (JSON.stringify(fresh) === JSON.stringify(promotion)) throw error
+      setPromotion(fresh)
+      setChoiceMap(NO_CHOICES)
+      throw new Error(texts.changedAgain, { cause: error })
+    }
+  }
+  return (
+    <FormDialog
+      name="promote-gray"
+      title={texts.promoteTitle(version(gray.number))}
+      confirmText={overwrites ? texts.overwrite : isOvertaken ? texts.merge : texts.promote}
+      isDestructive={overwrites}
+      isReady={content !== undefined}
+      {...{ save, onClose }}
+    >
+      <p>
+        {texts.promoteText} {grayReleasesOf(editor.config).length > 1 && texts.othersContinue}
+      </p>
+      {isOvertaken && <OvertakenNote {...promotion} parts={parts} />}
+      {parts !== undefined && (
+        <div class="conflict">
+          <ConflictChoices
+            {...{ parts, choiceMap, setChoiceMap }}
+            choices={CHOICES}
+            names={{ mine: texts.title, theirs: current, both }}
+          />
+        </div>
+      )}
+      {content !== undefined && (
+        <VersionDiff
+          before={{ title: current, note: '', content: published?.content ?? '' }}
+          after={{ title: texts.result, note: '', content }}
+          type={gray.type}
+        />
+      )}
+    </FormDialog>
+  )
+}
+
+function OvertakenNote({
+  published,
+  parts,
+}: Promotion & { parts: readonly MergeSection[] | undefined }) {
+  const texts = grayTexts()
+  const hasConflict = parts?.some((part) => !('same' in part))
+  return (
+    <p class="note warn">
+      <span>
+        <b>
+          {published === null
+            ? texts.deletedSince
+            : texts.publishedSince(configTexts().version(published.number), published.by)}
+        </b>{' '}
+        {hasConflict === undefined
+          ? texts.cannotMerge
+          : hasConflict
+            ? texts.choose
+            : texts.isMerged}
+      </span>
+    </p>
+  )
+}
+
+/** Publishes the gray release, or `merged` in its place. Rejects if `promotion` is outdated. */
+async function promote(
+  editor: ConfigEditor,
+  promotion: Promotion,
+  merged: string | undefined,
+): Promise<void> {
+  const { configId, draft, setDraft, ownContent } = editor
+  const { isOvertaken, release, gray, published, base } = promotion
+  const content = merged ?? gray.content
+  const type = gray.type === base?.type ? (published?.type ?? gray.type) : gray.type
+  if (merged !== undefined && !(await confirmSyntax(configId.dataId, { ...gray, content, type }))) {
+    throw new Error(grayTexts().invalidMerge)
+  }
+  const [config, saved] = await Promise.all([
+    fetchConfig(configId),
+    saveGrayRelease(configId, release),
+  ])
+  ownContent.current = content
+  await apiSend(
+    'POST',
+    `${CONFIG_API}/${merged === undefined ? 'promote' : 'merge'}`,
+    {
+      ...paramsOf(configId, release),
+      md5: gray.md5,
+      ...(merged === undefined ? { force: isOvertaken } : { content, type }),
+    },
+    { casmd5: published?.md5 ?? NO_MD5 },
+  )
+  // The draft from which the gray release was started has now been published.
+  if (draft?.content === gray.content) setDraft(undefined)
+  await announcePublish({ ...editor, config }, content, saved === undefined ? [] : [saved])
+}

@@ -14,7 +14,7 @@ const INVALID_ARGUMENT = 3
 const RESOURCE_EXHAUSTED = 8
 
 /** A request that is queued for this long may miss the 3 s after which clients change servers. */
-const DELAYED_MS = 2_000
+const DELAYED_MS = 1_000
 
 const LEASE_REQUESTS = /^(?:HealthCheck|(?:Batch|Persistent)?Instance)Request$/
 

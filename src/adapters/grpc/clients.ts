@@ -50,8 +50,11 @@ const DENIED_TIMEOUT_MS = 60_000
 /** Maximum connections closed per second because all their requests were denied. */
 const DENIED_CLOSES_MAX = 50
 
-/** A client that disconnects this soon after a redirection or a delay is changing servers. */
-const MOVE_MS = 30_000
+/**
+ * A client that disconnects this soon after a redirection or a delay is changing servers. It keeps
+ * the old connection until another member accepts it, which takes long if all are overloaded.
+ */
+const MOVE_MS = 120_000
 
 type Cause = (typeof CAUSES)[number]
 

@@ -29,7 +29,7 @@ export function startRebalancer(deps: RebalancerDeps): Disposable {
     planner.recordMoves(asked.filter(({ closedAt }) => closedAt > 0).length)
     asked = []
     const round = planner.plan(loads, clock.now())
-    if (round === undefined) return
+    if (round === undefined || round.targets.length === 0) return
     const movable = [...clients].filter(({ setup, since, redirectedAt }) => {
       return setup !== undefined && since <= round.connectedBy && redirectedAt === undefined
     })

@@ -8,6 +8,10 @@ import { ClusterAggregator } from '../../engine/views/cluster-aggregator.ts'
 import { asObject, asString } from '../../kernel/json.ts'
 import type { Settings } from '../settings/settings.ts'
 
+/** A member is busy if its event loop was active for this share of the last few seconds. */
+const BUSY_UTILIZATION = 0.8
+const BUSY_WINDOW_MS = 4_000
+
 interface ClientBalanceDeps {
   readonly settings: Settings
   readonly cluster: NonNullable<Engine['cluster']>
@@ -26,11 +30,13 @@ export function startClientBalance(deps: ClientBalanceDeps): Disposable | undefi
   const { settings, clients, clock, view } = deps
   const { queries, membership } = deps.cluster
   const hasGrpc = settings.grpc.port !== 'off'
+  const isBusy = createBusyTest()
   const ownLoad = (): ClientLoad => ({
     name: queries.self,
     start: Math.round(performance.timeOrigin),
     clients: hasGrpc ? clients.size : null,
     isSettled: deps.isSettled(),
+    isBusy: isBusy(),
   })
   const aggregator = new ClusterAggregator('clients', { queries, clock }, ownLoad, parseLoad)
   if (!hasGrpc || !settings.cluster.rebalance) return undefined
@@ -45,12 +51,25 @@ export function startClientBalance(deps: ClientBalanceDeps): Disposable | undefi
   })
 }
 
+function createBusyTest(): () => boolean {
+  let since = performance.eventLoopUtilization()
+  let isBusy = false
+  return () => {
+    const { active, idle, utilization } = performance.eventLoopUtilization(since)
+    if (active + idle < BUSY_WINDOW_MS) return isBusy
+    since = performance.eventLoopUtilization()
+    isBusy = utilization > BUSY_UTILIZATION
+    return isBusy
+  }
+}
+
 function parseLoad(value: unknown): ClientLoad {
-  const { name, start, clients, isSettled } = asObject<ClientLoad>(value)
+  const { name, start, clients, isSettled, isBusy } = asObject<ClientLoad>(value)
   return {
     name: asString(name),
     start: Number(start),
     clients: typeof clients === 'number' ? clients : null,
     isSettled: isSettled === true,
+    isBusy: isBusy === true,
   }
 }

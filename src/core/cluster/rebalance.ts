@@ -8,6 +8,8 @@ export interface ClientLoad {
   /** The number of connected gRPC clients, or null if the member serves no gRPC. */
   readonly clients: number | null
   readonly isSettled: boolean
+  /** True if the member has no time to spare for the registrations of further clients. */
+  readonly isBusy: boolean
 }
 
 /** The moves of one round. Only connections made by `connectedBy` may be moved. */
@@ -83,7 +85,9 @@ export class RebalancePlanner {
     pass.lacking = Math.min(pass.lacking, lacking)
     const moves = pass.futileMoves < futileMax ? Math.min(batch, own - Math.ceil(share)) : 0
     if (moves <= 0) return undefined
-    return { targets: fillEmptiest(counts, moves), connectedBy: pass.startedAt }
+    const isIdle = (name: string): boolean =>
+      loads.some((load) => load.name === name && !load.isBusy)
+    return { targets: fillEmptiest(counts, moves).filter(isIdle), connectedBy: pass.startedAt }
   }
 
   #trackProcesses(loads: readonly ClientLoad[], now: number): void {

@@ -28,7 +28,7 @@ test.each(['redirected', 'delayed', 'served'])('a client that was %s disconnects
   const client = await fixture.connect()
   if (how === 'redirected') fixture.server.clients.redirect(fixture.server.clients, '')
   vi.spyOn(fixture.turns, 'run').mockImplementationOnce((_client, task) => {
-    clock.pass(how === 'delayed' ? 2_000 : 100)
+    clock.pass(how === 'delayed' ? 1_000 : 100)
     task()
   })
   await client.request('HealthCheckRequest')
@@ -60,7 +60,7 @@ test('the rebalancer recommends the emptiest member, and asks each connection on
   const { clock } = fixture.built
   const [first, second] = [await fixture.connect(), await fixture.connect()]
   const loads = Object.entries({ a: 2, b: 1, c: 0 }).map(([name, clients]) => {
-    return { name, clients, start: 0, isSettled: true }
+    return { name, clients, start: 0, isSettled: true, isBusy: false }
   })
   const events: string[] = []
   using _rebalancer = startRebalancer({

@@ -28,7 +28,7 @@ export function UpgradeOrder({ members }: ClusterResponse) {
                 <td class="num">
                   <Copyable
                     label={texts.copyCommand}
-                    text={`ssh root@${member.address} systemctl restart cairn`}
+                    text={`ssh root@${member.address} 'systemctl restart cairn && cairn cluster status --wait'`}
                     isShown
                   />
                 </td>

@@ -49,7 +49,7 @@ export class FloatingAddress implements Disposable {
     this.#server.maxConnections = SUPERVISORS_MAX
   }
 
-  /** Call this once DNS listens. A failure is only logged, because the others can hold the address. */
+  /** Call this once DNS listens. A failure is only logged, because others can hold the address. */
   async start({ addresses: [first = ''], port }: BoundAddresses): Promise<void> {
     const { settings, log } = this.#deps
     const host = { '0.0.0.0': '127.0.0.1', '::': '::1' }[first] ?? first

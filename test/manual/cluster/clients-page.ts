@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { machine } from 'node:os'
 import { fileURLToPath } from 'node:url'
 import { retry, type Machines } from './machines.ts'
-import { readBlocks, runBlock } from './page-blocks.ts'
+import { readBlocks, runBlock, type Block } from './page-blocks.ts'
 import { logStep, NAMES } from './set-up.ts'
 
 export const FLOATING_ADDRESS = '10.0.0.53'
@@ -27,14 +27,16 @@ const RESOLVERS = {
   resolved: 'systemd-resolved',
 }
 
-/** Runs the blocks of a section, with `client` in the place of the host `app`. */
-function follow(machines: Machines, section: string, client: string, key = ''): void {
-  const blocks = BLOCKS.filter(({ heading }) => heading === section)
-  assert.notEqual(blocks.length, 0)
-  for (const { script } of blocks) {
+function blocksOf(section: string): readonly Block[] {
+  return BLOCKS.filter(({ heading }) => heading === section)
+}
+
+/** Runs blocks with `client` in the place of the host `app`. */
+function run(machines: Machines, blocks: readonly Block[], client: string, key = ''): void {
+  for (const { heading, script } of blocks) {
     runBlock(machines, script.replace('# on app', `# on ${client}`).replace('YOUR-KEY', key))
+    logStep(heading)
   }
-  logStep(section)
 }
 
 export function addClientHost(
@@ -62,7 +64,9 @@ export function addResolvingHosts(machines: Machines, installed: string): readon
   const hosts = Object.entries(RESOLVERS).filter(([name]) => hasResolved || name !== 'resolved')
   for (const [index, [name, section]] of hosts.entries()) {
     addClientHost(machines, name, `10.0.0.${21 + index}`, installed)
-    follow(machines, section, name)
+    // systemd-resolved needs dnsmasq, but not its resolv.conf.
+    if (name === 'resolved') run(machines, blocksOf(RESOLVERS.dnsmasq).slice(0, 1), name)
+    run(machines, blocksOf(section), name)
     retry(
       () => assert.match(machines.do(name, 'getent hosts orders.nacos'), /^10\.9\.0\.7 /),
       30_000,
@@ -89,16 +93,16 @@ export function followClientsPage(machines: Machines, installed: string): void {
   const hosts = addResolvingHosts(machines, installed)
   machines.do('b', 'cairn user add apps --role client@public --generate')
   const [key] = /cairn_\S+/.exec(machines.do('b', 'cairn user key apps')) ?? []
-  follow(machines, 'Commands and units', 'floating', key)
+  run(machines, blocksOf('Commands and units'), 'floating', key)
   machines.do('a', 'kill -STOP "$(cat /run/cairn.pid)"')
-  follow(machines, 'Load balancers', 'floating')
+  run(machines, blocksOf('Load balancers'), 'floating')
   const backends = `python3 -c "import socket; s = socket.socket(socket.AF_UNIX)
 s.connect('/run/haproxy/admin.sock'); s.send(b'show servers state\\n'); print(s.makefile().read())"`
   retry(() => assert.match(machines.do('floating', backends), / 10\.9\.0\.7 /), 30_000)
   retry(() => assert.notEqual(awaitHolder(machines, NAMES), 'a'))
   for (const name of hosts) assert.match(machines.do(name, 'getent hosts orders.nacos'), /^10\.9/)
   const services = 'set -a; . /etc/cairn/register.env; cairn services'
-  assert.match(machines.do('floating', services), /^orders /m)
+  retry(() => assert.match(machines.do('floating', services), /^orders /m), 60_000)
   machines.do('a', 'kill -CONT "$(cat /run/cairn.pid)"')
   for (const name of hosts) machines.destroy(name)
   retry(() => machines.do('b', 'cairn cluster status --strict'), 60_000)

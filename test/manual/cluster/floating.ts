@@ -1,7 +1,7 @@
 // Takes members away in every way while three hosts resolve a name through glibc: with the floating
 // address, with a local dnsmasq and with systemd-resolved. Requires root, etcd-server, keepalived,
-// dnsmasq-base and nftables. Prints one row for each event and host, and fails if a lookup is slower
-// than the manual says.
+// dnsmasq-base and nftables. Prints one row for each event and host, and fails if a lookup is
+// slower than the manual says.
 import assert from 'node:assert/strict'
 import { setTimeout } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
@@ -17,6 +17,7 @@ const NORMAL_MS = 100
 const RECOVERY_MS: Readonly<Record<string, number>> = {
   floating: 2_000,
   dnsmasq: 0,
+  resolved: 0,
 }
 const [OBSERVED_MS, LAST_LOOKUP_MS] = [6_000, 10_000]
 const SERVER = '$(cat /run/cairn.pid)'
@@ -126,14 +127,14 @@ retry(() => machines.do('a', 'cairn register orders 10.9.0.7:8080 --persistent')
 runBlock(machines, readBlocks('cluster.md')[0]?.script ?? 'false')
 const hosts = [...addResolvingHosts(machines, installed)]
 if (hosts.includes('resolved')) {
-  // For comparison, systemd-resolved with the members' own addresses.
-  addClientHost(machines, 'resolved-list', '10.0.0.29', installed)
+  // For comparison, systemd-resolved without dnsmasq.
+  addClientHost(machines, 'resolved-alone', '10.0.0.29', installed)
   machines.do(
-    'resolved-list',
-    `printf '[Resolve]\\nDNS=10.0.0.1 10.0.0.2 10.0.0.3\\n' >/etc/systemd/resolved.conf
+    'resolved-alone',
+    `printf '[Resolve]\\nDNS=${FLOATING_ADDRESS}\\n' >/etc/systemd/resolved.conf
     systemctl start systemd-resolved`,
   )
-  hosts.push('resolved-list')
+  hosts.push('resolved-alone')
 }
 for (const name of hosts) {
   machines.do(name, `UV_THREADPOOL_SIZE=256 setsid ${process.execPath} ${CLIENT} >lookups 2>&1 &`)

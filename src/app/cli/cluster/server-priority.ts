@@ -28,7 +28,7 @@ export class ServerPriority implements Disposable {
   readonly #probes = { udp4: createSocket('udp4'), udp6: createSocket('udp6') }
   #connection: Socket | undefined
   #state: FloatingState | undefined
-  /** Counts probes rather than time, so that a pause of this process is no failure of the server. */
+  /** Counts probes rather than time, so that a pause of this process does not count. */
   #unanswered = UNANSWERED_MAX + 1
   #priority = SILENT_PRIORITY
 

@@ -3,7 +3,7 @@ import type { HostError } from './connect-hosts.ts'
 import { awaitPeers, type DeployJob, type DeployLog } from './rollout.ts'
 import type { DeployArgs } from './usage.ts'
 
-/** Returns true if all hosts need keepalived. A joining host copies the cluster's floating address. */
+/** Returns true if all hosts need keepalived. A joining host copies the floating address. */
 export function needsKeepalived(
   { floatingAddress, isCluster }: Pick<DeployArgs, 'floatingAddress' | 'isCluster'>,
   jobs: readonly Pick<DeployJob, 'facts'>[],

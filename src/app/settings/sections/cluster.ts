@@ -130,7 +130,7 @@ export function describeCluster(define: DefineSetting): ClusterSection {
       doc: 'Settings and zones that this member neither compares nor copies: "dns.forward".',
     }),
     floatingAddress: define('cluster.floating_address', FLOATING_ADDRESS, '', {
-      doc: "Unused address in the members' subnet that one of them holds for DNS. Needs keepalived.",
+      doc: "Unused address in the members' subnet that one member holds for DNS (keepalived).",
       mustMatch: 'value',
     }),
   }

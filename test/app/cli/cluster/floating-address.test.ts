@@ -26,7 +26,7 @@ function settingsOf(text: string) {
   return resolveSettings({ file, env: {}, flags: [] }, { name: 'a', cores: 1 })
 }
 
-test('a member that answers DNS outranks a stopping or silent one, and readiness counts most', () => {
+test('readiness counts most, and stopping or silent members rank last', () => {
   const ranking = [
     {},
     { reachesEtcd: false },

@@ -6,7 +6,7 @@ import { SimRandom } from './random.ts'
 import { Digest } from './digest.ts'
 import { Violation } from './invariants.ts'
 import { runSeed } from './run.ts'
-import { sampleOf } from '../support/long.ts'
+import { IS_LONG, sampleOf } from '../support/long.ts'
 import { drawSpec, refOf } from './scenario.ts'
 import { keyOf, Simulation } from './simulation.ts'
 import { toWrite } from '../engine/grants.ts'
@@ -14,7 +14,7 @@ import { toWrite } from '../engine/grants.ts'
 const SEEDS = Array.from({ length: 60 }, (_, i) => i + 1)
 
 describe('a simulated standalone member', () => {
-  test.each([...sampleOf(SEEDS, 2), ...readRegressionSeeds()])(
+  test.each([...sampleOf(SEEDS, 1), ...readRegressionSeeds()])(
     'upholds its invariants with seed %i',
     async (seed) => {
       const { violation } = await runSeed(seed)
@@ -32,7 +32,7 @@ describe('a simulated standalone member', () => {
     expect((await runSeed(1)).digest).not.toBe((await runSeed(2)).digest)
   })
 
-  test('a thousand services expire on time', async () => {
+  test.runIf(IS_LONG)('a thousand services expire on time', async () => {
     const sim = await started()
     const spec = ephemeralSpec()
     for (let n = 1; n <= 1_000; n++) sim.register(refOf(n), spec)

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { HAS_CHROMIUM, TestBrowser } from '../../support/browser.ts'
 import { queryOverTcp, DnsClient } from '../../support/dns-client.ts'
+import { IS_LONG, sampleOf } from '../../support/long.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
 import { TestServer } from '../../support/server.ts'
 
@@ -23,24 +24,27 @@ async function sendQueries(server: TestServer): Promise<void> {
   await queryOverTcp(server.dns, 'cart.shop.nacos', 'A')
 }
 
-test.each(['auto', 'dgram'])('DNS reports its most queried names (engine: %s)', async (engine) => {
-  await using server = await TestServer.start({ flags: [`--dns.engine=${engine}`] })
-  await sendQueries(server)
-  const answer = await fetch(`${server.url}/cairn/v1/dns/busiest`)
-  const { names, seconds } = (await answer.json()) as Answer
-  expect(names.map(({ name, service }) => [name, service])).toEqual([
-    ['orders.nacos', { namespace: 'public', group: 'DEFAULT_GROUP', name: 'orders' }],
-    ['www.example', null],
-    ['cart.shop.nacos', { namespace: 'public', group: 'shop', name: 'cart' }],
-  ])
-  // Rates have three digits, and the seconds are an integer.
-  const [first = 0, second = 0, third = 0] = names.map(({ perSecond }) => perSecond)
-  expect(Math.round(first / third)).toBe(6)
-  expect(Math.round(second / third)).toBe(3)
-  expect(seconds).toBeGreaterThan(0)
-})
+test.each(sampleOf(['auto', 'dgram'], 1))(
+  'DNS reports its most queried names (engine: %s)',
+  async (engine) => {
+    await using server = await TestServer.start({ flags: [`--dns.engine=${engine}`] })
+    await sendQueries(server)
+    const answer = await fetch(`${server.url}/cairn/v1/dns/busiest`)
+    const { names, seconds } = (await answer.json()) as Answer
+    expect(names.map(({ name, service }) => [name, service])).toEqual([
+      ['orders.nacos', { namespace: 'public', group: 'DEFAULT_GROUP', name: 'orders' }],
+      ['www.example', null],
+      ['cart.shop.nacos', { namespace: 'public', group: 'shop', name: 'cart' }],
+    ])
+    // Rates have three digits, and the seconds are an integer.
+    const [first = 0, second = 0, third = 0] = names.map(({ perSecond }) => perSecond)
+    expect(Math.round(first / third)).toBe(6)
+    expect(Math.round(second / third)).toBe(3)
+    expect(seconds).toBeGreaterThan(0)
+  },
+)
 
-test.skipIf(!HAS_CHROMIUM)(
+test.runIf(IS_LONG && HAS_CHROMIUM)(
   'the overview links the top names to their services (skipped without Chromium)',
   async () => {
     await using server = await TestServer.start()

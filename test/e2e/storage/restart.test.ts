@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { freeHttpPort, freePort } from '../../support/free-port.ts'
 import { DnsClient } from '../../support/dns-client.ts'
+import { sampleOf } from '../../support/long.ts'
 import { EPHEMERAL, NacosApi } from '../../support/nacos-api.ts'
 import { eventually, TestServer } from '../../support/server.ts'
 
@@ -63,7 +64,7 @@ async function untilCopied(server: TestServer): Promise<void> {
   })
 }
 
-test.each(['SIGTERM', 'SIGKILL'] as const)(
+test.each(sampleOf(['SIGKILL', 'SIGTERM'] as const, 1))(
   'after %s all state is restored before the first response',
   async (signal) => {
     const http = await freeHttpPort()

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, test } from 'vitest'
+import { sampleOf } from '../../support/long.ts'
 import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
 
 const RELEASED = fileURLToPath(new URL('../../released/', import.meta.url))
@@ -31,7 +32,7 @@ async function expectAll(server: TestServer, release: string, place: string): Pr
   expect(server.log.filter(({ event }) => event === 'entry_unreadable')).toEqual([])
 }
 
-describe.each(RELEASES)('data stored by %s is fully restored from', (release) => {
+describe.each(sampleOf(RELEASES, 1))('data stored by %s is fully restored from', (release) => {
   const unpack = (folder: string): void => {
     execFileSync('tar', ['xzf', join(RELEASED, release, 'stored.tar.gz'), '-C', folder])
   }

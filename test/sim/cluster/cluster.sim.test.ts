@@ -46,14 +46,14 @@ const FOUND_LATER = [
 ]
 
 describe('a simulated cluster', () => {
-  test.each([...sampleOf(FIRST, 2), ...sampleOf(FOUND_LATER, 1)])(
+  test.each([...sampleOf(FIRST, 1), ...sampleOf(FOUND_LATER, 1)])(
     'upholds its invariants with seed %i',
     async (seed) => {
       expect((await runSeed(seed)).violation).toBeUndefined()
     },
   )
 
-  test.each(sampleOf(FOUND, 3))('upholds its invariants with regression seed %i', async (seed) => {
+  test.each(sampleOf(FOUND, 1))('upholds its invariants with regression seed %i', async (seed) => {
     expect((await runSeed(seed, FIRST_FAULTS)).violation).toBeUndefined()
   })
 

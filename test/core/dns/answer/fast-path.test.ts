@@ -312,7 +312,7 @@ describe('for arbitrary input', () => {
     expect(twin.compare(query('big.nacos', 'SRV', { edns: 1_232 }))).toBeGreaterThan(size * 28)
   })
 
-  test.each(sampleOf([1, 2, 3, 4, 5, 6], 2))(
+  test.each(sampleOf([1, 2, 3, 4, 5, 6], 1))(
     'with random services and settings: seed %i',
     (seed) => {
       const { fixture, names, settings } = randomFixture(seed)

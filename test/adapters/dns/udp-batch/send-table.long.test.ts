@@ -7,7 +7,6 @@ import { SendTable } from '../../../../src/adapters/dns/udp-batch/send-table.ts'
 import { LibcProxy } from './libc-proxy.ts'
 import { Wire, type Family } from './wire.ts'
 import { isBatchEngineAvailable } from './availability.ts'
-import { runCount } from '../../../support/long.ts'
 
 const FAMILIES: readonly Family[] = [
   { isV6: false, hasInfo: false },
@@ -16,7 +15,7 @@ const FAMILIES: readonly Family[] = [
   { isV6: true, hasInfo: true },
 ]
 const CLIENTS = 24
-const ROUNDS = runCount(400, 30)
+const ROUNDS = 400
 
 /** A server's receive and send tables, with clients that track the responses they expect. */
 class Harness implements Disposable {

@@ -10,7 +10,6 @@ import { unpackConfigs } from '../../../src/adapters/config-archive/unpack.ts'
 import { parseConfigGroup, parseDataId } from '../../../src/core/config/ids.ts'
 import type { ExportedConfig } from '../../../src/core/config/exported-config.ts'
 import { CairnError } from '../../../src/kernel/errors.ts'
-import { runCount } from '../../support/long.ts'
 
 /** Generates names, some of which would escape the extraction directory. */
 const name = fc.oneof(
@@ -39,7 +38,7 @@ test('configs round-trip through pack and unpack', async () => {
       expect(others).toEqual([])
     }),
     // Each run starts a thread.
-    { numRuns: runCount(20, 5) },
+    { numRuns: 20 },
   )
 })
 

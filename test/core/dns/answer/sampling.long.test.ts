@@ -3,7 +3,6 @@ import { SeededRng } from '../../../../src/kernel/rng.ts'
 import { WeightedSampler } from '../../../../src/core/dns/selection/weighted-sampler.ts'
 import { ref } from '../../registry/build.ts'
 import { at, DnsFixture } from './fixture.ts'
-import { runCount } from '../../../support/long.ts'
 
 /** Returns the cumulative weights in the layout of the zone table. */
 function sumsOf(weights: readonly number[]): DataView {
@@ -55,7 +54,7 @@ function ordered(weights: readonly number[], k: number): Map<string, number> {
 }
 
 describe('weighted choice', () => {
-  const draws = runCount(40_000, 10_000)
+  const draws = 40_000
 
   test.each([
     ['equal weights', [1, 1, 1, 1, 1], 1],

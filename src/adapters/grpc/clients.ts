@@ -233,7 +233,7 @@ export class GrpcClients {
     if (this.#shared.watches > watchesMax) this.#closeLargest('watches', (other) => other.watches)
   }
 
-  /** Keeps the instances of all connections that end from now on, because the server is stopping. */
+  /** Keeps the instances of connections that end from now on, because the server is stopping. */
   keepInstances(): void {
     this.#isStopping = true
   }

@@ -33,9 +33,9 @@ export class RecordAges {
 
   /**
    * Returns the milliseconds since the instance was last seen alive, or since removal for a
-   * tombstone. An instance's time is limited to `maxMs`, and excludes the time for which the cluster
-   * may have kept its client from registering again. Peers receive this age, so older releases
-   * accept the instance too.
+   * tombstone. An instance's time is limited to `maxMs`, and excludes the time for which the
+   * cluster may have kept its client from registering again. Peers receive this age, so older
+   * releases accept the instance too.
    */
   ageOf(replica: ReplicaRecord, maxMs: number = Infinity): number {
     const { clock, health } = this.#deps
@@ -48,11 +48,9 @@ export class RecordAges {
   }
 
   /** Returns true if the process has ended or is unreachable, so its clients must register again. */
-  isLost(process: MemberProcess): boolean {
+  isLost(holder: MemberProcess): boolean {
     const { membership, self } = this.#deps
-    return process.member === self.member
-      ? process.start !== self.start
-      : membership.isLost(process)
+    return holder.member === self.member ? holder.start !== self.start : membership.isLost(holder)
   }
 
   /** Notes whether a record's next version shows that a lost member's client is back. */

@@ -22,7 +22,7 @@ interface ConnectedClient extends NamingClient {
   lastSeenAt: Millis
 }
 
-/** `unheard` is an idle timeout. `moved` means that this server redirected the client or was slow. */
+/** `unheard` is an idle timeout. `moved` follows a redirection or a delay by this server. */
 export type DisconnectReason = 'disconnected' | 'unheard' | 'moved'
 
 type ClosedConnection = readonly [ConnectionId, DisconnectReason]

@@ -5,6 +5,8 @@ import { DataTable } from '../../components/table.tsx'
 import { memberLabel, restartOrder } from './members.ts'
 import { clusterTexts } from './texts.ts'
 
+const RESTART = 'systemctl restart cairn && cairn cluster status --wait'
+
 /** Shows the order in which to restart members without interrupting the cluster. */
 export function UpgradeOrder({ members }: ClusterResponse) {
   const texts = clusterTexts()
@@ -28,7 +30,7 @@ export function UpgradeOrder({ members }: ClusterResponse) {
                 <td class="num">
                   <Copyable
                     label={texts.copyCommand}
-                    text={`ssh root@${member.address} 'systemctl restart cairn && cairn cluster status --wait'`}
+                    text={`ssh root@${member.address} '${RESTART}'`}
                     isShown
                   />
                 </td>

@@ -33,11 +33,15 @@ import type { ImportArgs } from './usage.ts'
 import { copyUsers } from './users.ts'
 import { verifyNamespace, type NamespaceTally, type ServiceTally } from './verify.ts'
 import { routeUrl } from '../../remote/server-url.ts'
-import { createBetaReporter, type BetaReporter } from './beta-releases.ts'
-import { instanceLabel, isDeclared, warnOfServiceSurplus } from './surplus.ts'
+import { createGrayReporter, type GrayReporter } from './gray-releases.ts'
+import {
+  dnsMetadataOf,
+  metadataOf,
+  instanceLabel,
+  isDeclared,
+  warnOfServiceSurplus,
+} from './surplus.ts'
 import { checkCopyable } from './cairn-source.ts'
-import { DNS_PREFIX } from '../../../core/definitions/kept-metadata.ts'
-import { asObject, parseJson } from '../../../kernel/json.ts'
 
 /** The number of items that are compared and written concurrently. */
 const CONCURRENCY = 8
@@ -62,8 +66,6 @@ type Job = () => Promise<void>
 const DECRYPTED =
   'is stored without a data key, and as plain text if Nacos exported it. ' +
   'Clients with the encryption plugin cannot read it: import it with --url'
-
-const KEPT = 'which Nacos does not have. Use cairn policy to remove obsolete keys'
 
 const PARTIAL = 'The import is partial. Run the same command again to copy the rest.'
 
@@ -107,8 +109,8 @@ export async function runImport(
     const session = username === '' ? server : await server.login(username, password)
     const source = await openNacos(session)
     if (await isCairn(source, session)) importer.cairnSource = session
-    const reportBeta = createBetaReporter(source, session, report)
-    await importer.addServer(source, namespaces, queryContent, reportBeta)
+    const reportGray = createGrayReporter(source, session, report)
+    await importer.addServer(source, namespaces, queryContent, reportGray)
     if (includesUsers) await copyUsers(session, target, report)
   }
   const interrupted = context.waitForSignal().then(() => {
@@ -147,7 +149,7 @@ class Importer {
     source: NacosReadApi,
     requestedIds: readonly string[] | undefined,
     queryContent: QueryContent,
-    reportBeta: BetaReporter,
+    reportGray: GrayReporter,
   ): Promise<void> {
     // The list only adds names and descriptions to namespaces that the user has selected.
     const listing = source.namespaces()
@@ -180,7 +182,7 @@ class Importer {
         jobs.push(async () => {
           const read = (): Promise<Form | undefined> => source.config(name, queryContent)
           if (await this.#copyConfig(name, read)) tally.importedConfigs++
-          await reportBeta(name)
+          await reportGray(name)
         })
       }
       for (const service of services) jobs.push(() => this.#copyService(source, service))
@@ -302,7 +304,7 @@ class Importer {
         tally.outcome = 'skipped'
         return
       }
-      if (isDeclared(desired)) await this.#putService(path, settings, existing?.settings)
+      if (isDeclared(desired)) await this.#putService(settings, existing?.settings)
       // Copy the clusters first, or the instances would briefly get the wrong health check.
       for (const cluster of clusters) {
         const { clusterName = '' } = cluster
@@ -337,15 +339,8 @@ class Importer {
   }
 
   /** Creates or updates a service, and keeps the DNS settings that only the destination has. */
-  #putService(path: string, desired: Form, existing: Form | undefined): Promise<void> {
-    const metadata = asObject(parseJson(desired['metadata'] ?? ''))
-    const kept = Object.entries(asObject(parseJson(existing?.['metadata'] ?? ''))).filter(
-      ([key]) => key.startsWith(DNS_PREFIX) && !Object.hasOwn(metadata, key),
-    )
-    if (kept.length > 0) {
-      this.report.warn(`service ${path} keeps ${kept.map(([key]) => key).join(', ')}, ${KEPT}`)
-    }
-    const merged = sortedJson({ ...metadata, ...Object.fromEntries(kept) })
+  #putService(desired: Form, existing: Form | undefined): Promise<void> {
+    const merged = sortedJson({ ...dnsMetadataOf(existing), ...metadataOf(desired) })
     return this.#put('services', { ...desired, metadata: merged }, existing)
   }
 

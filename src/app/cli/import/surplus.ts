@@ -1,6 +1,6 @@
 import { DNS_PREFIX } from '../../../core/definitions/kept-metadata.ts'
 import { formatAddress } from '../../../kernel/address.ts'
-import { asObject, parseJson } from '../../../kernel/json.ts'
+import { asObject, parseJson, type JsonObject } from '../../../kernel/json.ts'
 import type { Form } from '../../remote/api-client.ts'
 import { hasChecks, hasSettings, sortedJson } from '../../remote/nacos-forms.ts'
 import type { RemoteServiceDetail } from '../../remote/nacos-http.ts'
@@ -8,6 +8,8 @@ import type { ImportReport } from './report.ts'
 
 // The import deletes nothing, because Cairn cannot tell what was removed in Nacos from what was
 // added in Cairn. It names the differences instead.
+
+const KEPT = 'which Nacos does not have. Use cairn policy to remove obsolete keys'
 
 export function instanceLabel({ ip, port, clusterName }: Form): string {
   return `${formatAddress(ip ?? '', port ?? '')} in ${clusterName}`
@@ -33,6 +35,10 @@ export function warnOfServiceSurplus(
     if (clusters.has(clusterName)) continue
     report.warnOfSurplus(`the health check of cluster ${path} ${clusterName}`, 'cairn policy')
   }
+  const sourceMetadata = metadataOf(copied?.settings)
+  const keys = Object.keys(dnsMetadataOf(existing.settings))
+  const kept = keys.filter((key) => !Object.hasOwn(sourceMetadata, key))
+  if (kept.length > 0) report.warn(`service ${path} keeps ${kept.join(', ')}, ${KEPT}`)
   const isOverwritten = copied !== undefined && isDeclared(copied)
   if (!isOverwritten && hasSettings(withoutDnsKeys(existing.settings))) {
     const item = `the metadata, selector or protect threshold of service ${path}`
@@ -45,8 +51,17 @@ export function isDeclared({ settings, clusters }: RemoteServiceDetail): boolean
   return hasSettings(settings) || clusters.some(hasChecks)
 }
 
+export function metadataOf(settings: Form | undefined): JsonObject {
+  return asObject(parseJson(settings?.['metadata'] ?? ''))
+}
+
+export function dnsMetadataOf(settings: Form | undefined): JsonObject {
+  const pairs = Object.entries(metadataOf(settings))
+  return Object.fromEntries(pairs.filter(([key]) => key.startsWith(DNS_PREFIX)))
+}
+
 function withoutDnsKeys(settings: Form): Form {
-  const pairs = Object.entries(asObject(parseJson(settings['metadata'] ?? '')))
+  const pairs = Object.entries(metadataOf(settings))
   const others = pairs.filter(([key]) => !key.startsWith(DNS_PREFIX))
   return { ...settings, metadata: sortedJson(Object.fromEntries(others)) }
 }

@@ -165,6 +165,17 @@ export class FakeNacos implements AsyncDisposable {
     return betaIps === undefined ? undefined : { betaIps }
   }
 
+  /** Returns a config's history. Its field `history` has the form `I tag_a,D tag_a`, oldest first. */
+  #history(path: string): readonly Readonly<Record<string, string>>[] {
+    const changes = this.contents.configs.get(path)?.['history']?.split(',') ?? []
+    const entries = changes.map((change, index) => {
+      const [operation = '', grayName = ''] = change.split(' ')
+      const publishType = grayName === '' ? 'formal' : 'gray'
+      return { id: `${index}`, opType: operation.padEnd(10), publishType, grayName }
+    })
+    return entries.toReversed()
+  }
+
   #services(namespace: string): readonly object[] {
     if (namespace !== 'dev') return []
     return [...this.contents.services].map(([name, hosts]) => ({
@@ -213,6 +224,10 @@ export class FakeNacos implements AsyncDisposable {
         if (show === 'all') return this.#config(`${tenant}/${group}/${dataId}`)
         return this.#page(this.#names(tenant), query)
       },
+      'v1/cs/history': (query) => {
+        const { tenant = '', group, dataId } = query
+        return this.#page(this.#history(`${tenant}/${group}/${dataId}`), query)
+      },
       'v1/ns/catalog/services': (query) => {
         const { totalCount, pageItems } = this.#page(
           this.#services(idOf(query['namespaceId'])),
@@ -255,6 +270,16 @@ export class FakeNacos implements AsyncDisposable {
         const beta = this.#beta(`${idOf(namespaceId)}/${groupName}/${dataId}`)
         if (beta === undefined) throw new NotFound('Config is not in beta.')
         return wrap({ grayName: 'beta' })
+      },
+      'v3/admin/cs/history/list': (query) => {
+        const { namespaceId, groupName, dataId } = query
+        const entries = this.#history(`${idOf(namespaceId)}/${groupName}/${dataId}`)
+        const basics = entries.map(({ grayName: _grayName, ...basic }) => basic)
+        return wrap(this.#page(basics, query))
+      },
+      'v3/admin/cs/history': ({ namespaceId, groupName, dataId, nid }) => {
+        const entries = this.#history(`${idOf(namespaceId)}/${groupName}/${dataId}`)
+        return wrap(entries.find(({ id }) => id === nid) ?? {})
       },
       'v3/admin/ns/service/list': (query) => {
         return wrap(this.#page(this.#services(idOf(query['namespaceId'])), query))

@@ -71,3 +71,27 @@ test('settings that were reset to the defaults are named', async () => {
     warnings: containing('protect threshold of service /DEFAULT_GROUP@@a'),
   })
 })
+
+test.each([2, 3] as const)('Nacos %d: only running tagged releases are named', async (version) => {
+  await using nacos = new FakeNacos(version)
+  await using target = await ImportTarget.start()
+  const history = 'I,I tag_stopped,I tag_again,D tag_again,I tag_again,I beta,D tag_stopped,U'
+  nacos.contents.configs.set('dev/G/app', { content: 'a', history })
+  expect(await target.runJson({ url: await nacos.listen() })).toMatchObject({
+    result: 0,
+    warnings: containing('config dev/G/app has a release for the tag again.'),
+  })
+})
+
+test.each([
+  'PUT /nacos/v1/ns/service?serviceName=a&protectThreshold=0',
+  'DELETE /nacos/v1/ns/service?serviceName=a',
+])('a DNS key is named after %s has removed the last setting', async (request) => {
+  await using nacos = await ImportTarget.start()
+  await using target = await ImportTarget.start()
+  const flags = { url: nacos.url, username: '' }
+  await nacos.http.text('POST /nacos/v1/ns/service?serviceName=a', 'metadata=dns.ttl=9s')
+  expect(await target.runJson(flags)).toMatchObject({ result: 0, warnings: [] })
+  await nacos.http.text(request)
+  expect(await target.runJson(flags)).toMatchObject({ warnings: containing('a keeps dns.ttl') })
+})

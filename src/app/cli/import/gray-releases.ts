@@ -1,0 +1,94 @@
+import { CairnError } from '../../../kernel/errors.ts'
+import { asObject, asString, isObject, type JsonObject } from '../../../kernel/json.ts'
+import { fetchAllPages } from '../../remote/api-client.ts'
+import type { RemoteConfigName } from '../../remote/nacos-forms.ts'
+import {
+  NacosV1,
+  undefinedIfNotFound,
+  type NacosHttpReader,
+  type NacosQueryParams,
+  type NacosReadApi,
+} from '../../remote/nacos-http.ts'
+import type { ImportReport } from './report.ts'
+
+/** The largest page of a config's history that Nacos returns. */
+const HISTORY_PAGE_SIZE = 500
+const TAG_PREFIX = 'tag_'
+
+export type GrayReporter = (name: RemoteConfigName) => Promise<void>
+
+/** The requests about one config, in the API version of its server. */
+interface GrayQueries {
+  beta(): Promise<unknown>
+  historyPage(page: NacosQueryParams): Promise<unknown>
+  grayNameOf(entry: JsonObject): Promise<unknown>
+}
+
+/** Returns a function that warns about each running gray release of a config. */
+export function createGrayReporter(
+  api: NacosReadApi,
+  server: NacosHttpReader,
+  report: ImportReport,
+): GrayReporter {
+  return async (name) => {
+    const { tenant, group, dataId } = name
+    const queries = api instanceof NacosV1 ? queriesV1(server, name) : queriesV3(server, name)
+    for (const [kind, find] of [
+      ['beta', findBeta],
+      ['tagged', findTagged],
+    ] as const) {
+      try {
+        for (const release of await find(queries)) {
+          const advice = 'Promote or stop it in Nacos before its clients move'
+          report.warn(`config ${tenant}/${group}/${dataId} has ${release}. ${advice}`)
+        }
+      } catch (error) {
+        if (!(error instanceof CairnError)) throw error
+        report.warn(`cannot list all ${kind} releases of namespace ${tenant || 'public'}`)
+      }
+    }
+  }
+}
+
+async function findBeta(queries: GrayQueries): Promise<readonly string[]> {
+  const { data } = asObject(await queries.beta().catch(undefinedIfNotFound))
+  if (!isObject(data)) return []
+  return [`a beta release${asString(data['betaIps']) && ` for ${asString(data['betaIps'])}`}`]
+}
+
+/**
+ * Describes the tagged releases whose latest history entry is not a deletion. Nacos has no route
+ * that lists tagged releases, but records their changes from version 2.5 on.
+ */
+async function findTagged(queries: GrayQueries): Promise<readonly string[]> {
+  const newestFirst = await fetchAllPages((pageNo) =>
+    queries.historyPage({ pageNo, pageSize: HISTORY_PAGE_SIZE }).catch(undefinedIfNotFound),
+  )
+  const operations = new Map<string, string>()
+  for (const entry of newestFirst.filter(({ publishType }) => publishType === 'gray')) {
+    const grayName = asString(await queries.grayNameOf(entry))
+    if (!operations.has(grayName)) operations.set(grayName, asString(entry['opType']).trim())
+  }
+  return [...operations]
+    .filter(([grayName, operation]) => grayName.startsWith(TAG_PREFIX) && operation !== 'D')
+    .map(([grayName]) => `a release for the tag ${grayName.slice(TAG_PREFIX.length)}`)
+}
+
+function queriesV1(server: NacosHttpReader, name: RemoteConfigName): GrayQueries {
+  return {
+    beta: () => server.read('/v1/cs/configs', { ...name, beta: 'true' }),
+    historyPage: (page) => server.read('/v1/cs/history', { ...name, ...page, search: 'accurate' }),
+    grayNameOf: ({ grayName }) => Promise.resolve(grayName),
+  }
+}
+
+function queriesV3(server: NacosHttpReader, name: RemoteConfigName): GrayQueries {
+  const query = { namespaceId: name.tenant || 'public', groupName: name.group, dataId: name.dataId }
+  const data = async (path: string, more: NacosQueryParams): Promise<JsonObject> =>
+    asObject(asObject(await server.read(`/v3/admin/cs/${path}`, { ...query, ...more }))['data'])
+  return {
+    beta: () => server.read('/v3/admin/cs/config/beta', query),
+    historyPage: (page) => data('history/list', page),
+    grayNameOf: async ({ id }) => (await data('history', { nid: String(id) }))['grayName'],
+  }
+}

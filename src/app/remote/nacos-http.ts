@@ -1,5 +1,5 @@
 import { asObjects, asObject, asString, type JsonObject } from '../../kernel/json.ts'
-import { CairnError, errorMessage } from '../../kernel/errors.ts'
+import { CairnError, errorMessage, type ErrorCode } from '../../kernel/errors.ts'
 import { describeLoginFailure, LOGIN_PATHS, UNSUPPORTED_STATUSES } from '../../client/login.ts'
 import {
   fetchAllPages,
@@ -240,17 +240,32 @@ export async function openNacos(server: NacosHttpReader): Promise<NacosReadApi> 
   return usesV1 ? new NacosV1(server) : new NacosV3(server)
 }
 
-/** Returns true if the server is a Cairn. Rejects if the server cannot be reached. */
+/**
+ * Routes with a field that only Cairn returns. Every caller may read the first route, but a proxy
+ * may pass on only the routes of Nacos.
+ */
+const CAIRN_MARKERS = [
+  ['/cairn/v1/me', 'isAdmin'],
+  ['/v1/console/server/state', 'cairn_version'],
+] as const
+const TRANSIENT_CODES: ReadonlySet<ErrorCode> = new Set([
+  'unavailable',
+  'timeout',
+  'limited',
+  'overloaded',
+])
+
+/** Returns true if the server is a Cairn. Rejects if the server cannot tell at the moment. */
 export async function isCairn(api: NacosReadApi, server: NacosHttpReader): Promise<boolean> {
   if (!(api instanceof NacosV1)) return false
-  try {
-    // Every caller may read this route.
-    return 'isAdmin' in asObject(await server.read('/cairn/v1/me', {}))
-  } catch (error) {
-    if (error instanceof CairnError && !['unavailable', 'timeout'].includes(error.code))
-      return false
-    throw error
+  for (const [path, field] of CAIRN_MARKERS) {
+    try {
+      if (field in asObject(await server.read(path, {}))) return true
+    } catch (error) {
+      if (!(error instanceof CairnError) || TRANSIENT_CODES.has(error.code)) throw error
+    }
   }
+  return false
 }
 
 /** Returns true if the server has an API path, even if the caller is not permitted to read it. */

@@ -44,6 +44,8 @@ export interface DefinitionRequest {
   readonly isForce: boolean
   /** True if the instances' own unit sends the request, so that a removal decides no contest. */
   readonly isByOwnUnit?: boolean
+  /** True if the caller may not read the service, so that no note names what the owner has. */
+  readonly isWriteOnly?: boolean
   /** The limits of the service's metadata, which includes the keys that the definition omits. */
   readonly limits: MetadataLimits
   /**
@@ -227,9 +229,14 @@ class Planner {
     for (const instance of unlisted) {
       const [name, from] = [nameOf(instance), describe(instance)]
       if (isPrune) this.#differences.push({ action: 'remove', kind: 'instance', name, from })
-      else this.#notes.push(`${name} is no longer listed; --prune removes it`)
+      else this.#noteUnlisted(name)
     }
     return isPrune ? unlisted.map(({ key }) => key) : []
+  }
+
+  #noteUnlisted(name: string): void {
+    if (this.#request.isWriteOnly === true) return
+    this.#notes.push(`${name} is no longer listed; --prune removes it`)
   }
 
   #prunePolicy(declared: ServiceSettings, removalCount: number): ServiceSettings {
@@ -249,8 +256,7 @@ class Planner {
     }
     if (isPrune) for (const key of unlisted) if (!kept.includes(key)) own.delete(key)
     if (!isPrune) {
-      for (const key of keys)
-        this.#notes.push(`${policyName(key)} is no longer listed; --prune removes it`)
+      for (const key of keys) this.#noteUnlisted(policyName(key))
       return declared
     }
     if (definition === undefined) {

@@ -59,7 +59,11 @@ function applyEndpoint(deps: HttpDeps, method: 'PUT' | 'DELETE'): AnyEndpoint {
     async handle({ ref, isDryRun, text, ...options }, grant) {
       // Parse only after authorization, because a large definition takes milliseconds.
       const definition = text === undefined ? undefined : readDefinition(text, limits.metadata)
-      const request = { ...options, definition, limits: limits.metadata }
+      const mayRead = grant.may({ verb: 'read', subject: 'naming', ...ref })
+      if (!mayRead && isDryRun && options.isPrune) {
+        throw new CairnError('permission_denied', 'a dry run that prunes requires read permission')
+      }
+      const request = { ...options, definition, limits: limits.metadata, isWriteOnly: !mayRead }
       const { differences, notes } = await definitions[isDryRun ? 'preview' : 'apply'](
         grant,
         request,
@@ -80,7 +84,7 @@ function applyEndpoint(deps: HttpDeps, method: 'PUT' | 'DELETE'): AnyEndpoint {
         service: groupedName(ref),
         dns: `${name}.${deps.dns().zone}`,
         changed: isChanged,
-        changes: differences,
+        changes: mayRead ? differences : differences.map(({ from: _from, ...change }) => change),
         notes,
       } satisfies ApplyResponse)
     },

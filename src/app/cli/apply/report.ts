@@ -48,7 +48,7 @@ function formatDifference(difference: Unvalidated<DifferenceJson>): string {
   const value = to ?? from
   if (value === undefined || (kind === 'instance' && action === 'remove')) return subject
   let details: readonly string[]
-  if (action === 'change') details = describeChange(from, to)
+  if (action === 'change' && from !== undefined) details = describeChange(from, to)
   else if (!isTable(value)) details = [formatValue(value)]
   else details = Object.entries(value).map((pair) => formatPair(...pair))
   const text = [...password, ...details].join(', ')

@@ -1,15 +1,19 @@
 import { describe, expect, test } from 'vitest'
 import { DEFAULT_HTTP_LIMITS } from '../../../../src/adapters/http/dependencies.ts'
+import { parseRoleName } from '../../../../src/core/auth/ids.ts'
+import { parseRight } from '../../../../src/core/auth/permissions.ts'
 import { passwordOf } from '../../../../src/core/registry/checkers/checker.ts'
 import { parseBridgeName, parseHost, instanceKey } from '../../../../src/core/registry/ids.ts'
 import type { Instance } from '../../../../src/core/registry/instance.ts'
 import { usesRoles } from '../../../../src/core/registry/routing.ts'
 import { findService, type RegistryService } from '../../../../src/core/registry/state.ts'
+import { internalGrant } from '../../../../src/engine/auth/authorizer.ts'
 import { CairnError } from '../../../../src/kernel/errors.ts'
 import { asObjects, asString, type JsonObject } from '../../../../src/kernel/json.ts'
 import { instance, ref } from '../../../core/registry/build.ts'
 import { MemoryStore } from '../../../engine/memory-store.ts'
 import { HttpFixture } from '../fixture.ts'
+import { as, securedFixture } from '../secured-fixture.ts'
 
 const PATH = '/cairn/v1/service/definition?serviceName=db'
 const ONE = 'serviceName=db&ip=10.0.0.1&port=5432'
@@ -448,4 +452,24 @@ describe('an extra name of another service', () => {
     await http.apply({ instances: ['10.0.0.2:80'], ttl: 5 })
     expect(http.service).toMatchObject({ yields: undefined, instances: { size: 2 } })
   })
+})
+
+test('a user who may only write learns nothing about what an owner has applied', async () => {
+  await using http = await securedFixture({ blind: 'other:*:*' })
+  await http.member.accountAdmin.addPermission(
+    internalGrant({ action: 'admin' }),
+    parseRoleName('role-of-blind'),
+    parseRight('public:*:naming/*', 'w'),
+  )
+  const put = (user: string, params: string, definition: object): Promise<string> =>
+    http.text(`PUT ${PATH}&${as(user)}&${params}`, `definition=${JSON.stringify(definition)}`)
+  await put('ops', 'owner=a', { instances: ['10.0.0.1:5432'], route: 'zone=hidden', ttl: 5 })
+  const preview = (user: string): Promise<string> =>
+    put(user, 'owner=a&dryRun=true', { route: 'zone=guess' })
+  expect(await preview('ops')).toMatch(/zone=hidden.*10\.0\.0\.1.*ttl/)
+  expect(JSON.parse(await preview('blind'))).toMatchObject({ changed: true, notes: [] })
+  expect(await preview('blind')).not.toContain('hidden')
+  const pruning = await http.request(`DELETE ${PATH}&${as('blind')}&owner=a&dryRun=true`)
+  expect(pruning.status).toBe(403)
+  expect((await http.request(`DELETE ${PATH}&${as('blind')}&owner=a`)).status).toBe(200)
 })

@@ -1,10 +1,9 @@
-import { checkerOf } from '../registry/clusters.ts'
 import { isProtected } from '../registry/select.ts'
 import type { Instance } from '../registry/instance.ts'
 import { groupedName, type RegistryService } from '../registry/state.ts'
 import { hostJson } from './encode-instance.ts'
 import { clusterJson } from './encode-cluster.ts'
-import { clustersOf } from './encode-service.ts'
+import { checkPortOf, clustersOf } from './encode-service.ts'
 import { javaDouble, metadataJson, jsonString } from './json.ts'
 import { memoizeList } from './list-cache.ts'
 import { listedInstances } from '../routing/listed-instances.ts'
@@ -69,7 +68,7 @@ export function serviceDetailJson(service: RegistryService): string {
   const clusters = clustersOf(service).map(
     (name) =>
       `{"serviceName":${jsonString(groupedName(ref))},"name":${jsonString(name)},` +
-      `${clusterJson(name, settings)},${portsJson(checkerOf(settings, name))}}`,
+      `${clusterJson(name, settings)},${portsJson(checkPortOf(settings, name))}}`,
   )
   return (
     `{"service":{"name":${jsonString(ref.name)},"groupName":${jsonString(ref.group)},` +
@@ -78,8 +77,7 @@ export function serviceDetailJson(service: RegistryService): string {
   )
 }
 
-function portsJson(check: ReturnType<typeof checkerOf>): string {
-  const checkPort = check.checker.port ?? check.checkPort
+function portsJson(checkPort: number | undefined): string {
   const port = checkPort ?? 80
   return `"defaultPort":80,"defaultCheckPort":${port},"useIPPort4Check":${checkPort === undefined}`
 }

@@ -1,6 +1,12 @@
+import { checkerOf } from '../registry/clusters.ts'
 import type { ClusterName, NamespaceId } from '../registry/ids.ts'
 import { pageOfNames } from '../registry/select.ts'
-import { EMPTY_NAMESPACE, type Namespace, type RegistryService } from '../registry/state.ts'
+import {
+  EMPTY_NAMESPACE,
+  type Namespace,
+  type RegistryService,
+  type ServiceSettings,
+} from '../registry/state.ts'
 import { byCodePoint } from '../registry/apply-changes.ts'
 import { clusterJson } from './encode-cluster.ts'
 import { javaDouble, metadataJson, jsonString } from './json.ts'
@@ -21,15 +27,35 @@ export function encodeServiceV1(service: RegistryService): string {
   )
 }
 
+export function encodeServiceV2(service: RegistryService): string {
+  return encodeWithClusterMap(service, () => '')
+}
+
+export function encodeServiceV3(service: RegistryService): string {
+  return encodeWithClusterMap(service, (name) => {
+    const port = checkPortOf(service.settings, name)
+    return `,"healthyCheckPort":${port ?? 80},"useInstancePortForCheck":${port === undefined}`
+  })
+}
+
+/** Returns the port at which a cluster's instances are checked, or undefined for their own. */
+export function checkPortOf(settings: ServiceSettings, name: ClusterName): number | undefined {
+  const { checker, checkPort } = checkerOf(settings, name)
+  return checker.port ?? checkPort
+}
+
 /**
  * Encodes the response of GET /service for v2 and v3, which name the namespace field differently.
  */
-export function encodeServiceV2(service: RegistryService): string {
+function encodeWithClusterMap(
+  service: RegistryService,
+  portFields: (name: ClusterName) => string,
+): string {
   const { ref, settings, instances } = service
   const clusters = clustersOf(service).map(
     (name) =>
       `${jsonString(name)}:{"clusterName":${jsonString(name)},` +
-      `${clusterJson(name, settings)},"hosts":null}`,
+      `${clusterJson(name, settings)}${portFields(name)},"hosts":null}`,
   )
   const isPersistent =
     instances.size > 0 && instances.list.every((instance) => instance.kind === 'persistent')

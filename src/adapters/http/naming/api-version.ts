@@ -1,5 +1,9 @@
 import { encodeInstance, hostJson } from '../../../core/nacos/encode-instance.ts'
-import { encodeServiceV1, encodeServiceV2 } from '../../../core/nacos/encode-service.ts'
+import {
+  encodeServiceV1,
+  encodeServiceV2,
+  encodeServiceV3,
+} from '../../../core/nacos/encode-service.ts'
 import type { ResultCode } from '../../../core/nacos/result.ts'
 import * as texts from '../../../core/nacos/error-messages.ts'
 import type { Instance } from '../../../core/registry/instance.ts'
@@ -50,5 +54,6 @@ export const NAMING_V2: NamingApiVersion = {
 
 export const NAMING_V3: NamingApiVersion = {
   ...NAMING_V2,
+  service: encodeServiceV3,
   instance: (ref, instance) => hostJson(instance, groupedName(ref), instance.healthy),
 }

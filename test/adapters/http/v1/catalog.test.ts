@@ -114,3 +114,20 @@ test('a batch cannot fill an instance beyond the limits, nor change more than 10
   expect(await fixture.text(`${batch}&metadata=a=1&instances=[${many}]`)).toMatch(/^413 101 instan/)
   expect(await fixture.text(`${batch}&metadata=a=1&instances=x`)).toMatch(/^400 /)
 })
+
+test("the v3 service details have each cluster's check port", async () => {
+  await using http = new HttpFixture()
+  await http.text('POST /nacos/v1/ns/instance?serviceName=db&ip=10.0.0.1&port=1&clusterName=west')
+  await http.text(
+    'PUT /nacos/v1/ns/cluster?serviceName=db&clusterName=east',
+    'checkPort=81&useInstancePort4Check=false&healthChecker={"type":"TCP"}',
+  )
+  expect(await http.json('GET /nacos/v3/admin/ns/service?serviceName=db')).toMatchObject({
+    data: {
+      clusterMap: {
+        east: { healthyCheckPort: 81, useInstancePortForCheck: false },
+        west: { healthyCheckPort: 80, useInstancePortForCheck: true },
+      },
+    },
+  })
+})

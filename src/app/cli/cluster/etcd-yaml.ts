@@ -89,9 +89,12 @@ auto-compaction-retention: "10m"
 # etcd rejects writes at 8 GiB, the largest quota that its authors recommend.
 quota-backend-bytes: 8589934592
 # Limits the Raft entries in memory: those since the last snapshot, plus the catch-up entries.
-# The default total is 105,000. The second key is for etcd 3.4, the third for later versions.
+# The default total is 105,000. The catch-up keys are for etcd 3.4, for 3.5 and 3.6, and for 3.7.
+# Keep the capitals of the last key: etcd 3.7 ignores case, and 3.6 refuses the lowercase key
+# beside the experimental one.
 snapshot-count: 500
 SnapshotCatchUpEntries: 500
 experimental-snapshot-catch-up-entries: 500
+Snapshot-Catchup-Entries: 500
 `
 }

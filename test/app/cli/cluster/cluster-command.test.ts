@@ -189,6 +189,7 @@ describe('a host', () => {
       'initial-cluster-state': 'new',
       'snapshot-count': 500,
       SnapshotCatchUpEntries: 500,
+      'Snapshot-Catchup-Entries': 500,
       'client-transport-security': tls,
       'peer-transport-security': tls,
     })

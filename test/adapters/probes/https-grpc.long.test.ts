@@ -1,21 +1,13 @@
 import { readFileSync } from 'node:fs'
-import { promisify } from 'node:util'
-import { Server, ServerCredentials } from '@grpc/grpc-js'
+import { ServerCredentials } from '@grpc/grpc-js'
 import { HealthImplementation } from 'grpc-health-check'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { hasOpenssl } from '../../support/certificate.ts'
 import { createKeyPair, runCheck, summarize } from './fixture.ts'
+import { startGrpc } from './grpc-server.ts'
 import { HAS_NGINX, startNginx } from './nginx.ts'
 
 const LONG_NAME = `shop.${'x'.repeat(200)}`
-
-/** Starts a grpc-js server, with the health service if one is given, and returns its port. */
-function startGrpc(credentials: ServerCredentials, health?: HealthImplementation): Promise<number> {
-  const server = new Server()
-  health?.addToServer(server)
-  onTestFinished(() => server.forceShutdown())
-  return promisify(server.bindAsync.bind(server))('127.0.0.1:0', credentials)
-}
 
 test('a gRPC check follows the status of a grpc-js server', async () => {
   const health = new HealthImplementation({ '': 'SERVING', [LONG_NAME]: 'NOT_SERVING' })

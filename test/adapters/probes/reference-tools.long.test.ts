@@ -2,31 +2,47 @@
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { readFileSync } from 'node:fs'
+import { existsSync, mkdtempDisposableSync, readFileSync } from 'node:fs'
 import { createServer as createHttps } from 'node:https'
 import { createServer } from 'node:net'
-import { expect, test } from 'vitest'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { ServerCredentials } from '@grpc/grpc-js'
+import { HealthImplementation, protoPath } from 'grpc-health-check'
+import { describe, expect, test } from 'vitest'
 import { parseCheck } from '../../../src/core/registry/checkers/check-json.ts'
+import { makeCertificate } from '../../support/certificate.ts'
 import { HAS_MARIADB, MariaDb } from '../../support/databases/mariadb.ts'
+import { HAS_MYSQL, MYSQL_CLIENT, MysqlGroupNode } from '../../support/databases/mysql-group.ts'
+import { HAS_PGBOUNCER, PgBouncer } from '../../support/databases/pgbouncer.ts'
 import { HAS_POSTGRES, Postgres, POSTGRES_BIN } from '../../support/databases/postgres.ts'
 import { hasProgram, notice } from '../../support/databases/process.ts'
 import { HAS_REDIS, Redis } from '../../support/databases/redis.ts'
 import { createKeyPair, listen, runCheck } from './fixture.ts'
+import { startGrpc } from './grpc-server.ts'
+import { HAS_PROXIES, startProxy } from './proxies.ts'
 
 const HAS_CURL = hasProgram('curl')
+const GRPCURL = fileURLToPath(new URL('../../../.cache/grpcurl/bin/grpcurl', import.meta.url))
+const HAS_GRPCURL = existsSync(GRPCURL) && HAS_PROXIES
+const HAS_ORACLE = HAS_MYSQL && existsSync(MYSQL_CLIENT)
 const PASSWORDS = ['a check', 'wrong']
 
 /** Collects the cases in which a check and a tool disagree. */
 class Comparison {
   readonly differences: string[] = []
+  lastError = ''
   readonly #outcomes = new Set<boolean>()
 
   async add(label: string, port: number, check: object, tool: readonly string[]): Promise<void> {
     const { checker } = parseCheck(check)
     if (checker.type === 'NONE') throw new Error('no check')
     const [program = '', ...args] = tool
-    const exit = once(spawn(program, args, { stdio: 'ignore' }), 'exit')
-    const [{ outcome, error }, [code]] = await Promise.all([runCheck(port, checker), exit])
+    // The check goes first, so that it gains nothing from a login that the server has cached.
+    const { outcome, error } = await runCheck(port, checker)
+    const [code] = await once(spawn(program, args, { stdio: 'ignore' }), 'exit')
+    this.lastError = error
     this.#outcomes.add(code === 0)
     if ((outcome === 'passed') !== (code === 0))
       this.differences.push(`${label}: ${error || outcome}`)
@@ -167,3 +183,168 @@ test.skipIf(!HAS_CURL)(`http and https agree with curl ${notice(HAS_CURL, 'curl'
   await comparison.add('verified', port, { type: 'https', verify: true }, [...curl, url])
   comparison.expect()
 })
+
+test.skipIf(!HAS_ORACLE)(
+  `mysql agrees with Oracle's client ${notice(HAS_ORACLE, 'mysql-server or mysql-client')}`,
+  async () => {
+    await using server = await MysqlGroupNode.start('127.0.0.1')
+    await server.run(`create user old identified with sha256_password by 'a check';
+    create user secure identified by 'a check' require ssl;
+    create user certified identified by 'a check' require x509;
+    create user expired identified by 'a check' password expire;
+    create user locked identified by 'a check' account lock`)
+    const comparison = new Comparison()
+    const compare = async (users: readonly string[], flag: string): Promise<void> => {
+      for (const user of users) {
+        for (const password of PASSWORDS) {
+          // This empties the cache of caching_sha2_password, as a restart does.
+          await server.run('flush privileges')
+          const client = [MYSQL_CLIENT, '--no-defaults', '-h127.0.0.1', `-P${server.port}`, flag]
+          client.push(`-u${user}`, `-p${password}`, '-e', 'select 1')
+          const check = { type: 'mysql', user, password }
+          await comparison.add(`${user} ${flag}`, server.port, check, client)
+        }
+      }
+    }
+    const users = ['check', 'old', 'secure', 'certified', 'expired', 'locked']
+    await compare(users, '--get-server-public-key')
+    await server.enableTls()
+    await compare(users, '--ssl-mode=PREFERRED')
+    comparison.expect()
+  },
+)
+
+test.skipIf(!HAS_GRPCURL)(
+  `grpc agrees with grpcurl ${notice(HAS_GRPCURL, 'grpcurl')}`,
+  async () => {
+    using dir = mkdtempDisposableSync(join(tmpdir(), 'cairn-grpcurl-'))
+    const { cert, key } = makeCertificate(dir.path)
+    const pair = { cert_chain: readFileSync(cert), private_key: readFileSync(key) }
+    const health = new HealthImplementation({ '': 'SERVING', down: 'NOT_SERVING' })
+    const plain = await startGrpc(ServerCredentials.createInsecure(), health)
+    const secure = await startGrpc(ServerCredentials.createSsl(null, [pair]), health)
+    const mutual = await startGrpc(
+      ServerCredentials.createSsl(pair.cert_chain, [pair], true),
+      health,
+    )
+    await using proxy = await startProxy('nginx grpc', plain)
+    const comparison = new Comparison()
+    const compare = (port: number, check: object, flags: string, service = ''): Promise<void> => {
+      const proto = `-import-path ${dirname(protoPath)} -proto health.proto`
+      const call = `-d '{"service":"${service}"}' 127.0.0.1:${port} grpc.health.v1.Health/Check`
+      // grpcurl exits with 0 for every health status.
+      const script = `${GRPCURL} ${proto} ${flags} ${call} | grep -q '"SERVING"'`
+      const label = flags.replaceAll(dir.path, '')
+      return comparison.add(label, port, { type: 'grpc', service, ...check }, ['sh', '-c', script])
+    }
+    for (const service of ['', 'down', 'unknown']) await compare(plain, {}, '-plaintext', service)
+    await compare(await startGrpc(ServerCredentials.createInsecure()), {}, '-plaintext')
+    await compare(plain, { tls: true }, '-insecure')
+    await compare(secure, { tls: true }, '-insecure')
+    await compare(secure, { verify: true }, '')
+    const ca = pair.cert_chain.toString()
+    await compare(secure, { ca }, `-cacert ${cert}`)
+    for (const name of ['localhost', 'other.test']) {
+      await compare(secure, { ca, server_name: name }, `-cacert ${cert} -servername ${name}`)
+    }
+    await compare(proxy.port, {}, '-plaintext')
+    await compare(proxy.port, { authority: 'shop.test' }, '-plaintext -authority shop.test')
+    await compare(mutual, { tls: true }, `-insecure -cert ${cert} -key ${key}`)
+    comparison.expect('-insecure -cert /cert.pem -key /key.pem: tls_handshake')
+  },
+)
+
+interface Database extends AsyncDisposable {
+  readonly port: number
+  kill(): Promise<void>
+}
+
+/** Each server has the user `check` with the password `a check`. */
+const DATABASES = [
+  {
+    type: 'postgres',
+    isInstalled: HAS_POSTGRES,
+    async start(): Promise<Database> {
+      const server = await Postgres.start()
+      await server.restartWithTls()
+      return server
+    },
+    tool: psqlAt,
+  },
+  {
+    type: 'mysql',
+    isInstalled: HAS_MARIADB,
+    start: (): Promise<Database> => MariaDb.start(),
+    tool: (port: number, password: string): readonly string[] => {
+      const login = ['-ucheck', `-p${password}`]
+      return ['mariadb', '--no-defaults', '-h127.0.0.1', `-P${port}`, ...login, '-e', 'select 1']
+    },
+  },
+  {
+    type: 'redis',
+    isInstalled: HAS_REDIS,
+    async start(): Promise<Database> {
+      const server = await Redis.start()
+      await server.run('ACL', 'SETUSER', 'check', 'on', '>a check', '+ping')
+      await server.run('CONFIG', 'SET', 'requirepass', 'other')
+      return server
+    },
+    tool: (port: number, password: string): readonly string[] => {
+      const login = ['--user', 'check', '--pass', password]
+      return ['redis-cli', '-e', '-h', '127.0.0.1', '-p', `${port}`, ...login, 'PING']
+    },
+  },
+]
+
+function psqlAt(port: number, password: string): readonly string[] {
+  const target = `host=127.0.0.1 port=${port} dbname=postgres user=check password='${password}'`
+  return [`${POSTGRES_BIN}/psql`, '-Xwc', 'select 1', target]
+}
+
+describe.skipIf(!HAS_PROXIES)(`behind a proxy ${notice(HAS_PROXIES, 'haproxy or nginx')}`, () => {
+  for (const { type, isInstalled, start, tool } of DATABASES) {
+    test.skipIf(!isInstalled)(`${type} agrees with its client, but tcp does not`, async () => {
+      await using server = await start()
+      await using haproxy = await startProxy('haproxy', server.port)
+      await using nginx = await startProxy('nginx stream', server.port)
+      const comparison = new Comparison()
+      const compare = (port: number, password: string): Promise<void> =>
+        comparison.add(password, port, { type, user: 'check', password }, tool(port, password))
+      for (const { port } of [haproxy, nginx]) {
+        for (const password of PASSWORDS) await compare(port, password)
+      }
+      await server.kill()
+      for (const { port } of [haproxy, nginx]) {
+        await compare(port, 'a check')
+        expect(comparison.lastError).toBe('reset')
+        await comparison.add('tcp', port, { type: 'tcp' }, tool(port, 'a check'))
+      }
+      comparison.expect('tcp: passed', 'tcp: passed')
+    })
+  }
+})
+
+test.skipIf(!HAS_PGBOUNCER || !HAS_POSTGRES)(
+  `behind PgBouncer, postgres agrees with psql if it logs in ${notice(HAS_PGBOUNCER, 'pgbouncer')}`,
+  async () => {
+    await using server = await Postgres.start()
+    await using pooler = await PgBouncer.start(server, 'query_wait_timeout = 1')
+    const { port } = pooler
+    const comparison = new Comparison()
+    const compare = (password: string): Promise<void> => {
+      const check = { type: 'postgres', user: 'check', password }
+      return comparison.add(
+        password || 'no login',
+        port,
+        check,
+        psqlAt(port, password || 'a check'),
+      )
+    }
+    for (const password of [...PASSWORDS, '']) await compare(password)
+    await server.kill()
+    await compare('a check')
+    expect(comparison.lastError).toBe('pooler_no_server')
+    await compare('')
+    comparison.expect('no login: passed')
+  },
+)

@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { createConnection, type Connection } from 'mysql2/promise'
+import { makeCertificate } from '../certificate.ts'
 import { freePort } from '../free-port.ts'
 import { ServerProcess } from './process.ts'
 
@@ -13,6 +14,9 @@ import { ServerProcess } from './process.ts'
 const PREFIX =
   process.env['TEST_MYSQL_DIR'] ?? fileURLToPath(new URL('../../../.cache/mysql', import.meta.url))
 const PROGRAM = join(PREFIX, 'bin/mysqld')
+
+/** Oracle's client, from the package mysql-client. */
+export const MYSQL_CLIENT: string = join(PREFIX, 'bin/mysql')
 
 export const HAS_MYSQL: boolean = existsSync(PROGRAM)
 
@@ -75,6 +79,13 @@ export class MysqlGroupNode implements AsyncDisposable {
     await this.run(`set global group_replication_group_seeds = '${seed.#groupAddress}';
       set global group_replication_bootstrap_group = ${seed === this};
       start group_replication user = 'copy', password = 'a'`)
+  }
+
+  /** Offers TLS with a self-signed certificate from now on. */
+  async enableTls(): Promise<void> {
+    const { cert, key } = makeCertificate(this.#dir)
+    await this.run(`set global tls_version = 'TLSv1.2,TLSv1.3', ssl_ca = '${cert}',
+      ssl_cert = '${cert}', ssl_key = '${key}'; alter instance reload tls`)
   }
 
   /** Runs SQL statements as root. */

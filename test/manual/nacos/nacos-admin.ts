@@ -20,6 +20,8 @@ const ROUTES = {
   namespace: ['v1/console/namespaces', 'v3/admin/core/namespace'],
   config: ['v1/cs/configs', 'v3/admin/cs/config'],
   service: ['v1/ns/service', 'v3/admin/ns/service'],
+  beta: ['v1/cs/configs', 'v3/admin/cs/config/beta'],
+  cluster: ['v1/ns/cluster', 'v3/admin/ns/cluster'],
   instance: ['v1/ns/instance', 'v3/admin/ns/instance'],
 } as const
 
@@ -47,9 +49,14 @@ export class NacosAdmin {
     return `http://127.0.0.1:${this.port}`
   }
 
-  async send(method: string, route: keyof typeof ROUTES, form: Form): Promise<string> {
+  async send(
+    method: string,
+    route: keyof typeof ROUTES,
+    form: Form,
+    more: Form = {},
+  ): Promise<string> {
     const url = `${this.url}/nacos/${ROUTES[route][this.isV3 ? 1 : 0]}`
-    const headers = { accessToken: this.#token }
+    const headers = { accessToken: this.#token, ...more }
     const response = await fetch(`${url}?${new URLSearchParams(form).toString()}`, {
       method,
       headers,

@@ -84,6 +84,10 @@ test("cairn notify test sends a sample and prints the webhook's response", async
   expect(webhook.textsAt('/team')).toEqual(['this-is-a-test has a healthy instance again'])
   const refused = 'cairn: delivery to closed failed: status 403 no such hook\n'
   expect(await run('closed')).toEqual({ code: 1, stdout: '', stderr: refused })
+  const json = await runCairn(['notify', 'test', 'closed', '--config', file, '-o', 'json'])
+  expect(JSON.parse(json.stdout)).toEqual([
+    { webhook: 'closed', delivered: false, fault: 'status 403 no such hook' },
+  ])
   const unknown = `cairn: no [notify.tem] in ${file} (configured: team, closed)\ncairn: testing it through the server failed: `
   const silent = expect.stringContaining(`${unknown}cannot connect to ${nobody}`) as unknown
   expect(await run('tem')).toEqual({ code: 4, stdout: '', stderr: silent })

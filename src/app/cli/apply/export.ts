@@ -43,7 +43,23 @@ export async function runExport(args: ExportArgs, context: ClientCommandContext)
     throw new CairnError('not_found', `${subject} has policy or persistent instances to export`)
   }
   context.write(formatFile(services))
+  warnOfPartialMatches(args.name, matches, services, context)
   return 0
+}
+
+/** Warns if a pattern that is the whole name of a service has also matched longer names. */
+function warnOfPartialMatches(
+  pattern: string,
+  matches: readonly ServiceRow[],
+  exported: readonly ExportedService[],
+  { writeStderr }: ClientCommandContext,
+): void {
+  const named = matches.find(({ service }) => service === pattern)
+  const other = exported.find(({ service }) => service !== pattern)
+  if (named === undefined || other === undefined) return
+  const advice = `to export only ${pattern}, use its DNS name ${named.dns}`
+  const warning = `${pattern} also matches other services, such as ${other.service}; ${advice}`
+  writeStderr(`warning: ${sanitizeForTerminal(warning)}\n`)
 }
 
 function formatFile(services: readonly ExportedService[]): string {

@@ -238,9 +238,13 @@ function keyRow({ id, ends, note }: Unvalidated<User['keys'][number]>): OutputRo
   return { key: asString(id), ends: asString(ends) || 'never', note: asString(note) }
 }
 
-async function revokeAllTokens(_: AccessArgs, { url, write }: ClientCommandContext): Promise<void> {
+async function revokeAllTokens(
+  { output }: AccessArgs,
+  { url, write, writeStderr }: ClientCommandContext,
+): Promise<void> {
   await callCairnApi(url, 'POST', 'access/renew-keys')
-  write(
+  const print = output === 'table' ? write : writeStderr
+  print(
     'All login tokens are revoked. Console users must sign in again. Applications log in again\n' +
       'automatically: most within a minute, older Java clients within an hour.\n',
   )

@@ -8,10 +8,11 @@ import type {
   FloatingAddressJson,
   MemberJson,
 } from '../../../api/cluster.ts'
+import type { ServiceChecksResponse } from '../../../api/services.ts'
 import type { Unvalidated } from '../../../kernel/json.ts'
 import { asObjects, asObject, asString, asStrings, type JsonObject } from '../../../kernel/json.ts'
 import { requestOrThrow, getCairnApi } from '../../remote/api-client.ts'
-import { formatRows, type OutputRow } from '../format-output.ts'
+import { formatRows, sanitizeForTerminal, type OutputRow } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { serviceParams } from '../services/instance-params.ts'
 import { resolveService } from '../services/resolve-service.ts'
@@ -107,11 +108,17 @@ function outageOf(response: Unvalidated<ClusterResponse>): string | undefined {
 
 /**
  * Runs `cairn cluster owner`, which prints the client-facing `host:port` of the member responsible
- * for a service's heartbeats and health checks.
+ * for a service's heartbeats and health checks. Scripts read that address, so the member's name
+ * goes to standard error.
  */
 export async function showOwner(
   { service, namespace, group }: Extract<ClusterArgs, { readonly verb: 'owner' }>,
-  { url, zone, write }: Pick<ClientCommandContext, 'url' | 'zone' | 'write'>,
+  {
+    url,
+    zone,
+    write,
+    writeStderr,
+  }: Pick<ClientCommandContext, 'url' | 'zone' | 'write' | 'writeStderr'>,
 ): Promise<number> {
   const target = routeUrl(url, '/nacos/v1/ns/operator/distro/server')
   const flags = new Map(Object.entries({ namespace, group }).filter(([, value]) => value !== ''))
@@ -119,6 +126,10 @@ export async function showOwner(
   for (const [name, value] of Object.entries(names)) target.searchParams.set(name, value)
   const response = asObject(await (await requestOrThrow(target, {})).json())
   write(`${asString(response['responsibleServer'])}\n`)
+  const { owner } = asObject<ServiceChecksResponse>(
+    await getCairnApi(url, 'service/checks', { ...names, limit: '1' }).catch(() => undefined),
+  )
+  if (typeof owner === 'string') writeStderr(`member ${sanitizeForTerminal(owner)}\n`)
   return 0
 }
 

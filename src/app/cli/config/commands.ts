@@ -95,7 +95,7 @@ const HANDLERS: Readonly<Record<ConfigArgs['verb'], VerbHandler>> = {
     await publish(context, dataId, asString(old.content), overrides)
     return 0
   },
-  async export({ api, args, write, writeStderr }, file, pattern) {
+  async export({ api, args, print, write, writeStderr }, file, pattern) {
     const dataIds = (await search(api, args, pattern)).map(({ dataId }) => asString(dataId))
     const { length } = dataIds
     if (length === 0) {
@@ -104,7 +104,8 @@ const HANDLERS: Readonly<Record<ConfigArgs['verb'], VerbHandler>> = {
     }
     const archive = await api.download('config/export', { ...groupFilter(args), dataId: pattern })
     writeBytes(file, archive)
-    write(`${file}: ${length} ${length === 1 ? 'config' : 'configs'}\n`)
+    if (args.output === 'table') write(`${file}: ${length} config${length === 1 ? '' : 's'}\n`)
+    else print([{ file, configs: length }])
     warnOfExportedCiphertext(dataIds, writeStderr)
     return 0
   },

@@ -12,11 +12,11 @@ import { createWebhookClient, loadWebhook } from '../../server/webhooks.ts'
 import type { NotifySettings } from '../../settings/sections/notify.ts'
 import type { NotifyArgs } from './usage.ts'
 
+type TestArgs = Extract<NotifyArgs, { readonly verb: 'test' }>
+
 /** Runs `cairn notify` and returns the exit code. */
 export function runNotify(args: NotifyArgs, context: CommandContext): Promise<number> {
-  return args.verb === 'status'
-    ? showStatus(args.output, context)
-    : testWebhook(args.webhook, context)
+  return args.verb === 'status' ? showStatus(args.output, context) : testWebhook(args, context)
 }
 
 async function showStatus(
@@ -45,34 +45,41 @@ async function showStatus(
   return rows.every(({ fault }) => fault === '') ? 0 : 1
 }
 
-async function testWebhook(name: string, context: CommandContext): Promise<number> {
-  const { local, write, writeStderr } = context
-  const { settings } = local
-  const section = settings.notify.find((entry) => entry.name === name)
-  if (section === undefined) return testStoredWebhook(name, context)
+async function testWebhook(args: TestArgs, context: CommandContext): Promise<number> {
+  const { settings } = context.local
+  const section = settings.notify.find((entry) => entry.name === args.webhook)
+  if (section === undefined) return testStoredWebhook(args, context)
   const clock = new SystemClock()
   const poster = createWebhookClient(settings, clock)
   const webhook = readWebhook(section)
   const response = await sendSample(poster, webhook, clock.wall())
-  const error = deliveryError(webhook, response)
-  const status = `HTTP ${response.status} ${excerpt(response.text)}`
-  if (error === undefined) write(`Test notification delivered to ${name}: ${status}\n`)
-  else writeStderr(`cairn: delivery to ${name} failed: ${error}\n`)
-  return error === undefined ? 0 : 1
+  const status = `: HTTP ${response.status} ${excerpt(response.text)}`
+  return reportDelivery(args, deliveryError(webhook, response), status, context)
+}
+
+/** Prints the result of a test and returns the exit code. */
+function reportDelivery(
+  { webhook, output }: TestArgs,
+  error: string | undefined,
+  status: string,
+  { write, writeStderr }: CommandContext,
+): number {
+  const delivered = error === undefined
+  if (output !== 'table') write(formatRows([{ webhook, delivered, fault: error ?? '' }], output))
+  else if (delivered) write(`Test notification delivered to ${webhook}${status}\n`)
+  if (!delivered) writeStderr(`cairn: delivery to ${webhook} failed: ${error}\n`)
+  return delivered ? 0 : 1
 }
 
 /** Tests a webhook that was created through the HTTP API. Only the server has its definition. */
-async function testStoredWebhook(
-  name: string,
-  { local, url, write, writeStderr }: CommandContext,
-): Promise<number> {
+async function testStoredWebhook(args: TestArgs, context: CommandContext): Promise<number> {
+  const { local, url, writeStderr } = context
+  const name = args.webhook
   try {
     const { taken, fault } = asObject<WebhookTestResponse>(
       await callCairnApi(url, 'POST', 'webhooks/test', { name }),
     )
-    if (taken === true) write(`Test notification delivered to ${name}\n`)
-    else writeStderr(`cairn: delivery to ${name} failed: ${asString(fault)}\n`)
-    return taken === true ? 0 : 1
+    return reportDelivery(args, taken === true ? undefined : asString(fault), '', context)
   } catch (error) {
     const names = local.settings.notify.map((entry) => entry.name)
     const available = names.join(', ') || 'none'

@@ -10,9 +10,10 @@ export const NOTIFY_USAGE: CommandUsage = {
   flags: { output: FORMATS },
   details: `  status       show each webhook's queued notifications and last delivery; exit 1 if
                a webhook is failing
-                 -o table|json|yaml
   test NAME    send a test notification to a webhook; exit 1 if delivery fails.
                Webhooks in the settings file can be tested without a running server
+
+  -o table|json|yaml
 
   NAME is the name of a [notify.NAME] section or of a webhook created through the API.
 `,
@@ -21,7 +22,7 @@ export const NOTIFY_USAGE: CommandUsage = {
 /** The parsed arguments of `cairn notify`. */
 export type NotifyArgs =
   | { readonly verb: 'status'; readonly output: Format }
-  | { readonly verb: 'test'; readonly webhook: string }
+  | { readonly verb: 'test'; readonly webhook: string; readonly output: Format }
 
 /** Parses the arguments of `cairn notify`. Returns an error message if they are invalid. */
 export function parseNotifyCommand(
@@ -33,5 +34,6 @@ export function parseNotifyCommand(
   const [webhook = ''] = positionals
   const synopsis = verb === 'test' ? 'NAME' : ''
   const error = checkArguments(`notify ${verb}`, synopsis, positionals, NOTIFY_USAGE.flags, flags)
-  return error ?? (verb === 'test' ? { verb, webhook } : { verb, output: formatIn(flags) })
+  const output = formatIn(flags)
+  return error ?? (verb === 'test' ? { verb, webhook, output } : { verb, output })
 }

@@ -15,7 +15,7 @@ import {
   type JsonObject,
   type Unvalidated,
 } from '../../../kernel/json.ts'
-import { callCairnApi, getCairnApi } from '../../remote/api-client.ts'
+import { callCairnApi, getCairnApi, type Form } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { formatJson, formatRows, sanitizeForTerminal, type OutputRow } from '../format-output.ts'
 import { formatCheck } from './check-spec.ts'
@@ -70,6 +70,25 @@ export async function updateCheck(
   if (check === undefined) return `removed ${subject}${previous}`
   const password = response.passwordChanged === true ? ' (password changed)' : ''
   return `set ${subject} to ${formatCheck(asObject(response.check))}${password}${previous}`
+}
+
+/** Returns a line for each cause that keeps the checks of pending instances from running. */
+export async function describeUntried(url: string, service: Form): Promise<readonly string[]> {
+  const { instances } = asObject<ServiceChecksResponse>(
+    await getCairnApi(url, 'service/checks', service).catch(() => undefined),
+  )
+  const untried = asObjects<RawInstance>(instances).flatMap(({ ip, pending, checks }) => {
+    const [last] = asObjects<RawResult>(asObject<ChecksResponse>(checks).results)
+    const isUntried = pending === true && last?.result === 'untried'
+    return isUntried ? [{ host: asString(ip), cause: describeResult(last) }] : []
+  })
+  return Array.from(
+    Map.groupBy(untried, ({ cause }) => cause),
+    ([cause, [first, ...others]]) => {
+      const more = others.length === 0 ? '' : ` and ${others.length} more`
+      return sanitizeForTerminal(`Check of ${first?.host}${more} ${cause}`)
+    },
+  )
 }
 
 /** Describes the check of a service or cluster. Returns undefined if it is unset or unreadable. */

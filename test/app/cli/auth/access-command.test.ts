@@ -297,3 +297,8 @@ test('access changes are listed with their author, newest first', async () => {
   expect(await cairn('auth log', { output: 'yaml' })).toContain('what: "closed"')
   expect((await fetch(`${origin}/cairn/v1/access/changes`)).status).toBe(403)
 })
+
+test('revoke-tokens keeps its sentence out of JSON output', async () => {
+  expect(await cairn('auth revoke-tokens')).toContain('All login tokens are revoked')
+  expect(await cairn('auth revoke-tokens', JSON_ONLY)).toBe('')
+})

@@ -114,6 +114,7 @@ test('an archive exported from one namespace can be imported into another', asyn
   const zip = join(dir, 'x.zip')
   await cairn(`set one ${text}`)
   await cairn(`set two ${text}`, { group: 'G' })
+  expect(await rows(`export ${zip} *o*`)).toEqual([{ file: zip, configs: 2 }])
   expect(await cairn(`export ${zip} *o*`)).toBe(`${zip}: 2 configs\n`)
   expect(await cairn(`import ${zip}`, { namespace: 'dev', output: 'yaml' })).toBe(
     '- imported: 2\n  skipped: 0\n',

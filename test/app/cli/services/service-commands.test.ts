@@ -578,3 +578,15 @@ test('why retries while explanations are rate-limited', async () => {
   expect(await cairn('why orders')).toContain('10.0.0.7:8080')
   expect(spy.mock.settledResults[0]).toMatchObject({ value: { status: 503 } })
 })
+
+test('why names the cause that keeps a pending instance from being checked', async () => {
+  const finding = { outcome: 'untried', error: 'unknown_name' } as const
+  fixture.prober.targets.set('typo.test:80', { afterMs: 1, finding })
+  await cairn('register web typo.test:80', { persistent: 'true', check: 'tcp' })
+  await expect
+    .poll(() => {
+      fixture.clock.pass(500)
+      return cairn('why web')
+    })
+    .toMatch(/^Check of typo\.test not run: .*name/m)
+})

@@ -170,8 +170,8 @@ const HEADINGS = { what: 'kind', same: 'unchanged', refused: 'rejected' }
 const INCOMPLETE = 'The import is incomplete. Fix any rejected items and run the command again.'
 
 const GRAY_NOTE =
-  'Beta and tagged releases of configs are not imported. Warnings name them, except those of a\n' +
-  'config without a formal release, and tagged ones that are not in the history of Nacos.'
+  'Beta and tagged releases of configs are not imported.\n' +
+  'The warnings omit those of unpublished configs, and tags that have left the history of Nacos.'
 
 const ORDER_NOTE =
   'Move an application that registers persistent instances only after all of its callers.'

@@ -177,7 +177,7 @@ function parseRouting(metadata: Metadata): Routing {
 function findOperator(key: string, selectors: readonly Selector[]): readonly MetadataError[] {
   const pair = selectors
     .flat()
-    .find(([name, value]) => /^[!{"']|[!<>~^$*]$/.test(name) || /^[~<>"']|^\*$|\|\|/.test(value))
+    .find(([name, value]) => /^[!{"']|[!<>~^$*]$/.test(name) || /^[!~<>"']|\*$|\|\|/.test(value))
   if (pair === undefined) return []
   const rule = 'selectors have no quotes, patterns or operators other than ='
   return [{ key, message: `${rule}, so ${pair.join('=')} would match only that literal text` }]

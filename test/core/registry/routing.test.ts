@@ -35,6 +35,7 @@ test.each([
   ...['a!=1', 'a >= 1', 'a<=1', 'a=~1', 'a~=1', '!a=1', 'a="1"', '{a=1}', 'a=*', 'a=1||2'].map(
     (selector) => ['dns.route', selector, 'operators'],
   ),
+  ...['a=!1', 'a=v2.*'].map((selector) => ['dns.route', selector, 'operators']),
   ['dns.name.old', 'a=1;b!=2', 'b!=2'],
   ['dns.split', 'a!=1:5', 'operators'],
   ['dns.route', 'role=master', 'primary or replica'],

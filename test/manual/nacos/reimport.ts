@@ -92,7 +92,10 @@ await send('DELETE', 'role', { role: 'demoted-role', username: 'demoted' })
 const narrowed = { role: 'narrowed-role', resource: 'shop:*:*' }
 await send('DELETE', 'permission', { ...narrowed, action: 'rw' })
 await send('POST', 'permission', { ...narrowed, action: 'r' })
-await send('PUT', 'user', { username: 'rotated', newPassword: 'second-secret' })
+// Nacos 3.0.3 lets only the user itself change a password through this route.
+const login = { username: 'rotated', password: 'first-secret' }
+const rotated = await NacosAdmin.logIn(admin.port, true, login)
+await rotated.send('PUT', 'user', { username: 'rotated', newPassword: 'second-secret' })
 const REDESCRIBED = { content: 'b=2', desc: 'new', configTags: 'z', type: 'properties' }
 await send('POST', 'config', config('changed', REDESCRIBED))
 await send('DELETE', 'config', config('cleared'))
@@ -132,6 +135,7 @@ const OF_DATA = [
   'protect threshold of service shop/DEFAULT_GROUP@@reset',
   '@@dns keeps dns.ttl',
   'user rotated has a newer password',
+  'role leaver-role of user leaver is skipped',
 ]
 const warnings = await expectWarnings(
   ...OF_DATA,

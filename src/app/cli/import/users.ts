@@ -133,6 +133,11 @@ class AccountCopier {
 
   async roles(item: JsonObject): Promise<Outcome> {
     const [username, role] = [checkUserName(asString(item['username'])), this.#roleOf(item)]
+    // Nacos keeps the roles of a deleted user.
+    if (!this.#initial.sourceUsers.has(username)) {
+      this.#report.warn(`role ${role} of user ${username} is skipped: Nacos has no such user`)
+      return 'skipped'
+    }
     const existing = this.#users.get(username)
     const held = asStrings(existing?.roles)
     const shownRole = role === NACOS_ADMIN_ROLE ? ADMIN_ROLE : role

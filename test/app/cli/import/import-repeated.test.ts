@@ -95,3 +95,13 @@ test.each([
   await nacos.http.text(request)
   expect(await target.runJson(flags)).toMatchObject({ warnings: containing('a keeps dns.ttl') })
 })
+
+test('the role that Nacos keeps for a deleted user is skipped', async () => {
+  await using nacos = new FakeNacos(3)
+  await using target = await ImportTarget.start()
+  nacos.contents.roles.push({ role: 'buyers', username: 'leaver' })
+  expect(await target.runJson({ url: await nacos.listen(), users: 'true' })).toMatchObject({
+    result: 0,
+    warnings: containing('role buyers of user leaver is skipped'),
+  })
+})

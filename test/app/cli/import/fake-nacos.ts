@@ -165,7 +165,7 @@ export class FakeNacos implements AsyncDisposable {
     return betaIps === undefined ? undefined : { betaIps }
   }
 
-  /** Returns a config's history. Its field `history` has the form `I tag_a,D tag_a`, oldest first. */
+  /** Returns a config's history, from a field such as `I tag_a,D tag_a`, oldest first. */
   #history(path: string): readonly Readonly<Record<string, string>>[] {
     const changes = this.contents.configs.get(path)?.['history']?.split(',') ?? []
     const entries = changes.map((change, index) => {

@@ -32,7 +32,8 @@ const WRITES: Suite = {
 const ROLES: Suite = {
   mutants: ROLE_MUTANTS,
   simulator: 'test/sim/roles/run.ts',
-  seeds: seedsTo(150),
+  // Few seeds have a rival fail while a contest cannot be stored.
+  seeds: [...seedsTo(150), 456],
 }
 
 export type MutantResult =

@@ -29,7 +29,7 @@ export const ROLE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a contest is forgotten while the store is down',
-    seed: 61,
+    seed: 456,
     file: DRIVER,
     find: 'state.contest = decision.contest',
     put: '',

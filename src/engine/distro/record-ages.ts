@@ -2,6 +2,7 @@ import { GONE, isHeldBy, OPEN, type ConnectionOwner } from '../../core/distro/re
 import { ReconnectWave } from '../../core/distro/reconnect-wave.ts'
 import type { ReplicaRecord } from '../../core/distro/replicas.ts'
 import type { MemberProcess } from '../../core/cluster/ids.ts'
+import type { ServiceRef } from '../../core/registry/state.ts'
 import type { Registry } from '../registry.ts'
 import type { LeaseExpiry } from '../health/lease-expiry.ts'
 import type { ClientConnections } from '../naming/connections.ts'

@@ -48,7 +48,7 @@ export class RecordAges {
     return this.#wave.countedMs(ageMs, clock.now(), holderMs === Infinity ? ageMs : holderMs)
   }
 
-  /** Returns true if the process has ended or is unreachable, so its clients must register again. */
+  /** Returns true if the process has ended or is unreachable, so its clients must move. */
   isLost(holder: MemberProcess): boolean {
     const { membership, self } = this.#deps
     return holder.member === self.member ? holder.start !== self.start : membership.isLost(holder)

@@ -19,11 +19,12 @@ const REQUESTS_PER_SECOND = 2_500
 const CONNECT_COST = 10
 
 /**
- * Redirects all clients to other members, at a pace at which those can take their registrations and
- * subscriptions. Resolves when all are disconnected.
+ * Redirects all clients to the addresses in `peers` in turn, at a pace at which those members can
+ * take their registrations and subscriptions. Resolves when all are disconnected.
  */
 export function drainGradually(
   clients: GrpcClients,
+  peers: readonly string[],
   requestsOf: (connection: GrpcConnection) => number,
   clock: Pick<EngineClock, 'now' | 'every'>,
 ): Promise<void> {
@@ -41,7 +42,8 @@ export function drainGradually(
       spent += cost
       costs.delete(connection)
       leaving.add(connection)
-      clients.redirect([connection], '')
+      // Left to themselves, clients with the same list all choose the same next server.
+      clients.redirect([connection], peers[costs.size % peers.length] ?? '')
     }
     for (const connection of leaving) {
       const isLate = now - (connection.redirectedAt ?? startedAt) >= LEAVE_MS

@@ -83,17 +83,17 @@ export class GrpcServer {
   }
 
   /**
-   * Stops accepting connections and tells connected clients to move to another server. If other
-   * members can take the clients, moves them gradually and resolves when all have left.
+   * Stops accepting connections and tells connected clients to move to another server. If `peers`
+   * has addresses of other members, moves the clients gradually and resolves when all have left.
    */
-  async drain(hasPeers: boolean): Promise<void> {
+  async drain(peers: readonly string[]): Promise<void> {
     const { connections, clock } = this.#deps
     this.#close()
     this.#clients.keepInstances()
-    if (!hasPeers) return this.#clients.redirect(this.#clients, '')
+    if (peers.length === 0) return this.#clients.redirect(this.#clients, '')
     const requestsOf = ({ id, watches }: GrpcConnection): number =>
       connections.serviceCountOf(id) + watches
-    await drainGradually(this.#clients, requestsOf, clock)
+    await drainGradually(this.#clients, peers, requestsOf, clock)
   }
 
   /**

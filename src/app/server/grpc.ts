@@ -117,9 +117,11 @@ export class GrpcSubsystem implements GrpcClientAdmin {
   }
 
   /** Rejects new clients, and moves the connected ones to other servers. */
-  drain(): Promise<void> {
+  drain(view: Pick<ClusterView, 'members'>): Promise<void> {
     this.#balance?.[Symbol.dispose]()
-    return this.#server.drain((this.#engine.cluster?.membership.living.length ?? 1) > 1)
+    const [, ...others] = view.members()
+    const peers = others.filter(({ state }) => state === 'UP').map(({ address }) => address)
+    return this.#server.drain(peers)
   }
 
   /** Reloads the TLS certificate. */

@@ -183,7 +183,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       for (const task of [historyTrim, completenessCheck, healthRefresh]) task[Symbol.dispose]()
       await Promise.all([
         setTimeout(settings.server.drainMs),
-        grpc.drain(),
+        grpc.drain(http.cluster),
         engine.bridges.handOver(),
         engine.cluster?.handover.begin(),
         floating?.release(),

@@ -12,13 +12,21 @@ test('a stopping member disconnects a client that ignores the redirection', asyn
   await using fixture = await GrpcFixture.start()
   const client = await fixture.connect()
   await client.request('InstanceRequest', register('orders', 1))
-  const drained = fixture.server.drain(true)
+  const drained = fixture.server.drain(['b.test:8848'])
   expect((await client.next()).type).toBe('ConnectResetRequest')
   fixture.built.clock.pass(1_100)
   await drained
   await client.closed
   await fixture.until(() => fixture.server.clients.size === 0)
   expect(fixture.hosts('orders')).toBe('10.0.0.1:8080/DEFAULT+')
+})
+
+test('a stopping member spreads its clients over the other members', async () => {
+  await using fixture = await GrpcFixture.start()
+  const clients = [await fixture.connect(), await fixture.connect()]
+  void fixture.server.drain(['b.test:8848', 'c.test:8848'])
+  const pushes = await Promise.all(clients.map((client) => client.next()))
+  expect(new Set(pushes.map(({ json }) => json['serverIp']))).toEqual(new Set(['b.test', 'c.test']))
 })
 
 test.each(['redirected', 'delayed', 'served'])('a client that was %s disconnects', async (how) => {
@@ -45,7 +53,7 @@ test.each([
   await using fixture = await GrpcFixture.start()
   const { clock } = fixture.built
   for (let i = 0; i < 5; i++) await fixture.connect()
-  const drained = drainGradually(fixture.server.clients, () => requests, clock)
+  const drained = drainGradually(fixture.server.clients, ['b.test:8848'], () => requests, clock)
   const connections = [...fixture.server.clients]
   expect(redirected(fixture)).toBe(1)
   clock.pass(ms)

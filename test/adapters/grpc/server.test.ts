@@ -308,7 +308,7 @@ test('a draining server asks clients to reconnect elsewhere and rejects new ones
   await using fixture = await GrpcFixture.start()
   const client = await fixture.connect()
   await client.request('InstanceRequest', register('orders', 1))
-  await fixture.server.drain(false)
+  await fixture.server.drain([])
   expect((await client.next()).type).toBe('ConnectResetRequest')
   expect((await client.request('HealthCheckRequest')).json['errorCode']).toBe(0)
   await fixture.client().closed

@@ -47,7 +47,7 @@ async function startSite(): Promise<Site> {
   await api('POST /nacos/v3/admin/ns/service', { serviceName: 'db', metadata })
   await api('PUT /cairn/v1/service/check', {
     serviceName: 'db',
-    check: '{"type":"redis","timeout":"30s"}',
+    check: '{"type":"redis","interval":"10s","timeout":"30s"}',
   })
   for (const _ of HAS_REDIS ? [1, 2] : []) {
     const { host, port } = stack.use(await Redis.start())
@@ -152,6 +152,13 @@ describe.skipIf(!HAS_CHROMIUM)('dialogs in two browsers (skipped without Chromiu
     await page.getByRole('row', { name: '127.0.0.42' }).waitFor()
     await page.getByRole('button', { name: 'Live', exact: true }).waitFor()
     await page.unrouteAll({ behavior: 'wait' })
+  })
+
+  test.skipIf(!HAS_REDIS)('a contest shows the evidence of each server', async () => {
+    const { url, pages } = site()
+    await pages.ann.goto(`${url}/#/services/DEFAULT_GROUP/db`)
+    await pages.ann.getByText('Database ID').nth(1).waitFor()
+    expect(await auditLanguages(pages.ann, 'contest')).toEqual([])
   })
 
   test.for(Object.entries(DIALOG_CASES))(

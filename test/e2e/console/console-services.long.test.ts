@@ -101,7 +101,7 @@ test.skipIf(!HAS_CHROMIUM || !HAS_REDIS)(
       expect(await auditPage(page, 'superseded')).toEqual([])
       await second.kill()
       await resolves()
-      await button(page, `Make ${first.host}:${first.port} the primary`).click()
+      await button(page, `Make primary: ${first.host}:${first.port}`).click()
       await submit(page, 'Make primary')
       await resolves(first.host)
 

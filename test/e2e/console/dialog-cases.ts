@@ -140,7 +140,7 @@ export const DIALOG_CASES: Readonly<Record<string, DialogCase>> = {
     async open(page, user) {
       await page.getByRole('link', { name: /^Details ?: db$/ }).click()
       await page
-        .getByRole('button', { name: /^Make .* the primary$/ })
+        .getByRole('button', { name: /^Make primary: / })
         .nth(user === 'ann' ? 0 : 1)
         .click()
     },

@@ -21,7 +21,7 @@ export const primaryTexts = defineTexts(
     systemId: 'Database ID',
     evidenceAt: 'As of',
     choose: 'Make primary…',
-    chooseOf: (address: string) => `Make ${address} the primary`,
+    chooseOf: (address: string) => `Make primary: ${address}`,
     confirmTitle: (address: string) => `Make ${address} the primary?`,
     effect: (address: string) => `DNS returns ${address} as long as it accepts writes.`,
     losers: (addresses: string) =>

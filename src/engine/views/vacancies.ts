@@ -99,7 +99,10 @@ export class Vacancies {
 
   /** Records that someone has deleted the service, and tells the other members. */
   markDeleted(ref: ServiceRef): void {
-    this.#publish(ref, { at: this.#deps.clock.wall(), loss: 'deleted' })
+    const vacancy: Vacancy = { at: this.#deps.clock.wall(), loss: 'deleted' }
+    this.#publish(ref, vacancy)
+    // This member may stop before the next tick, which repeats the record for lagging members.
+    this.#send([[ref, vacancy]], this.#deps.queries?.others ?? [])
   }
 
   /** Records that a client has asked for the service's instances. */

@@ -182,6 +182,16 @@ test('deleting a vanished service ends its outage on all members, even on one th
   expect(a.statuses.recordDeletion(ORDERS)).toBe(false)
 })
 
+test('a deletion reaches the others although its member is lost right afterwards', () => {
+  const [a, b, c] = cluster()
+  for (const member of [a, b, c]) vanished('expired', member)
+  a.clock.pass(10_000)
+  a.statuses.recordDeletion(ORDERS)
+  a.isCutOff = true
+  a.clock.pass(2_000)
+  expect([b.text(), c.text()]).toEqual(['stopped deleted', 'stopped deleted'])
+})
+
 test.each([
   ['expired', 'deregistered', 'down expired'],
   ['deleted', 'expired', 'stopped deleted'],

@@ -274,7 +274,8 @@ export interface HttpDeps extends Pick<Engine, UseCase>, Omit<Views, 'notifier' 
   explain(question: ExplainQuery, grant: Grant<ReadOwnAccount>): Explanation | Promise<Explanation>
   /** Returns the status of DNS forwarding. */
   forwarding(): Promise<ForwardingResponse>
-  metrics(): Promise<MetricsPage>
+  /** Returns the metrics, with the names that the grant's holder may see. */
+  metrics(grant: Pick<Grant<ReadMetrics>, 'account'>): Promise<MetricsPage>
   /** Returns the web console's files by name: `index.html` and the files in `assets/`. */
   readConsole(): Promise<ReadonlyMap<string, Uint8Array>>
   /** Streams a new backup. Throws `overloaded` while another backup is being sent. */

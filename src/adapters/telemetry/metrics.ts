@@ -4,7 +4,7 @@ import type { ClusterAssessment } from '../../core/cluster/health.ts'
 import type { PeerStats } from '../../core/cluster/peer-stats.ts'
 import type { StoreStatus } from '../../core/cluster/raft-status.ts'
 import type { Engine } from '../../engine/engine.ts'
-import type { ServiceSelection } from '../../engine/views/service-health.ts'
+import { ignore } from '../../kernel/errors.ts'
 import { declareAccessMetrics } from './metrics/access.ts'
 import { declareBackupMetrics, type BackupStats } from './metrics/backups.ts'
 import { declareBridgeMetrics } from './metrics/bridges.ts'
@@ -32,7 +32,11 @@ import { declareProcessMetrics, type BuildVersions } from './metrics/process.ts'
 import { declarePushMetrics, type UdpPushStats } from './metrics/push.ts'
 import { declareRegistryMetrics, type IncrementCounter } from './metrics/registry.ts'
 import { declareDeprecatedMetrics } from './metrics/deprecated.ts'
-import { declareServiceHealthMetrics } from './metrics/services.ts'
+import {
+  declareNamespaceMetrics,
+  declareServiceHealthMetrics,
+  type Scrape,
+} from './metrics/services.ts'
 import { declareStorageMetrics, type StorageStatsByFile } from './metrics/storage.ts'
 
 /**
@@ -48,8 +52,11 @@ export interface Metrics {
    * Records the time, in seconds, from a registry change until the DNS server can answer with it.
    */
   readonly observePublishDelay: (seconds: number) => void
-  render(): Promise<Exposition>
+  render(names?: NameScope): Promise<Exposition>
 }
+
+/** `public`, the default, names only the services and namespaces that anonymous users may read. */
+type NameScope = 'all' | 'public'
 
 interface Exposition {
   readonly contentType: string
@@ -119,9 +126,7 @@ export function createMetrics(sources: MetricSources): Metrics {
   declareBackupMetrics(from(sources.backups))
   declareNotifyMetrics(from(() => engine()?.notifier?.stats))
   declareCheckMetrics(from(() => engine()?.probes.read()))
-  declareServiceMetrics(from(engine))
-  let selection: ServiceSelection | undefined
-  declareServiceHealthMetrics(from(() => selection))
+  const render = declareNamingMetrics(registry, sources)
   declareBridgeMetrics(from(() => engine()?.bridges.read()))
   declareConfigMetrics(registry, engine)
   declareProcessMetrics(registry, build, sources.log)
@@ -131,17 +136,32 @@ export function createMetrics(sources: MetricSources): Metrics {
     Number,
   )
   declareDeprecatedMetrics(registry)
-  return {
-    count,
-    observeHttp,
-    observeGrpc,
-    observePublishDelay,
-    async render() {
-      const member = engine()
-      selection = member?.serviceHealth.select(sources.servicesMax, (ref) =>
-        member.access.mayNameInMetrics(ref),
-      )
-      return { contentType: registry.contentType, body: await registry.metrics() }
-    },
+  return { count, observeHttp, observeGrpc, observePublishDelay, render }
+}
+
+/** Declares the metrics whose labels depend on the reader, and returns the function to render. */
+function declareNamingMetrics(registry: Registry, sources: MetricSources): Metrics['render'] {
+  let scrape: Scrape | undefined
+  const collectors = createCollectors(registry, () => scrape)
+  declareServiceMetrics(collectors)
+  declareServiceHealthMetrics(createCollectors(registry, () => scrape?.selection))
+  declareNamespaceMetrics(collectors)
+  const render = async (names: NameScope): Promise<Exposition> => {
+    const engine = sources.engine()
+    const mayName: Scrape['mayName'] = (subject) =>
+      names === 'all' || engine?.access.mayNameInMetrics(subject) === true
+    scrape = engine && {
+      engine,
+      mayName,
+      selection: engine.serviceHealth.select(sources.servicesMax, mayName),
+    }
+    return { contentType: registry.contentType, body: await registry.metrics() }
+  }
+  // The collectors hold the samples of one page, so two renderings must not overlap.
+  let previous: Promise<unknown> = Promise.resolve()
+  return (names = 'public') => {
+    const page = previous.then(() => render(names))
+    previous = page.catch(ignore)
+    return page
   }
 }

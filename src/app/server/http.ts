@@ -136,7 +136,10 @@ export class HttpListeners {
 
   constructor(options: HttpListenersOptions) {
     this.#options = options
-    this.#metrics = throttleMetrics(options.clock, () => options.metrics.render())
+    const fullPage = throttleMetrics(options.clock, () => options.metrics.render('all'))
+    const publicPage = throttleMetrics(options.clock, () => options.metrics.render('public'))
+    this.#metrics = ({ account }) =>
+      options.engine.access.maySeeAllMetrics(account) ? fullPage() : publicPage()
     this.#port = options.settings.http.port
     const { settings, build, clock, peers, engine } = options
     this.#machines = createHostStats({ ...options, isSettled: () => this.isSettled })

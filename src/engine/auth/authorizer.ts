@@ -289,14 +289,17 @@ export class Authorizer {
     })
   }
 
-  /**
-   * Returns true if metrics may show a service's name. All scrapers receive the same page, so while
-   * anonymous callers may read it, it names only the services that they may read.
-   */
-  mayNameInMetrics(service: ServiceRef): boolean {
+  /** Returns true if the account itself may read the metrics, which then show it every name. */
+  maySeeAllMetrics(account: AccountName): boolean {
+    return this.#hasOwnPermission({ action: 'metrics' }, account)
+  }
+
+  /** Returns true if the public metrics page may show the name of a service or a namespace. */
+  mayNameInMetrics(subject: ServiceRef | NamespaceId): boolean {
     const anonymous = this.#permissionsOf(ANONYMOUS)
-    if (!allows(anonymous, { action: 'metrics' }, ANONYMOUS)) return true
-    return allows(anonymous, { action: 'read', service }, ANONYMOUS)
+    return typeof subject === 'string'
+      ? canAccessNamespace(anonymous, subject)
+      : allows(anonymous, { action: 'read', service: subject }, ANONYMOUS)
   }
 
   /**

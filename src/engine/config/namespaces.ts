@@ -54,6 +54,11 @@ export class Namespaces implements EntryConsumer<NamespaceEntry> {
     return this.#namespaces.has(id)
   }
 
+  /** Returns the display name, or else the ID. The caller is responsible for authorization. */
+  nameOf(id: NamespaceId): string {
+    return this.#namespaces.get(id)?.name || id
+  }
+
   /** Creates a namespace, with a random id if none is given. */
   create(grant: Grant<AdminAction>, input: NewNamespace): MaybePromise<'created' | 'exists'> {
     const info = { ...input, id: input.id ?? randomNamespaceId(this.#rng), rules: NO_RULES }

@@ -1,7 +1,5 @@
 import { expect, test } from 'vitest'
 import { createMetrics } from '../../../src/adapters/telemetry/metrics.ts'
-import { ANONYMOUS } from '../../../src/core/auth/ids.ts'
-import { METRICS_ROLE } from '../../../src/core/auth/roles.ts'
 import { PASSED } from '../../../src/core/health/check.ts'
 import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
 import { instance, ref } from '../../core/registry/build.ts'
@@ -23,9 +21,9 @@ async function add({ member, prober }: EngineFixture, service: string, n: number
 }
 
 /** Lets every check run, and returns the samples as `service value`. */
-async function scrape({ member, clock }: EngineFixture): Promise<readonly string[]> {
+async function scrape({ member, clock }: EngineFixture, names?: 'all'): Promise<readonly string[]> {
   clock.pass(10_000)
-  const { body } = await createMetrics(someSources({ engine: () => member })).render()
+  const { body } = await createMetrics(someSources({ engine: () => member })).render(names)
   const samples = body.matchAll(new RegExp(`^${METRIC}\\{.*service="(.*)"\\} (.*)$`, 'gm'))
   return Array.from(samples, ([, service, value]) => `${service} ${value}`)
 }
@@ -50,8 +48,7 @@ test('public metrics do not name services that anonymous users may not read', as
   await add(fixture, 'api', 2, 200)
   await fixture.member.anonymousAccess.close(ADMIN, undefined)
   expect(await scrape(fixture)).toEqual(['(hidden) 200'])
-  await fixture.member.accountAdmin.revokeRole(ADMIN, ANONYMOUS, METRICS_ROLE)
-  expect(await scrape(fixture)).toEqual(['api 200', 'web 300'])
+  expect(await scrape(fixture, 'all')).toEqual(['api 200', 'web 300'])
 })
 
 test('reports only the 1,000 services whose certificates expire first', async () => {

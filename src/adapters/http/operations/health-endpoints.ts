@@ -31,7 +31,7 @@ export function probeEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
       access: open,
       handle: (isVerbose) => readyz(deps, isVerbose),
     }),
-    simpleGet('/metrics', () => metricsReply(deps), metrics),
+    simpleGet('/metrics', (_, grant) => metricsReply(deps, grant), metrics),
     simpleGet('/nacos/serverlist', () => textReply(encodeServerList(liveMemberAddresses(deps)))),
     simpleGet(
       '/nacos/v1/console/server/state',
@@ -55,7 +55,7 @@ export function probeEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
       simpleGet(`${base}/liveness`, () => nacosHealth(isLive(), DEAD)),
       simpleGet(`${base}/readiness`, () => nacosHealth(isReady(), UNREADY)),
     ]),
-    simpleGet('/nacos/actuator/prometheus', () => metricsReply(deps), metrics),
+    simpleGet('/nacos/actuator/prometheus', (_, grant) => metricsReply(deps, grant), metrics),
     simpleGet('/nacos/actuator/health', () => actuatorHealth(isReady(), 'OUT_OF_SERVICE')),
     simpleGet('/nacos/actuator/health/liveness', () => actuatorHealth(isLive(), 'DOWN')),
     simpleGet('/nacos/actuator/health/readiness', () =>
@@ -70,8 +70,11 @@ function readyz(deps: HttpDeps, isVerbose: boolean): HttpReply {
   return ready ? textReply(`${lines}ok`) : textReply(`${lines}not ready`, 503)
 }
 
-async function metricsReply(deps: HttpDeps): Promise<HttpReply> {
-  const { contentType, body } = await deps.metrics()
+async function metricsReply(
+  deps: HttpDeps,
+  grant: Parameters<HttpDeps['metrics']>[0],
+): Promise<HttpReply> {
+  const { contentType, body } = await deps.metrics(grant)
   return { status: 200, type: contentType, body }
 }
 

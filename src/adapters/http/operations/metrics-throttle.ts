@@ -12,12 +12,12 @@ const SECOND = millis(1_000)
  * Wraps `render` so that the metrics page is rendered at most `RENDERS_PER_SECOND` times per
  * second. Further calls in the same second return the most recent page.
  */
-export function throttleMetrics(
+export function throttleMetrics<Page>(
   clock: Pick<HttpDeps['clock'], 'after'>,
-  render: HttpDeps['metrics'],
-): HttpDeps['metrics'] {
+  render: () => Promise<Page>,
+): () => Promise<Page> {
   let count = 0
-  let last: ReturnType<HttpDeps['metrics']> | undefined
+  let last: Promise<Page> | undefined
   return () => {
     if (last !== undefined && count >= RENDERS_PER_SECOND) return last
     if (count === 0) clock.after(SECOND, () => (count = 0))

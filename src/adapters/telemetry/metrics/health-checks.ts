@@ -1,8 +1,8 @@
 import { findConflicts, rolesOf } from '../../../core/registry/roles.ts'
 import type { ServiceRef } from '../../../core/registry/state.ts'
-import type { Engine } from '../../../engine/engine.ts'
 import type { ProbeStats } from '../../../engine/health/probe-driver.ts'
 import type { MetricCollectors, MetricRow } from './collectors.ts'
+import type { Scrape } from './services.ts'
 
 /** Maximum number of series for certificates. Those that expire first are reported. */
 const CERTIFICATE_SERIES_MAX = 1_000
@@ -42,7 +42,7 @@ export function declareCheckMetrics({
 }
 
 /** Declares the metrics that have a series per service. */
-export function declareServiceMetrics({ gauge }: MetricCollectors<Engine>): void {
+export function declareServiceMetrics({ gauge }: MetricCollectors<Scrape>): void {
   gauge(
     'cairn_check_certificate_expiry_timestamp_seconds',
     'Unix time at which the first TLS certificate of the checked instances expires, by service.',
@@ -54,9 +54,9 @@ export function declareServiceMetrics({ gauge }: MetricCollectors<Engine>): void
   gauge(
     'cairn_role_conflicts',
     'Instances that claim to be primary and are not returned, by service and kind of conflict.',
-    (engine) =>
-      [...engine.roles.services()].flatMap((service) => {
-        const [namespace, group, name] = serviceLabels(engine, service.ref)
+    (scrape) =>
+      [...scrape.engine.roles.services()].flatMap((service) => {
+        const [namespace, group, name] = serviceLabels(scrape, service.ref)
         return findConflicts(rolesOf(service)).map(
           ({ kind, keys }) => [namespace, group, name, kind, keys.length] as const,
         )
@@ -77,31 +77,34 @@ export function declareServiceMetrics({ gauge }: MetricCollectors<Engine>): void
   gauge(
     'cairn_roles_unknown',
     'Services whose role routes answer SERVFAIL because this server cannot know the roles.',
-    ({ roles }) => [...roles.services()].filter((service) => rolesOf(service) === undefined).length,
+    ({ engine: { roles } }) =>
+      [...roles.services()].filter((service) => rolesOf(service) === undefined).length,
   )
 }
 
 type ServiceLabels = readonly [namespace: string, group: string, service: string]
 
-function serviceLabels({ access }: Engine, ref: ServiceRef): ServiceLabels {
+function serviceLabels({ mayName }: Scrape, ref: ServiceRef): ServiceLabels {
   const { namespace, group, name } = ref
-  return access.mayNameInMetrics(ref) ? [namespace, group, name] : [namespace, HIDDEN, HIDDEN]
+  return mayName(ref) ? [namespace, group, name] : [namespace, HIDDEN, HIDDEN]
 }
 
-function keptPrimaries(engine: Engine): readonly MetricRow[] {
-  const kept = [...engine.roles.services()].filter(({ isPrimaryKept }) => isPrimaryKept === true)
+function keptPrimaries(scrape: Scrape): readonly MetricRow[] {
+  const kept = [...scrape.engine.roles.services()].filter(
+    ({ isPrimaryKept }) => isPrimaryKept === true,
+  )
   // Hidden services share their labels, and a series must not appear twice.
-  const labels = kept.map(({ ref }) => serviceLabels(engine, ref))
+  const labels = kept.map(({ ref }) => serviceLabels(scrape, ref))
   return Array.from(new Map(labels.map((each) => [each.join('\n'), each])).values(), (each) => [
     ...each,
     1,
   ])
 }
 
-function earliestExpiries(engine: Engine): readonly MetricRow[] {
+function earliestExpiries(scrape: Scrape): readonly MetricRow[] {
   const earliest = new Map<string, { readonly labels: ServiceLabels; readonly at: number }>()
-  for (const [{ ref }, at] of engine.probes.read().certificates) {
-    const labels = serviceLabels(engine, ref)
+  for (const [{ ref }, at] of scrape.engine.probes.read().certificates) {
+    const labels = serviceLabels(scrape, ref)
     const key = labels.join('\n')
     if (at < (earliest.get(key)?.at ?? Infinity)) earliest.set(key, { labels, at })
   }

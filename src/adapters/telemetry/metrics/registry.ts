@@ -9,7 +9,7 @@ import { createCollectors, type MetricRow } from './collectors.ts'
  * Maximum number of namespaces with their own label value. Clients create namespaces, so nothing
  * else bounds the cardinality.
  */
-const NAMESPACES_MAX = 1_000
+export const NAMESPACES_MAX = 1_000
 /**
  * The `namespace` label value shared by all namespaces beyond `NAMESPACES_MAX`. No real namespace
  * ID contains parentheses.

@@ -1,7 +1,39 @@
+import type { NamespaceId } from '../../../core/registry/ids.ts'
+import type { ServiceRef } from '../../../core/registry/state.ts'
+import type { Engine } from '../../../engine/engine.ts'
 import type { ServiceSelection } from '../../../engine/views/service-health.ts'
 import type { MetricCollectors, MetricRow } from './collectors.ts'
+import { NAMESPACES_MAX } from './registry.ts'
 
 const LABELS = ['namespace', 'group', 'service'] as const
+
+/** The sources of one metrics page, and the names that its reader may see. */
+export interface Scrape {
+  readonly engine: Engine
+  readonly mayName: (subject: ServiceRef | NamespaceId) => boolean
+  readonly selection: ServiceSelection
+}
+
+export function declareNamespaceMetrics({ gauge }: MetricCollectors<Scrape>): void {
+  gauge(
+    'cairn_namespace_info',
+    'Always 1. The display name of each namespace that has services.',
+    ({ engine, mayName, selection }) => {
+      const ids = new Set(
+        Iterator.from(engine.registry.snapshot.namespaces.keys()).take(NAMESPACES_MAX),
+      )
+      // The namespace of a vanished service may have left the registry.
+      for (const { ref } of selection.services) ids.add(ref.namespace)
+      return Array.from(ids, (id): MetricRow => [
+        id,
+        mayName(id) ? engine.namespaces.nameOf(id) : id,
+        1,
+      ])
+    },
+    'namespace',
+    'namespace_name',
+  )
+}
 
 export function declareServiceHealthMetrics({ gauge }: MetricCollectors<ServiceSelection>): void {
   gauge(

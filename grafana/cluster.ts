@@ -1,245 +1,221 @@
-import { rate, type Dashboard, type Section } from './dashboard.ts'
+import { CLUSTER_PROBLEMS, LIMITS, MEMBER_TIMELINE, TOLERANCE } from './cluster-panels.ts'
+import type { Dashboard, Row } from './dashboard.ts'
+import { graph, table } from './panels.ts'
+import { rate } from './promql.ts'
 
-const RAFT: Section = {
-  title: 'etcd and Raft',
-  panels: [
-    {
-      title: 'Members that accept writes',
-      description:
-        'Members that can reach an etcd quorum. Other members serve reads from their local replica.',
-      kind: 'stat',
-      unit: 'short',
-      width: 6,
-      queries: [
-        { expr: 'sum(cairn_store_reachable{$S})', legend: 'accept writes' },
-        { expr: 'sum(cairn_raft_has_leader{$S})', legend: 'have a leader' },
-      ],
-    },
-    {
-      title: 'Elections',
-      description:
-        'The Raft term. Each increase is an election, which means that the leader failed or was slow.',
-      kind: 'timeseries',
-      unit: 'short',
-      width: 6,
-      queries: [{ expr: 'cairn_raft_term{$S}', legend: '{{instance}}' }],
-    },
-    {
-      title: 'Committed entries',
-      description: 'Raft entries committed per second.',
-      kind: 'timeseries',
-      unit: 'ops',
-      width: 6,
-      queries: [{ expr: `max(${rate('cairn_raft_index{$S}')})`, legend: 'entries' }],
-    },
-    {
-      title: 'Replication lag',
-      description:
-        'Entries that a member has not applied yet. A persistently high value indicates a slow disk.',
-      kind: 'timeseries',
-      unit: 'short',
-      width: 6,
-      queries: [
-        { expr: 'cairn_raft_lag{$S}', legend: '{{instance}}: etcd' },
-        {
-          expr: 'scalar(max(cairn_store_revision{$S})) - cairn_store_revision{$S}',
-          legend: '{{instance}}: local replica',
-        },
-      ],
-    },
+const HEALTH: Row = {
+  height: 6,
+  cells: [
+    [4, TOLERANCE],
+    [10, CLUSTER_PROBLEMS],
+    [10, MEMBER_TIMELINE],
   ],
 }
 
-const HEALTH: Section = {
-  title: 'Health',
-  panels: [
-    {
-      title: 'Tolerated failures',
-      description: 'Further members that may fail before writes or all servers stop.',
-      kind: 'stat',
-      unit: 'short',
-      width: 8,
-      queries: [{ expr: 'max(cairn_cluster_tolerated_failures{$S})', legend: 'members' }],
-    },
-    {
-      title: 'Problems',
-      description: 'The problems that cairn cluster status lists, with the commands that fix them.',
-      kind: 'timeseries',
-      unit: 'short',
-      width: 8,
-      queries: [
-        {
-          expr: 'max by (problem, member, subject) (cairn_cluster_problems{$S}) > 0',
-          legend: '{{problem}} {{member}} {{subject}}',
+const SERVERS: Row = {
+  title: 'Servers',
+  height: 7,
+  cells: [
+    [
+      8,
+      table({
+        title: 'Versions and uptime',
+        description: 'An unexpectedly short uptime indicates a crash.',
+        query: `max by (instance, version) (cairn_build_info{$S})
+      * on (instance) group_left () (time() - process_start_time_seconds{$S})`,
+        columns: {
+          instance: { title: 'Member' },
+          version: { title: 'Version' },
+          Value: { title: 'Uptime', unit: 's' },
         },
-      ],
-    },
-    {
-      title: 'Size of etcd',
-      description: 'etcd rejects writes when the file of any member reaches its quota.',
-      kind: 'timeseries',
-      unit: 'bytes',
-      width: 8,
-      queries: [
-        { expr: 'max by (member) (cairn_etcd_size_bytes{$S})', legend: '{{member}}' },
-        { expr: 'min(cairn_etcd_quota_bytes{$S})', legend: 'quota' },
-      ],
-    },
+      }),
+    ],
+    [
+      8,
+      graph({
+        title: 'CPU',
+        description: 'The cores that all threads of each server use.',
+        queries: { '{{instance}}': rate('process_cpu_seconds_total', 'instance') },
+      }),
+    ],
+    [
+      8,
+      graph({
+        title: 'Memory',
+        description: 'The resident memory of each server.',
+        unit: 'bytes',
+        queries: { '{{instance}}': 'process_resident_memory_bytes{$S}' },
+      }),
+    ],
+    [8, LIMITS],
+    [
+      8,
+      graph({
+        title: 'Event loop delay, p99',
+        description: 'A busy main thread delays HTTP and gRPC requests, but not DNS queries.',
+        unit: 's',
+        limits: { orange: 0.5 },
+        queries: { '{{instance}}': 'cairn_eventloop_delay_seconds{$S,quantile="0.99"}' },
+      }),
+    ],
+    [
+      8,
+      graph({
+        title: 'Disk commit time',
+        description: 'The mean duration of a transaction, including fsync. Writes wait for it.',
+        unit: 's',
+        queries: {
+          '{{instance}}': `${rate('cairn_storage_commit_seconds_total', 'instance')}
+            / ${rate('cairn_storage_commits_total', 'instance')}`,
+        },
+      }),
+    ],
   ],
 }
 
-const PEERS: Section = {
-  title: 'Connections between members',
-  panels: [
-    {
-      title: 'Connections between members',
-      description: 'Open connections from each member to each other member. 0 means disconnected.',
-      kind: 'timeseries',
-      unit: 'short',
-      width: 8,
-      queries: [{ expr: 'cairn_peer_connections{$S}', legend: '{{instance}} → {{peer}}' }],
-    },
-    {
-      title: 'Traffic between members',
-      description:
-        'Bytes per second from each member to each other member, excluding TLS overhead.',
-      kind: 'timeseries',
-      unit: 'Bps',
-      width: 8,
-      queries: [
-        {
-          expr: rate('cairn_peer_bytes_total{way="sent",$S}'),
-          legend: '{{instance}} → {{peer}}',
-        },
-      ],
-    },
-    {
-      title: 'Messages between members',
-      description: 'Messages per second. A few per second are normal in an idle cluster.',
-      kind: 'timeseries',
-      unit: 'ops',
-      width: 8,
-      queries: [
-        {
-          expr: rate('cairn_peer_messages_total{way="sent",$S}'),
-          legend: '{{instance}} → {{peer}}',
-        },
-      ],
-    },
-    {
-      title: 'Send queue',
-      description:
-        'The queue grows when the network is too slow, and briefly when a member starts.',
-      kind: 'timeseries',
-      unit: 'bytes',
-      width: 8,
-      queries: [{ expr: 'cairn_peer_waiting_bytes{$S}', legend: '{{instance}} → {{peer}}' }],
-    },
-    {
-      title: 'Dropped messages and rejected connections',
-      description:
-        'Dropped messages to other members, and rejected connections to peer.port, per second.',
-      kind: 'timeseries',
-      unit: 'ops',
-      width: 8,
-      queries: [
-        {
-          expr: `sum by (peer, cause) (${rate('cairn_peer_dropped_total{$S}')})`,
-          legend: 'to {{peer}}: {{cause}}',
-        },
-        {
-          expr: `sum by (instance, cause) (${rate('cairn_peer_refused_total{$S}')})`,
-          legend: '{{instance}} rejected: {{cause}}',
-        },
-      ],
-    },
-    {
-      title: 'Time until certificates expire',
-      description:
-        'Remaining validity of the certificates in use. Clients and other members reject expired certificates.',
-      kind: 'timeseries',
-      unit: 's',
-      width: 8,
-      queries: [
-        {
-          expr: 'cairn_peer_certificate_expiry_timestamp_seconds{$S} - time()',
-          legend: '{{instance}}',
-        },
-        {
-          expr: 'cairn_tls_certificate_expiry_timestamp_seconds{$S} - time()',
-          legend: '{{instance}} {{setting}}',
-        },
-      ],
-    },
+const REPLICATION: Row = {
+  title: 'Replication',
+  height: 7,
+  cells: [
+    [
+      8,
+      graph({
+        title: 'Ephemeral instances',
+        description:
+          'All members should have the same number, apart from changes in the last second.',
+        empty: 'Standalone',
+        queries: { '{{instance}}': 'cairn_distro_records{$S,state="known"}' },
+      }),
+    ],
+    [
+      8,
+      graph({
+        title: 'Replication delay',
+        description: 'The time until a registration reaches a member. Clock skew distorts it.',
+        unit: 's',
+        empty: 'Standalone',
+        queries: { '{{instance}}': 'cairn_distro_late_seconds{$S}' },
+      }),
+    ],
+    [
+      8,
+      graph({
+        title: 'Share of the services',
+        description: 'The services whose heartbeats and health checks each member tracks.',
+        unit: 'percentunit',
+        isStacked: true,
+        empty: 'Standalone',
+        queries: { '{{instance}}': 'cairn_owned_services_ratio{$S}' },
+      }),
+    ],
   ],
 }
 
-const MEMBERS: Section = {
-  title: 'Membership and replication',
-  panels: [
-    {
-      title: 'Members',
-      description:
-        'Member states as seen by each member. A member is "dead" after 10 s without contact.',
-      kind: 'timeseries',
-      unit: 'short',
-      width: 8,
-      queries: [{ expr: 'cairn_members{$S}', legend: '{{instance}}: {{state}}' }],
-    },
-    {
-      title: 'Service ownership',
-      description:
-        'Fraction of services for which each member tracks heartbeats and runs health checks. The total is 100%.',
-      kind: 'timeseries',
-      unit: 'percentunit',
-      width: 8,
-      queries: [{ expr: 'cairn_owned_services_ratio{$S}', legend: '{{instance}}' }],
-    },
-    {
-      title: 'Ephemeral instances, by member',
-      description:
-        'All members should show the same number, apart from changes made in the last second.',
-      kind: 'timeseries',
-      unit: 'short',
-      width: 8,
-      queries: [
-        { expr: 'cairn_distro_records{state="known",$S}', legend: '{{instance}}' },
-        { expr: 'cairn_distro_records{state="gone",$S}', legend: '{{instance}} tombstones' },
-      ],
-    },
-    {
-      title: 'Replication delay',
-      description:
-        'Time until a registration on one member reaches another member. Clock skew distorts this value.',
-      kind: 'timeseries',
-      unit: 's',
-      width: 12,
-      queries: [{ expr: 'cairn_distro_late_seconds{$S}', legend: '{{instance}}' }],
-    },
-    {
-      title: 'Repaired records',
-      description:
-        'Records resent because a member was missing them. This is normal after a restart or a network failure.',
-      kind: 'timeseries',
-      unit: 'ops',
-      width: 12,
-      queries: [{ expr: rate('cairn_distro_repaired_total{$S}'), legend: '{{instance}}' }],
-    },
-    {
-      title: 'Services over a limit',
-      description:
-        'Services that exceed a limit after concurrent registrations on several members. Their new instances are rejected.',
-      kind: 'timeseries',
-      unit: 'short',
-      width: 12,
-      queries: [{ expr: 'cairn_services_over_limit{$S}', legend: '{{instance}}' }],
-    },
+const ETCD: Row = {
+  title: 'etcd and traffic between members',
+  isCollapsed: true,
+  height: 7,
+  cells: [
+    [
+      6,
+      graph({
+        title: 'Size of etcd',
+        description: 'etcd rejects writes when the file of any member reaches its quota.',
+        unit: 'bytes',
+        empty: 'Standalone',
+        queries: { '{{member}}': 'max by (member) (cairn_etcd_size_bytes{$S})' },
+      }),
+    ],
+    [
+      6,
+      graph({
+        title: 'Raft term',
+        description: 'Each increase is an election, so the leader failed or was slow.',
+        empty: 'Standalone',
+        queries: { term: 'max(cairn_raft_term{$S}) > 0' },
+      }),
+    ],
+    [
+      6,
+      graph({
+        title: 'Lag of the replicas',
+        description:
+          'Changes that a member has not applied yet. A lasting lag indicates a slow disk.',
+        empty: 'Standalone',
+        queries: {
+          '{{instance}}': 'scalar(max(cairn_store_revision{$S})) - cairn_store_revision{$S}',
+        },
+      }),
+    ],
+    [
+      6,
+      graph({
+        title: 'Traffic between members',
+        description: 'Bytes sent to each other member, without TLS overhead.',
+        unit: 'Bps',
+        empty: 'Standalone',
+        queries: {
+          '{{instance}} → {{peer}}': rate('cairn_peer_bytes_total', 'instance, peer', 'way="sent"'),
+        },
+      }),
+    ],
+  ],
+}
+
+const STORAGE: Row = {
+  title: 'Storage, backups, certificates and webhooks',
+  isCollapsed: true,
+  height: 7,
+  cells: [
+    [
+      6,
+      graph({
+        title: 'Disk usage',
+        description: 'The databases and the service history in the data directory of each server.',
+        unit: 'bytes',
+        queries: {
+          '{{instance}}': 'sum by (instance) (cairn_storage_bytes{$S} or cairn_history_bytes{$S})',
+        },
+      }),
+    ],
+    [
+      6,
+      graph({
+        title: 'Age of the last backup',
+        description: 'The time since any member made a scheduled backup.',
+        unit: 's',
+        empty: 'No scheduled backup',
+        queries: { age: 'time() - max(cairn_backup_last_timestamp_seconds{$S} > 0)' },
+      }),
+    ],
+    [
+      6,
+      graph({
+        title: 'Time until certificates expire',
+        description: 'Clients and other members reject an expired certificate.',
+        unit: 's',
+        empty: 'No TLS',
+        queries: {
+          '{{setting}}':
+            'min by (setting) (cairn_tls_certificate_expiry_timestamp_seconds{$S}) - time()',
+        },
+      }),
+    ],
+    [
+      6,
+      graph({
+        title: 'Queued webhook events',
+        description: 'A growing queue means that a webhook fails. Run cairn notify status.',
+        empty: 'No webhooks',
+        queries: { '{{hook}}': 'max by (hook) (cairn_notify_waiting{$S})' },
+      }),
+    ],
   ],
 }
 
 export const CLUSTER: Dashboard = {
   uid: 'cairn-cluster',
   title: 'Cairn / Cluster',
-  description: 'Membership, replication and connections between the members of a cluster.',
-  sections: [HEALTH, MEMBERS, RAFT, PEERS],
+  description: 'The health, resources, replication and storage of the servers.',
+  rows: [HEALTH, SERVERS, REPLICATION, ETCD, STORAGE],
 }

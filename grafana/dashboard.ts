@@ -1,146 +1,119 @@
 import {
   DashboardCursorSync,
-  DashboardLinkBuilder,
-  DashboardBuilder,
   DashboardLinkType,
-  DatasourceVariableBuilder,
-  QueryVariableBuilder,
-  RowBuilder,
   VariableRefresh,
   VariableSort,
+  VariableType,
+  type Dashboard as GrafanaDashboard,
+  type RowPanel,
+  type VariableModel,
 } from '@grafana/grafana-foundation-sdk/dashboard'
-import {
-  AxisPlacement,
-  BigValueColorMode,
-  BigValueGraphMode,
-  ReduceDataOptionsBuilder,
-  SortOrder,
-  TooltipDisplayMode,
-  VizTooltipOptionsBuilder,
-} from '@grafana/grafana-foundation-sdk/common'
-import { DataqueryBuilder } from '@grafana/grafana-foundation-sdk/prometheus'
-import { PanelBuilder as StatBuilder } from '@grafana/grafana-foundation-sdk/stat'
-import { PanelBuilder as GraphBuilder } from '@grafana/grafana-foundation-sdk/timeseries'
+import { LINK, SOURCE, type Panel } from './panels.ts'
 
 export interface Dashboard {
   readonly uid: string
   readonly title: string
   readonly description: string
-  readonly sections: readonly Section[]
+  /** The variables after the data source, `job` and `instance`. */
+  readonly variables?: readonly VariableModel[]
+  readonly rows: readonly Row[]
 }
 
-/** One dashboard row: a title and its panels. */
-export interface Section {
-  readonly title: string
-  readonly panels: readonly Panel[]
+export interface Row {
+  /** The heading. A row without one continues the previous row. */
+  readonly title?: string
+  readonly isCollapsed?: boolean
+  /** In grid units of 38 px. */
+  readonly height: number
+  /** Each cell has a width in 24ths and stacks its panels. A full line wraps. */
+  readonly cells: readonly (readonly [width: number, ...panels: Panel[]])[]
 }
 
-interface Panel {
-  readonly title: string
-  /** What the panel shows, and what a high or a low value means. */
-  readonly description: string
-  readonly kind: 'timeseries' | 'stat'
-  /** A Grafana unit, such as `reqps`, `s`, `bytes`, `percentunit` or `short`. */
-  readonly unit: string
-  /** The width in columns, of which there are 24. */
-  readonly width: number
-  readonly queries: readonly Query[]
+// The SDK's type of a query has a method, which plain JSON lacks.
+type RowJson = Omit<RowPanel, 'panels'> & { panels: Panel[] }
+type DashboardJson = Omit<GrafanaDashboard, 'panels'> & { panels: (Panel | RowJson)[] }
+
+const COLUMNS = 24
+/** The format of Grafana 10.4, which later versions migrate. */
+const SCHEMA_VERSION = 39
+
+export function panelsOf({ rows }: Pick<Dashboard, 'rows'>): readonly Panel[] {
+  return rows.flatMap(({ cells }) => cells.flatMap(([, ...panels]) => panels))
 }
 
-export interface Query {
-  /** PromQL expression. `$S` expands to the label selector of the dashboard variables. */
-  readonly expr: string
-  readonly legend: string
-  /** Unit of this query if it differs from the panel's. The query then uses the right axis. */
-  readonly unit?: string
-}
-
-const SELECTION = 'job=~"$job",instance=~"$instance"'
-const SOURCE = { type: 'prometheus', uid: '${datasource}' }
-
-/** Returns the PromQL expression for a counter's rate per second. */
-export function rate(metric: string): string {
-  return `rate(${metric}[$__rate_interval])`
-}
-
-/** Returns the PromQL expression for a histogram quantile. `by` lists the labels to keep. */
-export function quantile(q: number, metric: string, by = ''): string {
-  const labels = by === '' ? 'le' : `le, ${by}`
-  return `histogram_quantile(${q}, sum by (${labels}) (${rate(`${metric}_bucket{$S}`)}))`
-}
-
-export function exprOf({ expr }: Query): string {
-  return expr.replaceAll('$S', SELECTION)
+/** Returns a variable that selects any number of the values that `query` finds. */
+export function variable(name: string, label: string, query: string, regex = ''): VariableModel {
+  return {
+    type: VariableType.Query,
+    name,
+    label,
+    datasource: SOURCE,
+    query: { query, refId: name },
+    regex,
+    refresh: VariableRefresh.OnTimeRangeChanged,
+    sort: VariableSort.AlphabeticalAsc,
+    multi: true,
+    includeAll: true,
+    allValue: '.+',
+    current: { text: ['All'], value: ['$__all'] },
+  }
 }
 
 /** Returns the dashboard JSON for Grafana. */
-export function renderDashboard({ uid, title, description, sections }: Dashboard): object {
-  const dashboard = new DashboardBuilder(title)
-    .uid(uid)
-    .description(description)
-    .tags(['cairn'])
-    .tooltip(DashboardCursorSync.Crosshair)
-    .refresh('30s')
-    .time({ from: 'now-3h', to: 'now' })
-    .withVariable(
-      new DatasourceVariableBuilder('datasource').label('Data source').type('prometheus'),
-    )
-    .withVariable(labelVariable('job', ''))
-    .withVariable(labelVariable('instance', '{job=~"$job"}'))
-    .link(
-      new DashboardLinkBuilder('Cairn')
-        .type(DashboardLinkType.Dashboards)
-        .tags(['cairn'])
-        .asDropdown(true),
-    )
+export function renderDashboard(dashboard: Dashboard): DashboardJson {
+  const { uid, title, description, variables = [], rows } = dashboard
+  const list: VariableModel[] = [
+    { type: VariableType.Datasource, name: 'datasource', label: 'Data source', query: SOURCE.type },
+    // A job is one cluster, and the counts of two clusters cannot be told apart from each other.
+    {
+      ...variable('job', 'Cluster', 'label_values(cairn_build_info, job)'),
+      multi: false,
+      includeAll: false,
+      current: { text: 'cairn', value: 'cairn' },
+    },
+    variable('instance', 'Member', 'label_values(up{job="$job"}, instance)'),
+    ...variables,
+  ]
+  return {
+    uid,
+    title,
+    description,
+    tags: ['cairn'],
+    schemaVersion: SCHEMA_VERSION,
+    editable: false,
+    graphTooltip: DashboardCursorSync.Crosshair,
+    refresh: '30s',
+    time: { from: 'now-1h', to: 'now' },
+    timezone: 'browser',
+    links: [{ ...LINK, type: DashboardLinkType.Dashboards, title: 'Cairn', tags: ['cairn'] }],
+    templating: { list },
+    annotations: {},
+    panels: layOut(rows),
+  }
+}
+
+function layOut(rows: readonly Row[]): (Panel | RowJson)[] {
+  const all: (Panel | RowJson)[] = []
   let id = 0
-  for (const section of sections) {
-    dashboard.withRow(new RowBuilder(section.title).id(++id))
-    for (const panel of section.panels) dashboard.withPanel(render(panel).id(++id))
+  let top = 0
+  for (const { title, isCollapsed = false, height, cells } of rows) {
+    const inner: Panel[] = []
+    if (title !== undefined) {
+      const gridPos = { x: 0, y: top++, w: COLUMNS, h: 1 }
+      all.push({ type: 'row', id: ++id, title, collapsed: isCollapsed, gridPos, panels: inner })
+    }
+    let used = 0
+    for (const [w, ...panels] of cells) {
+      const h = height / panels.length
+      const y = top + height * Math.floor(used / COLUMNS)
+      for (const [index, panel] of panels.entries()) {
+        const gridPos = { x: used % COLUMNS, y: y + index * h, w, h }
+        const parent = isCollapsed ? inner : all
+        parent.push({ id: ++id, ...panel, gridPos })
+      }
+      used += w
+    }
+    if (!isCollapsed) top += height * Math.ceil(used / COLUMNS)
   }
-  return dashboard.build()
-}
-
-function labelVariable(label: string, selector: string): QueryVariableBuilder {
-  return new QueryVariableBuilder(label)
-    .datasource(SOURCE)
-    .query({ query: `label_values(cairn_build_info${selector}, ${label})`, refId: label })
-    .refresh(VariableRefresh.OnTimeRangeChanged)
-    .multi(true)
-    .includeAll(true)
-    .current({ text: ['All'], value: ['$__all'] })
-    .sort(VariableSort.AlphabeticalAsc)
-}
-
-function render(panel: Panel): GraphBuilder | StatBuilder {
-  const { title, description, unit, width } = panel
-  const built = panel.kind === 'stat' ? stat() : graph()
-  built.title(title).description(description).datasource(SOURCE).unit(unit).span(width)
-  for (const [i, query] of panel.queries.entries()) {
-    const refId = String.fromCodePoint(65 + i)
-    const target = new DataqueryBuilder().refId(refId).datasource(SOURCE)
-    target.expr(exprOf(query)).legendFormat(query.legend)
-    built.withTarget(panel.kind === 'stat' ? target.instant() : target.range())
-    if (query.unit === undefined) continue
-    built.overrideByQuery(refId, [
-      { id: 'unit', value: query.unit },
-      { id: 'custom.axisPlacement', value: AxisPlacement.Right },
-    ])
-  }
-  return built
-}
-
-function stat(): StatBuilder {
-  return new StatBuilder()
-    .height(4)
-    .colorMode(BigValueColorMode.None)
-    .graphMode(BigValueGraphMode.None)
-    .reduceOptions(new ReduceDataOptionsBuilder().calcs(['lastNotNull']))
-}
-
-function graph(): GraphBuilder {
-  const tooltip = new VizTooltipOptionsBuilder()
-    .mode(TooltipDisplayMode.Multi)
-    .sort(SortOrder.Descending)
-  return new GraphBuilder().height(8).min(0).fillOpacity(8).tooltip(tooltip)
+  return all
 }

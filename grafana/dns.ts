@@ -1,336 +1,266 @@
-import { FORWARD } from './dns-forward.ts'
-import { quantile, rate, type Dashboard, type Section } from './dashboard.ts'
-import { DNS_LOCALITY } from './dns-locality.ts'
+import type { Dashboard, Row } from './dashboard.ts'
+import { graph, stat, type Panel } from './panels.ts'
+import { quantile, rate, total, ZERO } from './promql.ts'
 
-const AVAILABILITY: Section = {
-  title: 'Availability',
-  panels: [
-    {
-      title: 'Queries',
-      description: 'DNS responses per second over all transports.',
-      kind: 'stat',
-      unit: 'reqps',
-      width: 6,
-      queries: [{ expr: `sum(${rate('cairn_dns_responses_total{$S}')})`, legend: 'responses' }],
-    },
-    {
-      title: 'Slowest DNS worker',
-      description:
-        'Longest time since a DNS worker reported that it is alive. A few seconds is normal.',
-      kind: 'stat',
-      unit: 's',
-      width: 6,
-      queries: [{ expr: 'max(cairn_dns_worker_age_seconds{$S})', legend: 'age' }],
-    },
-    {
-      title: 'Members by UDP engine',
-      description: 'The batch engine is faster. The dgram engine works on every system.',
-      kind: 'stat',
-      unit: 'short',
-      width: 6,
-      queries: [{ expr: 'sum by (engine) (cairn_dns_engine_info{$S})', legend: '{{engine}}' }],
-    },
-    {
-      title: 'Names',
-      description: 'Names in the DNS table: services, instances and zone files.',
-      kind: 'stat',
-      unit: 'short',
-      width: 6,
-      queries: [{ expr: 'sum(cairn_dns_names{$S})', legend: 'names' }],
-    },
-    {
-      title: 'Zone file records',
-      description: 'Records in the zone files, by zone.',
-      kind: 'stat',
-      unit: 'short',
-      width: 6,
-      queries: [{ expr: 'sum by (zone) (cairn_zone_records{$S})', legend: '{{zone}}' }],
-    },
+const RESPONSE_RATE = rate('cairn_dns_responses_total')
+const SERVFAIL_RATE = rate('cairn_dns_responses_total', '', 'rcode="SERVFAIL"')
+
+export const DNS_ERRORS: Panel = stat({
+  title: 'DNS errors',
+  description: 'The share of responses that are SERVFAIL. Query _why.NAME for the reason.',
+  unit: 'percentunit',
+  limits: { orange: 0.001, red: 0.01 },
+  query: `${SERVFAIL_RATE} / (${RESPONSE_RATE} > 0) or ${ZERO}`,
+})
+
+export const DNS_LATENCY: Panel = stat({
+  title: 'DNS latency, p99',
+  description: 'The time from reading a query to sending its response. It is 0 without queries.',
+  unit: 's',
+  limits: { orange: 0.05, red: 0.5 },
+  query: `${quantile(0.99, 'cairn_dns_request_duration_seconds')} >= 0 or ${ZERO}`,
+})
+
+export const DNS_RESPONSES: Panel = graph({
+  title: 'DNS responses',
+  description:
+    'NXDOMAIN mostly comes from search lists. "Fail open" counts responses with only unhealthy instances.',
+  unit: 'reqps',
+  empty: 'No queries',
+  colors: {
+    NOERROR: 'green',
+    NXDOMAIN: 'blue',
+    SERVFAIL: 'red',
+    REFUSED: 'purple',
+    'Fail open': 'orange',
+  },
+  queries: {
+    '{{rcode}}': `${rate('cairn_dns_responses_total', 'rcode')} > 0`,
+    'Fail open': `${rate('cairn_dns_fail_open_total')} > 0`,
+  },
+})
+
+const SUMMARY: Row = {
+  height: 4,
+  cells: [
+    [5, DNS_ERRORS],
+    [5, DNS_LATENCY],
+    [
+      5,
+      stat({
+        title: 'Queries',
+        description: 'DNS responses per second from all members.',
+        unit: 'reqps',
+        query: `${RESPONSE_RATE} or ${ZERO}`,
+      }),
+    ],
+    [
+      5,
+      stat({
+        title: 'Names',
+        description: 'Names in the DNS table: services, instances and zone files.',
+        query: 'max(cairn_dns_names{$S})',
+      }),
+    ],
+    [
+      4,
+      stat({
+        title: 'Zone file errors',
+        description:
+          'A zone file with errors is not loaded. cairn server --check-config lists them.',
+        limits: { orange: 1 },
+        query: `${total('cairn_zone_errors{$S}')} or ${ZERO}`,
+      }),
+    ],
   ],
 }
 
-const RESPONSES: Section = {
-  title: 'Responses',
-  panels: [
-    {
-      title: 'Responses by rcode',
-      description:
-        'SERVFAIL: the server is starting, upstreams are failing, or dns.forward is unset. REFUSED: the client may not query that name.',
-      kind: 'timeseries',
-      unit: 'reqps',
-      width: 8,
-      queries: [
-        { expr: `sum by (rcode) (${rate('cairn_dns_responses_total{$S}')})`, legend: '{{rcode}}' },
-      ],
-    },
-    {
-      title: 'Queries by type and transport',
-      description:
-        'Queries per second. A high TCP rate indicates responses that are too large for UDP.',
-      kind: 'timeseries',
-      unit: 'reqps',
-      width: 8,
-      queries: [
-        {
-          expr: `sum by (type, proto) (${rate('cairn_dns_responses_total{$S}')})`,
-          legend: '{{type}} {{proto}}',
+const TRAFFIC: Row = {
+  height: 8,
+  cells: [
+    [8, DNS_RESPONSES],
+    [
+      8,
+      graph({
+        title: 'Queries by member',
+        description: 'Clients usually prefer the first name server that they know.',
+        unit: 'reqps',
+        isStacked: true,
+        queries: { '{{instance}}': rate('cairn_dns_responses_total', 'instance') },
+      }),
+    ],
+    [
+      8,
+      graph({
+        title: 'Queries by type',
+        description: 'A high TCP rate indicates responses that are too large for UDP.',
+        unit: 'reqps',
+        isStacked: true,
+        empty: 'No queries',
+        queries: {
+          '{{type}} over {{proto}}': `${rate('cairn_dns_responses_total', 'type, proto')} > 0`,
         },
-      ],
-    },
-    {
-      title: 'Dropped packets',
-      description:
-        '"buffer" and "send" indicate full socket buffers, "rate" is rate limiting, and "overload" means that the query waited too long.',
-      kind: 'timeseries',
-      unit: 'reqps',
-      width: 8,
-      queries: [
-        { expr: `sum by (cause) (${rate('cairn_dns_dropped_total{$S}')})`, legend: '{{cause}}' },
-      ],
-    },
-    {
-      title: 'Fail open',
-      description:
-        'Responses that contained unhealthy instances because the service had no healthy instance. The normal value is 0.',
-      kind: 'timeseries',
-      unit: 'reqps',
-      width: 8,
-      queries: [{ expr: rate('cairn_dns_fail_open_total{$S}'), legend: '{{instance}}' }],
-    },
-    {
-      title: 'NODATA and truncated responses',
-      description:
-        'NODATA means that the name has no record of the requested type. After a truncated response, the client retries over TCP.',
-      kind: 'timeseries',
-      unit: 'reqps',
-      width: 8,
-      queries: [
-        { expr: `sum(${rate('cairn_dns_no_data_total{$S}')})`, legend: 'NODATA' },
-        { expr: `sum(${rate('cairn_dns_truncated_total{$S}')})`, legend: 'truncated' },
-      ],
-    },
-    {
-      title: 'Name and zone errors',
-      description:
-        'Name collisions between services, instances that DNS cannot return, and errors in zone files.',
-      kind: 'timeseries',
-      unit: 'short',
-      width: 8,
-      queries: [
-        { expr: 'max(cairn_dns_name_collisions{$S})', legend: 'collisions' },
-        { expr: 'max(cairn_dns_unpublished_instances{$S})', legend: 'unpublished instances' },
-        { expr: 'max by (zone) (cairn_zone_errors{$S})', legend: 'errors in {{zone}}' },
-      ],
-    },
+      }),
+    ],
+    [
+      8,
+      graph({
+        title: 'Query latency',
+        description: 'The time from reading a query to sending its response.',
+        unit: 's',
+        limits: { orange: 0.05 },
+        queries: {
+          p50: quantile(0.5, 'cairn_dns_request_duration_seconds'),
+          p99: quantile(0.99, 'cairn_dns_request_duration_seconds'),
+        },
+      }),
+    ],
+    [
+      8,
+      graph({
+        title: 'Propagation delay',
+        description: 'The time from a registry change until DNS answers with it.',
+        unit: 's',
+        limits: { orange: 5 },
+        queries: {
+          p50: quantile(0.5, 'cairn_dns_publish_delay_seconds'),
+          p99: quantile(0.99, 'cairn_dns_publish_delay_seconds'),
+        },
+      }),
+    ],
+    [
+      8,
+      graph({
+        title: 'Dropped queries',
+        description:
+          '"buffer" and "send" are full socket buffers, "rate" is rate limiting, and "overload" a long wait.',
+        unit: 'reqps',
+        empty: 'None',
+        queries: {
+          '{{cause}}': `${rate('cairn_dns_dropped_total', 'cause')} > 0`,
+          'connection limit': `${rate('cairn_dns_tcp_refused_total')} > 0`,
+        },
+      }),
+    ],
   ],
 }
 
-const LATENCY: Section = {
-  title: 'Latency and propagation',
-  panels: [
-    {
-      title: 'Query latency',
-      description: 'Time from reading a query to sending its response.',
-      kind: 'timeseries',
-      unit: 's',
-      width: 8,
-      queries: [
-        {
-          expr: quantile(0.5, 'cairn_dns_request_duration_seconds', 'proto'),
-          legend: 'p50 {{proto}}',
+const FORWARDING: Row = {
+  title: 'Forwarding and cache',
+  isCollapsed: true,
+  height: 8,
+  cells: [
+    [
+      8,
+      graph({
+        title: 'Cache',
+        description:
+          '"stale" counts expired entries that were served because no upstream server responded.',
+        unit: 'reqps',
+        queries: {
+          hits: rate('cairn_dns_cache_hits_total'),
+          misses: rate('cairn_dns_cache_misses_total'),
+          stale: rate('cairn_dns_cache_stale_total'),
+          evictions: rate('cairn_dns_cache_evictions_total'),
         },
-        {
-          expr: quantile(0.99, 'cairn_dns_request_duration_seconds', 'proto'),
-          legend: 'p99 {{proto}}',
+      }),
+    ],
+    [
+      8,
+      graph({
+        title: 'Upstream latency',
+        description: 'The time until an upstream server responded. Most clients give up after 5 s.',
+        unit: 's',
+        empty: 'No forwarded queries',
+        queries: {
+          p50: `${quantile(0.5, 'cairn_dns_forward_duration_seconds')} >= 0`,
+          p99: `${quantile(0.99, 'cairn_dns_forward_duration_seconds')} >= 0`,
         },
-      ],
-    },
-    {
-      title: 'Propagation delay',
-      description: 'Time from a registry change until the change is visible in DNS.',
-      kind: 'timeseries',
-      unit: 's',
-      width: 8,
-      queries: [
-        { expr: quantile(0.5, 'cairn_dns_publish_delay_seconds'), legend: 'p50' },
-        { expr: quantile(0.99, 'cairn_dns_publish_delay_seconds'), legend: 'p99' },
-      ],
-    },
-    {
-      title: 'DNS worker lag',
-      description:
-        'Changes that each DNS worker has not seen yet, normally close to 0. A growing value means that the worker is stuck.',
-      kind: 'timeseries',
-      unit: 'short',
-      width: 8,
-      queries: [
-        { expr: 'max by (worker) (cairn_dns_worker_serial_lag{$S})', legend: 'worker {{worker}}' },
-      ],
-    },
+      }),
+    ],
+    [
+      8,
+      graph({
+        title: 'Upstream errors',
+        description:
+          'Timeouts, queries for which all upstream servers failed, and queries shed under load.',
+        unit: 'reqps',
+        queries: {
+          timeouts: rate('cairn_dns_forward_timeouts_total'),
+          failures: rate('cairn_dns_forward_failures_total'),
+          shed: rate('cairn_dns_forward_shed_total'),
+        },
+      }),
+    ],
   ],
 }
 
-const DIAGNOSTICS: Section = {
-  title: 'Resources and limits',
-  panels: [
-    {
-      title: 'Message sizes',
-      description:
-        'Sizes of queries and responses. UDP responses larger than the EDNS buffer size are truncated.',
-      kind: 'timeseries',
-      unit: 'bytes',
-      width: 8,
-      queries: [
-        { expr: quantile(0.99, 'cairn_dns_request_size_bytes'), legend: 'query p99' },
-        { expr: quantile(0.5, 'cairn_dns_response_size_bytes'), legend: 'response p50' },
-        { expr: quantile(0.99, 'cairn_dns_response_size_bytes'), legend: 'response p99' },
-      ],
-    },
-    {
-      title: 'Connections',
-      description:
-        'TCP, DoT and DoH connections that are open, accepted, rejected at a limit, or closed after a timeout.',
-      kind: 'timeseries',
-      unit: 'short',
-      width: 8,
-      queries: [
-        { expr: 'sum by (proto) (cairn_dns_tcp_connections{$S})', legend: '{{proto}} open' },
-        {
-          expr: `sum by (proto) (${rate('cairn_dns_tcp_accepted_total{$S}')})`,
-          legend: '{{proto}} accepted',
-          unit: 'ops',
-        },
-        {
-          expr: `sum by (proto) (${rate('cairn_dns_tcp_refused_total{$S}')})`,
-          legend: '{{proto}} rejected',
-          unit: 'ops',
-        },
-        {
-          expr: `sum by (proto) (${rate('cairn_dns_tcp_timeouts_total{$S}')})`,
-          legend: '{{proto}} timed out',
-          unit: 'ops',
-        },
-      ],
-    },
-    {
-      title: 'DNS table memory',
-      description:
-        '"used" bytes hold entries, "waiting" bytes are about to be freed, and "touched" is the actual memory use.',
-      kind: 'timeseries',
-      unit: 'bytes',
-      width: 8,
-      queries: [
-        {
-          expr: 'max by (state) (cairn_dns_table_bytes{state!="reserved",$S})',
-          legend: '{{state}}',
-        },
-      ],
-    },
-    {
-      title: 'DNS table utilization',
-      description:
-        'Used fraction of dns.table_bytes and of the name index. When the table exceeds 81%, new services are rejected.',
-      kind: 'timeseries',
-      unit: 'percentunit',
-      width: 8,
-      queries: [
-        {
-          expr: 'max(cairn_dns_table_bytes{state="used",$S} / ignoring (state) cairn_dns_table_bytes{state="reserved",$S})',
-          legend: 'table',
-        },
-        { expr: 'max(cairn_dns_index_load_ratio{$S})', legend: 'index' },
-        { expr: 'max(cairn_dns_table_full{$S})', legend: 'full', unit: 'bool_yes_no' },
-      ],
-    },
-    {
-      title: 'DNS update backlog',
-      description:
-        'Changed services that are not yet visible in DNS, and the age of the oldest change.',
-      kind: 'timeseries',
-      unit: 'short',
-      width: 8,
-      queries: [
-        { expr: 'max(cairn_dns_publish_backlog{$S})', legend: 'services' },
-        { expr: 'max(cairn_dns_publish_lag_seconds{$S})', legend: 'oldest', unit: 's' },
-      ],
-    },
-    {
-      title: 'Rate limiting and cookies',
-      description:
-        'Responses truncated or dropped by rate limiting, and queries with DNS cookies by state.',
-      kind: 'timeseries',
-      unit: 'reqps',
-      width: 8,
-      queries: [
-        { expr: `sum(${rate('cairn_dns_rate_slipped_total{$S}')})`, legend: 'truncated' },
-        {
-          expr: `sum(${rate('cairn_dns_dropped_total{$S,cause="rate"}')})`,
-          legend: 'dropped',
-        },
-        {
-          expr: `sum by (state) (${rate('cairn_dns_cookies_total{$S}')})`,
-          legend: 'cookie: {{state}}',
-        },
-      ],
-    },
-  ],
-}
-
-const SECONDARIES: Section = {
+const TRANSFERS: Row = {
   title: 'Zone transfers',
-  panels: [
-    {
-      title: 'Zone transfers',
-      description: 'Transfers per second, by kind (IXFR or AXFR) and result.',
-      kind: 'timeseries',
-      unit: 'ops',
-      width: 6,
-      queries: [
-        {
-          expr: `sum by (kind, result) (${rate('cairn_dns_transfers_total{$S}')})`,
-          legend: '{{kind}} {{result}}',
+  isCollapsed: true,
+  height: 8,
+  cells: [
+    [
+      12,
+      graph({
+        title: 'Transfers',
+        description: 'Zone transfers to secondaries, by kind and result.',
+        unit: 'ops',
+        empty: 'None',
+        queries: {
+          '{{kind}} {{result}}': `${rate('cairn_dns_transfers_total', 'kind, result')} > 0`,
         },
-        { expr: 'sum(cairn_dns_transfers_running{$S})', legend: 'running', unit: 'short' },
-      ],
-    },
-    {
-      title: 'NOTIFY and TSIG',
-      description:
-        'NOTIFY messages to secondaries by result, and queries that failed TSIG verification.',
-      kind: 'timeseries',
-      unit: 'ops',
-      width: 6,
-      queries: [
-        {
-          expr: `sum by (result) (${rate('cairn_dns_notifies_total{$S}')})`,
-          legend: 'NOTIFY {{result}}',
+      }),
+    ],
+    [
+      12,
+      graph({
+        title: 'NOTIFY and TSIG',
+        description: 'NOTIFY messages to secondaries, and queries that failed TSIG verification.',
+        unit: 'ops',
+        empty: 'None',
+        queries: {
+          'NOTIFY {{result}}': `${rate('cairn_dns_notifies_total', 'result')} > 0`,
+          'TSIG {{error}}': `${rate('cairn_dns_tsig_failures_total', 'error')} > 0`,
         },
-        {
-          expr: `sum by (error) (${rate('cairn_dns_tsig_failures_total{$S}')})`,
-          legend: 'TSIG {{error}}',
-        },
-      ],
-    },
-    {
-      title: 'Zone transfer traffic',
-      description: 'Bytes per second sent to secondaries.',
-      kind: 'timeseries',
-      unit: 'Bps',
-      width: 6,
-      queries: [{ expr: rate('cairn_dns_transfer_bytes_total{$S}'), legend: '{{instance}}' }],
-    },
-    {
-      title: 'IXFR journal',
-      description:
-        'Changes that secondaries can fetch incrementally instead of transferring the whole zone.',
-      kind: 'timeseries',
-      unit: 'bytes',
-      width: 6,
-      queries: [
-        { expr: 'sum(cairn_dns_journal_bytes{$S})', legend: 'size' },
-        { expr: 'sum(cairn_dns_journal_entries{$S})', legend: 'entries', unit: 'short' },
-      ],
-    },
+      }),
+    ],
+  ],
+}
+
+const DETAILS: Row = {
+  title: 'Locality, connections and the table',
+  isCollapsed: true,
+  height: 8,
+  cells: [
+    [
+      8,
+      graph({
+        title: 'Locality',
+        description:
+          'Responses to clients that map to a cluster. "beyond" used instances of other clusters.',
+        unit: 'reqps',
+        empty: 'No localities',
+        queries: { '{{area}}': `${rate('cairn_dns_locality_total', 'area')} > 0` },
+      }),
+    ],
+    [
+      8,
+      graph({
+        title: 'Open connections',
+        description: 'DNS connections over TCP, TLS and HTTPS on all members.',
+        queries: { '{{proto}}': 'sum by (proto) (cairn_dns_tcp_connections{$S})' },
+      }),
+    ],
+    [
+      8,
+      graph({
+        title: 'Size of the DNS table',
+        description: 'New services are rejected when the table uses 81% of dns.table_bytes.',
+        unit: 'bytes',
+        queries: { '{{instance}}': 'cairn_dns_table_bytes{$S,state="used"}' },
+      }),
+    ],
   ],
 }
 
@@ -338,5 +268,5 @@ export const DNS: Dashboard = {
   uid: 'cairn-dns',
   title: 'Cairn / DNS',
   description: 'DNS traffic, errors, latency, forwarding and zone transfers.',
-  sections: [AVAILABILITY, RESPONSES, LATENCY, SECONDARIES, FORWARD, DIAGNOSTICS, DNS_LOCALITY],
+  rows: [SUMMARY, TRAFFIC, FORWARDING, TRANSFERS, DETAILS],
 }

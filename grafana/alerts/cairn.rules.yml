@@ -1,29 +1,119 @@
-# Prometheus alert rules. The scrape job must be named "cairn". The install command in
-# docs/operations/monitoring.md also turns each runbook_url into an absolute URL.
+# Prometheus alert rules for a job named "cairn". `cairn prometheus rules` prints them with your job
+# name and runbook address. A job is one server or one cluster.
+#
+# "critical" means that users are affected now, or will be after one more failure. A rule stays
+# silent while another one names the cause, so that an incident has one critical alert.
 groups:
-  # Every cluster member exports each service. These rules fire once per service, when at least half
-  # of the members that export it agree.
-  - name: cairn-services
+  # One group, because the alerts must see the series that the same evaluation recorded.
+  - name: cairn
     interval: 15s
     rules:
+      # A member that cannot use etcd while others can. Its view of the cluster does not count.
+      - record: cairn:cut_off
+        expr: cairn_store_reachable == 0 and on (job) max by (job) (cairn_store_reachable) == 1
+      # No member can write, and neither lost data nor a full etcd is the cause.
+      - record: cairn:no_quorum
+        expr: |
+          max by (job) (cairn_store_reachable) == 0
+            unless on (job) cairn_cluster_problems{problem=~"data_lost|etcd_full"} > 0
+      # Most members cannot reach this one. The value is the number of further failures tolerated.
+      - record: cairn:member_down
+        expr: |
+          0 * (
+            count by (job, member) (cairn_cluster_problems{problem="member_down"} > 0 unless on (job, instance) cairn:cut_off)
+              / on (job) group_left count by (job) (cairn_cluster_tolerated_failures unless on (job, instance) cairn:cut_off)
+              > 0.5
+          ) + on (job) group_left min by (job) (cairn_cluster_tolerated_failures unless on (job, instance) cairn:cut_off)
+      # At least half of the members report the service's own name down.
+      - record: cairn:service_down
+        expr: avg without (instance) (cairn_service_down unless on (job, instance) cairn:cut_off) >= 0.5
+      # Another alert names the reason why this service cannot answer.
+      - record: cairn:service_explained
+        expr: |
+          max by (job, namespace, group, service) (
+            cairn_role_conflicts{kind="contested"} > 0
+              or cairn_name_status{reason="roles_unknown"} and on (job) cairn:no_quorum
+          )
+      # The share of SERVFAIL among each member's responses.
+      - record: cairn:dns_servfail:ratio
+        expr: |
+          sum by (job, instance) (rate(cairn_dns_responses_total{rcode="SERVFAIL"}[2m]))
+            / sum by (job, instance) (rate(cairn_dns_responses_total[2m]))
+            unless on (job, instance) cairn:cut_off
+
+      # Services
       - alert: CairnServiceDown
-        expr: avg without (instance) (cairn_service_down) >= 0.5
+        expr: cairn:service_down unless on (job, namespace, group, service) cairn:service_explained
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.service }} (group {{ $labels.group }}, namespace {{ $labels.namespace }}) has no healthy instance.'
+          summary: >-
+            {{ $labels.service }} in
+            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
+            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} is down
+            {{- with printf "topk(1, count by (reason) (cairn_name_status{job=%q,namespace=%q,group=%q,service=%q,extra_name=%q,status='down'}))"
+            $labels.job $labels.namespace $labels.group $labels.service $labels.extra_name | query }}: {{ . | first | label "reason" }}{{ end }}.
           runbook_url: docs/operations/alerts.md#cairnservicedown
-      # If the service's own name is down too, CairnServiceDown reports the incident.
       - alert: CairnExtraNameDown
         expr: |
-          sum without (instance, status, reason) (cairn_name_status{extra_name!="", status="down"})
-            / sum without (instance, status, reason) (cairn_name_status) >= 0.5
-          unless ignoring (extra_name) avg without (instance) (cairn_service_down) >= 0.5
+          sum without (instance, status, reason) (cairn_name_status{extra_name!="", status="down"} unless on (job, instance) cairn:cut_off)
+            / sum without (instance, status, reason) (cairn_name_status unless on (job, instance) cairn:cut_off) >= 0.5
+            unless on (job, namespace, group, service) (cairn:service_down or cairn:service_explained)
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: 'The name {{ $labels.extra_name }} of {{ $labels.service }} (group {{ $labels.group }}, namespace {{ $labels.namespace }}) has no healthy instance.'
+          summary: >-
+            The name {{ $labels.extra_name }} of {{ $labels.service }} in
+            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
+            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} is down
+            {{- with printf "topk(1, count by (reason) (cairn_name_status{job=%q,namespace=%q,group=%q,service=%q,extra_name=%q,status='down'}))"
+            $labels.job $labels.namespace $labels.group $labels.service $labels.extra_name | query }}: {{ . | first | label "reason" }}{{ end }}.
           runbook_url: docs/operations/alerts.md#cairnextranamedown
+      - alert: CairnUnnamedServicesDown
+        expr: ceil(quantile without (instance, health) (0.5, cairn_services_omitted{health="down"})) > 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: 'Services that are down and not named in the metrics: {{ $value }}.'
+          runbook_url: docs/operations/alerts.md#cairnunnamedservicesdown
+      - alert: CairnContestedPrimary
+        expr: max by (job, namespace, group, service) (cairn_role_conflicts{kind="contested"}) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            {{ $labels.service }} in
+            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
+            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} has a contested primary.
+            DNS returns none of the rivals until you decide with cairn primary.
+          runbook_url: docs/operations/alerts.md#cairncontestedprimary
+      - alert: CairnSupersededPrimary
+        # It does not start during an outage of the service, and an outage does not resolve it.
+        expr: |
+          max by (job, namespace, group, service) (cairn_role_conflicts{kind="superseded"}) > 0
+            unless on (job, namespace, group, service) (
+              (cairn:service_down or cairn:service_explained)
+                unless on (job, namespace, group, service) ALERTS{alertname="CairnSupersededPrimary", alertstate="firing"}
+            )
+        for: 15s
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            A former primary of {{ $labels.service }} in
+            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
+            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} accepts writes again.
+            DNS does not return it.
+          runbook_url: docs/operations/alerts.md#cairnsupersededprimary
+      - alert: CairnPrimaryUnconfirmed
+        expr: max by (job, namespace, group, service) (cairn_primary_unconfirmed) > 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            The primary of {{ $labels.service }} in
+            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
+            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }}
+            rejects the login of its health check or has no free connection. A failover would go unseen.
+          runbook_url: docs/operations/alerts.md#cairnprimaryunconfirmed
       - alert: CairnServiceDrained
         expr: |
           sum without (instance, status, reason) (cairn_name_status{extra_name="", reason="drained"})
@@ -31,156 +121,74 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: 'All instances of {{ $labels.service }} (group {{ $labels.group }}, namespace {{ $labels.namespace }}) are drained or disabled.'
+          summary: >-
+            All instances of {{ $labels.service }} in
+            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
+            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} are drained or disabled.
           runbook_url: docs/operations/alerts.md#cairnservicedrained
-      - alert: CairnUnnamedServicesDown
-        expr: ceil(quantile without (instance, health) (0.5, cairn_services_omitted{health="down"})) > 0
-        for: 30s
-        labels: { severity: critical }
-        annotations:
-          summary: 'Services that have no healthy instance and are not named in the metrics: {{ $value }}.'
-          runbook_url: docs/operations/alerts.md#cairnunnamedservicesdown
-  - name: cairn
-    rules:
-      - alert: CairnDown
-        expr: up{job="cairn"} == 0 or absent(up{job="cairn"})
-        for: 1m
-        labels: { severity: critical }
-        annotations:
-          summary: 'Prometheus cannot reach Cairn{{ with $labels.instance }} on {{ . }}{{ end }}.'
-          runbook_url: docs/operations/alerts.md#cairndown
-      - alert: CairnDnsServfail
-        expr: |
-          sum by (instance) (rate(cairn_dns_responses_total{rcode="SERVFAIL"}[5m]))
-            / sum by (instance) (rate(cairn_dns_responses_total[5m])) > 0.01
-        for: 5m
-        labels: { severity: critical }
-        annotations:
-          summary: '{{ $value | humanizePercentage }} of DNS responses from {{ $labels.instance }} are SERVFAIL.'
-          runbook_url: docs/operations/alerts.md#cairndnsservfail
-      - alert: CairnDnsSlow
-        expr: |
-          histogram_quantile(0.99, sum by (instance, le) (rate(cairn_dns_request_duration_seconds_bucket[5m]))) > 0.05
-        for: 10m
-        labels: { severity: warning }
-        annotations:
-          summary: 'DNS on {{ $labels.instance }} is slow: the 99th percentile latency is {{ $value | humanizeDuration }}.'
-          runbook_url: docs/operations/alerts.md#cairndnsslow
-      - alert: CairnDnsWorkerSilent
-        expr: cairn_dns_worker_age_seconds > 15
-        for: 30s
-        labels: { severity: critical }
-        annotations:
-          summary: 'DNS worker {{ $labels.worker }} on {{ $labels.instance }} has been unresponsive for {{ $value | humanizeDuration }}.'
-          runbook_url: docs/operations/alerts.md#cairndnsworkersilent
-      - alert: CairnDnsTableFull
-        expr: |
-          cairn_dns_table_bytes{state="used"}
-            / ignoring (state) cairn_dns_table_bytes{state="reserved"} > 0.7
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: 'The DNS table on {{ $labels.instance }} is {{ $value | humanizePercentage }} full.'
-          runbook_url: docs/operations/alerts.md#cairndnstablefull
-      - alert: CairnRegistrationsRefused
-        expr: |
-          cairn_dns_table_full == 1
-            or cairn_registry_memory_bytes{state="used"}
-              >= ignoring (state) cairn_registry_memory_bytes{state="max"}
-        for: 1m
-        labels: { severity: critical }
-        annotations:
-          summary: '{{ $labels.instance }} is rejecting new services and instances because a memory limit was reached.'
-          runbook_url: docs/operations/alerts.md#cairnregistrationsrefused
-      - alert: CairnDnsPublishLate
-        expr: cairn_dns_publish_lag_seconds > 5
-        for: 1m
-        labels: { severity: warning }
-        annotations:
-          summary: 'DNS on {{ $labels.instance }} is {{ $value | humanizeDuration }} behind the registry.'
-          runbook_url: docs/operations/alerts.md#cairndnspublishlate
-      - alert: CairnDnsSendFails
-        expr: rate(cairn_dns_dropped_total{cause="send"}[5m]) > 1
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: '{{ $labels.instance }} is failing to send {{ $value | humanize }} DNS responses per second.'
-          runbook_url: docs/operations/alerts.md#cairndnssendfails
-      - alert: CairnDnsTcpRefused
-        expr: rate(cairn_dns_tcp_refused_total[5m]) > 1
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: '{{ $labels.instance }} is closing {{ $value | humanize }} DNS connections per second because a connection limit was reached.'
-          runbook_url: docs/operations/alerts.md#cairndnstcprefused
-      - alert: CairnFailOpen
-        expr: rate(cairn_dns_fail_open_total[5m]) > 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: 'A service has no healthy instance, so DNS on {{ $labels.instance }} is returning unhealthy instances.'
-          runbook_url: docs/operations/alerts.md#cairnfailopen
       - alert: CairnManyUnhealthy
         expr: |
-          sum by (instance, namespace) (cairn_instances{state="unhealthy"})
-            / sum by (instance, namespace) (cairn_instances{state=~"healthy|unhealthy"}) > 0.5
-          and sum by (instance, namespace) (cairn_instances) >= 10
+          min by (job, namespace) (
+            sum by (job, instance, namespace) (cairn_instances{state="unhealthy"})
+              / sum by (job, instance, namespace) (cairn_instances{state=~"healthy|unhealthy"})
+              and sum by (job, instance, namespace) (cairn_instances) >= 10
+          ) > 0.5
         for: 2m
-        labels: { severity: critical }
+        labels: { severity: warning }
         annotations:
-          summary: '{{ $value | humanizePercentage }} of the instances in namespace {{ $labels.namespace }} are unhealthy.'
+          summary: >-
+            {{ $value | humanizePercentage }} of the instances in
+            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
+            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} are unhealthy.
           runbook_url: docs/operations/alerts.md#cairnmanyunhealthy
       - alert: CairnChecksCutOff
-        expr: cairn_checks_cut_off == 1
-        labels: { severity: critical }
-        annotations:
-          summary: 'Health checks from {{ $labels.instance }} are timing out on many hosts. The server may have lost its network.'
-          runbook_url: docs/operations/alerts.md#cairncheckscutoff
-      - alert: CairnChecksLate
-        expr: sum by (job, namespace) (cairn_check_late_services) > 0
-        for: 2m
-        labels: { severity: warning }
-        annotations:
-          summary: 'The health checks of {{ $value }} services in namespace {{ $labels.namespace }} run late. DNS follows their instances slowly.'
-          runbook_url: docs/operations/alerts.md#cairncheckslate
-      - alert: CairnInstanceCertificateExpiring
-        expr: min by (job, namespace, group, service) (cairn_check_certificate_expiry_timestamp_seconds) - time() < 14 * 86400
-        labels: { severity: warning }
-        annotations:
-          summary: 'A certificate of {{ $labels.service }} in namespace {{ $labels.namespace }} expires in {{ $value | humanizeDuration }}.'
-          runbook_url: docs/operations/alerts.md#cairninstancecertificateexpiring
-      - alert: CairnSupersededPrimary
-        expr: max by (job, namespace, group, service) (cairn_role_conflicts{kind="superseded"}) > 0
-        labels: { severity: critical }
-        annotations:
-          summary: 'A former primary of {{ $labels.service }} in namespace {{ $labels.namespace }} accepts writes again. DNS does not return it.'
-          runbook_url: docs/operations/alerts.md#cairnsupersededprimary
-      - alert: CairnContestedPrimary
-        expr: max by (job, namespace, group, service) (cairn_role_conflicts{kind="contested"}) > 0
-        labels: { severity: critical }
-        annotations:
-          summary: '{{ $value }} instances of {{ $labels.service }} in namespace {{ $labels.namespace }} have claimed to be primary. DNS returns none of them until you decide with cairn primary.'
-          runbook_url: docs/operations/alerts.md#cairncontestedprimary
-      - alert: CairnPrimaryUnconfirmed
-        expr: max by (job, namespace, group, service) (cairn_primary_unconfirmed) > 0
+        expr: |
+          max by (job) (cairn_checks_cut_off unless on (job, instance) cairn:cut_off) == 1
+            unless on (job) cairn:no_quorum
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: 'The primary of {{ $labels.service }} in namespace {{ $labels.namespace }} rejects the login of its health check or has no free connection. A failover would go unseen.'
-          runbook_url: docs/operations/alerts.md#cairnprimaryunconfirmed
+          summary: >-
+            Health checks from
+            {{ range $i, $s := printf "cairn_checks_cut_off{job=%q} == 1" $labels.job | query | sortByLabel "instance" }}
+            {{- if $i }}, {{ end }}{{ $s | label "instance" }}{{ end }}
+            time out on many hosts. A part of the network may be lost.
+          runbook_url: docs/operations/alerts.md#cairncheckscutoff
+      - alert: CairnClientsCutOff
+        expr: cairn_clients_cut_off == 1 unless on (job, instance) cairn:cut_off
+        for: 30s
+        labels: { severity: warning }
+        annotations:
+          summary: 'Most clients of {{ $labels.instance }} stopped sending heartbeats and are unreachable. The server may have lost its network.'
+          runbook_url: docs/operations/alerts.md#cairnclientscutoff
+      - alert: CairnChecksLate
+        expr: max by (job, namespace) (cairn_check_late_services) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Health checks in
+            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
+            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} run late.
+            DNS follows the instances slowly.
+          runbook_url: docs/operations/alerts.md#cairncheckslate
       - alert: CairnRolesUnknown
-        expr: cairn_roles_unknown > 0
+        expr: cairn_roles_unknown > 0 unless on (job, instance) cairn:cut_off unless on (job) cairn:no_quorum
         for: 1m
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} answers SERVFAIL for the role routes of {{ $value }} services.'
           runbook_url: docs/operations/alerts.md#cairnrolesunknown
-      - alert: CairnClientsCutOff
-        expr: cairn_clients_cut_off == 1
-        labels: { severity: critical }
+      - alert: CairnInstanceCertificateExpiring
+        expr: min by (job, namespace, group, service) (cairn_check_certificate_expiry_timestamp_seconds) - time() < 14 * 86400
+        labels: { severity: warning }
         annotations:
-          summary: 'Most clients of {{ $labels.instance }} stopped sending heartbeats and are unreachable. The server may have lost its network.'
-          runbook_url: docs/operations/alerts.md#cairnclientscutoff
+          summary: >-
+            A certificate of {{ $labels.service }} in
+            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
+            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }}
+            expires in {{ $value | humanizeDuration }}.
+          runbook_url: docs/operations/alerts.md#cairninstancecertificateexpiring
       - alert: CairnBridgeCut
         expr: cairn_bridge_cut_seconds > 60
         labels: { severity: warning }
@@ -194,30 +202,56 @@ groups:
         annotations:
           summary: 'Bridge {{ $labels.bridge }} on {{ $labels.instance }} could not fully import or export {{ $value }} services.'
           runbook_url: docs/operations/alerts.md#cairnbridgemissing
-      - alert: CairnZoneBroken
-        expr: cairn_zone_errors > 0
-        for: 1m
-        labels: { severity: warning }
-        annotations:
-          summary: 'The zone file for {{ $labels.zone }} on {{ $labels.instance }} has {{ $value }} errors and was not loaded.'
-          runbook_url: docs/operations/alerts.md#cairnzonebroken
-      - alert: CairnNameCollision
-        expr: cairn_dns_name_collisions > 0
-        for: 10m
-        labels: { severity: info }
-        annotations:
-          summary: '{{ $value }} services on {{ $labels.instance }} have a DNS name that another service already uses.'
-          runbook_url: docs/operations/alerts.md#cairnnamecollision
-      - alert: CairnNoMajority
-        # CairnEtcdDataLost and CairnEtcdFull name the other causes.
+
+      # Servers and the cluster
+      - alert: CairnDown
+        # A whole cluster is one alert. CairnMemberDead names a member that the others miss too.
         expr: |
-          cairn_store_reachable == 0
-            unless on (job) cairn_cluster_problems{problem=~"data_lost|etcd_full"} > 0
+          (
+            up{job="cairn"} == 0
+              and on (job) (max by (job) (up{job="cairn"}) == 1 or count by (job) (up{job="cairn"}) == 1)
+              unless on (job) count by (job) (up{job="cairn"} == 0) <= count by (job) (cairn:member_down)
+              unless on (job) cairn:no_quorum
+          )
+            or on (job) max by (job) (up{job="cairn"}) == 0
+            or absent(up{job="cairn"})
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Prometheus cannot scrape {{ or $labels.instance "any server" }} in job {{ $labels.job }}.'
+          runbook_url: docs/operations/alerts.md#cairndown
+      - alert: CairnMemberDead
+        # It does not start while the quorum is lost, and losing the quorum does not resolve it.
+        expr: |
+          cairn:member_down unless on (job) cairn:no_quorum
+            or cairn:member_down and on (job, member) ALERTS{alertname="CairnMemberDead", alertstate="firing"}
+        for: 1m
+        labels: { severity: '{{ if ge $value 1.0 }}warning{{ else }}critical{{ end }}' }
+        annotations:
+          summary: 'Member {{ $labels.member }} of {{ $labels.job }} is unreachable. Further failures tolerated: {{ $value }}.'
+          runbook_url: docs/operations/alerts.md#cairnmemberdead
+      - alert: CairnNoMajority
+        expr: cairn:no_quorum
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} is rejecting writes to configs and persistent instances because etcd has no quorum.'
+          summary: >-
+            {{ $labels.job }} has lost its quorum and rejects writes to configs and persistent instances. Unreachable:
+            {{ range $i, $s := printf "count by (member) (cairn_cluster_problems{job=%q,problem=~'no_quorum|member_down',member!=''})" $labels.job | query | sortByLabel "member" }}
+            {{- if $i }}, {{ end }}{{ $s | label "member" }}{{ end }}.
           runbook_url: docs/operations/alerts.md#cairnnomajority
+      - alert: CairnMemberCannotWrite
+        # CairnMemberDead names a member that is cut off from its peers too.
+        expr: |
+          cairn:cut_off
+            unless on (job) cairn_cluster_problems{problem=~"data_lost|etcd_full"} > 0
+            unless on (job, instance) (cairn_cluster_problems{problem="member_down"} > 0 and on (job) cairn:member_down
+              and on (job, instance) cairn_cluster_problems{problem="no_quorum"} > 0)
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} cannot use etcd, so it rejects writes to configs and persistent instances.'
+          runbook_url: docs/operations/alerts.md#cairnmembercannotwrite
       - alert: CairnEtcdDataLost
         expr: max by (job) (cairn_cluster_problems{problem="data_lost"}) > 0
         for: 30s
@@ -233,12 +267,28 @@ groups:
           summary: 'etcd is full in job {{ $labels.job }}. Writes fail.'
           runbook_url: docs/operations/alerts.md#cairnetcdfull
       - alert: CairnEtcdDown
-        expr: max by (job, member) (cairn_cluster_problems{problem="etcd_down"}) > 0
+        expr: |
+          min by (job, member) (
+            (cairn_cluster_problems{problem="etcd_down"} > 0 unless on (job, instance) cairn:cut_off)
+              * on (job, instance) group_left cairn_cluster_tolerated_failures
+          )
+            unless on (job) cairn:no_quorum
+            unless on (job, member) cairn:member_down
+            unless on (job, member) label_replace(cairn_storage_full == 1, "member", "$1", "instance", "(.+)")
         for: 1m
+        labels: { severity: '{{ if ge $value 1.0 }}warning{{ else }}critical{{ end }}' }
+        annotations:
+          summary: 'etcd on member {{ $labels.member }} is down. Further failures tolerated: {{ $value }}.'
+          runbook_url: docs/operations/alerts.md#cairnetcddown
+      - alert: CairnFloatingAddressUnheld
+        expr: |
+          max by (job) (cairn_cluster_problems{problem="floating_address_unheld"} unless on (job, instance) cairn:cut_off) > 0
+            unless on (job) cairn:no_quorum
+        for: 30s
         labels: { severity: critical }
         annotations:
-          summary: 'etcd on member {{ $labels.member }} is down, so the cluster tolerates one failure less.'
-          runbook_url: docs/operations/alerts.md#cairnetcddown
+          summary: 'No member of {{ $labels.job }} holds the floating address, so DNS queries to it fail.'
+          runbook_url: docs/operations/alerts.md#cairnfloatingaddressunheld
       - alert: CairnEtcdNearlyFull
         expr: max by (job) (cairn_cluster_problems{problem="etcd_nearly_full"}) > 0
         for: 5m
@@ -281,6 +331,24 @@ groups:
         annotations:
           summary: 'A change of the cluster is unfinished in job {{ $labels.job }}: {{ $labels.problem }}.'
           runbook_url: docs/operations/alerts.md#cairnclusterchangeunfinished
+      - alert: CairnFloatingAddressAtRisk
+        expr: |
+          max by (job, problem, member) (
+            cairn_cluster_problems{problem=~"floating_address_shared|keepalived_down"} unless on (job, instance) cairn:cut_off
+          ) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The floating address of {{ $labels.job }} is at risk: {{ $labels.problem }} on {{ $labels.member }}.'
+          runbook_url: docs/operations/alerts.md#cairnfloatingaddressatrisk
+      - alert: CairnPeerCertificateEnds
+        # Cairn judges the expiry, because a short-lived certificate is always close to it.
+        expr: max by (job, member) (cairn_cluster_problems{problem=~"certificate_expir(ing|ed)", subject="cluster.cert"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The certificate of member {{ $labels.member }} has expired or expires soon.'
+          runbook_url: docs/operations/alerts.md#cairnpeercertificateends
       - alert: CairnRaftLag
         expr: cairn_raft_lag > 1000
         for: 5m
@@ -288,30 +356,23 @@ groups:
         annotations:
           summary: 'etcd on {{ $labels.instance }} is {{ $value }} Raft entries behind.'
           runbook_url: docs/operations/alerts.md#cairnraftlag
-      - alert: CairnMemberDead
-        # Members before 0.4.0 export only the number.
-        expr: |
-          max by (job, member) (cairn_cluster_problems{problem="member_down"}) > 0
-            or on (job) max by (job) (cairn_members{state="dead"}) > 0
-        for: 1m
-        labels: { severity: critical }
-        annotations:
-          summary: 'The cluster in job {{ $labels.job }} has unreachable members: {{ or $labels.member $value }}.'
-          runbook_url: docs/operations/alerts.md#cairnmemberdead
       - alert: CairnMembersSplit
         expr: |
-          max by (job) (cairn_distro_records{state="known"}) - min by (job) (cairn_distro_records{state="known"})
-            > 10 + 0.02 * max by (job) (cairn_distro_records{state="known"})
+          max by (job) (cairn_distro_records{state="known"})
+            * 0.98 - 10
+            > min by (job) (cairn_distro_records{state="known"})
+            unless on (job) (cairn:member_down or cairn:no_quorum)
         for: 3m
         labels: { severity: warning }
         annotations:
-          summary: 'Ephemeral instance counts differ by {{ $value }} between the members in job {{ $labels.job }}.'
+          summary: 'The members of {{ $labels.job }} report different numbers of ephemeral instances.'
           runbook_url: docs/operations/alerts.md#cairnmemberssplit
       - alert: CairnPeerLost
-        # CairnMemberDead covers a member that is down.
         expr: |
-          cairn_peer_connections == 0 unless on (job, peer)
-            label_replace(cairn_cluster_problems{problem="member_down"} > 0, "peer", "$1", "member", "(.+)")
+          cairn_peer_connections == 0
+            unless on (job, instance) cairn:cut_off
+            unless on (job) cairn:no_quorum
+            unless on (job, peer) label_replace(cairn:member_down, "peer", "$1", "member", "(.+)")
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -324,31 +385,111 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} is dropping messages to member {{ $labels.peer }}.'
           runbook_url: docs/operations/alerts.md#cairnpeermessagesdropped
-      - alert: CairnPeerCertificateEnds
-        expr: cairn_peer_certificate_expiry_timestamp_seconds - time() < 14 * 86400
-        labels: { severity: warning }
+
+      # DNS
+      - alert: CairnDnsServfail
+        expr: max by (job) (cairn:dns_servfail:ratio) > 0.01 unless on (job) cairn:no_quorum
+        for: 5m
+        labels: { severity: critical }
         annotations:
-          summary: 'The member certificate on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.'
-          runbook_url: docs/operations/alerts.md#cairnpeercertificateends
-      - alert: CairnCertificateExpiring
-        # CairnPeerCertificateEnds covers cluster.cert on members that have peers.
-        expr: |
-          cairn_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400
-            unless (cairn_tls_certificate_expiry_timestamp_seconds{setting="cluster.cert"}
-              and on (instance) cairn_peer_certificate_expiry_timestamp_seconds)
-        labels: { severity: warning }
-        annotations:
-          summary: 'The certificate {{ $labels.setting }} on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.'
-          runbook_url: docs/operations/alerts.md#cairncertificateexpiring
-      - alert: CairnDiskFull
-        expr: |
-          max by (instance, file) (cairn_storage_full) == 1
-            or sum by (instance, file) (increase(cairn_storage_writes_total{result="full"}[5m])) > 0
+          summary: >-
+            Up to {{ $value | humanizePercentage }} of the DNS responses from
+            {{ range $i, $s := printf "cairn:dns_servfail:ratio{job=%q} > 0.01" $labels.job | query | sortByLabel "instance" }}
+            {{- if $i }}, {{ end }}{{ $s | label "instance" }}{{ end }} are SERVFAIL.
+          runbook_url: docs/operations/alerts.md#cairndnsservfail
+      - alert: CairnDnsWorkerSilent
+        expr: max by (job, instance) (cairn_dns_worker_age_seconds) > 15
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: 'The disk on {{ $labels.instance }} is full, so writes to the {{ $labels.file }} database fail.'
+          summary: 'A DNS worker on {{ $labels.instance }} has been unresponsive for {{ $value | humanizeDuration }}.'
+          runbook_url: docs/operations/alerts.md#cairndnsworkersilent
+      - alert: CairnDnsSlow
+        expr: |
+          histogram_quantile(0.99, sum by (job, instance, le) (rate(cairn_dns_request_duration_seconds_bucket[5m]))) > 0.05
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'DNS on {{ $labels.instance }} is slow: the 99th percentile latency is {{ $value | humanizeDuration }}.'
+          runbook_url: docs/operations/alerts.md#cairndnsslow
+      - alert: CairnDnsPublishLate
+        expr: cairn_dns_publish_lag_seconds > 5
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'DNS on {{ $labels.instance }} is {{ $value | humanizeDuration }} behind the registry.'
+          runbook_url: docs/operations/alerts.md#cairndnspublishlate
+      - alert: CairnDnsSendFails
+        expr: rate(cairn_dns_dropped_total{cause="send"}[5m]) > 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} is failing to send {{ $value | humanize }} DNS responses per second.'
+          runbook_url: docs/operations/alerts.md#cairndnssendfails
+      - alert: CairnDnsTcpRefused
+        expr: rate(cairn_dns_tcp_refused_total[5m]) > 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} is closing {{ $value | humanize }} DNS connections per second because a connection limit was reached.'
+          runbook_url: docs/operations/alerts.md#cairndnstcprefused
+      - alert: CairnZoneBroken
+        expr: cairn_zone_errors > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The zone file for {{ $labels.zone }} on {{ $labels.instance }} has {{ $value }} errors and was not loaded.'
+          runbook_url: docs/operations/alerts.md#cairnzonebroken
+      - alert: CairnNameCollision
+        expr: max by (job) (cairn_dns_name_collisions) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value }} services have a DNS name that another service already uses.'
+          runbook_url: docs/operations/alerts.md#cairnnamecollision
+
+      # Limits and storage
+      - alert: CairnRegistrationsRefused
+        expr: |
+          count by (job) (
+            cairn_dns_table_full == 1
+              or cairn_registry_memory_bytes{state="used"} >= ignoring (state) cairn_registry_memory_bytes{state="max"}
+          )
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.job }} rejects new services and instances because a memory limit was reached.'
+          runbook_url: docs/operations/alerts.md#cairnregistrationsrefused
+      - alert: CairnDiskFull
+        expr: |
+          max by (job, instance) (cairn_storage_full) == 1
+            or sum by (job, instance) (increase(cairn_storage_writes_total{result="full"}[5m])) > 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: 'The disk on {{ $labels.instance }} is full, so writes fail.'
           runbook_url: docs/operations/alerts.md#cairndiskfull
+      - alert: CairnDnsTableFull
+        expr: |
+          cairn_dns_table_bytes{state="used"}
+            / ignoring (state) cairn_dns_table_bytes{state="reserved"} > 0.7
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The DNS table on {{ $labels.instance }} is {{ $value | humanizePercentage }} full.'
+          runbook_url: docs/operations/alerts.md#cairndnstablefull
+      - alert: CairnConfigsFull
+        expr: sum by (job, instance, limit) (increase(cairn_config_refused_total{limit!="size"}[15m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} is rejecting new configs because the {{ $labels.limit }} limit was reached.'
+          runbook_url: docs/operations/alerts.md#cairnconfigsfull
+      - alert: CairnConfigHistoryShort
+        expr: increase(cairn_config_history_removed_total{limit="bytes"}[1d]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: 'The config history on {{ $labels.instance }} is full, so old versions are being deleted early.'
+          runbook_url: docs/operations/alerts.md#cairnconfighistoryshort
       - alert: CairnEntriesUnreadable
         expr: cairn_storage_unreadable_entries > 0
         for: 5m
@@ -362,42 +503,38 @@ groups:
         annotations:
           summary: 'A scheduled backup failed on {{ $labels.instance }}.'
           runbook_url: docs/operations/alerts.md#cairnbackupfailed
+
+      # Access, webhooks and the process
+      - alert: CairnCertificateExpiring
+        expr: cairn_tls_certificate_expiry_timestamp_seconds{setting!="cluster.cert"} - time() < 14 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: 'The certificate {{ $labels.setting }} on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.'
+          runbook_url: docs/operations/alerts.md#cairncertificateexpiring
       - alert: CairnOpen
         expr: cairn_open == 1
         for: 5m
-        labels: { severity: info }
+        labels: { severity: warning }
         annotations:
           summary: 'Authentication is disabled on {{ $labels.instance }}, so anyone who can reach it has full access.'
           runbook_url: docs/operations/alerts.md#cairnopen
       - alert: CairnClientsRefused
-        expr: sum by (instance, front, reason) (rate(cairn_refused_total[5m])) > 0
+        expr: sum by (job, instance, front, reason) (rate(cairn_refused_total[5m])) > 0
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} keeps denying requests for lack of credentials or permission (reason: {{ $labels.reason }}).'
           runbook_url: docs/operations/alerts.md#cairnclientsrefused
       - alert: CairnKeysEnd
-        expr: max(cairn_keys_ending) > 0
+        expr: max by (job) (cairn_keys_ending) > 0
         labels: { severity: warning }
         annotations:
           summary: '{{ $value }} API keys expire within 14 days.'
           runbook_url: docs/operations/alerts.md#cairnkeysend
-      - alert: CairnConfigsFull
-        expr: sum by (instance, limit) (increase(cairn_config_refused_total{limit!="size"}[15m])) > 0
-        labels: { severity: warning }
-        annotations:
-          summary: '{{ $labels.instance }} is rejecting new configs because the {{ $labels.limit }} limit was reached.'
-          runbook_url: docs/operations/alerts.md#cairnconfigsfull
-      - alert: CairnConfigHistoryShort
-        expr: increase(cairn_config_history_removed_total{limit="bytes"}[1d]) > 0
-        labels: { severity: info }
-        annotations:
-          summary: 'The config history on {{ $labels.instance }} is full, so old versions are being deleted early.'
-          runbook_url: docs/operations/alerts.md#cairnconfighistoryshort
       - alert: CairnMessagesFail
         expr: |
-          sum by (hook) (increase(cairn_notify_messages_total{result="failed"}[30m])) > 0
-            unless sum by (hook) (increase(cairn_notify_messages_total{result="sent"}[30m])) > 0
+          sum by (job, hook) (increase(cairn_notify_messages_total{result="failed"}[30m])) > 0
+            unless sum by (job, hook) (increase(cairn_notify_messages_total{result="sent"}[30m])) > 0
         for: 30m
         labels: { severity: warning }
         annotations:
@@ -405,8 +542,8 @@ groups:
           runbook_url: docs/operations/alerts.md#cairnmessagesfail
       - alert: CairnHttpErrors
         expr: |
-          sum by (instance) (rate(cairn_http_requests_total{code=~"5..",code!="501"}[5m]))
-            / sum by (instance) (rate(cairn_http_requests_total[5m])) > 0.01
+          sum by (job, instance) (rate(cairn_http_requests_total{code=~"5..",code!="501"}[5m]))
+            / sum by (job, instance) (rate(cairn_http_requests_total[5m])) > 0.01
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -427,7 +564,7 @@ groups:
           runbook_url: docs/operations/alerts.md#cairnstalls
       - alert: CairnLogDropping
         expr: increase(cairn_log_dropped_total[10m]) > 0
-        labels: { severity: info }
+        labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} dropped {{ $value | humanize }} log lines.'
           runbook_url: docs/operations/alerts.md#cairnlogdropping

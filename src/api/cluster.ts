@@ -6,6 +6,8 @@ export interface ClusterResponse {
   /** The store revision that this member has applied. */
   readonly revision: number | null
   readonly members: readonly MemberJson[]
+  /** The `host:port` of each server's HTTP API, by member name. Empty in standalone mode. */
+  readonly httpAddresses: Readonly<Record<string, string>>
   readonly health: ClusterHealthJson
   /** Empty without `cluster.floating_address`. Has two entries while that setting is changed. */
   readonly floatingAddresses: readonly FloatingAddressJson[]

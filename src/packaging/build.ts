@@ -40,6 +40,8 @@ const COPIED_FILES = [
   'systemd/uninstall.sh',
 ]
 
+const ALERT_RULES = 'grafana/alerts/cairn.rules.yml'
+
 /** The worker thread entry points, each bundled as a separate file. */
 const THREADS = [
   'src/adapters/config-archive/metadata-worker.ts',
@@ -148,6 +150,8 @@ function emit(name: string, content: string | Uint8Array): void {
 }
 for (const { path, contents } of outputFiles) emit(basename(path), contents)
 for (const file of COPIED_FILES) emit(basename(file), readFileSync(resolve(ROOT, file)))
+// `cairn prometheus rules` reads this copy, because a system may leave out the documentation.
+emit(ALERT_RULES, readFileSync(join(ROOT, ALERT_RULES)))
 for (const file of listDocumentation(ROOT)) emit(join('doc', file), readFileSync(join(ROOT, file)))
 const pages = await bundleConsole()
 for (const [name, content] of pages.files) emit(join('console', name), content)

@@ -7,7 +7,7 @@ const PATTERNS: readonly string[] = [
   '.github/{SECURITY.md,*.png}',
   'docs/**/*.{md,png,json}',
   'grafana/README.md',
-  'grafana/alerts/*.rules.yml',
+  'grafana/alerts/*.yml',
   'grafana/dashboards/*.json',
   'grafana/provisioning/*/*.yaml',
   'src/client/README.md',

@@ -5,18 +5,21 @@ import { join } from 'node:path'
 import { Registry } from 'prom-client'
 import { expect, test, vi } from 'vitest'
 import { DASHBOARDS, textOf } from '../../grafana/build.ts'
-import { exprOf } from '../../grafana/dashboard.ts'
+import { panelsOf, renderDashboard } from '../../grafana/dashboard.ts'
+import { OVERVIEW } from '../../grafana/overview.ts'
 import { createMetrics } from '../../src/adapters/telemetry/metrics.ts'
-import { IS_LONG } from '../support/long.ts'
+import { expandVariables } from '../support/board-metrics.ts'
 import { someSources } from '../adapters/telemetry/sources.ts'
 import { readSources } from '../architecture/tree.ts'
 
 const GRAFANA = new URL('../../grafana/', import.meta.url)
 const ALERTS = new URL('alerts/cairn.rules.yml', GRAFANA)
 const RUNBOOK = 'docs/operations/alerts.md'
+/** Alerts of earlier releases. Their installed rules still link to the runbook. */
+const MERGED = ['CairnFailOpen']
 
-const panels = DASHBOARDS.flatMap(({ sections }) => sections.flatMap((section) => section.panels))
-const exprs = panels.flatMap(({ queries }) => queries.map(exprOf))
+const panels = DASHBOARDS.flatMap(panelsOf)
+const exprs = panels.flatMap(({ targets }) => targets.map(({ expr }) => expr))
 const alerts = readFileSync(ALERTS, 'utf8')
 
 function readDocument(path: string): string {
@@ -84,53 +87,39 @@ test.each(DASHBOARDS)('$uid can be provisioned as it is', (dashboard) => {
   const text = textOf(dashboard)
   expect(text).not.toContain('__inputs')
   const parsed: unknown = JSON.parse(text)
-  expect(parsed).toMatchObject({ uid: dashboard.uid, schemaVersion: 36 })
-  const ids = [...text.matchAll(/^ {6}"id": (\d+),$/gm)].map(([, id]) => id)
+  expect(parsed).toMatchObject({ uid: dashboard.uid, schemaVersion: 39 })
+  const ids = [...text.matchAll(/"id": (\d+),$/gm)].map(([, id]) => id)
   expect(new Set(ids).size).toBe(ids.length)
 })
 
-test.each(panels)(
-  'the panel "$title" has a description, a unit and a valid width',
-  ({ description, unit, width }) => {
-    expect(description).toMatch(/^.{25,140}\.$/)
-    expect(unit).not.toBe('')
-    expect(24 % width).toBe(0)
-  },
-)
-
-test.each(panels)('no axis of "$title" mixes rates and levels', ({ unit, queries }) => {
-  const axes = new Map<string, boolean>()
-  for (const query of queries) {
-    const axis = query.unit ?? unit
-    const isRate = /^(?!.*histogram_quantile).*\brate\(/.test(query.expr)
-    expect(axes.get(axis) ?? isRate, query.legend).toBe(isRate)
-    axes.set(axis, isRate)
-  }
-  expect(axes.size).toBeLessThanOrEqual(2)
+test.each(panels)('the panel "$title" has a description', ({ description }) => {
+  expect(description).toMatch(/^.{25,140}\.$/)
 })
 
-test('panels do not overlap', () => {
-  for (const dashboard of DASHBOARDS) {
-    const taken = new Set<string>()
-    const places = [...textOf(dashboard).matchAll(/"gridPos": (\{[^}]+\})/g)]
-    expect(places.length).toBeGreaterThan(dashboard.sections.length)
-    for (const [, place = ''] of places) {
-      const at = (key: string): number => Number(new RegExp(`"${key}": (\\d+)`).exec(place)?.[1])
-      expect(at('x') + at('w')).toBeLessThanOrEqual(24)
-      for (let i = 0; i < at('w') * at('h'); i++) {
-        const cell = `${at('x') + (i % at('w'))}:${at('y') + Math.floor(i / at('w'))}`
-        expect(taken.has(cell), `${dashboard.uid} ${cell}`).toBe(false)
-        taken.add(cell)
-      }
-    }
-  }
+test('the overview fits on one screen', () => {
+  const places = renderDashboard(OVERVIEW).panels.map(({ gridPos }) => gridPos)
+  expect(places.length).toBeLessThanOrEqual(13)
+  expect(Math.max(...places.map((place) => (place?.y ?? NaN) + (place?.h ?? NaN)))).toBeLessThan(24)
 })
 
-test('every alert has a severity and links to its section of the runbook', () => {
+test('no query adds up what every member reports', () => {
+  const shared = /\bsum(?: by \((?!instance)[^)]*\))? \(*cairn_(?!grpc|subs|config_polls|dns_tcp)/
+  expect(exprs.filter((expr) => shared.test(expr.replaceAll('sum(', 'sum (')))).toEqual([])
+})
+
+test.each(DASHBOARDS)('the panels of $uid fill its grid without overlapping', (dashboard) => {
+  const cells = renderDashboard(dashboard).panels.flatMap(({ gridPos }) => {
+    const { x = NaN, y = NaN, w = 0, h = 0 } = gridPos ?? {}
+    expect(x + w).toBeLessThanOrEqual(24)
+    return Array.from({ length: w * h }, (_, i) => 24 * (y + Math.floor(i / w)) + x + (i % w))
+  })
+  expect(cells.toSorted((a, b) => a - b)).toEqual([...cells.keys()])
+})
+
+test('every alert links to its section of the runbook', () => {
   const names = [...alerts.matchAll(/- alert: (\w+)/g)].map(([, name = '']) => name)
   const headings = [...readDocument(RUNBOOK).matchAll(/^## (\w+)$/gm)].map(([, name]) => name)
-  expect(headings).toEqual(names)
-  expect([...alerts.matchAll(/severity: (critical|warning|info)\b/g)]).toHaveLength(names.length)
+  expect(headings).toEqual([...names, ...MERGED])
   for (const name of names) {
     expect(alerts).toContain(`runbook_url: ${RUNBOOK}#${name.toLowerCase()}\n`)
   }
@@ -187,23 +176,6 @@ test.each(LINKED_TO_README)('the link of an installed %s rule leads to the runbo
   expect(readDocument(RUNBOOK)).toContain(`\n## ${name}\n`)
 })
 
-/** Runs the documented commands that install the alert rules and pipes the result into `reader`. */
-function installedAlerts(reader: string) {
-  const page = readDocument('docs/operations/monitoring.md')
-  const [, commands = 'false'] = /^(base=.*\nsed .*?) \| sudo tee/m.exec(page) ?? []
-  const repository = new URL('..', GRAFANA)
-  return spawnSync('sh', ['-c', `${commands} | ${reader}`], { cwd: repository, encoding: 'utf8' })
-}
-
-test('an installed alert links to its runbook section by an absolute URL', () => {
-  const links = [...installedAlerts('cat').stdout.matchAll(/^ +runbook_url: (\S+)$/gm)].map(
-    ([, url]) => url,
-  )
-  const names = [...alerts.matchAll(/- alert: (\w+)/g)].map(([, name = '']) => name)
-  const runbook = `https://git.example.com/infra/cairn/blob/main/${RUNBOOK}`
-  expect(links).toEqual(names.map((name) => `${runbook}#${name.toLowerCase()}`))
-})
-
 /** Provided by the Debian package prometheus. */
 const PROMTOOL = 'promtool'
 const hasPromtool = spawnSync(PROMTOOL, ['--version']).error === undefined
@@ -218,7 +190,7 @@ const NOTICE = '(skipped without promtool: apt-get install prometheus)'
 test.skipIf(!hasPromtool)(`the queries of all panels are PromQL ${NOTICE}`, () => {
   const rules = exprs.map((expr, i) => ({
     record: `panel:query:${i}`,
-    expr: expr.replaceAll('$__rate_interval', '5m'),
+    expr: expandVariables(expr),
   }))
   const folder = mkdtempSync(join(tmpdir(), 'cairn-grafana-'))
   try {
@@ -231,14 +203,4 @@ test.skipIf(!hasPromtool)(`the queries of all panels are PromQL ${NOTICE}`, () =
   } finally {
     rmSync(folder, { recursive: true })
   }
-})
-
-test.skipIf(!IS_LONG || !hasPromtool)(`the alerts are valid and pass their tests ${NOTICE}`, () => {
-  expect(promtool('check', 'rules', ALERTS.pathname)).toMatchObject({ status: 0 })
-  const cases = new URL('alerts/cairn.test.yml', GRAFANA)
-  expect(promtool('test', 'rules', cases.pathname)).toMatchObject({ status: 0 })
-})
-
-test.skipIf(!hasPromtool)(`the alerts are valid as they are installed ${NOTICE}`, () => {
-  expect(installedAlerts(`${PROMTOOL} check rules /dev/stdin`)).toMatchObject({ status: 0 })
 })

@@ -1,4 +1,5 @@
-import { exprOf, type Dashboard } from '../../grafana/dashboard.ts'
+import { panelsOf, type Dashboard } from '../../grafana/dashboard.ts'
+import { OVERVIEW } from '../../grafana/overview.ts'
 import { SERVICES } from '../../grafana/services.ts'
 import { GrpcClient } from '../adapters/grpc/client.ts'
 import { queryOverTcp, DnsClient } from './dns-client.ts'
@@ -29,54 +30,83 @@ export async function makeTraffic({ http, grpc, dns }: Ports): Promise<void> {
   await client.request('ServerCheckRequest')
 }
 
-/** Returns the number of series that a local Prometheus has for a query. */
-export async function seriesOf(port: number, expr: string): Promise<number> {
-  const url = `http://127.0.0.1:${port}/api/v1/query?query=${encodeURIComponent(expr)}`
-  const { data } = (await (await fetch(url)).json()) as {
-    readonly data: { readonly result: readonly unknown[] }
-  }
-  return data.result.length
+interface Sample {
+  readonly metric: Readonly<Record<string, string>>
+  readonly value: readonly [time: number, value: string]
 }
 
-/** The queries of the panels that have data only while a service has a problem. */
-export const OUTAGE_EXPRS: readonly string[] = SERVICES.sections
-  .flatMap(({ panels }) => panels)
-  .filter(({ title }) => /^(?:Outages|Unhealthy instances|Names that are down)/.test(title))
-  .flatMap(({ queries }) => queries.map(exprOf))
+/** Runs a query at a local Prometheus, with the dashboard variables set to select everything. */
+async function samplesOf(port: number, expr: string): Promise<readonly Sample[]> {
+  const body = new URLSearchParams({ query: expandVariables(expr) })
+  const response = await fetch(`http://127.0.0.1:${port}/api/v1/query`, { method: 'POST', body })
+  if (!response.ok) throw new Error(`${expr}: ${await response.text()}`)
+  return ((await response.json()) as { data: { result: readonly Sample[] } }).data.result
+}
+
+/** Returns the number of series that a local Prometheus has for a query. */
+export async function seriesOf(port: number, expr: string): Promise<number> {
+  return (await samplesOf(port, expr)).length
+}
+
+/** Returns the current samples of a panel's first query. */
+export function samplesOfPanel(
+  port: number,
+  dashboard: Dashboard,
+  title: string,
+): Promise<readonly Sample[]> {
+  const panel = panelsOf(dashboard).find((candidate) => candidate.title === title)
+  return samplesOf(port, panel?.targets[0]?.expr ?? '')
+}
 
 /** Substitutes the dashboard variables as Grafana would. */
 export function expandVariables(expr: string): string {
-  return expr.replaceAll('$__rate_interval', '1m').replaceAll(/"\$\w+"/g, '".*"')
+  return expr
+    .replaceAll(/\$__(?:rate_interval|range)/g, '1m')
+    .replaceAll(/=~?"\$[a-z]+"/g, '=~".+"')
 }
 
-/** Returns the queries for which the local Prometheus has no series. */
-export async function emptyIn(port: number, exprs: readonly string[]): Promise<readonly string[]> {
-  const empty: string[] = []
-  for (const expr of exprs) {
-    // No daily backup is configured, so its age would be measured from the epoch.
-    if (expr.includes('cairn_backup_last_timestamp')) continue
-    // `service-alerts.long.test.ts` checks these panels during an outage.
-    if (OUTAGE_EXPRS.includes(expr)) continue
-    if ((await seriesOf(port, expandVariables(expr))) === 0) empty.push(expr)
+type Counts = Readonly<Record<'services' | 'instances' | 'down' | 'degraded', number>>
+
+/** Returns the counts that the overview and the services dashboard show. */
+export async function countsOnDashboards(port: number): Promise<Counts> {
+  const read = async (dashboard: Dashboard, title: string): Promise<number> =>
+    Number((await samplesOfPanel(port, dashboard, title))[0]?.value[1])
+  return {
+    services: await read(SERVICES, 'Services'),
+    instances: await read(SERVICES, 'Instances'),
+    down: await read(OVERVIEW, 'Services down'),
+    degraded: await read(OVERVIEW, 'Services degraded'),
   }
-  return empty
+}
+
+/** Returns the same counts from the output of `cairn services -o json`. */
+export function countsOfCommand(json: string): Counts {
+  const rows = JSON.parse(json) as readonly { instances: number; status: string }[]
+  return {
+    services: rows.length,
+    instances: rows.reduce((sum, { instances }) => sum + instances, 0),
+    down: rows.filter(({ status }) => status === 'down').length,
+    degraded: rows.filter(({ status }) => status === 'degraded').length,
+  }
 }
 
 /**
- * Metrics that have series only during an incident. `primary.long.test.ts` and the tests of late
- * checks cause those incidents.
+ * Returns the titles of the panels that would show "No data". A panel with its own text for that
+ * case may be empty, but its queries must run.
  */
-const INCIDENT_METRICS = /cairn_primary_unconfirmed|cairn_check_late_services/
-
-/** Returns the Prometheus queries of a dashboard's panels, except those of `INCIDENT_METRICS`. */
-export function exprsOf({ sections }: Dashboard): readonly string[] {
-  return sections
-    .flatMap(({ panels }) => panels.flatMap(({ queries }) => queries.map(exprOf)))
-    .filter((expr) => !INCIDENT_METRICS.test(expr))
+export async function emptyPanels(port: number, dashboard: Dashboard): Promise<readonly string[]> {
+  const titles: string[] = []
+  for (const { title, targets, fieldConfig } of panelsOf(dashboard)) {
+    let count = 0
+    for (const { expr } of targets) count += await seriesOf(port, expr)
+    if (count === 0 && fieldConfig?.defaults.noValue === undefined) titles.push(title)
+  }
+  return titles
 }
 
-/** Returns the metrics that the queries use but the scrape lacks. */
-export function absentIn(scrape: string, exprs: readonly string[]): readonly string[] {
+/** Returns the metrics that a dashboard queries and the scrape lacks. */
+export function absentIn(scrape: string, dashboard: Dashboard): readonly string[] {
+  const exprs = panelsOf(dashboard).flatMap(({ targets }) => targets.map(({ expr }) => expr))
   const names = exprs.flatMap((expr) => expr.match(/\b(?:cairn|process|nodejs)_[a-z_]+/g) ?? [])
   return [...new Set(names)].filter((name) => !new RegExp(`^${name}[{ ]`, 'm').test(scrape))
 }

@@ -20,6 +20,7 @@ import { DOCTOR_USAGE, parseDoctorCommand } from './doctor/usage.ts'
 import { IMPORT_USAGE, parseImportCommand } from './import/usage.ts'
 import type { CommandContext, CommandSpec, CommandUsage } from './command-types.ts'
 import { NOTIFY_USAGE, parseNotifyCommand } from './notify/usage.ts'
+import { parsePrometheusCommand, PROMETHEUS_USAGE } from './prometheus/usage.ts'
 import {
   parseServiceCommand,
   SERVICE_FLAGS,
@@ -103,6 +104,10 @@ const NOTIFY = defineCommand(NOTIFY_USAGE, parseNotifyCommand, async (args, cont
   (await import('./notify/commands.ts')).runNotify(args, context),
 )
 
+const PROMETHEUS = defineCommand(PROMETHEUS_USAGE, parsePrometheusCommand, async (args, context) =>
+  (await import('./prometheus/commands.ts')).runPrometheus(args, context),
+)
+
 const SERVICES = SERVICE_VERBS.map((verb) => {
   const about = { ...SERVICE_HELP[verb], flags: SERVICE_FLAGS[verb] }
   const spec = defineCommand(
@@ -181,6 +186,7 @@ export const COMMAND_SPECS: ReadonlyMap<string, CommandSpec> = new Map<string, C
   ['deploy', DEPLOY],
   ...ACCESS,
   ['notify', NOTIFY],
+  ['prometheus', PROMETHEUS],
   ['doctor', DOCTOR],
   ['health', HEALTH],
   ['completion', COMPLETION],

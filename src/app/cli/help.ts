@@ -51,7 +51,7 @@ const HELP_AND_VERSION: readonly CommandHelp[] = [
 
 /** The general help lists these commands without a summary, so that it fits on a screen. */
 const SECONDARY_COMMANDS: readonly string[] =
-  'override primary reinstate unit bridge role notify health completion'.split(' ')
+  'override primary reinstate unit bridge role notify prometheus health completion'.split(' ')
 
 /** Returns the help text for `topics`, the arguments after `cairn help` or before `--help`. */
 export function helpText(topics: readonly string[], table: readonly SettingInfo[]): string {

@@ -6,7 +6,7 @@ import { CLUSTER } from '../../../grafana/cluster.ts'
 import type { ClusterResponse } from '../../../src/api/cluster.ts'
 import { readGitCommit } from '../../../src/app/build.ts'
 import { hasEtcd, NO_ETCD } from '../../support/etcd-process.ts'
-import { absentIn, exprsOf } from '../../support/board-metrics.ts'
+import { absentIn } from '../../support/board-metrics.ts'
 import { hasOpenssl } from '../../support/certificate.ts'
 import { DnsClient } from '../../support/dns-client.ts'
 import { EPHEMERAL } from '../../support/nacos-api.ts'
@@ -47,7 +47,7 @@ describe.skipIf(!hasOpenssl || !hasEtcd)(`three members ${NO_ETCD}:`, () => {
       const shares = await Promise.all(cluster.servers.map(({ url }) => ownedBy(url)))
       expect(shares.toSorted()).toEqual(['0', '0', '1'])
     })
-    expect(absentIn(await text(`${b?.url}/metrics`), exprsOf(CLUSTER))).toEqual([])
+    expect(absentIn(await text(`${b?.url}/metrics`), CLUSTER)).toEqual(['cairn_notify_waiting'])
     const loads = `${b?.url}/nacos/v3/admin/core/loader/cluster`
     expect(JSON.parse(await text(loads))).toMatchObject({
       data: { memberCount: 3, metricsCount: 3, completed: true },

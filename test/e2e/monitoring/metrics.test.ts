@@ -6,8 +6,7 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { DASHBOARDS } from '../../../grafana/build.ts'
-import { CLUSTER } from '../../../grafana/cluster.ts'
-import { absentIn, emptyIn, exprsOf, makeTraffic, seriesOf } from '../../support/board-metrics.ts'
+import { absentIn, emptyPanels, makeTraffic, seriesOf } from '../../support/board-metrics.ts'
 import { startContestedService } from './contested-service.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
 import { eventually, TestServer } from '../../support/server.ts'
@@ -50,18 +49,20 @@ function sumOf(text: string, name: string): number {
   return lines.reduce((sum, line) => sum + Number(line.slice(line.lastIndexOf(' ') + 1)), 0)
 }
 
-/** Dashboard queries for a standalone server. `cluster.test.ts` covers the cluster dashboard. */
-const exprs = DASHBOARDS.filter((dashboard) => dashboard !== CLUSTER)
-  .flatMap(exprsOf)
-  // Bridges need another registry: `test/manual/nacos` has one.
-  .filter((expr) => !expr.includes('cairn_bridge_'))
+/**
+ * `cluster.test.ts` covers the metrics of a cluster. Bridges need another registry, and
+ * `test/manual/nacos` has one.
+ */
+const UNAVAILABLE = /^cairn_(?:bridge|cluster|distro|etcd|owned|peer|raft|store|tls)_/
 
 async function absentMetrics(): Promise<readonly string[]> {
-  return absentIn((await scrape()) + (await scrape(checking)), exprs)
+  const text = (await scrape()) + (await scrape(checking))
+  return DASHBOARDS.flatMap((dashboard) => absentIn(text, dashboard)).filter(
+    (name) => !UNAVAILABLE.test(name),
+  )
 }
 
 test('every metric that a dashboard queries is in a real scrape', async () => {
-  // Garbage collection runs eventually.
   await expect.poll(absentMetrics, { timeout: 60_000, interval: 200 }).toEqual([])
 })
 
@@ -136,7 +137,8 @@ test.skipIf(!has('prometheus'))(`every panel has data in Prometheus ${NOTICE}`, 
       expect(await seriesOf(port, 'count_over_time(up{job="cairn"}[1m]) >= 3')).toBe(targets.length)
     })
     // A scrape that takes too long leaves a gap in all of them.
-    await eventually(async () => expect(await emptyIn(port, exprs)).toEqual([]))
+    for (const dashboard of DASHBOARDS)
+      await eventually(async () => expect(await emptyPanels(port, dashboard)).toEqual([]))
   } finally {
     const ended = once(prometheus, 'exit')
     prometheus.kill('SIGKILL')

@@ -2,14 +2,13 @@ import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { expect, onTestFinished, test } from 'vitest'
+import { OVERVIEW } from '../../../grafana/overview.ts'
 import { freePort } from '../../support/free-port.ts'
-import { expandVariables, OUTAGE_EXPRS, seriesOf } from '../../support/board-metrics.ts'
+import { countsOfCommand, countsOnDashboards, samplesOfPanel } from '../../support/board-metrics.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
-import { TestServer } from '../../support/server.ts'
+import { eventually, runCairn, TestServer } from '../../support/server.ts'
 
-const RULES = fileURLToPath(new URL('../../../grafana/alerts/cairn.rules.yml', import.meta.url))
 const hasPrometheus = spawnSync('prometheus', ['--version']).error === undefined
 
 interface Alert {
@@ -17,16 +16,20 @@ interface Alert {
   readonly labels: Readonly<Record<string, string>>
 }
 
-/** Starts Prometheus with the shipped rules and the documented scrape interval. */
-async function startPrometheus({ folder, http }: TestServer): Promise<number> {
+async function output({ url }: TestServer, ...args: readonly string[]): Promise<string> {
+  const { code, stdout, stderr } = await runCairn([...args, '--server', url])
+  if (code !== 0) throw new Error(stderr)
+  return stdout
+}
+
+/** Starts Prometheus with the job and the rules that `cairn prometheus` prints. */
+async function startPrometheus(server: TestServer): Promise<number> {
+  const { folder } = server
   const port = await freePort()
   const config = join(folder, 'prometheus.yml')
-  const job = {
-    job_name: 'cairn',
-    scrape_interval: '15s',
-    static_configs: [{ targets: [`127.0.0.1:${http}`] }],
-  }
-  writeFileSync(config, JSON.stringify({ rule_files: [RULES], scrape_configs: [job] }))
+  writeFileSync(join(folder, 'rules.yml'), await output(server, 'prometheus', 'rules'))
+  const job = await output(server, 'prometheus', 'job')
+  writeFileSync(config, `rule_files: [rules.yml]\nscrape_configs:${job}`)
   const flags = [
     `--config.file=${config}`,
     `--storage.tsdb.path=${join(folder, 'tsdb')}`,
@@ -74,10 +77,12 @@ test.skipIf(!hasPrometheus)(
     await expect
       .poll(() => firingAlerts(port), { timeout: 120_000, interval: 1_000 })
       .toEqual(['CairnServiceDown pay', 'CairnServiceDown search'])
-    expect(OUTAGE_EXPRS).toHaveLength(3)
-    for (const expr of OUTAGE_EXPRS) {
-      const overTime = `last_over_time((${expandVariables(expr)})[5m:1s])`
-      expect(await seriesOf(port, overTime), expr).toBeGreaterThan(0)
-    }
+    const rows = await samplesOfPanel(port, OVERVIEW, 'Names that are not ok')
+    expect(rows.map(({ metric }) => metric['name']).toSorted()).toEqual(['pay', 'search'])
+    await eventually(async () => {
+      const listed = countsOfCommand(await output(server, 'services', '-o', 'json'))
+      expect(listed).toEqual({ services: 3, instances: 1, down: 2, degraded: 0 })
+      expect(await countsOnDashboards(port)).toEqual(listed)
+    }, 45_000)
   },
 )

@@ -1,5 +1,5 @@
 // Installs Cairn on a bare Debian 12 with the exact commands of the documentation, then checks the
-// service, a DNS name, that Debian's Prometheus has data for every dashboard query, and access from
+// service, a DNS name, that Debian's Prometheus has data for every panel, and access from
 // another host. Requires root, debootstrap, systemd-container, nftables, dnsmasq and network access
 // for packages. Takes about five minutes. Usage: `fresh-machine.ts [BASE]`, where BASE is a
 // debootstrap tree to copy.
@@ -12,9 +12,8 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { DASHBOARDS } from '../../../grafana/build.ts'
-import { CLUSTER } from '../../../grafana/cluster.ts'
 import { parseExamples } from '../../architecture/readme-examples.ts'
-import { emptyIn, exprsOf, makeTraffic, seriesOf } from '../../support/board-metrics.ts'
+import { emptyPanels, makeTraffic, seriesOf } from '../../support/board-metrics.ts'
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 const HERE = fileURLToPath(import.meta.url)
@@ -34,8 +33,6 @@ const UPSTREAM_RECORD = { name: 'www.example.com', address: '192.0.2.80' }
  */
 const ROUNDS = 12
 const ROUND_MS = 10_000
-/** Metrics that have no series without bridges, webhooks, TLS checks and role routes. */
-const UNCONFIGURED_METRICS = /\bcairn_(?:bridge_|notify_|check_certificate_|role_conflicts)/
 
 if (process.argv[2] === 'boards') await checkBoards()
 else await main(process.argv[2])
@@ -137,21 +134,17 @@ function run(program: string, args: readonly string[]): void {
 }
 
 /**
- * Checks that Prometheus has data for each dashboard query. Runs in the machine's network
+ * Checks that Prometheus has data for each panel. Runs in the machine's network
  * namespace.
  */
 async function checkBoards(): Promise<void> {
-  const exprs = DASHBOARDS.filter((dashboard) => dashboard !== CLUSTER)
-    .flatMap(exprsOf)
-    .filter((expr) => !UNCONFIGURED_METRICS.test(expr))
-  let empty: readonly string[] = exprs
+  let empty: readonly string[] = ['all']
   for (let round = 0; round < ROUNDS && empty.length > 0; round++) {
     await makeTraffic(PORTS)
     await sleep(ROUND_MS)
-    empty = await emptyIn(PROMETHEUS, exprs)
+    empty = (await Promise.all(DASHBOARDS.map((each) => emptyPanels(PROMETHEUS, each)))).flat()
   }
-  console.log(`${exprs.length} queries, without data: ${empty.length}`)
-  for (const expr of empty) console.log(`  ${expr}`)
+  console.log(`panels without data: ${empty.join(', ') || 'none'}`)
   const alerts = await seriesOf(PROMETHEUS, 'ALERTS{alertstate="firing"}')
   console.log(`alerts that fire: ${alerts}`)
   if (empty.length > 0 || alerts > 0) process.exitCode = 1

@@ -74,7 +74,10 @@ function clusterToJson(
       return memberToJson(member, mayStop(server), server, machineOf(server))
     })
   const revision = machineOf(self)?.revision ?? null
-  return { leader: leader?.name ?? null, isFull, revision, members: [...rows, ...others] }
+  const named = servers.filter(({ name }) => name !== '')
+  const httpAddresses = Object.fromEntries(named.map(({ name, address }) => [name, address]))
+  const all = [...rows, ...others]
+  return { leader: leader?.name ?? null, isFull, revision, members: all, httpAddresses }
 }
 
 function memberToJson(

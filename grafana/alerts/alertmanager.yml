@@ -1,0 +1,45 @@
+# An Alertmanager configuration for Cairn's alerts. Replace the two URLs or use other kinds of
+# receiver. To add it to an existing configuration, copy the routes and the inhibit rules.
+route:
+  receiver: ticket
+  # Services that fail together, and members that report the same fault, share one notification.
+  group_by: [job, alertname, namespace]
+  group_wait: 30s
+  group_interval: 1m
+  repeat_interval: 24h
+  routes:
+    - matchers: [severity = critical]
+      receiver: page
+      group_wait: 15s
+      repeat_interval: 4h
+
+receivers:
+  - name: page
+    webhook_configs: [{ url: 'http://127.0.0.1:5001/page' }]
+  - name: ticket
+    webhook_configs: [{ url: 'http://127.0.0.1:5001/ticket' }]
+
+# Each rule mutes the consequences of an incident while its cause fires.
+inhibit_rules:
+  - source_matchers: ['alertname =~ "CairnNoMajority|CairnEtcdDataLost|CairnEtcdFull"']
+    target_matchers:
+      - alertname =~ "Cairn(MemberDead|MemberCannotWrite|EtcdNearlyFull|RaftLag|RolesUnknown|HttpErrors|BackupFailed)"
+    equal: [job]
+  - source_matchers: [alertname = CairnMemberDead]
+    target_matchers: ['alertname =~ "Cairn(PeerLost|PeerMessagesDropped|ClusterChangeUnfinished)"']
+    equal: [job]
+  - source_matchers: ['alertname =~ "CairnMemberCannotWrite|CairnDiskFull"']
+    target_matchers: ['alertname =~ "Cairn(HttpErrors|BackupFailed|RaftLag)"']
+    equal: [job, instance]
+  - source_matchers: [alertname = CairnChecksCutOff]
+    target_matchers: ['alertname =~ "Cairn(ClientsCutOff|ManyUnhealthy|ChecksLate)"']
+    equal: [job]
+  - source_matchers: [alertname = CairnRegistrationsRefused]
+    target_matchers: ['alertname =~ "Cairn(DnsTableFull|DnsPublishLate)"']
+    equal: [job]
+  - source_matchers: [alertname = CairnServiceDown]
+    target_matchers: [alertname = CairnManyUnhealthy]
+    equal: [job, namespace]
+  - source_matchers: ['alertname =~ "CairnServiceDown|CairnContestedPrimary"']
+    target_matchers: ['alertname =~ "Cairn(SupersededPrimary|PrimaryUnconfirmed)"']
+    equal: [job, namespace, group, service]

@@ -1,0 +1,191 @@
+import { spawnSync } from 'node:child_process'
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { renderRules } from '../../src/app/cli/prometheus/rules.ts'
+import { CLUSTER_PROBLEM_CODES } from '../../src/core/cluster/problems.ts'
+import { hasProgram, notice } from '../support/databases/process.ts'
+import { IS_LONG } from '../support/long.ts'
+import { makeDirectory } from '../support/server.ts'
+import { ALERT_CASES, membersUp, onMembers, problem } from './alert-cases.ts'
+
+const RUNBOOK = 'https://wiki.example.com/alerts'
+const SHIPPED = new URL('../../grafana/alerts/', import.meta.url)
+const rules = readFileSync(new URL('cairn.rules.yml', SHIPPED), 'utf8')
+const names = [...rules.matchAll(/- alert: (\w+)/g)].map(([, name = '']) => name)
+const HAS_PROMTOOL = hasProgram('promtool')
+const NOTICE = notice(HAS_PROMTOOL, 'promtool')
+
+const DB = 'namespace="prod",group="shop",service="db"'
+const C_IS_DOWN = onMembers(problem('member_down', 'member="c"'), 1, 1)
+const FAILED_DB = [
+  `cairn_service_down{${DB}} 1`,
+  `cairn_name_status{${DB},extra_name="db-read",status="down",reason="no_replica"} 1`,
+]
+
+/** Returns what a member reports when it reaches neither etcd nor its two peers. */
+function alone(member: string, peers: readonly string[]): readonly string[] {
+  const own = `instance="${member}"`
+  return [
+    `cairn_store_reachable{${own}} 0`,
+    `cairn_cluster_tolerated_failures{${own}} 0`,
+    `cairn_roles_unknown{${own}} 1`,
+    `cairn_checks_cut_off{${own}} 1`,
+    `cairn_service_down{${own},${DB}} 1`,
+    `cairn_name_status{${own},${DB},status="down",reason="roles_unknown"} 1`,
+    `cairn_dns_responses_total{${own},rcode="SERVFAIL"} 0+9x20`,
+    ...peers.flatMap((peer) => [
+      `${problem('member_down', `${own},member="${peer}"`)} 1`,
+      `${problem('no_quorum', `${own},member="${peer}"`)} 1`,
+      `cairn_peer_connections{${own},peer="${peer}"} 0`,
+    ]),
+  ]
+}
+
+/** Incidents with several symptoms, and all alerts that fire after ten minutes. */
+const INCIDENTS: readonly (readonly [string, readonly string[], ...string[]])[] = [
+  ['all names of a service are down', FAILED_DB, 'CairnServiceDown critical'],
+  [
+    'a contest',
+    [...FAILED_DB, `cairn_role_conflicts{${DB},kind="contested"} 2`],
+    'CairnContestedPrimary critical',
+  ],
+  [
+    'only a superseded primary is left',
+    [...FAILED_DB, `cairn_role_conflicts{${DB},kind="superseded"} 1`],
+    'CairnServiceDown critical',
+  ],
+  [
+    'the successor of a running superseded primary fails',
+    [`cairn_service_down{${DB}} 0x4 1x9`, `cairn_role_conflicts{${DB},kind="superseded"} 1`],
+    'CairnServiceDown critical',
+    'CairnSupersededPrimary critical',
+  ],
+  [
+    'a host is off',
+    [
+      ...membersUp(2, 0),
+      ...C_IS_DOWN,
+      ...onMembers(problem('etcd_down', 'member="c"'), 1, 1),
+      ...onMembers('cairn_peer_connections{peer="c"}', 0, 0),
+    ],
+    'CairnMemberDead critical',
+  ],
+  ['a larger cluster loses a host', [...membersUp(2, 1), ...C_IS_DOWN], 'CairnMemberDead warning'],
+  [
+    'a member is isolated, and Prometheus still reaches it',
+    [
+      ...membersUp(2, 0).map((series) => series.replace(/^(up.*) 0$/, '$1 1')),
+      ...C_IS_DOWN,
+      `cairn_service_down{${DB}} 0`,
+      ...alone('c', ['a', 'b']),
+    ],
+    'CairnMemberDead critical',
+  ],
+  [
+    'two hosts are off',
+    [...onMembers('up', 1, 0, 0), ...alone('a', ['b', 'c'])],
+    'CairnNoMajority critical',
+  ],
+  [
+    'a second host fails later',
+    [
+      ...onMembers('up', 1, '1x4 0x9', 0),
+      'cairn_store_reachable 1x4 0x9',
+      'cairn_cluster_tolerated_failures 0',
+      `${problem('member_down', 'member="b"')} 0x4 1x9`,
+      `${problem('member_down', 'member="c"')} 1`,
+    ],
+    'CairnMemberDead critical',
+    'CairnNoMajority critical',
+  ],
+  ['only Prometheus misses a member', membersUp(2, 1), 'CairnDown critical'],
+  ['all members are off', onMembers('up', 0, 0, 0), 'CairnDown critical'],
+  ['only another job is scraped', ['up{job="other"} 1'], 'CairnDown critical'],
+  ['a service of another job is down', [`cairn_service_down{job="other",${DB}} 1`]],
+]
+
+function labelsOf(text: string): Record<string, string> {
+  return Object.fromEntries([...text.matchAll(/(\w+)="([^"]*)"/g)].map((match) => match.slice(1)))
+}
+
+/** Returns a promtool test that expects exactly the given `NAME SEVERITY` alerts at a minute. */
+function scenario(name: string, lines: readonly string[], minute: number, all: readonly string[]) {
+  const hasUp = lines.some((line) => /^up\b/.test(line))
+  const input = [...lines, ...(hasUp ? [] : ['up 1'])].map((line) => {
+    const [, metric, own = '', values = ''] = /^(\w+)(\{.*\})? (.+)$/.exec(line) ?? []
+    const labels = Object.entries({ job: 'cairn', instance: 'a', ...labelsOf(own) })
+    const series = `${metric}{${labels.map(([key, value]) => `${key}="${value}"`).join()}}`
+    return { series, values: /^[\d.]+$/.test(values) ? `${values}x${minute}` : values }
+  })
+  const samples = all.map((alert) => {
+    const [alertname, severity] = alert.split(' ')
+    return { labels: `{alertname="${alertname}",severity="${severity}"}`, value: 1 }
+  })
+  const expr = 'count by (alertname, severity) (ALERTS{alertstate="firing"})'
+  const query = { expr, eval_time: `${minute}m`, exp_samples: samples }
+  return { name, interval: '1m', input_series: input, promql_expr_test: [query] }
+}
+
+/** Runs promtool tests against the rules as `cairn prometheus rules` prints them. */
+function runPromtool(tests: readonly object[]): string {
+  const folder = makeDirectory()
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  writeFileSync(join(folder, 'rules.yml'), renderRules('cairn', RUNBOOK))
+  // JSON is YAML.
+  writeFileSync(join(folder, 'tests.yml'), JSON.stringify({ rule_files: ['rules.yml'], tests }))
+  const args = ['test', 'rules', 'tests.yml']
+  const { stdout, stderr } = spawnSync('promtool', args, { cwd: folder, encoding: 'utf8' })
+  return stdout + stderr
+}
+
+test('every alert has a case', () => {
+  expect(ALERT_CASES.map(({ alert }) => alert).toSorted()).toEqual(names.toSorted())
+})
+
+test.skipIf(!IS_LONG || !HAS_PROMTOOL)(`every alert fires, and stays quiet ${NOTICE}`, () => {
+  const tests = ALERT_CASES.flatMap(
+    ({ alert, firing, quiet, summary, labels = '', minute = 3 }) => {
+      const all = { job: 'cairn', severity: 'warning', ...labelsOf(labels) }
+      const annotations = { summary, runbook_url: `${RUNBOOK}#${alert.toLowerCase()}` }
+      const expected = [{ exp_labels: all, exp_annotations: annotations }]
+      return [
+        {
+          ...scenario(`${alert} fires`, firing, minute, [`${alert} ${all.severity}`]),
+          alert_rule_test: [{ eval_time: `${minute}m`, alertname: alert, exp_alerts: expected }],
+        },
+        scenario(`${alert} stays quiet`, quiet, minute, []),
+      ]
+    },
+  )
+  expect(runPromtool(tests)).toContain('SUCCESS')
+})
+
+test.skipIf(!IS_LONG || !HAS_PROMTOOL)(`an incident fires one alert ${NOTICE}`, () => {
+  const tests = INCIDENTS.map(([name, series, ...alerts]) => scenario(name, series, 10, alerts))
+  expect(runPromtool(tests)).toContain('SUCCESS')
+})
+
+test('every lasting problem of a cluster has an alert', () => {
+  // Other metrics reveal these, or they pass by themselves.
+  const others = /^(?:member_cannot_write|member_starting|certificate_expir)/
+  const codes = CLUSTER_PROBLEM_CODES.filter((code) => !others.test(code))
+  expect(codes.filter((code) => !rules.includes(code))).toEqual([])
+})
+
+test('the printed rules select only their job, and link to the given runbook', () => {
+  const printed = renderRules('east', RUNBOOK)
+  const exprs = printed.replaceAll(/^ +(?:#|- record).*\n|annotations:[^]*?runbook_url/gm, '')
+  expect(exprs.match(/\b(?:cairn[_:][\w:]+|up)(?![\w:]|\{job="east"[,}])/g)).toBeNull()
+  const links = [...printed.matchAll(/runbook_url: (\S+)/g)].map(([, url]) => url)
+  expect(links).toEqual(names.map((name) => `${RUNBOOK}#${name.toLowerCase()}`))
+})
+
+test('the Alertmanager example names only alerts that exist', () => {
+  const example = readFileSync(new URL('alertmanager.yml', SHIPPED), 'utf8')
+  const used = [...example.matchAll(/Cairn(?:\(([\w|]+)\)|(\w+))/g)].flatMap(([, list, one]) =>
+    (list ?? one ?? '').split('|').map((name) => `Cairn${name}`),
+  )
+  expect(used).toContain('CairnRaftLag')
+  expect(used.filter((name) => !names.includes(name))).toEqual([])
+})

@@ -70,6 +70,9 @@ const perMember = (values: readonly number[], digits = 0): string =>
 const secondsSince = (startedAt: number): string =>
   ((performance.now() - startedAt) / 1_000).toFixed(1)
 
+const isComplete = async (member: BenchMember): Promise<boolean> =>
+  !member.isUp || (await member.metric(/^cairn_instances\{(?!.*(false|unhealthy))/)) === instances
+
 class ClusterBench {
   hasFailed = false
   readonly #members: readonly BenchMember[]
@@ -146,9 +149,6 @@ class ClusterBench {
   /** Waits until all clients have registered, and every running member has all instances. */
   async #awaitRegistered(): Promise<string> {
     const startedAt = performance.now()
-    const isComplete = async (member: BenchMember): Promise<boolean> =>
-      !member.isUp ||
-      (await member.metric(/^cairn_instances\{(?!.*(false|unhealthy))/)) === instances
     do {
       if (performance.now() - startedAt > REGISTER_WITHIN_MS)
         throw new Error('instances are missing')

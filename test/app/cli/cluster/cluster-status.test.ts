@@ -31,15 +31,13 @@ test('--wait returns when every member is up and has settled, and says what it w
   const figures = { answersPerSecond: null, clients: null, cpu: null, load: null, revision: null }
   const host = { startedAt: 0, freeBytes: 0, certificateEndsAt: null, owned: null, hears: null }
   const waits: string[] = []
-  const list = async () =>
-    ['m1', 'm2', 'm3'].map((name) => {
-      return { name, ...host, ...figures, isSettled: name !== 'm2' || waits.length > 1 }
-    })
+  const stats = (name: string, isSettled: boolean) => ({ name, ...host, ...figures, isSettled })
+  const list = async () => [stats('m1', true), stats('m2', waits.length > 1), stats('m3', true)]
   await using fixture = new HttpFixture({ hostStats: { list } })
   const url = await fixture.server.listen({ host: '127.0.0.1', port: 0 })
   const writeStderr = (text: string): void => {
     waits.push(text)
-    fixture.members = fixture.members.map((member) => ({ ...member, state: 'UP' }))
+    fixture.members = Array.from(fixture.members, (member) => ({ ...member, state: 'UP' }))
   }
   const args = { verb: 'status', strict: false, wait: true, output: 'json' } as const
   expect(await showClusterStatus(args, { url, write: () => undefined, writeStderr })).toBe(0)

@@ -8,6 +8,11 @@ const STATUS = JSON.stringify([
   { name: 'c', address: '10.0.0.3', server: '', role: 'follower' },
 ])
 
+function job(host: string, status: () => string): DeployJob {
+  const machine = { members: async () => parseMembers(status()) }
+  return { host, machine, facts: { addresses: [host] } } as unknown as DeployJob
+}
+
 test('a member waits for the others, and a witness has no server', () => {
   const members = parseMembers(STATUS)
   expect(downPeers(members, ['10.0.0.1'])).toEqual(['b'])
@@ -15,10 +20,6 @@ test('a member waits for the others, and a witness has no server', () => {
 })
 
 test('an older member is restarted only when the upgraded one says that all have settled', async () => {
-  const job = (host: string, status: () => string): DeployJob => {
-    const machine = { members: async () => parseMembers(status()) }
-    return { host, machine, facts: { addresses: [host] } } as unknown as DeployJob
-  }
   const row = { name: 'a', address: '10.0.0.1', server: 'UP' }
   const replies = ['false', 'true']
   const upgraded = job('10.0.0.1', () => JSON.stringify([{ ...row, isSettled: replies.shift() }]))

@@ -34,6 +34,10 @@ export interface VisibleNamespace {
   readonly mayWriteConfigs: boolean
   /** Whether the namespace rejects config content that is invalid for its declared type. */
   readonly isStrict: boolean
+  /** The DNS alias that is stored with the namespace. */
+  readonly dnsAlias?: string | undefined
+  /** The alias in its services' DNS names: `dnsAlias`, or one from `dns.namespace_aliases`. */
+  readonly dnsLabel?: string | undefined
 }
 
 export interface User {
@@ -132,4 +136,11 @@ export interface BackupsResponse {
     readonly at: string
     readonly bytes: number
   }[]
+}
+
+export interface NamespaceAliasResponse {
+  readonly namespace: string
+  /** Empty if the namespace has no stored alias. */
+  readonly alias: string
+  readonly changed: boolean
 }

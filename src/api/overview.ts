@@ -1,5 +1,5 @@
 import type { DenialReason } from '../core/auth/denial-reason.ts'
-import type { NameStatusJson } from './services.ts'
+import type { CanaryPartJson, NameStatusJson } from './services.ts'
 
 export interface OverviewResponse {
   readonly services: number
@@ -18,6 +18,15 @@ export interface OverviewResponse {
   /** `count`, split by the code of the problem. */
   readonly counts: Readonly<Partial<Record<ProblemJson['code'], number>>>
   readonly needs: readonly ProblemJson[]
+  /** The services with a running canary, up to the limit. Absent if there are none. */
+  readonly canaries?:
+    | readonly {
+        readonly namespace: string
+        readonly group: string
+        readonly name: string
+        readonly canary: readonly CanaryPartJson[]
+      }[]
+    | undefined
 }
 /** For a service, the status fields describe its name that is in the worst state. */
 export interface ProblemJson extends Partial<NameStatusJson> {

@@ -31,6 +31,7 @@ export interface ApiResponses {
   'PUT /service/weights': services.ServiceResponse
   'PUT /service/metadata': services.ServiceResponse
   'GET /service/routing': services.RoutingResponse
+  'PUT /service/canary': services.CanaryResponse
   'PUT /service/threshold': services.ThresholdResponse
   'PUT /service/check': services.CheckUpdateResponse
   'POST /service/check/test': services.CheckTestResponse
@@ -67,6 +68,7 @@ export interface ApiResponses {
   'GET /config/versions': configs.ConfigVersions
   'GET /config/version': configs.ConfigVersionResponse
   'POST /configs/unpack': configs.UnpackResponse
+  'PUT /namespace/alias': admin.NamespaceAliasResponse
   'PUT /namespace/strict': { namespace: string; strict: boolean }
   'GET /backups': admin.BackupsResponse
   'GET /cluster': cluster.ClusterResponse

@@ -35,6 +35,21 @@ export interface ServiceSummaryJson {
   readonly overridden: number
   /** The bridges through which instances were imported. */
   readonly copiedFrom?: readonly string[] | undefined
+  /** The parts of the split that get some but not all traffic. Absent unless a canary runs. */
+  readonly canary?: readonly CanaryPartJson[] | undefined
+}
+
+export interface CanaryPartJson {
+  readonly selector: string
+  readonly percent: number
+}
+export interface CanaryResponse {
+  readonly changed: boolean
+  /** The new value of `dns.split`, or '' if the split was removed. */
+  readonly split: string
+  readonly previous: string
+  /** The owners whose service files declare a split, and should be updated. */
+  readonly owners: readonly string[]
 }
 
 export interface ServiceSearchResponse {

@@ -37,7 +37,7 @@ import { FailedLogins } from './auth/failed-logins.ts'
 import { Authenticator } from './auth/authenticator.ts'
 import { Membership } from './distro/membership.ts'
 import { Namespaces } from './config/namespaces.ts'
-import type { DnsAliases } from './naming/aliases.ts'
+import { NamespaceAliases, type DnsAliases } from './namespace-aliases.ts'
 import { NameCollisions } from './naming/name-collisions.ts'
 import { Definitions } from './naming/definitions.ts'
 import { MetadataEdits } from './naming/metadata-edits.ts'
@@ -182,8 +182,9 @@ export function createEngine(
   const drains = new Drains(ports, registry, settings.answers ?? DEFAULT_POLICY)
 
   // Namespaces and instance validation
-  const namespaces = new Namespaces(audit, rng, settings.limits.namespacesMax)
-  const collisions = new NameCollisions(registry, namespaces, settings.aliases)
+  const aliases = new NamespaceAliases(registry, settings.aliases)
+  const namespaces = new Namespaces(audit, rng, settings.limits.namespacesMax, aliases)
+  const collisions = new NameCollisions(registry, namespaces, aliases)
   collisions.onRefusal = (ref, holder) => {
     const fields = { namespace: ref.namespace, service: groupedName(ref) }
     telemetry.event('warn', 'name_in_use', { ...fields, holder: groupedName(holder) })
@@ -235,7 +236,7 @@ export function createEngine(
   const distro = cluster?.distro
   connections.cluster = distro
   if (featureGate !== undefined) durable.addConsumer(featureGate)
-  builder.featureGate = featureGate
+  builder.featureGate = namespaces.featureGate = featureGate
   const changeLogger = new ChangeLogger(telemetry, clock, settings.loggedChangesMax ?? 0)
   registry.onCommit((changes) => changeLogger.log(changes))
   const pendingRecords = new PendingRecords({ registry, durable, clock, isOwnedByPeer })

@@ -40,7 +40,7 @@ const PROTOCOL_SERVER: Layer = {
 const DNS = 'src/core/dns/'
 /** Returns a layer that may import the shared files of `core/dns` and the given subdirectories. */
 function dns(...folders: readonly string[]): Layer {
-  const shared = ['name.ts', 'labels.ts', 'protocol.ts', 'counters.ts']
+  const shared = ['name.ts', 'labels.ts', 'display-name.ts', 'protocol.ts', 'counters.ts']
   const below = [...shared, ...folders.map((folder) => `${folder}/`)]
   return { imports: [KERNEL, REGISTRY, ROUTING, ...below.map((path) => DNS + path)] }
 }
@@ -91,6 +91,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/core/auth/': { imports: [KERNEL, REGISTRY, 'src/core/store/'] },
   'src/core/dns/name.ts': { imports: [KERNEL] },
   'src/core/dns/labels.ts': { imports: [KERNEL, REGISTRY, 'src/core/dns/name.ts'] },
+  'src/core/dns/display-name.ts': { imports: [REGISTRY, 'src/core/dns/labels.ts'] },
   'src/core/dns/protocol.ts': { imports: [] },
   'src/core/dns/counters.ts': { imports: ['src/core/dns/protocol.ts'] },
   'src/core/dns/records/': dns(),

@@ -127,6 +127,7 @@ export type ToWorker =
     }
   | { readonly kind: 'tls'; readonly identity: TlsIdentity }
   | { readonly kind: 'cookies'; readonly secrets: readonly Uint8Array[] }
+  | { readonly kind: 'aliases'; readonly namespaces: ReadonlyMap<string, string> }
   | { readonly kind: 'stop'; readonly leaveStored: boolean }
   | ForwardStatusRequest
   | ToTransferProxy

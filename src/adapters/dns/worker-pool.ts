@@ -158,6 +158,12 @@ export class DnsWorkerPool {
     this.#sendAll({ kind: 'cookies', secrets })
   }
 
+  /** Sets the DNS aliases of namespaces, as a map from label to namespace ID. */
+  setNamespaceAliases(namespaces: ReadonlyMap<string, string>): void {
+    this.#shared = { ...this.#shared, namespaceAliases: namespaces }
+    this.#sendAll({ kind: 'aliases', namespaces })
+  }
+
   /** The listen addresses as configured, including wildcards. */
   get listening(): readonly string[] {
     return this.#listen

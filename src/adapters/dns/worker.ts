@@ -8,7 +8,7 @@ import { EmptyAnswers } from '../../core/dns/table/empty-answers.ts'
 import { NameCounter } from '../../core/dns/top-names/name-counter.ts'
 import { FastPath } from '../../core/dns/answer/fast-path.ts'
 import { Responder } from '../../core/dns/answer/responder.ts'
-import { makeNameAliases } from '../../core/dns/answer/name-variants.ts'
+import { makeNameAliases, type NameAliases } from '../../core/dns/answer/name-variants.ts'
 import { ServerCookies } from '../../core/dns/cookie/cookies.ts'
 import { LocalZones } from '../../core/dns/forward/local-zones.ts'
 import { QueryLogWriter } from '../../core/dns/query-log/ring.ts'
@@ -62,6 +62,7 @@ class DnsWorker {
   readonly #dot: DotServer | undefined
   readonly #doh: DohServer | undefined
   readonly #cookies: ServerCookies
+  readonly aliases: NameAliases
   readonly #forwarding: WorkerForwarding | undefined
   readonly transfers: TransferProxy = new TransferProxy(post)
   readonly #createForwardHandler: () => ForwardStatusHandler | undefined
@@ -71,14 +72,14 @@ class DnsWorker {
   constructor(data: DnsWorkerData, secure: TlsServerFactories | undefined) {
     const table = openTable(data.table)
     const reader = new TableReadGuard(table, data.worker)
-    const nameAliases = makeNameAliases(data.groupAliases, data.namespaceAliases)
+    this.aliases = makeNameAliases(data.groupAliases, data.namespaceAliases)
     const limits = new TransferLimits(data.transfersPerSecond)
     const transfer = { access: data.access, limits, now: () => Math.floor(Date.now() / 1000) }
     this.#cookies = new ServerCookies(data.gate.secrets)
     const gate = new RrlPolicy(this.#cookies, data.gate.settings, data.gate.table)
     const emptyAnswers = data.emptyAnswers && new EmptyAnswers(data.emptyAnswers)
     const hooks = { rrl: gate, monotonicNow, emptyAnswers }
-    const settings = { ...data.responder, nameAliases, transfer, ...hooks }
+    const settings = { ...data.responder, nameAliases: this.aliases, transfer, ...hooks }
     const rng = new SeededRng(data.seed)
     const slots = new Float64Array(data.counters)
     const counters = new AnswerCounters(slots, openQueryLog(data, rng))
@@ -378,6 +379,7 @@ parentPort?.on('message', (message: ToWorker) => {
   else if (message.kind === 'listen') void worker.listen(message)
   else if (message.kind === 'tls') worker.setIdentity(message.identity)
   else if (message.kind === 'cookies') worker.setSecrets(message.secrets)
+  else if (message.kind === 'aliases') worker.aliases.setNamespaces(message.namespaces)
   else if (message.kind === 'forward_inquiry') worker.handleForwardRequest(message)
   else worker.transfers.handle(message)
 })

@@ -38,6 +38,7 @@ const EXAMPLES: Partial<Readonly<Record<ParamName, string>>> = {
   role: 'team',
   resource: 'dev:*:*',
   action: 'r',
+  decision: 'promote',
   'Listening-Configs': 'a\u0002G\u0002\u0001',
   policy: 'ABORT',
   healthChecker: '{"type":"NONE"}',

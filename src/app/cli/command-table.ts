@@ -19,6 +19,7 @@ import { DEPLOY_USAGE, parseDeployCommand } from './deploy/usage.ts'
 import { DOCTOR_USAGE, parseDoctorCommand } from './doctor/usage.ts'
 import { IMPORT_USAGE, parseImportCommand } from './import/usage.ts'
 import type { CommandContext, CommandSpec, CommandUsage } from './command-types.ts'
+import { NAMESPACE_USAGE, parseNamespaceCommand } from './namespace/usage.ts'
 import { NOTIFY_USAGE, parseNotifyCommand } from './notify/usage.ts'
 import { parsePrometheusCommand, PROMETHEUS_USAGE } from './prometheus/usage.ts'
 import {
@@ -27,6 +28,7 @@ import {
   SERVICE_HELP,
   SERVICE_VERBS,
 } from './services/usage.ts'
+import { CANARY_USAGE, parseCanaryCommand } from './services/canary-usage.ts'
 import { parseUnitCommand, UNIT_USAGE } from './unit/usage.ts'
 
 /**
@@ -98,6 +100,14 @@ const DEPLOY = defineCommand(DEPLOY_USAGE, parseDeployCommand, async (args, cont
 
 const DOCTOR = defineCommand(DOCTOR_USAGE, parseDoctorCommand, async (args, context) =>
   (await import('./doctor/run.ts')).runDoctor(args, context),
+)
+
+const NAMESPACE = defineCommand(NAMESPACE_USAGE, parseNamespaceCommand, async (args, context) =>
+  (await import('./namespace/commands.ts')).runNamespace(args, context),
+)
+
+const CANARY = defineCommand(CANARY_USAGE, parseCanaryCommand, async (args, context) =>
+  (await import('./services/canary.ts')).runCanary(args, context),
 )
 
 const NOTIFY = defineCommand(NOTIFY_USAGE, parseNotifyCommand, async (args, context) =>
@@ -176,6 +186,8 @@ const COMPLETION: CommandSpec = {
  */
 export const COMMAND_SPECS: ReadonlyMap<string, CommandSpec> = new Map<string, CommandSpec>([
   ...SERVICES,
+  ['canary', CANARY],
+  ['namespace', NAMESPACE],
   ['apply', APPLY],
   ['export', EXPORT],
   ['unit', UNIT],

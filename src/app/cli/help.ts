@@ -49,9 +49,11 @@ const HELP_AND_VERSION: readonly CommandHelp[] = [
   },
 ]
 
-/** The general help lists these commands without a summary, so that it fits on a screen. */
-const SECONDARY_COMMANDS: readonly string[] =
-  'override primary reinstate unit bridge role notify prometheus health completion'.split(' ')
+/** The general help lists these commands in rows, without a summary, to fit on a screen. */
+const SECONDARY_COMMANDS: readonly (readonly string[])[] = [
+  'override canary primary reinstate namespace unit bridge role notify',
+  'prometheus health completion',
+].map((line) => line.split(' '))
 
 /** Returns the help text for `topics`, the arguments after `cairn help` or before `--help`. */
 export function helpText(topics: readonly string[], table: readonly SettingInfo[]): string {
@@ -120,13 +122,13 @@ function sectionsOf(table: readonly SettingInfo[]): readonly string[] {
 }
 
 function generalHelp(): string {
-  const specs = [...COMMAND_SPECS].filter(([name]) => !SECONDARY_COMMANDS.includes(name))
+  const specs = [...COMMAND_SPECS].filter(([name]) => !SECONDARY_COMMANDS.flat().includes(name))
   const all = [...LOCAL_COMMANDS.values(), ...specs.map(([, spec]) => spec), ...HELP_AND_VERSION]
   const width = Math.max(...all.map(({ usage }) => usage.length))
   const lines = all.map(({ usage, summary }) => `  ${usage.padEnd(width)}  ${summary}\n`)
   return `Cairn: service discovery over DNS, compatible with Nacos.
 Usage: cairn COMMAND
-${lines.join('')}  More commands: ${SECONDARY_COMMANDS.join(', ')}
+${lines.join('')}  More commands: ${SECONDARY_COMMANDS.map((row) => row.join(', ')).join(',\n    ')}
   -c, --config FILE    TOML settings file; default: /etc/cairn/cairn.toml and conf.d/*.toml
       --server URL,... servers to connect to (or CAIRN_SERVER); default: the local server
 `

@@ -260,11 +260,23 @@ export type ResponseErrorMapper = (
 export async function fetchVisibleNamespaces(
   url: string,
   signal: AbortSignal | null = null,
-): Promise<readonly Pick<VisibleNamespace, 'id' | 'services'>[]> {
+): Promise<
+  readonly Pick<
+    VisibleNamespace,
+    'id' | 'name' | 'services' | 'configs' | 'dnsAlias' | 'dnsLabel'
+  >[]
+> {
   const me = asObject<Me>(await callCairnApi(url, 'GET', 'me', {}, signal))
-  return asObjects<VisibleNamespace>(me.namespaces).map(({ id, services }) => {
-    return { id: asString(id), services: Number(services) }
-  })
+  return asObjects<VisibleNamespace>(me.namespaces).map(
+    ({ id, name, services, configs, dnsAlias, dnsLabel }) => ({
+      id: asString(id),
+      name: asString(name),
+      services: Number(services),
+      configs: Number(configs),
+      dnsAlias: asString(dnsAlias) || undefined,
+      dnsLabel: asString(dnsLabel) || undefined,
+    }),
+  )
 }
 
 /**
@@ -277,8 +289,13 @@ export async function checkNamespace(
   signal: AbortSignal | null = null,
 ): Promise<void> {
   if (['', 'public'].includes(id)) return
-  const ids = (await fetchVisibleNamespaces(url, signal)).map((namespace) => namespace.id)
+  const namespaces = await fetchVisibleNamespaces(url, signal)
+  const ids = namespaces.map((namespace) => namespace.id)
   if (ids.includes(id)) return
+  const named = namespaces.find(({ name, dnsLabel }) => name === id || dnsLabel === id)
+  if (named !== undefined) {
+    throw new CairnError('not_found', `unknown namespace ${id}; use its ID, ${named.id}`)
+  }
   const advice = didYouMean(id, ids) || '; create it on the Namespaces page of the console'
   throw new CairnError('not_found', `unknown namespace ${id}${advice}`)
 }

@@ -11,7 +11,7 @@ import type { TlsFiles } from '../../adapters/tls/tls-files.ts'
 import type { TransferThread } from '../../adapters/dns/transfer/transfer-thread.ts'
 import { ZoneFiles, type ZoneSource } from '../../adapters/dns/zone-files.ts'
 import type { DnsStats } from '../../adapters/telemetry/metrics/dns-stats.ts'
-import { makeNameAliases } from '../../core/dns/answer/name-variants.ts'
+import { makeNameAliases, type NameAliases } from '../../core/dns/answer/name-variants.ts'
 import type { DnsMember } from '../../core/dns/compile/members.ts'
 import { ZoneTable } from '../../core/dns/compile/zone-table.ts'
 import { Explainer } from '../../core/dns/explain/explainer.ts'
@@ -61,6 +61,7 @@ export class DnsSubsystem {
   readonly #transfers: TransferThread | undefined
   readonly #tls: TlsFiles | undefined
   readonly #resolvConf: Disposable | undefined
+  readonly #aliases: NameAliases
   readonly #secrets: CookieSecrets
   readonly #warmUpMs: Millis
   #isLoaded = false
@@ -70,7 +71,9 @@ export class DnsSubsystem {
 
   constructor({ settings, build, clock, telemetry, observeDelay, systemd }: DnsSubsystemOptions) {
     const memory = makeTable(settings)
-    const table = new ZoneTable(memory, zoneTableSettings(settings))
+    this.#aliases = makeNameAliases(settings.dns.groupAliases, settings.dns.namespaceAliases)
+    const { aliases } = this.#aliases
+    const table = new ZoneTable(memory, { ...zoneTableSettings(settings), aliases })
     this.#table = table
     this.#warmUpMs = settings.dns.warmUpMs
     const emptyAnswers = new SharedArrayBuffer(EMPTY_ANSWERS_BYTES)
@@ -114,9 +117,8 @@ export class DnsSubsystem {
     })
     this.history = new DnsTimeSeries(clock, () => this.workers.counters)
     // The explainer computes answers as the workers do, but outside them.
-    const spellings = makeNameAliases(shared.groupAliases, shared.namespaceAliases)
     const rng = new SeededRng(randomBytes(4).readInt32LE(0))
-    this.explainer = new Explainer(memory, { ...shared.responder, nameAliases: spellings }, rng)
+    this.explainer = new Explainer(memory, { ...shared.responder, nameAliases: this.#aliases }, rng)
   }
 
   /** Starts loading the worker threads before `start`, in parallel with other startup work. */
@@ -155,6 +157,12 @@ export class DnsSubsystem {
     } catch (error) {
       if (!(error instanceof CairnError)) throw error
     }
+  }
+
+  /** Sets the DNS aliases of namespaces, as a map from label to namespace ID. */
+  setNamespaceAliases(aliases: ReadonlyMap<string, string>): void {
+    this.#aliases.setNamespaces(aliases)
+    this.workers.setNamespaceAliases(aliases)
   }
 
   /** Reloads the zone files. */

@@ -346,6 +346,7 @@ export class HttpListeners {
         explainer,
         settings,
         workers: this.#options.dns,
+        aliases: engine.namespaces.aliases,
         snapshot: () => engine.registry.snapshot,
       }),
       forwarding: () => readForwarding(settings, this.#options.dns),

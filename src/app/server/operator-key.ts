@@ -62,7 +62,7 @@ export function isLocalServerUrl(url: string): boolean {
   return new URL(url).username === OPERATOR
 }
 
-/** Moves the server on this host to the front, because only that server accepts the operator key. */
+/** Moves the server on this host to the front, because only it accepts the operator key. */
 export function localServerFirst(
   urls: readonly string[],
   addKey: (url: string) => string,

@@ -292,6 +292,7 @@ function createSubsystems(
       ? localPorts
       : { ...localPorts, peers: cluster.peers, features: cluster.peers }
   const engine = (subsystems.engine = createEngine(ports, engineSettings(settings), stallDetector))
+  engine.namespaces.aliases.onChange = (aliases) => dns.setNamespaceAliases(aliases)
   saveOperatorKey(settings.server.dataDir, engine.logins.operatorKey, log)
   const pushes = (subsystems.pushes = new UdpPushes({
     subscriptions: engine.subscriptions,

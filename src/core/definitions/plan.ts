@@ -26,6 +26,7 @@ import {
   ROUTE_POLICY_KEY,
   setPolicy,
 } from './policy.ts'
+import { declaredSplitOf, SPLIT_POLICY_KEY } from './overruled-split.ts'
 import { checkNotes } from './check-notes.ts'
 
 /** Maximum stored size of a service's owners in characters, because they share one record. */
@@ -101,11 +102,20 @@ export function planDefinition(
   return new Planner(service, request).plan()
 }
 
+const OVERRULED_NOTE =
+  'did not apply split, because an operator has ended this canary: update the file, or use --force'
+
+function isSplit(entry: PolicyEntry): boolean {
+  return policyKeyOf(entry) === SPLIT_POLICY_KEY
+}
+
 class Planner {
   readonly #service: RegistryService | undefined
   readonly #request: DefinitionRequest
   /** The digests of each owner's policy keys, as the plan changes them. */
   readonly #claims: Map<string, Map<string, string>>
+  /** The digests of the declared splits whose canary an operator has ended. */
+  readonly #overruled: ReadonlySet<string | undefined>
   readonly #differences: Difference[] = []
   readonly #notes: string[] = []
   readonly #conflicts: string[] = []
@@ -121,6 +131,8 @@ class Planner {
     this.#outOfService = new Map(out.map((item) => [formatAddress(item.ip, item.port), item]))
     const { owners = [] } = service?.settings ?? {}
     this.#claims = new Map(owners.map(({ name, claims }) => [name, new Map(claims)]))
+    const isForced = request.isForce && request.definition?.policy.some(isSplit) === true
+    this.#overruled = new Set(isForced ? [] : owners.map(({ overruledSplit }) => overruledSplit))
   }
 
   plan(): Plan {
@@ -155,7 +167,9 @@ class Planner {
     let settings = before
     for (const entry of definition.policy) {
       const key = policyKeyOf(entry)
-      const after = setPolicy(settings, entry)
+      const isOverruled = isSplit(entry) && this.#overruled.has(digestOf(entry))
+      if (isOverruled) this.#notes.push(OVERRULED_NOTE)
+      const after = isOverruled ? settings : setPolicy(settings, entry)
       const [from, to] = [policyValue(settings, key), policyValue(after, key)]
       const isNewPassword = policyPassword(settings, key) !== policyPassword(after, key)
       const isChanged = isNewPassword || JSON.stringify(from) !== JSON.stringify(to)
@@ -304,7 +318,9 @@ class Planner {
     const owners: ServiceOwner[] = []
     for (const [name, claims] of this.#claims) {
       if (name === DEPARTED && claims.size === 0) continue
-      owners.push({ ...stored.get(name), name, claims: [...claims] })
+      const owner = { ...stored.get(name), name, claims: [...claims] }
+      const split = declaredSplitOf(owner)
+      owners.push({ ...owner, overruledSplit: this.#overruled.has(split) ? split : undefined })
     }
     if (JSON.stringify(owners) === JSON.stringify(settings.owners ?? [])) return settings
     if (lengthOfOwners(owners) > OWNERS_LENGTH_MAX) {

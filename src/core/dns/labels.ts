@@ -49,9 +49,9 @@ export interface LabelAliases {
 export const FULL_NAME_MAX = 191
 
 /** Wire length of the default apex, `nacos.`. */
-const DEFAULT_APEX_OCTETS = 7
+export const DEFAULT_APEX_OCTETS = 7
 
-const GROUP_LABEL = 'default_group'
+export const GROUP_LABEL = 'default_group'
 const NAMESPACE_LABEL = 'public'
 
 const DOT = 0x2e
@@ -90,17 +90,6 @@ export function readableNames(ref: NamedRef, apexOctets: number): Omit<ServiceNa
   if (namespace !== NAMESPACE_LABEL || label.length > LABEL_MAX) return { full }
   if (group !== GROUP_LABEL) return { full, group: [label, group] }
   return { full, group: [label, group], short: [label] }
-}
-
-/**
- * Returns the DNS name to display for a service. Prefers the shortest form without `--XX` escapes,
- * then the full `service.group.namespace` name, then the `h--…` hash label.
- */
-export function displayName(ref: ServiceRef): string {
-  const { short, group, full } = readableNames(ref, DEFAULT_APEX_OCTETS)
-  const forms = [short, group, full].filter((labels) => labels !== undefined)
-  const unescaped = forms.find((labels) => labels.every((label) => !label.includes('--')))
-  return (unescaped ?? full)?.join('.') ?? hashLabel(ref)
 }
 
 /**
@@ -349,7 +338,7 @@ function isEscape(label: string, at: number): boolean {
   )
 }
 
-function fits(labels: readonly string[], apexOctets: number): boolean {
+export function fits(labels: readonly string[], apexOctets: number): boolean {
   let octets = apexOctets
   for (const label of labels) {
     if (label.length > LABEL_MAX) return false

@@ -24,6 +24,8 @@ export type ParamName =
   | 'role'
   | 'resource'
   | 'action'
+  | 'decision'
+  | 'alias'
   | CatalogParam
   | OperatorParam
   | NamespaceParam
@@ -239,6 +241,8 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   role: 100 * 72,
   resource: 1_024,
   action: SHORT,
+  decision: SHORT,
+  alias: 128,
   serviceNameParam: 512,
   groupNameParam: 128,
   hasIpCount: SHORT,

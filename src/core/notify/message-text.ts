@@ -105,10 +105,10 @@ function summarize(notifications: readonly EventNotification[]): string {
 }
 
 /** Formats a service or config name, with its group and namespace unless they are the defaults. */
-function displayName({ namespace, group, name }: EventNotification): string {
+function displayName({ namespace, namespaceName, group, name }: EventNotification): string {
   const qualifiers = [
     ...(group === 'DEFAULT_GROUP' ? [] : [`group ${sanitize(group)}`]),
-    ...(namespace === 'public' ? [] : [`namespace ${sanitize(namespace)}`]),
+    ...(namespace === 'public' ? [] : [`namespace ${sanitize(namespaceName ?? namespace)}`]),
   ]
   return qualifiers.length === 0 ? sanitize(name) : `${sanitize(name)} (${qualifiers.join(', ')})`
 }

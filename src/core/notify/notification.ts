@@ -27,6 +27,8 @@ export interface EventNotification {
   readonly at: number
   /** The namespace, or empty for an event about a member. */
   readonly namespace: string
+  /** The namespace's name, if it differs from the ID. */
+  readonly namespaceName?: string | undefined
   readonly group: string
   readonly name: string
   readonly instance?: { readonly ip: string; readonly port: number } | undefined

@@ -104,6 +104,7 @@ function readAbout(json: JsonObject): Omit<EventNotification, 'event'> {
     'version',
     'copiedFrom',
     'extraName',
+    'namespaceName',
     'status',
     'statusReason',
   ].map((key) => [key, asString(json[key]) || undefined])

@@ -168,6 +168,7 @@ function eventOf(notification: EventNotification): Body {
     time,
     ...sinceWhen,
     namespace,
+    namespaceName: notification.namespaceName,
     group,
     ...named,
     extraName: notification.extraName,

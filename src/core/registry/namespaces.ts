@@ -11,6 +11,8 @@ export interface NamespaceInfo {
   readonly name: string
   readonly description: string
   readonly rules: ConfigRules
+  /** A label that stands for the ID in DNS names. */
+  readonly dnsAlias?: string | undefined
 }
 
 /** Limits and validation for a namespace's configs. */
@@ -32,7 +34,7 @@ export const NO_RULES: ConfigRules = {
   isStrict: false,
 }
 
-export type NamespaceUpdate = Omit<NamespaceInfo, 'rules'>
+export type NamespaceUpdate = Omit<NamespaceInfo, 'rules' | 'dnsAlias'>
 
 /** A namespace to create. If `id` is undefined, a random one is assigned. */
 export type NewNamespace = Omit<NamespaceUpdate, 'id'> & { readonly id: NamespaceId | undefined }
@@ -51,7 +53,7 @@ export function encodeNamespace({ rules, ...info }: NamespaceInfo): string {
 }
 
 export function readNamespace(id: NamespaceId, value: string): NamespaceInfo {
-  const { name, description, configsMax, contentBytesMax, isStrict, ...more } =
+  const { name, description, configsMax, contentBytesMax, isStrict, dnsAlias, ...more } =
     parseRecordJson(value)
   const rules = {
     configsMax: readLimit(configsMax),
@@ -59,7 +61,8 @@ export function readNamespace(id: NamespaceId, value: string): NamespaceInfo {
     isStrict: isStrict === true,
   }
   if (typeof name !== 'string') throw new CairnError('invalid_argument', 'the name is missing')
-  return { ...more, id, name, description: String(description), rules }
+  const alias = typeof dnsAlias === 'string' && { dnsAlias }
+  return { ...more, ...alias, id, name, description: String(description), rules }
 }
 
 function readLimit(value: unknown): number | undefined {

@@ -10,6 +10,8 @@ export interface ServiceOwner {
   readonly name: string
   /** The policy keys that the owner declares, each with a digest of the declared value. */
   readonly claims: readonly (readonly [key: string, digest: string])[]
+  /** The digest of the owner's split, if an operator has since ended that canary. */
+  readonly overruledSplit?: string | undefined
 }
 
 /** Validates an owner label. */

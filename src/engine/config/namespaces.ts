@@ -10,11 +10,13 @@ import {
   type NamespaceUpdate,
   type NewNamespace,
 } from '../../core/registry/namespaces.ts'
+import { LEVELS, type FeatureLevel } from '../../core/registry/features.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { Rng } from '../../kernel/rng.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { Audit } from '../auth/audit.ts'
 import type { AdminAction, ReadOwnAccount, ListNamespaces } from '../auth/actions.ts'
+import type { NamespaceAliases } from '../namespace-aliases.ts'
 import type { EntryConsumer, MaybePromise } from '../store-client.ts'
 
 const PREFIX = 'namespace/'
@@ -33,8 +35,12 @@ export class Namespaces implements EntryConsumer<NamespaceEntry> {
   readonly #audit: Pick<Audit, 'write'>
   readonly #rng: Rng
   readonly #max: number
+  readonly aliases: NamespaceAliases
+  /** Undefined in standalone mode. */
+  featureGate: { checkOperation(operation: string, level: FeatureLevel): void } | undefined
 
-  constructor(audit: Pick<Audit, 'write'>, rng: Rng, max: number) {
+  constructor(audit: Pick<Audit, 'write'>, rng: Rng, max: number, aliases: NamespaceAliases) {
+    this.aliases = aliases
     this.#audit = audit
     this.#rng = rng
     this.#max = max
@@ -45,7 +51,7 @@ export class Namespaces implements EntryConsumer<NamespaceEntry> {
     return [...this.#namespaces.values()].filter(({ id }) => grant.mayEnter(id))
   }
 
-  find(grant: Grant<ListNamespaces>, id: NamespaceId): NamespaceInfo | undefined {
+  find(grant: Grant<ListNamespaces | ReadOwnAccount>, id: NamespaceId): NamespaceInfo | undefined {
     return grant.mayEnter(id) ? this.#namespaces.get(id) : undefined
   }
 
@@ -55,8 +61,9 @@ export class Namespaces implements EntryConsumer<NamespaceEntry> {
   }
 
   /** Returns the display name, or else the ID. The caller is responsible for authorization. */
-  nameOf(id: NamespaceId): string {
-    return this.#namespaces.get(id)?.name || id
+  nameOf(id: string): string {
+    const namespaces: ReadonlyMap<string, NamespaceInfo> = this.#namespaces
+    return namespaces.get(id)?.name || id
   }
 
   /** Creates a namespace, with a random id if none is given. */
@@ -65,6 +72,7 @@ export class Namespaces implements EntryConsumer<NamespaceEntry> {
     return this.#audit.write(grant, 'namespace_created', info.id, () => {
       if (this.#namespaces.has(info.id)) return { changes: [], outcome: 'exists' }
       if (this.#namespaces.size >= this.#max) throw limitError(this.#max)
+      this.aliases.checkId(info.id)
       return { changes: [toEntry(info)], outcome: 'created' }
     })
   }
@@ -101,10 +109,37 @@ export class Namespaces implements EntryConsumer<NamespaceEntry> {
     })
   }
 
+  /**
+   * Sets a namespace's DNS alias, or removes it if `alias` is undefined. A namespace that exists
+   * only through its services gets a record. `check` receives the alias that is being replaced.
+   */
+  setAlias(
+    grant: Grant<AdminAction>,
+    id: NamespaceId,
+    alias: string | undefined,
+    check: (before: string | undefined) => void,
+  ): MaybePromise<'updated' | 'unchanged' | 'not_found'> {
+    return this.#audit.write(grant, 'namespace_alias_changed', id, () => {
+      const existing = this.#namespaces.get(id)
+      if (existing === undefined && !this.aliases.hasServices(id)) return NOT_FOUND
+      check(existing?.dnsAlias)
+      if (alias === existing?.dnsAlias) return { changes: [], outcome: 'unchanged' }
+      if (alias !== undefined) {
+        this.aliases.checkAlias(id, alias, this.#namespaces.keys())
+        this.featureGate?.checkOperation('set a DNS alias', LEVELS.V0_4)
+      }
+      if (existing === undefined && this.#namespaces.size >= this.#max) throw limitError(this.#max)
+      const info = existing ?? { id, name: id, description: '', rules: NO_RULES }
+      return { changes: [toEntry({ ...info, dnsAlias: alias })], outcome: 'updated' }
+    })
+  }
+
   /** Deletes the namespace record. Services and configs in the namespace are kept. */
   remove(grant: Grant<AdminAction>, id: NamespaceId): MaybePromise<'removed' | 'not_found'> {
     return this.#audit.write(grant, 'namespace_removed', id, () => {
-      if (!this.#namespaces.has(id) || id === PUBLIC_INFO.id) return NOT_FOUND
+      const existing = this.#namespaces.get(id)
+      if (existing === undefined || id === PUBLIC_INFO.id) return NOT_FOUND
+      this.aliases.checkRemoval(existing)
       return { changes: [{ key: PREFIX + id, value: undefined }], outcome: 'removed' }
     })
   }
@@ -119,6 +154,7 @@ export class Namespaces implements EntryConsumer<NamespaceEntry> {
       if (info === undefined) this.#namespaces.delete(id)
       else this.#namespaces.set(id, info)
     }
+    this.aliases.update(this.#namespaces.values())
   }
 }
 

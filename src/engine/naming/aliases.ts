@@ -1,19 +1,9 @@
 import { encodeLabel } from '../../core/dns/labels.ts'
-import { PUBLIC_NAMESPACE, type GroupName, type NamespaceId } from '../../core/registry/ids.ts'
+import { PUBLIC_NAMESPACE } from '../../core/registry/ids.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { WriteService } from '../auth/actions.ts'
-
-/**
- * Alternative DNS labels for namespaces and groups. An alias applies only while no namespace or
- * group has the alias as its real name.
- */
-export interface DnsAliases {
-  readonly namespaces: ReadonlyMap<string, NamespaceId>
-  readonly groups: ReadonlyMap<string, GroupName>
-}
-
-export const NO_ALIASES: DnsAliases = { namespaces: new Map(), groups: new Map() }
+import type { DnsAliases } from '../namespace-aliases.ts'
 
 /**
  * Prevents a new service from taking over a DNS alias by using the alias as its namespace or group

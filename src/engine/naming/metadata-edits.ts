@@ -1,7 +1,10 @@
+import { declaredSplitOf, overruleSplit } from '../../core/definitions/overruled-split.ts'
+import { SPLIT_KEY } from '../../core/registry/routing.ts'
+import { decideSplit, type CanaryDecision } from '../../core/routing/canary.ts'
 import { findRejectedMetadata } from '../../core/routing/metadata-errors.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import type { Metadata } from '../../core/registry/instance.ts'
-import { invalid } from '../../kernel/errors.ts'
+import { CairnError, invalid } from '../../kernel/errors.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { WriteService } from '../auth/actions.ts'
 import type { MaybePromise } from '../store-client.ts'
@@ -14,6 +17,14 @@ interface MetadataChange {
   /** The metadata that the caller expects to replace. */
   readonly from: Metadata
   readonly to: Metadata
+}
+
+interface CanaryOutcome {
+  /** The values of `dns.split`, or '' without a split. */
+  readonly before: string
+  readonly after: string
+  /** The owners whose service files declare a split. */
+  readonly owners: readonly string[]
 }
 
 /** Compare-and-swap updates of service and instance metadata by operators. */
@@ -43,6 +54,28 @@ export class MetadataEdits {
       () => ({ metadata: to }),
       () => checkUnchanged(naming.find(grant)?.instances.get(key)?.metadata, from),
     )
+  }
+
+  /** Promotes, rolls back or removes a canary. `check` receives the split that is replaced. */
+  async endCanary(
+    grant: Grant<WriteService>,
+    decision: CanaryDecision,
+    check: (split: string) => void,
+  ): Promise<CanaryOutcome> {
+    let outcome: CanaryOutcome | undefined
+    await this.#naming.updateSettings(grant, (settings) => {
+      const before = settings.metadata.get(SPLIT_KEY) ?? ''
+      check(before)
+      const split = decideSplit(settings, this.#naming.find(grant)?.instances.list ?? [], decision)
+      const owners = settings.owners?.filter(declaredSplitOf).map(({ name }) => name) ?? []
+      outcome = { before, after: split ?? '', owners }
+      const after = overruleSplit(settings, split)
+      const error = findRejectedMetadata(settings.metadata, after.metadata, 'service')
+      if (error !== undefined) throw invalid(`${error.key}: ${error.message}`)
+      return after
+    })
+    if (outcome === undefined) throw new CairnError('not_found', 'the service does not exist')
+    return outcome
   }
 }
 

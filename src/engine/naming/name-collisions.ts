@@ -18,7 +18,8 @@ import { CairnError, ignore } from '../../kernel/errors.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { WriteService } from '../auth/actions.ts'
 import type { Registry } from '../registry.ts'
-import { checkAliases, NO_ALIASES, type DnsAliases } from './aliases.ts'
+import { checkAliases } from './aliases.ts'
+import type { NamespaceAliases } from '../namespace-aliases.ts'
 
 /** The namespaces that an administrator has explicitly created. */
 interface DeclaredNamespaces {
@@ -39,7 +40,7 @@ type Variants = Map<string, ServiceRef[]>
 export class NameCollisions {
   readonly #registry: Registry
   readonly #namespaces: DeclaredNamespaces
-  readonly #aliases: DnsAliases
+  readonly #aliases: NamespaceAliases
   /**
    * Services that claim their DNS name. To keep the index small, it omits services that already use
    * the preferred spelling, which is the common case.
@@ -53,11 +54,7 @@ export class NameCollisions {
   /** Called when a service does not get its DNS name, because that is an extra name of `holder`. */
   onRefusal: (ref: ServiceRef, holder: ServiceRef) => void = ignore
 
-  constructor(
-    registry: Registry,
-    namespaces: DeclaredNamespaces,
-    aliases: DnsAliases = NO_ALIASES,
-  ) {
+  constructor(registry: Registry, namespaces: DeclaredNamespaces, aliases: NamespaceAliases) {
     this.#registry = registry
     this.#namespaces = namespaces
     this.#aliases = aliases
@@ -80,8 +77,9 @@ export class NameCollisions {
    */
   mustYield(grant: Grant<WriteService>): true | undefined {
     const ref = grant.action.service
+    if (!this.#aliases.hasServices(ref.namespace)) this.#aliases.checkId(ref.namespace)
     if (!grant.isAdmin && findService(this.#registry.snapshot, ref) === undefined) {
-      checkAliases(grant, this.#aliases, this.#namespaces.has(ref.namespace))
+      checkAliases(grant, this.#aliases.configured, this.#namespaces.has(ref.namespace))
     }
     if (this.#extraNameAt(ref) !== undefined) return true
     const owner = grant.isAdmin ? undefined : this.#otherOwnerOf(ref)

@@ -33,6 +33,7 @@ type Names = Pick<EventNotification, 'namespace' | 'group' | 'name'>
 
 interface NotifierDeps {
   readonly registry: Registry
+  readonly namespaces: { nameOf(id: string): string }
   readonly nameStatuses: StatusSource
   readonly clock: EngineClock
   readonly telemetry: Pick<Telemetry, 'event'>
@@ -254,8 +255,10 @@ export class WebhookNotifier implements Disposable {
     for (const sender of this.#senders.values()) sender.remind({ after, until })
   }
 
-  #enqueue(notification: EventNotification): void {
-    const { clock, cluster } = this.#deps
+  #enqueue(event: EventNotification): void {
+    const { clock, cluster, namespaces } = this.#deps
+    const namespaceName = namespaces.nameOf(event.namespace)
+    const notification = namespaceName === event.namespace ? event : { ...event, namespaceName }
     const isOld = cluster !== undefined && clock.now() - this.#startedAt < STARTUP_MS
     for (const sender of this.#senders.values())
       sender.add(isOld ? { ...notification, isOld } : notification)

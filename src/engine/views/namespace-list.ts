@@ -58,6 +58,8 @@ export class NamespaceListView {
       mayReadConfigs,
       mayWriteConfigs: may('write', 'config'),
       isStrict: this.#deps.namespaces.rulesOf(id).isStrict,
+      dnsAlias: this.#deps.namespaces.find(grant, id)?.dnsAlias,
+      dnsLabel: this.#deps.namespaces.aliases.aliasOf(id),
     }
   }
 

@@ -1,6 +1,7 @@
 import type { DenialReason } from '../../core/auth/denial-reason.ts'
 import { computeTrafficShares } from '../../core/dns/compile/traffic-shares.ts'
 import { emptyService, type RegistryService, type ServiceRef } from '../../core/registry/state.ts'
+import { runningCanaryOf, type RunningCanary } from '../../core/routing/canary.ts'
 import { SEVERITIES, severityOf, worstStatusOf } from '../../core/routing/name-status.ts'
 import type { DatedStatus } from '../../core/routing/status-record.ts'
 import type { Vacancy } from '../../core/routing/vacancy.ts'
@@ -45,6 +46,8 @@ export interface DegradedService extends InstanceStateCounts {
   readonly refused?: DenialReason | undefined
 }
 
+type CanaryService = ServiceRef & { readonly canary: RunningCanary }
+
 export interface RegistryOverview {
   readonly services: number
   /** Number of services whose own name is `ok` and that are not in `troubled`. */
@@ -59,6 +62,7 @@ export interface RegistryOverview {
   readonly instances: number
   /** All degraded services, most severe first. */
   readonly troubled: readonly DegradedService[]
+  readonly canaries: readonly CanaryService[]
 }
 
 interface Deps {
@@ -105,6 +109,7 @@ export class Overviews {
     const { registry, namespaces, configs, nameStatuses } = this.#deps
     const { snapshot } = registry
     const ranks = SEVERITIES.map((): DegradedService[] => [])
+    const canaries: CanaryService[] = []
     // The namespaces of vanished services may be gone too.
     const vanished = Map.groupBy(nameStatuses.vanished().values(), (ref) => ref.namespace)
     const sums = {
@@ -134,6 +139,8 @@ export class Overviews {
       await visitServices(this.#scans, namespace, isVisible, (service) => {
         sums.services++
         sums.instances += service.instances.size
+        const canary = runningCanaryOf(service.settings)
+        if (canary !== undefined) canaries.push({ ...service.ref, canary })
         const worst = worstStatusOf(nameStatuses.statusesOf(service.ref))
         const severity = severityOf(worst)
         if (severity === 'ok') sums[worst.status === 'ok' ? 'well' : 'empty']++
@@ -141,7 +148,7 @@ export class Overviews {
       })
       if (sums.services > servicesBefore) sums.namespaces++
     }
-    return { ...sums, troubled: ranks.flat() }
+    return { ...sums, troubled: ranks.flat(), canaries }
   }
 
   #describe(service: RegistryService, worst: DatedStatus): DegradedService {

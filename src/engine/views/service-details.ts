@@ -20,6 +20,7 @@ import type { LeaseExpiry } from '../health/lease-expiry.ts'
 import type { ClientConnections } from '../naming/connections.ts'
 import type { Naming } from '../naming/naming.ts'
 import type { EngineClock, ZonePublisher } from '../ports.ts'
+import type { Namespaces } from '../config/namespaces.ts'
 import type { Registry } from '../registry.ts'
 import { ScanQueue } from '../scan-queue.ts'
 import { yieldToEventLoop } from '../time-slicer.ts'
@@ -90,6 +91,7 @@ interface Deps {
   readonly naming: Pick<Naming, 'find'>
   readonly connections: Pick<ClientConnections, 'clients'>
   readonly serviceViews: ServiceViews
+  readonly namespaces: Pick<Namespaces, 'aliases'>
   readonly nameStatuses: Pick<NameStatuses, 'statusesOf' | 'vanished'>
   readonly health: LeaseExpiry
   readonly deniedHeartbeats: Pick<DeniedHeartbeats, 'queryCluster'>
@@ -172,7 +174,9 @@ export class ServiceDetails {
 
   /** Finds the vanished service that is down and had a DNS name, given without the zone. */
   findVanished(dnsName: string): ServiceRef | undefined {
-    const full = canonicalLabels(dnsName.split('.'))?.join('.')
+    const full = canonicalLabels(dnsName.split('.'), this.#deps.namespaces.aliases.labels)?.join(
+      '.',
+    )
     if (full === undefined) return undefined
     const refs = this.#deps.nameStatuses.vanished().values()
     return refs.find((ref) => readableNames(ref, 0).full?.join('.') === full)

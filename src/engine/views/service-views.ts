@@ -1,4 +1,4 @@
-import { hashLabel, displayName } from '../../core/dns/labels.ts'
+import { hashLabel } from '../../core/dns/labels.ts'
 import type { NamespaceId } from '../../core/registry/ids.ts'
 import {
   emptyService,
@@ -18,10 +18,12 @@ import type { BrowseServices, ListNamespaces } from '../auth/actions.ts'
 import type { Registry } from '../registry.ts'
 import type { EngineClock, ZonePublisher } from '../ports.ts'
 import type { ServiceSubscriptions } from '../push/subscriptions.ts'
+import type { Namespaces } from '../config/namespaces.ts'
 import { ScanQueue } from '../scan-queue.ts'
 import { instanceStateOf } from './instance-state.ts'
 import type { NameStatuses } from './name-statuses.ts'
 import { countStates, type InstanceStateCounts } from './service-counts.ts'
+import { runningCanaryOf, type RunningCanary } from '../../core/routing/canary.ts'
 import type { Instance, Metadata } from '../../core/registry/instance.ts'
 import { visitServices } from './visit-services.ts'
 import { createVisibilityFilter } from './visibility.ts'
@@ -57,6 +59,8 @@ export interface ServiceListRow extends InstanceStateCounts {
   readonly dns: string
   /** Number of the service's subscribers on this member. */
   readonly clients: number
+  /** The parts of the split, while they are a running canary. */
+  readonly canary: RunningCanary | undefined
   readonly statuses: ServiceStatuses<DatedStatus>
 }
 
@@ -69,6 +73,7 @@ export interface ServiceList {
 
 interface Deps {
   readonly registry: Registry
+  readonly namespaces: Pick<Namespaces, 'aliases'>
   readonly zones: Pick<ZonePublisher, 'hasNames'>
   readonly subscriptions: ServiceSubscriptions
   readonly nameStatuses: Pick<NameStatuses, 'statusesOf' | 'vanished'>
@@ -107,7 +112,7 @@ export class ServiceViews {
     { search, except, limit }: ServiceSearchQuery,
   ): Promise<readonly ServiceRef[]> {
     return this.#scans.enqueue(grant.client, async () => {
-      const matches = createServiceMatcher(search)
+      const matches = createServiceMatcher(search, this)
       const found: ServiceRef[] = []
       for (const [id, namespace] of this.#deps.registry.snapshot.namespaces) {
         if (found.length >= limit) break
@@ -122,13 +127,26 @@ export class ServiceViews {
     })
   }
 
+  /** Returns the regular DNS name of a service or an extra name, without the zone. */
+  nameOf(ref: ServiceRef): string {
+    return this.#deps.namespaces.aliases.nameOf(ref)
+  }
+
   /** Builds the row that represents a service in the service list and in other views. */
   describe(service: RegistryService): ServiceListRow {
     const { zones, subscriptions, nameStatuses } = this.#deps
     const { ref } = service
-    const dns = zones.hasNames(ref) ? displayName(ref) : hashLabel(ref)
+    const dns = zones.hasNames(ref) ? this.nameOf(ref) : hashLabel(ref)
     const statuses = nameStatuses.statusesOf(ref)
-    return { ref, dns, clients: subscriptions.countOf(ref), statuses, ...countStates(service) }
+    const canary = runningCanaryOf(service.settings)
+    return {
+      ref,
+      dns,
+      clients: subscriptions.countOf(ref),
+      canary,
+      statuses,
+      ...countStates(service),
+    }
   }
 
   async #find(
@@ -138,7 +156,7 @@ export class ServiceViews {
   ): Promise<readonly RegistryService[]> {
     const { registry, nameStatuses } = this.#deps
     const namespace = registry.snapshot.namespaces.get(id)
-    const matches = createServiceMatcher(search)
+    const matches = createServiceMatcher(search, this)
     const isVisible = createVisibilityFilter(grant, id)
     /** Services grouped by severity, each group sorted by name. */
     const ranks = SEVERITIES.map((): RegistryService[] => [])
@@ -171,7 +189,10 @@ function hasInstanceIn(
  * its DNS name or an instance's address. Text of the form `key=value` also matches service or
  * instance metadata whose value starts with `value`.
  */
-function createServiceMatcher(text: string): (service: RegistryService) => boolean {
+function createServiceMatcher(
+  text: string,
+  views: ServiceViews,
+): (service: RegistryService) => boolean {
   const needle = text.trim().toLowerCase()
   if (needle === '') return () => true
   const equals = text.indexOf('=')
@@ -183,7 +204,7 @@ function createServiceMatcher(text: string): (service: RegistryService) => boole
   return (service) => {
     const { ref, settings, instances } = service
     if (groupedName(ref).toLowerCase().includes(needle)) return true
-    if (needle.includes('.') && displayName(ref).includes(needle)) return true
+    if (needle.includes('.') && views.nameOf(ref).includes(needle)) return true
     if (hasPair(settings.metadata)) return true
     if (matchesAddress === undefined && equals <= 0) return false
     return instances.list.some(

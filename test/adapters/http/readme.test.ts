@@ -16,6 +16,10 @@ test('the documented examples run in order, and each returns 200', async () => {
   const db = { instances: ['10.0.0.12:5432'], check: { type: 'postgres' }, route: 'role=primary' }
   const definition = new URLSearchParams({ definition: JSON.stringify(db) }).toString()
   await fixture.request('PUT /cairn/v1/service/definition?serviceName=db', definition)
+  // The example about canaries uses the service from the canary guide.
+  const web = { instances: ['10.0.0.21:8080'], split: { 'version=v2': 5 } }
+  const canary = new URLSearchParams({ definition: JSON.stringify(web) }).toString()
+  await fixture.request('PUT /cairn/v1/service/definition?serviceName=web', canary)
   const failed: string[] = []
   for (const { method, path, form } of EXAMPLES) {
     const { status, text } = await fixture.request(`${method} ${path}`, form)

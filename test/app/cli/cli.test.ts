@@ -83,7 +83,7 @@ function textOf(line: string): string {
 
 test('every command has its own help, and is in the list of all', () => {
   const names = [...textOf('help').matchAll(/^ {2}([a-z]+) /gm)].map((match) => match[1] ?? '')
-  names.push(...(/^ {2}More commands: (.*)/m.exec(textOf('help'))?.[1]?.split(', ') ?? []))
+  names.push(...(/^ {2}More commands: (.*\n.*)/m.exec(textOf('help'))?.[1]?.split(/,\s+/) ?? []))
   expect(names).toEqual(
     expect.arrayContaining(['server', 'settings', 'restore', ...COMMAND_SPECS.keys()]),
   )
@@ -273,8 +273,8 @@ test('a --server value that is not a URL is a usage error', () => {
 })
 
 test('the arguments of an unknown command are not reported as further commands', () => {
-  expect(run('namespace add prod')).toMatchObject({
-    text: 'cairn: unknown command namespace\nTry cairn help.\n',
+  expect(run('tenant add prod')).toMatchObject({
+    text: 'cairn: unknown command tenant\nTry cairn help.\n',
   })
 })
 
@@ -299,5 +299,5 @@ test.each([
 })
 
 test('a server address needs no scheme', () => {
-  expect(run('services --server cairn.test')).toMatchObject({ url: 'http://cairn.test:8848' })
+  expect(run('services --server cairn.test')).toMatchObject({ urls: ['http://cairn.test:8848'] })
 })

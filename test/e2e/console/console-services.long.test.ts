@@ -161,6 +161,27 @@ describe.skipIf(!HAS_CHROMIUM)('service administration (skipped without Chromium
     })
   })
 
+  test('a canary is found from the overview and the list, and rolled back', async () => {
+    const instances = ['v1', 'v2'].map((version, i) => {
+      return { address: `127.0.2.${i + 1}:80`, metadata: { version } }
+    })
+    await apply('shop', { instances, check: { type: 'none' }, split: { 'version=v2': 5 } })
+    await browser.visit(`${server().url}/#/services`, async (page) => {
+      const mark = page.getByRole('link', { name: 'Canary: version=v2 5%' })
+      await mark.waitFor()
+      await page.goto(`${server().url}/#/overview`)
+      await page.getByRole('heading', { name: 'Running canaries' }).waitFor()
+      await mark.click()
+      await button(page, 'Roll back').click()
+      await page.getByText('cairn apply keeps your decision').waitFor()
+      await submit(page, 'Roll back')
+      await page.getByText('version=v2 receives no lookups.').waitFor()
+      await button(page, 'Remove split').click()
+      await page.getByRole('dialog').getByRole('button', { name: 'Remove split' }).click()
+      await page.getByText('both versions would get traffic').waitFor()
+    })
+  })
+
   test('edits of what a service file owns carry a warning, and keep a password', async () => {
     const check = { type: 'postgres', user: 'monitor', password: 'secret' }
     await apply('owned', { check, protect_threshold: 0.3, instances: ['127.0.2.1:5432'] })

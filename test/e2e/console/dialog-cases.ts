@@ -231,6 +231,36 @@ export const DIALOG_CASES: Readonly<Record<string, DialogCase>> = {
     retry: again,
     stored: [NAMESPACES, '"renamed"', 'by bob'],
   },
+  canary: {
+    prepare: [
+      [
+        'PUT /cairn/v1/service/definition',
+        {
+          serviceName: 'shop',
+          definition: JSON.stringify({
+            instances: ['127.0.0.31:1', { address: '127.0.0.32:1', metadata: { v: '2' } }],
+            check: { type: 'none' },
+            split: { 'v=2': 5 },
+          }),
+        },
+      ],
+    ],
+    route: '#/services/DEFAULT_GROUP/shop',
+    open: (page, user) => press(user === 'ann' ? 'Promote' : 'Roll back')(page),
+    message: 'v=2:5 → v=2:100',
+    retry: again,
+    stored: ['GET /cairn/v1/service?serviceName=shop', '"v=2:0"'],
+    isAudited: true,
+  },
+  'namespace-alias': {
+    prepare: [namespace('aliased')],
+    route: '#/namespaces',
+    open: press('More actions for aliased', 'Set DNS alias'),
+    fill: type({ 'DNS alias': 'USER' }),
+    message: 'DNS alias: none → ann',
+    stored: ['GET /cairn/v1/me', '"dnsAlias":"ann"'],
+    isAudited: true,
+  },
   'delete-namespace': {
     prepare: [namespace('spare')],
     route: '#/namespaces',

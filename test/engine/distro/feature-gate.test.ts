@@ -4,7 +4,7 @@ import { parseRight } from '../../../src/core/auth/permissions.ts'
 import { parseMemberName } from '../../../src/core/cluster/ids.ts'
 import { parseCheck } from '../../../src/core/registry/checkers/check-json.ts'
 import { FEATURE_LEVEL, LEVELS } from '../../../src/core/registry/features.ts'
-import { DEFAULT_CLUSTER } from '../../../src/core/registry/ids.ts'
+import { DEFAULT_CLUSTER, parseNamespaceId } from '../../../src/core/registry/ids.ts'
 import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
 import { millis } from '../../../src/kernel/brand.ts'
 import { instance, ref } from '../../core/registry/build.ts'
@@ -59,6 +59,18 @@ test('settings that an older member ignores are rejected', async () => {
     built.member.naming.updateSettings(DB, (before) => ({ ...before, overrides: [rule] })),
   ).toThrow(OLDER)
   expect(await setCheck(built, { type: 'http', port: 81 })).toMatchObject({ isChanged: true })
+})
+
+test('a DNS alias waits until every member resolves it', async () => {
+  const peer: Peer = { level: LEVELS.V0_3, isUp: true }
+  const { namespaces } = (await start(peer)).member
+  const admin = internalGrant({ action: 'admin' })
+  const id = parseNamespaceId('7f3c')
+  await namespaces.create(admin, { id, name: 'Production', description: '' })
+  const setAlias = async () => await namespaces.setAlias(admin, id, 'prod', () => undefined)
+  await expect(setAlias()).rejects.toThrow(OLDER)
+  peer.level = LEVELS.V0_4
+  expect(await setAlias()).toBe('updated')
 })
 
 test('a member of 0.3.0 blocks only the features of later releases', async () => {

@@ -77,6 +77,7 @@ export class NotifierFixture {
     const member: { notifier: WebhookNotifier; say: QueryHandler | undefined } = {
       notifier: new WebhookNotifier({
         registry: this.registry,
+        namespaces: { nameOf: (id) => id },
         nameStatuses: this.#statuses.statuses,
         clock: this.#clockOf(name),
         copy,

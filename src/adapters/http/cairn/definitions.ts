@@ -3,7 +3,6 @@ import type { ServiceDefinition } from '../../../core/definitions/definition.ts'
 import { exportDefinition } from '../../../core/definitions/export-definition.ts'
 import { parseDefinition } from '../../../core/definitions/parse-definition.ts'
 import type { DefinitionRequest } from '../../../core/definitions/plan.ts'
-import { displayName } from '../../../core/dns/labels.ts'
 import {
   booleanParam,
   optionalParam,
@@ -78,7 +77,8 @@ function applyEndpoint(deps: HttpDeps, method: 'PUT' | 'DELETE'): AnyEndpoint {
         )
       }
       const service = naming.find(grant)
-      const name = service === undefined ? displayName(ref) : serviceViews.describe(service).dns
+      const name =
+        service === undefined ? serviceViews.nameOf(ref) : serviceViews.describe(service).dns
       return jsonReply({
         namespace: ref.namespace,
         service: groupedName(ref),

@@ -1,10 +1,11 @@
-import type { NamespaceJson } from '../../../api/administration.ts'
+import type { NamespaceAliasResponse, NamespaceJson } from '../../../api/administration.ts'
 import { optionalParam, booleanParam } from '../../../core/nacos/params.ts'
 import { parseTenant } from '../../../core/nacos/parse-config.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { endpoint, mapMaybePromise, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { admin } from '../auth-actions.ts'
+import { parsePrecondition } from '../precondition.ts'
 import { jsonReply } from './json-replies.ts'
 
 /**
@@ -42,5 +43,27 @@ export function strictModeEndpoint({ namespaces }: Pick<HttpDeps, 'namespaces'>)
         if (outcome === 'updated') return jsonReply({ namespace: id, strict: isStrict })
         throw new CairnError('not_found', `namespace ${id} does not exist`)
       }),
+  })
+}
+
+/** Returns the endpoint that sets or removes the label that stands for a namespace in DNS names. */
+export function aliasEndpoint({ namespaces }: Pick<HttpDeps, 'namespaces'>): AnyEndpoint {
+  return endpoint({
+    route: 'PUT /namespace/alias',
+    parse: ({ params }) => ({
+      id: parseTenant(optionalParam(params, 'namespaceId')),
+      alias: optionalParam(params, 'alias').toLowerCase(),
+      check: parsePrecondition(params),
+    }),
+    access: admin,
+    async handle({ id, alias, check }, grant) {
+      const outcome = await namespaces.setAlias(grant, id, alias || undefined, (before = '') => {
+        check({ alias: before })
+      })
+      if (outcome === 'not_found')
+        throw new CairnError('not_found', `namespace ${id} does not exist`)
+      const changed = outcome === 'updated'
+      return jsonReply({ namespace: id, alias, changed } satisfies NamespaceAliasResponse)
+    },
   })
 }

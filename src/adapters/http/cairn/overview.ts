@@ -42,7 +42,7 @@ export function overviewEndpoint(deps: HttpDeps): AnyEndpoint {
     parse: ({ params }) => parseListLimit(params),
     access: listsNamespaces,
     async handle(limit, grant) {
-      const { troubled, ...totals } = await deps.overviews.get(grant)
+      const { troubled, canaries: running, ...totals } = await deps.overviews.get(grant)
       const concerns = deps.problems().filter(({ code }) => grant.isAdmin || PUBLIC_CODES.has(code))
       const needs = [
         ...concerns.map(serverProblemToJson),
@@ -53,7 +53,8 @@ export function overviewEndpoint(deps: HttpDeps): AnyEndpoint {
       const count = concerns.length + troubled.length
       const counts: Partial<Record<ProblemCode, number>> = {}
       for (const { code } of [...concerns, ...troubled]) counts[code] = (counts[code] ?? 0) + 1
-      return jsonReply({ ...totals, count, counts, needs } satisfies OverviewResponse)
+      const canaries = running.length === 0 ? undefined : running.slice(0, limit)
+      return jsonReply({ ...totals, count, counts, needs, canaries } satisfies OverviewResponse)
     },
   })
 }

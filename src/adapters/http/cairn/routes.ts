@@ -10,7 +10,8 @@ import { clusterEndpoint } from './cluster.ts'
 import { definitionEndpoints } from './definitions.ts'
 import { dnsStateEndpoints } from './dns-state.ts'
 import { explainEndpoint } from './dns-explain.ts'
-import { namespacesEndpoint, strictModeEndpoint } from './namespace.ts'
+import { canaryEndpoint } from './canary.ts'
+import { aliasEndpoint, namespacesEndpoint, strictModeEndpoint } from './namespace.ts'
 import { consoleConfigEndpoints } from './configs.ts'
 import { drainEndpoints } from './drain.ts'
 import { historyEndpoints } from './history.ts'
@@ -52,6 +53,7 @@ export function cairnRoutes(routes: HttpRouter, deps: HttpDeps): void {
     weightsEndpoint(deps),
     metadataEndpoint(deps),
     routingEndpoint(deps),
+    canaryEndpoint(deps),
     thresholdEndpoint(deps),
     ...hostEndpoints(deps),
     changesEndpoint(deps),
@@ -62,6 +64,7 @@ export function cairnRoutes(routes: HttpRouter, deps: HttpDeps): void {
     settingsEndpoint(deps),
     explainEndpoint(deps),
     strictModeEndpoint(deps),
+    aliasEndpoint(deps),
     namespacesEndpoint(deps),
     clusterEndpoint(deps),
     sharedSettingsEndpoint(deps),

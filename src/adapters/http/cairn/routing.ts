@@ -1,6 +1,5 @@
 import type { RoutingResponse, ThresholdResponse } from '../../../api/services.ts'
 import { extraNameRef } from '../../../core/dns/compile/name-claims.ts'
-import { displayName } from '../../../core/dns/labels.ts'
 import { optionalParam, parseDecimal, requiredParam } from '../../../core/nacos/params.ts'
 import { parseMetadata } from '../../../core/nacos/parse-metadata.ts'
 import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
@@ -35,7 +34,8 @@ export function routingEndpoint(deps: HttpDeps): AnyEndpoint {
       return jsonReply({
         total: view.total,
         names: view.names.map(({ label, ...routing }) => {
-          const dns = label === undefined ? view.dns : displayName(extraNameRef(ref, label))
+          const dns =
+            label === undefined ? view.dns : deps.serviceViews.nameOf(extraNameRef(ref, label))
           return { name: `${dns}.${zone}`, ...routing }
         }),
         instances: view.instances.map(({ ip, port, cluster, kind }, i) => {

@@ -5,7 +5,7 @@ import type {
 } from '../../../api/services.ts'
 import { policyName } from '../../../core/definitions/policy.ts'
 import { extraNameRef } from '../../../core/dns/compile/name-claims.ts'
-import { displayName, encodeLabel } from '../../../core/dns/labels.ts'
+import { encodeLabel } from '../../../core/dns/labels.ts'
 import { resolveInstanceKey } from '../../../core/nacos/find-instance.ts'
 import { parseMetadataChange } from '../../../core/nacos/parse-metadata-change.ts'
 import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
@@ -62,7 +62,7 @@ async function serviceReply(
     hasRoleCheck: hasRoleCheck(settings),
     superseded: deps.roles.records.find(ref)?.record.superseded ?? [],
     owners: ownersOf(settings),
-    names: [...dnsNamesOf(view, `${view.row.dns}.${zone}`), ...extraNamesOf(view, zone)],
+    names: [...dnsNamesOf(view, `${view.row.dns}.${zone}`), ...extraNamesOf(view, zone, deps)],
     route: view.route,
     invalidMetadata: view.invalidMetadata.length > 0 ? view.invalidMetadata : undefined,
     overrides: overrides.map(addressOverrideToJson),
@@ -97,9 +97,13 @@ function ownersOf({ owners = [] }: ServiceSettings): ServiceResponse['owners'] {
     .map(({ name, claims }) => ({ name, keys: claims.map(([key]) => policyName(key)) }))
 }
 
-function extraNamesOf({ service }: ServiceView, zone: string): ServiceResponse['names'] {
+function extraNamesOf(
+  { service }: ServiceView,
+  zone: string,
+  { serviceViews }: HttpDeps,
+): ServiceResponse['names'] {
   return [...serviceRoutingOf(service).names].map(([label, { steps }]) => ({
-    name: `${displayName(extraNameRef(service.ref, label))}.${zone}`,
+    name: `${serviceViews.nameOf(extraNameRef(service.ref, label))}.${zone}`,
     finds: 'route',
     steps: steps.map(formatSelector),
   }))

@@ -102,6 +102,7 @@ export function serviceRowToJson(row: ServiceListRow, zone: string): ServiceSumm
     clients,
     changedAt: isoDateOrNull(changedAt),
     copiedFrom,
+    canary: row.canary,
   }
 }
 

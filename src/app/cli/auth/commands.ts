@@ -261,6 +261,7 @@ const AUDIT_LABELS: ReadonlyMap<string, string> = new Map([
   ['right_given', 'permission added'],
   ['right_taken', 'permission removed'],
   ['all_logins_ended', 'all tokens revoked'],
+  ['namespace_alias_changed', 'DNS alias of namespace changed'],
   ['namespace_rules_changed', 'namespace settings changed'],
 ])
 

@@ -1,6 +1,7 @@
+import type { VisibleNamespace } from '../../../api/administration.ts'
 import type { ServiceChecksResponse } from '../../../api/services.ts'
 import { invalid } from '../../../kernel/errors.ts'
-import { asObject, asObjects } from '../../../kernel/json.ts'
+import { asObject, asObjects, asString } from '../../../kernel/json.ts'
 import type { RemoteServiceName } from '../../remote/nacos-forms.ts'
 import { undefinedIfNotFound, type NacosHttpReader } from '../../remote/nacos-http.ts'
 
@@ -33,6 +34,18 @@ export async function checkCopyable(
   const stored = asObjects(instances).filter(({ isEphemeral }) => isEphemeral === false)
   if (stored.some(({ state }) => state === 'draining')) throw cannotCopy('the drain of an instance')
   if (stored.some(({ reason }) => reason === 'pending')) throw cannotCopy('a pending instance')
+}
+
+/** Returns a warning for each of the namespaces `ids` that has a DNS alias in another Cairn. */
+export async function findAliasWarnings(
+  source: NacosHttpReader,
+  ids: readonly string[],
+): Promise<readonly string[]> {
+  const { namespaces } = asObject(await source.read('/cairn/v1/me', {}).catch(undefinedIfNotFound))
+  return asObjects<VisibleNamespace>(namespaces)
+    .map(({ id, dnsLabel }) => [asString(id), asString(dnsLabel)] as const)
+    .filter(([id, alias]) => alias !== '' && ids.includes(id))
+    .map(([id, alias]) => `a DNS alias is not imported; run: cairn namespace alias ${id} ${alias}`)
 }
 
 function isNacosCheck({ check, hasPassword }: Readonly<Record<string, unknown>>): boolean {

@@ -41,7 +41,7 @@ import {
   isDeclared,
   warnOfServiceSurplus,
 } from './surplus.ts'
-import { checkCopyable } from './cairn-source.ts'
+import { checkCopyable, findAliasWarnings } from './cairn-source.ts'
 
 /** The number of items that are compared and written concurrently. */
 const CONCURRENCY = 8
@@ -162,6 +162,8 @@ class Importer {
       throw new CairnError('not_found', 'the server cannot list its namespaces: use --namespace')
     }
     await this.#addNamespaces(ids, sourceNamespaces)
+    const warnings = this.cairnSource && (await findAliasWarnings(this.cairnSource, ids))
+    for (const warning of warnings ?? []) this.report.warn(warning)
     const jobs: Job[] = []
     const tallies: NamespaceTally[] = []
     for (const id of ids) {

@@ -10,7 +10,7 @@ import { asObjects, asObject, asString, asStrings } from '../../../kernel/json.t
 import { parseNamespaceId } from '../../../core/registry/ids.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { matchesGlob, parseGlob } from '../../../kernel/glob.ts'
-import { getCairnApi } from '../../remote/api-client.ts'
+import { fetchVisibleNamespaces, getCairnApi } from '../../remote/api-client.ts'
 import { formatRows, type OutputRow } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { resolveService } from './resolve-service.ts'
@@ -40,6 +40,8 @@ export interface ServiceRow extends OutputRow {
   readonly status: string
   /** The reasons of all names. One that only an extra name has is written `LABEL:REASON`. */
   readonly reasons: readonly string[]
+  /** The parts of a running canary, as `SELECTOR:PERCENT`. */
+  readonly canary: readonly string[]
 }
 
 /** Runs `cairn services` and returns the exit code. */
@@ -58,13 +60,28 @@ export async function listServices(
     ...(rows.some(({ status }) => status !== '') ? [] : ['status', 'reasons']),
     ...(rows.some(({ pending }) => pending > 0) ? [] : ['pending']),
   ]
+  if (rows.every(({ canary }) => canary.length === 0)) unused.push('canary')
+  const shown = args.output === 'table' ? await withNamespaceNames(rows, url) : rows
   write(
     formatRows(
-      rows.map((row) => withoutColumns(row, unused)),
+      shown.map((row) => withoutColumns(row, unused)),
       args.output,
     ),
   )
   return 0
+}
+
+/** Writes each namespace as `NAME (ID)`, if it has a name. Flags take the ID. */
+async function withNamespaceNames(
+  rows: readonly ServiceRow[],
+  url: string,
+): Promise<readonly ServiceRow[]> {
+  if (rows.every(({ namespace }) => namespace === 'public')) return rows
+  const names = new Map((await fetchVisibleNamespaces(url)).map(({ id, name }) => [id, name]))
+  return rows.map((row) => {
+    const name = names.get(row.namespace) ?? row.namespace
+    return name === row.namespace ? row : { ...row, namespace: `${name} (${row.namespace})` }
+  })
 }
 
 function withoutColumns(row: ServiceRow, columns: readonly string[]): OutputRow {
@@ -196,7 +213,16 @@ function matches(name: string, pattern: string): boolean {
 }
 
 function toRow(
-  { name, group, dns, copiedFrom, status, statuses, ...counts }: Unvalidated<ServiceSummaryJson>,
+  {
+    name,
+    group,
+    dns,
+    copiedFrom,
+    status,
+    statuses,
+    canary,
+    ...counts
+  }: Unvalidated<ServiceSummaryJson>,
   namespace: string,
 ): ServiceRow {
   const states = [counts.well, counts.unhealthy, counts.draining, counts.off].map(Number)
@@ -213,6 +239,9 @@ function toRow(
     from: asStrings(copiedFrom),
     status: asString(asObject<NameStatusJson>(status).status),
     reasons: reasonsOf(asObjects(statuses ?? [status])),
+    canary: asObjects(canary).map(
+      ({ selector, percent }) => `${asString(selector)}:${Number(percent)}`,
+    ),
   }
 }
 

@@ -6,6 +6,7 @@ import {
   decodeLabel,
   encodeLabel,
   looksLikeHashLabel,
+  makeAliases,
   serviceNames,
 } from '../../../core/dns/labels.ts'
 import {
@@ -35,7 +36,7 @@ export async function findRemovedService(
   name: string,
   zone: string,
 ): Promise<ServiceRef | undefined> {
-  const labels = serviceLabels(name, zone)
+  const labels = await serviceLabels(url, name, zone)
   if (labels === undefined) return undefined
   const isHash = looksLikeHashLabel(labels.join('.'))
   if (!isHash && labels.length < 3) return undefined
@@ -58,9 +59,15 @@ export async function findRemovedService(
  * Returns the service that a DNS name spells, such as `orders` in the group `shop` for
  * `orders.shop.nacos`. Returns undefined if the name does not end with the zone, or is a hash.
  */
-export function decodeServiceName(name: string, zone: string): ServiceRef | undefined {
+export async function decodeServiceName(
+  url: string,
+  name: string,
+  zone: string,
+): Promise<ServiceRef | undefined> {
   const absolute = name.toLowerCase().replace(/\.?$/, '.')
-  const labels = absolute.endsWith(`.${zone.toLowerCase()}`) ? serviceLabels(name, zone) : undefined
+  const labels = absolute.endsWith(`.${zone.toLowerCase()}`)
+    ? await serviceLabels(url, name, zone)
+    : undefined
   return labels === undefined || labels.length < 3 ? undefined : decodeService(labels)
 }
 
@@ -68,13 +75,23 @@ export function decodeServiceName(name: string, zone: string): ServiceRef | unde
  * Returns the normalized labels of `name` that precede `zone`, omitting underscore-prefixed query
  * options such as `_all`.
  */
-function serviceLabels(name: string, zone: string): readonly string[] | undefined {
+async function serviceLabels(
+  url: string,
+  name: string,
+  zone: string,
+): Promise<readonly string[] | undefined> {
   const suffix = `.${zone.toLowerCase()}`
   const inZone = parseNameInput(name, zone)
     .names.map((candidate) => candidate.toLowerCase().replace(/\.?$/, '.'))
     .find((candidate) => candidate.endsWith(suffix))
   const labels = inZone?.slice(0, -suffix.length).split('.') ?? []
-  return canonicalLabels(labels.filter((label) => !label.startsWith('_')))
+  const namespaces = labels.length < 3 ? [] : await fetchVisibleNamespaces(url)
+  const ids = namespaces.flatMap(({ id, dnsLabel }) => (dnsLabel ? [[dnsLabel, id] as const] : []))
+  const aliases = makeAliases(new Map(), new Map(ids), false)
+  return canonicalLabels(
+    labels.filter((label) => !label.startsWith('_')),
+    aliases,
+  )
 }
 
 function decodeService(labels: readonly string[]): ServiceRef | undefined {

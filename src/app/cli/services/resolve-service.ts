@@ -1,6 +1,6 @@
 import type { DnsExplainResponse } from '../../../api/dns.ts'
 import type { ServiceResponse } from '../../../api/services.ts'
-import { displayName } from '../../../core/dns/labels.ts'
+import { displayName } from '../../../core/dns/display-name.ts'
 import { parseGroupName, parseNamespaceId, parseServiceName } from '../../../core/registry/ids.ts'
 import { invalid } from '../../../kernel/errors.ts'
 import { asObject, asString, type Unvalidated } from '../../../kernel/json.ts'
@@ -42,7 +42,7 @@ export async function resolveService<Args extends ServiceName>(
     return withScope(asString(owner.namespace), group, serviceName)
   }
   const serverZone = asString(asObject<DnsExplainResponse['place']>(place).zone) || zone
-  const ref = decodeServiceName(name, serverZone)
+  const ref = await decodeServiceName(url, name, serverZone)
   return ref === undefined ? args : withScope(ref.namespace, ref.group, ref.name)
 }
 

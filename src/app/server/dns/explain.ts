@@ -10,16 +10,17 @@ import { SERVFAIL_HINTS } from '../../../core/dns/explain/servfail-hints.ts'
 import { buildQueryPacket } from '../../../core/dns/explain/build-query.ts'
 import { parseName } from '../../../core/dns/name.ts'
 import { typeName } from '../../../core/dns/records/type-names.ts'
-import { makeAliases } from '../../../core/dns/labels.ts'
 import type { Snapshot } from '../../../core/registry/state.ts'
 import type { Grant } from '../../../engine/auth/authorizer.ts'
 import type { ReadOwnAccount } from '../../../engine/auth/actions.ts'
+import type { NamespaceAliases } from '../../../engine/namespace-aliases.ts'
 import type { Settings } from '../../settings/settings.ts'
 import { dnsViewsOf } from '../../settings/dns-views.ts'
 import { isForwarding } from './forward-settings.ts'
 
 interface ExplainDeps {
   readonly explainer: Explainer
+  readonly aliases: Pick<NamespaceAliases, 'labels' | 'nameOf'>
   readonly snapshot: () => Snapshot
   readonly settings: Pick<Settings, 'dns'>
   /** The DNS workers, which resolve forwarded names on behalf of a client. */
@@ -39,9 +40,8 @@ type Explain<Outcome = Explanation> = (
 export function createExplainHandler(
   deps: ExplainDeps,
 ): Explain<Explanation | Promise<Explanation>> {
-  const { explainer, snapshot, settings } = deps
+  const { explainer, aliases, snapshot, settings } = deps
   const { dns } = settings
-  const aliases = makeAliases(dns.groupAliases, dns.namespaceAliases, false)
   const viewByNamespace = new Map(
     dnsViewsOf(settings).flatMap(({ namespaces }, i) => namespaces.map((id) => [id, i + 1])),
   )
@@ -49,7 +49,8 @@ export function createExplainHandler(
     const explanation = explainVisible(deps, question, grant)
     if (!isUnexplained(explanation)) return explanation
     const miss = suggestName(question.name, dns.zone, snapshot(), {
-      aliases,
+      aliases: aliases.labels,
+      nameOf: (ref) => aliases.nameOf(ref),
       mayRead: (namespace) => grant.may({ verb: 'read', subject: 'naming', namespace }),
       isHidden: (namespace) => {
         const view = viewByNamespace.get(namespace.toLowerCase())

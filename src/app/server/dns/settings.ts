@@ -1,4 +1,3 @@
-import { makeAliases } from '../../../core/dns/labels.ts'
 import { expandWildcards, localNets } from '../../../adapters/dns/local-addresses.ts'
 import type { DnsWorkerPoolOptions } from '../../../adapters/dns/worker-pool.ts'
 import type { UdpSettings } from '../../../adapters/dns/worker-data.ts'
@@ -25,7 +24,6 @@ export function zoneTableSettings(settings: Settings): ZoneTableSettings {
     reverseZones: dns.reverseZones.map((zone) => parseName(zone)),
     ...answerPolicy(settings),
     views: dnsViewsOf(settings),
-    aliases: makeAliases(dns.groupAliases, dns.namespaceAliases, false),
     negativeTtl: dns.negativeTtlSeconds,
     failOpen: dns.failOpen,
     nameServers: {

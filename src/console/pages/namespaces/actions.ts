@@ -54,6 +54,25 @@ export async function submitNamespaceRename(
   toast(namespacesTexts().saved(name))
 }
 
+/** Returns a namespace's stored DNS alias, or undefined if the namespace no longer exists. */
+export async function fetchAlias(id: string): Promise<string | undefined> {
+  await loadMe()
+  const space = me.value?.namespaces.find((entry) => entry.id === id)
+  return space && (space.dnsAlias ?? '')
+}
+
+/** Sets or removes a namespace's DNS alias. Rejects with 409 if the alias is no longer `from`. */
+export async function submitAlias(
+  { id, name }: NamespaceListItem,
+  alias: string,
+  from: string,
+): Promise<void> {
+  const expected = JSON.stringify({ alias: from })
+  await apiSend('PUT', 'cairn/v1/namespace/alias', { namespaceId: id, alias, expected })
+  await loadMe()
+  toast(namespacesTexts().saved(name))
+}
+
 export async function submitNamespaceDelete({ id, name }: NamespaceListItem): Promise<void> {
   await apiSend('DELETE', NAMESPACE_API, { namespaceId: id })
   await loadMe()

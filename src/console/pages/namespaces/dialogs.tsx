@@ -1,7 +1,10 @@
 import { useState } from 'preact/hooks'
+import { me } from '../../api/me.ts'
 import { FormField, FormDialog } from '../../components/form-dialog.tsx'
 import {
+  fetchAlias,
   fetchNamespace,
+  submitAlias,
   submitNewNamespace,
   submitNamespaceDelete,
   submitNamespaceRename,
@@ -13,7 +16,7 @@ import { useEdit } from '../../components/use-edit.ts'
 /** The dialog that is open on the namespaces page, and the namespace it applies to. */
 export type NamespaceDialogState =
   | { readonly what: 'create' }
-  | { readonly what: 'rename' | 'remove'; readonly space: NamespaceListItem }
+  | { readonly what: 'rename' | 'alias' | 'remove'; readonly space: NamespaceListItem }
 
 interface Props {
   readonly open: NamespaceDialogState
@@ -26,6 +29,7 @@ export function NamespaceDialog({ open, onClose, refetch }: Props) {
   const props = { onClose, refetch }
   if (open.what === 'create') return <CreateDialog {...props} />
   const { space } = open
+  if (open.what === 'alias') return <AliasDialog space={space} {...props} />
   return open.what === 'rename' ? (
     <RenameDialog space={space} {...props} />
   ) : (
@@ -78,6 +82,46 @@ function RenameDialog({ space, onClose, refetch }: CommonProps & { space: Namesp
     >
       <p class="quiet">{texts.idStays}</p>
       <NameFields {...space} />
+    </FormDialog>
+  )
+}
+
+function AliasDialog({ space, onClose, refetch }: CommonProps & { space: NamespaceListItem }) {
+  const texts = namespacesTexts()
+  const edit = useEdit(space.dnsAlias ?? '', {
+    read: () => fetchAlias(space.id),
+    fieldsOf: (alias) => ({ alias }),
+    labels: { alias: texts.alias },
+  })
+  const [typed, setTyped] = useState(edit.loaded)
+  const alias = typed.trim().toLowerCase()
+  const isReplacing = edit.loaded !== '' && alias !== edit.loaded
+  return (
+    <FormDialog
+      name="namespace-alias"
+      title={texts.aliasTitle(space.name)}
+      confirmText={texts.save}
+      isDestructive={isReplacing}
+      save={() =>
+        edit
+          .save({ alias }, (to, from) => submitAlias(space, to['alias'] ?? '', from))
+          .then(refetch)
+      }
+      onClose={onClose}
+    >
+      <p class="quiet">{texts.aliasHint}</p>
+      <FormField
+        label={texts.alias}
+        name="alias"
+        pattern="[A-Za-z0-9]+(-[A-Za-z0-9]+)*"
+        maxLength={63}
+        title={texts.aliasRule}
+        spellcheck={false}
+        value={typed}
+        onInput={({ currentTarget }) => setTyped(currentTarget.value)}
+      />
+      <p class="field-hint mono">{`orders.default.${alias || space.id}.${me.value?.zone}`}</p>
+      {isReplacing && <p class="note warn">{texts.aliasEnds(edit.loaded)}</p>}
     </FormDialog>
   )
 }

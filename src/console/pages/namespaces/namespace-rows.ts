@@ -13,7 +13,7 @@ export interface CreatedNamespaces {
 
 export interface NamespaceListItem extends Pick<
   Me['namespaces'][number],
-  'id' | 'name' | 'services' | 'configs' | 'isStrict'
+  'id' | 'name' | 'services' | 'configs' | 'isStrict' | 'dnsAlias' | 'dnsLabel'
 > {
   readonly description: string
   /**

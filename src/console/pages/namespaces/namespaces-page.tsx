@@ -78,6 +78,7 @@ function List({
         heads={[
           texts.name,
           [texts.id, 'narrow'],
+          [texts.alias, 'narrow'],
           [texts.services, 'num narrow'],
           [texts.configs, 'num narrow'],
           texts.strict,
@@ -106,6 +107,7 @@ function Row({ space, isAdmin, setOpen }: CommonProps & { space: NamespaceListIt
       <td class="narrow">
         <Copyable text={id} isShown />
       </td>
+      <td class="narrow mono long">{space.dnsLabel}</td>
       <td class={`num narrow ${services === 0 ? 'faint' : ''}`}>{number(services)}</td>
       <td class={`num narrow ${configs === 0 ? 'faint' : ''}`}>{number(configs)}</td>
       <td>
@@ -127,6 +129,11 @@ function Row({ space, isAdmin, setOpen }: CommonProps & { space: NamespaceListIt
                 variant="small plain"
                 text={isCreated ? texts.edit : texts.setName}
                 onClick={() => setOpen({ what: 'rename', space })}
+              />
+              <Button
+                variant="small plain"
+                text={texts.setAlias}
+                onClick={() => setOpen({ what: 'alias', space })}
               />
               {isCreated && (
                 <Button

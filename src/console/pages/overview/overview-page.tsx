@@ -16,6 +16,7 @@ import { shortTime } from '../../components/time.tsx'
 import { DnsAnswersPanel } from './answers-panel.tsx'
 import { TopNamesPanel } from './top-names.tsx'
 import { useBridges, useWebhooks } from '../integrations/status.ts'
+import { CanariesPanel } from './canaries-panel.tsx'
 import { ConnectPanel } from './connect-panel.tsx'
 import { describeServiceStates, headlineOf } from './headline.ts'
 import {
@@ -70,6 +71,7 @@ export function OverviewPage() {
             <div class="columns with-side">
               <div class="stack">
                 {problems.length > 0 && <ProblemList problems={problems} total={totalOf(counts)} />}
+                <CanariesPanel canaries={overview.canaries} />
                 {isEmpty && <ConnectPanel />}
                 <DnsAnswersPanel changes={list} isHiddenIfIdle={isEmpty} />
               </div>

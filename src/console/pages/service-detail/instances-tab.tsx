@@ -22,6 +22,7 @@ import { MetadataDialog, ServiceMetadata } from './metadata.tsx'
 import { InstanceDetails } from './instance-details.tsx'
 import { instanceOwners, OwnerWarning } from './owners.tsx'
 import { PrimaryPanel } from './primary-panel.tsx'
+import { CanaryNotes } from './canary-notes.tsx'
 import { InvalidMetadataNotes, RoleSetupNote, RouteNote, StatusNotes } from './routing-notes.tsx'
 import { SettingsPanel } from './settings-panel.tsx'
 import type { InstancesTabProps } from './instance-params.ts'
@@ -58,6 +59,7 @@ export function InstancesTab({ serviceId, service, refetch, put }: InstancesTabP
         <InvalidMetadataNotes service={service} />
         <RoleSetupNote {...{ serviceId, service, refetch }} tab="" />
         <RouteNote service={service} />
+        <CanaryNotes {...{ serviceId, service, refetch }} />
         <section class="panel">
           {service.instances.length === 0 ? (
             <div class="empty-page">

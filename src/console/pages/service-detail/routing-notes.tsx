@@ -51,7 +51,10 @@ export function RouteNote({ service }: { service: ServiceResponse }) {
       </p>
     )
   }
-  const { title, detail } = describeRoute(service.route)
+  const { steps, isByRole, split } = service.route
+  // `CanaryNotes` shows the split, unless it selects by role.
+  if (!isByRole && steps.join() === '*') return null
+  const { title, detail } = describeRoute({ ...service.route, split: isByRole ? split : [] })
   return (
     <p class="note">
       <span>

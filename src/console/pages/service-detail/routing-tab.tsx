@@ -10,6 +10,7 @@ import { confirmDialog } from '../../shell/confirm-dialog.tsx'
 import { toastOnError } from '../../shell/error-toast.ts'
 import { confirmAndReinstate } from './actions.ts'
 import { adminTexts, detailTexts } from './admin-texts.ts'
+import { CanaryNotes } from './canary-notes.tsx'
 import { Property } from './instance-details.tsx'
 import { formatInstanceEndpoint, type ServiceTabProps } from './instance-params.ts'
 import { saveMetadata } from './metadata.tsx'
@@ -48,6 +49,7 @@ export function RoutingTab(props: ServiceTabProps) {
     <div class="stack">
       <InvalidMetadataNotes service={service} />
       <RoleSetupNote {...props} tab="routing" />
+      <CanaryNotes {...props} />
       <Panel title={texts.rules} end={buttons}>
         <Rules {...props} />
         <p class="foot">{texts.dnsOnly}</p>

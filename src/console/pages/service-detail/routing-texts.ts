@@ -19,7 +19,7 @@ export const routingTexts = defineTexts(
     split: 'Canary (traffic split)',
     splitHint:
       'Each selector receives a fixed percentage of the lookups, and the other instances share ' +
-      'the rest.',
+      'the rest. Deleting a row gives its instances a full share; to stop a canary, roll it back.',
     splitFields: {
       key: (row: number) => `Selector ${number(row)}`,
       value: (row: number) => `Percentage ${number(row)}`,
@@ -71,7 +71,9 @@ export const routingTexts = defineTexts(
       '选择器（如 version=v2,cluster=HZ）可匹配元数据、cluster 或 role。' +
       '后备选择器用分号分隔，* 匹配全部。',
     split: '灰度（按比例分流）',
-    splitHint: '每个选择器获得固定比例的解析，剩余比例由其他实例分担。',
+    splitHint:
+      '每个选择器获得固定比例的解析，剩余比例由其他实例分担。' +
+      '删除一行会让其实例获得完整份额；如需停止灰度，请使用回滚。',
     splitFields: {
       key: (row) => `选择器 ${number(row)}`,
       value: (row) => `百分比 ${number(row)}`,

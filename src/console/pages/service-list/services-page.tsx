@@ -7,6 +7,7 @@ import { shellTexts } from '../../shell/texts.ts'
 import { Button } from '../../components/button.tsx'
 import { cliCommand } from '../../components/cli-command.ts'
 import { registerCommand } from '../../components/shell-words.ts'
+import { CanaryTag } from '../../components/canary-tag.tsx'
 import { Copyable } from '../../components/copyable.tsx'
 import { PageHeader } from '../../components/page-header.tsx'
 import { Icon } from '../../components/icon.tsx'
@@ -148,7 +149,7 @@ interface RowProps {
 }
 
 function Row({ row, isSelected, onSelect }: RowProps) {
-  const { group, name, dns, clients, changedAt, ...counts } = row
+  const { group, name, dns, clients, changedAt, canary, ...counts } = row
   return (
     <tr>
       <td class="pick narrow">
@@ -164,6 +165,7 @@ function Row({ row, isSelected, onSelect }: RowProps) {
           {name}
         </a>
         {group !== 'DEFAULT_GROUP' && <span class="tag after">{group}</span>}
+        {canary && <CanaryTag namespace={namespaceId.value} {...{ group, name, canary }} />}
       </td>
       <td>
         <span class="health">

@@ -49,6 +49,13 @@ function chineseTarget(subject: ResourcePattern['subject'], name: string): strin
   return name === '*' ? `所有${noun}` : `${noun} ${name}`
 }
 
+/** Writes a role such as `reader@ID` with the name of its namespace. */
+export function roleLabel(role: string): string {
+  return role.replace(/^((?:reader|client|writer)@)(.+)$/, (_, kind: string, id: string) => {
+    return kind + namespaceLabel(id)
+  })
+}
+
 /** Describes a permission in words, such as `Read all configs in prod`. */
 export function permissionLabel({ resource, action, except }: PermissionJson): string {
   const pattern = parseResource(resource)

@@ -22,7 +22,7 @@ import {
 import { GeneratedPasswordField } from './password-field.tsx'
 import { RoleFields, roleFromForm } from './role-fields.tsx'
 import { usersTexts } from './texts.ts'
-import { permissionLabel } from './permission-labels.ts'
+import { permissionLabel, roleLabel } from './permission-labels.ts'
 import { apiGet, isStaleWrite } from '../../api/client.ts'
 
 /**
@@ -122,7 +122,9 @@ function PermissionsPanel({ user, roles, everybody, refetch, onGrant }: Permissi
                 <RolePermissions role={role} roles={roles} />
               </td>
               <td>
-                <span class="tag long">{role}</span>
+                <span class="tag long" title={role}>
+                  {roleLabel(role)}
+                </span>
               </td>
               <td class="num">
                 <Button

@@ -15,6 +15,7 @@ import { UsernameField } from './username-field.tsx'
 import { UserPage } from './user-page.tsx'
 import { RoleFields, roleFromForm } from './role-fields.tsx'
 import { RolesPanel } from './roles-panel.tsx'
+import { roleLabel } from './permission-labels.ts'
 import { usersTexts } from './texts.ts'
 
 /** The account to which unauthenticated requests are attributed. */
@@ -104,8 +105,8 @@ function Accounts({ accounts }: { accounts: readonly User[] }) {
             </td>
             <td>
               {roles.map((role) => (
-                <span key={role} class={`tag long${role === 'admin' ? ' good' : ''}`}>
-                  {role}
+                <span key={role} class={`tag long${role === 'admin' ? ' good' : ''}`} title={role}>
+                  {roleLabel(role)}
                 </span>
               ))}
             </td>

@@ -2,35 +2,52 @@ import { CairnError } from '../../../kernel/errors.ts'
 import { ancestorLabels, canonicalLabels, makeAliases, type LabelAliases } from '../labels.ts'
 import { latin1, prefixName } from '../name.ts'
 
+interface AliasTables extends LabelAliases {
+  readonly namespaces: Map<string, string>
+}
+
 /**
  * Alternative labels for groups and namespaces in DNS names, such as `default` for DEFAULT_GROUP.
  * Precomputed so that queries need not build them.
  */
-export interface NameAliases {
+export class NameAliases {
   /** The aliases to use normally. They include `ns` as an alias for the public namespace. */
-  readonly aliases: LabelAliases
+  readonly aliases: AliasTables
   /**
    * The aliases to use when a namespace with the ID `ns` exists, so that `ns` cannot stand for the
    * public namespace.
    */
-  readonly aliasesNsTaken: LabelAliases
+  readonly aliasesNsTaken: AliasTables
   /**
    * All alias labels, in lower case. A name that contains none of them needs no alias resolution.
    */
-  readonly labels: readonly Uint8Array[]
+  labels: readonly Uint8Array[] = []
+
+  constructor(groupNames: ReadonlyMap<string, string>) {
+    const { groups } = makeAliases(groupNames, new Map(), false)
+    this.aliases = { groups, namespaces: new Map() }
+    this.aliasesNsTaken = { groups, namespaces: new Map() }
+  }
+
+  /** Replaces the namespace aliases in place, so that every holder of the tables sees them. */
+  setNamespaces(ids: ReadonlyMap<string, string>): void {
+    for (const tables of [this.aliases, this.aliasesNsTaken]) {
+      const { namespaces } = makeAliases(new Map(), ids, tables === this.aliasesNsTaken)
+      tables.namespaces.clear()
+      for (const [label, target] of namespaces) tables.namespaces.set(label, target)
+    }
+    const labels = new Set([...this.aliases.groups.keys(), ...this.aliases.namespaces.keys()])
+    this.labels = [...labels].map((label) => new TextEncoder().encode(label))
+  }
 }
 
 export function makeNameAliases(
   groups: ReadonlyMap<string, string>,
   namespaces: ReadonlyMap<string, string>,
 ): NameAliases {
-  const aliases = makeAliases(groups, namespaces, false)
-  const labels = new Set([...aliases.groups.keys(), ...aliases.namespaces.keys()])
-  return {
-    aliases,
-    aliasesNsTaken: makeAliases(groups, namespaces, true),
-    labels: [...labels].map((label) => new TextEncoder().encode(label)),
-  }
+  const aliases = new NameAliases(groups)
+  aliases.setNamespaces(namespaces)
+  return aliases
 }
 
 const HYPHEN = 0x2d

@@ -1,7 +1,7 @@
 import { closestName } from '../../../kernel/edit-distance.ts'
 import { DEFAULT_GROUP, splitGroupedName, PUBLIC_NAMESPACE } from '../../registry/ids.ts'
 import type { Namespace, ServiceRef, Snapshot } from '../../registry/state.ts'
-import { canonicalLabels, decodeLabel, displayName, type LabelAliases } from '../labels.ts'
+import { canonicalLabels, decodeLabel, type LabelAliases } from '../labels.ts'
 
 /**
  * Maximum number of service names to compare with a misspelled name. In a larger namespace, only
@@ -22,6 +22,8 @@ const RESTRICTED_HINT = 'dns.namespace_networks restricts this namespace to othe
 
 interface SuggestionDeps {
   readonly aliases: LabelAliases
+  /** Returns the DNS name to suggest for a service, without the zone. */
+  readonly nameOf: (ref: ServiceRef) => string
   /** Returns true if the caller may read the services of a namespace. */
   readonly mayRead: (namespace: string) => boolean
   /** Returns true if the namespace is restricted to a view that excludes the client. */
@@ -76,7 +78,7 @@ export function suggestName(
     ? similar
     : (findInAnyNamespace(namespaces, serviceName, groupName, deps) ?? similar)
   if (ref !== undefined) {
-    const suggestion = `${displayName(ref)}.${zone}`
+    const suggestion = `${deps.nameOf(ref)}.${zone}`
     return { hint: `${hint}, did you mean ${suggestion}?`, suggestion }
   }
   const isMissing = isReadable && namespace === undefined

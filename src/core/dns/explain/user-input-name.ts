@@ -1,6 +1,6 @@
 import { parseIpBytes } from '../../../kernel/ip.ts'
 import { reverseName } from '../compile/reverse-name.ts'
-import { displayName } from '../labels.ts'
+import { displayName } from '../display-name.ts'
 import { formatName } from '../name.ts'
 import { parseGroupName, parseServiceName, PUBLIC_NAMESPACE } from '../../registry/ids.ts'
 

@@ -5,6 +5,7 @@ import { resolveSettings } from '../../../../src/app/settings/read.ts'
 import { Explainer, type Explanation } from '../../../../src/core/dns/explain/explainer.ts'
 import type { ReadOwnAccount } from '../../../../src/engine/auth/actions.ts'
 import type { Grant } from '../../../../src/engine/auth/authorizer.ts'
+import { NamespaceAliases } from '../../../../src/engine/namespace-aliases.ts'
 import { SeededRng } from '../../../../src/kernel/rng.ts'
 import { at, DnsFixture } from '../../../core/dns/answer/fixture.ts'
 import { ref } from '../../../core/registry/build.ts'
@@ -24,6 +25,7 @@ async function explainAs(...readable: readonly string[]): Promise<Explanation> {
   ok('settings' in resolved)
   const explain = createExplainHandler({
     explainer: new Explainer(dns.memory, dns.settings, new SeededRng(1)),
+    aliases: new NamespaceAliases(dns),
     snapshot: () => dns.snapshot,
     settings: resolved.settings,
     workers: { resolveForwarded: () => Promise.reject(new Error('no name is forwarded')) },

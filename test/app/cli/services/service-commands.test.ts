@@ -76,7 +76,7 @@ test('services of all namespaces are listed, and why finds one by its namespace'
     const rows = JSON.parse(await cairn('services', { output: 'json', ...flags })) as Row[]
     return rows.map(({ dns, namespace }) => `${namespace} ${dns}`)
   }
-  const inProd = 'prod orders.default_group.prod.nacos.'
+  const inProd = 'prod orders.default.prod.nacos.'
   expect(await dnsOf()).toEqual(['public orders.nacos.', inProd])
   expect(await dnsOf({ namespace: 'prod' })).toEqual([inProd])
   expect(await cairn('services', { namespace: 'test' })).toContain('in namespace test')

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { makeAliases } from '../../../../src/core/dns/labels.ts'
+import { displayName } from '../../../../src/core/dns/display-name.ts'
 import { suggestName } from '../../../../src/core/dns/explain/name-suggestion.ts'
 import {
   parseGroupName,
@@ -37,7 +38,13 @@ function hintFor(
   name: string,
   overrides: Partial<Parameters<typeof suggestName>[3]> = {},
 ): string | undefined {
-  const all = { aliases: ALIASES, mayRead: () => true, isHidden: () => false, ...overrides }
+  const all = {
+    aliases: ALIASES,
+    nameOf: displayName,
+    mayRead: () => true,
+    isHidden: () => false,
+    ...overrides,
+  }
   return suggestName(name, ['nacos.'], snapshot, all)?.hint
 }
 
@@ -52,12 +59,12 @@ test.each([
   ],
   [
     'stock.wep.default.prod.nacos',
-    'no service stock.wep in prod / DEFAULT_GROUP, did you mean stock.web.default_group.prod.nacos.?',
+    'no service stock.wep in prod / DEFAULT_GROUP, did you mean stock.web.default.prod.nacos.?',
   ],
   ['userap.nacos', 'no service userap in public / DEFAULT_GROUP, did you mean userapi.nacos.?'],
   [
     'stock.wep.default.live.nacos',
-    'no service stock.wep in prod / DEFAULT_GROUP, did you mean stock.web.default_group.prod.nacos.?',
+    'no service stock.wep in prod / DEFAULT_GROUP, did you mean stock.web.default.prod.nacos.?',
   ],
   ['pay.nacso', 'service names end in nacos., did you mean pay.nacos.?'],
   ['www.example.test', undefined],

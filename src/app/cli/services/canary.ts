@@ -1,0 +1,32 @@
+import type { CanaryResponse } from '../../../api/services.ts'
+import { asObject, asString, asStrings } from '../../../kernel/json.ts'
+import { callCairnApi } from '../../remote/api-client.ts'
+import type { ClientCommandContext } from '../command-types.ts'
+import { formatRows, sanitizeForTerminal } from '../format-output.ts'
+import type { CanaryArgs } from './canary-usage.ts'
+import { serviceParams } from './instance-params.ts'
+import { resolveService } from './resolve-service.ts'
+
+/** Runs `cairn canary`, and returns the exit code. */
+export async function runCanary(args: CanaryArgs, context: ClientCommandContext): Promise<number> {
+  const { action, selector, output } = args
+  const form = { ...serviceParams(await resolveService(args, context)), decision: action, selector }
+  const response = asObject<CanaryResponse>(
+    await callCairnApi(context.url, 'PUT', 'service/canary', form),
+  )
+  const [split, previous] = [asString(response.split), asString(response.previous)]
+  const [changed, owners] = [response.changed === true, asStrings(response.owners)]
+  const change = split === '' ? 'removed the split' : `set split to ${split}`
+  const line = changed ? `${change} (was ${previous})` : `the split is ${split}; nothing changed`
+  if (output === 'table') context.write(`${sanitizeForTerminal(line)}\n`)
+  else context.write(formatRows([{ changed, split, previous, owners }], output))
+  if (action !== 'finish') {
+    const version = action === 'promote' ? 'the old instances' : 'the canary'
+    context.writeStderr(`stop ${version}, and then remove the split with cairn canary finish\n`)
+  }
+  if (owners.length > 0) {
+    const advice = 'cairn apply keeps this decision until that split changes'
+    context.writeStderr(`update the split in the service file of ${owners.join(', ')}; ${advice}\n`)
+  }
+  return 0
+}

@@ -1,0 +1,115 @@
+import { useState } from 'preact/hooks'
+import type { RouteJson, ServiceResponse } from '../../../api/services.ts'
+import { SPLIT_KEY } from '../../../core/registry/routing.ts'
+import { apiGet, apiSend } from '../../api/client.ts'
+import { mayWriteServices } from '../../api/me.ts'
+import { Button } from '../../components/button.tsx'
+import { FormDialog } from '../../components/form-dialog.tsx'
+import { useEdit } from '../../components/use-edit.ts'
+import { toast } from '../../shell/toast.tsx'
+import { canaryTexts } from './canary-texts.ts'
+import type { ServiceTabProps } from './instance-params.ts'
+import { policyOwners } from './owners.tsx'
+import { routingTexts } from './routing-texts.ts'
+
+type Action = 'promote' | 'rollback' | 'finish'
+
+interface Decision {
+  readonly action: Action
+  readonly selector: string
+}
+
+/** Shows each part of a service's split, with the actions that end the canary. */
+export function CanaryNotes(props: ServiceTabProps) {
+  const { route, canary } = props.service
+  const texts = canaryTexts()
+  const [decision, setDecision] = useState<Decision>()
+  const parts = route?.isByRole === false ? route.split : []
+  const isRunning = canary !== undefined
+  return (
+    <>
+      {parts.map((part) => {
+        const { selector, percent } = part
+        if (selector === undefined || selector === '*') return null
+        const actions: Action[] = []
+        if (percent < 100) actions.push('promote')
+        if (percent > 0) actions.push('rollback')
+        if (!isRunning) actions.push('finish')
+        return (
+          <p key={selector} class={isRunning ? 'note warn' : 'note'}>
+            <span>
+              <b>{describePart(selector, part)}</b> {describeDeviation(part)}{' '}
+              {!isRunning && texts.next}
+            </span>
+            {mayWriteServices.value && (
+              <span class="end actions">
+                {actions.map((action) => (
+                  <Button
+                    key={action}
+                    variant="small"
+                    text={texts[action]}
+                    onClick={() => setDecision({ action, selector })}
+                  />
+                ))}
+              </span>
+            )}
+          </p>
+        )
+      })}
+      {decision && <CanaryDialog {...props} {...decision} onClose={() => setDecision(undefined)} />}
+    </>
+  )
+}
+
+function describePart(selector: string, { percent }: RouteJson['split'][number]): string {
+  const texts = canaryTexts()
+  if (percent === 0) return texts.none(selector)
+  return percent === 100 ? texts.all(selector) : texts.running(selector, percent)
+}
+
+/** Says so if a part's share differs from its percentage, because some part has no instance. */
+function describeDeviation({ percent, current }: RouteJson['split'][number]): string {
+  if (current === percent) return ''
+  return current === 0 ? canaryTexts().starved : canaryTexts().fallback(current)
+}
+
+function CanaryDialog(props: ServiceTabProps & Decision & { onClose: () => void }) {
+  const { serviceId, service, refetch, action, selector, onClose } = props
+  const texts = canaryTexts()
+  const fieldsOf = ({ metadata }: ServiceResponse) => ({ split: metadata[SPLIT_KEY] ?? '' })
+  const edit = useEdit(service, {
+    read: () => apiGet<ServiceResponse>('cairn/v1/service', { ...serviceId, limit: 1 }),
+    fieldsOf,
+    labels: { split: routingTexts().split },
+  })
+  const send = async (from: ServiceResponse): Promise<void> => {
+    const expected = JSON.stringify(fieldsOf(from))
+    await apiSend('PUT', 'cairn/v1/service/canary', {
+      ...serviceId,
+      decision: action,
+      selector,
+      expected,
+    })
+    refetch()
+    toast(texts.done[action])
+  }
+  const index = service.route?.split.findIndex((part) => part.selector === selector)
+  const own = service.instances.filter(({ part, state }) => part === index && state === 'well')
+  const owners = policyOwners(service, (key) => key === 'split')
+  return (
+    <FormDialog
+      name="canary"
+      title={texts.titles[action](selector)}
+      confirmText={texts[action]}
+      // The server computes the new split, so the action stands in for the edited value.
+      save={() => edit.save({ split: action }, (_, from) => send(from))}
+      onClose={onClose}
+    >
+      <p>{texts.effects[action]}</p>
+      {action !== 'finish' && (
+        <p class="quiet">{texts.healthy(own.length, service.well - own.length)}</p>
+      )}
+      {owners.length > 0 && <p class="note warn">{texts.owned(owners.join(', '))}</p>}
+    </FormDialog>
+  )
+}

@@ -78,7 +78,7 @@ test.skipIf(!hasPrometheus)(
       .poll(() => firingAlerts(port), { timeout: 120_000, interval: 1_000 })
       .toEqual(['CairnServiceDown pay', 'CairnServiceDown search'])
     const rows = await samplesOfPanel(port, OVERVIEW, 'Names that are not ok')
-    expect(rows.map(({ metric }) => metric['name']).toSorted()).toEqual(['pay', 'search'])
+    expect(rows.map(({ metric }) => metric['name'] ?? '').toSorted()).toEqual(['pay', 'search'])
     await eventually(async () => {
       const listed = countsOfCommand(await output(server, 'services', '-o', 'json'))
       expect(listed).toEqual({ services: 3, instances: 1, down: 2, degraded: 0 })

@@ -121,7 +121,7 @@ function remedyForNoQuorum({
   const [expired] = namesWhere(servers, ({ certificates }) => {
     return (certificates['cluster.cert']?.endsAt ?? now) < now
   })
-  // The others may have a quorum and only refuse this member. A rescue would then split the cluster.
+  // The others may have a quorum, and a rescue would then split the cluster.
   if (expired !== undefined) {
     const advice = `The others refuse the expired certificate of ${expired}. First ask one of them`
     return { advice, command: 'cairn cluster status' }

@@ -29,10 +29,12 @@ const NO_VERDICT = 'This server is older than 0.4.0, so it does not report probl
  */
 export async function showClusterStatus(
   { output, strict, wait }: Extract<ClusterArgs, { readonly verb: 'status' }>,
-  { url, write, writeStderr }: Pick<ClientCommandContext, 'url' | 'write' | 'writeStderr'>,
+  context: Pick<ClientCommandContext, 'url' | 'write' | 'writeStderr'>,
 ): Promise<number> {
+  const { write, writeStderr } = context
+  // Reads `url` each time, because a server that is starting writes a new operator key.
   const read = async (): Promise<Unvalidated<ClusterResponse>> =>
-    asObject<ClusterResponse>(await getCairnApi(url, 'cluster'))
+    asObject<ClusterResponse>(await getCairnApi(context.url, 'cluster'))
   const response = await (wait ? readWhenSettled(read, writeStderr) : read())
   const members = asObjects(response.members)
   const health = asObject<ClusterHealthJson>(response.health)

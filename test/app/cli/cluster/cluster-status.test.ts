@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { showClusterStatus } from '../../../../src/app/cli/cluster/status.ts'
 import { HttpFixture } from '../../../adapters/http/fixture.ts'
+import { freePort } from '../../../support/free-port.ts'
 
 test('the status shows the commit of each member that reports one', async () => {
   await using fixture = new HttpFixture()
@@ -45,4 +46,17 @@ test('--wait returns when every member is up and has settled, and says what it w
     'Waiting: not up: 10.0.0.2, 10.0.0.3\n',
     'Waiting: clients are still moving, as seen by 10.0.0.2\n',
   ])
+})
+
+test('--wait reads the URL again, because a starting server writes a new key', async () => {
+  await using fixture = new HttpFixture()
+  fixture.members = Array.from(fixture.members, (member) => ({ ...member, state: 'UP' }))
+  const started = await fixture.server.listen({ host: '127.0.0.1', port: 0 })
+  const context = {
+    url: `http://127.0.0.1:${await freePort()}`,
+    write: () => undefined,
+    writeStderr: () => void (context.url = started),
+  }
+  const args = { verb: 'status', strict: false, wait: true, output: 'json' } as const
+  expect(await showClusterStatus(args, context)).toBe(0)
 })

@@ -35,7 +35,7 @@ export interface ClientCommandContext {
    * Resolves to true on SIGINT or SIGTERM. After this call, those signals no longer end the
    * process.
    */
-  waitForSignal(): Promise<true>
+  readonly waitForSignal: () => Promise<true>
 }
 
 /**

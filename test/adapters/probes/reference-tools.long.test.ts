@@ -264,7 +264,7 @@ const DATABASES = [
   {
     type: 'postgres',
     isInstalled: HAS_POSTGRES,
-    async start(): Promise<Database> {
+    start: async (): Promise<Database> => {
       const server = await Postgres.start()
       await server.restartWithTls()
       return server
@@ -283,7 +283,7 @@ const DATABASES = [
   {
     type: 'redis',
     isInstalled: HAS_REDIS,
-    async start(): Promise<Database> {
+    start: async (): Promise<Database> => {
       const server = await Redis.start()
       await server.run('ACL', 'SETUSER', 'check', 'on', '>a check', '+ping')
       await server.run('CONFIG', 'SET', 'requirepass', 'other')

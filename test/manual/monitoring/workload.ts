@@ -16,7 +16,7 @@ const QUERY_INTERVAL_MS = 25
 /** Applications that register over gRPC with a password, and DNS queries for their names. */
 export class Workload implements AsyncDisposable {
   /** The services that DNS clients keep asking for. */
-  readonly queried = new Set<string>(['nobody.nacos'])
+  readonly queried: Set<string> = new Set(['nobody.nacos'])
   readonly #cluster: AuthenticatedCluster
   readonly #password: string
   readonly #stack = new AsyncDisposableStack()

@@ -156,7 +156,9 @@ export class RoleSimulation {
   }
 
   /** Declares the service, registers the databases and starts the members. */
-  async start(metadata = new Map([['dns.route', 'role=primary']])): Promise<void> {
+  async start(
+    metadata: Map<string, string> = new Map([['dns.route', 'role=primary']]),
+  ): Promise<void> {
     const { checker: check } = parseCheck({
       type: this.isManaged ? 'patroni' : 'postgres',
       port: this.databases[0].instance.port,

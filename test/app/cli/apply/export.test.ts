@@ -2,6 +2,8 @@ import { expect, test } from 'vitest'
 import { runExport } from '../../../../src/app/cli/apply/export.ts'
 import { HttpFixture } from '../../../adapters/http/fixture.ts'
 
+const waitForSignal = (): Promise<never> => new Promise(() => {})
+
 test('a name that also matches other services is exported with a warning', async () => {
   await using http = new HttpFixture()
   const url = await http.server.listen({ host: '127.0.0.1', port: 0 })
@@ -11,7 +13,6 @@ test('a name that also matches other services is exported with a warning', async
   const run = async (name: string): Promise<string> => {
     let printed = ''
     const write = (text: string): string => (printed += text)
-    const waitForSignal = (): Promise<never> => new Promise(() => {})
     const context = { url, zone: 'nacos.', write, writeStderr: write, waitForSignal }
     await runExport({ name, flags: new Map() }, context)
     return printed

@@ -61,9 +61,10 @@ test("the floating address is not the member's own", () => {
   expect(mistakes[0]?.what).toContain('own address')
 })
 
+const on = (...cidrs: readonly string[]) =>
+  cidrs.map((cidr) => ({ cidr, address: cidr.replace(/\/.*/, '') }))
+
 test('the interface is the one with the narrowest subnet around the address', () => {
-  const on = (...cidrs: readonly string[]) =>
-    cidrs.map((cidr) => ({ cidr, address: cidr.replace(/\/.*/, '') }))
   const interfaces = {
     eth0: on('10.9.0.1/8', 'fd00::1/64'),
     'eth1:1': on('10.0.0.1/24'),

@@ -142,13 +142,15 @@ test('hosts are required and must be unique', () => {
   })
 })
 
+const faults = (floatingAddress: string, ...lines: readonly string[]) =>
+  floatingFaults({ floatingAddress, isCluster: false }, [{ host: 'a', facts: facts(...lines) }])
+
+const parse = (value: string) => parseDeployCommand(['a'], new Map([['floating-address', value]]))
+
 test('a floating address needs a cluster, and an address that no host uses', () => {
-  const faults = (floatingAddress: string, ...lines: readonly string[]) =>
-    floatingFaults({ floatingAddress, isCluster: false }, [{ host: 'a', facts: facts(...lines) }])
   expect(faults('10.0.0.53')[0]?.what).toContain('add --cluster')
   expect(faults('10.0.0.1', 'member=yes')[0]?.what).toContain('own address')
   expect(faults('10.0.0.53', 'member=yes', 'floating=yes', 'addresses=10.0.0.53')).toEqual([])
-  const parse = (value: string) => parseDeployCommand(['a'], new Map([['floating-address', value]]))
   expect(parse('off')).toMatchObject({ floatingAddress: 'off' })
   expect(parse('10.0.0.53/24')).toContain('must be an address')
 })

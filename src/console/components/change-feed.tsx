@@ -123,9 +123,12 @@ function mergePublishes(changes: readonly ChangeJson[]): readonly ChangeJson[] {
   return rows
 }
 
+function isGray(change: ChangeJson): boolean {
+  return change.edits !== undefined && releaseOf(change) === undefined
+}
+
 function isSameBatch(a: ChangeJson, b: ChangeJson): boolean {
   const isPublished = a.subject === 'config' && a.what === 'published' && a.name !== ''
-  const isGray = (change: ChangeJson): boolean => change.edits !== undefined && !releaseOf(change)
   if (isGray(a) || isGray(b)) return false
   const fields = ['subject', 'what', 'namespace', 'by'] as const
   return isPublished && b.name !== '' && fields.every((field) => a[field] === b[field])

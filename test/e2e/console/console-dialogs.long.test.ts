@@ -74,10 +74,10 @@ async function signIn(form: Locator, user: User): Promise<void> {
 
 /** Revokes the page's session on the server, without telling the page. */
 async function endSession(page: Page): Promise<void> {
-  await page.evaluate(`fetch('login', {
-    method: 'DELETE',
-    headers: { 'cairn-session': JSON.parse(Object.values(localStorage).find((text) => text.includes('"secret"'))).secret },
-  })`)
+  await page.evaluate(`{
+    const session = Object.values(localStorage).find((text) => text.includes('"secret"'))
+    fetch('login', { method: 'DELETE', headers: { 'cairn-session': JSON.parse(session).secret } })
+  }`)
 }
 
 /** Submits a dialog, even if the sign-in dialog already covers it. */

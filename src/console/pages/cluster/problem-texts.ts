@@ -74,7 +74,7 @@ export const problemTexts = defineTexts(
     removeStep: (on: string) => `On ${on}, remove the member:`,
     tokenStep: (on: string) => `On ${on}, create a token for the new host:`,
     joinStep:
-      'Install Cairn and etcd on the new host, which may have the old address. Join with that token:',
+      'Install Cairn and etcd on the new host, which may keep the address. Join with that token:',
   },
   {
     tolerates: (count) =>

@@ -5,7 +5,7 @@ import type { WebhookJson } from '../../../api/webhooks.ts'
 import { problemTexts } from '../cluster/problem-texts.ts'
 import { bridgeStateOf, describeBridgeErrors } from '../integrations/bridge-state.ts'
 
-/** A problem from the server's overview, or from the cluster's, a bridge's or a webhook's status. */
+/** A problem from the server's overview, the cluster's health, a bridge or a webhook. */
 export interface Problem extends Omit<ProblemJson, 'code'> {
   readonly code:
     | ProblemJson['code']

@@ -81,7 +81,8 @@ const PROBLEMS_EN: Readonly<Record<Code, ProblemTexts>> = {
   },
   unhealthy: {
     summary: ({ count, of, pending }) =>
-      `{name} has ${number(count)} of ${instanceCount(of)} ${pending === count ? 'pending' : 'unhealthy'}`,
+      `{name} has ${number(count)} of ${instanceCount(of)} ` +
+      (pending === count ? 'pending' : 'unhealthy'),
     detail: (problem) => reasonsOf(problem, '. ') + DNS_ANSWERS_EN[problem.dnsAnswer ?? 'healthy'],
   },
   all_drained: {

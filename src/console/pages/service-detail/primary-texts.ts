@@ -7,7 +7,7 @@ export const primaryTexts = defineTexts(
       'DNS returns no primary until you choose. Restarting or stopping a server decides nothing. ' +
       'Choose the server that has the data to keep; the evidence alone cannot tell.',
     superseded:
-      'A superseded server still accepts writes. The usual remedy is to stop it, or to rebuild it ' +
+      'A superseded server still accepts writes. The usual remedy is to stop it or rebuild it ' +
       'as a replica. Make it the primary only if it has the data to keep.',
     isStale: 'The member that runs the checks did not respond, so results are missing.',
     first: 'was primary first',

@@ -1,0 +1,32 @@
+import { globSync, readFileSync } from 'node:fs'
+import { expect, test } from 'vitest'
+import { SERVER_MESSAGES } from '../../src/console/shell/server-error-texts.ts'
+import { DIALOG_CASES } from '../e2e/console/dialog-cases.ts'
+
+const read = (file: string): string => readFileSync(file, 'utf8')
+const COMPONENTS = globSync('src/console/**/*.tsx').toSorted()
+
+test('every form dialog has a case in the test with two browsers', () => {
+  const names = COMPONENTS.flatMap((file) =>
+    [...read(file).matchAll(/<FormDialog\b(?:\s+name="([\w-]+)")?/g)].map(
+      ([, name]) => name ?? file,
+    ),
+  )
+  expect(names.toSorted()).toEqual(Object.keys(DIALOG_CASES).toSorted())
+})
+
+test('only dialogs that edit nothing bypass FormDialog', () => {
+  expect(COMPONENTS.filter((file) => /<dialog\b/.test(read(file)))).toEqual([
+    'src/console/components/form-dialog.tsx',
+    'src/console/pages/sign-in/sign-in-page.tsx',
+    'src/console/pages/users/user-page.tsx',
+    'src/console/shell/confirm-dialog.tsx',
+    'src/console/shell/shortcut-help.tsx',
+  ])
+})
+
+test('every translated message still occurs in the server', () => {
+  const server = globSync('src/{core,engine,adapters/http}/**/*.ts').map(read).join('')
+  const parts = SERVER_MESSAGES.flatMap(([template]) => template.split('*'))
+  expect(parts.filter((part) => !server.includes(part.trim()))).toEqual([])
+})

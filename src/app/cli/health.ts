@@ -16,6 +16,8 @@ const PROBE_TIMEOUT_MS = 3_000
  */
 const REQUIRED_SUCCESSES = 5
 const PROBE_INTERVAL_MS = 1_000
+/** The time for finding a member of a list that responds. */
+const LIST_TIMEOUT_MS = 8_000
 
 type HealthContext = Pick<ClientCommandContext, 'url' | 'servers' | 'write' | 'writeStderr'>
 
@@ -69,8 +71,9 @@ export async function awaitHealth(
 
 /** Probes the server, or the best member of a list. */
 async function probeReadiness({ url, servers }: HealthContext): Promise<ProbeResult> {
+  const options = { isIdempotent: true, signal: AbortSignal.timeout(LIST_TIMEOUT_MS) }
   try {
-    return await (servers?.run(fetchReadiness, { isIdempotent: true }) ?? fetchReadiness(url))
+    return await (servers?.run(fetchReadiness, options) ?? fetchReadiness(url))
   } catch (error) {
     return { isReady: false, said: `cairn: ${errorMessage(error)}\n` }
   }

@@ -2,6 +2,8 @@
  * Failover between the members that `--server` lists. A command stays with one member while that
  * member works, so that the command reads its own writes.
  */
+import { get as getHttp, type IncomingMessage } from 'node:http'
+import { get as getHttps } from 'node:https'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Me } from '../../api/administration.ts'
 import { CairnError, errorMessage, systemErrorCode } from '../../kernel/errors.ts'
@@ -23,9 +25,13 @@ export interface FailoverTiming {
 const TIMING: FailoverTiming = {
   staggerMs: 250,
   patienceMs: 1_500,
-  timeoutMs: 8_000,
+  // A command waits minutes for a single server, so a list must also outlast an overloaded host.
+  timeoutMs: 30_000,
   watchMs: [1_000, 5_000],
 }
+
+/** The limit of a response to a probe. `/cairn/v1/me` needs about 250 bytes per namespace. */
+const PROBE_BYTES_MAX = 16 * 2 ** 20
 
 /** After these errors, no byte of the request has left this host. */
 const UNSENT_CODES: ReadonlySet<string> = new Set([
@@ -45,10 +51,8 @@ export interface ServerProbe {
 
 /** Asks a server whether it can serve a command. Sends no credentials, and never rejects. */
 export async function probeServer(server: string, signal: AbortSignal): Promise<ServerProbe> {
-  const get = async (route: string): Promise<string> => {
-    const init = { signal, redirect: 'manual', headers: { 'user-agent': 'cairn' } } as const
-    return (await fetch(routeUrl(displayUrl(server), route), init)).text()
-  }
+  const get = (route: string): Promise<string> =>
+    getText(routeUrl(displayUrl(server), route), signal)
   try {
     const [me, readiness] = await Promise.all([get('/cairn/v1/me'), get('/readyz')])
     const { zone, canSave } = asObject<Me>(parseJson(me))
@@ -60,10 +64,28 @@ export async function probeServer(server: string, signal: AbortSignal): Promise<
     }
     return { server, state: 'ready', problem: '' }
   } catch (error) {
-    const cause = error instanceof Error ? (error.cause ?? error) : error
-    const problem = signal.aborted ? 'does not respond' : `failed: ${errorMessage(cause)}`
+    const cause = errorMessage(error) || systemErrorCode(error)
+    const problem = signal.aborted ? 'does not respond' : `failed: ${cause}`
     return { server, state: 'unreachable', problem }
   }
+}
+
+/**
+ * Returns the body of a response. An aborted `fetch` would keep connecting to a host that has lost
+ * power, and the command could not exit for 10 s.
+ */
+async function getText(url: URL, signal: AbortSignal): Promise<string> {
+  const get = url.protocol === 'https:' ? getHttps : getHttp
+  const headers = { 'user-agent': 'cairn', connection: 'close' }
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    get(url, { signal, headers }, resolve).on('error', reject)
+  })
+  let text = ''
+  for await (const chunk of response.setEncoding('latin1')) {
+    text += String(chunk)
+    if (text.length > PROBE_BYTES_MAX) throw new CairnError('too_large', 'the response is too long')
+  }
+  return text
 }
 
 interface RunOptions {
@@ -121,7 +143,7 @@ export class ServerList {
     { isIdempotent, signal }: RunOptions,
   ): Promise<T> {
     let untried = this.servers
-    let server = await this.#select(untried)
+    let server = await this.#select(untried, signal)
     for (;;) {
       untried = untried.filter((other) => other !== server)
       const done = new AbortController()
@@ -139,14 +161,14 @@ export class ServerList {
         if (this.#current?.server === server) this.#current = undefined
         if (!isIdempotent && !isUnsent(failure)) throw unknownOutcome(failure)
         if (signal?.aborted === true || untried.length === 0) throw failure
-        server = await this.#select(untried).catch(() => Promise.reject(failure))
+        server = await this.#select(untried, signal).catch(() => Promise.reject(failure))
       } finally {
         done.abort()
       }
     }
   }
 
-  async #select(candidates: readonly string[]): Promise<string> {
+  async #select(candidates: readonly string[], signal?: AbortSignal | null): Promise<string> {
     const current = this.#current
     const isFresh = performance.now() - this.#selectedAt < this.#timing.watchMs[1]
     const isUsable = current?.state === 'ready' || isFresh
@@ -154,26 +176,31 @@ export class ServerList {
       return current.server
     }
     // Concurrent requests share one round of probes.
-    this.#selecting ??= this.#findBest(candidates).finally(() => (this.#selecting = undefined))
+    const find = (): Promise<ServerProbe> => this.#findBest(candidates, signal)
+    this.#selecting ??= find().finally(() => (this.#selecting = undefined))
     const best = await this.#selecting
-    if (!candidates.includes(best.server)) return (await this.#findBest(candidates)).server
+    if (!candidates.includes(best.server)) return (await find()).server
     this.#current = best
     this.#selectedAt = performance.now()
     return best.server
   }
 
   /** Returns the first member to report that it is ready, or else a degraded member. */
-  async #findBest(candidates: readonly string[]): Promise<ServerProbe> {
+  async #findBest(
+    candidates: readonly string[],
+    cancel?: AbortSignal | null,
+  ): Promise<ServerProbe> {
     const { staggerMs, patienceMs, timeoutMs } = this.#timing
     const done = new AbortController()
     using _ = setTimeout(() => done.abort(), timeoutMs + staggerMs * candidates.length)
+    const signal = AbortSignal.any(cancel ? [done.signal, cancel] : [done.signal])
     const wait = (ms: number): Promise<unknown> =>
-      sleep(ms, undefined, { signal: done.signal }).catch(() => undefined)
+      sleep(ms, undefined, { signal }).catch(() => undefined)
     const best = Promise.withResolvers<ServerProbe>()
     const probes: Promise<ServerProbe>[] = []
     try {
       for (const server of candidates) {
-        const probe = probeServer(server, done.signal).then((result) => {
+        const probe = probeServer(server, signal).then((result) => {
           if (result.state === 'ready') best.resolve(result)
           if (result.state === 'degraded') void wait(patienceMs).then(() => best.resolve(result))
           return result
@@ -182,7 +209,7 @@ export class ServerList {
         const found = await Promise.race([best.promise, probe, wait(staggerMs)])
         if (asObject<ServerProbe>(found).state === 'ready') break
       }
-      return await Promise.race([best.promise, Promise.all(probes).then(bestOf)])
+      return await Promise.race([best.promise, Promise.all(probes).then(requireBest)])
     } finally {
       done.abort()
     }
@@ -209,7 +236,8 @@ export class ServerList {
       let result = await probe(patienceMs)
       signal.throwIfAborted()
       if (result.state === 'ready') continue
-      const other = isIdempotent ? await this.#findBest(others).catch(() => undefined) : undefined
+      const alternatives = isIdempotent ? others : []
+      const other = await this.#findBest(alternatives, signal).catch(() => undefined)
       if (other?.state !== 'ready') {
         if (result.state === 'unreachable') result = await probe(timeoutMs)
         if (result.state !== 'unreachable') continue
@@ -224,10 +252,16 @@ export function describeProbe({ server, problem }: ServerProbe): string {
   return `${displayUrl(server)} ${problem}`
 }
 
-function bestOf(probes: readonly ServerProbe[]): ServerProbe {
-  const best =
+/** Returns the first ready member, or else the first degraded member, or else undefined. */
+export function bestOf(probes: readonly ServerProbe[]): ServerProbe | undefined {
+  return (
     probes.find(({ state }) => state === 'ready') ??
     probes.find(({ state }) => state === 'degraded')
+  )
+}
+
+function requireBest(probes: readonly ServerProbe[]): ServerProbe {
+  const best = bestOf(probes)
   if (best !== undefined) return best
   const problems = probes.map(describeProbe).join('; ')
   throw new CairnError('unavailable', `cannot connect to any server: ${problems}`)

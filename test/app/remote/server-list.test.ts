@@ -1,7 +1,8 @@
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer, type Server, type ServerResponse } from 'node:http'
-import type { AddressInfo } from 'node:net'
-import { afterEach, expect, test } from 'vitest'
+import { connect as connectTcp, type AddressInfo } from 'node:net'
+import { afterEach, expect, onTestFinished, test } from 'vitest'
 import { callCairnApi, withFailover } from '../../../src/app/remote/api-client.ts'
 import { ServerList } from '../../../src/app/remote/server-list.ts'
 import { parseServerList } from '../../../src/app/settings/urls.ts'
@@ -82,6 +83,38 @@ test('the error names every member if none responds', async () => {
     message: expect.stringMatching(`${a.url} failed: .*ECONNREFUSED.*; ${b.url} is not Cairn`),
   })
 })
+
+test("the caller's signal ends the search for a member", async () => {
+  const [a, b] = [await startMember('frozen'), await startMember('frozen')]
+  const list = new ServerList([a.url, b.url], (url) => url, { ...TIMING, timeoutMs: 3_600_000 })
+  const stop = new AbortController()
+  a.server.once('request', () => stop.abort())
+  const result = list.run(async (url) => url, { isIdempotent: true, signal: stop.signal })
+  await expect(result).rejects.toThrow(`${a.url} does not respond; ${b.url} does not respond`)
+})
+
+/** Listens, but never accepts. Linux drops the SYNs that follow the first two connections. */
+const BLACK_HOLE = `const server = require('node:net').createServer()
+  server.listen({ host: '127.0.0.1', port: 0, backlog: 1 }, () => {
+    require('node:fs').writeSync(1, String(server.address().port))
+    process.kill(process.pid, 'SIGSTOP')
+  })`
+
+test.runIf(process.platform === 'linux')(
+  'a member that has lost power does not keep a finished command from exiting',
+  async () => {
+    const child = spawn(process.execPath, ['-e', BLACK_HOLE])
+    onTestFinished(() => void child.kill('SIGKILL'))
+    const port = Number(String(await once(child.stdout, 'data')))
+    const queued = [connectTcp(port, '127.0.0.1'), connectTcp(port, '127.0.0.1')]
+    await Promise.all(queued.map((socket) => once(socket, 'connect')))
+    for (const socket of queued) socket.destroy()
+    const b = await startMember()
+    const send = connect([{ ...b, url: `http://127.0.0.1:${port}` }, b], { staggerMs: 1 })
+    expect(await send('GET', 'services')).toBe(b.url)
+    expect(process.getActiveResourcesInfo()).not.toContain('ConnectWrap')
+  },
+)
 
 test('a write that was never sent goes to the next member, and the command stays there', async () => {
   const [a, b] = [await startMember(), await startMember()]

@@ -1,7 +1,7 @@
 import type { SharedSettingsResponse } from '../../../api/cluster.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { asObject, asString } from '../../../kernel/json.ts'
-import { getCairnApi } from '../../remote/api-client.ts'
+import { getCairnApi, withFailover } from '../../remote/api-client.ts'
 import { isLocalServerUrl } from '../../server/operator-key.ts'
 import type { CommandContext } from '../command-types.ts'
 import { installSharedSettings } from './install-shared-settings.ts'
@@ -13,7 +13,10 @@ export async function syncSharedSettings(member: string, context: CommandContext
     const message = 'run this as root on the receiving member, without --server or CAIRN_SERVER'
     throw new CairnError('permission_denied', message)
   }
-  const response = await getCairnApi(url, 'cluster/shared-settings', { name: member })
+  // Only the local server accepts the operator key, even if it is not the best of a list.
+  const response = await withFailover(undefined, () => {
+    return getCairnApi(url, 'cluster/shared-settings', { name: member })
+  })
   const { packed } = asObject<SharedSettingsResponse>(response)
   const changes = installSharedSettings(asString(packed), local)
   const heading =

@@ -41,13 +41,15 @@ export function hasOperatorKey(dataDir: string): boolean {
  */
 export function withKey(
   url: string,
-  { server, http }: Pick<Settings, 'server' | 'http'>,
+  { server, http, cluster }: Pick<Settings, 'server' | 'http' | 'cluster'>,
   env: Env,
 ): string {
   const target = new URL(url)
   const port = Number(target.port || (target.protocol === 'https:' ? 443 : 80))
   const host = target.hostname.replace(/^\[(.*)\]$/, '$1').replace('localhost', '127.0.0.1')
-  const isLocal = port === http.port && expandWildcards(server.listen).includes(host)
+  // The floating address can move to another member before the request is sent.
+  const isOwn = host !== cluster.floatingAddress && expandWildcards(server.listen).includes(host)
+  const isLocal = port === http.port && isOwn
   const operatorKey = isLocal ? readKey(server.dataDir) : undefined
   if (operatorKey !== undefined) target.username = OPERATOR
   target.password = operatorKey ?? env['CAIRN_KEY']?.trim() ?? ''

@@ -44,3 +44,15 @@ test('the operator key is sent only to the local server; others get CAIRN_KEY', 
   expect(withSameKey('http://192.0.2.2:8848', other)).toBe('http://:mine@192.0.2.2:8848')
   rmSync(dir, { recursive: true })
 })
+
+test('the operator key is not sent to the floating address, even by its holder', () => {
+  const dir = mkdtempSync(join(tmpdir(), 'cairn-key-'))
+  saveOperatorKey(dir, 'its', { event: () => {} })
+  const base = settingsWith(`--server.data-dir=${dir}`, '--server.listen=0.0.0.0')
+  // The loopback address stands in for an address that this host has at the moment.
+  const settings = { ...base, cluster: { ...base.cluster, floatingAddress: '127.0.0.1' } }
+  const url = `http://127.0.0.1:${base.http.port}`
+  expect(withKey(url, base, {})).toContain(':its@')
+  expect(withKey(url, settings, {})).toBe(url)
+  rmSync(dir, { recursive: true })
+})

@@ -8,33 +8,42 @@ import type {
   ServiceResponse,
 } from '../../../api/services.ts'
 import { CairnError } from '../../../kernel/errors.ts'
-import { asObject, asObjects, type Unvalidated } from '../../../kernel/json.ts'
+import { asObject, asObjects, asString, type Unvalidated } from '../../../kernel/json.ts'
 import { getCairnApi } from '../../remote/api-client.ts'
 import type { UnitInstance } from './instances.ts'
 
 /** A service with this many instances is assumed to have a working one. */
 const LISTED_MAX = 100
 
-/** Returns true if only instances of the stopping unit can take the traffic of `instance`. */
-export async function isIrreplaceable(
+/** `expected` means that an instance may be restarting, and could then take over. */
+export type Replacement = 'available' | 'expected' | 'none'
+
+/** Returns whether an instance of another unit can take the traffic of `instance`. */
+export async function findReplacement(
   instance: UnitInstance,
   stopping: readonly UnitInstance[],
   url: string,
-): Promise<boolean> {
+): Promise<Replacement> {
   const { namespaceId, serviceName } = instance
   const query = { namespaceId, serviceName, limit: String(LISTED_MAX) }
   const service = await getCairnApi(url, 'service', query).catch(ignoreRejection)
   const listed = asObjects<InstanceJson>(asObject<ServiceResponse>(service).instances)
   const own = listed.find((other) => isSameAddress(other, instance))
-  if (own === undefined || listed.length >= LISTED_MAX) return false
+  if (own === undefined || listed.length >= LISTED_MAX) return 'available'
   // A replica cannot stand in for the primary.
-  if (own.role === 'primary') return true
+  if (own.role === 'primary') return 'none'
   const siblings = stopping.filter((other) => {
     return other.namespaceId === namespaceId && other.serviceName === serviceName
   })
-  return !listed.some((other) => {
-    return other.state === 'well' && !siblings.some((sibling) => isSameAddress(other, sibling))
-  })
+  const others = listed.filter((other) => !siblings.some((one) => isSameAddress(other, one)))
+  if (others.some(({ state }) => state === 'well')) return 'available'
+  return own.state === 'well' && others.some(mayBeRestarting) ? 'expected' : 'none'
+}
+
+/** A unit's drain has an owner. After the drain, an instance is unhealthy until its next check. */
+function mayBeRestarting({ state, drain }: Unvalidated<InstanceJson>): boolean {
+  const { owner } = asObject<NonNullable<InstanceJson['drain']>>(drain)
+  return state === 'unhealthy' || (state === 'draining' && asString(owner) !== '')
 }
 
 /** Returns true if a health check will notice that the instance has stopped. */

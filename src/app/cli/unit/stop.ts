@@ -14,7 +14,7 @@ import {
   ownerOf,
   withSavedInstances,
 } from './instances.ts'
-import { isChecked, isIrreplaceable } from './last-instance.ts'
+import { findReplacement, isChecked } from './last-instance.ts'
 import { withTimeout } from './timeout.ts'
 import type { UnitArgs } from './usage.ts'
 
@@ -22,6 +22,9 @@ import type { UnitArgs } from './usage.ts'
 const STOP_DEADLINE_MS = 28_000
 /** Enough for a member to notice that it has lost its quorum, and for another to take over. */
 const FAILOVER_TIMEOUT_MS = 10_000
+/** Measured from the start of the process. Enough for another host to restart and pass a check. */
+const REPLACEMENT_DEADLINE_MS = 10_000
+const REPLACEMENT_POLL_MS = 250
 const SYSTEMCTL_TIMEOUT_MS = 2_000
 
 /**
@@ -32,8 +35,7 @@ export async function stopUnit(args: UnitArgs, context: ClientCommandContext): P
   const { write, writeStderr } = context
   // systemd also runs this command after a failed registration, while the application runs.
   if (args.env['SERVICE_RESULT'] === 'exit-code') return 0
-  const timeoutMs = context.servers && FAILOVER_TIMEOUT_MS
-  const clearInMs = await withTimeout(drain(args, context), timeoutMs).catch((error: unknown) => {
+  const clearInMs = await drainWhenReplaced(args, context).catch((error: unknown) => {
     writeStderr(`cairn: ${args.unit} stops without a drain: ${errorMessage(error)}\n`)
     return 0
   })
@@ -50,16 +52,43 @@ export async function stopUnit(args: UnitArgs, context: ClientCommandContext): P
   return 0
 }
 
-/** Drains the unit's instances, and returns the time until no DNS cache can hold any of them. */
-async function drain(args: UnitArgs, context: ClientCommandContext): Promise<number> {
+/**
+ * Drains once the instances' replacements are back. In a rolling restart, the next host stops
+ * before the previous host has ended its drain. The application keeps serving during the wait.
+ */
+async function drainWhenReplaced(args: UnitArgs, context: ClientCommandContext): Promise<number> {
+  const timeoutMs = context.servers && FAILOVER_TIMEOUT_MS
+  const mayWait = (): boolean =>
+    performance.now() < REPLACEMENT_DEADLINE_MS && !hasExited(args.unit)
+  for (let hasWaited = false; ; hasWaited = true) {
+    const clearInMs = await withTimeout(drain(args, context, mayWait), timeoutMs)
+    if (clearInMs !== undefined) return clearInMs
+    if (!hasWaited) context.write('waiting for another instance that can take over\n')
+    await sleep(REPLACEMENT_POLL_MS)
+  }
+}
+
+/**
+ * Drains the unit's instances, and returns the time until no DNS cache can hold any of them.
+ * Returns undefined, and drains nothing, if a replacement is expected and `mayWait` returns true.
+ */
+async function drain(
+  args: UnitArgs,
+  context: ClientCommandContext,
+  mayWait: () => boolean,
+): Promise<number | undefined> {
   const { url, write } = context
   const localAddress = await localAddressFor(context)
   const owner = ownerOf(localAddress, args.unit)
   const { services } = await readServiceFiles([args.file], () => Promise.resolve(localAddress))
   let longestMs = 0
   const instances = withSavedInstances(listInstances(services), args)
-  for (const instance of instances) {
-    const isLast = await isIrreplaceable(instance, instances, url)
+  const replacements = await Promise.all(
+    instances.map((instance) => findReplacement(instance, instances, url)),
+  )
+  if (replacements.includes('expected') && mayWait()) return undefined
+  for (const [index, instance] of instances.entries()) {
+    const isLast = replacements[index] !== 'available'
     // Without a check, only the drain keeps a stopped instance out of DNS once another starts.
     if (isLast && (isRestarting(args.unit) || (await isChecked(instance, url)))) {
       write(

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path'
 import { ServerList } from '../remote/server-list.ts'
-import { localServerFirst, withKey } from '../server/operator-key.ts'
+import { hasOperatorKey, localServerFirst, withKey } from '../server/operator-key.ts'
 import { localServerUrl } from './backup.ts'
 import type { Command } from './parse-command.ts'
 import { InvalidSettingsError } from './exit-codes.ts'
@@ -40,12 +40,13 @@ export function createCommandContext(
   const servers =
     urls.length > 1 ? new ServerList(localServerFirst(urls, addKey), addKey) : undefined
   const [zone = ''] = settings.dns.zone
+  const hasSettings = file !== undefined || mistakes.length > 0
   let isWarned = mistakes.length === 0
   return {
     ...io,
     zone,
     servers,
-    isServerGiven: urls.length > 0,
+    isServerKnown: urls.length > 0 || hasSettings || hasOperatorKey(server.dataDir),
     get local() {
       if (mistakes.length > 0) throw new InvalidSettingsError(formatSettingsErrors(mistakes))
       return local

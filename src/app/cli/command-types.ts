@@ -44,8 +44,8 @@ export interface ClientCommandContext {
  */
 export interface CommandContext extends ClientCommandContext {
   readonly local: LocalSettings
-  /** False if neither `--server` nor CAIRN_SERVER is set, so that `url` is the local server. */
-  readonly isServerGiven: boolean
+  /** False if `url` is a guess: no server is named, and none is installed on this host. */
+  readonly isServerKnown: boolean
 }
 
 /** Runs a parsed command and resolves to its exit code. */

@@ -38,7 +38,7 @@ test('the status shows a bridge that has received no response yet', async () => 
   let printed = ''
   const io: CommandContext = {
     url: origin.replace(host, `${key}@${host}`),
-    isServerGiven: true,
+    isServerKnown: true,
     zone: 'nacos.',
     write: (text) => void (printed += text),
     writeStderr: () => {},

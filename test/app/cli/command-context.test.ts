@@ -2,6 +2,8 @@ import { expect, test } from 'vitest'
 import { readCommand } from '../../../src/app/cli/parse-command.ts'
 import { createCommandContext } from '../../../src/app/cli/command-context.ts'
 import type { CommandContext } from '../../../src/app/cli/command-types.ts'
+import { findServer } from '../../../src/app/cli/doctor/find-server.ts'
+import { parseDoctorCommand } from '../../../src/app/cli/doctor/usage.ts'
 
 interface Setup {
   readonly context: CommandContext
@@ -39,6 +41,13 @@ test('a settings error is only a warning for a command that just calls the serve
   expect(notes).toEqual([
     `${ERROR}\ncairn: connecting to http://127.0.0.1:18848 despite these errors\n`,
   ])
+})
+
+test('a settings error does not keep doctor from checking the local server', async () => {
+  const args = parseDoctorCommand([], new Map(), {})
+  if (typeof args === 'string') throw new Error(args)
+  const { url } = await findServer(args, createSetup('doctor', ELSEWHERE).context)
+  expect(url).toBe('http://127.0.0.1:18848')
 })
 
 test('a settings error aborts a command that needs the settings', () => {

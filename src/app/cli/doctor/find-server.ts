@@ -2,10 +2,10 @@
 import { readFile } from 'node:fs/promises'
 import { parseEnv } from 'node:util'
 import { formatAddress } from '../../../kernel/address.ts'
-import { describeProbe, probeServer, type ServerProbe } from '../../remote/server-list.ts'
+import { bestOf, describeProbe, probeServer, type ServerProbe } from '../../remote/server-list.ts'
 import { displayUrl } from '../../remote/server-url.ts'
 import { isLoopbackOnly } from '../../server/listen-addresses.ts'
-import { hasOperatorKey, withKey } from '../../server/operator-key.ts'
+import { withKey } from '../../server/operator-key.ts'
 import { parseServerList } from '../../settings/urls.ts'
 import type { CommandContext } from '../command-types.ts'
 import { ENVIRONMENT_FILE } from '../unit/usage.ts'
@@ -29,7 +29,7 @@ export async function findServer(args: DoctorArgs, context: CommandContext): Pro
   const { url, servers } = context
   if (servers !== undefined) return checkList(servers.urls, 'the list of servers')
   const given = { url, isTrusted: true, findings: [] }
-  if (context.isServerGiven || (await hasLocalServer(context))) return given
+  if (context.isServerKnown || (await probe(url)).state !== 'unreachable') return given
   const env = parseEnv(await readFile(ENVIRONMENT_FILE, 'utf8').catch(() => ''))
   const listed = env['CAIRN_SERVER'] ? parseServerList(env['CAIRN_SERVER']) : []
   if (typeof listed !== 'string' && listed.length > 0) {
@@ -53,12 +53,6 @@ export async function findServer(args: DoctorArgs, context: CommandContext): Pro
   return { url: found.url, isTrusted: false, findings }
 }
 
-/** Returns true if a server is installed or running on this host. */
-async function hasLocalServer({ url, local }: CommandContext): Promise<boolean> {
-  if (local.file !== undefined || hasOperatorKey(local.settings.server.dataDir)) return true
-  return (await probe(url)).state !== 'unreachable'
-}
-
 function probe(url: string): Promise<ServerProbe> {
   return probeServer(url, AbortSignal.timeout(TIMEOUT_MS))
 }
@@ -66,10 +60,7 @@ function probe(url: string): Promise<ServerProbe> {
 /** Selects the member that a command would use, and warns about each member that it could not. */
 async function checkList(urls: readonly string[], source: string): Promise<FoundServer> {
   const probes = await Promise.all(urls.map(probe))
-  const best =
-    probes.find(({ state }) => state === 'ready') ??
-    probes.find(({ state }) => state === 'degraded')
-  const url = best?.server ?? urls[0] ?? ''
+  const url = bestOf(probes)?.server ?? urls[0] ?? ''
   const advice = `Run cairn cluster status. If the member was removed, correct ${source}.`
   const warnings = probes
     .filter(({ server, state }) => server !== url && state !== 'ready')

@@ -14,7 +14,7 @@ import type { CheckTargets, ProbeTarget } from './check-targets.ts'
 
 /**
  * Applies `max_lag` by failing the checks of a replica that is behind. The replica keeps its role
- * and becomes unhealthy, so the verdict is stored, replicated and reported as any other failure is.
+ * and becomes unhealthy, so the verdict is stored, shared and reported as any other failure is.
  */
 export class LagTracker {
   readonly #registry: Pick<Registry, 'snapshot' | 'find'>
@@ -48,21 +48,30 @@ export class LagTracker {
     if (maxLagMs === undefined || result.role !== 'replica' || result.outcome !== 'passed') {
       return result
     }
+    const primary = this.#findPrimary(target.ref)
+    // The members that reach the primary judge. A verdict kept here would outweigh theirs for ever.
+    if (primary !== undefined && primary.overruled > 0 && reading.isConnected !== false) {
+      this.#replicas.delete(target)
+      return result
+    }
     const before =
       this.#replicas.get(target) ?? stateOf(this.#registry.find(target.ref, target.key))
-    const after = judgeReplica(before, reading, this.#progressOf(target.ref), maxLagMs)
+    const after = judgeReplica(before, reading, primary && this.#progressOf(primary), maxLagMs)
     this.#replicas.set(target, after)
     const error = LAG_FAILURES.find((code) => code === after.verdict)
     return error === undefined ? result : { ...result, outcome: 'failed', error }
   }
 
-  /** Returns the progress of a service's confirmed primary, and starts to track that primary. */
-  #progressOf(ref: ServiceRef): PrimaryProgress | undefined {
+  /** Returns a service's confirmed primary. */
+  #findPrimary(ref: ServiceRef): ProbeTarget | undefined {
     const service = findService(this.#registry.snapshot, ref)
     const roles = service && rolesOf(service)
     const key = roles?.entries().find(([, role]) => role === 'primary')?.[0]
-    const primary = key === undefined ? undefined : this.#targets.find(ref, key)
-    if (primary === undefined) return undefined
+    return key === undefined ? undefined : this.#targets.find(ref, key)
+  }
+
+  /** Returns a primary's progress, and starts to track that primary. */
+  #progressOf(primary: ProbeTarget): PrimaryProgress | undefined {
     if (!this.#primaries.has(primary)) this.#primaries.set(primary, undefined)
     return this.#primaries.get(primary)
   }

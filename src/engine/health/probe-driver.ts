@@ -96,6 +96,8 @@ interface RoleChecks {
   isKept(ref: ServiceRef, key: InstanceKey): boolean
   /** Returns the result, of any member, that counts in place of this member's latest one. */
   verdictOn(ref: ServiceRef, key: InstanceKey): Observation | undefined
+  /** Returns the result of a peer that counts in place of a check that could not run. */
+  peerVerdictOn(ref: ServiceRef, key: InstanceKey): Observation | undefined
 }
 
 /** An instance's health check settings and recent results. */
@@ -435,6 +437,7 @@ export class ProbeDriver implements Disposable {
     if (target.skipped >= SKIPS_MAX) this.lateness.report(ref)
     for (const listener of this.#listeners) listener({ ref, key, check, result, startedAt, at })
     this.#recordReachability(target, result, now)
+    if (!this.#isShared(target)) target.overruled = 0
     const verdict = this.#isShared(target) ? this.#consultPeers(target, result) : result
     if (!this.#mayBeIsolated(target, verdict, now)) this.#updateHealth(target, verdict)
   }
@@ -443,8 +446,10 @@ export class ProbeDriver implements Disposable {
   #consultPeers(target: ProbeTarget, own: ProbeResult): ProbeResult {
     const { ref, key, check } = target
     // A check that could not run must not count this member's previous result again.
-    if (own.outcome === 'untried') return own
-    const verdict = this.roles?.verdictOn(ref, key)
+    const verdict =
+      own.outcome === 'untried'
+        ? this.roles?.peerVerdictOn(ref, key)
+        : this.roles?.verdictOn(ref, key)
     const isOverruled = verdict?.hasFailed === false && own.outcome !== 'passed'
     target.overruled = isOverruled ? target.overruled + 1 : 0
     if (target.overruled === OVERRULED_MAX) {

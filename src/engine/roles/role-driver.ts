@@ -144,6 +144,7 @@ export class RoleDriver implements Disposable {
       isShared: (ref) => this.isShared(ref),
       isKept: (ref, key) => this.#isKept(ref, key),
       verdictOn: (ref, key) => this.#resultsOf(ref)?.verdictOn(key, deps.clock.now()),
+      peerVerdictOn: (ref, key) => this.#resultsOf(ref)?.peerVerdictOn(key, deps.clock.now()),
     }
     deps.stalls.onStall(() => this.#onStall())
   }

@@ -69,6 +69,12 @@ export class ServiceResults {
     return findHealthVerdict(this.#all(key, now), now)
   }
 
+  /** Returns the result that decides an instance's health on a member that cannot check it. */
+  peerVerdictOn(key: InstanceKey, now: number): Observation | undefined {
+    const all = this.ofPeers(key, now).map(({ seen }) => seen)
+    return findHealthVerdict(all, now) ?? mergeObservations(all, now)
+  }
+
   /** Returns the member with the most passed checks. `self` wins a tie. */
   findBestChecker(self: MemberName, now: number): MemberName {
     const own = [...this.own.values()].filter(({ hasFailed }) => !hasFailed)

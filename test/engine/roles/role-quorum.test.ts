@@ -3,7 +3,13 @@ import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
 import type { SimHost } from '../../sim/cluster/host.ts'
 import type { SimTargets } from '../../sim/prober.ts'
 import { SimRandom } from '../../sim/random.ts'
-import { KEEP_MS, RoleSimulation, SERVICE, STORE } from '../../sim/roles/simulation.ts'
+import {
+  KEEP_MS,
+  RoleSimulation,
+  SERVICE,
+  STORE,
+  type Database,
+} from '../../sim/roles/simulation.ts'
 
 async function startCluster(): Promise<RoleSimulation> {
   const sim = new RoleSimulation(3, new SimRandom(1))
@@ -37,6 +43,10 @@ async function answersDuring(sim: RoleSimulation, ms: number): Promise<readonly 
     if (seen.at(-1) !== answers.join()) seen.push(answers.join())
   }
   return seen
+}
+
+function healthOf({ hosts }: RoleSimulation, { instance }: Database): readonly unknown[] {
+  return hosts.map(({ member }) => member?.registry.find(SERVICE, instance.key)?.healthy)
 }
 
 function ownerIn({ hosts }: RoleSimulation): SimHost {
@@ -82,6 +92,45 @@ test('one member that reaches the primary keeps it in the answers of all', async
   expect([...sim.unhealthyAt]).toEqual([])
   expect(owner.member?.roles.findBestChecker(SERVICE)).toBe(witness?.name)
 })
+
+test('a member without a path to the primary lets a replica that caught up return', async () => {
+  const sim = await startCluster()
+  const [old, promoted, replica] = sim.databases
+  const setLink = async (link: 'behind' | 'current'): Promise<void> => {
+    replica.link.set(sim.clock.now(), link)
+    sim.refresh(replica)
+    await sim.pass(10_000)
+  }
+  await setLink('behind')
+  expect(healthOf(sim, replica)).toEqual([false, false, false])
+  sim.cut('a', promoted.instance.ip, 120_000)
+  sim.setState(old, 'stopped')
+  sim.setState(promoted, 'primary')
+  await sim.pass(10_000)
+  expect(healthOf(sim, replica)).toEqual([false, false, false])
+  await setLink('current')
+  expect(healthOf(sim, replica)).toEqual([true, true, true])
+  sim.setState(promoted, 'stopped')
+  await sim.pass(10_000)
+  expect(healthOf(sim, replica)).toEqual([true, true, true])
+})
+
+test.each(['stopped', 'behind'])(
+  'a member whose checks cannot run learns from its peers that a replica is %s',
+  async (fault) => {
+    const sim = await startCluster()
+    const [, replica] = sim.databases
+    const targets = sim.hosts[0]?.prober?.targets as SimTargets
+    targets.get = () => ({ afterMs: 2, finding: { outcome: 'untried', error: 'unknown_name' } })
+    await sim.pass(5_000)
+    if (fault === 'stopped') replica.state.set(sim.clock.now(), 'stopped')
+    else replica.link.set(sim.clock.now(), 'behind')
+    sim.refresh(replica)
+    await sim.pass(10_000)
+    expect(healthOf(sim, replica)).toEqual([false, false, false])
+    expect(answersOf(sim)).toEqual([1, 1, 1])
+  },
+)
 
 test('a stray copy does not win at a member that cannot reach the primary', async () => {
   const sim = await startCluster()

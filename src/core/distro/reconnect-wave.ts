@@ -5,8 +5,10 @@ const TIMEOUT_MS = DISCONNECTED_TIMES.removeMs
 const QUIET_MS = 45_000
 /** The most time that waves add to an instance's timeout, which makes five minutes in all. */
 const EXTENSION_MAX_MS = 240_000
+/** The longest time that an instance waits for its client to register again. */
+export const RECONNECT_MAX_MS: number = TIMEOUT_MS + EXTENSION_MAX_MS
 /** How long to wait for a cluster to settle: the longest timeout, and a minute for a start. */
-export const SETTLE_MAX_MS: number = TIMEOUT_MS + EXTENSION_MAX_MS + 60_000
+export const SETTLE_MAX_MS: number = RECONNECT_MAX_MS + 60_000
 
 /**
  * Tracks the period in which clients register again after the cluster has ended their connections.

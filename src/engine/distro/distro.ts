@@ -163,7 +163,7 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
   /** Whether this member is ready, and no instance waits for its client to register again. */
   get isSettled(): boolean {
     const { replicas, ages } = this.records
-    const hasOrphans = [...replicas.holders()].some((holder) => ages.isLost(holder))
+    const hasOrphans = [...replicas.holders()].some((holder) => ages.awaitsClientsOf(holder))
     return this.isReady && !hasOrphans && !this.#deps.connections.hasDeparted
   }
 

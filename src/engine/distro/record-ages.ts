@@ -1,5 +1,5 @@
 import { GONE, isHeldBy, OPEN, type ConnectionOwner } from '../../core/distro/record.ts'
-import { ReconnectWave } from '../../core/distro/reconnect-wave.ts'
+import { RECONNECT_MAX_MS, ReconnectWave } from '../../core/distro/reconnect-wave.ts'
 import type { ReplicaRecord } from '../../core/distro/replicas.ts'
 import type { MemberProcess } from '../../core/cluster/ids.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
@@ -27,9 +27,11 @@ export interface DistroDeps extends Pick<EnginePorts, 'clock' | 'telemetry' | 'c
 export class RecordAges {
   readonly #deps: Pick<DistroDeps, 'clock' | 'health' | 'membership' | 'self'>
   readonly #wave = new ReconnectWave()
+  readonly #startedAt: number
 
   constructor(deps: Pick<DistroDeps, 'clock' | 'health' | 'membership' | 'self'>) {
     this.#deps = deps
+    this.#startedAt = deps.clock.now()
   }
 
   /**
@@ -48,8 +50,19 @@ export class RecordAges {
     return this.#wave.countedMs(ageMs, clock.now(), holderMs === Infinity ? ageMs : holderMs)
   }
 
+  /**
+   * Returns true if the clients of a lost process may still register again. The records of dead
+   * clients are no sign of that, because they stay for ever if an operator has turned expiry off.
+   */
+  awaitsClientsOf(holder: MemberProcess): boolean {
+    const { clock, membership } = this.#deps
+    const silentMs = membership.timeSinceContact(holder.member, holder.start)
+    const lostMs = Math.min(silentMs, clock.now() - this.#startedAt)
+    return this.#isLost(holder) && lostMs < RECONNECT_MAX_MS
+  }
+
   /** Returns true if the process has ended or is unreachable, so its clients must move. */
-  isLost(holder: MemberProcess): boolean {
+  #isLost(holder: MemberProcess): boolean {
     const { membership, self } = this.#deps
     return holder.member === self.member ? holder.start !== self.start : membership.isLost(holder)
   }
@@ -58,7 +71,7 @@ export class RecordAges {
   onReplace(before: ReplicaRecord | undefined, { stage, holder }: ReplicaRecord): void {
     if (before?.stage !== OPEN || before.holder === undefined) return
     const hasMoved = stage === OPEN && holder !== undefined && holder.since > before.holder.since
-    if (hasMoved && this.isLost(before.holder)) this.#wave.recordReturn(this.#deps.clock.now())
+    if (hasMoved && this.#isLost(before.holder)) this.#wave.recordReturn(this.#deps.clock.now())
   }
 
   /**

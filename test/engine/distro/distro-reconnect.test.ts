@@ -105,6 +105,18 @@ test("a dead client's instance leaves after five minutes although others keep re
   expect(cluster.isHealthy(1)).toBeUndefined()
 })
 
+test('the cluster settles after five minutes although expiry is turned off', async () => {
+  using cluster = await startWithPeer()
+  cluster.member.health.pauseFor(3_600_000)
+  cluster.pass(300)
+  cluster.registerOnPeer(1)
+  cluster.restartPeer()
+  cluster.pass(298)
+  expect(cluster.isSettled()).toBe(false)
+  cluster.pass(4)
+  expect([cluster.isHealthy(1), cluster.isSettled()]).toEqual([true, true])
+})
+
 test('a waiting instance survives the expiry by an older member, which gets it back', async () => {
   using cluster = await startWithPeer()
   for (let n = 1; n <= 3; n++) cluster.registerOnPeer(n)

@@ -8,7 +8,6 @@ import type {
   FloatingAddressJson,
   MemberJson,
 } from '../../../api/cluster.ts'
-import type { ServiceChecksResponse } from '../../../api/services.ts'
 import type { Unvalidated } from '../../../kernel/json.ts'
 import { asObjects, asObject, asString, asStrings, type JsonObject } from '../../../kernel/json.ts'
 import { requestOrThrow, getCairnApi } from '../../remote/api-client.ts'
@@ -127,11 +126,13 @@ export async function showOwner(
   const names = serviceParams(await resolveService({ name: service, flags }, { url, zone }))
   for (const [name, value] of Object.entries(names)) target.searchParams.set(name, value)
   const response = asObject(await (await requestOrThrow(target, {})).json())
-  write(`${asString(response['responsibleServer'])}\n`)
-  const { owner } = asObject<ServiceChecksResponse>(
-    await getCairnApi(url, 'service/checks', { ...names, limit: '1' }).catch(() => undefined),
+  const address = asString(response['responsibleServer'])
+  write(`${address}\n`)
+  const { httpAddresses } = asObject<ClusterResponse>(
+    await getCairnApi(url, 'cluster').catch(() => undefined),
   )
-  if (typeof owner === 'string') writeStderr(`member ${sanitizeForTerminal(owner)}\n`)
+  const [owner] = Object.entries(asObject(httpAddresses)).find(([, at]) => at === address) ?? []
+  if (owner !== undefined) writeStderr(`member ${sanitizeForTerminal(owner)}\n`)
   return 0
 }
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { showClusterStatus } from '../../../../src/app/cli/cluster/status.ts'
+import { showClusterStatus, showOwner } from '../../../../src/app/cli/cluster/status.ts'
 import { HttpFixture } from '../../../adapters/http/fixture.ts'
 import { freePort } from '../../../support/free-port.ts'
 
@@ -59,4 +59,15 @@ test('--wait reads the URL again, because a starting server writes a new key', a
   }
   const args = { verb: 'status', strict: false, wait: true, output: 'json' } as const
   expect(await showClusterStatus(args, context)).toBe(0)
+})
+
+test('cluster owner names the member whose address it prints', async () => {
+  await using fixture = new HttpFixture()
+  const url = await fixture.server.listen({ host: '127.0.0.1', port: 0 })
+  const printed: string[] = []
+  const write = (text: string): void => void printed.push(text)
+  const args = { verb: 'owner', service: 'db', namespace: '', group: '' } as const
+  await showOwner(args, { url, zone: 'nacos', write, writeStderr: write })
+  const owner = fixture.members.find(({ address }) => `${address}\n` === printed[0])
+  expect(printed).toEqual([`${owner?.address}\n`, `member ${owner?.name}\n`])
 })

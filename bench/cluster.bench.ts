@@ -132,7 +132,7 @@ class ClusterBench {
     const note = await work()
     const cpu = members.map(({ cpuSeconds }, index) => cpuSeconds - (before[index] ?? 0))
     const { connects, redirects, refusals, slowestMs, lists, short, empty, failed } = this.#counts
-    this.hasFailed ||= short + empty > 0
+    this.hasFailed ||= short + empty > 0 || (lists > 0 && failed === lists)
     const lines = [
       `${name}: ${secondsSince(startedAt)} s${note && `; ${note}`}`,
       `CPU ${perMember(cpu, 1)} s; RSS ${perMember(members.map(({ rssMib }) => rssMib))} MiB; connections ${perMember(await this.#connections())}`,

@@ -3,6 +3,12 @@ import { showClusterStatus, showOwner } from '../../../../src/app/cli/cluster/st
 import { HttpFixture } from '../../../adapters/http/fixture.ts'
 import { freePort } from '../../../support/free-port.ts'
 
+function stats(name: string, isSettled: boolean) {
+  const figures = { answersPerSecond: null, clients: null, cpu: null, load: null, revision: null }
+  const host = { startedAt: 0, freeBytes: 0, certificateEndsAt: null, owned: null, hears: null }
+  return { name, ...host, ...figures, isSettled }
+}
+
 test('the status shows the commit of each member that reports one', async () => {
   await using fixture = new HttpFixture()
   fixture.members = fixture.members.map((member, index) => {
@@ -29,10 +35,7 @@ test('the status shows the commit of each member that reports one', async () => 
 })
 
 test('--wait returns when every member is up and has settled, and says what it waits for', async () => {
-  const figures = { answersPerSecond: null, clients: null, cpu: null, load: null, revision: null }
-  const host = { startedAt: 0, freeBytes: 0, certificateEndsAt: null, owned: null, hears: null }
   const waits: string[] = []
-  const stats = (name: string, isSettled: boolean) => ({ name, ...host, ...figures, isSettled })
   const list = async () => [stats('m1', true), stats('m2', waits.length > 1), stats('m3', true)]
   await using fixture = new HttpFixture({ hostStats: { list } })
   const url = await fixture.server.listen({ host: '127.0.0.1', port: 0 })
@@ -49,7 +52,8 @@ test('--wait returns when every member is up and has settled, and says what it w
 })
 
 test('--wait reads the URL again, because a starting server writes a new key', async () => {
-  await using fixture = new HttpFixture()
+  const list = async () => ['m1', 'm2', 'm3'].map((name) => stats(name, true))
+  await using fixture = new HttpFixture({ hostStats: { list } })
   fixture.members = Array.from(fixture.members, (member) => ({ ...member, state: 'UP' }))
   const started = await fixture.server.listen({ host: '127.0.0.1', port: 0 })
   const context = {

@@ -130,6 +130,7 @@ const PARAMS = new URLSearchParams({
   logLevel: 'INFO',
   command: 'doSnapshot',
   type: 'text',
+  decision: 'promote',
 })
 
 const ROLES = { ann: 'reader@other', ben: 'reader@public', eve: 'writer@public' }

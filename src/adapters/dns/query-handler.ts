@@ -2,14 +2,23 @@ import type { NameCounter } from '../../core/dns/top-names/name-counter.ts'
 import { LIMITED, type Responder } from '../../core/dns/answer/responder.ts'
 import type { Proto } from '../../core/dns/counters.ts'
 import type { DnsClient } from '../../core/dns/message/client.ts'
+import { EDE } from '../../core/dns/protocol.ts'
 import type { TableReadGuard } from '../../core/dns/table/memory.ts'
 import { formatClient } from './client-address.ts'
 import type { WorkerForwarding, ResolvedQuestion } from './forward/forwarding.ts'
 import type { AnswerCounters } from './answer-counters.ts'
 
-/** Returned instead of a response length when the query must wait for upstream servers. */
+/** Returned instead of a response length when the query must wait before it is answered. */
 export const DEFERRED = -3
+const UDP = 0
 const DOT = 2
+/**
+ * How long a UDP query is held if the roles are unknown. A forwarder that asks all members uses the
+ * first response, so an immediate SERVFAIL would beat the answers of the others.
+ */
+const HOLD_MS = 100
+/** Further queries get SERVFAIL at once. */
+const HELD_MAX = 1_000
 const NO_RESULTS: readonly ResolvedQuestion[] = []
 
 /**
@@ -59,6 +68,11 @@ export class QueryHandler {
    */
   needsEventLoop = false
   readonly #deps: QueryHandlerDeps
+  #heldCount = 0
+  /** True from the decision of `respond` to hold a query until the call of `defer`. */
+  #mustHold = false
+  /** True while a query that was held is answered. */
+  #isReleasing = false
 
   constructor(deps: QueryHandlerDeps) {
     this.#deps = deps
@@ -80,7 +94,7 @@ export class QueryHandler {
   /**
    * Answers one query of a batch. The caller must have entered the zone table's `TableReadGuard`.
    * Returns the response length, 0 for no response, `TRANSFER` for a zone transfer request,
-   * `LIMITED` if rate limited, or `DEFERRED` if the caller must forward the query with `defer`. If
+   * `LIMITED` if rate limited, or `DEFERRED` if the caller must pass the query to `defer`. If
    * `seconds` is omitted, latency is recorded per batch.
    */
   respond(
@@ -96,6 +110,10 @@ export class QueryHandler {
       if (forwarding.isPending) return DEFERRED
       // A popular name may be due for prefetch even if no response is sent.
       if (forwarding.refresh()) this.needsEventLoop = true
+    }
+    if (responder.ede === EDE.ROLES_UNKNOWN && result > 0 && proto === UDP) {
+      this.#mustHold = !this.#isReleasing && this.#heldCount < HELD_MAX
+      if (this.#mustHold) return DEFERRED
     }
     if (result > 0) counters.count(responder, proto, length, result, seconds?.())
     else if (result === LIMITED) counters.add('drop_rate', 1)
@@ -114,7 +132,7 @@ export class QueryHandler {
     this.prepare(performance.now(), results)
     const { buffer, byteOffset, byteLength } = query.message
     const packet = new DataView(buffer, byteOffset, byteLength)
-    if (results.length === 0) this.countName(packet, 0, byteLength)
+    if (results.length === 0 && !this.#isReleasing) this.countName(packet, 0, byteLength)
     const seconds = (): number => (performance.now() - query.started) / 1_000
     reader.enter()
     const length = this.respond(packet, 0, byteLength, start, seconds)
@@ -133,14 +151,27 @@ export class QueryHandler {
   }
 
   /**
-   * Starts the upstream lookup that `query` needs, and answers the query once the result is
-   * available. `query` must be the query that `respond` handled last.
+   * Holds `query`, or starts the upstream lookup that it needs, and answers the query afterwards.
+   * `query` must be the query that `respond` handled last.
    */
   defer(query: SingleQuery, results: readonly ResolvedQuestion[] = NO_RESULTS): void {
     const { responder, forwarding } = this.#deps
     this.needsEventLoop = true
+    if (this.#mustHold) return this.#hold(query, results)
     forwarding?.postpone(formatClient(responder.client), results, (more) =>
       this.answer(query, more),
     )
+  }
+
+  #hold(query: SingleQuery, results: readonly ResolvedQuestion[]): void {
+    this.#mustHold = false
+    this.#heldCount++
+    const release = (): void => {
+      this.#heldCount--
+      this.#isReleasing = true
+      this.answer(query, results)
+      this.#isReleasing = false
+    }
+    setTimeout(release, HOLD_MS).unref()
   }
 }

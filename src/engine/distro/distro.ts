@@ -86,7 +86,7 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
   #lateMs = 0
   readonly #syncState: SyncState
   #resumedAt = Number.NEGATIVE_INFINITY
-  /** When this member could serve clients again after its last stall. Infinity until then. */
+  /** When this member could serve clients again after a stall or a cut. Infinity until then. */
   #recoveredAt = Number.NEGATIVE_INFINITY
   #isLoaded = false
   #onLoaded: (() => void) | undefined
@@ -348,6 +348,9 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     this.#deps.stalls.lastStall()
     if (!this.#isLoaded) return
     this.#deps.membership.refresh()
+    if (this.#deps.membership.isNewlyCutOff) {
+      this.#recoveredAt = Math.max(this.#recoveredAt, this.#deps.clock.now())
+    }
     this.#deps.connections.closeDeparted()
     this.records.pruneTombstones()
     if (this.#syncState.isComplete) this.records.stale.recordAlive()

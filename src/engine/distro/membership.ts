@@ -16,6 +16,10 @@ import type { EngineClock, Peers, Telemetry } from '../ports.ts'
  * instances on behalf of other members.
  */
 const STABLE_MS = 10_000
+/** A member that hears no majority for this long may also be cut off from its clients. */
+const CUT_OFF_MS = 4_000
+/** By this time, the connections that a cut has broken have timed out. */
+const CUT_OFF_MAX_MS = 60_000
 /**
  * Time needed to health-check each instance three times. A member that takes over a service has
  * reliable results only after this time.
@@ -98,6 +102,13 @@ export class Membership {
 
   isOwner(ref: ServiceRef): boolean {
     return this.ownerOf(ref) === this.#ports.peers.self
+  }
+
+  /** Whether this member has lost contact with the majority within the last minute. */
+  get isNewlyCutOff(): boolean {
+    const silences = this.members.map(({ silentMs }) => silentMs).toSorted((a, b) => a - b)
+    const silentMs = silences[Math.floor(silences.length / 2)] ?? 0
+    return silentMs > CUT_OFF_MS && silentMs < CUT_OFF_MAX_MS
   }
 
   /**

@@ -22,7 +22,7 @@ export interface NamingCluster {
    * registered and that have since been lost.
    */
   onActivity(connection: ConnectionId): void
-  /** Returns true if a stall may have driven away a client that was last seen at that time. */
+  /** Returns true if a stall or a cut may have driven away a client last seen at that time. */
   hasStalledSince(lastSeenAt: number): boolean
   /** Stops tracking the registrations of a closed client connection. */
   close(connection: ConnectionId): void

@@ -188,3 +188,16 @@ test('only a connection that ends right after a freeze keeps its instance health
   connections.close(NEW)
   expect([cluster.isHealthy(1), cluster.isHealthy(2)]).toEqual([true, false])
 })
+
+test.each([
+  [6, true],
+  [20, true],
+  [90, false],
+])('a connection that ends %d s into a cut leaves its instance healthy: %s', async (s, isKept) => {
+  using cluster = await startWithPeer()
+  cluster.registerHere(OLD, 1)
+  for (let second = 0; second < s; second++) cluster.clock.pass(1_000)
+  cluster.member.connections.recordActivity(OLD)
+  cluster.member.connections.close(OLD)
+  expect(cluster.isHealthy(1)).toBe(isKept)
+})

@@ -52,6 +52,8 @@ export class BootedMachines implements AsyncDisposable {
   /** The process that holds the network and mount namespaces of the operator. */
   readonly #operator: ChildProcess
   readonly #machines = new Map<string, Machine>()
+  /** The names of the machines that have a disk, whether they run or not. */
+  readonly #disks = new Set<string>()
 
   /** `base` is an existing `debootstrap` tree to use as a read-only base image. */
   constructor(
@@ -71,8 +73,9 @@ export class BootedMachines implements AsyncDisposable {
     const script = `mkdir -p /root/.ssh; mount --bind ${home} /root/.ssh; exec sleep infinity`
     this.#operator = spawn('unshare', ['-n', '-m', 'sh', '-c', script], { stdio: 'ignore' })
     execFileSync('sh', ['-c', `until grep -q sleep /proc/${this.#operator.pid}/comm; do :; done`])
-    this.operate(`ip link set lo up; ip link add br0 type bridge; ip link set br0 up
-      ip addr add ${OPERATOR}/24 dev br0`)
+    // By default a bridge takes its lowest port's address, and each change loses packets in flight.
+    this.operate(`ip link set lo up; ip link add br0 address 02:00:00:00:01:00 type bridge
+      ip link set br0 up; ip addr add ${OPERATOR}/24 dev br0`)
   }
 
   /**
@@ -86,7 +89,6 @@ export class BootedMachines implements AsyncDisposable {
     base: string = this.#base,
   ): Promise<void> {
     const root = join(this.directory, name)
-    const pid = String(this.#operator.pid)
     // Writes go to a tmpfs overlay on top of the base image.
     const [upper, work] = [`${root}.disk/upper`, `${root}.disk/work`]
     const layers = `lowerdir=${base},upperdir=${upper},workdir=${work}`
@@ -95,6 +97,18 @@ export class BootedMachines implements AsyncDisposable {
       cp ${this.directory}/home/id_ed25519.pub ${root}/key.pub; echo ${name} >${root}/etc/hostname`
     execFileSync('sh', ['-euc', setUp])
     execFileSync('chroot', [root, 'sh', '-euc', USERS])
+    this.#disks.add(name)
+    await this.powerOn(name, address, init)
+  }
+
+  /** Starts a machine from its disk, and waits for its sshd. */
+  async powerOn(
+    name: string,
+    address: string,
+    init: keyof typeof INITS = 'systemd',
+  ): Promise<void> {
+    const root = join(this.directory, name)
+    const pid = String(this.#operator.pid)
     const unified = spawnSync('test', ['-e', '/sys/fs/cgroup/cgroup.controllers']).status === 0
     const process = spawn(
       'nsenter',
@@ -134,8 +148,8 @@ export class BootedMachines implements AsyncDisposable {
     await eventually(() => this.operate(`ssh-keyscan ${address} 2>/dev/null | grep -q ed25519`))
   }
 
-  /** Kills all processes of a machine at once, as a power failure would, and deletes its disk. */
-  async destroy(name: string): Promise<void> {
+  /** Kills all processes of a machine at once, as a power failure would. */
+  async powerOff(name: string): Promise<void> {
     const machine = this.#machines.get(name)
     if (machine === undefined) return
     // Without a link, the kernel cannot close the machine's connections.
@@ -144,8 +158,21 @@ export class BootedMachines implements AsyncDisposable {
     const exited = once(machine.process, 'exit')
     process.kill(Number(machine.leader), 'SIGKILL')
     await exited
+    // The kernel deletes the link only with the last socket, and the next start needs its name.
+    this.attempt(`ip link del vb-${name}-${this.#operator.pid}`)
+  }
+
+  /** Cuts a machine's power and deletes its disk. */
+  async destroy(name: string): Promise<void> {
+    await this.powerOff(name)
+    if (!this.#disks.delete(name)) return
     const root = join(this.directory, name)
     execFileSync('umount', [root, `${root}.disk`])
+  }
+
+  /** Stops or continues all processes of a machine. Its kernel still answers ARP and TCP. */
+  signal(name: string, signal: 'SIGSTOP' | 'SIGCONT'): void {
+    signalTree(Number(this.leaderOf(name)), signal)
   }
 
   leaderOf(name: string): string {
@@ -207,14 +234,46 @@ export class BootedMachines implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const [name, { process }] of this.#machines) {
-      if (process.kill()) await once(process, 'exit')
+    for (const name of this.#disks) {
+      const { process } = this.#machines.get(name) ?? {}
+      if (process?.kill() === true) await once(process, 'exit')
       const root = join(this.directory, name)
       spawnSync('umount', [root, `${root}.disk`])
     }
     this.#operator.kill()
     rmSync(this.directory, { recursive: true, force: true })
   }
+}
+
+function signalTree(pid: number, signal: NodeJS.Signals): void {
+  let children: string
+  try {
+    process.kill(pid, signal)
+    children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8')
+  } catch {
+    // The process has just exited.
+    return
+  }
+  for (const child of children.split(' ').filter(Boolean)) signalTree(Number(child), signal)
+}
+
+/**
+ * Creates the directory `layer` with what installing the package `installed` and running `script`
+ * change in `base`, and with the package `next` in `/new.deb`. Returns a base image for `add`.
+ */
+export function makeImage(
+  layer: string,
+  base: string,
+  { installed, next }: Readonly<Record<'installed' | 'next', string>>,
+  script = 'true',
+): string {
+  const setUp = `mkdir ${layer} ${layer}.work ${layer}.root
+    mount -t overlay -o "lowerdir=$1,upperdir=${layer},workdir=${layer}.work" overlay ${layer}.root
+    cp "$2" ${layer}.root/new.deb; cp "$3" ${layer}.root/first.deb
+    chroot ${layer}.root sh -euc "dpkg -i /first.deb >/dev/null; rm /first.deb; $4"`
+  const command = ['-m', 'sh', '-euc', setUp, 'sh', base, next, installed, script]
+  execFileSync('unshare', command, { stdio: 'inherit' })
+  return `${layer}:${base}`
 }
 
 function outputOf(script: string, { status, stdout, stderr }: ScriptResult): string {

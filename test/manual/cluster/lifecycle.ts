@@ -4,7 +4,7 @@
 // is a debootstrap tree as in `booted.ts`, with libatomic1 and etcd-server. Requires root,
 // systemd-container and dig.
 import assert from 'node:assert/strict'
-import { execFileSync, type ChildProcessWithoutNullStreams } from 'node:child_process'
+import type { ChildProcessWithoutNullStreams } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -13,7 +13,7 @@ import { createInterface } from 'node:readline'
 import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { eventually } from '../../support/eventually.ts'
-import { BootedMachines } from './booted.ts'
+import { BootedMachines, makeImage } from './booted.ts'
 import type { DnsTally } from './dns-client.ts'
 import type { WriteReport } from './lifecycle-client.ts'
 import { logStep } from './set-up.ts'
@@ -120,6 +120,7 @@ class Trial implements AsyncDisposable {
   /** Cuts a host's power and deletes its disk. Writes to the host may be in flight. */
   async destroy(host: Host): Promise<void> {
     if (this.#members.has(host)) await this.release(host)
+    this.#saveJournal(host)
     logStep(`${host.name} is destroyed`)
     this.#hosts.delete(host)
     await this.#machines.destroy(host.machine)
@@ -155,12 +156,16 @@ class Trial implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     for (const client of [this.#writer, ...this.#members.values()]) client?.kill()
-    for (const { machine } of this.#hosts) {
-      const { stdout } = this.#machines.run(machine, 'journalctl -u cairn -u cairn-etcd')
-      writeFileSync(join(logs, `${machine}.log`), stdout)
-      await this.#machines.destroy(machine)
+    for (const host of this.#hosts) {
+      this.#saveJournal(host)
+      await this.#machines.destroy(host.machine)
     }
     await this.#machines[Symbol.asyncDispose]()
+  }
+
+  #saveJournal({ machine }: Host): void {
+    const { stdout } = this.#machines.run(machine, 'journalctl -u cairn -u cairn-etcd')
+    writeFileSync(join(logs, `${machine}.log`), stdout)
   }
 
   #begin(program: string): ChildProcessWithoutNullStreams {
@@ -293,18 +298,6 @@ async function growAndShrink(trial: Trial): Promise<void> {
   trial.run(kept, 'cairn cluster status --strict')
 }
 
-/** Returns overlay layers with a package installed, and with the new package in `/new.deb`. */
-function makeImage(name: string, installed: string): string {
-  const layer = join(work.path, name)
-  const script = `mkdir ${layer} ${layer}.work ${layer}.root
-    mount -t overlay -o "lowerdir=$1,upperdir=${layer},workdir=${layer}.work" overlay ${layer}.root
-    cp "$2" ${layer}.root/new.deb; cp "$3" ${layer}.root/first.deb
-    chroot ${layer}.root sh -c 'dpkg -i /first.deb >/dev/null && rm /first.deb'`
-  const command = ['-m', 'sh', '-euc', script, 'sh', base, newPackage, installed]
-  execFileSync('unshare', command, { stdio: 'inherit' })
-  return `${layer}:${base}`
-}
-
 const SCENARIOS = new Map([
   ['new', form],
   ['upgraded', formAndUpgrade],
@@ -314,10 +307,12 @@ const SCENARIOS = new Map([
 const [newPackage = '', oldPackage = '', base = '', ...chosen] = process.argv.slice(2)
 assert.notEqual(base, '', 'usage: lifecycle.ts NEW.deb OLD.deb BASE [SCENARIO...]')
 using work = mkdtempDisposableSync(join(tmpdir(), 'cairn-lifecycle-'))
-const images = { current: makeImage('current', newPackage), old: makeImage('old', oldPackage) }
+const imageOf = (name: string, installed: string): string =>
+  makeImage(join(work.path, name), base, { installed, next: newPackage })
+const images = { current: imageOf('current', newPackage), old: imageOf('old', oldPackage) }
 const logs = mkdtempDisposableSync(join(tmpdir(), 'cairn-lifecycle-logs-')).path
 const failures: string[] = []
-logStep(`the journals of the last hosts will be in ${logs}`)
+logStep(`the journals will be in ${logs}`)
 for (const name of chosen.length > 0 ? chosen : SCENARIOS.keys()) {
   const start = SCENARIOS.get(name)
   assert.ok(start, `the scenarios are ${[...SCENARIOS.keys()].join(', ')}`)

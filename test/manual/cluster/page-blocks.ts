@@ -32,3 +32,12 @@ export function runBlock(machines: Machines, script: string): string {
   }
   return output
 }
+
+/** Returns the code block that follows the marker `<!-- recipe:NAME -->` in a document. */
+export function readRecipe(document: string, name: string): string {
+  const text = readFileSync(new URL(`../../../${document}`, import.meta.url), 'utf8')
+  const [, rest = ''] = text.split(`<!-- recipe:${name} -->`)
+  const [, language, block] = /^```(\w*)\n([^]*?)^```$/m.exec(rest) ?? []
+  if (block === undefined) throw new Error(`${document} has no recipe ${name}`)
+  return language === 'sh' ? `set -e\n${block}` : block
+}

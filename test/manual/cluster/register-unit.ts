@@ -5,12 +5,13 @@
 // one.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { copyFileSync, existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { eventually } from '../../support/eventually.ts'
 import { BootedMachines } from './booted.ts'
+import { readRecipe } from './page-blocks.ts'
 import { logStep } from './set-up.ts'
 
 const EXTRA_PACKAGES = ['libatomic1', 'nginx', 'python3']
@@ -106,15 +107,14 @@ stub-zone:
 }
 
 async function freeze(): Promise<void> {
-  const pids = processTree(Number(machines.leaderOf('a')))
   const frozenAt = performance.now()
   try {
-    for (const pid of pids) process.kill(pid, 'SIGSTOP')
+    machines.signal('a', 'SIGSTOP')
     await expectInDns('b')
     logStep(`a frozen host left DNS after ${secondsSince(frozenAt)} s`)
     assert.doesNotMatch(machines.do('cairn', 'cairn why web'), /drained/)
   } finally {
-    for (const pid of pids) process.kill(pid, 'SIGCONT')
+    machines.signal('a', 'SIGCONT')
   }
   await expectInDns('a', 'b')
 }
@@ -261,12 +261,8 @@ async function shutdown(): Promise<void> {
   )
 }
 
-/** Returns the code block that follows the marker `<!-- recipe:NAME -->`. */
 function recipe(name: string, document: string = GUIDE): string {
-  const [, rest = ''] = readFileSync(document, 'utf8').split(`<!-- recipe:${name} -->`)
-  const [, language, block] = /^```(\w*)\n([^]*?)^```$/m.exec(rest) ?? []
-  if (block === undefined) throw new Error(`${document} has no recipe ${name}`)
-  return language === 'sh' ? `set -e\n${block}` : block
+  return readRecipe(document, name)
 }
 
 function resolve(service: string): readonly string[] {
@@ -295,11 +291,6 @@ async function expectLog(pattern: RegExp): Promise<void> {
 
 function processCount(host: string): number {
   return Number(machines.do(host, 'readlink /proc/[0-9]*/exe | grep -c /cairn/ || true'))
-}
-
-function processTree(pid: number): readonly number[] {
-  const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ')
-  return [pid, ...children.filter(Boolean).flatMap((child) => processTree(Number(child)))]
 }
 
 function secondsSince(start: number): number {

@@ -59,7 +59,6 @@ export const CLUSTER_PROBLEMS: Panel = table({
   title: 'Cluster problems',
   description: 'Run cairn cluster status for the command that fixes each problem.',
   query: `sort_desc(2 * max by (problem) (${problems(FAILING)}) or on (problem) ${problems('')}
-   
     or on () ${labelled(ZERO, 'problem', 'None')})`,
   columns: {
     Value: { title: 'Status', width: 96, labels: SEVERITIES, isFilled: true },

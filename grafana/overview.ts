@@ -2,11 +2,9 @@ import { CLUSTER_PROBLEMS, LIMITS, MEMBER_TIMELINE, TOLERANCE } from './cluster-
 import type { Dashboard } from './dashboard.ts'
 import { DNS_ERRORS, DNS_LATENCY, DNS_RESPONSES } from './dns.ts'
 import { countServices, nameTimeline, omitted, problemTable } from './name-panels.ts'
-import { graph, stat, withDetails } from './panels.ts'
+import { dashboardUrl, graph, stat, withDetails } from './panels.ts'
 import { total } from './promql.ts'
 import { INSTANCE_COLORS } from './services.ts'
-
-const SERVICE_LINK = '/d/cairn-services?${__url_time_range}&${__all_variables}'
 
 const DOWN = stat({
   title: 'Services down',
@@ -38,7 +36,7 @@ export const OVERVIEW: Dashboard = {
       height: 8,
       cells: [
         [4, withDetails(DOWN, 'cairn-services'), withDetails(DEGRADED, 'cairn-services')],
-        [10, problemTable('', SERVICE_LINK)],
+        [10, problemTable('', dashboardUrl('cairn-services'))],
         [10, withDetails(nameTimeline(''), 'cairn-services')],
       ],
     },

@@ -49,7 +49,7 @@ interface Scale {
 type Override = FieldConfigSource['overrides'][number]
 
 export const SOURCE = { type: 'prometheus', uid: '${datasource}' }
-/** A link that keeps the time range and the variables. */
+/** The defaults of a link. Grafana ignores `includeVars` and `keepTime` in a panel's links. */
 export const LINK: DashboardLink = {
   type: DashboardLinkType.Link,
   title: '',
@@ -65,9 +65,14 @@ const LAST_VALUE = { calcs: ['lastNotNull'], fields: '', values: false }
 const TOOLTIP = { mode: 'multi', sort: 'desc' }
 const LEGEND = { showLegend: true, displayMode: 'list', placement: 'bottom', calcs: [] }
 
+/** Returns the address of a dashboard with the current time range and variables. */
+export function dashboardUrl(uid: string): string {
+  return `/d/${uid}?\${__url_time_range}&\${__all_variables}`
+}
+
 /** Returns the panel with a link to the dashboard that has the details. */
 export function withDetails(panel: Panel, uid: string): Panel {
-  return { ...panel, links: [{ ...LINK, title: 'Details', url: `/d/${uid}` }] }
+  return { ...panel, links: [{ ...LINK, title: 'Details', url: dashboardUrl(uid) }] }
 }
 
 /** Returns a panel with one current value, which is colored if it has limits or labels. */

@@ -102,6 +102,13 @@ test('the overview fits on one screen', () => {
   expect(Math.max(...places.map((place) => (place?.y ?? NaN) + (place?.h ?? NaN)))).toBeLessThan(24)
 })
 
+test('the links of panels lead to a dashboard and keep the time range and the variables', () => {
+  const urls = DASHBOARDS.flatMap((each) => textOf(each).match(/(?<="url": ")[^"]+/g) ?? [])
+  const known = DASHBOARDS.map(({ uid }) => `/d/${uid}?\${__url_time_range}&\${__all_variables}`)
+  expect(known).toEqual(expect.arrayContaining(urls))
+  expect(urls).not.toEqual([])
+})
+
 test('no query adds up what every member reports', () => {
   const shared = /\bsum(?: by \((?!instance)[^)]*\))? \(*cairn_(?!grpc|subs|config_polls|dns_tcp)/
   expect(exprs.filter((expr) => shared.test(expr.replaceAll('sum(', 'sum (')))).toEqual([])

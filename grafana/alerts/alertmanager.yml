@@ -23,10 +23,13 @@ receivers:
 inhibit_rules:
   - source_matchers: ['alertname =~ "CairnNoMajority|CairnEtcdDataLost|CairnEtcdFull"']
     target_matchers:
-      - alertname =~ "Cairn(MemberDead|MemberCannotWrite|EtcdNearlyFull|RaftLag|RolesUnknown|HttpErrors|BackupFailed)"
+      - alertname =~ "Cairn(MemberCannotWrite|EtcdNearlyFull|RaftLag|RolesUnknown|HttpErrors|BackupFailed)"
+    equal: [job]
+  - source_matchers: [alertname = CairnNoMajority]
+    target_matchers: [alertname = CairnMemberDead]
     equal: [job]
   - source_matchers: [alertname = CairnMemberDead]
-    target_matchers: ['alertname =~ "Cairn(PeerLost|PeerMessagesDropped|ClusterChangeUnfinished)"']
+    target_matchers: ['alertname =~ "Cairn(PeerMessagesDropped|ClusterChangeUnfinished)"']
     equal: [job]
   - source_matchers: ['alertname =~ "CairnMemberCannotWrite|CairnDiskFull"']
     target_matchers: ['alertname =~ "Cairn(HttpErrors|BackupFailed|RaftLag)"']

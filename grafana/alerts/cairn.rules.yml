@@ -241,11 +241,11 @@ groups:
             {{- if $i }}, {{ end }}{{ $s | label "member" }}{{ end }}.
           runbook_url: docs/operations/alerts.md#cairnnomajority
       - alert: CairnMemberCannotWrite
-        # CairnMemberDead names a member that is cut off from its peers too.
+        # It stays silent for a member that is cut off from its peers too, if CairnMemberDead is critical.
         expr: |
           cairn:cut_off
             unless on (job) cairn_cluster_problems{problem=~"data_lost|etcd_full"} > 0
-            unless on (job, instance) (cairn_cluster_problems{problem="member_down"} > 0 and on (job) cairn:member_down
+            unless on (job, instance) (cairn_cluster_problems{problem="member_down"} > 0 and on (job) cairn:member_down == 0
               and on (job, instance) cairn_cluster_problems{problem="no_quorum"} > 0)
         for: 1m
         labels: { severity: critical }
@@ -281,9 +281,8 @@ groups:
           summary: 'etcd on member {{ $labels.member }} is down. Further failures tolerated: {{ $value }}.'
           runbook_url: docs/operations/alerts.md#cairnetcddown
       - alert: CairnFloatingAddressUnheld
-        expr: |
-          max by (job) (cairn_cluster_problems{problem="floating_address_unheld"} unless on (job, instance) cairn:cut_off) > 0
-            unless on (job) cairn:no_quorum
+        # A lost quorum does not explain it, because a member holds the address even then.
+        expr: max by (job) (cairn_cluster_problems{problem="floating_address_unheld"} unless on (job, instance) cairn:cut_off) > 0
         for: 30s
         labels: { severity: critical }
         annotations:
@@ -373,6 +372,7 @@ groups:
             unless on (job, instance) cairn:cut_off
             unless on (job) cairn:no_quorum
             unless on (job, peer) label_replace(cairn:member_down, "peer", "$1", "member", "(.+)")
+            unless on (job, instance) label_replace(cairn:member_down, "instance", "$1", "member", "(.+)")
         for: 1m
         labels: { severity: warning }
         annotations:

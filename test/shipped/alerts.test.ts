@@ -83,6 +83,38 @@ const INCIDENTS: readonly (readonly [string, readonly string[], ...string[]])[] 
     'CairnMemberDead critical',
   ],
   [
+    'a member of a larger cluster is isolated, and rejects the writes of its clients',
+    [...membersUp(2, 1), ...C_IS_DOWN, ...alone('c', ['a', 'b'])],
+    'CairnMemberCannotWrite critical',
+    'CairnMemberDead warning',
+  ],
+  [
+    'a member reaches etcd, but no peer',
+    [
+      ...membersUp(3, 0),
+      ...C_IS_DOWN,
+      ...onMembers('cairn_peer_connections{peer="c"}', 0, 0),
+      'cairn_peer_connections{instance="c",peer="a"} 0',
+    ],
+    'CairnMemberDead critical',
+  ],
+  [
+    'a host is off, and the other two cannot connect',
+    [...membersUp(2, 0), ...C_IS_DOWN, 'cairn_peer_connections{peer="b"} 0'],
+    'CairnMemberDead critical',
+    'CairnPeerLost warning',
+  ],
+  [
+    'the last member does not take over the floating address',
+    [
+      ...onMembers('up', 1, 0, 0),
+      ...alone('a', ['b', 'c']),
+      `${problem('floating_address_unheld')} 1`,
+    ],
+    'CairnNoMajority critical',
+    'CairnFloatingAddressUnheld critical',
+  ],
+  [
     'two hosts are off',
     [...onMembers('up', 1, 0, 0), ...alone('a', ['b', 'c'])],
     'CairnNoMajority critical',
@@ -179,6 +211,11 @@ test('the printed rules select only their job, and link to the given runbook', (
   expect(exprs.match(/\b(?:cairn[_:][\w:]+|up)(?![\w:]|\{job="east"[,}])/g)).toBeNull()
   const links = [...printed.matchAll(/runbook_url: (\S+)/g)].map(([, url]) => url)
   expect(links).toEqual(names.map((name) => `${RUNBOOK}#${name.toLowerCase()}`))
+})
+
+test('a job may be named like a metric', () => {
+  const expected = renderRules('job-name', RUNBOOK).replaceAll('job-name', 'cairn_east')
+  expect(renderRules('cairn_east', RUNBOOK)).toBe(expected)
 })
 
 test('the Alertmanager example names only alerts that exist', () => {

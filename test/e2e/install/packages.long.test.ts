@@ -50,6 +50,7 @@ async function serves(command: string): Promise<void> {
   expect(spawnSync(command, ['nonsense']).status).toBe(2)
   const commit = readGitCommit(join(import.meta.dirname, '../../..'))
   expect(/\(commit (\w+), /.exec(run(command, ['version']))?.[1]).toBe(commit)
+  expect(run(command, ['prometheus', 'rules'])).toContain('alert: CairnServiceDown')
   const data = join(folder, 'data')
   const flags = ['--http.port=0', '--dns.port=0', `--server.data-dir=${data}`]
   const server = spawn(command, ['server', ...flags], {

@@ -17,8 +17,11 @@ export function renderRules(job: string, runbook: string): string {
     `${name}{${matcher}${brace === undefined ? '}' : ', '}`
   const lines = readFileSync(RULES, 'utf8')
     .replace(/^(?:#.*\n)+/, `# Alert rules for the job ${job}, from cairn prometheus rules.\n`)
-    .replaceAll('job="cairn"', matcher)
     .split('\n')
     .map((line) => (UNSCOPED_LINE.test(line) ? line : line.replaceAll(SERIES, scope)))
-  return lines.join('\n').replaceAll(/(?<=runbook_url: )[^#\n]+/g, () => runbook)
+  // These come last, because a job or an address may look like the name of a series.
+  return lines
+    .join('\n')
+    .replaceAll('job="cairn"', matcher)
+    .replaceAll(/(?<=runbook_url: )[^#\n]+/g, () => runbook)
 }

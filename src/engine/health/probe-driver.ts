@@ -29,6 +29,7 @@ import { CheckTargets, type UnverifiedPredicate, type ProbeTarget } from './chec
 import { LagTracker } from './lag-tracker.ts'
 import type { Registry } from '../registry.ts'
 import type { ProbeAttempt, EnginePorts } from '../ports.ts'
+import { ProberStartup } from './prober-startup.ts'
 import { SingleCheck, untriedResult } from './single-check.ts'
 import type { SwitchStore } from './switches.ts'
 
@@ -44,6 +45,8 @@ const SKIPS_MAX = 3
 const OVERRULED_MAX = 5
 /** Maximum delay before a check that could not start is tried again. */
 const RETRY_MS = 1_000
+/** How often a due check asks whether the prober has started. */
+const STARTUP_POLL_MS = 100
 /** The share of the concurrency limit that tests of unsaved checks may occupy. */
 const TEST_SHARE = 0.1
 
@@ -141,6 +144,7 @@ export class ProbeDriver implements Disposable {
   readonly #counts = new CheckCounts()
   readonly #targets: CheckTargets
   readonly #lag: LagTracker
+  readonly #startup: ProberStartup
   readonly #running = new Map<ProbeTarget, RunningCheck>()
   /** The running tests of unsaved checks. */
   readonly #tests = new Set<SingleCheck>()
@@ -183,6 +187,7 @@ export class ProbeDriver implements Disposable {
       this.#schedule.addAt(target, clock.now() + delayMs)
     })
     this.#lag = new LagTracker(registry, this.#targets)
+    this.#startup = new ProberStartup(deps)
     registry.onCommit(() => this.#arm())
   }
 
@@ -346,8 +351,10 @@ export class ProbeDriver implements Disposable {
     const { registry, switches, rng } = this.#deps
     // The saved health would overwrite a result, and history and webhooks start after the load.
     if (registry.load.isLoading) this.#schedule.addAt(target, now + rng.f64() * RETRY_MS)
-    else if (switches.current.healthCheckEnabled && !this.#running.has(target)) return true
-    else this.#scheduleNext(target, now)
+    else if (!switches.current.healthCheckEnabled || this.#running.has(target)) {
+      this.#scheduleNext(target, now)
+    } else if (this.#startup.isReadyFor(target.check)) return true
+    else this.#schedule.addAt(target, now + STARTUP_POLL_MS)
     return false
   }
 

@@ -2,9 +2,8 @@ import type { CheckResult } from '../../core/health/check-log.ts'
 import { checkTimeoutMs, type HealthCheck, type ProbeResult } from '../../core/health/check.ts'
 import { millis, type Millis } from '../../kernel/brand.ts'
 import type { EnginePorts } from '../ports.ts'
+import { PREPARE_MAX_MS } from './prober-startup.ts'
 
-/** Maximum wait for the prober to start a thread and load a driver. */
-const PREPARE_MAX_MS = 10_000
 /** Time after the timeout in which the prober can still report a result of its own. */
 const GRACE_MS = 50
 

@@ -1,5 +1,6 @@
 import {
   closeSync,
+  existsSync,
   fchmodSync,
   fchownSync,
   fstatSync,
@@ -20,7 +21,7 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join, resolve } from 'node:path'
-import { invalid, systemErrorCode } from '../../../kernel/errors.ts'
+import { CairnError, invalid, systemErrorCode } from '../../../kernel/errors.ts'
 import { withFileErrors } from './files.ts'
 
 /** The errors of a mount point, an unwritable directory, and a file of another owner. */
@@ -44,6 +45,9 @@ export function stageFile(file: string, content: string): StagedFile | undefined
     if (existing?.isFile() === false) throw invalid(`${file}: not a regular file`)
     if (existing?.size === bytes.length && readFileSync(file).equals(bytes)) return undefined
     const target = followLinks(file)
+    if (!existsSync(dirname(target))) {
+      throw new CairnError('not_found', `${file}: the directory ${dirname(target)} does not exist`)
+    }
     const succeeds = (step: () => void): boolean => {
       try {
         step()

@@ -229,7 +229,7 @@ test.runIf(IS_LONG)(
 test('a file that cannot be written at the start ends the command', async () => {
   await publish('1')
   watch({ to: join(dir, 'missing', 'app.conf') })
-  await expect(running).rejects.toThrow('no such file')
+  await expect(running).rejects.toThrow(`the directory ${join(dir, 'missing')} does not exist`)
 })
 
 test.each([

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { EXIT } from '../../../src/app/cli/exit-codes.ts'
 import { NacosHttpSession, openNacos } from '../../../src/app/remote/nacos-http.ts'
 import { makeDirectory, runCairn, TestServer } from '../../support/server.ts'
 import { logStep } from './log-step.ts'
@@ -11,6 +12,7 @@ import { NacosAdmin } from './nacos-admin.ts'
 const ADMIN = { username: 'nacos', password: process.env['NACOS_PASSWORD'] ?? '' }
 /** Nacos applies changes of services and instances asynchronously. */
 const SETTLE_MS = 5_000
+const ATTEMPTS_MAX = 5
 
 type Form = Readonly<Record<string, string>>
 
@@ -64,11 +66,15 @@ await sleep(SETTLE_MS)
 const folder = makeDirectory()
 await using cairn = await TestServer.start({ flags: ['--health.checks=false'] }, folder)
 
+/** Runs a command, and repeats it after a temporary failure, as the guide says. */
 async function run(...args: readonly string[]): Promise<string> {
   const env = { NACOS_PASSWORD: ADMIN.password, CAIRN_HTTP_PORT: String(cairn.http) }
-  const { code, stdout, stderr } = await runCairn(args, { env, folder })
-  assert.equal(code, 0, stdout + stderr)
-  return stdout
+  for (let attempt = 1; ; attempt++) {
+    const { code, stdout, stderr } = await runCairn(args, { env, folder })
+    if (code === EXIT.TRY_AGAIN && attempt < ATTEMPTS_MAX) continue
+    assert.equal(code, 0, stdout + stderr)
+    return stdout
+  }
 }
 
 /** Imports Nacos, and asserts that each text is in one warning and that there are no others. */

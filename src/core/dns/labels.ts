@@ -52,7 +52,7 @@ export const FULL_NAME_MAX = 191
 export const DEFAULT_APEX_OCTETS = 7
 
 export const GROUP_LABEL = 'default_group'
-const NAMESPACE_LABEL = 'public'
+export const NAMESPACE_LABEL = 'public'
 
 const DOT = 0x2e
 const HYPHEN = 0x2d

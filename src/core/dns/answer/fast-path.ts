@@ -10,6 +10,7 @@ import { FastCacheAnswer, type FastCacheSource } from './fast-cache.ts'
 import { FastNode } from './fast-node.ts'
 import { FastQuery, OPT_BYTES } from '../message/fast-query.ts'
 import { FastService } from './fast-service.ts'
+import { FastVariant, VARIANT_LABELS_MAX } from './fast-variant.ts'
 import { isCanonicalName, type NameAliases } from './name-variants.ts'
 import type { ResponderSettings } from './responder.ts'
 import { ResponseSummary } from './response-summary.ts'
@@ -86,6 +87,7 @@ export class FastPath {
   readonly #node: FastNode
   readonly #services: FastService
   readonly #nameAliases: NameAliases
+  readonly #variant: FastVariant
   readonly #udpSize: number
   readonly #cache: FastCacheSource | undefined
   readonly #cacheAnswer: FastCacheAnswer | undefined
@@ -106,6 +108,7 @@ export class FastPath {
     const serviceDeps = { table, summary, node, rng, client, localNets, hasLocalities }
     this.#services = new FastService(serviceDeps)
     this.#nameAliases = settings.nameAliases
+    this.#variant = new FastVariant(memory, settings.nameAliases)
     this.#udpSize = settings.udpSize
     this.#cache = cache
     this.#emptyAnswers = settings.emptyAnswers
@@ -129,9 +132,15 @@ export class FastPath {
     if (query.limit + OPT_BYTES + SLACK > capacity || isSpecialType(query.type)) return 0
     this.summary.reset(query.type)
     const { keyView, nameLength, hash } = query
-    const block = this.#finder.findBlock(keyView, 0, nameLength, hash)
+    let block = this.#finder.findBlock(keyView, 0, nameLength, hash)
+    const encloser = block === 0 ? this.#findEncloser(query) : 0
+    const isVariant = encloser !== 0 && this.#mayBeVariant(query, encloser)
+    if (isVariant) block = this.#findVariant(query, encloser)
+    if (isVariant && block === 0) return 0
     const end =
-      block === 0 ? this.#writeMiss(packet, base, query) : this.#write(packet, base, query, block)
+      block === 0
+        ? this.#writeMiss(packet, base, query, encloser)
+        : this.#write(packet, base, query, block)
     if (end === 0) return 0
     if (this.summary.answers === 0 && !this.summary.isForwarded) {
       if (block === 0 || isEmptyName(this.#table, block)) this.#emptyAnswers?.record(hash)
@@ -178,10 +187,9 @@ export class FastPath {
    * Answers a name that has no exact match in the zone table, or returns 0 if the general
    * `Responder` must answer. A name outside the local zones is answered from the forwarding cache.
    * A local name is looked up in the client's split-horizon views, if it has any. Otherwise it gets
-   * NXDOMAIN (RFC 8020), unless it might be an alias or escaped form of an existing name.
+   * NXDOMAIN (RFC 8020).
    */
-  #writeMiss(packet: DataView, base: number, query: FastQuery): number {
-    const encloser = this.#findEncloser(query)
+  #writeMiss(packet: DataView, base: number, query: FastQuery, encloser: number): number {
     if (encloser === 0) return this.#cacheAnswer?.write(packet, base, query) ?? 0
     const views = this.#views?.find() ?? NO_VIEWS
     if (views.length > 0) {
@@ -191,7 +199,6 @@ export class FastPath {
     if (query.key[1] === UNDERSCORE) return 0
     const flags = this.#table.getInt32(encloser + BLOCK.FLAGS, true)
     if ((flags & FULL_PATH_ENCLOSER) !== 0 || !this.#isComplete(flags)) return 0
-    if ((flags & BLOCK_FLAG.DYNAMIC) !== 0 && !this.#isCanonical(query, encloser)) return 0
     this.summary.rcode = RCODE.NXDOMAIN
     return this.#node.writeNegative(packet, base, query, encloser)
   }
@@ -208,9 +215,30 @@ export class FastPath {
     return 0
   }
 
-  #isCanonical({ key, nameLength }: FastQuery, encloser: number): boolean {
+  /** Returns true if the name may be another spelling of a service's name. */
+  #mayBeVariant({ key, nameLength }: FastQuery, encloser: number): boolean {
+    const flags = this.#table.getInt32(encloser + BLOCK.FLAGS, true)
+    if ((flags & BLOCK_FLAG.DYNAMIC) === 0) return false
     const apexAt = nameLength - this.#node.apexLength(encloser)
-    return isCanonicalName(key, 0, apexAt, this.#nameAliases)
+    return !isCanonicalName(key, 0, apexAt, this.#nameAliases)
+  }
+
+  /**
+   * Returns the table offset of the data for a name that has aliases or escapes, or 0 if the
+   * general `Responder` must answer.
+   */
+  #findVariant(query: FastQuery, encloser: number): number {
+    const { key, nameLength, labelCount } = query
+    const flags = this.#table.getInt32(encloser + BLOCK.FLAGS, true)
+    if ((flags & FULL_PATH_ENCLOSER) !== 0 || labelCount > VARIANT_LABELS_MAX) return 0
+    const views = this.#views?.find() ?? NO_VIEWS
+    const exact = this.#findInViews(views, query)
+    if (exact !== 0) return exact
+    const apexAt = nameLength - this.#node.apexLength(encloser)
+    if (!this.#variant.rewrite(key, 0, apexAt, nameLength)) return 0
+    let block = this.#variant.findService(0)
+    for (const viewId of views) block ||= this.#variant.findService(viewId)
+    return Math.max(0, block)
   }
 
   /**

@@ -11,6 +11,7 @@ import {
 import type { TableMemory } from '../table/memory.ts'
 import { isEmptyName, type EmptyAnswers } from '../table/empty-answers.ts'
 import { NameFinder } from '../table/name-index.ts'
+import { FastVariant, VARIANT_LABELS_MAX } from './fast-variant.ts'
 import { isCanonicalName, canonicalCandidates, type NameAliases } from './name-variants.ts'
 import { Selectors, startsWithWhy } from '../selection/selectors.ts'
 import { isAddressLabel, WireName } from './wire-name.ts'
@@ -48,17 +49,11 @@ export const LOOKUP_RESULT = {
 } as const
 
 const WILDCARD_LABEL = 0x2a
-/**
- * Aliases and escapes are resolved only in names with at most this many labels, because the cost
- * grows with each label. Longer names must match a stored name exactly. Realistic service names
- * have less than half as many labels.
- */
-const VARIANT_LABELS_MAX = 40
 
 /**
  * Looks up a name in the zone table and classifies it as an ordinary name, a service, a wildcard
  * match, a delegation or nonexistent. One instance per thread. Allocates only for the rare names
- * that use aliases or escapes.
+ * with aliases or escapes that `FastVariant` does not resolve.
  */
 export class NameLookup {
   /** Result of the last lookup, a `LOOKUP_RESULT` value. */
@@ -88,6 +83,7 @@ export class NameLookup {
   readonly #words: Int32Array
   readonly #finder: NameFinder
   readonly #nameAliases: NameAliases
+  readonly #variant: FastVariant
   readonly #views: ViewMatcher | undefined
   readonly #emptyAnswers: EmptyAnswers | undefined
   readonly #wildcard = new Uint8Array(264)
@@ -113,6 +109,7 @@ export class NameLookup {
     this.#words = memory.words
     this.#finder = new NameFinder(memory)
     this.#nameAliases = nameAliases
+    this.#variant = new FastVariant(memory, nameAliases)
     this.#views = views
   }
 
@@ -414,6 +411,12 @@ export class NameLookup {
     const start = labelAt[selectorLabels] ?? 0
     if (labelCount > VARIANT_LABELS_MAX || start >= apexAt) return
     if (isCanonicalName(key, start, apexAt, this.#nameAliases)) return
+    const isRewritten = this.#variant.rewrite(key, start, apexAt, length)
+    const service = isRewritten ? this.#variant.findService(key[length - 1] ?? 0) : 0
+    if (service > 0) {
+      this.#applySelectors(service, key, labelAt, selectorLabels)
+      return
+    }
     const isNsTaken = this.#table.getInt32(TABLE_HEADER.NS_TAKEN, true) !== 0
     const aliases = isNsTaken ? this.#nameAliases.aliasesNsTaken : this.#nameAliases.aliases
     for (const name of canonicalCandidates(key, start, apexAt, length, aliases)) {

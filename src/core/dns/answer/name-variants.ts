@@ -6,6 +6,12 @@ interface AliasTables extends LabelAliases {
   readonly namespaces: Map<string, string>
 }
 
+/** An alias and the canonical label that it stands for, as octets. */
+export interface WireAlias {
+  readonly label: Uint8Array
+  readonly target: Uint8Array
+}
+
 /**
  * Alternative labels for groups and namespaces in DNS names, such as `default` for DEFAULT_GROUP.
  * Precomputed so that queries need not build them.
@@ -22,9 +28,13 @@ export class NameAliases {
    * All alias labels, in lower case. A name that contains none of them needs no alias resolution.
    */
   labels: readonly Uint8Array[] = []
+  readonly wireGroups: readonly WireAlias[]
+  /** Without the built-in alias `ns`, whose meaning depends on the registry. */
+  wireNamespaces: readonly WireAlias[] = []
 
   constructor(groupNames: ReadonlyMap<string, string>) {
     const { groups } = makeAliases(groupNames, new Map(), false)
+    this.wireGroups = toWire(groups)
     this.aliases = { groups, namespaces: new Map() }
     this.aliasesNsTaken = { groups, namespaces: new Map() }
   }
@@ -38,7 +48,15 @@ export class NameAliases {
     }
     const labels = new Set([...this.aliases.groups.keys(), ...this.aliases.namespaces.keys()])
     this.labels = [...labels].map((label) => new TextEncoder().encode(label))
+    this.wireNamespaces = toWire(this.aliasesNsTaken.namespaces)
   }
+}
+
+function toWire(aliases: ReadonlyMap<string, string>): readonly WireAlias[] {
+  const utf8 = new TextEncoder()
+  return [...aliases].map(([label, target]) => {
+    return { label: utf8.encode(label), target: utf8.encode(target) }
+  })
 }
 
 export function makeNameAliases(
@@ -100,7 +118,12 @@ function isNameServerLabel(key: Uint8Array, start: number, end: number): boolean
   return true
 }
 
-function equalsLabel(key: Uint8Array, start: number, end: number, label: Uint8Array): boolean {
+export function equalsLabel(
+  key: Uint8Array,
+  start: number,
+  end: number,
+  label: Uint8Array,
+): boolean {
   if (end - start !== label.length) return false
   for (let i = 0; i < label.length; i++) if (key[start + i] !== label[i]) return false
   return true

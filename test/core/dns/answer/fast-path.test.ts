@@ -71,6 +71,7 @@ function createFixture(): DnsFixture {
 const FAST: [string, Parameters<typeof query>[1], TestQueryOptions?][] = [
   ['order.nacos', 'A'],
   ['OrdeR.DEFAULT_group.Public.NACOS', 'A'],
+  ['order.default.nacos', 'A'],
   ['order.nacos', 'A', { edns: 1232 }],
   ['order.nacos', 'A', { edns: 512, ednsFlags: 0x8000 }],
   ['order.nacos', 'A', { flags: 0 }],
@@ -129,7 +130,6 @@ const FULL: [string, Parameters<typeof query>[1], TestQueryOptions?][] = [
   ['order.nacos', 'A', { tail: [0] }],
   ['_all.order.nacos', 'A'],
   ['_x.nope.nacos', 'A'],
-  ['order.default.nacos', 'A'],
   ['a--2eb.nacos', 'A'],
   ['other.test', 'A'],
   ['nacos', 'SOA'],

@@ -3,10 +3,8 @@ import { linkTo } from '../shell/router.ts'
 import { describeCheckError } from './check-error-texts.ts'
 import { describeEdits } from './edit-texts.ts'
 import { feedTexts, instanceTexts, subjectTexts } from './feed-texts.ts'
+import { isNear, pairChanges, type ChangeRow } from './pair-changes.ts'
 import { Time } from './time.tsx'
-
-/** Similar changes within this interval are merged into one row. */
-const MERGE_WINDOW_MS = 10_000
 
 /**
  * Lists changes, newest first. With `isNamed`, each row also names the affected service, config or
@@ -46,7 +44,7 @@ export function ChangeFeed({
 }
 
 /** Describes one change. `isNamed` adds the subject's name and a link to its page. */
-export function ChangeSentence({ change, isNamed }: { change: ChangeJson; isNamed: boolean }) {
+export function ChangeSentence({ change, isNamed }: { change: ChangeRow; isNamed: boolean }) {
   const { subject, namespace, group, name } = change
   if (name === '') return describeBulkChange(change)
   const text = releaseOf(change) === undefined ? describeChange(change) : <Release {...change} />
@@ -93,7 +91,8 @@ function Release(change: ChangeJson) {
   )
 }
 
-function describeChange({ subject, what, instance, count, edits }: ChangeJson): string {
+function describeChange({ subject, what, instance, count, edits, also }: ChangeRow): string {
+  if (also !== undefined) return instanceTexts()[what](count, instance) + feedTexts().also[also]
   // A change of a gray release has the same type as a formal release.
   if (subject === 'config' && edits !== undefined) return describeEdits(edits)
   const text =
@@ -108,8 +107,8 @@ function describeBulkChange({ subject, what, count }: ChangeJson): string {
 }
 
 /** Merges consecutive config publishes by one user, such as an import, into one row. */
-function mergePublishes(changes: readonly ChangeJson[]): readonly ChangeJson[] {
-  const rows: ChangeJson[] = []
+function mergePublishes(changes: readonly ChangeRow[]): readonly ChangeRow[] {
+  const rows: ChangeRow[] = []
   const names = new Set<string>()
   for (const [i, change] of changes.entries()) {
     const [before, last] = [changes[i - 1], rows.at(-1)]
@@ -138,9 +137,9 @@ function isSameBatch(a: ChangeJson, b: ChangeJson): boolean {
  * Merges consecutive instance changes of the same kind and service into one row, such as "4
  * instances joined".
  */
-export function mergeInstanceChanges(changes: readonly ChangeJson[]): readonly ChangeJson[] {
-  const rows: ChangeJson[] = []
-  for (const change of changes) {
+export function mergeInstanceChanges(changes: readonly ChangeJson[]): readonly ChangeRow[] {
+  const rows: ChangeRow[] = []
+  for (const change of pairChanges(changes)) {
     const last = rows.at(-1)
     if (last !== undefined && isSame(last, change)) {
       rows[rows.length - 1] = { ...last, count: last.count + change.count }
@@ -149,12 +148,8 @@ export function mergeInstanceChanges(changes: readonly ChangeJson[]): readonly C
   return rows
 }
 
-function isNear(a: ChangeJson, b: ChangeJson): boolean {
-  return Math.abs(Date.parse(a.at) - Date.parse(b.at)) < MERGE_WINDOW_MS
-}
-
-function isSame(a: ChangeJson, b: ChangeJson): boolean {
-  const fields = ['subject', 'what', 'namespace', 'group', 'name', 'by'] as const
+function isSame(a: ChangeRow, b: ChangeRow): boolean {
+  const fields = ['subject', 'what', 'namespace', 'group', 'name', 'by', 'also'] as const
   // Two updates of one instance are not an update of two instances.
   if (a.what === 'changed' && a.instance === b.instance) return false
   if (JSON.stringify(a.edits) !== JSON.stringify(b.edits)) return false

@@ -73,10 +73,13 @@ function describeDeviation({ percent, current }: RouteJson['split'][number]): st
   return current === 0 ? canaryTexts().starved : canaryTexts().fallback(current)
 }
 
+function fieldsOf({ metadata }: ServiceResponse) {
+  return { split: metadata[SPLIT_KEY] ?? '' }
+}
+
 function CanaryDialog(props: ServiceTabProps & Decision & { onClose: () => void }) {
   const { serviceId, service, refetch, action, selector, onClose } = props
   const texts = canaryTexts()
-  const fieldsOf = ({ metadata }: ServiceResponse) => ({ split: metadata[SPLIT_KEY] ?? '' })
   const edit = useEdit(service, {
     read: () => apiGet<ServiceResponse>('cairn/v1/service', { ...serviceId, limit: 1 }),
     fieldsOf,

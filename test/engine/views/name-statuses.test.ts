@@ -116,6 +116,17 @@ test('a new service is down only if no instance passes a check within a minute',
   expect(fixture.text()).toBe('down never_healthy')
 })
 
+test('an outage begins when the last healthy instance leaves, not when another failed', () => {
+  const fixture = new StatusFixture()
+  fixture.put(ONE)
+  fixture.put(instance(2, { healthy: false, down: 'checks' }))
+  fixture.clock.pass(HOUR)
+  const since = fixture.clock.wall()
+  fixture.remove(ONE, 'deregistered')
+  fixture.clock.pass(60_000)
+  expect(fixture.statuses.statusesOf(ORDERS)[0]).toMatchObject({ status: 'down', since })
+})
+
 test('a name is degraded while its checks run late', () => {
   const fixture = new StatusFixture()
   fixture.put(ONE)

@@ -26,4 +26,6 @@ export interface HostInstanceJson extends Pick<
   readonly isLast: boolean
   /** Present if an override keeps the address offline after the application restarts. */
   readonly isKeptOffline?: true | undefined
+  /** Present if a host drain has marked the instance with the metadata key `host-drain`. */
+  readonly hasHostDrainKey?: true | undefined
 }

@@ -309,19 +309,17 @@ export class Naming {
   /**
    * Starts draining an instance: DNS lowers its TTL, then stops returning it. Idempotent. Returns
    * the drain schedule, or undefined if the instance does not exist. A drain with an `owner` label
-   * replaces another drain only if `isForced`, and a drain without a label replaces any other.
+   * never replaces another drain, and a drain without a label replaces any other.
    */
   drain(
     grant: Grant<WriteService>,
     key: InstanceKey,
     owner?: string,
-    isForced = false,
   ): MaybePromise<Drain | undefined> {
     const ref = grant.action.service
     return this.#decide(grant, splitInstanceKey(key).kind, () => {
       const before = this.#find(ref, key)
-      const isKept = !isForced && keepsDrain(before?.drain, owner)
-      if (before === undefined || isKept) return { outcome: before?.drain }
+      if (before === undefined || keepsDrain(before.drain, owner)) return { outcome: before?.drain }
       const schedule = before.drain ?? this.#deps.drains.plan(ref, 'operator')
       const drain: Drain = { ...schedule, by: 'operator', owner }
       return put(

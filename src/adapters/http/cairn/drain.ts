@@ -1,5 +1,5 @@
 import type { InstanceIdentityJson, InstanceJson, DrainResponse } from '../../../api/services.ts'
-import { booleanParam, optionalParam, type RequestParams } from '../../../core/nacos/params.ts'
+import { optionalParam, type RequestParams } from '../../../core/nacos/params.ts'
 import { parseInstanceAddress, type InstanceAddress } from '../../../core/nacos/parse-instance.ts'
 import { keepsDrain, type Drain } from '../../../core/registry/instance.ts'
 import { parseOwner } from '../../../core/registry/owners.ts'
@@ -24,17 +24,14 @@ const UNDRAIN_OUTCOMES = ['undrained', 'kept', 'not_draining'] as const
 export function drainEndpoints({ naming, audit, clock }: HttpDeps): readonly AnyEndpoint[] {
   const begin = endpoint({
     route: 'POST /instance/drain',
-    parse: ({ params }) => ({
-      ...parseDrainRequest(params),
-      isForced: booleanParam(params, 'force', false),
-    }),
+    parse: ({ params }) => parseDrainRequest(params),
     access: writesService,
     handle: (address, grant) =>
       naming.withTargets(grant, [address], async (service) => {
         const instances = requireInstances(service, address)
         const drains: Drain[] = []
         for (const instance of instances) {
-          const pending = naming.drain(grant, instance.key, address.owner, address.isForced)
+          const pending = naming.drain(grant, instance.key, address.owner)
           const subject = instanceAuditName(address.ref, instance)
           const drain = await audit.log(grant, 'instance_drained', subject, pending)
           if (drain !== undefined) drains.push(drain)
@@ -45,8 +42,7 @@ export function drainEndpoints({ naming, audit, clock }: HttpDeps): readonly Any
           ...instanceIdentityToJson(address.ref, instances[0]),
           ...drainToJson(last),
           clearInMs: Math.max(0, Math.ceil(last.clearAt - clock.wall())),
-          changed:
-            address.isForced || instances.some(({ drain }) => !keepsDrain(drain, address.owner)),
+          changed: instances.some(({ drain }) => !keepsDrain(drain, address.owner)),
         })
       }),
   })

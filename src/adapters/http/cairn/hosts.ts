@@ -55,6 +55,7 @@ function instanceToJson({ ref, instance, reason, ...status }: HostInstanceView):
     copiedFrom,
     ...status,
     isKeptOffline: isKeptOffline || undefined,
+    hasHostDrainKey: instance.metadata.has('host-drain') || undefined,
     reason: reason ?? null,
     drain: instanceDrainToJson(drain),
   }

@@ -6,7 +6,7 @@ import { toastOnError } from '../../shell/error-toast.ts'
 import { toast } from '../../shell/toast.tsx'
 import { instanceParamsOf, type ServiceIdParams } from '../service-detail/instance-params.ts'
 import {
-  DRAIN_API,
+  INSTANCE_API,
   sendInstanceAction,
   sendKeepOffline,
 } from '../service-detail/instance-requests.ts'
@@ -19,10 +19,10 @@ import { hostTexts } from './texts.ts'
  */
 const DRAIN_OWNER = 'host-drain'
 /**
- * The label that an operator's earlier drain has during a host drain. It records that the instance
- * was online. Returning the host to service removes the label and keeps the drain.
+ * Marks an instance that already had a drain when a host drain took it offline. That drain stays
+ * untouched, so that its owner can still end it.
  */
-const EARLIER_OWNER = 'host-drain-earlier'
+const MARK = JSON.stringify({ 'host-drain': 'true' })
 
 type Instances = readonly HostInstanceJson[]
 
@@ -30,12 +30,12 @@ export function isOnline({ reason }: HostInstanceJson): boolean {
   return reason !== 'switched_off'
 }
 
-export function isHostDrained({ drain }: HostInstanceJson): boolean {
-  return drain?.owner === DRAIN_OWNER || drain?.owner === EARLIER_OWNER
+export function isHostDrained({ drain, hasHostDrainKey }: HostInstanceJson): boolean {
+  return drain?.owner === DRAIN_OWNER || hasHostDrainKey === true
 }
 
-function wasDrainedByOperator({ drain }: HostInstanceJson): boolean {
-  return drain?.by === 'operator' && (drain.owner ?? EARLIER_OWNER) === EARLIER_OWNER
+function hasOtherDrain({ drain }: HostInstanceJson): boolean {
+  return drain !== null && drain.owner !== DRAIN_OWNER
 }
 
 /** Describes what draining the `targets` of a host does, and what it puts at risk. */
@@ -60,12 +60,14 @@ export async function drainHost(
 ): Promise<void> {
   const texts = hostTexts()
   const { done, failure } = await run(texts.draining, targets, async (id, instance) => {
-    // The label comes first, so that an interrupted drain can be ended too.
-    if (wasDrainedByOperator(instance)) {
-      const label = { owner: EARLIER_OWNER, force: true }
-      await apiSend('POST', DRAIN_API, { ...instanceParamsOf(id, instance), ...label })
-    } else await sendInstanceAction(id, instance, 'drain', DRAIN_OWNER)
-    await sendInstanceAction(id, instance, 'off')
+    if (hasOtherDrain(instance)) {
+      const params = { ...instanceParamsOf(id, instance), enabled: false, metadata: MARK }
+      await apiSend('PUT', `${INSTANCE_API}/partial`, params)
+    } else {
+      // The label comes first, so that an interrupted drain can be ended too.
+      await sendInstanceAction(id, instance, 'drain', DRAIN_OWNER)
+      await sendInstanceAction(id, instance, 'off')
+    }
     const mayRestart = instance.isEphemeral && instance.copiedFrom === undefined
     if ((keepsOffline || instance.isKeptOffline) && mayRestart) await sendKeepOffline(id, instance)
   })
@@ -100,11 +102,11 @@ async function restore(targets: Instances, refetch: () => void, offline: number)
   const { done, failure } = await run(texts.restoring, targets, async (id, instance) => {
     // Only its remote registry can take an imported instance offline, so only its drain ends.
     if (instance.copiedFrom === undefined) await sendInstanceAction(id, instance, 'on')
-    if (wasDrainedByOperator(instance)) await sendInstanceAction(id, instance, 'drain')
-    else await sendInstanceAction(id, instance, 'undrain', DRAIN_OWNER)
+    await sendInstanceAction(id, instance, 'undrain', DRAIN_OWNER)
+    if (instance.hasHostDrainKey || hasOtherDrain(instance)) await removeMark(id, instance)
   })
   refetch()
-  const draining = done.filter(({ drain }) => drain !== null && drain.owner !== DRAIN_OWNER).length
+  const draining = done.filter(hasOtherDrain).length
   const text = sentences(
     texts.restored(done.length - draining),
     failure,
@@ -113,6 +115,12 @@ async function restore(targets: Instances, refetch: () => void, offline: number)
   )
   const undo = (): void => void toastOnError(drainHost(done, false, refetch))
   toast(text, done.length === 0 ? undefined : undo)
+}
+
+async function removeMark(id: ServiceIdParams, instance: HostInstanceJson): Promise<void> {
+  const { ip, port, cluster: clusterName, isEphemeral: ephemeral } = instance
+  const instances = JSON.stringify([{ ip, port, clusterName, ephemeral }])
+  await apiSend('DELETE', `${INSTANCE_API}/metadata/batch`, { ...id, instances, metadata: MARK })
 }
 
 async function run(

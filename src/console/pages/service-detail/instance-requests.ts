@@ -3,7 +3,7 @@ import { apiSend } from '../../api/client.ts'
 import { instanceParamsOf, type InstanceId, type ServiceIdParams } from './instance-params.ts'
 
 export const OVERRIDE_API = 'cairn/v1/instance/override'
-export const DRAIN_API = 'cairn/v1/instance/drain'
+const DRAIN_API = 'cairn/v1/instance/drain'
 export const INSTANCE_API = 'nacos/v3/admin/ns/instance'
 
 /** A reversible operator action on an instance. */

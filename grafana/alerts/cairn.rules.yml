@@ -34,6 +34,12 @@ groups:
             cairn_role_conflicts{kind="contested"} > 0
               or cairn_name_status{reason="roles_unknown"} and on (job) cairn:no_quorum
           )
+      # The alerts that were firing when the last server stopped responding. Without this, a restart
+      # or crash would report the services as recovered.
+      - record: cairn:held
+        expr: |
+          max without (alertstate, severity) (ALERTS{job="cairn", alertstate="firing"})
+            and on (job) max by (job) (up{job="cairn"}) == 0
       # The share of SERVFAIL among each member's responses.
       - record: cairn:dns_servfail:ratio
         expr: |
@@ -43,7 +49,9 @@ groups:
 
       # Services
       - alert: CairnServiceDown
-        expr: cairn:service_down unless on (job, namespace, group, service) cairn:service_explained
+        expr: |
+          cairn:service_down unless on (job, namespace, group, service) cairn:service_explained
+            or cairn:held{alertname="CairnServiceDown"}
         for: 30s
         labels: { severity: critical }
         annotations:
@@ -59,6 +67,7 @@ groups:
           sum without (instance, status, reason) (cairn_name_status{extra_name!="", status="down"} unless on (job, instance) cairn:cut_off)
             / sum without (instance, status, reason) (cairn_name_status unless on (job, instance) cairn:cut_off) >= 0.5
             unless on (job, namespace, group, service) (cairn:service_down or cairn:service_explained)
+            or cairn:held{alertname="CairnExtraNameDown"}
         for: 30s
         labels: { severity: critical }
         annotations:
@@ -77,7 +86,9 @@ groups:
           summary: 'Services that are down and not named in the metrics: {{ $value }}.'
           runbook_url: docs/operations/alerts.md#cairnunnamedservicesdown
       - alert: CairnContestedPrimary
-        expr: max by (job, namespace, group, service) (cairn_role_conflicts{kind="contested"}) > 0
+        expr: |
+          max by (job, namespace, group, service) (cairn_role_conflicts{kind="contested"}) > 0
+            or cairn:held{alertname="CairnContestedPrimary"}
         labels: { severity: critical }
         annotations:
           summary: >-
@@ -94,6 +105,7 @@ groups:
               (cairn:service_down or cairn:service_explained)
                 unless on (job, namespace, group, service) ALERTS{alertname="CairnSupersededPrimary", alertstate="firing"}
             )
+            or cairn:held{alertname="CairnSupersededPrimary"}
         for: 15s
         labels: { severity: critical }
         annotations:
@@ -104,7 +116,9 @@ groups:
             DNS does not return it.
           runbook_url: docs/operations/alerts.md#cairnsupersededprimary
       - alert: CairnPrimaryUnconfirmed
-        expr: max by (job, namespace, group, service) (cairn_primary_unconfirmed) > 0
+        expr: |
+          max by (job, namespace, group, service) (cairn_primary_unconfirmed) > 0
+            or cairn:held{alertname="CairnPrimaryUnconfirmed"}
         for: 30s
         labels: { severity: critical }
         annotations:

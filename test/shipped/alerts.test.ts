@@ -133,6 +133,27 @@ const INCIDENTS: readonly (readonly [string, readonly string[], ...string[]])[] 
   ],
   ['only Prometheus misses a member', membersUp(2, 1), 'CairnDown critical'],
   ['all members are off', onMembers('up', 0, 0, 0), 'CairnDown critical'],
+  [
+    'the only server dies during incidents of services',
+    [
+      'up 1x4 0x9',
+      'cairn_service_down{service="a"} 1x4 stale',
+      'cairn_name_status{service="b",extra_name="r",status="down"} 1x4 stale',
+      'cairn_role_conflicts{service="c",kind="contested"} 2x4 stale',
+      'cairn_role_conflicts{service="d",kind="superseded"} 1x4 stale',
+      'cairn_primary_unconfirmed{service="e"} 1x4 stale',
+    ],
+    'CairnDown critical',
+    'CairnServiceDown critical',
+    'CairnExtraNameDown critical',
+    'CairnContestedPrimary critical',
+    'CairnSupersededPrimary critical',
+    'CairnPrimaryUnconfirmed critical',
+  ],
+  [
+    'a service recovers while the only server restarts',
+    ['up 1x4 0 1x9', `cairn_service_down{${DB}} 1x4 stale 0x9`],
+  ],
   ['only another job is scraped', ['up{job="other"} 1'], 'CairnDown critical'],
   ['a service of another job is down', [`cairn_service_down{job="other",${DB}} 1`]],
 ]

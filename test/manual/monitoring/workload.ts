@@ -1,6 +1,7 @@
 import { Nacos } from '../../../src/client/index.ts'
 import { ignore } from '../../../src/kernel/errors.ts'
 import { DnsClient } from '../../support/dns-client.ts'
+import { eventually } from '../../support/eventually.ts'
 import type { AuthenticatedCluster } from './cluster.ts'
 
 /** The namespace IDs. Their names are the keys. */
@@ -55,7 +56,9 @@ export class Workload implements AsyncDisposable {
     const application = new Nacos(servers, options)
     this.#stack.defer(() => application.close().catch(ignore))
     const ip = `127.0.1.${++this.#lastHost}`
-    for (const service of services) await application.register(service, { ip, port: 8080 })
+    // A member that was paused by a busy host rejects a request, and asks for it again.
+    for (const service of services)
+      await eventually(() => application.register(service, { ip, port: 8080 }))
     return application
   }
 

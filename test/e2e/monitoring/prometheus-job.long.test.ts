@@ -1,10 +1,24 @@
-import { expect, test } from 'vitest'
+import { execFileSync } from 'node:child_process'
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
 import { parse } from 'yaml'
+import { parseExamples } from '../../architecture/readme-examples.ts'
 import { EPHEMERAL, NacosApi } from '../../support/nacos-api.ts'
-import { runCairn, TestServer } from '../../support/server.ts'
+import { makeDirectory, runCairn, TestServer } from '../../support/server.ts'
 
 interface Job {
   readonly authorization: { readonly credentials: string }
+}
+
+/** Runs the manual's recipe in a folder. `cairn prometheus job` prints `job`, or fails without it. */
+function runRecipe(folder: string, job: string): void {
+  const page = readFileSync(new URL('../../../docs/operations/monitoring.md', import.meta.url))
+  const recipe = parseExamples(String(page)).find(({ script }) => script.includes('promtool'))
+  const stubs = `sudo() { case $1 in sed | tee | cairn) "$@" ;; esac; }
+    cairn() { test -n "$JOB" && printf %s "$JOB"; }`
+  const script = `${stubs}\n${recipe?.script.replaceAll('/etc/prometheus/', '')}`
+  execFileSync('sh', ['-c', script], { cwd: folder, env: { ...process.env, JOB: job } })
 }
 
 test('the printed job has a key that sees all names in the metrics and nothing else', async () => {
@@ -20,7 +34,8 @@ test('the printed job has a key that sees all names in the metrics and nothing e
   env.CAIRN_KEY = (await cairn('user key root')).stdout.trim()
   expect(await cairn('auth enable --yes')).toMatchObject({ code: 0 })
 
-  const [job] = parse((await cairn('prometheus job --job east')).stdout) as [Job]
+  const east = (await cairn('prometheus job --job east')).stdout
+  const [job] = parse(east) as [Job]
   const targets = [`127.0.0.1:${server.http}`]
   expect(job).toMatchObject({ job_name: 'east', scheme: 'http', static_configs: [{ targets }] })
   const get = (path: string, key: string) =>
@@ -36,7 +51,18 @@ test('the printed job has a key that sees all names in the metrics and nothing e
   const list = '/nacos/v1/ns/instance/list?serviceName=payroll&namespaceId=n1'
   expect((await get(list, credentials)).status).toBe(403)
 
-  expect((await cairn('prometheus job')).stderr).toContain('older keys stay valid')
+  const [first, second] = [await cairn('prometheus job'), await cairn('prometheus job')]
+  expect(first.stderr).toContain('older keys stay valid')
+  // Repeating the recipe replaces its own job, and a failed command removes nothing.
+  const folder = makeDirectory()
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  writeFileSync(join(folder, 'prometheus.yml'), `rule_files:\nscrape_configs:${east}`)
+  for (const printed of [first.stdout, second.stdout, '']) runRecipe(folder, printed)
+  expect(parse(readFileSync(join(folder, 'prometheus.yml'), 'utf8'))).toEqual({
+    rule_files: ['cairn.rules.yml'],
+    scrape_configs: parse(east + second.stdout) as unknown,
+  })
+
   const refused = await cairn('prometheus job --user root')
   expect(refused).toMatchObject({ code: 1, stdout: '' })
   expect(refused.stderr).toContain('must have only the role metrics')

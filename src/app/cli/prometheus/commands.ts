@@ -26,7 +26,9 @@ export async function runPrometheus(args: PrometheusArgs, context: Context): Pro
     ...targets,
   ]
   // Debian's prometheus.yml ends with its scrape_configs, which have this indentation.
-  context.write(`\n  - ${lines.join('\n    ')}\n`)
+  const entry = `  - ${lines.join('\n    ')}`
+  // The manual's recipe finds the previous job by these comments, and replaces it.
+  context.write(`\n  # begin job ${args.job}\n${entry}\n  # end job ${args.job}\n`)
   return 0
 }
 

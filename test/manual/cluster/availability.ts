@@ -53,8 +53,8 @@ const FAULTS = {
     return () => site.machines.signal(member, 'SIGCONT')
   },
   async cut(member) {
-    const block = site.block(member, ['0.0.0.0-126.255.255.255', '224.0.0.0/4'])
-    return () => block[Symbol.dispose]()
+    site.machines.setSwitchPort(member, 'nomaster')
+    return () => site.machines.setSwitchPort(member, 'master br0')
   },
   async crash(member) {
     site.do(member, 'systemctl kill --kill-whom=main -s KILL cairn')
@@ -192,7 +192,7 @@ async function injectFault(kind: keyof typeof FAULTS, count: number): Promise<vo
     } finally {
       endedAt = Date.now()
       logStep(`the fault ends after ${(endedAt - start) / 1_000} s`)
-      await end()
+      await Promise.resolve(end())
     }
     await site.waitUntilHealthy()
     const samples = await samplesSince(start)
@@ -284,8 +284,12 @@ async function upgrade(): Promise<void> {
   const samples = await samplesSince(start)
   const roles = samples.filter(({ name }) => name === 'db.nacos')
   const others = samples.filter(({ name }) => name !== 'db.nacos')
-  const isWrong = ({ result }: Sample) => /^\d/.test(result) && result !== DATABASES[primary]
-  expectNone('wrong primary', roles, start, isWrong)
+  expectNone(
+    'wrong primary',
+    roles,
+    start,
+    (sample) => /^\d/.test(sample.result) && !isRight(sample),
+  )
   expectNone('lost instances and failed requests', others, start, (sample) => {
     return !isRight(sample) && !NO_ANSWER.has(sample.result)
   })
@@ -348,6 +352,6 @@ const imageOf = (name: string, installed: string, unused: string): string => {
 }
 await using site = new Site(imageOf('host', cli, 'etcd'), logs)
 await setUp(imageOf('member', chosen.has('upgrade') ? oldPackage : next, ''))
-for (const [name, run] of Object.entries(SCENARIOS)) if (chosen.has(name)) await run()
+for (const name of chosen) await SCENARIOS[name]?.()
 assert.deepEqual(failures, [])
 logStep('all: nothing wrong')

@@ -211,6 +211,11 @@ export class BootedMachines implements AsyncDisposable {
     execFileSync('nsenter', ['-t', this.leaderOf(name), '-n', ...link])
   }
 
+  /** Detaches a machine from the network or attaches it. Its link stays up, so it cannot tell. */
+  setSwitchPort(name: string, state: 'nomaster' | 'master br0'): void {
+    this.operate(`ip link set vb-${name}-${this.#operator.pid} ${state}`)
+  }
+
   /** Sets the total disk size of a machine, including the space already used. */
   setDisk(name: string, megabytes: number): void {
     const disk = join(this.directory, `${name}.disk`)

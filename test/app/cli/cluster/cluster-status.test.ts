@@ -52,8 +52,8 @@ test('--wait returns when every member is up and has settled, and says what it w
 })
 
 test('--wait reads the URL again, because a starting server writes a new key', async () => {
-  const list = async () => ['m1', 'm2', 'm3'].map((name) => stats(name, true))
-  await using fixture = new HttpFixture({ hostStats: { list } })
+  const settled = ['m1', 'm2', 'm3'].map((name) => stats(name, true))
+  await using fixture = new HttpFixture({ hostStats: { list: async () => settled } })
   fixture.members = Array.from(fixture.members, (member) => ({ ...member, state: 'UP' }))
   const started = await fixture.server.listen({ host: '127.0.0.1', port: 0 })
   const context = {

@@ -55,6 +55,17 @@ test.each(['no_healthy', 'unhealthy'] as const)('%s describes what DNS returns',
   expect(detail({ ...DEAD, code, dnsAnswer: 'empty' })).toBe('DNS returns no addresses.')
 })
 
+test('a problem of an extra name does not call the whole service down', () => {
+  const extra = { ...DEAD, reasons: ['no_replica'], extraName: 'db-read' } as const
+  setLanguage('en')
+  const { no_healthy: down, degraded } = overviewTexts().problems
+  expect(down.summary(extra)).toBe('The name db-read of {name} is down')
+  expect(degraded.summary(extra)).toBe('The name db-read of {name} is degraded')
+  expect(down.summary({ ...DEAD, reasons: ['no_replica'] })).toBe('{name} is down')
+  setLanguage('zh')
+  expect(overviewTexts().problems.no_healthy.summary(extra)).toBe('{name} 的域名 db-read 故障')
+})
+
 test('the headline counts a service without instances as most severe', () => {
   setLanguage('en')
   expect(headlineOf([])).toBe('Everything is healthy')

@@ -45,6 +45,12 @@ function reasonsOf(problem: Problem, stop: string): string {
   return isObvious ? '' : describeReasons(problem) + stop
 }
 
+/** Names an extra name as the subject, because the service's own name may still resolve. */
+const subjectEn = ({ extraName }: Problem): string =>
+  extraName === undefined ? '{name}' : `The name ${extraName} of {name}`
+const subjectZh = ({ extraName }: Problem): string =>
+  extraName === undefined ? '{name}' : `{name} 的域名 ${extraName}`
+
 const isInDemand = ({ reasons }: Problem): boolean => reasons?.[0] === 'in_demand'
 
 const PROBLEMS_EN: Readonly<Record<Code, ProblemTexts>> = {
@@ -68,11 +74,13 @@ const PROBLEMS_EN: Readonly<Record<Code, ProblemTexts>> = {
   },
   no_healthy: {
     summary: (problem) =>
-      reasonsOf(problem, '') === '' ? '{name} has no healthy instance' : '{name} is down',
+      reasonsOf(problem, '') === ''
+        ? '{name} has no healthy instance'
+        : `${subjectEn(problem)} is down`,
     detail: (problem) => reasonsOf(problem, '. ') + DNS_ANSWERS_EN[problem.dnsAnswer ?? 'empty'],
   },
   degraded: {
-    summary: () => '{name} is degraded',
+    summary: (problem) => `${subjectEn(problem)} is degraded`,
     detail: (problem) => reasonsOf(problem, '.'),
   },
   starting: {
@@ -141,10 +149,14 @@ const PROBLEMS_ZH: Readonly<Record<Code, ProblemTexts>> = {
       'DNS 没有可返回的地址。',
   },
   no_healthy: {
-    summary: (problem) => (reasonsOf(problem, '') === '' ? '{name} 没有健康实例' : '{name} 故障'),
+    summary: (problem) =>
+      reasonsOf(problem, '') === '' ? '{name} 没有健康实例' : `${subjectZh(problem)} 故障`,
     detail: (problem) => reasonsOf(problem, '。') + DNS_ANSWERS_ZH[problem.dnsAnswer ?? 'empty'],
   },
-  degraded: { summary: () => '{name} 已降级', detail: (problem) => reasonsOf(problem, '。') },
+  degraded: {
+    summary: (problem) => `${subjectZh(problem)} 已降级`,
+    detail: (problem) => reasonsOf(problem, '。'),
+  },
   starting: {
     summary: () => '{name} 正在等待首次健康检查',
     detail: () => 'DNS 暂无可返回的地址。',

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { HAS_CHROMIUM, TestBrowser } from '../../support/browser.ts'
 import { OtherUser } from './config-page.ts'
+import { auditLanguages } from './page-audit.ts'
 import { makeDirectory, TestServer } from '../../support/server.ts'
 import { GONE, alivePeers, MEMBERS, showMembers } from './three-members.ts'
 
@@ -53,6 +54,17 @@ test.skipIf(!HAS_CHROMIUM)(
       await page.getByRole('heading', { name: 'Low disk space on c' }).waitFor()
       const cards = page.getByRole('region', { name: /^Member/ })
       expect(await cards.first().innerText()).toMatch(/Member c.*Free disk space\s+1 MiB/s)
+      const needsThird = page.getByText('The cluster needs a third member')
+      expect(await needsThird.count()).toBe(0)
+      const pair = [a, b].map((member) => ({ ...member, mayStop: false }))
+      answer = { leader: 'a', isFull: false, members: pair }
+      await needsThird.waitFor()
+      expect(await page.locator('.problem li').allInnerTexts()).toEqual([
+        expect.stringContaining('cairn cluster token NAME'),
+        expect.stringContaining('cairn cluster join 10.0.0.1 --token TOKEN'),
+      ])
+      await page.getByText('Add a third first.').waitFor()
+      expect(await auditLanguages(page, 'cluster of two')).toEqual([])
       const members = [
         { name: 'b', address: '10.0.0.2', ...GONE },
         { name: 'c', address: '10.0.0.3', ...GONE },

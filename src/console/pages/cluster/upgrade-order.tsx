@@ -11,7 +11,9 @@ const RESTART = 'systemctl restart cairn && cairn cluster status --wait'
 export function UpgradeOrder({ members }: ClusterResponse) {
   const texts = clusterTexts()
   const order = restartOrder(members.filter(({ server }) => server !== null))
-  const isSafe = order[0]?.mayStop === true && order.every(({ server }) => server === 'UP')
+  const isEveryServerUp = order.every(({ server }) => server === 'UP')
+  const isSafe = order[0]?.mayStop === true && isEveryServerUp
+  const isPair = members.length === 2 && isEveryServerUp
   return (
     <Panel title={texts.update} end={texts.oneByOne}>
       {isSafe ? (
@@ -39,7 +41,7 @@ export function UpgradeOrder({ members }: ClusterResponse) {
           })}
         </DataTable>
       ) : (
-        <p class="inset quiet">{texts.notNow}</p>
+        <p class="inset quiet">{isPair ? texts.tooFew : texts.notNow}</p>
       )}
     </Panel>
   )

@@ -42,7 +42,7 @@ export function CanaryNotes(props: ServiceTabProps) {
               {!isRunning && texts.next}
             </span>
             {mayWriteServices.value && (
-              <span class="end actions">
+              <span class="end">
                 {actions.map((action) => (
                   <Button
                     key={action}

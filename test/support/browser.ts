@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core'
 import { afterAll, expect } from 'vitest'
-import { HANG_MS } from './eventually.ts'
+import { HANG_MS, MAIN } from './server.ts'
 
 /**
  * Path of the browser. Debian's chromium-headless-shell is preferred: the full browser builds a
@@ -32,7 +32,7 @@ export class TestBrowser {
     const page = await this.#newPage(options, errors)
     const context = page.context()
     try {
-      await page.goto(url)
+      await loadFirstPage(page, url)
       await job(page)
       expect(errors).toEqual([])
     } finally {
@@ -45,7 +45,7 @@ export class TestBrowser {
   /** Opens a page that several tests share. Each of them should check `takeErrors`. */
   async open(url: string): Promise<Page> {
     const page = await this.#newPage({}, this.#errors)
-    await page.goto(url)
+    await loadFirstPage(page, url)
     return page
   }
 
@@ -69,5 +69,19 @@ export class TestBrowser {
       if (message.type() === 'error' && !isRefusal) errors.push(message.text())
     })
     return page
+  }
+}
+
+/**
+ * Opens `url`. A server that runs from source bundles the console during the first request. On an
+ * overloaded host, that outlasts the 30 s after which the server closes a silent connection. The
+ * build continues, so the request is repeated. A built server gets no second attempt.
+ */
+async function loadFirstPage(page: Page, url: string): Promise<void> {
+  try {
+    await page.goto(url)
+  } catch (error) {
+    if (MAIN.endsWith('.js') || !String(error).includes('ERR_EMPTY_RESPONSE')) throw error
+    await page.goto(url)
   }
 }

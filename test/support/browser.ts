@@ -82,6 +82,8 @@ async function loadFirstPage(page: Page, url: string): Promise<void> {
     await page.goto(url)
   } catch (error) {
     if (MAIN.endsWith('.js') || !String(error).includes('ERR_EMPTY_RESPONSE')) throw error
+    // The browser's error page would interrupt the next navigation.
+    await page.waitForURL(/^chrome-error:/)
     await page.goto(url)
   }
 }

@@ -52,11 +52,14 @@ test.skipIf(!HAS_CHROMIUM)(
       const little = { ...c, freeBytes: 2 ** 20 }
       answer = { leader: 'a', isFull: false, members: [a, b, little] }
       await page.getByRole('heading', { name: 'Low disk space on c' }).waitFor()
-      const cards = page.getByRole('region', { name: /^Member/ })
+      const cards = page.getByRole('article', { name: /^Member/ })
       expect(await cards.first().innerText()).toMatch(/Member c.*Free disk space\s+1 MiB/s)
       const needsThird = page.getByText('The cluster needs a third member')
       expect(await needsThird.count()).toBe(0)
-      const pair = [a, b].map((member) => ({ ...member, mayStop: false }))
+      const pair = [
+        { ...a, mayStop: false },
+        { ...b, mayStop: false },
+      ]
       answer = { leader: 'a', isFull: false, members: pair }
       await needsThird.waitFor()
       expect(await page.locator('.problem li').allInnerTexts()).toEqual([

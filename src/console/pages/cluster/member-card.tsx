@@ -13,7 +13,7 @@ export function ClusterMemberCard({ member }: { member: MemberJson }) {
   const { server, version, role, etcd } = member
   const tag = role === null || role === 'unreachable' ? undefined : texts.roles[role]
   return (
-    <section class="panel member" aria-label={texts.member(memberLabel(member))}>
+    <article class="panel member" aria-label={texts.member(memberLabel(member))}>
       <header>
         <h2>{texts.member(memberLabel(member))}</h2>
         {tag !== undefined && <span class={`tag ${role === 'leader' ? 'good' : ''}`}>{tag}</span>}
@@ -27,7 +27,7 @@ export function ClusterMemberCard({ member }: { member: MemberJson }) {
           .filter(Boolean)
           .join(', ')}
       </footer>
-    </section>
+    </article>
   )
 }
 

@@ -256,9 +256,9 @@ export const DIALOG_CASES: Readonly<Record<string, DialogCase>> = {
     prepare: [namespace('aliased')],
     route: '#/namespaces',
     open: press('More actions for aliased', 'Set DNS alias'),
-    fill: type({ 'DNS alias': 'USER' }),
-    message: 'DNS alias: none → ann',
-    stored: ['GET /cairn/v1/me', '"dnsAlias":"ann"'],
+    fill: type({ 'DNS alias': 'by-USER' }),
+    message: 'DNS alias: none → by-ann',
+    stored: ['GET /cairn/v1/me', '"dnsAlias":"by-ann"'],
     isAudited: true,
   },
   'delete-namespace': {

@@ -134,7 +134,7 @@ test('cairn why and cairn history explain routes, splits and extra names', async
 test.skipIf(!HAS_CHROMIUM)('the console shows splits, standbys and extra names', async () => {
   await using server = await startCanary()
   await browser.visit(`${server.url}/#/services/DEFAULT_GROUP/web`, async (page) => {
-    await page.getByText('Split: version=v2 5%, other instances 95%.').waitFor()
+    await page.getByText('Canary: version=v2 receives 5% of the lookups.').waitFor()
     await page.getByText('Invalid metadata dns.ttl').waitFor()
     await page.getByText('standby: used only if no other instance is healthy').waitFor()
     await page.getByRole('row', { name: '127.0.0.2:80' }).getByText('5%', { exact: true }).waitFor()

@@ -27,6 +27,12 @@ export type DisconnectReason = 'disconnected' | 'unheard' | 'moved'
 
 type ClosedConnection = readonly [ConnectionId, DisconnectReason]
 
+interface Departure {
+  readonly since: Millis
+  /** A member that is cut off from its clients keeps the instances of `unheard` connections. */
+  readonly reason: DisconnectReason
+}
+
 const DISCONNECT_REASONS: ReadonlySet<string> = new Set(['disconnected', 'unheard', 'restored'])
 
 const NONE: ReadonlySet<InstanceKey> = new Set()
@@ -64,7 +70,7 @@ export class ClientConnections {
    * When each connection ended that its client closed because of this cluster member. Clients close
    * the old connection before they register on the new one, so it counts as open until they have.
    */
-  readonly #departed = new Map<ConnectionId, Millis>()
+  readonly #departed = new Map<ConnectionId, Departure>()
   readonly #wave = new ReconnectWave()
   /** The cluster's replication layer. Undefined on a standalone server. */
   cluster: NamingCluster | undefined
@@ -196,7 +202,8 @@ export class ClientConnections {
     const { departed = [], ended = [] } = Object.groupBy(closed, (entry) =>
       this.#isDeparture(entry) ? 'departed' : 'ended',
     )
-    for (const [connection] of departed) this.#departed.getOrInsert(connection, this.#clock.now())
+    const since = this.#clock.now()
+    for (const [id, reason] of departed) this.#departed.getOrInsert(id, { since, reason })
     this.#close(ended, 0)
   }
 
@@ -205,10 +212,10 @@ export class ClientConnections {
     const now = this.#clock.now()
     const closed: ClosedConnection[] = []
     let services = 0
-    for (const [connection, since] of this.#departed) {
+    for (const [connection, { since, reason }] of this.#departed) {
       const count = this.#held.serviceCountOf(connection)
       if (count > 0 && this.#wave.countedMs(now - since, now) < DEPARTED_MS) continue
-      closed.push([connection, 'disconnected'])
+      closed.push([connection, reason])
       services += count
       if (services >= DEPARTED_SERVICES_MAX) break
     }

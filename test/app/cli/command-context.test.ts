@@ -14,9 +14,9 @@ interface Setup {
 function createSetup(line: string, file: string): Setup {
   const command = readCommand({
     argv: line.split(' '),
-    env: {},
-    host: { name: 'vm1', cores: 4 },
     // A data directory in the checkout would supply an operator key.
+    env: { CAIRN_SERVER_DATA_DIR: '/nonexistent' },
+    host: { name: 'vm1', cores: 4 },
     baseDir: '/nonexistent',
     build: { version: '0.1.0', node: '26.10.0', platform: 'linux-x64' },
     readFile: () => file,

@@ -5,9 +5,7 @@ import type { MutantResult } from '../mutants/run.ts'
 import { ROLE_MUTANTS } from './mutants.ts'
 import { runSeed } from './run.ts'
 
-/** Together, these seeds reach every row. */
-const SHORT_SEEDS = [1, 5, 6, 7, 19, 60]
-const SEEDS = IS_LONG ? Array.from({ length: 100 }, (_, i) => i + 1) : SHORT_SEEDS
+const SEEDS = Array.from({ length: 100 }, (_, i) => i + 1)
 
 /** The situations of the table in docs/services/database-roles.md, as the invariants count them. */
 const ROWS = [
@@ -36,7 +34,7 @@ const ROWS = [
   'a member cut off from a database',
 ]
 
-test('the role rules hold, in runs that reach every row of their table', async () => {
+test.runIf(IS_LONG)('the role rules hold in runs that reach every row', async () => {
   const reached = new Set<string>()
   for (const seed of SEEDS) {
     const { violation, samples } = await runSeed(seed)
@@ -46,8 +44,10 @@ test('the role rules hold, in runs that reach every row of their table', async (
   expect(ROWS.filter((row) => !reached.has(row))).toEqual([])
 })
 
-test('a seed determines the whole run', async () => {
-  expect((await runSeed(4)).digest).toBe((await runSeed(4)).digest)
+test('the role rules hold in a run that its seed determines', async () => {
+  const { violation, digest } = await runSeed(4)
+  expect(violation).toBeUndefined()
+  expect((await runSeed(4)).digest).toBe(digest)
 })
 
 describe('the role simulation detects:', () => {

@@ -18,7 +18,7 @@ export const ROOT: URL = new URL('../../', import.meta.url)
 export const PAGES_WITH_TABLES: readonly string[] = [
   'docs/reference/metadata.md',
   'docs/reference/service-files.md',
-  'docs/services/health-checks.md',
+  'docs/reference/health-checks.md',
 ]
 
 /** The files that `npm run generate` writes. A test fails if one of them is stale. */

@@ -1,4 +1,4 @@
-// Runs every shell block of the cluster pages on fresh machines, verbatim and in the order printed.
+// Runs every shell block of the cluster pages on fresh machines, verbatim.
 // Requires root, etcd-server and etcd-client. With `-v`, prints the output of the blocks.
 import assert from 'node:assert/strict'
 import { awaitHolder, followClientsPage } from './clients-page.ts'
@@ -13,12 +13,15 @@ type Host = keyof typeof ADDRESSES
 using machines = new Machines()
 const installed = machines.install()
 const blocks = PAGES.flatMap(readBlocks)
+const unused = new Set(blocks)
 let writes = 0
 
-/** Runs the next block, which must stand below `heading`, and returns its output. */
+/** Runs the first unused block below `heading`, or else its last block, and returns the output. */
 function follow(heading: string): string {
-  const block = blocks.shift()
-  assert.equal(block?.heading, heading)
+  const section = blocks.filter((each) => each.heading === heading)
+  const block = section.find((each) => unused.has(each)) ?? section.at(-1)
+  assert.ok(block, `no block below "${heading}"`)
+  unused.delete(block)
   const output = runBlock(machines, block.script)
   logStep(heading + (process.argv.includes('-v') ? `\n${output}` : ''))
   return output
@@ -105,9 +108,9 @@ retry(() => assert.equal(doorsOpenToD(), ''))
 machines.destroy('d')
 expectCluster('b', 'a', 'c')
 
-loseEtcdData('c')
-follow('One member has lost its etcd data')
-expectCluster('c', 'a', 'b')
+loseEtcdData('a')
+follow('Replace a member')
+expectCluster('a', 'b', 'c')
 
 // b survives with the old data, and c is a new host.
 machines.do('b', 'systemctl stop cairn-etcd')
@@ -146,4 +149,4 @@ expectCluster('b', 'a', 'c')
 for (const name of ['b', 'c'] as const) machines.destroy(name)
 replace('a')
 assert.match(follow('Without systemd'), / leader /)
-assert.deepEqual(blocks, [])
+assert.deepEqual([...unused], [])

@@ -96,15 +96,18 @@ export class CheckResultSync {
 
   /**
    * Yields messages that together list all unhealthy instances of the services that this member
-   * owns. Yields nothing for a while after a membership change, until this member has had time to
-   * check the instances itself.
+   * owns. Yields nothing until this member has had time to check the instances itself. After a
+   * change of owners, the other services are listed too, because a peer may still attribute them to
+   * this member, and would take an omitted instance for healthy.
    */
   *fullReport(): Iterable<CheckResultMessage> {
-    if (!this.#deps.membership.hasChecked) return
+    const { membership } = this.#deps
+    if (!membership.hasChecked) return
+    const { hasNewOwners } = membership
     const parts = countMessages(this.#down.keys())
     const found = Array.from({ length: parts }, (): ReportedCheck[] => [])
     for (const [path, target] of this.#down) {
-      if (!this.#deps.membership.isOwner(target.ref)) continue
+      if (!hasNewOwners && !membership.isOwner(target.ref)) continue
       found[target.name % parts]?.push(...this.#resultsFor(path, target))
     }
     const stamp = this.#stamp()

@@ -351,6 +351,8 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     if (this.#deps.membership.isNewlyCutOff) {
       this.#recoveredAt = Math.max(this.#recoveredAt, this.#deps.clock.now())
     }
+    // A member that has just returned has missed results, and may have found false failures.
+    if (this.#deps.membership.hasNewOwners) this.#sendCheckReport()
     this.#deps.connections.closeDeparted()
     this.records.pruneTombstones()
     if (this.#syncState.isComplete) this.records.stale.recordAlive()
@@ -367,6 +369,10 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
   #sendDigest(): void {
     if (!this.isReady) return
     this.#broadcast(encodeDistroMessage({ kind: 'digest', digest: this.records.replicas.digest }))
+    this.#sendCheckReport()
+  }
+
+  #sendCheckReport(): void {
     for (const message of this.#checkResults.fullReport())
       this.#broadcast(encodeDistroMessage(message))
   }

@@ -50,6 +50,10 @@ export class Membership {
   #majorityAt: number
   /** When the set of owners last changed. */
   #ownersSince: number
+  /** Since when this member has run without a stall or a return from a minority. */
+  #undisturbedSince: number
+  /** When each member that owns no services now has left the owners. */
+  readonly #leftAt = new Map<MemberName, number>()
   /**
    * Send times of this member's recent status reports, by sequence number. Key 0 holds the time at
    * which this member started.
@@ -64,7 +68,7 @@ export class Membership {
     this.#members = new FailureDetector(self)
     this.#members.setPeers(others, ports.clock.now())
     this.#living = this.#owners = [self, ...others]
-    this.#ownersSince = this.#majorityAt = ports.clock.now()
+    this.#ownersSince = this.#undisturbedSince = this.#majorityAt = ports.clock.now()
   }
 
   /** All members, including unreachable ones. */
@@ -120,9 +124,18 @@ export class Membership {
     return since !== undefined && this.#ports.clock.now() - since >= STABLE_MS
   }
 
-  /** Whether this member has had time to health-check all instances that it owns. */
+  /**
+   * Whether this member has had time to health-check all instances that it owns. It gains services
+   * only when another owner leaves, and loses them again when that owner returns.
+   */
   get hasChecked(): boolean {
-    return this.#ports.clock.now() - this.#ownersSince >= CHECKED_MS
+    const since = Math.max(this.#undisturbedSince, ...this.#leftAt.values())
+    return this.#ports.clock.now() - since >= CHECKED_MS
+  }
+
+  /** Whether the owners have changed so recently that the members may disagree about them. */
+  get hasNewOwners(): boolean {
+    return this.#ports.clock.now() - this.#ownersSince < CHECKED_MS
   }
 
   /** Records a status report from a member. Returns false if it is a duplicate or outdated. */
@@ -205,7 +218,7 @@ export class Membership {
   resetStability(): void {
     const now = this.#ports.clock.now()
     this.#majoritySince = undefined
-    this.#ownersSince = now
+    this.#undisturbedSince = now
   }
 
   /** Registers a callback for when a member dies or comes back. */
@@ -223,6 +236,8 @@ export class Membership {
     this.#majoritySince = hasMajority ? (this.#majoritySince ?? now) : undefined
     if (hasMajority) this.#majorityAt = now
     if (living.join() === this.#living.join()) return
+    // The checks of a member in a minority may have failed only because it was cut off.
+    if (2 * this.#living.length <= others.length + 1) this.#undisturbedSince = now
     this.#notifyChanges(living)
     this.#living = living
     this.#assignOwners()
@@ -232,8 +247,10 @@ export class Membership {
     const staying = this.#living.filter((name) => !this.#leaving.has(name))
     const owners = staying.length > 0 ? staying : this.#living
     if (owners.join() === this.#owners.join()) return
-    this.#owners = owners
     this.#ownersSince = this.#ports.clock.now()
+    for (const name of this.#owners) this.#leftAt.set(name, this.#ownersSince)
+    for (const name of owners) this.#leftAt.delete(name)
+    this.#owners = owners
   }
 
   #notifyChanges(living: readonly MemberName[]): void {

@@ -50,3 +50,37 @@ test('a service keeps an owner while all members are stopping', async () => {
   await sim.pass(2_000)
   expect(ownersOn(sim.hosts)).toEqual([owner.name])
 })
+
+/** Returns the health of the three databases, as a member sees it. */
+function healthOn(sim: RoleSimulation, { member }: SimHost): readonly unknown[] {
+  return sim.databases.map(({ instance }) => member?.registry.find(SERVICE, instance.key)?.healthy)
+}
+
+test('a member that returns from a cut replaces its own failures with the results of the owner', async () => {
+  const { sim, owner, others } = await startCluster()
+  const [returning, third] = others as [SimHost, SimHost]
+  const [first, second] = sim.databases
+  await sim.pass(10_000)
+  for (const peer of [owner.name, third.name, first.instance.ip]) {
+    sim.cut(returning.name, peer, 18_000)
+  }
+  await sim.pass(17_000)
+  expect(healthOn(sim, returning)).toEqual([false, true, true])
+  await sim.pass(4_000)
+  expect(sim.hosts.map((host) => healthOn(sim, host))).toEqual(Array(3).fill([true, true, true]))
+  sim.setState(second, 'stopped')
+  await sim.pass(4_000)
+  expect(healthOn(sim, returning)).toEqual([true, false, true])
+})
+
+test('a restarted member soon learns which instances failed while it was down', async () => {
+  const { sim, others } = await startCluster()
+  const [restarted] = others as [SimHost]
+  await sim.pass(10_000)
+  restarted.kill(false)
+  sim.setState(sim.databases[0], 'stopped')
+  await sim.pass(15_000)
+  void restarted.start()
+  await sim.pass(5_000)
+  expect(healthOn(sim, restarted)).toEqual([false, true, true])
+})

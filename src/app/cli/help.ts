@@ -41,19 +41,21 @@ const NAMED_PAGES: Readonly<Record<(typeof NAMED_SECTIONS)[number], string>> = {
   notify: 'docs/operations/webhooks.md',
 }
 
-const HELP_AND_VERSION: readonly CommandHelp[] = [
-  {
-    usage: 'help [COMMAND], version',
-    summary: 'show help, such as cairn help settings, or the version',
-    details: '',
-  },
-]
+/** The headings of the general help, each with its commands. A test checks that none is missing. */
+const COMMAND_GROUPS: Readonly<Record<string, string>> = {
+  'Look and diagnose': 'services why checks history doctor health',
+  'Change services': 'apply export register deregister drain override policy canary unit',
+  'Databases, configs and Nacos': 'primary reinstate config namespace import bridge',
+  'Run servers': 'server settings cluster deploy backup restore prometheus notify',
+  'Control access': 'auth user role',
+  Other: 'help version completion',
+}
 
-/** The general help lists these commands in rows, without a summary, to fit on a screen. */
-const SECONDARY_COMMANDS: readonly (readonly string[])[] = [
-  'override canary primary reinstate namespace unit bridge role notify',
-  'prometheus health completion',
-].map((line) => line.split(' '))
+/** The summaries of the commands that have no help page. */
+const OTHER_SUMMARIES: ReadonlyMap<string, string> = new Map([
+  ['help', 'describe a command and its flags, or the settings'],
+  ['version', 'print the version and the commit'],
+])
 
 /** Returns the help text for `topics`, the arguments after `cairn help` or before `--help`. */
 export function helpText(topics: readonly string[], table: readonly SettingInfo[]): string {
@@ -121,15 +123,24 @@ function sectionsOf(table: readonly SettingInfo[]): readonly string[] {
   return [...new Set(table.map(({ key }) => key.slice(0, key.indexOf('.'))))]
 }
 
+function summaryOf(name: string): string {
+  const about = LOCAL_COMMANDS.get(name) ?? COMMAND_SPECS.get(name)
+  return about?.summary ?? OTHER_SUMMARIES.get(name) ?? ''
+}
+
 function generalHelp(): string {
-  const specs = [...COMMAND_SPECS].filter(([name]) => !SECONDARY_COMMANDS.flat().includes(name))
-  const all = [...LOCAL_COMMANDS.values(), ...specs.map(([, spec]) => spec), ...HELP_AND_VERSION]
-  const width = Math.max(...all.map(({ usage }) => usage.length))
-  const lines = all.map(({ usage, summary }) => `  ${usage.padEnd(width)}  ${summary}\n`)
+  const width = Math.max(...COMMAND_NAMES.map((name) => name.length))
+  const groups = Object.entries(COMMAND_GROUPS).map(([heading, names]) => {
+    const rows = names.split(' ').map((name) => `  ${name.padEnd(width)}  ${summaryOf(name)}\n`)
+    return `${heading}:\n${rows.join('')}\n`
+  })
   return `Cairn: service discovery over DNS, compatible with Nacos.
-Usage: cairn COMMAND
-${lines.join('')}  More commands: ${SECONDARY_COMMANDS.map((row) => row.join(', ')).join(',\n    ')}
-  -c, --config FILE    TOML settings file; default: /etc/cairn/cairn.toml and conf.d/*.toml
-      --server URL,... servers to connect to (or CAIRN_SERVER); default: the local server
+Usage: cairn COMMAND [ARGUMENT...]
+
+${groups.join('')}Flags:
+  -c, --config FILE  settings; default: /etc/cairn/cairn.toml and conf.d/*.toml
+  --server URL,...   servers to connect to (or CAIRN_SERVER); default: this host
+
+For a command's arguments and flags, run cairn help COMMAND.
 `
 }

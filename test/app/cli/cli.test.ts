@@ -4,7 +4,7 @@ import { completionScript } from '../../../src/app/cli/completion.ts'
 import { COMMON_SETTINGS } from '../../../src/app/cli/help.ts'
 import { parseCommandLine } from '../../../src/app/cli/argv.ts'
 import { listSettings } from '../../../src/app/settings/list.ts'
-import { COMMAND_SPECS } from '../../../src/app/cli/command-table.ts'
+import { COMMAND_NAMES, COMMAND_SPECS } from '../../../src/app/cli/command-table.ts'
 import { readCommand, type CliContext, type Command } from '../../../src/app/cli/parse-command.ts'
 
 const BUILD = { version: '0.1.0', node: '26.10.0', platform: 'linux-x64' }
@@ -45,10 +45,10 @@ test('the version includes the runtime', () => {
   expect(run('version')).toEqual({ kind: 'print', text })
 })
 
-test.each(['--help', '-h', 'help', '--nonsense --help'])('%j fits on a screen', (line) => {
-  const command = run(line)
-  expect(command).toMatchObject({ kind: 'print' })
-  expect('text' in command && command.text.split('\n').length).toBeLessThan(30)
+test.each(['--help', '-h', 'help', '--nonsense --help'])('%j fits in 80 columns', (line) => {
+  const lines = textOf(line).split('\n')
+  expect(lines).toContain('Usage: cairn COMMAND [ARGUMENT...]')
+  expect(lines.filter(({ length }) => length > 80)).toEqual([])
 })
 
 test.each([
@@ -81,13 +81,16 @@ function textOf(line: string): string {
   return command.kind === 'print' ? command.text : ''
 }
 
-test('every command has its own help, and is in the list of all', () => {
-  const names = [...textOf('help').matchAll(/^ {2}([a-z]+) /gm)].map((match) => match[1] ?? '')
-  names.push(...(/^ {2}More commands: (.*\n.*)/m.exec(textOf('help'))?.[1]?.split(/,\s+/) ?? []))
-  expect(names).toEqual(
-    expect.arrayContaining(['server', 'settings', 'restore', ...COMMAND_SPECS.keys()]),
+test('the help describes every command once, in a group of at most ten', () => {
+  const groups = [...textOf('help').matchAll(/^[A-Z].*:\n((?: {2}[a-z]+ {2,}\w+ .+\n)+)\n/gm)].map(
+    ([, rows = '']) => rows.match(/(?<=^ {2})[a-z]+/gm) ?? [],
   )
-  for (const name of names.filter((name) => name !== 'help' && name !== 'version')) {
+  expect(groups.flat().toSorted()).toEqual([...COMMAND_NAMES, 'help', 'version'].toSorted())
+  expect(groups.filter(({ length }) => length > 10)).toEqual([])
+})
+
+test('every command has its own help', () => {
+  for (const name of COMMAND_NAMES) {
     expect(textOf(`${name} --help`)).toMatch(new RegExp(`^Usage: cairn ${name}\\b`))
     expect(textOf(`help ${name}`)).toBe(textOf(`${name} --help`))
   }

@@ -164,7 +164,7 @@ ${CHECK_HELP}`,
   },
   primary: {
     usage: 'primary SERVICE [ADDRESS:PORT]',
-    summary: 'show which database is the primary, or name the winner of a contest',
+    summary: 'show which database is the primary, or choose it in a contest',
     details: `  SERVICE is a service name or a DNS name. Without an address, shows each server's
   role, timeline and write position, and which server was primary first. With an
   address, makes that server the primary in DNS and supersedes the other claimants.

@@ -124,7 +124,7 @@ ${CHECK_HELP}`,
   --undo                         return the instance to DNS
   --owner LABEL                  label the drain; with --undo, end only a drain that
                                  has this label, so that an operator's drain stays
-  --cluster NAME                 required if the address exists in several clusters
+  --cluster NAME                 only this cluster; default: every cluster
   --namespace ID, --group NAME   default: public and DEFAULT_GROUP
   -o, --output table|json|yaml
 `,

@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2154
-# Finds the Node for the program in the directory `$here`. In a Debian package or RPM it is next to
-# the program. Otherwise it is in the node_modules of that directory or of an ancestor. On macOS it
-# is the host's Node.
+# Finds the Node for the program in the directory `$here`. In a Debian package, RPM or tarball it
+# is next to the program. Otherwise it is in the node_modules of that directory or of an ancestor.
+# On macOS it is the host's Node.
 say() { echo "cairn: $*" >&2; }
 has() { [ -e "$1" ]; }
 node="$here/node"
@@ -20,7 +20,7 @@ until [ -x "$node" ]; do
   node="$above/node_modules/node-$platform/bin/node"
 done
 
-# The Debian package and the RPM depend on libatomic; `cairn deploy` copies it into this directory.
+# The RPM depends on libatomic. The Debian package, the tarball and `cairn deploy` bring a copy.
 if [ "$platform" = darwin ] || has /usr/lib/*/libatomic.so.1 || has /usr/lib64/libatomic.so.1; then
   :
 elif has "$here/lib/libatomic.so.1"; then

@@ -1,8 +1,16 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { readGitCommit } from '../../../src/app/build.ts'
@@ -27,7 +35,7 @@ const folder = mkdtempSync(join(tmpdir(), 'cairn-packages-'))
 
 beforeAll(() => {
   const env = { ...process.env, PACKAGES: folder, COMPRESS: 'no' }
-  const debs = hasDpkg ? [DEBIAN, `cli-${DEBIAN}`] : []
+  const debs = hasDpkg ? [DEBIAN, `cli-${DEBIAN}`, `tar-${RPM}`] : []
   const rpms = hasRpm ? [`rpm-${RPM}`, `rpm-cli-${RPM}`] : []
   run('sh', [PACKAGES, 'npm', ...debs, ...rpms], env)
 }, SLOW_MS)
@@ -79,6 +87,13 @@ function expectDocumentation(directory: string): void {
   expect(checkLinks(directory).filter((error) => !forDevelopers.test(error))).toEqual([])
 }
 
+/** Checks that Node can load the copy of libatomic in a program directory. */
+function expectLibatomic(program: string): void {
+  const env = { LD_LIBRARY_PATH: join(program, 'lib') }
+  const maps = run(join(program, 'node'), ['-p', 'fs.readFileSync("/proc/self/maps", "utf8")'], env)
+  expect(maps).toContain(join(program, 'lib/libatomic.so.1'))
+}
+
 test('npm installs a command that starts the server', async () => {
   const modules = join(folder, 'node_modules')
   writeFileSync(join(folder, 'package.json'), '{}')
@@ -120,8 +135,29 @@ test.skipIf(!hasDpkg)(
       readdirSync(join(root, 'etc/cairn'), { recursive: true, encoding: 'utf8' }).toSorted(),
     ).toEqual(['conf.d', 'services', 'zones'])
     expectDocumentation(join(root, 'usr/share/doc/cairn'))
+    expectLibatomic(join(root, 'usr/lib/cairn'))
+    expect(run('dpkg-deb', ['-f', built(/^cairn_/), 'Depends'])).not.toContain('libatomic')
   },
 )
+
+test.skipIf(!hasDpkg)(
+  'the tarball starts the server from any directory (skipped without dpkg-deb)',
+  async () => {
+    const root = join(folder, 'with space')
+    mkdirSync(root)
+    run('tar', ['-xzf', built(/\.tar\.gz$/), '-C', root, '--strip-components=1'])
+    await serves(join(root, 'cairn'))
+    expectLibatomic(join(root, 'program'))
+    expect(readdirSync(join(root, 'doc'))).toContain('README.md')
+  },
+)
+
+test('SHA256SUMS lists every package', () => {
+  const files = readdirSync(folder).filter((file) => /^cairn.*\.(deb|rpm|tgz|gz)$/.test(file))
+  const lines = readFileSync(join(folder, 'SHA256SUMS'), 'utf8').trimEnd().split('\n')
+  expect(lines.map((line) => line.slice(66)).toSorted()).toEqual(files.toSorted())
+  expect(lines).toContain(run('sha256sum', [basename(built(/\.tgz$/))]).trimEnd())
+})
 
 test.skipIf(!hasDpkg)(
   'cairn-cli has the command and the registration unit, and no service (skipped without dpkg-deb)',

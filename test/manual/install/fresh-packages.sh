@@ -1,59 +1,97 @@
 #!/bin/sh
-# Installs each package on a minimal Debian, in an empty directory. Reports the seconds from the first
-# command to the first DNS response, and the disk usage.
-#   fresh-packages.sh FOLDER PACKAGES [RELEASE]    PACKAGES: made by src/packaging/packages.sh;
-#                                                  FOLDER and RELEASE as in fresh-machine.sh
-# Requires dig and everything that fresh-machine.sh requires.
+# Installs each file of a release on a minimal Debian that has no network, and waits for a DNS answer.
+# Only the installations with npm use this host's network. Reports the seconds from the first command
+# to the first answer, and the disk usage.
+#   fresh-packages.sh FOLDER PACKAGES [RELEASE]
+# PACKAGES is the output of src/packaging/packages.sh, and RELEASE defaults to Debian 12. FOLDER/base
+# keeps the unchanged system for the next run. Requires root, debootstrap, systemd-container and dig.
 set -eu
-here=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
+project=$(CDPATH='' cd -- "$(dirname -- "$0")/../../.." && pwd)
 folder=$1
 packages=$2
-rm -f "$folder/leader"
-sh "$here/fresh-machine.sh" "$folder" "$here/../../.." "${3:-bookworm}" &
-machine=$!
-trap 'kill $machine; wait $machine || true' EXIT
-trap 'exit 1' INT TERM
-until [ -e "$folder/leader" ]; do
-  kill -0 $machine
-  sleep 0.2
-done
-leader=$(cat "$folder/leader")
-in_machine() { nsenter -t "$leader" -a -r -w "$@"; }
-mkdir "$folder/root/srv/packages"
-cp "$packages"/* "$folder/root/srv/packages/"
+root="$folder/root"
 
-used_mb() { in_machine df -m --output=used / | tail -n 1; }
+mkdir -p "$folder"
+[ -e "$folder/base" ] || debootstrap --variant=minbase --include=systemd,systemd-sysv,dbus,sudo \
+  "${3:-bookworm}" "$folder/base" >"$folder/debootstrap.log"
+rm -rf --one-file-system "$root"
+cp -a "$folder/base" "$root"
+cp -R "$packages" "$root/srv/packages"
+git clone -q --bare "$project" "$root/srv/cairn.git"
+chroot "$root" sh -ec 'useradd -m -s /bin/bash ops; useradd -m -s /bin/bash guest
+  chown -R ops /srv/cairn.git'
+echo "127.0.0.1 localhost cairn-fresh" >"$root/etc/hosts"
+echo cairn-fresh >"$root/etc/hostname"
+printf 'ops ALL=(ALL) NOPASSWD: ALL\nDefaults env_keep += "NODE_EXTRA_CA_CERTS DEBIAN_FRONTEND"\n' \
+  >"$root/etc/sudoers.d/ops"
+echo 'export DEBIAN_FRONTEND=noninteractive NODE_EXTRA_CA_CERTS=/etc/ssl/certs/ca-certificates.crt' \
+  >>"$root/home/ops/.profile"
+
+unified=$([ -e /sys/fs/cgroup/cgroup.controllers ] && echo 1 || echo 0)
+# Debian 13 uses the legacy cgroup hierarchy only on request.
+SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=$unified systemd-nspawn --quiet --boot --directory="$root" \
+  --machine=cairn-fresh-$$ --private-network --register=no --keep-unit --resolv-conf=off \
+  --timezone=off SYSTEMD_CGROUP_ENABLE_LEGACY_FORCE=1 </dev/null >"$folder/boot.log" 2>&1 &
+nspawn=$!
+trap 'kill $nspawn; wait $nspawn || true' EXIT
+trap 'exit 1' INT TERM
+leader=
+# A setup process runs before init.
+until [ -n "$leader" ] && grep -qsx systemd "/proc/$leader/comm"; do
+  sleep 0.1
+  leader=$(cut -d' ' -f1 "/proc/$nspawn/task/$nspawn/children")
+done
+offline() { nsenter -t "$leader" -a -r -w "$@"; }
+online() { nsenter -t "$leader" -m -p -u -r -w "$@"; }
+until offline systemctl is-active -q multi-user.target 2>/dev/null; do sleep 0.2; done
+
+used_mb() { du -smx "$root" 2>/dev/null | cut -f1; }
 answers() { nsenter -t "$leader" -n dig +short +time=1 +tries=1 @127.0.0.1 -p "$1" nacos SOA | grep -q '^[^;]'; }
 
-# try NAME PORT COMMANDS: runs the commands in order as a user, then waits for DNS on PORT.
+# try NAME USER offline|online INSTALL START PORT: runs INSTALL as the user, then runs START
+# without a network, and waits for DNS on PORT.
 tries=0
 try() {
   tries=$((tries + 1))
   unit=trial-$tries
-  in_machine runuser -l ops -c 'rm -rf .npm .cache trial; mkdir trial'
+  offline runuser -l "$2" -c 'rm -rf .npm .cache trial; mkdir trial'
   before=$(used_mb)
   began=$(date +%s%N)
-  in_machine systemd-run --quiet --unit=$unit --uid=ops -p RuntimeMaxSec=600 -p TimeoutStopSec=2 \
-    bash -lc "cd ~/trial; $3"
-  until answers "$2"; do
-    if in_machine systemctl --quiet is-failed $unit; then
-      in_machine journalctl -u $unit -n 20 --no-pager -o cat
+  "$3" runuser -l "$2" -c "cd trial && $4" >"$folder/$unit.log" 2>&1 || {
+    cat "$folder/$unit.log"
+    exit 1
+  }
+  offline systemd-run --quiet --unit=$unit --uid="$2" -p RuntimeMaxSec=600 -p TimeoutStopSec=2 \
+    bash -lc "cd ~/trial; $5"
+  until answers "$6"; do
+    if ! offline systemctl --quiet is-active $unit; then
+      offline journalctl -u $unit -u cairn -n 20 --no-pager -o cat
       exit 1
     fi
     sleep 0.1
   done
   took=$((($(date +%s%N) - began) / 100000000))
   echo "$1: $((took / 10)).$((took % 10)) s, $(($(used_mb) - before)) MB"
-  in_machine systemctl --quiet stop $unit 2>/dev/null || true
+  offline systemctl --quiet stop $unit
 }
 
-in_machine sudo apt-get -qq update
-try 'package of Debian' 53 'sudo apt install /srv/packages/cairn_*_amd64.deb'
-in_machine sudo apt-get -qq purge -y cairn >/dev/null
-in_machine sudo apt-get -qq install --no-install-recommends npm git >/dev/null
-try 'package for npm' 5300 'npm install /srv/packages/cairn-*.tgz && npx cairn'
-try 'package for npm, -g' 5300 'sudo npm install -g /srv/packages/cairn-*.tgz && cairn'
-in_machine sudo npm uninstall -g cairn
-try 'git address' 5300 'npm install git+file:///srv/cairn.git && npx cairn'
-in_machine runuser -l ops -c 'rm -rf trial/node_modules'
-try 'git address, -g' 5300 'npm pack git+file:///srv/cairn.git && sudo npm install -g ./cairn-*.tgz && cairn'
+offline sh -ec 'echo "Debian $(cat /etc/debian_version)"; cd /srv/packages; sha256sum --quiet -c SHA256SUMS
+  if command -v npm node || ls /usr/lib/*/libatomic* 2>/dev/null; then echo "not a bare system"; exit 1; fi'
+try tarball guest offline "tar -xzf /srv/packages/cairn-*-linux-$(uname -m).tar.gz" './cairn-*/cairn' 5300
+try 'Debian package' ops offline "sudo apt install -y /srv/packages/cairn_*_$(dpkg --print-architecture).deb" \
+  'sleep infinity' 53
+offline apt-get -qq purge -y cairn >/dev/null
+
+# The settings that this host's network requires.
+cp --remove-destination /etc/resolv.conf "$root/etc/resolv.conf"
+mkdir -p "$root/usr/local/share"
+cp -R /usr/local/share/ca-certificates "$root/usr/local/share/"
+online env DEBIAN_FRONTEND=noninteractive sh -ec 'apt-get -qq update
+  apt-get -qq install -y --no-install-recommends ca-certificates npm git' >"$folder/npm.log" 2>&1
+# The first command fetches libatomic if the system lacks it.
+try 'npm package' ops online 'npm install /srv/packages/cairn-*.tgz && npx cairn version' 'npx cairn' 5300
+try 'npm package, -g' ops online 'sudo npm install -g /srv/packages/cairn-*.tgz && cairn version' cairn 5300
+offline npm uninstall -g --silent cairn
+try 'git URL' ops online 'npm install git+file:///srv/cairn.git && npx cairn version' 'npx cairn' 5300
+try 'git URL, -g' ops online \
+  'npm pack git+file:///srv/cairn.git && sudo npm install -g ./cairn-*.tgz && cairn version' cairn 5300

@@ -1,0 +1,49 @@
+// Renews the README's pictures of the console, `.github/console-light.png` and `console-dark.png`.
+// Requires chromium-headless-shell and fonts-noto-cjk.
+import { fileURLToPath } from 'node:url'
+import { chromium } from 'playwright-core'
+import { NacosApi } from '../support/nacos-api.ts'
+import { HANG_MS, TestServer } from '../support/server.ts'
+
+const SERVICES = ['cart', 'catalog', 'gateway', 'inventory', 'payments', 'search', 'shipping']
+const WEIGHTS = [2, 2, 2, 2, 2, 1, 1]
+
+await using server = await TestServer.start()
+const api = new NacosApi(server.url)
+const instance = (serviceName: string, ip: string, more: Record<string, string> = {}): string =>
+  new URLSearchParams({ serviceName, ip, port: '8080', ephemeral: 'false', ...more }).toString()
+for (const [index, name] of SERVICES.entries()) {
+  await api.call('POST', `/nacos/v1/ns/instance?${instance(name, `10.2.4.${index + 1}`)}`)
+}
+for (const [index, weight] of WEIGHTS.entries()) {
+  const version = weight === 1 ? '2.14' : '2.13'
+  const more = { weight: String(weight), metadata: JSON.stringify({ version }) }
+  await api.call(
+    'POST',
+    `/nacos/v1/ns/instance?${instance('orders', `10.2.3.2${index + 1}`, more)}`,
+  )
+}
+const unhealthy = instance('orders', '10.2.3.24', { healthy: 'false' })
+await api.call('PUT', `/nacos/v3/admin/ns/instance/partial?${unhealthy}`)
+
+// Chromium's sandbox does not work as root.
+const args = process.getuid?.() === 0 ? ['--no-sandbox'] : []
+await using browser = await chromium.launch({
+  executablePath: '/usr/bin/chromium-headless-shell',
+  args,
+})
+const page = await browser.newPage({ locale: 'en-GB', viewport: { width: 1_440, height: 780 } })
+page.setDefaultTimeout(HANG_MS)
+await page.goto(`${server.url}/#/services/DEFAULT_GROUP/orders`)
+const row = page.getByRole('row').filter({ hasText: '10.2.3.25' })
+await row.getByRole('button', { name: 'Drain' }).click()
+await page.getByRole('button', { name: 'Stop draining' }).first().waitFor()
+await page.mouse.move(0, 0)
+// Reloading removes the notification and the focus.
+await page.reload()
+await page.getByText('10.2.3.25:8080 is draining').waitFor()
+for (const colorScheme of ['light', 'dark'] as const) {
+  await page.emulateMedia({ colorScheme })
+  const file = new URL(`../../.github/console-${colorScheme}.png`, import.meta.url)
+  await page.screenshot({ path: fileURLToPath(file), animations: 'disabled' })
+}

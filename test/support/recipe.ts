@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url'
 
 const READMES = [
   '../../docs/dns/integrations.md',
+  '../../docs/dns/load-balancers.md',
   '../../docs/operations/proxies.md',
   '../../README.md',
 ]

@@ -16,6 +16,7 @@ import { logStep } from './set-up.ts'
 
 const EXTRA_PACKAGES = ['libatomic1', 'nginx', 'python3']
 const GUIDE = 'docs/services/ordinary-programs.md'
+const ANSIBLE_GUIDE = 'docs/services/ansible.md'
 const ADDRESSES = { cairn: '10.0.0.53', a: '10.0.0.11', b: '10.0.0.12' } as const
 const WEB_HOSTS = ['a', 'b'] as const
 const RESOLVER = '10.0.0.100'
@@ -220,8 +221,8 @@ async function names(): Promise<void> {
 async function ansible(): Promise<void> {
   execFileSync('dpkg-deb', ['-x', cliPackage, join(work, 'cli')])
   writeFileSync(join(work, 'services/all.toml'), recipe('all-programs'))
-  writeFileSync(join(work, 'apply.yml'), recipe('ansible-apply'))
-  writeFileSync(join(work, 'unit.yml'), recipe('ansible-unit'))
+  writeFileSync(join(work, 'apply.yml'), recipe('ansible-apply', ANSIBLE_GUIDE))
+  writeFileSync(join(work, 'unit.yml'), recipe('ansible-unit', ANSIBLE_GUIDE))
   writeFileSync(join(work, 'nginx.toml'), machines.do('b', `cat ${FILE}`))
   writeFileSync(join(work, 'hosts'), `[web]\n${ADDRESSES.b} ansible_user=admin\n`)
   const play = (args: string): string => {

@@ -7,7 +7,7 @@ import { runSeed } from './run.ts'
 
 const SEEDS = Array.from({ length: 100 }, (_, i) => i + 1)
 
-/** The situations of the table in docs/reference/database-roles.md, as the invariants count them. */
+/** The situations of the table in docs/reference/database-roles.md that the invariants count. */
 const ROWS = [
   'primary',
   'replica',

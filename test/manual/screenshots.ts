@@ -3,12 +3,12 @@
 import { fileURLToPath } from 'node:url'
 import { chromium } from 'playwright-core'
 import { NacosApi } from '../support/nacos-api.ts'
-import { HANG_MS, TestServer } from '../support/server.ts'
+import { HANG_MS, runCairn, TestServer } from '../support/server.ts'
 
 const SERVICES = ['cart', 'catalog', 'gateway', 'inventory', 'payments', 'search', 'shipping']
 const WEIGHTS = [2, 2, 2, 2, 2, 1, 1]
 
-await using server = await TestServer.start()
+await using server = await TestServer.start({ flags: ['--access.open=false'] })
 const api = new NacosApi(server.url)
 const instance = (serviceName: string, ip: string, more: Record<string, string> = {}): string =>
   new URLSearchParams({ serviceName, ip, port: '8080', ephemeral: 'false', ...more }).toString()
@@ -26,15 +26,25 @@ for (const [index, weight] of WEIGHTS.entries()) {
 const unhealthy = instance('orders', '10.2.3.24', { healthy: 'false' })
 await api.call('PUT', `/nacos/v3/admin/ns/instance/partial?${unhealthy}`)
 
+const cairn = async (command: string): Promise<string> => {
+  const args = [...command.split(' '), `--http.port=${server.http}`]
+  return (await runCairn(args, { folder: server.folder })).stdout
+}
+const [, password = ''] = /: (\S+)$/m.exec(await cairn('user add ops --admin --generate')) ?? []
+await cairn('auth enable --yes')
+
 // Chromium's sandbox does not work as root.
 const args = process.getuid?.() === 0 ? ['--no-sandbox'] : []
 await using browser = await chromium.launch({
   executablePath: '/usr/bin/chromium-headless-shell',
   args,
 })
-const page = await browser.newPage({ locale: 'en-GB', viewport: { width: 1_440, height: 780 } })
+const page = await browser.newPage({ locale: 'en-GB', viewport: { width: 1_440, height: 820 } })
 page.setDefaultTimeout(HANG_MS)
 await page.goto(`${server.url}/#/services/DEFAULT_GROUP/orders`)
+await page.getByRole('textbox', { name: 'Username' }).fill('ops')
+await page.getByRole('textbox', { name: 'Password' }).fill(password)
+await page.getByRole('button', { name: 'Sign in' }).click()
 const row = page.getByRole('row').filter({ hasText: '10.2.3.25' })
 await row.getByRole('button', { name: 'Drain' }).click()
 await page.getByRole('button', { name: 'Stop draining' }).first().waitFor()

@@ -148,11 +148,7 @@ export class TablePublisher implements ZonePublisher {
 
   watchQueries(ref: ServiceRef, labels: readonly string[]): () => boolean {
     const { table, emptyAnswers } = this.#options
-    const hashes = table.hashesOf(ref, labels)
-    const wasQueried = (): boolean => hashes.filter((hash) => emptyAnswers?.take(hash)).length > 0
-    // Discard earlier queries.
-    wasQueried()
-    return wasQueried
+    return emptyAnswers?.watch(() => table.hashesOf(ref, labels)) ?? (() => false)
   }
 
   hasNames(ref: ServiceRef, label?: string): boolean {

@@ -111,6 +111,11 @@ export function encodeLabel(component: string, role: LabelRole): string {
  */
 export function encodeServiceLabels(name: string): string[] {
   if (NO_ESCAPES_NEEDED.test(name)) return [encodeLabel(name, 'service')]
+  // Dubbo's services have such names. Parts of a dotted name are never reserved.
+  const parts = name.split('.')
+  if (parts.every((part) => NO_ESCAPES_NEEDED.test(part))) {
+    return parts.map((part) => part.toLowerCase())
+  }
   return encodeServiceOctets(UTF8.encode(name))
 }
 

@@ -36,11 +36,12 @@ export function chooseCandidates(
     const chosen = instances.filter((instance) => isCandidate(instanceStatusOf(instance)))
     return { ...counts, chosen, isProtected: true }
   }
-  const areAllHealthy = counts.healthy === instances.length
+  const { healthy, total, capacity } = counts
+  const areAllHealthy = healthy === instances.length
   const chosen = areAllHealthy
     ? instances
     : instances.filter((instance) => isHealthy(instanceStatusOf(instance)))
-  return { ...counts, chosen, isProtected: false }
+  return { healthy, total, capacity, chosen, isProtected: false }
 }
 
 /**

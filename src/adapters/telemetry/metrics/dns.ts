@@ -1,4 +1,5 @@
-import { Histogram, type Registry } from 'prom-client'
+import type { Registry } from 'prom-client'
+import { findBucketIndex } from '../../../engine/views/histogram.ts'
 import {
   DURATION_BUCKETS,
   readHistogram,
@@ -138,11 +139,17 @@ function distributionsOf(
 }
 
 function declarePublishDelay(registry: Registry): (seconds: number) => void {
-  const delay = new Histogram({
-    name: 'cairn_dns_publish_delay_seconds',
-    help: 'Time from a registry change until the change is visible in DNS.',
-    buckets: [1e-5, 2.5e-5, 5e-5, 1e-4, 2.5e-4, 5e-4, 1e-3, 2.5e-3, 5e-3, 0.01, 0.05, 0.25, 1],
-    registers: [registry],
-  })
-  return (seconds) => delay.observe(seconds)
+  const bounds = [1e-5, 2.5e-5, 5e-5, 1e-4, 2.5e-4, 5e-4, 1e-3, 2.5e-3, 5e-3, 0.01, 0.05, 0.25, 1]
+  // Counted outside prom-client, which would hash the labels on every change.
+  const delays = { bounds, counts: [0, ...bounds.map(() => 0)], sum: 0 }
+  createCollectors(registry, () => [delays]).histogram(
+    'cairn_dns_publish_delay_seconds',
+    'Time from a registry change until the change is visible in DNS.',
+    (all) => all,
+  )
+  return (seconds) => {
+    const at = findBucketIndex(seconds, bounds)
+    delays.counts[at] = (delays.counts[at] ?? 0) + 1
+    delays.sum += seconds
+  }
 }

@@ -192,11 +192,15 @@ export class DynamicZone {
     const isLive = this.#rebuild(published, service)
     const yields = doesYield(service, published.declaredBy && published.ref.name)
     if (isLive === published.isLive && yields === published.yields) return
+    const rank = (): void => {
+      published.isLive = isLive
+      published.yields = yields
+    }
+    if (this.#collisions === 0) return rank()
     const claims = this.#claimsOf(published)
     this.#changeClaims(claims, () => {
       removeClaim(claims, published)
-      published.isLive = isLive
-      published.yields = yields
+      rank()
       insertClaim(claims, published)
     })
   }

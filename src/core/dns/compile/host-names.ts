@@ -8,9 +8,10 @@ import { BLOCK_FLAG } from '../table/layout.ts'
 import { addressIdOf, hostLabelOf, hostAddressOctets, type AddressId } from './address.ts'
 import { EmptyNonTerminals } from './empty-non-terminals.ts'
 import { INFRASTRUCTURE_TTL } from './apex.ts'
-import { buildHostNode, type ZoneId } from './host-node.ts'
+import { buildHostNode, TXT_RECORDS_MAX, type ZoneId } from './host-node.ts'
 import {
-  listHostReferences,
+  firstHostReferences,
+  isAmongFirst,
   updateHostReferences,
   toHostReference,
   type HostReferences,
@@ -92,22 +93,26 @@ export class HostNames {
 
   /**
    * Updates the list of instances at an IP address after one was added, removed or replaced.
-   * Returns the address's `Host`, or undefined if the instance has a hostname instead.
+   * Returns the address's `Host` if its records may have changed. Returns undefined if the instance
+   * has a hostname instead, or is not among those that the TXT records list.
    */
   #change(
     ref: ServiceRef,
     removed: Instance | undefined,
     added: Instance | undefined,
   ): Host | undefined {
-    const ip = (added ?? removed)?.ip ?? ''
-    const id = addressIdOf(ip)
-    const host = id === undefined ? undefined : this.#hosts.get(id)
+    const instance = added ?? removed
+    const id = instance && addressIdOf(instance.ip)
+    if (instance === undefined || id === undefined) return undefined
+    const host = this.#hosts.get(id)
+    const reference = toHostReference(ref, instance)
     if (host !== undefined) {
-      host.references = updateHostReferences(host.references, ref, removed, added)
-      return host
+      const isListed = isAmongFirst(host.references, TXT_RECORDS_MAX, reference)
+      host.references = updateHostReferences(host.references, reference, added === undefined)
+      return isListed ? host : undefined
     }
-    if (id === undefined || added === undefined) return undefined
-    const created = { ip, references: toHostReference(ref, added), zoneCount: 0, hasPtr: false }
+    if (added === undefined) return undefined
+    const created = { ip: added.ip, references: reference, zoneCount: 0, hasPtr: false }
     this.#hosts.set(id, created)
     return created
   }
@@ -135,7 +140,7 @@ export class HostNames {
   }
 
   #publish(host: Host): void {
-    if (listHostReferences(host.references).length === 0) {
+    if (firstHostReferences(host.references, 1).length === 0) {
       this.#remove(host)
       return
     }
@@ -149,7 +154,8 @@ export class HostNames {
   #putName(zoneIndex: number, host: Host): void {
     const id = this.#serviceZones[zoneIndex]?.id
     if (id === undefined) return
-    buildHostNode(this.#writer.builder, id, host.ip, listHostReferences(host.references))
+    const listed = firstHostReferences(host.references, TXT_RECORDS_MAX)
+    buildHostNode(this.#writer.builder, id, host.ip, listed)
     const key = hostKey(host, id.apex)
     if (zoneIndex < host.zoneCount) {
       // The TXT set shows only the first few instances, so a removal also rewrites the block and

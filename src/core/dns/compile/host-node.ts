@@ -23,7 +23,7 @@ export interface ZoneId {
 /**
  * Maximum number of instances listed in an address's TXT answer. More would not fit in a datagram.
  */
-const TXT_RECORDS_MAX = 8
+export const TXT_RECORDS_MAX = 8
 
 const ADDRESS_SET = NODE.RRSETS
 const TXT_SET: number = NODE.RRSETS + RRSET.SIZE

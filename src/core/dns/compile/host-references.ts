@@ -19,43 +19,57 @@ export function toHostReference(ref: ServiceRef, instance: Instance): HostRefere
 
 /**
  * The instances at one IP address, sorted by service, then by instance key. Most addresses have one
- * instance, which is stored without an array.
+ * instance, which is stored without an array. Several are stored in non-empty chunks, so that a
+ * change costs little even if thousands of services share the address.
  */
-export type HostReferences = HostReference | HostReference[]
+export type HostReferences = HostReference | HostReference[][]
 
-export function listHostReferences(references: HostReferences): HostReference[] {
-  return Array.isArray(references) ? references : [references]
+/** A chunk with more instances than this is split in two. */
+const CHUNK_MAX = 32
+
+/** Returns the first `count` instances at an address, or more. */
+export function firstHostReferences(
+  references: HostReferences,
+  count: number,
+): readonly HostReference[] {
+  if (!Array.isArray(references)) return [references]
+  const first = references[0] ?? []
+  return first.length >= count ? first : references.slice(0, count).flat()
+}
+
+/** Returns true if an instance is, or would be, among the first `count` at its address. */
+export function isAmongFirst(
+  references: HostReferences,
+  count: number,
+  reference: HostReference,
+): boolean {
+  const last = firstHostReferences(references, count)[count - 1]
+  return last === undefined || compareReferences(reference, last) <= 0
 }
 
 /**
- * Returns the instances at one IP address after a change, and may modify `before`. Pass `added` to
- * add an instance, `removed` to remove one, or both to replace one.
+ * Returns the instances at one IP address after one was removed, or else added or replaced. May
+ * modify `before`.
  */
 export function updateHostReferences(
   before: HostReferences,
-  ref: ServiceRef,
-  removed: Instance | undefined,
-  added: Instance | undefined,
+  reference: HostReference,
+  isRemoved: boolean,
 ): HostReferences {
-  const instance = added ?? removed
-  if (instance === undefined) return before
-  const references = listHostReferences(before)
-  const reference = toHostReference(ref, instance)
-  const at = findPosition(references, reference)
-  const existing = references[at]
+  const chunks = Array.isArray(before) ? before : [[before]]
+  const startsBefore = (chunk: readonly HostReference[]): boolean =>
+    compareReferences(chunk[0] ?? reference, reference) <= 0
+  const index = Math.max(0, partitionPoint(chunks, startsBefore) - 1)
+  const chunk = (chunks[index] ??= [])
+  const at = partitionPoint(chunk, (other) => compareReferences(other, reference) < 0)
+  const existing = chunk[at]
   const exists = existing !== undefined && compareReferences(existing, reference) === 0
-  if (added === undefined) references.splice(at, exists ? 1 : 0)
-  else if (exists) references[at] = reference
-  else references.splice(at, 0, reference)
-  return (references.length === 1 ? references[0] : undefined) ?? references
-}
-
-/**
- * Returns the index at which an instance belongs in the sorted list of instances at one address.
- * Uses binary search, because thousands of services may share an address.
- */
-function findPosition(references: readonly HostReference[], reference: HostReference): number {
-  return partitionPoint(references, (other) => compareReferences(other, reference) < 0)
+  if (isRemoved) chunk.splice(at, exists ? 1 : 0)
+  else if (exists) chunk[at] = reference
+  else chunk.splice(at, 0, reference)
+  if (chunk.length === 0) chunks.splice(index, 1)
+  else if (chunk.length > CHUNK_MAX) chunks.splice(index + 1, 0, chunk.splice(CHUNK_MAX / 2))
+  return (chunks.length === 1 && chunks[0]?.length === 1 ? chunks[0][0] : undefined) ?? chunks
 }
 
 function compareReferences(a: HostReference, b: HostReference): number {

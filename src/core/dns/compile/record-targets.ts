@@ -33,7 +33,7 @@ export function mergeByAddress(chosen: readonly Instance[], isDualStack: boolean
     let ip: string | undefined = instance.ip
     if (ipv4ToNumber(ip) >= 0) {
       const last = v4.hosts.length - 1
-      addWeight(v4, v4.hosts[last] === ip ? last : -1, ip, weight)
+      addWeight(v4, last >= 0 && v4.hosts[last] === ip ? last : -1, ip, weight)
       ip = isDualStack ? metadataIPv6Of(instance) : undefined
       if (ip === undefined) continue
     }
@@ -83,7 +83,7 @@ export function mergeTargets(instances: readonly Instance[]): readonly SrvTarget
    * Targets whose host is an IPv6 address or hostname. The key `host port protocol` finds a
    * duplicate target, and the key `host` finds the first target on that host.
    */
-  const byKey = new Map<string, SrvTarget>()
+  let byKey: Map<string, SrvTarget> | undefined
   for (const instance of instances) {
     const { ip, port, metadata, weight } = instance
     const last = targets.at(-1)
@@ -99,6 +99,7 @@ export function mergeTargets(instances: readonly Instance[]): readonly SrvTarget
       })
       continue
     }
+    byKey ??= new Map()
     const name = hostId(ip)
     const id = `${name} ${port} ${protocolToken(metadata) ?? ''}`
     const existing = byKey.get(id)
@@ -138,11 +139,11 @@ const SRV_WEIGHT_MAX = 65_535
  * them by 256 and would otherwise lose their ratios. If all weights are equal, the factor makes
  * each weight 1.
  */
-export function srvScale(weights: readonly number[]): number {
+export function srvScale(targets: readonly { readonly weight: number }[]): number {
   // Use a loop, because the instance count may exceed the limit on spread arguments.
   let max = 0
-  for (const weight of weights) max = Math.max(max, weight)
-  if (weights.every((weight) => weight === max)) return 1 / max
+  for (const { weight } of targets) max = Math.max(max, weight)
+  if (targets.every(({ weight }) => weight === max)) return 1 / max
   const largest = SRV_WEIGHT_MAX / max
   const power = 10 ** Math.floor(Math.log10(largest))
   return power * ([5, 2].find((step) => step * power <= largest) ?? 1)

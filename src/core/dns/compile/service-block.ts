@@ -1,4 +1,4 @@
-import type { ClusterName } from '../../registry/ids.ts'
+import { DEFAULT_CLUSTER, type ClusterName } from '../../registry/ids.ts'
 import type { Instance } from '../../registry/instance.ts'
 import type { Route } from '../../registry/routing.ts'
 import { onSide, type FailoverSide } from '../../registry/select.ts'
@@ -48,6 +48,7 @@ import { serviceRoutingOf } from '../../routing/imported-routes.ts'
 
 /** Length of `_c-`, the prefix of the label that restricts a query to one cluster. */
 const CLUSTER_PREFIX_LENGTH = 3
+const DEFAULT_CLUSTER_LABEL = encodeLabel(DEFAULT_CLUSTER, 'cluster')
 
 export interface ServiceOptions extends AnswerPolicy, NamingOptions {
   readonly failOpen: boolean
@@ -83,10 +84,10 @@ export function buildServiceBlock(
   const plan = planServiceRoute(service, route, options.failOpen)
   const { selections, sections } = planSections(instances)
   const hasFailoverSplit = dnsSideOf(routedInstances(instances, plan)) !== 'any'
-  const all: readonly SectionInput[] = hasFailoverSplit
-    ? [{ label: undefined, instances, includesFailover: true }]
-    : []
-  const sectionsEnd = SERVICE.SECTIONS + (selections.length + all.length) * SECTION.SIZE
+  const inputs: readonly SectionInput[] = hasFailoverSplit
+    ? [...selections, { label: undefined, instances, includesFailover: true }]
+    : selections
+  const sectionsEnd = SERVICE.SECTIONS + inputs.length * SECTION.SIZE
   builder.reset(sectionsEnd + (route.isByRole ? ROLES_UNTIL_BYTES : 0))
   builder.setInt32(BLOCK.KIND, BLOCK_KIND.SERVICE)
   builder.setInt32(BLOCK.FLAGS, BLOCK_FLAG.DYNAMIC | roleFlags(service, route))
@@ -106,12 +107,12 @@ export function buildServiceBlock(
   const sectionOptions = { apex: options.apex, ttl, hasTokens, sections, hosts, plan }
   let unpublished = 0
   let overall: Candidates = NO_CANDIDATES
-  for (const [i, selection] of [...selections, ...all].entries()) {
+  for (const [i, selection] of inputs.entries()) {
     const routed = routedInstances(selection.instances, plan)
     const side = selection.includesFailover === true ? 'any' : dnsSideOf(routed)
     const chosen = chooseCandidates(onSide(routed, side), plan.protectThreshold, plan.failOpen)
     const at = SERVICE.SECTIONS + i * SECTION.SIZE
-    const skipped = buildSection(builder, at, chosen, { ...sectionOptions, side })
+    const skipped = buildSection(builder, at, chosen, side, sectionOptions)
     buildCluster(builder, at, selection.label)
     if (i > 0) continue
     overall = chosen
@@ -185,7 +186,9 @@ function planSections(instances: readonly Instance[]): SectionPlan {
   const sections = ONE_SECTION
   if (first === undefined) return { selections: [{ label: undefined, instances }], sections }
   if (instances.every((instance) => instance.cluster === first.cluster)) {
-    return { selections: [{ label: encodeLabel(first.cluster, 'cluster'), instances }], sections }
+    const isDefault = first.cluster === DEFAULT_CLUSTER
+    const label = isDefault ? DEFAULT_CLUSTER_LABEL : encodeLabel(first.cluster, 'cluster')
+    return { selections: [{ label, instances }], sections }
   }
   const labels = new Map(
     [...new Set(instances.map((instance) => instance.cluster))].map((cluster) => [
@@ -229,7 +232,6 @@ function buildCluster(builder: BlockBuilder, at: number, label: string | undefin
 }
 
 interface SectionOptions extends RowOptions {
-  readonly side: FailoverSide
   readonly plan: RoutePlan<Instance>
 }
 
@@ -237,6 +239,7 @@ function buildSection(
   builder: BlockBuilder,
   at: number,
   candidates: Candidates,
+  side: FailoverSide,
   options: SectionOptions,
 ): number {
   const { plan } = options
@@ -247,7 +250,7 @@ function buildSection(
   const flags =
     (candidates.isProtected ? SECTION_FLAG.PROTECTED : 0) |
     (options.hasTokens ? SECTION_FLAG.TOKENS : 0) |
-    SIDE_FLAGS[options.side] |
+    SIDE_FLAGS[side] |
     (isSplit || isUneven(v4) ? SECTION_FLAG.A_UNEQUAL : 0) |
     (isSplit || isUneven(v6) ? SECTION_FLAG.AAAA_UNEQUAL : 0)
   builder.setInt32(at + SECTION.FLAGS, flags)

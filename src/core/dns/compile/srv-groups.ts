@@ -79,8 +79,9 @@ type Group = readonly [key: string, members: readonly SrvRow[]]
  */
 function groupsOf(rows: readonly SrvRow[], hasTokens: boolean): readonly Group[] {
   const port = rows[0]?.instance.port
+  if (port === undefined) return []
   // Common case: a single port and no declared protocol.
-  if (port !== undefined && !hasTokens && rows.every(({ instance }) => instance.port === port)) {
+  if (!hasTokens && rows.every(({ instance }) => instance.port === port)) {
     return [[String(port), rows]]
   }
   const ports = Map.groupBy(rows, ({ instance }) => instance.port)

@@ -38,17 +38,20 @@ export function buildSrvs(
   chosen: readonly Instance[],
   options: SrvOptions,
 ): number {
-  const targets = chosen.filter(({ ip }) => isPublishableHost(ip))
+  const isPublishable = ({ ip }: Instance): boolean => isPublishableHost(ip)
+  const targets = chosen.every(isPublishable) ? chosen : chosen.filter(isPublishable)
   const merged = mergeTargets(targets)
-  const scale = srvScale(merged.map((row) => row.weight))
+  const scale = srvScale(merged)
   // Place the table before the records, because it is read first.
   const table = reserveSrvTable(builder, merged.length)
-  const rows = sortByCluster(merged, options).map(({ instance, hostIndex, weight }): SrvRow => {
+  // Once optimized, `map` returns another kind of array, and V8 would recompile all its readers.
+  const rows: SrvRow[] = []
+  for (const { instance, hostIndex, weight } of sortByCluster(merged, options)) {
     const record = buildSrv(builder, instance, srvWeight(weight, scale), options)
     builder.setInt32(record + SRV.HOST, hostIndex)
     builder.setInt32(record + SRV.SECTION, sectionOf(instance, options))
-    return { instance, record, weight }
-  })
+    rows.push({ instance, record, weight })
+  }
   builder.setInt32(section + SECTION.SRV_COUNT, rows.length)
   fillSrvTable(builder, table, rows)
   builder.setInt32(section + SECTION.SRV_TABLE, table)

@@ -20,13 +20,14 @@ function isDemand(name: string, prepare: (dns: DnsFixture) => void, isFast: bool
   const emptyAnswers = new EmptyAnswers(new SharedArrayBuffer(EMPTY_ANSWERS_BYTES))
   const dns = new DnsFixture({ bytes: 1 << 20, responder: { emptyAnswers } })
   prepare(dns)
+  const wasQueried = emptyAnswers.watch(() => dns.table.hashesOf(ORDERS, ['read']))
   const { memory, settings, responder } = dns
   const fast = new FastPath({ memory, settings, rng: new SeededRng(1), client: responder.client })
   const [packet, buffer] = [query(name, 'AAAA'), new Uint8Array(2_000)]
   buffer.set(packet)
   const view = new DataView(buffer.buffer)
   if (!isFast || fast.respond(view, 0, packet.length, buffer.length) === 0) dns.respond(packet)
-  return dns.table.hashesOf(ORDERS, ['read']).some((hash) => emptyAnswers.take(hash))
+  return wasQueried()
 }
 
 test.each(Object.entries(STATES))(
@@ -50,4 +51,20 @@ test.each(Object.entries(STATES))(
 
 test.each([true, false])('NODATA from a running service is not recorded: fast=%s', (isFast) => {
   expect(isDemand('orders.nacos.', (dns) => dns.put(ORDERS, [at('10.0.0.1')]), isFast)).toBe(false)
+})
+
+test('a watch sees only later queries, and hashes its names once and only after a query', () => {
+  const emptyAnswers = new EmptyAnswers(new SharedArrayBuffer(EMPTY_ANSWERS_BYTES))
+  let hashings = 0
+  emptyAnswers.record(7)
+  const wasQueried = emptyAnswers.watch(() => (hashings++, [7]))
+  expect([wasQueried(), hashings]).toEqual([false, 0])
+  emptyAnswers.record(8)
+  expect(wasQueried()).toBe(false)
+  emptyAnswers.record(7 + 2 ** 16)
+  expect(wasQueried()).toBe(false)
+  emptyAnswers.record(7)
+  const later = emptyAnswers.watch(() => [7])
+  emptyAnswers.record(8)
+  expect([wasQueried(), later(), hashings]).toEqual([true, false, 1])
 })

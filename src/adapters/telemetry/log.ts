@@ -1,5 +1,6 @@
-import { destination, pino, stdTimeFunctions, symbols, type DestinationStream } from 'pino'
+import { destination, pino, symbols, type DestinationStream } from 'pino'
 import type { LogFields, LogLevel } from '../../engine/ports.ts'
+import { LogBatcher } from './log-batcher.ts'
 
 export interface LogOptions {
   readonly level: LogLevel
@@ -38,40 +39,62 @@ const BACKLOG_MAX_BYTES = 16 * 2 ** 20
 /** syslog(3) priorities, which journald takes from `<N>` at the start of a line. */
 const PRIORITIES: Readonly<Record<LogLevel, number>> = { debug: 7, info: 6, warn: 4, error: 3 }
 
+/** Without a `sink`, the log goes to stderr, and events are written in batches while it is busy. */
 export function createLog(options: LogOptions, sink?: LogSink): Log {
   let droppedLines = 0
-  const out = sink ?? standardError(() => droppedLines++)
-  const lines =
-    options.isText === true ? { write: (line: string) => out.write(formatLine(line)) } : out
-  const stream = options.isJournal ? new PriorityStream(out) : lines
+  const out = sink ?? standardError((lines) => (droppedLines += lines))
+  let [text, eventTime] = ['', 0]
+  const append = (line: string): void => void (text += line)
+  const lines = { write: options.isText ? (line: string) => append(formatLine(line)) : append }
   const logger = pino(
     {
       level: options.level,
       base: null,
       messageKey: 'event',
-      timestamp: options.isJournal ? false : stdTimeFunctions.isoTime,
+      timestamp: !options.isJournal && (() => `,"time":"${new Date(eventTime).toISOString()}"`),
       formatters: { level: (label) => ({ level: label }) },
     },
-    stream,
+    options.isJournal ? new PriorityStream({ write: append }) : lines,
   )
+  const batcher = new LogBatcher((events) => {
+    text = ''
+    for (const { level, name, fields, at } of events) {
+      eventTime = at
+      logger[level](fields, name)
+    }
+    out.write(text)
+  })
+  const flush = (): void => {
+    batcher.release()
+    flushQuietly(out)
+  }
+  if (sink === undefined) process.once('exit', flush)
+  let lowest = PRIORITIES[options.level]
   return {
-    event: (level, name, fields) => logger[level](fields, name),
+    event(level, name, fields) {
+      const priority = PRIORITIES[level]
+      if (priority > lowest) return
+      batcher.add({ level, name, fields, at: Date.now() })
+      if (sink !== undefined || priority < PRIORITIES.info) batcher.release()
+    },
     setLevel: (level) => {
+      batcher.release()
       logger.level = level
+      lowest = PRIORITIES[level]
     },
     get droppedLines() {
       return droppedLines
     },
-    flush: () => flushQuietly(out),
+    flush,
   }
 }
 
 /** Returns a sink that writes to stderr asynchronously and in order. */
-function standardError(onDrop: () => void): LogSink {
+function standardError(onDrop: (lines: number) => void): LogSink {
   const out = destination({ dest: 2, sync: false, minLength: 0, maxLength: BACKLOG_MAX_BYTES })
-  out.on('drop', onDrop)
+  out.on('drop', (text: string) => onDrop(text.split('\n').length - 1))
   // A closed reader (EPIPE) must not crash the server.
-  out.on('error', onDrop)
+  out.on('error', () => onDrop(1))
   return out
 }
 
@@ -112,9 +135,9 @@ function escape(control: string): string {
 class PriorityStream implements DestinationStream {
   readonly [symbols.needsMetadataGsym] = true
   lastLevel = 30
-  readonly #out: LogSink
+  readonly #out: DestinationStream
 
-  constructor(out: LogSink) {
+  constructor(out: DestinationStream) {
     this.#out = out
   }
 

@@ -1,5 +1,6 @@
 import { spawnSync } from 'node:child_process'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { LogBatcher } from '../../../src/adapters/telemetry/log-batcher.ts'
 import { createLog } from '../../../src/adapters/telemetry/log.ts'
 import { createTelemetry } from '../../../src/adapters/telemetry/telemetry.ts'
 import type { LogLevel } from '../../../src/engine/ports.ts'
@@ -63,6 +64,23 @@ test('the telemetry port sends events to the log and counts to the metrics', () 
   telemetry.count('expiry_looks', 'lease', 3)
   expect(lines).toHaveLength(1)
   expect(counted).toEqual([['expiry_looks', 'lease', 3]])
+})
+
+test('an event after a pause is written at once, and the events that follow it together', () => {
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  const batches: number[] = []
+  const batcher = new LogBatcher((events) => batches.push(events.length))
+  const add = (count: number): void => {
+    for (let at = 0; at < count; at++) batcher.add({ level: 'info', name: 'a', fields: {}, at })
+  }
+  add(3)
+  expect(batches).toEqual([1])
+  vi.advanceTimersByTime(50)
+  expect(batches).toEqual([1, 2])
+  vi.advanceTimersByTime(50)
+  add(150)
+  expect(batches).toEqual([1, 2, 1, 100])
 })
 
 function child(ending: string) {

@@ -55,6 +55,7 @@ export class GrpcFrameDecoder {
 
   /** Discards buffered bytes and releases their budget. */
   end(): void {
+    if (this.#bytes === EMPTY) return
     this.#resize(EMPTY)
     this.#length = 0
   }

@@ -1,11 +1,11 @@
 import { CairnError } from '../../kernel/errors.ts'
-import { leaseQueueKey } from '../../kernel/fair-scheduler.ts'
 import type { GrpcClients } from './clients.ts'
 import type { GrpcConnection } from './connection.ts'
 import { GrpcFrameDecoder, chargedBytes } from '../../kernel/grpc-framing.ts'
 import type { StreamHandler, Http2Stream } from '../http2/transport.ts'
 import type { GrpcDeps } from './dependencies.ts'
 import { decodePayload, type GrpcPayload } from '../../core/nacos/grpc/payload.ts'
+import { REQUEST_HEADERS } from './endpoint.ts'
 import { encodeGrpcFrame } from './frame.ts'
 import { GrpcDispatcher, type UnaryRequest, type Response } from './dispatcher.ts'
 
@@ -16,7 +16,12 @@ const RESOURCE_EXHAUSTED = 8
 /** A request that is queued for this long may miss the 3 s after which clients change servers. */
 const DELAYED_MS = 1_000
 
-const LEASE_REQUESTS = /^(?:HealthCheck|(?:Batch|Persistent)?Instance)Request$/
+const LEASE_REQUESTS = new Set([
+  'HealthCheckRequest',
+  'InstanceRequest',
+  'BatchInstanceRequest',
+  'PersistentInstanceRequest',
+])
 
 /** Serves unary gRPC calls, which have one request and one response. */
 export class UnaryCallHandler {
@@ -42,7 +47,7 @@ export class UnaryCallHandler {
     let message: GrpcPayload | undefined
     const frames = new GrpcFrameDecoder(
       this.#clients.arriving,
-      (bytes) => (message = decodePayload(bytes)),
+      (bytes) => (message = decodePayload(bytes, REQUEST_HEADERS)),
     )
     this.#arriving.add(stream, this.#deps.clock.now())
     return {
@@ -57,7 +62,10 @@ export class UnaryCallHandler {
         this.#arriving.delete(stream)
         if (message === undefined)
           stream.sendError(INVALID_ARGUMENT, 'the gRPC request contains no message')
-        else this.#queue(connection, stream, { ...message, sentAfter })
+        else {
+          const { type, headers, clientIp, body, isGarbled = false } = message
+          this.#queue(connection, stream, { type, headers, clientIp, body, isGarbled, sentAfter })
+        }
       },
       close: () => {
         this.#arriving.delete(stream)
@@ -101,43 +109,46 @@ export class UnaryCallHandler {
     const { length } = message.body
     const bytes = chargedBytes(message.body)
     try {
-      this.#reserve(client, length)
+      this.#checkQueuedSize(client, length)
       this.#clients.arriving.reserve(bytes)
     } catch (error) {
-      this.#release(client, length)
       this.#fail(connection, stream, error)
       return
     }
-    const queueKey = LEASE_REQUESTS.test(message.type) ? leaseQueueKey(client) : client
-    const queuedAt = this.#deps.clock.now()
+    const queueKey = LEASE_REQUESTS.has(message.type) ? connection.leaseQueue : client
+    let hasRun = false
+    /** Stays undefined if the scheduler runs the request at once, as it usually does. */
+    let queuedAt: number | undefined = undefined
     this.#deps.scheduler.run(queueKey, () => {
+      hasRun = true
       const now = this.#deps.clock.now()
-      if (now - queuedAt >= DELAYED_MS) connection.delayedAt = now
-      this.#release(client, length)
+      if (queuedAt !== undefined) this.#addQueuedSize(client, -length)
+      if (now - (queuedAt ?? now) >= DELAYED_MS) connection.delayedAt = now
       this.#clients.arriving.reserve(-bytes)
       // Skip a cancelled call, which could undo changes that the client has made since.
       if (!stream.isClosed) this.#handle(connection, stream, message, now)
     })
+    if (hasRun) return
+    queuedAt = this.#deps.clock.now()
+    this.#addQueuedSize(client, length)
   }
 
   /**
-   * Adds `length` to the total size of a client's queued requests. Throws `overloaded` if the total
-   * exceeds a quarter of the `grpc.arriving_max` setting, unless this is the client's only queued
-   * request. Short requests count too, although the limit exempts them while they are being
-   * received.
+   * Throws `overloaded` if `length` more characters would make a client's queued requests exceed a
+   * quarter of the `grpc.arriving_max` setting, unless the client has no queued request. Short
+   * requests count too, although the limit exempts them while they are being received.
    */
-  #reserve(client: string, length: number): void {
-    const queued = (this.#queuedSize.get(client) ?? 0) + length
-    this.#queuedSize.set(client, queued)
-    if (queued <= this.#deps.limits.arrivingBytesMax / 4 || queued === length) return
+  #checkQueuedSize(client: string, length: number): void {
+    const queued = this.#queuedSize.size === 0 ? 0 : (this.#queuedSize.get(client) ?? 0)
+    if (queued === 0 || queued + length <= this.#deps.limits.arrivingBytesMax / 4) return
     throw new CairnError(
       'overloaded',
       'too many requests from this client are queued (grpc.arriving_max)',
     )
   }
 
-  #release(client: string, length: number): void {
-    const queued = (this.#queuedSize.get(client) ?? 0) - length
+  #addQueuedSize(client: string, length: number): void {
+    const queued = (this.#queuedSize.get(client) ?? 0) + length
     if (queued > 0) this.#queuedSize.set(client, queued)
     else this.#queuedSize.delete(client)
   }
@@ -187,21 +198,33 @@ class Deadlines<T> {
   readonly #timeoutMs: number
   /** Expiry time by item, in insertion order. */
   readonly #until = new Map<T, number>()
+  /** The newest item is usually deleted before the next is added, so it stays out of the map. */
+  #newest: T | undefined
+  #newestUntil = 0
 
   constructor(timeoutMs: number) {
     this.#timeoutMs = timeoutMs
   }
 
   add(item: T, now: number): void {
-    this.#until.set(item, now + this.#timeoutMs)
+    this.#storeNewest()
+    this.#newest = item
+    this.#newestUntil = now + this.#timeoutMs
   }
 
   delete(item: T): void {
-    this.#until.delete(item)
+    if (item === this.#newest) this.#newest = undefined
+    else if (this.#until.size > 0) this.#until.delete(item)
+  }
+
+  #storeNewest(): void {
+    if (this.#newest !== undefined) this.#until.set(this.#newest, this.#newestUntil)
+    this.#newest = undefined
   }
 
   /** Removes and returns the expired items. */
   takeExpired(now: number): readonly T[] {
+    this.#storeNewest()
     const expired: T[] = []
     for (const [item, until] of this.#until) {
       if (until > now) break

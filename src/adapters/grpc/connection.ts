@@ -1,6 +1,8 @@
 import type { NamingClient } from '../../core/registry/clients.ts'
 import { connectionId, type ConnectionId } from '../../core/registry/ids.ts'
 import type { ConnectionSetup } from '../../core/nacos/grpc/setup.ts'
+import { leaseQueueKey } from '../../kernel/fair-scheduler.ts'
+import { intern } from '../../kernel/intern.ts'
 import { clientNetworkOf } from '../../kernel/ip.ts'
 import { ANONYMOUS } from '../../core/auth/ids.ts'
 import type { ConnectionIdentity } from '../../engine/auth/authenticator.ts'
@@ -26,6 +28,8 @@ export class GrpcConnection {
   readonly #port: number
   /** The client's key for per-host limits: its IPv4 address or IPv6 network. */
   readonly client: string
+  /** The scheduler's key for the requests that keep the client's instances alive. */
+  readonly leaseQueue: string
   readonly since: number
   /** The setup information that the client reported. Undefined until the setup request arrives. */
   setup: ConnectionSetup | undefined
@@ -79,7 +83,8 @@ export class GrpcConnection {
     this.#shared = shared
     this.address = address.replace(/^::ffff:/, '')
     this.#port = port
-    this.client = clientNetworkOf(address)
+    this.client = intern(clientNetworkOf(address))
+    this.leaseQueue = intern(leaseQueueKey(this.client))
     this.id = connectionId(`${Math.trunc(wall)}_${this.address}_${port}`)
     this.since = now
     this.lastSeenAt = now

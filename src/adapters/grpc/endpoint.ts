@@ -3,7 +3,20 @@ import type { Authorizer, Grant } from '../../engine/auth/authorizer.ts'
 import type { Action } from '../../engine/auth/actions.ts'
 import type { Credentials } from '../../engine/auth/authenticator.ts'
 import type { GrpcConnection } from './connection.ts'
-import type { GrpcPayload } from '../../core/nacos/grpc/payload.ts'
+
+const HEADER_NAMES = [
+  'authorization',
+  'accesstoken',
+  'username',
+  'password',
+  'vipserver-tag',
+] as const
+/** The headers that endpoints read. The others are not decoded. */
+export const REQUEST_HEADERS: ReadonlySet<string> = new Set(HEADER_NAMES)
+
+interface RequestHeaders {
+  get(name: (typeof HEADER_NAMES)[number]): string | undefined
+}
 
 /** The JSON body of a gRPC response, available immediately or later. */
 export type GrpcResult = string | Promise<string>
@@ -11,7 +24,7 @@ export type GrpcResult = string | Promise<string>
 /** A gRPC request before its endpoint has parsed it. */
 export interface GrpcRequest {
   readonly body: JsonBody
-  readonly headers: GrpcPayload['headers']
+  readonly headers: RequestHeaders
   /**
    * The IP address that the client reports, or else its socket address. Used only to decide whether
    * the client gets the beta release of a config.
@@ -80,7 +93,7 @@ export function formatResult<Outcome>(
 const BEARER = 'Bearer '
 
 function credentialsOf(
-  headers: GrpcPayload['headers'],
+  headers: RequestHeaders,
   { clientInfo, identity }: GrpcConnection,
 ): Credentials {
   const authorization = headers.get('authorization') ?? ''

@@ -28,6 +28,10 @@ const VALUES_MAX = 50_000
  */
 const COUNT_THRESHOLD = 2 * VALUES_MAX
 
+function isInt32(value: unknown): value is number {
+  return typeof value === 'number' && Object.is(value, value | 0)
+}
+
 /**
  * Lenient accessor for a request's JSON object. Absent, null or mistyped fields yield '' or the
  * default. Like Jackson, it converts between numbers and strings.
@@ -78,11 +82,15 @@ export class JsonBody {
   }
 
   integer(name: string, fallback: number): number {
+    const value = this.#get(name)
+    if (isInt32(value)) return value
     const text = this.text(name)
     return text === '' ? fallback : parseInteger(text)
   }
 
   decimal(name: string, fallback: number): number {
+    const value = this.#get(name)
+    if (isInt32(value)) return value
     const text = this.text(name).trim()
     return text === '' ? fallback : parseDecimal(text)
   }

@@ -1,3 +1,4 @@
+import { detach } from '../../kernel/intern.ts'
 import type { RegistryService } from '../registry/state.ts'
 
 /** The cacheable parts of an encoded list. Per-request fields go between `head` and `tail`. */
@@ -12,7 +13,7 @@ export interface EncodedList {
  */
 const VARIANTS_MAX = 6
 
-/** Lists with at most this many instances are not cached, because encoding them is cheaper. */
+/** `memoizeList` does not cache lists with at most this many instances, to save memory. */
 const UNCACHED_MAX = 16
 
 const CACHE_LENGTH_MAX: number = 128 * 1_024 * 1_024
@@ -54,4 +55,28 @@ export function memoizeList(
   const variants = cache.get(service) ?? new Map<string, EncodedList>()
   cache.set(service, variants.set(variant, fresh))
   return fresh
+}
+
+/** The cache of short lists is dropped after this many characters have been added. */
+const SHORT_LENGTH_MAX: number = 4 * 1_024 * 1_024
+let shortLists = new WeakMap<RegistryService, EncodedList>()
+let shortLength = 0
+
+/**
+ * Caches the one most common encoding of a list that is too short for `memoizeList`. A longer list
+ * is returned as `encode` returns it.
+ */
+export function memoizeShortList(service: RegistryService, encode: () => EncodedList): EncodedList {
+  if (service.instances.size > UNCACHED_MAX) return encode()
+  const hit = shortLists.get(service)
+  if (hit !== undefined) return hit
+  const { head, tail } = encode()
+  shortLength += head.length
+  if (shortLength > Math.min(SHORT_LENGTH_MAX, lengthMax)) {
+    shortLists = new WeakMap()
+    shortLength = head.length
+  }
+  const list = { head: detach(head), tail }
+  shortLists.set(service, list)
+  return list
 }

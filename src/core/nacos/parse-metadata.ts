@@ -1,3 +1,4 @@
+import { utf8Length } from '../../kernel/charsets.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import { intern } from '../../kernel/intern.ts'
 import { NO_METADATA, type Metadata } from '../registry/instance.ts'
@@ -95,17 +96,6 @@ export function validateMetadata(metadata: Metadata, limits: MetadataLimits): Me
   }
   if (bytes > limits.bytesMax) throw tooLong(limits)
   return metadata
-}
-
-/** Returns a string's size in UTF-8 bytes. Each half of a surrogate pair counts as 2. */
-function utf8Length(text: string): number {
-  let bytes = text.length
-  for (let i = 0; i < text.length; i++) {
-    const unit = text.charCodeAt(i)
-    if (unit < 0x80) continue
-    bytes += unit < 0x800 || (unit >= 0xd800 && unit <= 0xdfff) ? 1 : 2
-  }
-  return bytes
 }
 
 function incorrect(text: string): CairnError {

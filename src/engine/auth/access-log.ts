@@ -53,6 +53,12 @@ export function accessRecordKey({
   return `${address} ${account} ${does} ${namespace} ${program}`
 }
 
+/** Returns true if two records of one address have the same `accessRecordKey`. */
+function isSameAccess(a: AccessRecord, b: AccessRecord): boolean {
+  const isSameTarget = a.does === b.does && a.namespace === b.namespace
+  return isSameTarget && a.account === b.account && a.program === b.program
+}
+
 interface LogEntry {
   readonly record: AccessRecord
   at: Millis
@@ -67,6 +73,8 @@ export class AccessLog {
    * records are dropped.
    */
   #entries = new Map<string, LogEntry>()
+  /** The member of `#entries` that each address used last, which is found without building a key. */
+  readonly #lastByAddress = new Map<string, LogEntry>()
   #order = 0
   readonly #renewals: (() => void)[] = []
 
@@ -90,16 +98,19 @@ export class AccessLog {
     const record = isLong
       ? { ...access, program: access.program.slice(0, PROGRAM_LENGTH_MAX) }
       : access
-    const key = accessRecordKey(record)
-    const order = ++this.#order
-    const existing = this.#entries.get(key)
-    if (existing === undefined) {
-      this.#entries.set(key, { record, at, order })
-      if (this.#entries.size > 2 * RECORDS_MAX) this.#entries = new Map(this.#latest())
-    } else {
-      existing.at = at
-      existing.order = order
-    }
+    const last = this.#lastByAddress.get(record.address)
+    const entry = last && isSameAccess(last.record, record) ? last : this.#entryOf(record, at)
+    entry.at = at
+    entry.order = ++this.#order
+    if (this.#entries.size <= 2 * RECORDS_MAX) return
+    this.#entries = new Map(this.#latest())
+    this.#lastByAddress.clear()
+  }
+
+  #entryOf(record: AccessRecord, at: Millis): LogEntry {
+    const entry = this.#entries.getOrInsert(accessRecordKey(record), { record, at, order: 0 })
+    this.#lastByAddress.set(entry.record.address, entry)
+    return entry
   }
 
   #latest(): readonly (readonly [key: string, entry: LogEntry])[] {

@@ -1,5 +1,9 @@
 import { grpcSuccess } from '../../../core/nacos/grpc/response.ts'
-import { encodeServiceInfo, servicePageFields } from '../../../core/nacos/grpc/encode-naming.ts'
+import {
+  encodeQueriedServiceInfo,
+  encodeServiceInfo,
+  servicePageFields,
+} from '../../../core/nacos/grpc/encode-naming.ts'
 import {
   parseBatchRequest,
   parseInstanceRequest,
@@ -107,9 +111,8 @@ function query({ naming }: GrpcDeps, lists: ListPushes): AnyGrpcEndpoint {
     parse: ({ body }) => parseServiceQueryRequest(body),
     access: reads,
     handle(request, grant) {
-      return grpcSuccess(
-        `,"serviceInfo":${encodeServiceInfo(naming.discover(grant), request, lists.now())}`,
-      )
+      const info = encodeQueriedServiceInfo(naming.discover(grant), request, lists.now())
+      return grpcSuccess(`,"serviceInfo":${info}`)
     },
   })
 }

@@ -138,7 +138,7 @@ export class HpackDecoder {
 
   /** Reads a prefixed integer (RFC 7541 §5.1). */
   #readInteger(prefix: number): number {
-    const mask = 2 ** prefix - 1
+    const mask = (1 << prefix) - 1
     let value = this.#next() & mask
     if (value < mask) return value
     for (let shift = 0; shift < 22; shift += 7) {

@@ -88,7 +88,7 @@ export class Http2RequestReader {
     const begin = from + (hasPriority ? 5 : 0)
     rejectFrameIf(begin > to)
     const isPriorityValid = !hasPriority || (payload.readUInt32BE(from) & WINDOW_MAX) !== id
-    const bytes = payload.subarray(begin, to)
+    const bytes = to - begin === payload.length ? payload : payload.subarray(begin, to)
     const block = { id, isEnd: (flags & END_STREAM) !== 0, isPriorityValid, bytes }
     if ((flags & END_HEADERS) !== 0) this.#onHeaderBlock(block)
     else this.#block = { ...block, bytes: Buffer.from(bytes) }
@@ -130,7 +130,7 @@ export class Http2RequestReader {
     stream.received += to - from
     if (stream.credit > INITIAL_WINDOW) this.#sender.fail(id, FLOW_CONTROL_ERROR)
     else if (stream.last === undefined) {
-      if (to > from) stream.call?.data(payload.subarray(from, to))
+      if (to > from) stream.call?.data(from === 0 ? payload : payload.subarray(from, to))
     } else if (stream.received > this.#options.messageBytesMax) this.#sender.reset(id, CANCEL)
     if (stream.isClosed) return
     if (isEnd) this.#onEndStream(stream)
@@ -151,8 +151,8 @@ export class Http2RequestReader {
 
   #onHeaderBlock({ id, isEnd, isPriorityValid, bytes }: HeaderBlock): void {
     const sender = this.#sender
-    const stream = sender.streams.get(id)
     const isNew = id > this.lastStreamId
+    const stream = isNew ? undefined : sender.streams.get(id)
     this.#headers.read(bytes, !isNew)
     const isValid = isPriorityValid && this.#headers.isValid
     if (isNew) {
@@ -175,7 +175,7 @@ export class Http2RequestReader {
     }
     const { path, contentLength } = this.#headers
     const stream = new LeanStream(this.#sender, id, contentLength)
-    streams.set(id, stream)
+    streams.add(stream)
     stream.call = this.#handler.onStream(stream, path)
     if (isEnd) this.#onEndStream(stream)
     else this.#lastOpened = stream

@@ -5,6 +5,7 @@ import type { FloodGuard } from './flood-guard.ts'
 import { RESPONSE_HEADERS } from './response-headers.ts'
 import type { Http2WriteBuffer, WriteTarget } from './write-buffer.ts'
 import type { LeanStream } from './stream.ts'
+import { StreamTable } from './stream-table.ts'
 import {
   DATA,
   END_HEADERS,
@@ -42,7 +43,7 @@ const RESETS_MAX = 100
  * 9113 §5.2).
  */
 export class Http2Sender {
-  readonly streams: Map<number, LeanStream> = new Map()
+  readonly streams: StreamTable = new StreamTable()
   /**
    * The connection-level flow-control window: the number of DATA bytes that the server may still
    * send.
@@ -124,7 +125,7 @@ export class Http2Sender {
 
   /** Resets a stream because of a client error. For an open call, this counts as a cancellation. */
   fail(id: number, code: number): void {
-    const isCall = this.streams.has(id)
+    const isCall = this.streams.get(id) !== undefined
     this.reset(id, code)
     if (isCall) this.handler?.onCancel()
   }
@@ -184,7 +185,13 @@ export class Http2Sender {
       const left = frame.length - stream.sent
       const length = Math.min(left, this.window, stream.window, FRAME_MAX)
       if (length <= 0 || this.#sink.isBlocked) return false
-      this.put(DATA, 0, stream.id, frame.subarray(stream.sent, stream.sent + length))
+      const isWhole = length === frame.length
+      this.put(
+        DATA,
+        0,
+        stream.id,
+        isWhole ? frame : frame.subarray(stream.sent, stream.sent + length),
+      )
       if (length === left || length >= REFUND_BYTES_MIN) this.#floodGuard.refund()
       stream.sent += length
       stream.window -= length

@@ -1,7 +1,13 @@
+import { writeSync } from 'node:fs'
 import type { Socket } from 'node:net'
 import type { UnsentBytes } from '../unsent-bytes.ts'
 import type { ConnectionSocket } from './connection.ts'
 import { EMPTY_BUFFER } from './protocol-constants.ts'
+
+/** A socket with Node's internal `_handle`, which the public types omit. */
+interface SocketInternals extends Pick<Socket, 'writable'> {
+  readonly _handle?: { readonly fd?: number } | null
+}
 
 /**
  * Writes to a client's socket and tracks backpressure. Data goes straight to the kernel unless the
@@ -13,6 +19,8 @@ export class SocketWriter implements ConnectionSocket {
   unreadBytes = 0
   isBlocked = false
   readonly #socket: Socket
+  /** Valid only while the socket is writable. Negative if Node does not reveal it. */
+  readonly #fd: number
   readonly #isTls: boolean
   readonly #unsent: UnsentBytes
   readonly #onDrain: () => void
@@ -22,6 +30,8 @@ export class SocketWriter implements ConnectionSocket {
     this.address = socket.remoteAddress ?? ''
     this.port = socket.remotePort ?? 0
     this.#socket = socket
+    const { _handle: handle }: SocketInternals = socket
+    this.#fd = handle?.fd ?? -1
     this.#isTls = isTls
     this.#unsent = unsent
     this.#onDrain = onDrain
@@ -35,7 +45,9 @@ export class SocketWriter implements ConnectionSocket {
       this.#writeCopy(Buffer.from(bytes))
       return true
     }
-    socket.write(bytes)
+    const sent = this.#writeDirectly(bytes)
+    if (sent === bytes.length) return true
+    socket.write(bytes.subarray(sent))
     if (socket.writableLength === 0) return true
     this.isBlocked = true
     this.#hold(bytes)
@@ -53,6 +65,20 @@ export class SocketWriter implements ConnectionSocket {
 
   unref(): void {
     this.#socket.unref()
+  }
+
+  /**
+   * Writes to the file descriptor, because a stream's bookkeeping costs as much as the system call.
+   * Returns the number of bytes that the kernel took. The stream must have nothing queued.
+   */
+  #writeDirectly(bytes: Buffer): number {
+    if (this.#fd < 0) return 0
+    try {
+      return writeSync(this.#fd, bytes, 0, bytes.length)
+    } catch {
+      // The stream waits for a full socket, and reports a broken one.
+      return 0
+    }
   }
 
   #writeCopy(bytes: Buffer): void {

@@ -10,12 +10,17 @@ import type { Instance } from '../../registry/instance.ts'
 import { groupedName, type Namespace, type RegistryService } from '../../registry/state.ts'
 import { hostJson } from '../encode-instance.ts'
 import { jsonString } from '../json.ts'
-import { memoizeList, type EncodedList } from '../list-cache.ts'
+import { memoizeList, memoizeShortList, type EncodedList } from '../list-cache.ts'
 import type { InstanceListQuery, ServicePageQuery } from '../parse-service.ts'
 import { listedInstances } from '../../routing/listed-instances.ts'
 
 /** Polling interval for gRPC clients, equal to Nacos' `defaultPushCacheMillis`. */
 const CACHE_MS = 10_000
+
+const tailOf = (isProtectedNow: boolean): string =>
+  `,"checksum":"","allIPs":false,"allIps":false,` +
+  `"reachProtectionThreshold":${isProtectedNow},"valid":true}`
+const [TAIL, PROTECTED_TAIL] = [tailOf(false), tailOf(true)]
 
 /**
  * Encodes a service's instance list for gRPC clients. `at` must increase with each state, because
@@ -28,6 +33,18 @@ export function encodeServiceInfo(
 ): string {
   const { head, tail } =
     service === undefined ? encode([], query, false) : cachedList(service, query)
+  return `${head}${Math.trunc(at)}${tail}`
+}
+
+/** Like `encodeServiceInfo`, for a query, which clients repeat while the service is unchanged. */
+export function encodeQueriedServiceInfo(
+  service: RegistryService | undefined,
+  query: InstanceListQuery,
+  at: Millis,
+): string {
+  const isFiltered = query.healthyOnly || query.clustersText !== '' || query.isForBridge === true
+  if (service === undefined || isFiltered) return encodeServiceInfo(service, query, at)
+  const { head, tail } = memoizeShortList(service, () => cachedList(service, query))
   return `${head}${Math.trunc(at)}${tail}`
 }
 
@@ -75,9 +92,7 @@ function encode(
       `{"name":${jsonString(ref.name)},"groupName":${jsonString(ref.group)},` +
       `"clusters":${jsonString(clustersText)},"cacheMillis":${CACHE_MS},` +
       `"hosts":[${hosts.join(',')}],"lastRefTime":`,
-    tail:
-      `,"checksum":"","allIPs":false,"allIps":false,` +
-      `"reachProtectionThreshold":${isProtectedNow},"valid":true}`,
+    tail: isProtectedNow ? PROTECTED_TAIL : TAIL,
   }
 }
 

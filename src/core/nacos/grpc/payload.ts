@@ -1,6 +1,6 @@
 import { CairnError } from '../../../kernel/errors.ts'
 import { GRPC_FRAME_HEADER_BYTES } from '../../../kernel/grpc-framing.ts'
-import { decodeText } from '../../../kernel/charsets.ts'
+import { decodeText, utf8Length } from '../../../kernel/charsets.ts'
 
 /**
  * The single message type of Nacos' gRPC protocol. Protobuf field numbers: Payload { 2: Metadata {
@@ -39,28 +39,39 @@ interface PayloadMetadata {
   readonly clientIp?: string
 }
 
+/** A header, with the size of its encoded key and value. */
+interface HeaderEntry {
+  readonly key: string
+  readonly value: string
+  readonly length: number
+}
+
 /** Matches the types of the requests whose text the server stores. */
 const STORED_TYPES = /^(?:ConfigPublish|(?:Batch|Persistent)?Instance)Request$/
 const HEADERS_MAX = 100
+const NO_METADATA: PayloadMetadata = {}
+const NO_ENTRIES: readonly HeaderEntry[] = []
 const NO_HEADERS: ReadonlyMap<string, string> = new Map()
 /** UTF-8 decoder that preserves a leading byte order mark. */
 const UTF8 = new TextDecoder('utf-8', { ignoreBOM: true })
+
+const NAME_LENGTH_MAX = 40
+/** A direct-mapped cache of request types, header names and addresses. Its size is a power of 2. */
+const recentNames = Array.from({ length: 1_024 }, () => '')
 
 /** Encodes a payload as a complete gRPC frame. */
 export function encodePayloadFrame<Frame extends Writable>(
   allocator: FrameAllocator<Frame>,
   type: string,
   body: string,
-  { headers = {}, clientIp = '' }: PayloadMetadata = {},
+  { headers, clientIp = '' }: PayloadMetadata = NO_METADATA,
 ): Frame {
-  const sizeOf = (text: string): number => fieldLength(allocator.byteLength(text))
-  const entries = Object.entries(headers).map(([key, value]) => {
-    return { key, value, length: sizeOf(key) + sizeOf(value) }
-  })
-  const headersLength = entries.reduce((sum, { length }) => sum + fieldLength(length), 0)
-  const typeLength = allocator.byteLength(type)
+  const entries = headers === undefined ? NO_ENTRIES : measureHeaders(headers)
+  let headersLength = 0
+  for (const { length } of entries) headersLength += fieldLength(length)
+  const typeLength = utf8Length(type)
   const bodyLength = allocator.byteLength(body)
-  const ipLength = allocator.byteLength(clientIp)
+  const ipLength = utf8Length(clientIp)
   const metadataLength =
     fieldLength(typeLength) + headersLength + (ipLength === 0 ? 0 : fieldLength(ipLength))
   const anyLength = fieldLength(bodyLength)
@@ -69,7 +80,9 @@ export function encodePayloadFrame<Frame extends Writable>(
   writeHead(frame, length)
   let at = writeTag(frame, GRPC_FRAME_HEADER_BYTES, 2, metadataLength)
   at = writeTag(frame, at, 3, typeLength)
-  at += frame.write(type, at)
+  // Copying a short ASCII text is cheaper than a call into Node.
+  if (typeLength > type.length) at += frame.write(type, at)
+  else for (let i = 0; i < typeLength; i++) frame[at++] = type.charCodeAt(i)
   for (const { key, value, length } of entries) {
     at = writeTag(frame, at, 7, length)
     at = writeTag(frame, at, 1, allocator.byteLength(key))
@@ -87,37 +100,52 @@ export function encodePayloadFrame<Frame extends Writable>(
   return frame
 }
 
-/** Decodes a payload, skipping unknown fields. Throws `invalid_argument` for invalid protobuf. */
-export function decodePayload(bytes: Uint8Array): GrpcPayload {
-  let [type, clientIp, body] = ['', '', '']
-  let isGarbled = false
-  let headers: Map<string, string> | undefined
-  eachField(bytes, (field, value) => {
-    if (field === 3) {
-      eachField(value, (inner, text) => {
-        if (inner !== 2) return
-        body = UTF8.decode(text)
-        isGarbled = body.includes('\uFFFD') && decodeText(text, ['utf-8']) === undefined
-      })
-    } else if (field === 2) {
-      eachField(value, (inner, text) => {
-        if (inner === 3) type = UTF8.decode(text)
-        else if (inner === 8) clientIp = UTF8.decode(text)
-        else if (inner === 7) putHeader((headers ??= new Map()), text)
-      })
-    }
+function measureHeaders(headers: Readonly<Record<string, string>>): readonly HeaderEntry[] {
+  return Object.entries(headers).map(([key, value]) => {
+    return { key, value, length: fieldLength(utf8Length(key)) + fieldLength(utf8Length(value)) }
   })
-  const payload = { type, headers: headers ?? NO_HEADERS, clientIp, body }
-  return isGarbled && STORED_TYPES.test(type) ? { ...payload, isGarbled } : payload
 }
 
-function putHeader(headers: Map<string, string>, entry: Uint8Array): void {
-  let [key, value] = ['', '']
-  eachField(entry, (field, text) => {
-    if (field === 1) key = UTF8.decode(text)
-    else if (field === 2) value = UTF8.decode(text)
-  })
-  if (headers.size < HEADERS_MAX) headers.set(key.toLowerCase(), value)
+/**
+ * Decodes a payload, skipping unknown fields, and headers that are not among the lowercase
+ * `headerNames` if these are given. Throws `invalid_argument` for invalid protobuf.
+ */
+export function decodePayload(bytes: Uint8Array, headerNames?: ReadonlySet<string>): GrpcPayload {
+  let type = ''
+  let clientIp = ''
+  let body = ''
+  let isGarbled = false
+  let headers: Map<string, string> | undefined
+  for (const outer = new FieldReader(bytes, 0, bytes.length); outer.next();) {
+    if (outer.field !== 2 && outer.field !== 3) continue
+    for (const inner = outer.nested(); inner.next();) {
+      if (outer.field === 3) {
+        if (inner.field !== 2) continue
+        body = inner.text()
+        isGarbled = body.includes('\uFFFD') && decodeText(inner.value, ['utf-8']) === undefined
+      } else if (inner.field === 3) type = inner.name()
+      else if (inner.field === 8) clientIp = inner.name()
+      else if (inner.field === 7) headers = addHeader(headers, inner.nested(), headerNames)
+    }
+  }
+  isGarbled &&= STORED_TYPES.test(type)
+  const payload = { type, headers: headers ?? NO_HEADERS, clientIp, body }
+  return isGarbled ? { ...payload, isGarbled } : payload
+}
+
+function addHeader(
+  headers: Map<string, string> | undefined,
+  entry: FieldReader,
+  names: ReadonlySet<string> | undefined,
+): Map<string, string> | undefined {
+  let key = ''
+  let value: FieldReader | undefined
+  while (entry.next()) {
+    if (entry.field === 1) key = entry.name().toLowerCase()
+    else if (entry.field === 2) value = entry.nested()
+  }
+  if (names?.has(key) === false || headers?.size === HEADERS_MAX) return headers
+  return (headers ?? new Map<string, string>()).set(key, value?.rest() ?? '')
 }
 
 /**
@@ -150,33 +178,91 @@ function writeTag(into: Uint8Array, from: number, field: number, length: number)
 }
 
 /**
- * Calls `onField` for each length-delimited field (wire type 2). Skips varints (0), 64-bit (1) and
- * 32-bit (5) fields.
+ * Iterates over the length-delimited fields (wire type 2) of a protobuf message. Skips varints (0),
+ * 64-bit (1) and 32-bit (5) fields.
  */
-function eachField(bytes: Uint8Array, onField: (field: number, value: Uint8Array) => void): void {
-  let at = 0
-  const varint = (): number => {
+class FieldReader {
+  /** The number of the current field. */
+  field = 0
+  readonly #bytes: Uint8Array
+  readonly #end: number
+  /** The start of the current field's value, which ends at `#at`. */
+  #from = 0
+  #at: number
+
+  constructor(bytes: Uint8Array, from: number, end: number) {
+    this.#bytes = bytes
+    this.#at = from
+    this.#end = end
+  }
+
+  get value(): Uint8Array {
+    return this.#bytes.subarray(this.#from, this.#at)
+  }
+
+  /** Moves to the next field. Returns false at the end of the message. */
+  next(): boolean {
+    while (this.#at < this.#end) {
+      const tag = this.#readVarint()
+      const kind = tag % 8
+      if (kind === 2) {
+        const length = this.#readVarint()
+        if (length > this.#end - this.#at) throw malformed()
+        this.field = Math.floor(tag / 8)
+        this.#from = this.#at
+        this.#at += length
+        return true
+      }
+      if (kind === 0) this.#readVarint()
+      else if (kind === 1 || kind === 5) this.#at += kind === 1 ? 8 : 4
+      else throw malformed()
+    }
+    if (this.#at !== this.#end) throw malformed()
+    return false
+  }
+
+  nested(): FieldReader {
+    return new FieldReader(this.#bytes, this.#from, this.#at)
+  }
+
+  text(): string {
+    return this.#from === this.#at ? '' : UTF8.decode(this.value)
+  }
+
+  /** Returns all unread bytes as text. */
+  rest(): string {
+    this.#from = this.#at
+    this.#at = this.#end
+    return this.text()
+  }
+
+  /** Like `text`, but several times faster for a short ASCII text that recurs. */
+  name(): string {
+    const bytes = this.#bytes
+    const from = this.#from
+    const length = this.#at - from
+    if (length > NAME_LENGTH_MAX) return this.text()
+    let hash = 0
+    for (let i = 0; i < length; i++) {
+      const byte = bytes[from + i] ?? 0
+      if (byte > 127) return this.text()
+      hash = (hash * 31 + byte) & (recentNames.length - 1)
+    }
+    const name = recentNames[hash] ?? ''
+    let isSame = name.length === length
+    for (let i = 0; isSame && i < length; i++) isSame = name.charCodeAt(i) === bytes[from + i]
+    return isSame ? name : (recentNames[hash] = this.text())
+  }
+
+  #readVarint(): number {
     let value = 0
     for (let scale = 1; ; scale *= 128) {
-      const byte = bytes[at++]
-      if (byte === undefined || scale > 2 ** 63) throw malformed()
+      if (this.#at >= this.#end || scale > 2 ** 63) throw malformed()
+      const byte = this.#bytes[this.#at++] ?? 0
       value += (byte & 127) * scale
       if (byte < 128) return value
     }
   }
-  while (at < bytes.length) {
-    const tag = varint()
-    const kind = tag % 8
-    if (kind === 0) varint()
-    else if (kind === 1 || kind === 5) at += kind === 1 ? 8 : 4
-    else if (kind === 2) {
-      const end = varint() + at
-      if (end > bytes.length) throw malformed()
-      onField(Math.floor(tag / 8), bytes.subarray(at, end))
-      at = end
-    } else throw malformed()
-  }
-  if (at !== bytes.length) throw malformed()
 }
 
 function malformed(): CairnError {

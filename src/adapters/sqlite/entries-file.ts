@@ -4,6 +4,7 @@ import type { DatabaseSync, StatementSync } from 'node:sqlite'
 import type { BackupEntry } from '../../core/store/backup-lines.ts'
 import {
   ARCHIVE_PREFIX,
+  changesLength,
   isArchived,
   splitAtArchive,
   type KeyRange,
@@ -29,6 +30,11 @@ const CHECKPOINT_PAGES = 1000
  * and a checkpoint copies each page only once.
  */
 const EPHEMERAL_CHECKPOINT_PAGES = 4000
+
+/** Reading the size of the WAL costs as much as two inserts, so it waits for this many bytes. */
+const WAL_CHECK_SIZE = 256 * 1024
+/** A change adds about one database page to the WAL, apart from its key and value. */
+const CHANGE_SIZE = 4096
 
 /** The tables and operations available within a replica's transaction. */
 export interface ReplicaTransaction {
@@ -61,11 +67,15 @@ export class EntriesFile {
    */
   readonly #state: EntriesTable
   readonly #archive: EntriesTable
+  readonly #beginStatement: StatementSync
+  readonly #commitStatement: StatementSync
   readonly #putStore: StatementSync
   readonly #putNext: StatementSync
   readonly #walStatus: StatementSync
   readonly #marker: RevisionMarker
   readonly #onLoss: OnLoss
+  /** Estimated bytes written since the size of the WAL was last read. */
+  #uncheckedSize = WAL_CHECK_SIZE
   #hasSkippedEntry = false
   #id = ''
   #revision = 0
@@ -83,6 +93,8 @@ export class EntriesFile {
     this.#database = database
     this.#state = new EntriesTable(database, 'entries')
     this.#archive = new EntriesTable(database, 'archive')
+    this.#beginStatement = database.prepare('BEGIN IMMEDIATE')
+    this.#commitStatement = database.prepare('COMMIT')
     this.#putStore = database.prepare('INSERT OR REPLACE INTO store VALUES (1, ?, ?, ?)')
     this.#putNext = database.prepare('INSERT OR REPLACE INTO archive_copy VALUES (1, ?)')
     this.#walStatus = database.prepare('PRAGMA wal_checkpoint(NOOP)')
@@ -110,7 +122,7 @@ export class EntriesFile {
   write(writes: readonly SqliteWrite[]): readonly SqliteWriteResult[] {
     const before = this.#revision
     try {
-      this.#database.exec('BEGIN IMMEDIATE')
+      this.#beginStatement.run()
       const results = writes.map((write) => this.#writeOne(write))
       if (this.#revision !== before) this.#setStore(this.#id, this.#revision)
       this.#commit()
@@ -126,6 +138,8 @@ export class EntriesFile {
 
   /** Runs a checkpoint if the WAL is large enough. Called after responses have been sent. */
   checkpoint(): void {
+    if (this.#uncheckedSize < WAL_CHECK_SIZE) return
+    this.#uncheckedSize = 0
     const pagesMax = this.#durability === 'copy' ? EPHEMERAL_CHECKPOINT_PAGES : CHECKPOINT_PAGES
     if (Number(this.#walStatus.get()?.['log']) < pagesMax) return
     try {
@@ -183,6 +197,7 @@ export class EntriesFile {
       const setArchiveNext = (next: string | undefined): void => {
         this.#putNext.run(next ?? null)
       }
+      this.#uncheckedSize = WAL_CHECK_SIZE
       run({ state: this.#state, archive: this.#archive, setArchiveNext })
       const before = { id: this.#id, revision: this.#revision }
       if (before.id !== id || before.revision !== revision) this.#setStore(id, revision)
@@ -221,7 +236,7 @@ export class EntriesFile {
   }
 
   #commit(): void {
-    this.#database.exec('COMMIT')
+    this.#commitStatement.run()
     this.#marker.write(this.#id, this.#revision)
   }
 
@@ -283,6 +298,7 @@ export class EntriesFile {
     )
     if (!isCurrent) return 'conflict'
     this.#revision++
+    this.#uncheckedSize += changesLength(changes) + changes.length * CHANGE_SIZE
     for (const change of changes) this.#tableOf(change.key).change(change, this.#revision)
     return this.#revision
   }

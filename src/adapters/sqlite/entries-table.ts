@@ -19,6 +19,7 @@ export class EntriesTable {
     this.#database = database
     this.#name = name
     this.#revisionOf = database.prepare(`SELECT revision FROM ${name} WHERE key = ?`)
+    this.#revisionOf.setReturnArrays(true)
     this.#put = database.prepare(
       `INSERT INTO ${name} (key, revision, value, sum) VALUES (?, ?, ?, ?) ON CONFLICT (key)
        DO UPDATE SET revision = excluded.revision, value = excluded.value, sum = excluded.sum`,
@@ -35,7 +36,7 @@ export class EntriesTable {
   }
 
   revisionOf(key: string): number {
-    return Number(this.#revisionOf.get(key)?.['revision'] ?? ABSENT)
+    return Number(this.#revisionOf.get(key)?.[0] ?? ABSENT)
   }
 
   change({ key, value }: EntryChange, revision: number): void {

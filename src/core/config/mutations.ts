@@ -104,13 +104,23 @@ export function publishRelease(
   const { encryptedDataKey = ownKey } = input
   if (expectedMd5 !== undefined && expectedMd5 !== (before?.md5 ?? '')) return 'stale'
   const { id, number, at, author } = meta
-  const versionFields = { version: id, number, at, by: author.user, message }
-  const after = { ...versionFields, ...digest, type, encryptedDataKey }
+  const { md5, bytes } = digest
+  const after = {
+    version: id,
+    number,
+    at,
+    by: author.user,
+    message,
+    md5,
+    bytes,
+    type,
+    encryptedDataKey,
+  }
   const base = current ?? newConfig(ref, meta)
   const isDescribed = channel.kind === 'formal' || current === undefined
   const described = isDescribed ? withDetails(base, input) : base
   const next = { ...described, number }
-  const config = withRelease(next, channel, { ...after, addresses: input.addresses })
+  const config = withRelease(next, channel, after, input.addresses)
   return { config, version: versionOf(config, channel, before, after, meta) }
 }
 
@@ -153,11 +163,15 @@ function withDetails(config: Config, publication: ConfigPublication): Config {
   return { ...config, ...details, app, labels, copiedFrom }
 }
 
-function withRelease(config: Config, channel: ReleaseChannel, release: BetaRelease): Config {
-  const { addresses: _, ...plain } = release
-  if (channel.kind === 'formal') return { ...config, formal: plain }
-  if (channel.kind === 'beta') return { ...config, beta: release }
-  return { ...config, tagged: new Map(config.tagged).set(channel.tag, plain) }
+function withRelease(
+  config: Config,
+  channel: ReleaseChannel,
+  release: Release,
+  addresses: BetaRelease['addresses'],
+): Config {
+  if (channel.kind === 'formal') return { ...config, formal: release }
+  if (channel.kind === 'beta') return { ...config, beta: { ...release, addresses } }
+  return { ...config, tagged: new Map(config.tagged).set(channel.tag, release) }
 }
 
 function withoutRelease(config: Config, channel: ReleaseChannel): Config {

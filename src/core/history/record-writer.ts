@@ -155,8 +155,13 @@ export class RecordWriter {
     if (failure !== undefined || routing !== undefined || hasEdits) this.#text(failure ?? '')
     if (routing !== undefined) for (const text of [...routing].flat()) this.#text(text)
     if (hasEdits) {
-      const texts = edits.filter(isNotWeight).flatMap(({ field, from, to }) => [field, from, to])
-      for (const text of ['', ...texts]) this.#text(text)
+      this.#text('')
+      for (const edit of edits) {
+        if (!isNotWeight(edit)) continue
+        this.#text(edit.field)
+        this.#text(edit.from)
+        this.#text(edit.to)
+      }
     }
     this.#lengthAt(start, this.#size - start)
   }

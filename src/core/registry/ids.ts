@@ -69,14 +69,14 @@ export function randomNamespaceId(rng: Rng): NamespaceId {
 
 /** Parses a namespace ID. The empty string means `public`. */
 export function parseNamespaceId(raw: string): NamespaceId {
-  if (raw === '') return PUBLIC_NAMESPACE
+  if (raw === '' || raw === PUBLIC_NAMESPACE) return PUBLIC_NAMESPACE
   checkLength('namespaceId', raw, 64)
   if (!/^[\w-]+$/.test(raw)) throw illegalCharacters('namespaceId')
   return raw as NamespaceId
 }
 
 export function parseGroupName(raw: string): GroupName {
-  if (raw === '') return DEFAULT_GROUP
+  if (raw === '' || raw === DEFAULT_GROUP) return DEFAULT_GROUP
   checkLength('group', raw, 128)
   if (!/^[a-zA-Z0-9\-_:.]+$/.test(raw)) throw illegalCharacters('group')
   return raw as GroupName

@@ -145,7 +145,8 @@ function indexOf(list: readonly Instance[], key: InstanceKey): number {
 export function metadataCharCount(
   metadata: Iterable<readonly [string, string]> | undefined,
 ): number {
+  if (metadata === undefined) return 0
   let length = 0
-  for (const [key, value] of metadata ?? []) length += key.length + value.length
+  for (const [key, value] of metadata) length += key.length + value.length
   return length
 }

@@ -83,6 +83,7 @@ export interface RegistryService {
  */
 export function metadataLengthOf(service: RegistryService | undefined): number {
   if (service === undefined) return 0
+  if (service.settings === DEFAULT_SETTINGS) return service.instances.metadataLength
   const { metadata, overrides, owners } = service.settings
   const ofRules = overrides === undefined ? 0 : addressOverridesLength(overrides)
   const own = metadataCharCount(metadata) + lengthOfCheckSettings(service.settings) + ofRules
@@ -148,11 +149,15 @@ let lastLookup:
   | undefined
 
 export function findService(snapshot: Snapshot, ref: ServiceRef): RegistryService | undefined {
-  if (lastLookup?.ref !== ref || lastLookup.snapshot !== snapshot) {
-    const service = findServiceGroup(snapshot, ref.namespace, ref.group)?.services.get(ref.name)
-    lastLookup = { snapshot, ref, service }
-  }
-  return lastLookup.service
+  if (lastLookup?.snapshot === snapshot && isSameRef(lastLookup.ref, ref)) return lastLookup.service
+  const service = findServiceGroup(snapshot, ref.namespace, ref.group)?.services.get(ref.name)
+  lastLookup = { snapshot, ref, service }
+  return service
+}
+
+/** A request and the registry have different objects for one service. */
+function isSameRef(a: ServiceRef, b: ServiceRef): boolean {
+  return a === b || (a.name === b.name && a.group === b.group && a.namespace === b.namespace)
 }
 
 export function findServiceGroup(
@@ -194,7 +199,9 @@ let lastId: { readonly ref: ServiceRef; readonly id: string } | undefined
  * times, and map lookups are five times faster with a reused string.
  */
 export function serviceId(ref: ServiceRef): string {
-  if (lastId?.ref !== ref) lastId = { ref, id: `${ref.namespace}\n${ref.group}\n${ref.name}` }
+  if (lastId === undefined || !isSameRef(lastId.ref, ref)) {
+    lastId = { ref, id: `${ref.namespace}\n${ref.group}\n${ref.name}` }
+  }
   return lastId.id
 }
 

@@ -152,10 +152,13 @@ export class ClientConnections {
     this.#registry.load.checkFinished()
     this.cluster?.checkReady()
     const ref = grant.action.service
-    const requested = new Map(specs.map((spec) => [keyOfSpec(spec), spec]))
+    const requested = new Map<InstanceKey, InstanceSpec>()
+    for (const spec of specs) requested.set(keyOfSpec(spec), spec)
     this.#shadowed.retain(connection, ref, requested)
-    const removed = this.#heldBy(connection, ref).filter((key) => !requested.has(key))
-    const changes: RegistryChange[] = removed.map((key) => removal(ref, key))
+    const changes: RegistryChange[] = []
+    for (const key of this.#heldBy(connection, ref)) {
+      if (!requested.has(key)) changes.push(removal(ref, key))
+    }
     const service = findService(this.#registry.snapshot, ref)
     for (const [key, spec] of requested) {
       const before = unlessImported(service?.instances.get(key))
@@ -178,14 +181,15 @@ export class ClientConnections {
   deregister(grant: Grant<WriteService>, connection: ConnectionId, key: InstanceKey): void {
     this.cluster?.checkReady()
     const ref = grant.action.service
-    const keys = new Set(this.#heldBy(connection, ref))
+    const changes: RegistryChange[] = []
+    for (const held of this.#heldBy(connection, ref)) changes.push(removal(ref, held))
     this.#shadowed.retain(connection, ref, NONE)
     const instance = this.#registry.find(ref, key)
     const isOrphaned = instance?.connection !== undefined && !this.#holds(ref, instance)
-    if (isOrphaned) keys.add(key)
+    if (isOrphaned) changes.push(removal(ref, key))
     // The registration may not have been replicated to this member yet.
     if (instance === undefined) this.cluster?.rebroadcast(ref, key)
-    this.#registry.commit([...keys].map((heldKey) => removal(ref, heldKey)))
+    this.#registry.commit(changes)
   }
 
   close(connection: ConnectionId, reason: DisconnectReason = 'disconnected'): void {

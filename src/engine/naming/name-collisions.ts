@@ -204,7 +204,7 @@ export class NameCollisions {
     const service = findService(this.#registry.snapshot, ref)
     const doesYield = service?.yields === true
     const first = preferredCaseVariant(ref)
-    const isFirst = compareCaseVariants(first, ref) === 0
+    const isFirst = first === ref || compareCaseVariants(first, ref) === 0
     if (isFirst && !doesYield && this.#yielding.size === 0) return
     const id = serviceId(first)
     const wasYielding = this.#yielding

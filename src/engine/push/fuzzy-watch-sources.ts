@@ -22,6 +22,7 @@ export function watchServiceNames(
     }
   })
   registry.onCommit((changes) => {
+    if (watches.isEmpty) return
     for (const change of changes) {
       if (change.kind === 'service_put' || change.kind === 'service_removed') continue
       if (change.kind === 'instance_put' && change.before !== undefined) continue
@@ -42,6 +43,7 @@ export function watchConfigNames(
       yield { ...ref, name: ref.dataId, key: configKey(ref) }
   })
   configs.onChange((ref, config) => {
+    if (watches.isEmpty) return
     watches.update({ ...ref, name: ref.dataId, key: configKey(ref) }, config !== undefined)
   })
   return watches

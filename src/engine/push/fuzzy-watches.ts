@@ -117,6 +117,10 @@ export class FuzzyWatches<W extends ReadServices | ReadConfigs> {
     this.#list = list
   }
 
+  get isEmpty(): boolean {
+    return this.#byPattern.size === 0
+  }
+
   /** Records whether a name exists and notifies matching watches if that has changed. */
   update({ namespace, group, name, key }: WatchableName, exists: boolean): void {
     for (const watched of this.#byPattern.values()) {

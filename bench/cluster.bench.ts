@@ -20,7 +20,7 @@ client. Reads 20 lists per second from each member. Fails if a list lacks a heal
 a member does not have its share of the connections ± 20% five minutes after the restarts.
 
   --instances N     default 100000
-  --connections N   default 600
+  --connections N   default 600, at least ${INSTANCES_PER_SERVICE}
   --steps LIST      the steps after the registration; default ${STEPS.join()}
   --cairn PATH      the \`cairn\` command of another checkout or build; default: build this one
   --from PATH       start with this \`cairn\` command, so that the restarts are an upgrade
@@ -240,8 +240,11 @@ async function publish(member: BenchMember): Promise<string> {
 }
 
 async function main(): Promise<number> {
+  // A connection's second registration in a service would replace its first.
   const isValid =
-    instances > 0 && connections > 0 && steps.every((step) => STEPS.some((known) => known === step))
+    instances > 0 &&
+    connections >= INSTANCES_PER_SERVICE &&
+    steps.every((step) => STEPS.some((known) => known === step))
   if (options.help === true || !isValid) {
     console.log(USAGE)
     return isValid ? 0 : 2

@@ -17,6 +17,7 @@ import {
 } from '../core/store/write.ts'
 import { stalledRequestError, REQUEST_WAIT_MAX_MS, expiredRequestError } from './stall-detector.ts'
 import type { EngineClock, DurableStore, Telemetry } from './ports.ts'
+import { GroupCommit, type CommitOutcome } from './group-commit.ts'
 import { ReadBarrier } from './read-barrier.ts'
 import { UnreadableEntries } from './unreadable-entries.ts'
 import { WriteQueues } from './write-queues.ts'
@@ -136,6 +137,8 @@ export class StoreClient implements Disposable {
    * standalone server, which never lags behind.
    */
   readonly #barrier: ReadBarrier | undefined
+  /** Undefined on a standalone server, whose store groups writes itself. */
+  readonly #groups: GroupCommit | undefined
 
   constructor(deps: StoreClientDeps) {
     this.#deps = deps
@@ -145,6 +148,8 @@ export class StoreClient implements Disposable {
     const waitUntilApplied = (revision: Revision): Promise<boolean> =>
       this.#until(() => this.#unseen === undefined && this.#applied >= revision)
     this.#barrier = latestRevision && new ReadBarrier({ latestRevision, waitUntilApplied })
+    const commit = this.#commit.bind(this)
+    this.#groups = deps.store.isShared === true ? new GroupCommit({ ...deps, commit }) : undefined
   }
 
   /** Number of entries that were skipped because they could not be decoded. */
@@ -299,7 +304,7 @@ export class StoreClient implements Disposable {
     try {
       for (let tries = 1; decision.changes.length > 0; tries++) {
         const write = this.#writeOf(decision.changes)
-        const written = await this.#commit(write, context)
+        const written = await (this.#groups?.commit(write, context) ?? this.#commit(write, context))
         if (written !== 'conflict') {
           if (await this.#until(() => this.#applied >= written.revision)) return decision.outcome
           throw new CairnError(
@@ -352,10 +357,7 @@ export class StoreClient implements Disposable {
    * so later errors are retried too, until the store reports success or a conflict or time runs
    * out.
    */
-  async #commit(
-    write: StoreWrite,
-    context: WriteContext,
-  ): Promise<{ readonly revision: Revision } | 'conflict'> {
+  async #commit(write: StoreWrite, context: WriteContext): Promise<CommitOutcome> {
     const { store, clock } = this.#deps
     const until = clock.now() + WRITE_TIMEOUT_MS
     let timeout: CairnError | undefined

@@ -186,10 +186,10 @@ export class EtcdChannel implements Disposable {
       ...(deadlineMs > 0 && { 'grpc-timeout': `${deadlineMs}m` }),
     })
     const frames = new GrpcFrameDecoder(FRAME_LIMITS, onMessage)
-    let failure: CairnError | undefined = etcdTimeoutError(this.url)
+    let outcome: CairnError | undefined | 'unknown' = 'unknown'
     const readStatus = (headers: IncomingHttpHeaders): void => {
       const status = headers['grpc-status']
-      if (status !== undefined) failure = parseEtcdStatus(this.url, headers)
+      if (status !== undefined) outcome = parseEtcdStatus(this.url, headers)
     }
     stream.on('response', readStatus)
     stream.on('trailers', readStatus)
@@ -199,12 +199,12 @@ export class EtcdChannel implements Disposable {
       } catch (error) {
         // The peer is a proxy or not etcd. Throwing from this handler would crash the server.
         if (!(error instanceof CairnError)) throw error
-        failure = notEtcdError(this.url, error)
+        outcome = notEtcdError(this.url, error)
         stream.removeAllListeners('trailers').close(constants.NGHTTP2_CANCEL)
       }
     })
     stream.on('error', () => undefined)
-    stream.once('close', () => onEnd(failure))
+    stream.once('close', () => onEnd(outcome === 'unknown' ? etcdTimeoutError(this.url) : outcome))
     return stream
   }
 }

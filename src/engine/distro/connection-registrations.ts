@@ -24,6 +24,11 @@ export class ConnectionRegistrations {
   readonly #ages: RecordAges
   readonly #registrations = new Map<RecordId, Registration>()
   readonly #byConnection = new Map<ConnectionId, Set<RecordId>>()
+  /**
+   * The registrations whose record has changed since, by connection. Only these can be missing, so
+   * a client's message costs nothing for its other instances.
+   */
+  readonly #displaced = new Map<ConnectionId, Set<RecordId>>()
 
   constructor(replicas: Replicas, ages: RecordAges) {
     this.#replicas = replicas
@@ -40,6 +45,7 @@ export class ConnectionRegistrations {
     this.#registrations.set(replica.name, { replica, instance, connection })
     const names = this.#byConnection.get(connection) ?? new Set()
     this.#byConnection.set(connection, names.add(replica.name))
+    if (replica.stage === CLOSED) this.onRecordChange(replica.name)
   }
 
   /** Stops tracking a registration, for example after deregistration. */
@@ -47,9 +53,15 @@ export class ConnectionRegistrations {
     const existing = this.#registrations.get(name)
     if (existing === undefined) return
     this.#registrations.delete(name)
-    const names = this.#byConnection.get(existing.connection)
-    names?.delete(name)
-    if (names?.size === 0) this.#byConnection.delete(existing.connection)
+    deleteFrom(this.#byConnection, existing.connection, name)
+    deleteFrom(this.#displaced, existing.connection, name)
+  }
+
+  /** Must be called whenever a record is replaced or deleted. */
+  onRecordChange(name: RecordId): void {
+    const connection = this.connectionOf(name)
+    if (connection === undefined) return
+    this.#displaced.getOrInsertComputed(connection, () => new Set()).add(name)
   }
 
   /** Returns the local connection over which the instance was last registered. */
@@ -60,6 +72,7 @@ export class ConnectionRegistrations {
   close(connection: ConnectionId): void {
     for (const name of this.#byConnection.get(connection) ?? []) this.#registrations.delete(name)
     this.#byConnection.delete(connection)
+    this.#displaced.delete(connection)
   }
 
   /**
@@ -68,7 +81,7 @@ export class ConnectionRegistrations {
    */
   missing(connection: ConnectionId): readonly RegistryChange[] {
     const changes: RegistryChange[] = []
-    for (const name of this.#byConnection.get(connection) ?? []) {
+    for (const name of this.#displaced.get(connection) ?? []) {
       const registration = this.#registrations.get(name)
       if (registration === undefined || !this.#isMissing(registration)) continue
       const { replica, instance } = registration
@@ -92,4 +105,13 @@ export class ConnectionRegistrations {
     if (stage === CLOSED) return true
     return !this.#ages.isLocal(holder) && this.#ages.holderAgeOf(existing) > DEAD_MS
   }
+}
+
+function deleteFrom(
+  index: Map<ConnectionId, Set<RecordId>>,
+  connection: ConnectionId,
+  name: RecordId,
+): void {
+  const names = index.get(connection)
+  if (names?.delete(name) === true && names.size === 0) index.delete(connection)
 }

@@ -141,6 +141,7 @@ export class DistroRecords {
     const existing = this.find(ref, key)
     if (existing === undefined || existing.stage === GONE) return
     this.replicas.delete(existing.name)
+    this.registrations.onRecordChange(existing.name)
     this.#deps.copy.put(recordVersionKey(existing), undefined)
   }
 
@@ -334,6 +335,7 @@ export class DistroRecords {
   #put(replica: ReplicaRecord): void {
     const { clock, copy } = this.#deps
     const dropped = this.replicas.put(replica)
+    this.registrations.onRecordChange(replica.name)
     if (dropped !== undefined) copy.put(recordVersionKey(dropped), undefined)
     const lastSeenAt = clock.wall() - (clock.now() - replica.lastSeenAt)
     copy.put(recordVersionKey(replica), () => encodeRecordVersion(replica, lastSeenAt))

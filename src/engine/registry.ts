@@ -1,4 +1,8 @@
-import type { RegistryChange, AppliedChange } from '../core/registry/changes.ts'
+import {
+  isReconnection,
+  type RegistryChange,
+  type AppliedChange,
+} from '../core/registry/changes.ts'
 import type { InstanceKey } from '../core/registry/ids.ts'
 import type { Instance } from '../core/registry/instance.ts'
 import type { RolesChange } from '../core/registry/roles.ts'
@@ -17,13 +21,18 @@ import { RegistryLoad } from './registry-load.ts'
 /** Called for every registry commit, after the snapshot and DNS are updated. */
 export type CommitListener = (applied: readonly AppliedChange[]) => void
 
+interface CommitSubscription {
+  readonly listener: CommitListener
+  readonly needsReconnections: boolean
+}
+
 type RolesListener = (change: RolesChange) => void
 
 /** Holds the current registry snapshot. All changes go through `commit` or `commitRoles`. */
 export class Registry {
   readonly load: RegistryLoad
   readonly #zones: ZonePublisher
-  readonly #listeners: CommitListener[] = []
+  readonly #listeners: CommitSubscription[] = []
   readonly #roleListeners: RolesListener[] = []
   #snapshot: Snapshot = EMPTY_SNAPSHOT
   #context: WriteContext | undefined
@@ -54,9 +63,17 @@ export class Registry {
     return this.#zones.isFull
   }
 
-  /** Adds a commit listener. Listeners are called in registration order. */
+  /**
+   * Adds a listener for all changes except reconnections (`isReconnection`). Listeners are called
+   * in registration order.
+   */
   onCommit(listener: CommitListener): void {
-    this.#listeners.push(listener)
+    this.#listeners.push({ listener, needsReconnections: false })
+  }
+
+  /** Like `onCommit`, for a listener that needs to know each instance's connection. */
+  onAnyCommit(listener: CommitListener): void {
+    this.#listeners.push({ listener, needsReconnections: true })
   }
 
   /**
@@ -76,7 +93,13 @@ export class Registry {
     this.#snapshot = snapshot
     this.load.publish(touchedBy(applied), snapshot)
     this.#context = context
-    for (const listener of this.#listeners) listener(applied)
+    const visible = applied.some(isReconnection)
+      ? applied.filter((change) => !isReconnection(change))
+      : applied
+    for (const { listener, needsReconnections } of this.#listeners) {
+      if (needsReconnections) listener(applied)
+      else if (visible.length > 0) listener(visible)
+    }
     this.#context = undefined
   }
 

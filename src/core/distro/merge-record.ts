@@ -1,7 +1,7 @@
 import { withCheckResult } from '../health/health-precedence.ts'
 import type { MemberProcess } from '../cluster/ids.ts'
 import type { RegistryChange } from '../registry/changes.ts'
-import { isRepeatedRegistration, type Instance } from '../registry/instance.ts'
+import { isRepeatedRegistration, isSameMetadata, type Instance } from '../registry/instance.ts'
 import { readInstanceRecord } from '../registry/records.ts'
 import type { WireRecord } from './messages.ts'
 import { heartbeatTimeoutMs } from './heartbeat-grace.ts'
@@ -96,7 +96,7 @@ export function mergeRecord(
   if (stage === OPEN && isOurs && !(isConnectedHere && local.isRegisteredLocally))
     return correctClosedConnection(record, after, last, context)
   if (isOld) return { rejected: record }
-  const merged = withCheckResult(after, before)
+  const merged = withCheckResult(withSharedMetadata(after, before), before)
   // The instance was updated through another member, which may know only an older connection.
   const accepted = { record, ...(isConnectedHere ? { registration: after } : {}) }
   if (before !== undefined && isRepeatedRegistration(before, merged))
@@ -106,6 +106,12 @@ export function mergeRecord(
     ...accepted,
     change: { ...fromPeer, kind: 'instance_put', after: merged, reason, ageMs },
   }
+}
+
+/** Reuses equal metadata, which would otherwise become garbage in the old generation. */
+function withSharedMetadata(after: Instance, before: Instance | undefined): Instance {
+  if (before === undefined || !isSameMetadata(before.metadata, after.metadata)) return after
+  return { ...after, metadata: before.metadata }
 }
 
 /**

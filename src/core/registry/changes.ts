@@ -1,5 +1,5 @@
 import type { InstanceKey } from './ids.ts'
-import type { Instance } from './instance.ts'
+import { isSameExceptConnection, type Instance } from './instance.ts'
 import type { ServiceRef, ServiceSettings } from './state.ts'
 
 /** Why an instance was written. The set is fixed, so values can be metric labels. */
@@ -74,6 +74,18 @@ export type AppliedChange =
   | ServiceRemoved
   | (InstancePut & { readonly before: Instance | undefined })
   | (InstanceRemoved & { readonly before: Instance })
+
+/**
+ * Returns true if a client has registered an unchanged instance over a new connection. Nothing
+ * that clients, DNS or operators see of the instance has changed.
+ */
+export function isReconnection(change: AppliedChange): boolean {
+  if (change.kind !== 'instance_put' || change.reason !== 'updated') return false
+  const { before, after } = change
+  if (before?.connection === undefined || after.connection === undefined) return false
+  const hasMoved = before.connection !== after.connection
+  return hasMoved && before.since === after.since && isSameExceptConnection(before, after)
+}
 
 /**
  * The `PutReason` values that result from a client or operator request, as opposed to a timeout or

@@ -207,9 +207,12 @@ export function withInstanceFields(
  * Returns true if a re-registration changes nothing. Some clients re-register every few seconds.
  */
 export function isSameInstance(a: Instance, b: Instance): boolean {
+  return a.connection === b.connection && isSameExceptConnection(a, b)
+}
+
+export function isSameExceptConnection(a: Instance, b: Instance): boolean {
   return (
     hasSameRouting(a, b) &&
-    a.connection === b.connection &&
     isSameOverride(a.override, b.override) &&
     isSameTimes(a.times, b.times) &&
     isSameMetadata(a.metadata, b.metadata)

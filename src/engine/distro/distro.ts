@@ -116,7 +116,7 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     )
     deps.health.clusterPolicy = this
     deps.stalls.onStall((stallMs) => this.#onStall(stallMs))
-    deps.registry.onCommit((changes) => {
+    deps.registry.onAnyCommit((changes) => {
       for (const change of changes) this.#onChange(change)
       this.#batcher.sendIfDue()
     })

@@ -42,7 +42,7 @@ interface RestoreDeps {
  */
 export async function restoreInstances(deps: RestoreDeps): Promise<void> {
   const { copy, registry, distro, onPage } = deps
-  registry.onCommit((applied) => {
+  registry.onAnyCommit((applied) => {
     for (const change of applied) {
       const isFromDisk = 'reason' in change && change.reason === 'restored'
       if (!isFromDisk) persistChange(copy, change)

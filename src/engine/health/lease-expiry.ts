@@ -181,7 +181,7 @@ export class LeaseExpiry {
       mayProbe: options.checks.isEnabled,
       sources: () => this.#heartbeatSources(),
     })
-    registry.onCommit((changes) => this.#onCommit(changes))
+    registry.onAnyCommit((changes) => this.#onCommit(changes))
   }
 
   start(): Disposable {

@@ -83,7 +83,7 @@ export class ClientConnections {
     this.#registry = registry
     this.#clock = clock
     this.#builder = builder
-    registry.onCommit((changes) => {
+    registry.onAnyCommit((changes) => {
       for (const change of changes) this.#onChange(change)
     })
   }

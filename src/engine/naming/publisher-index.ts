@@ -18,7 +18,7 @@ export class Publishers {
 
   constructor(registry: Registry) {
     this.#registry = registry
-    registry.onCommit((changes) => {
+    registry.onAnyCommit((changes) => {
       for (const change of changes) this.#onChange(change)
     })
   }

@@ -140,7 +140,7 @@ test.each(['here', 'on the peer'])(
     using cluster = await startWithPeer()
     const reasons: string[] = []
     cluster.registerHere(OLD, 1)
-    cluster.member.registry.onCommit((changes) => {
+    cluster.member.registry.onAnyCommit((changes) => {
       for (const change of changes) if ('reason' in change) reasons.push(change.reason)
     })
     cluster.member.connections.close(OLD, 'moved')
@@ -200,4 +200,23 @@ test.each([
   cluster.member.connections.recordActivity(OLD)
   cluster.member.connections.close(OLD)
   expect(cluster.isHealthy(1)).toBe(isKept)
+})
+
+test('an unchanged instance on a new connection is replicated, but is no visible change', async () => {
+  using cluster = await startWithPeer()
+  const { registry } = cluster.member
+  cluster.registerOnPeer(1)
+  const seen: string[] = []
+  registry.onCommit((changes) => seen.push(...changes.map(({ kind }) => kind)))
+  cluster.pass(2)
+  cluster.restartPeer()
+  cluster.registerOnPeer(1)
+  expect(registry.find(ORDERS, instance(1).key)?.connection).toBe('peer2')
+  cluster.registerHere(NEW, 1)
+  cluster.restartPeer()
+  cluster.pass(400)
+  expect([cluster.isHealthy(1), seen]).toEqual([true, []])
+  expect(ofKind(cluster.sent, 'records').at(-1)?.records[0]?.holder?.member).toBe('a')
+  cluster.member.connections.close(NEW)
+  expect([cluster.isHealthy(1), seen]).toEqual([false, ['instance_put']])
 })

@@ -47,7 +47,7 @@ function trace(sim: ClusterSimulation, ip: string): void {
   }
   sim.onTrace = say
   sim.onStart.push((host, member) => {
-    member.registry.onCommit((done) => {
+    member.registry.onAnyCommit((done) => {
       for (const change of done) {
         if (!('reason' in change)) continue
         const key = change.kind === 'instance_put' ? change.after.key : change.key

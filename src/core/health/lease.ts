@@ -20,6 +20,8 @@ export interface InstanceLease {
   isActive: boolean
   /** True once the lease is removed from the table. The timer wheel discards it lazily. */
   isReleased: boolean
+  /** The ID of the instance's Distro record, which a cluster caches at the lease's first check. */
+  recordId?: number | undefined
 }
 
 export type LeaseState = 'alive' | 'silent' | 'expired'

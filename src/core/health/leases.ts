@@ -68,8 +68,17 @@ export class Leases {
   renew(ref: ServiceRef, key: InstanceKey, times: LeaseTimes, now: Millis, from?: string): void {
     const existing = this.find(ref, key)
     if (existing === undefined) {
-      const life = { renewedAt: now, lastHeartbeatAt: undefined, isActive: true, isReleased: false }
-      this.#add({ ref, key, times, from, ...life })
+      this.#add({
+        ref,
+        key,
+        times,
+        from,
+        renewedAt: now,
+        lastHeartbeatAt: undefined,
+        isActive: true,
+        isReleased: false,
+        recordId: undefined,
+      })
       return
     }
     existing.from = from ?? existing.from
@@ -77,8 +86,11 @@ export class Leases {
       if (times !== existing.times) this.#replace(existing, times)
       return
     }
+    const hasSameDeadline =
+      now === existing.renewedAt && times === existing.times && existing.isActive
     existing.renewedAt = now
     existing.lastHeartbeatAt = now
+    if (hasSameDeadline) return
     // An earlier deadline needs rescheduling now, whereas a later one is rescheduled when its slot
     // comes up. A lease kept alive through another member was postponed for as long as that member
     // was reachable.
@@ -155,6 +167,8 @@ export class Leases {
 
   #check(lease: InstanceLease, now: Millis, due: DueLease[]): void {
     if (lease.isReleased) return
+    const deadline = nextDeadline(lease)
+    if (deadline > now) return this.#arm(lease, deadline)
     const graceMs = this.#graceOf(lease, now)
     const state = leaseState(lease, millis(now - graceMs))
     if (state === 'expired') {
@@ -166,10 +180,10 @@ export class Leases {
       lease.isActive = false
       due.push({ lease, state })
     }
-    const deadline = nextDeadline(lease)
+    const next = nextDeadline(lease)
     // A past deadline applies after the grace period, or sooner if another member takes over.
     const soon = isDisconnectedLease(lease.times) ? Infinity : now + RECHECK_MS
-    this.#arm(lease, deadline > now ? deadline : Math.min(deadline + graceMs, soon))
+    this.#arm(lease, next > now ? next : Math.min(next + graceMs, soon))
   }
 
   #add(lease: InstanceLease, at?: number): void {

@@ -1,6 +1,6 @@
 import { CairnError } from '../../kernel/errors.ts'
 import { millis } from '../../kernel/brand.ts'
-import type { RecordId } from '../../core/distro/ids.ts'
+import { asRecordId, recordIdOf, type RecordId } from '../../core/distro/ids.ts'
 import {
   decodeDistroMessage,
   encodeDistroMessage,
@@ -486,11 +486,12 @@ function heartbeatGraceMs(
   records: DistroRecords,
   isAuthority: (lease: InstanceLease) => boolean,
 ): number {
-  const { ref, key, times, renewedAt } = lease
+  const { ref, key, times, renewedAt, lastHeartbeatAt = renewedAt } = lease
   const grace = Math.max(0, countsFrom - renewedAt)
   if (times !== DISCONNECTED_TIMES)
     return grace + minGraceMs(times) + (isAuthority(lease) ? 0 : NON_OWNER_DELAY_MS)
-  const replica = records.find(ref, key)
+  const replica = records.replicas.get(asRecordId((lease.recordId ??= recordIdOf(ref, key))))
   if (replica?.stage !== OPEN) return grace
-  return Math.max(grace, now - renewedAt - records.ages.ageOf(replica, now - countsFrom))
+  const ageMs = records.ages.ageOf(replica, now - countsFrom, now - lastHeartbeatAt)
+  return Math.max(grace, now - renewedAt - ageMs)
 }

@@ -38,12 +38,12 @@ export class RecordAges {
    * Returns the milliseconds since the instance was last seen alive, or since removal for a
    * tombstone. An instance's time is limited to `maxMs`, and excludes the time for which the
    * cluster may have kept its client from registering again. Peers receive this age, so older
-   * releases accept the instance too.
+   * releases accept the instance too. Pass `leaseIdleMs` if the instance's lease is at hand.
    */
-  ageOf(replica: ReplicaRecord, maxMs: number = Infinity): number {
+  ageOf(replica: ReplicaRecord, maxMs: number = Infinity, leaseIdleMs?: number): number {
     const { clock, health } = this.#deps
     if (replica.stage === GONE) return clock.now() - replica.lastSeenAt
-    const idleMs = health.timeSinceHeartbeat(replica.ref, replica.key) ?? 0
+    const idleMs = leaseIdleMs ?? health.timeSinceHeartbeat(replica.ref, replica.key) ?? 0
     const holderMs = this.holderAgeOf(replica)
     const ageMs = Math.max(0, Math.min(idleMs, holderMs, maxMs))
     if (replica.stage !== OPEN || replica.holder === undefined) return ageMs

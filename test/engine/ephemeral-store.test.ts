@@ -38,7 +38,11 @@ test('a persistent instance that another member removes during the load stays re
   registry.commit([{ kind: 'instance_put', ref: orders, after: saved, reason: 'restored' }])
   const copy = new MemoryEphemeralStore()
   copy.put(instanceRecordKey(orders, saved.key), () => encodeInstanceRecord(saved))
-  const records = { stale: { restore: () => undefined }, restore: (changes: unknown) => changes }
+  const records = {
+    stale: { restore: () => undefined },
+    restoreVersions: () => undefined,
+    restore: (changes: unknown) => changes,
+  }
   const onPage = (): void =>
     registry.commit([
       { kind: 'instance_removed', ref: orders, key: saved.key, reason: 'deregistered' },

@@ -1,7 +1,11 @@
 import { CairnError } from '../../kernel/errors.ts'
+import { intern } from '../../kernel/intern.ts'
 
 const ENCODER = new TextEncoder()
 const DECODER = new TextDecoder('utf-8', { fatal: true })
+/** Up to this length, a loop copies ASCII text faster than a call into the runtime. */
+const SHORT_LENGTH = 64
+const NAMES_MAX = 16
 
 /** Encodes numbers and strings into a growing buffer, for messages between members. */
 export class ByteWriter {
@@ -38,7 +42,16 @@ export class ByteWriter {
   }
 
   text(value: string): void {
-    this.bytes(ENCODER.encode(value))
+    const start = this.#size
+    const { length } = value
+    // Assume ASCII, which needs no buffer of its own.
+    this.uint(length)
+    this.#reserve(length)
+    if (this.#copyAscii(value)) this.#size += length
+    else {
+      this.#size = start
+      this.bytes(ENCODER.encode(value))
+    }
   }
 
   bytes(value: Uint8Array): void {
@@ -52,6 +65,21 @@ export class ByteWriter {
     return this.#buffer.subarray(0, this.#size)
   }
 
+  /** Copies text behind the end. Returns false if it is not ASCII. */
+  #copyAscii(value: string): boolean {
+    const { length } = value
+    const [buffer, at] = [this.#buffer, this.#size]
+    if (length > SHORT_LENGTH) {
+      return ENCODER.encodeInto(value, buffer.subarray(at, at + length)).read === length
+    }
+    for (let i = 0; i < length; i++) {
+      const code = value.charCodeAt(i)
+      if (code >= 0x80) return false
+      buffer[at + i] = code
+    }
+    return true
+  }
+
   #reserve(more: number): void {
     if (this.#size + more <= this.#buffer.length) return
     const larger = new Uint8Array(Math.max(2 * this.#buffer.length, this.#size + more))
@@ -63,6 +91,7 @@ export class ByteWriter {
 /** Decodes the output of `ByteWriter`. Throws `invalid_argument` on malformed input. */
 export class ByteReader {
   readonly #buffer: Uint8Array
+  readonly #names: string[] = []
   #at = 0
 
   constructor(bytes: Uint8Array) {
@@ -106,6 +135,21 @@ export class ByteReader {
     }
   }
 
+  /** Reads a short text that recurs, such as a member's name, and returns a shared string. */
+  name(): string {
+    const start = this.#at
+    const length = this.uint()
+    const known = this.#names.find((name) => name.length === length && this.#isNext(name))
+    if (known !== undefined) {
+      this.#at += length
+      return known
+    }
+    this.#at = start
+    const name = intern(this.text())
+    if (this.#names.length < NAMES_MAX) this.#names.push(name)
+    return name
+  }
+
   bytes(): Uint8Array {
     const end = this.uint() + this.#at
     if (end > this.#buffer.length) throw malformed()
@@ -122,6 +166,13 @@ export class ByteReader {
     const list: Item[] = []
     while (list.length < size) list.push(read())
     return list
+  }
+
+  #isNext(ascii: string): boolean {
+    for (let i = 0; i < ascii.length; i++) {
+      if (this.#buffer[this.#at + i] !== ascii.charCodeAt(i)) return false
+    }
+    return true
   }
 }
 

@@ -73,6 +73,18 @@ export interface NamedVersion extends RecordVersion {
   readonly name: RecordId
 }
 
+/** Approximate encoded size of one record version in a message. */
+export const VERSION_BYTES = 24
+
+/** Stands for a record in a page if the requester has the same version. */
+export type UnchangedRecord = NamedVersion & Pick<WireRecord, 'ageMs'>
+
+/** The versions of all records that a member has from a page's start up to the position `until`. */
+export interface KnownVersions {
+  readonly until: number
+  readonly versions: readonly NamedVersion[]
+}
+
 export const UP = 0
 export const DOWN = 1
 /** Check state of a persistent instance that has not been checked yet. */
@@ -121,7 +133,13 @@ export type DistroMessage =
    * Requests one page of a peer's instance records. `from` is the paging cursor, as computed by
    * `recordPosition`.
    */
-  | { readonly kind: 'load'; readonly id: number; readonly from: number }
+  | {
+      readonly kind: 'load'
+      readonly id: number
+      readonly from: number
+      /** Older members neither send nor read it, and so exchange whole records. */
+      readonly known?: KnownVersions | undefined
+    }
   | {
       readonly kind: 'page'
       readonly id: number
@@ -138,6 +156,8 @@ export type DistroMessage =
        */
       readonly hasHeartbeats: boolean
       readonly records: readonly WireRecord[]
+      /** The page's other records. Present only if the request listed known versions. */
+      readonly unchanged?: readonly UnchangedRecord[] | undefined
     }
 
 type Kind = DistroMessage['kind']
@@ -196,14 +216,12 @@ export function encodeDistroMessage(message: DistroMessage): Uint8Array {
     case 'load':
       writer.uint(message.id)
       writer.uint(message.from)
+      if (message.known === undefined) break
+      writer.uint(message.known.until)
+      writeList(writer, message.known.versions, writeNamed)
       break
     case 'page':
-      for (const value of [message.id, message.from, message.next, message.start]) {
-        writer.uint(value)
-      }
-      writer.byte(message.isSynced ? 1 : 0)
-      writer.byte(message.hasHeartbeats ? 1 : 0)
-      writeList(writer, message.records, writeRecord)
+      writePage(writer, message)
   }
   return writer.finish()
 }
@@ -243,7 +261,7 @@ function readMessage(reader: ByteReader, code: number): DistroMessage | undefine
     case CODES.want:
       return { kind: 'want', names: reader.list(() => readName(reader)) }
     case CODES.load:
-      return { kind: 'load', id: reader.uint(), from: reader.uint() }
+      return { kind: 'load', id: reader.uint(), from: reader.uint(), known: readKnown(reader) }
     case CODES.page:
       return {
         kind: 'page',
@@ -254,10 +272,33 @@ function readMessage(reader: ByteReader, code: number): DistroMessage | undefine
         isSynced: reader.byte() === 1,
         hasHeartbeats: reader.byte() === 1,
         records: reader.list(() => readRecord(reader)),
+        unchanged: reader.isAtEnd ? undefined : reader.list(() => readUnchanged(reader)),
       }
     default:
       return undefined
   }
+}
+
+function writePage(writer: ByteWriter, page: Extract<DistroMessage, { kind: 'page' }>): void {
+  for (const value of [page.id, page.from, page.next, page.start]) writer.uint(value)
+  writer.byte(page.isSynced ? 1 : 0)
+  writer.byte(page.hasHeartbeats ? 1 : 0)
+  writeList(writer, page.records, writeRecord)
+  if (page.unchanged === undefined) return
+  writeList(writer, page.unchanged, (to, record) => {
+    writeNamed(to, record)
+    to.uint(Math.round(record.ageMs))
+  })
+}
+
+function readKnown(reader: ByteReader): KnownVersions | undefined {
+  if (reader.isAtEnd) return undefined
+  return { until: reader.uint(), versions: reader.list(() => readNamed(reader)) }
+}
+
+function readUnchanged(reader: ByteReader): UnchangedRecord {
+  const { name, at, by, stage } = readNamed(reader)
+  return { name, at, by, stage, ageMs: reader.uint() }
 }
 
 function withFailures(
@@ -326,10 +367,10 @@ function writeRecord(writer: ByteWriter, record: WireRecord): void {
 
 function readRecord(reader: ByteReader): WireRecord {
   const path = reader.text()
-  const version = readVersion(reader)
-  const [member, start, since] = [reader.text(), reader.uint(), reader.uint()]
+  const { at, by, stage } = readVersion(reader)
+  const [member, start, since] = [reader.name(), reader.uint(), reader.uint()]
   const holder = member === '' ? undefined : { member: parseMemberName(member), start, since }
-  return { path, ...version, holder, ageMs: reader.uint(), value: reader.text() }
+  return { path, at, by, stage, holder, ageMs: reader.uint(), value: reader.text() }
 }
 
 function writeNamed(writer: ByteWriter, named: NamedVersion): void {
@@ -338,7 +379,9 @@ function writeNamed(writer: ByteWriter, named: NamedVersion): void {
 }
 
 function readNamed(reader: ByteReader): NamedVersion {
-  return { name: readName(reader), ...readVersion(reader) }
+  const name = readName(reader)
+  const { at, by, stage } = readVersion(reader)
+  return { name, at, by, stage }
 }
 
 function writeVersion(writer: ByteWriter, { at, by, stage }: RecordVersion): void {
@@ -350,7 +393,7 @@ function writeVersion(writer: ByteWriter, { at, by, stage }: RecordVersion): voi
 function readVersion(reader: ByteReader): RecordVersion {
   return {
     at: reader.uint(),
-    by: parseMemberName(reader.text()),
+    by: parseMemberName(reader.name()),
     stage: parseStage(reader.byte()),
   }
 }

@@ -50,6 +50,10 @@ export function isNewerVersion(version: RecordVersion, than: RecordVersion | und
   return version.stage > than.stage
 }
 
+export function isSameVersion(a: RecordVersion, b: RecordVersion | undefined): boolean {
+  return a.at === b?.at && a.by === b.by && a.stage === b.stage
+}
+
 /** Returns true if the given process owns the connection. */
 export function isHeldBy(
   holder: ConnectionOwner | undefined,

@@ -1,6 +1,7 @@
 import type { RecordId } from '../../core/distro/ids.ts'
 import {
   MESSAGE_LENGTH,
+  VERSION_BYTES,
   type DistroMessage,
   type NamedVersion,
 } from '../../core/distro/messages.ts'
@@ -9,9 +10,6 @@ import { BUCKETS } from '../../core/distro/replicas.ts'
 import type { MemberName } from '../../core/cluster/ids.ts'
 import type { SyncRequest } from './request-throttle.ts'
 import type { DistroRecords } from './records.ts'
-
-/** Approximate encoded size of one record version in a message. */
-const VERSION_BYTES = 24
 
 type VersionsMessage = Extract<DistroMessage, { readonly kind: 'versions' }>
 

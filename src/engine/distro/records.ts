@@ -1,8 +1,14 @@
 import { recordIdOf, type RecordId } from '../../core/distro/ids.ts'
-import { wireRecordLength, MESSAGE_LENGTH, type WireRecord } from '../../core/distro/messages.ts'
+import {
+  wireRecordLength,
+  MESSAGE_LENGTH,
+  type UnchangedRecord,
+  type WireRecord,
+} from '../../core/distro/messages.ts'
 import {
   CLOSED,
   GONE,
+  isSameVersion,
   OPEN,
   TOMBSTONE_TTL_MS,
   type ConnectionOwner,
@@ -18,18 +24,13 @@ import {
   type ParsedInstanceKey,
 } from '../../core/registry/records.ts'
 import { withInstanceFields, type Instance } from '../../core/registry/instance.ts'
-import type { ServiceRef } from '../../core/registry/state.ts'
+import { findService, type ServiceRef } from '../../core/registry/state.ts'
 import { CairnError, errorMessage } from '../../kernel/errors.ts'
 import { mergeRecord, type MergeContext } from '../../core/distro/merge-record.ts'
 import { HEARTBEAT_SKEW_MS, heartbeatTimeoutMs } from '../../core/distro/heartbeat-grace.ts'
 import { RecordAges, type DistroDeps } from './record-ages.ts'
 import { StaleRecords, type ReplicationSource } from './stale-records.ts'
-import {
-  recordVersionKey,
-  readReplica,
-  RECORD_VERSION_PREFIX,
-  encodeRecordVersion,
-} from './stored-versions.ts'
+import { recordVersionKey, readReplicas, encodeRecordVersion } from './stored-versions.ts'
 import { ConnectionRegistrations } from './connection-registrations.ts'
 import { ClusterQuota } from './cluster-quota.ts'
 
@@ -161,7 +162,7 @@ export class DistroRecords {
     const changes: RegistryChange[] = []
     let location: ParsedInstanceKey | undefined
     let firstError: unknown
-    const { clock, self, connections } = this.#deps
+    const { clock, self, connections, registry } = this.#deps
     const context: MergeContext = {
       self,
       now: clock.now(),
@@ -171,8 +172,10 @@ export class DistroRecords {
     for (const record of records) {
       try {
         location = readInstanceKey(record.path, location)
-        if (!this.quota.hasHeadroom(location.ref, changes.length)) this.#commit(changes.splice(0))
-        const change = this.#merge(record, location, source, context)
+        // Lookups are cached for the registry's own object, and keeping it costs no memory.
+        const ref = findService(registry.snapshot, location.ref)?.ref ?? location.ref
+        if (!this.quota.hasHeadroom(ref, changes.length)) this.#commit(changes.splice(0))
+        const change = this.#merge(record, { ref, key: location.key }, source, context)
         if (change !== undefined) changes.push(change)
       } catch (error) {
         // Keep going; earlier versions are already recorded, so their changes must be committed.
@@ -184,6 +187,21 @@ export class DistroRecords {
     if (firstError === undefined) return
     const message = errorMessage(firstError)
     this.#deps.telemetry.event('warn', 'peer_record_invalid', { message })
+  }
+
+  /** Has the effect of `accept` for snapshot records of which a peer has sent only the ages. */
+  confirm(records: readonly UnchangedRecord[], source: ReplicationSource): void {
+    for (const sent of records) {
+      const replica = this.replicas.get(sent.name)
+      if (replica === undefined || sent.ageMs > CENTURY_MS) continue
+      this.stale.onRecord(sent.name, sent, source, false)
+      if (replica.stage === GONE || !isSameVersion(replica, sent)) continue
+      const { ref, key, holder } = replica
+      // A heartbeat cannot make an instance with a connection healthy, so its lease is enough.
+      const instance = holder === undefined ? this.instanceOf(replica) : undefined
+      if (instance === undefined) this.#deps.health.recordRemoteHeartbeat(ref, key, sent.ageMs)
+      else this.applyHeartbeat(ref, instance, sent.ageMs)
+    }
   }
 
   #commit(changes: readonly RegistryChange[]): void {
@@ -219,6 +237,13 @@ export class DistroRecords {
     return { path, at, by, stage, holder, ageMs: this.ages.ageOf(replica), value }
   }
 
+  /** Like `recordOf`, for a peer that has this version. */
+  unchangedRecordOf(replica: ReplicaRecord): UnchangedRecord {
+    const { name, at, by, stage } = replica
+    const ageMs = this.ages.ageOf(replica)
+    return { name, at, by, stage, ageMs }
+  }
+
   /**
    * Returns `changes` from disk with `ageMs`, the time since last seen alive, set for each
    * ephemeral instance. Heartbeats are not stored, so the age counts from the instance's last
@@ -236,12 +261,13 @@ export class DistroRecords {
     })
   }
 
-  /** Restores a record's version from its entry on disk. */
-  restoreVersion(key: string, value: string): void {
-    const replica = readReplica(key.slice(RECORD_VERSION_PREFIX.length), value, this.#deps.clock)
-    if (replica === undefined || this.#isFarFuture(replica.at)) return
-    this.catchUp(replica.at)
-    this.replicas.put(replica)
+  /** Restores the versions of records from a page of entries on disk. */
+  restoreVersions(page: ReadonlyMap<string, string>): void {
+    for (const replica of readReplicas(page, this.#deps.clock)) {
+      if (this.#isFarFuture(replica.at)) continue
+      this.catchUp(replica.at)
+      this.replicas.put(replica)
+    }
   }
 
   #holderOf(
@@ -269,7 +295,7 @@ export class DistroRecords {
    */
   #merge(
     sent: WireRecord,
-    { ref, key }: ParsedInstanceKey,
+    { ref, key: sentKey }: Pick<ReplicaRecord, 'ref' | 'key'>,
     source: ReplicationSource,
     context: MergeContext,
   ): RegistryChange | undefined {
@@ -277,10 +303,11 @@ export class DistroRecords {
       throw new CairnError('invalid_argument', `${sent.path} has a timestamp too far in the future`)
     }
     this.catchUp(sent.at)
+    const instance = this.instanceOf({ ref, key: sentKey })
+    const key = instance?.key ?? sentKey
     const name = recordIdOf(ref, key)
     const previous = this.replicas.get(name)
     this.stale.onRecord(name, sent, source, previous === undefined)
-    const instance = this.instanceOf({ ref, key })
     const isWanted = this.registrations.connectionOf(name) !== undefined
     const local = { name, ref, key, record: previous, instance, isRegisteredLocally: isWanted }
     const { record, change, send, rejected, registration, isHeartbeat } = mergeRecord(

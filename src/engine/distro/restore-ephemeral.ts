@@ -1,6 +1,5 @@
 import type { RegistryChange, AppliedChange, PutReason } from '../../core/registry/changes.ts'
 import { LAST_ALIVE_KEY } from './stale-records.ts'
-import { RECORD_VERSION_PREFIX } from './stored-versions.ts'
 import {
   encodeInstanceRecord,
   instanceRecordKey,
@@ -70,9 +69,7 @@ async function restoreReplicas(deps: RestoreDeps, { records }: Distro): Promise<
     for (const instance of readInstances(page)) saved.push(instance)
     onPage?.(page)
     lastAlive = page.get(LAST_ALIVE_KEY) ?? lastAlive
-    for (const [key, value] of page) {
-      if (key.startsWith(RECORD_VERSION_PREFIX)) records.restoreVersion(key, value)
-    }
+    records.restoreVersions(page)
   })
   records.stale.restore(lastAlive)
   for (let from = 0; from < saved.length; from += SLICE) {

@@ -1,9 +1,12 @@
 import {
   wireRecordLength,
   MESSAGE_LENGTH,
+  VERSION_BYTES,
   type DistroMessage,
+  type UnchangedRecord,
   type WireRecord,
 } from '../../core/distro/messages.ts'
+import { isSameVersion } from '../../core/distro/record.ts'
 import { recordPosition, RECORD_POSITIONS } from '../../core/distro/replicas.ts'
 import type { MemberName } from '../../core/cluster/ids.ts'
 import type { SnapshotLoadResult } from './sync-state.ts'
@@ -24,7 +27,10 @@ const GRACE_MS = 1_000
  * replied.
  */
 const LOAD_TIMEOUT_MS = 10_000
+/** Maximum number of known versions in one page request. */
+const KNOWN_MAX = 2_000
 
+type PageRequest = Extract<DistroMessage, { readonly kind: 'load' }>
 type Page = Extract<DistroMessage, { readonly kind: 'page' }>
 
 export interface SnapshotLoaderDeps {
@@ -88,7 +94,9 @@ export class SnapshotLoader {
   onPage(from: MemberName, page: Page): void {
     if (!this.isLoading || page.id !== this.#id || this.#cursors.get(from) !== page.from) return
     this.#deps.membership.recordContact(from, page.start)
-    this.#deps.records.accept(page.records, page.isSynced ? 'whole' : 'part')
+    const source = page.isSynced ? 'whole' : 'part'
+    this.#deps.records.accept(page.records, source)
+    this.#deps.records.confirm(page.unchanged ?? [], source)
     this.#cursors.set(from, page.next)
     if (page.next < RECORD_POSITIONS) this.#requestPage(from, page.next)
     else {
@@ -98,33 +106,38 @@ export class SnapshotLoader {
     }
   }
 
-  /** Builds the page of records starting at position `from`, as many as fit in one message. */
+  /**
+   * Builds the page of records starting at position `from`, as many as fit in one message. Of a
+   * record whose version the requester knows, the page has only the age.
+   */
   static buildPage(
     records: DistroRecords,
-    { id, from }: { readonly id: number; readonly from: number },
+    { id, from, known }: PageRequest,
     sender: Pick<Page, 'start' | 'isSynced' | 'hasHeartbeats'>,
   ): Page {
+    const versions = new Map(known?.versions.map((version) => [version.name, version]))
     const page: WireRecord[] = []
+    const unchanged: UnchangedRecord[] = []
+    let next = known?.until ?? RECORD_POSITIONS
     let length = 0
     for (const replica of records.replicas.from(from)) {
+      const { name } = replica
+      if (recordPosition(name) >= next) break
       // A fully synced sender vouches for its records, so it omits unconfirmed ones.
-      const isUnconfirmed = sender.isSynced && records.stale.isUnconfirmed(replica.name)
-      const record = isUnconfirmed ? undefined : records.recordOf(replica)
+      if (sender.isSynced && records.stale.isUnconfirmed(name)) continue
+      const isKnown = isSameVersion(replica, versions.get(name))
+      const record = isKnown ? records.unchangedRecordOf(replica) : records.recordOf(replica)
       if (record === undefined) continue
-      length += wireRecordLength(record)
-      if (length > MESSAGE_LENGTH && page.length > 0) {
-        return {
-          kind: 'page',
-          id,
-          from,
-          next: recordPosition(replica.name),
-          ...sender,
-          records: page,
-        }
+      const isFirst = length === 0
+      length += 'value' in record ? wireRecordLength(record) : VERSION_BYTES
+      if (length > MESSAGE_LENGTH && !isFirst) {
+        next = recordPosition(name)
+        break
       }
-      page.push(record)
+      if ('value' in record) page.push(record)
+      else unchanged.push(record)
     }
-    return { kind: 'page', id, from, next: RECORD_POSITIONS, ...sender, records: page }
+    return { kind: 'page', id, from, next, ...sender, records: page, unchanged: known && unchanged }
   }
 
   #requestPages(): void {
@@ -137,7 +150,11 @@ export class SnapshotLoader {
   }
 
   #requestPage(name: MemberName, from: number): void {
-    this.#deps.send(name, { kind: 'load', id: this.#id, from })
+    const replicas = Iterator.from(this.#deps.records.replicas.from(from))
+    const versions = replicas.take(KNOWN_MAX + 1).toArray()
+    const [beyond] = versions.splice(KNOWN_MAX)
+    const until = beyond === undefined ? RECORD_POSITIONS : recordPosition(beyond.name)
+    this.#deps.send(name, { kind: 'load', id: this.#id, from, known: { until, versions } })
   }
 
   #finishIfDone(): void {

@@ -84,7 +84,12 @@ export class StaleRecords {
    * Updates a record's confirmation state when a peer sends it. `isNew` means that it was not known
    * locally.
    */
-  onRecord(name: RecordId, record: WireRecord, source: ReplicationSource, isNew: boolean): void {
+  onRecord(
+    name: RecordId,
+    record: Pick<WireRecord, 'at' | 'stage' | 'ageMs'>,
+    source: ReplicationSource,
+    isNew: boolean,
+  ): void {
     const { at, stage, ageMs } = record
     const isOld = ageMs > EXPIRED_AGE_MS || at < this.#deps.clock.wall() - STALE_RECORD_MS
     if (source === 'part' && isNew && isOld && stage !== GONE) this.#received.add(name)

@@ -1,20 +1,25 @@
 import { recordIdOf } from '../../core/distro/ids.ts'
 import { parseStage, type ConnectionOwner, type RecordVersion } from '../../core/distro/record.ts'
 import type { ReplicaRecord } from '../../core/distro/replicas.ts'
-import { parseMemberName } from '../../core/cluster/ids.ts'
-import { instanceRecordKey, readInstanceKey } from '../../core/registry/records.ts'
+import { parseMemberName, type MemberName } from '../../core/cluster/ids.ts'
+import {
+  instanceRecordKey,
+  readInstanceKey,
+  type ParsedInstanceKey,
+} from '../../core/registry/records.ts'
+import { intern } from '../../kernel/intern.ts'
+import { asString } from '../../kernel/json.ts'
 import type { EngineClock } from '../ports.ts'
 
 /** Key prefix under which Distro record versions are stored on disk. */
-export const RECORD_VERSION_PREFIX = 'version/'
+const RECORD_VERSION_PREFIX = 'version/'
 
 /** Returns the disk key of an instance's record version. */
 export function recordVersionKey({ ref, key }: ReplicaRecord): string {
   return RECORD_VERSION_PREFIX + instanceRecordKey(ref, key)
 }
 
-interface StoredVersion {
-  readonly version: RecordVersion
+interface StoredVersion extends RecordVersion {
   readonly holder: ConnectionOwner | undefined
   /**
    * Wall-clock time at which the instance had last been seen alive when this entry was written to
@@ -32,42 +37,45 @@ export function encodeRecordVersion(
 }
 
 /**
- * Parses a stored record version. Returns undefined if it is unreadable, so that data from another
- * release cannot prevent startup.
+ * Returns the record versions in a page of stored entries. Unreadable ones are skipped, so that
+ * data from another release cannot prevent startup.
  */
-export function readReplica(
-  path: string,
-  value: string,
+export function readReplicas(
+  page: ReadonlyMap<string, string>,
   clock: EngineClock,
-): ReplicaRecord | undefined {
-  try {
-    const { ref, key } = readInstanceKey(path)
-    const { version, holder, lastSeenAt } = readVersion(value)
-    const lastSeen = clock.now() - Math.max(0, clock.wall() - lastSeenAt)
-    return { name: recordIdOf(ref, key), ref, key, ...version, holder, lastSeenAt: lastSeen }
-  } catch {
-    return undefined
+): readonly ReplicaRecord[] {
+  const replicas: ReplicaRecord[] = []
+  const [now, wall] = [clock.now(), clock.wall()]
+  let location: ParsedInstanceKey | undefined
+  for (const [entry, value] of page) {
+    if (!entry.startsWith(RECORD_VERSION_PREFIX)) continue
+    try {
+      location = readInstanceKey(entry.slice(RECORD_VERSION_PREFIX.length), location)
+      const { ref, key } = location
+      const { at, by, stage, holder, lastSeenAt: seenAtWall } = readVersion(value)
+      const lastSeenAt = now - Math.max(0, wall - seenAtWall)
+      replicas.push({ name: recordIdOf(ref, key), ref, key, at, by, stage, holder, lastSeenAt })
+    } catch {
+      continue
+    }
   }
+  return replicas
 }
 
 function readVersion(value: string): StoredVersion {
   const json: unknown = JSON.parse(value)
-  const [at, by, stage, member, start, lastSeenAt, since = 0] = Array.isArray(json)
-    ? json.map(String)
-    : []
-  const holder = {
-    member: parseMemberName(member ?? ''),
-    start: Number(start),
-    since: Number(since),
-  }
-  const version = {
-    at: Number(at),
-    by: parseMemberName(by ?? ''),
-    stage: parseStage(Number(stage)),
-  }
+  const fields: readonly unknown[] = Array.isArray(json) ? json : []
+  const [at, by, stage, member, start, lastSeenAt, since = 0] = fields
+  const holder = { member: readMember(member), start: Number(start), since: Number(since) }
   return {
-    version,
+    at: Number(at),
+    by: readMember(by),
+    stage: parseStage(Number(stage)),
     holder: holder.start === 0 ? undefined : holder,
     lastSeenAt: Number(lastSeenAt),
   }
+}
+
+function readMember(value: unknown): MemberName {
+  return parseMemberName(intern(asString(value)))
 }

@@ -132,10 +132,12 @@ export function findExceededLimit(
   const service = findService(snapshot, ref)
   if (service === undefined) return undefined
   const { namespaces, metadataLength, memory } = snapshot
-  const { size, clusters } = service.instances
+  const { size } = service.instances
+  // Counting the clusters builds a set, which would then stay in memory.
+  const clusters = size > limits.clustersPerServiceMax ? service.instances.clusters.size : 0
   const counts = [
     ['instances_per_service_max', size, limits.instancesPerServiceMax],
-    ['clusters_per_service_max', clusters.size, limits.clustersPerServiceMax],
+    ['clusters_per_service_max', clusters, limits.clustersPerServiceMax],
     ['metadata_per_service_max', metadataLengthOf(service), limits.metadataPerServiceMax],
     ['metadata_total_max', metadataLength, limits.metadataTotalMax],
     [

@@ -25,7 +25,9 @@ const record = fc.record({
   ...version,
   holder: fc.option(fc.record({ member, start: number, since: number }), { nil: undefined }),
   ageMs: fc.nat(),
-  value: fc.string({ unit: 'grapheme' }),
+  value: fc
+    .tuple(fc.nat(200), fc.string({ unit: 'grapheme' }))
+    .map(([n, end]) => 'x'.repeat(n) + end),
 })
 const bucket = fc.nat(BUCKETS - 1)
 const heartbeat = fc.record({ name, ageMs: fc.nat(255).map((steps) => steps * HEARTBEAT_STEP_MS) })
@@ -64,7 +66,12 @@ const message: fc.Arbitrary<DistroMessage> = fc.oneof(
     ),
   }),
   fc.record({ kind: fc.constant('want' as const), names: fc.array(name) }),
-  fc.record({ kind: fc.constant('load' as const), id: number, from: number }),
+  fc.record({
+    kind: fc.constant('load' as const),
+    id: number,
+    from: number,
+    known: fc.option(fc.record({ until: number, versions: fc.array(named) }), { nil: undefined }),
+  }),
   fc.record({
     kind: fc.constant('page' as const),
     id: number,
@@ -74,6 +81,9 @@ const message: fc.Arbitrary<DistroMessage> = fc.oneof(
     isSynced: fc.boolean(),
     hasHeartbeats: fc.boolean(),
     records: fc.array(record),
+    unchanged: fc.option(fc.array(fc.record({ name, ...version, ageMs: fc.nat() })), {
+      nil: undefined,
+    }),
   }),
 )
 

@@ -1,0 +1,59 @@
+import { expect, test } from 'vitest'
+import type { WireRecord } from '../../../src/core/distro/messages.ts'
+import { OPEN } from '../../../src/core/distro/record.ts'
+import { RECORD_POSITIONS } from '../../../src/core/distro/replicas.ts'
+import { parseWeight } from '../../../src/core/registry/ids.ts'
+import { encodeInstanceRecord, instanceRecordKey } from '../../../src/core/registry/records.ts'
+import { instance, ref } from '../../core/registry/build.ts'
+import { ofKind, OTHER, startClustered, type ClusteredFixture } from '../clustered.ts'
+
+const { key } = instance(1)
+
+function recordOf(index: number, weight = 1): WireRecord {
+  const path = instanceRecordKey(ref(`s${index}`), key)
+  const value = encodeInstanceRecord(instance(1, { weight: parseWeight(weight) }))
+  return { path, value, at: weight, by: OTHER, stage: OPEN, holder: undefined, ageMs: 0 }
+}
+
+async function startWith(count: number): Promise<ClusteredFixture> {
+  const fixture = await startClustered()
+  const records = Array.from({ length: count }, (_, index) => recordOf(index))
+  fixture.deliver({ kind: 'records', records })
+  return fixture
+}
+
+/** Stalls `loader`, so that it loads from `peer`. Returns the number of whole records sent. */
+function load(loader: ClusteredFixture, peer: ClusteredFixture, isPeerOlder: boolean): number {
+  loader.clock.stall(4_000)
+  expect(loader.member.cluster?.distro.isReady).toBe(false)
+  let count = 0
+  for (let next = 0; next < RECORD_POSITIONS;) {
+    const request = ofKind(loader.sent.splice(0), 'load').at(-1)
+    if (request === undefined) throw new Error('expected a request')
+    peer.deliver(isPeerOlder ? { ...request, known: undefined } : request)
+    const [page] = ofKind(peer.sent.splice(0), 'page')
+    if (page === undefined) throw new Error('expected a page')
+    loader.deliver(page)
+    count += page.records.length
+    next = page.next
+  }
+  expect(loader.member.cluster?.distro.isReady).toBe(true)
+  return count
+}
+
+test.each([
+  ['only new and changed records', false, 2_501],
+  ['all records from an older peer', true, 5_000],
+])('a loading member receives %s, and every age', async (_title, isPeerOlder, count) => {
+  const [loader, peer] = [await startWith(2_500), await startWith(5_000)]
+  peer.deliver({ kind: 'records', records: [recordOf(7, 2)] })
+  peer.clock.pass(500)
+  expect(load(loader, peer, isPeerOlder)).toBe(count)
+  const { registry, health, cluster } = loader.member
+  const { replicas } = peer.member.cluster?.distro.records ?? {}
+  expect(cluster?.distro.records.replicas.digest).toBe(replicas?.digest)
+  expect(registry.find(ref('s7'), key)?.weight).toBe(2)
+  const ages = Array.from({ length: 5_000 }, (_, i) => health.timeSinceHeartbeat(ref(`s${i}`), key))
+  expect(new Set(ages)).toEqual(new Set([500]))
+  for (const { member } of [loader, peer]) member[Symbol.dispose]()
+})

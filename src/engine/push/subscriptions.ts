@@ -41,16 +41,6 @@ const DEBOUNCE_MS = millis(20)
 const REREGISTER_MS = millis(15_000)
 /** Minimum interval between two pushes for one service. */
 const PUSH_INTERVAL_MS = 500
-/**
- * A push joins an earlier push that is due in the same interval of this length. Pushes that are
- * sent together share one timer and one wake-up, and so do their acknowledgements.
- */
-const SLOT_MS = 15
-
-interface PushBatch {
-  readonly dueAt: number
-  readonly services: WatchedService[]
-}
 
 interface WatchedService {
   readonly id: string
@@ -169,8 +159,6 @@ export class ServiceSubscriptions {
   readonly #deliveries: Deliveries
   readonly #byService = new Map<string, WatchedService>()
   readonly #byClient = new Map<string, Set<ActiveSubscription>>()
-  /** The earliest scheduled batch of each interval of `SLOT_MS`. */
-  readonly #batches = new Map<number, PushBatch>()
   #size = 0
 
   constructor(
@@ -319,20 +307,9 @@ export class ServiceSubscriptions {
     watched.isDue = true
     const now = this.#clock.now()
     watched.dueAt = Math.max(now + DEBOUNCE_MS, watched.dueAt + PUSH_INTERVAL_MS)
-    const slot = Math.floor(watched.dueAt / SLOT_MS)
-    const batch = this.#batches.get(slot)
-    if (batch !== undefined && batch.dueAt <= watched.dueAt) batch.services.push(watched)
-    else this.#scheduleBatch(slot, { dueAt: watched.dueAt, services: [watched] }, now)
-  }
-
-  #scheduleBatch(slot: number, batch: PushBatch, now: number): void {
-    this.#batches.set(slot, batch)
-    this.#clock.after(millis(batch.dueAt - now), () => {
-      if (this.#batches.get(slot) === batch) this.#batches.delete(slot)
-      for (const watched of batch.services) {
-        watched.isDue = false
-        this.#deliveries.offer(watched.subscriptions)
-      }
+    this.#clock.after(millis(watched.dueAt - now), () => {
+      watched.isDue = false
+      this.#deliveries.offer(watched.subscriptions)
     })
   }
 }

@@ -54,24 +54,6 @@ test('pushes the first change within 50 ms and batches later ones within 500 ms'
   expect(client.heard).toEqual(['20:1', '520:19'])
 })
 
-test('a push joins an earlier push of another service, and never a later one', () => {
-  const fixture = start()
-  const { client, clock, member } = fixture
-  const other = new Client(fixture)
-  member.subscriptions.subscribe(internalGrant({ action: 'read', service: ref('pay') }), other)
-  register(fixture, 1)
-  clock.pass(5)
-  void member.naming.register(toWrite(ref('pay')), instance(1))
-  clock.pass(100)
-  void member.naming.register(toWrite(ref('pay')), instance(2))
-  register(fixture, 2)
-  clock.pass(1_000)
-  expect([client.heard, other.heard]).toEqual([
-    ['20:1', '520:2'],
-    ['20:1', '525:2'],
-  ])
-})
-
 test('a steady run of changes is pushed twice a second', () => {
   const fixture = start()
   for (let n = 1; n <= 100; n++) {

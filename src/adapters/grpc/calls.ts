@@ -117,19 +117,20 @@ export class UnaryCallHandler {
     }
     const queueKey = LEASE_REQUESTS.has(message.type) ? connection.leaseQueue : client
     let hasRun = false
-    /** Stays undefined if the scheduler runs the request at once, as it usually does. */
-    let queuedAt: number | undefined = undefined
+    /** Stays false if the scheduler runs the request at once, as it usually does. */
+    let isCounted = false
+    const queuedAt = this.#deps.clock.now()
     this.#deps.scheduler.run(queueKey, () => {
       hasRun = true
       const now = this.#deps.clock.now()
-      if (queuedAt !== undefined) this.#addQueuedSize(client, -length)
-      if (now - (queuedAt ?? now) >= DELAYED_MS) connection.delayedAt = now
+      if (isCounted) this.#addQueuedSize(client, -length)
+      if (now - queuedAt >= DELAYED_MS) connection.delayedAt = now
       this.#clients.arriving.reserve(-bytes)
       // Skip a cancelled call, which could undo changes that the client has made since.
       if (!stream.isClosed) this.#handle(connection, stream, message, now)
     })
     if (hasRun) return
-    queuedAt = this.#deps.clock.now()
+    isCounted = true
     this.#addQueuedSize(client, length)
   }
 

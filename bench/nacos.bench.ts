@@ -110,7 +110,7 @@ async function measure(
   }
 }
 
-/** Returns one row for each server. The first server is the one that the others are compared with. */
+/** Returns one row for each server, with the ratio of the first server's CPU time to its own. */
 function toRows(load: string, results: ReadonlyMap<string, readonly Measurement[]>) {
   const [own = []] = results.values()
   return [...results].map(([server, runs]) => {

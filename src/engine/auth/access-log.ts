@@ -73,7 +73,7 @@ export class AccessLog {
    * records are dropped.
    */
   #entries = new Map<string, LogEntry>()
-  /** The member of `#entries` that each address used last, which is found without building a key. */
+  /** The entry that each address used last, which is found without building a key. */
   readonly #lastByAddress = new Map<string, LogEntry>()
   #order = 0
   readonly #renewals: (() => void)[] = []

@@ -1,5 +1,4 @@
 import type { Registry } from 'prom-client'
-import { findBucketIndex } from '../../../engine/views/histogram.ts'
 import {
   DURATION_BUCKETS,
   readHistogram,
@@ -148,7 +147,8 @@ function declarePublishDelay(registry: Registry): (seconds: number) => void {
     (all) => all,
   )
   return (seconds) => {
-    const at = findBucketIndex(seconds, bounds)
+    let at = 0
+    while (seconds > (bounds[at] ?? Infinity)) at++
     delays.counts[at] = (delays.counts[at] ?? 0) + 1
     delays.sum += seconds
   }

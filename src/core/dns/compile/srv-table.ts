@@ -38,7 +38,6 @@ export function buildSrvs(
   chosen: readonly Instance[],
   options: SrvOptions,
 ): number {
-  const isPublishable = ({ ip }: Instance): boolean => isPublishableHost(ip)
   const targets = chosen.every(isPublishable) ? chosen : chosen.filter(isPublishable)
   const merged = mergeTargets(targets)
   const scale = srvScale(merged)
@@ -57,6 +56,10 @@ export function buildSrvs(
   builder.setInt32(section + SECTION.SRV_TABLE, table)
   buildSrvGroups(builder, section, table, rows, options.hasTokens)
   return chosen.length - targets.length
+}
+
+function isPublishable({ ip }: Instance): boolean {
+  return isPublishableHost(ip)
 }
 
 /** Returns the index of the section (precompiled set of answers) for an instance's cluster. */

@@ -67,7 +67,9 @@ test('a member that returns from a cut replaces its own failures with the result
   await sim.pass(17_000)
   expect(healthOn(sim, returning)).toEqual([false, true, true])
   await sim.pass(4_000)
-  expect(sim.hosts.map((host) => healthOn(sim, host))).toEqual(Array(3).fill([true, true, true]))
+  expect(sim.hosts.map((host) => healthOn(sim, host))).toEqual(
+    sim.hosts.map(() => [true, true, true]),
+  )
   sim.setState(second, 'stopped')
   await sim.pass(4_000)
   expect(healthOn(sim, returning)).toEqual([true, false, true])

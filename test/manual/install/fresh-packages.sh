@@ -92,6 +92,8 @@ online env DEBIAN_FRONTEND=noninteractive sh -ec 'apt-get -qq update
 try 'npm package' ops online 'npm install /srv/packages/cairn-*.tgz && npx cairn version' 'npx cairn' 5300
 try 'npm package, -g' ops online 'sudo npm install -g /srv/packages/cairn-*.tgz && cairn version' cairn 5300
 offline npm uninstall -g --silent cairn
+# While npm prepares a git URL, it runs the install script of ssh2 with the pinned Node.
+online apt-get -qq install -y libatomic1 >>"$folder/npm.log" 2>&1
 try 'git URL' ops online 'npm install git+file:///srv/cairn.git && npx cairn version' 'npx cairn' 5300
 try 'git URL, -g' ops online \
   'npm pack git+file:///srv/cairn.git && sudo npm install -g ./cairn-*.tgz && cairn version' cairn 5300

@@ -69,10 +69,11 @@ export class SocketWriter implements ConnectionSocket {
 
   /**
    * Writes to the file descriptor, because a stream's bookkeeping costs as much as the system call.
-   * Returns the number of bytes that the kernel took. The stream must have nothing queued.
+   * Returns the number of bytes that the kernel took.
    */
   #writeDirectly(bytes: Buffer): number {
-    if (this.#fd < 0) return 0
+    // The stream can still hold bytes that were written while the socket was blocked.
+    if (this.#fd < 0 || this.#socket.writableLength > 0) return 0
     try {
       return writeSync(this.#fd, bytes, 0, bytes.length)
     } catch {

@@ -13,7 +13,7 @@ interface LogEvent {
 }
 
 /**
- * Combines the events of a busy log, because each asynchronous write wakes two threads, and
+ * Combines the events of a busy log, because each write wakes the reader or another thread, and
  * formatting is cheaper with warm CPU caches. An event that follows a pause is written at once.
  */
 export class LogBatcher {
@@ -41,7 +41,8 @@ export class LogBatcher {
 
   #startBatch(): void {
     this.#isBusy = this.#held.length > 0
-    if (this.#isBusy) setTimeout(() => this.#startBatch(), BATCH_MS).unref()
+    // The timer keeps the process alive, because pino closes its stream before a normal exit.
+    if (this.#isBusy) setTimeout(() => this.#startBatch(), BATCH_MS)
     this.release()
   }
 }

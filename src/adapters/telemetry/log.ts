@@ -1,3 +1,5 @@
+import { writeSync } from 'node:fs'
+import { Socket } from 'node:net'
 import { destination, pino, symbols, type DestinationStream } from 'pino'
 import type { LogFields, LogLevel } from '../../engine/ports.ts'
 import { LogBatcher } from './log-batcher.ts'
@@ -75,7 +77,9 @@ export function createLog(options: LogOptions, sink?: LogSink): Log {
       const priority = PRIORITIES[level]
       if (priority > lowest) return
       batcher.add({ level, name, fields, at: Date.now() })
-      if (sink !== undefined || priority < PRIORITIES.info) batcher.release()
+      // A killed process must not lose the audit record of a change that it has acknowledged.
+      const isUrgent = priority < PRIORITIES.info || name === 'audit'
+      if (sink !== undefined || isUrgent) batcher.release()
     },
     setLevel: (level) => {
       batcher.release()
@@ -89,13 +93,43 @@ export function createLog(options: LogOptions, sink?: LogSink): Log {
   }
 }
 
-/** Returns a sink that writes to stderr asynchronously and in order. */
+/**
+ * Returns a sink that writes to stderr in order and without blocking. A pipe or socket, such as the
+ * journal's, has the lines when `write` returns, unless its reader has fallen behind. Files and
+ * terminals can block, so another thread writes to them.
+ */
 function standardError(onDrop: (lines: number) => void): LogSink {
-  const out = destination({ dest: 2, sync: false, minLength: 0, maxLength: BACKLOG_MAX_BYTES })
-  out.on('drop', (text: string) => onDrop(text.split('\n').length - 1))
+  // Node makes a pipe or socket non-blocking when it creates `process.stderr`.
+  const isNonBlocking = !process.stderr.isTTY && process.stderr instanceof Socket
+  const maxLength = BACKLOG_MAX_BYTES
+  const backlog = destination({ dest: 2, sync: false, contentMode: 'buffer', maxLength })
+  // The types of pino's destination omit the buffer mode.
+  const queue: { write(bytes: string | Buffer): unknown } = backlog
+  let hasBacklog = false
+  backlog.on('drain', () => (hasBacklog = false))
+  backlog.on('drop', (bytes: Buffer) => onDrop(bytes.toString().split('\n').length - 1))
   // A closed reader (EPIPE) must not crash the server.
-  out.on('error', () => onDrop(1))
-  return out
+  backlog.on('error', () => onDrop(1))
+  return {
+    write(lines) {
+      const bytes = Buffer.from(lines)
+      const written = isNonBlocking && !hasBacklog ? writeDirectly(bytes) : 0
+      if (written === bytes.length) return
+      hasBacklog = true
+      queue.write(bytes.subarray(written))
+    },
+    flushSync: () => backlog.flushSync(),
+  }
+}
+
+/** Returns the number of bytes that stderr took. */
+function writeDirectly(bytes: Buffer): number {
+  try {
+    return writeSync(2, bytes)
+  } catch {
+    // The backlog waits for a full pipe, and reports a broken one.
+    return 0
+  }
 }
 
 /** Flushes the sink and ignores errors, because the reader may already be gone at exit. */

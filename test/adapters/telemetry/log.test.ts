@@ -1,4 +1,9 @@
-import { spawnSync } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { LogBatcher } from '../../../src/adapters/telemetry/log-batcher.ts'
 import { createLog } from '../../../src/adapters/telemetry/log.ts'
@@ -83,14 +88,18 @@ test('an event after a pause is written at once, and the events that follow it t
   expect(batches).toEqual([1, 2, 1, 100])
 })
 
-function child(ending: string) {
+function childArguments(ending: string): string[] {
   const log = new URL('../../../src/adapters/telemetry/log.ts', import.meta.url).href
   const program = `import { createLog } from ${JSON.stringify(log)}
     const log = createLog({ level: 'info', isJournal: false })
     for (let i = 0; i < 1000; i++) log.event('info', 'line', { i })
     ${ending}`
   const args = ['--input-type=module-typescript', '--disable-warning=ExperimentalWarning']
-  return spawnSync(process.execPath, [...args, '-e', program], { encoding: 'utf8' })
+  return [...args, '-e', program]
+}
+
+function child(ending: string) {
+  return spawnSync(process.execPath, childArguments(ending), { encoding: 'utf8' })
 }
 
 test('all lines reach standard error in order on a normal exit', () => {
@@ -101,7 +110,38 @@ test('all lines reach standard error in order on a normal exit', () => {
   expect(numbers).toEqual(Array.from({ length: 1_000 }, (_, i) => i))
 })
 
+test('all lines reach a file on a normal exit', () => {
+  const directory = mkdtempSync(join(tmpdir(), 'cairn-log-'))
+  onTestFinished(() => rmSync(directory, { recursive: true }))
+  const path = join(directory, 'log')
+  const fd = openSync(path, 'a')
+  const { status } = spawnSync(process.execPath, childArguments(''), { stdio: [null, null, fd] })
+  closeSync(fd)
+  expect([status, readFileSync(path, 'utf8').trimEnd().split('\n').length]).toEqual([0, 1_000])
+})
+
 test('flushed lines survive when the process is killed', () => {
   const { stderr } = child("log.flush(); process.kill(process.pid, 'SIGKILL')")
   expect(stderr.trimEnd().split('\n')).toHaveLength(1_000)
+})
+
+test('an audit event of a busy log survives when the process is killed at once', () => {
+  const { stderr } = child("log.event('info', 'audit', {}); process.kill(process.pid, 'SIGKILL')")
+  const lines = stderr.trimEnd().split('\n')
+  expect(lines).toHaveLength(1_001)
+  expect(lines.at(-1)).toContain('"event":"audit"')
+})
+
+test('held lines are written when the process exits without a flush', () => {
+  expect(child('process.exit(1)').stderr.trimEnd().split('\n')).toHaveLength(1_000)
+})
+
+test('a reader that pauses blocks nothing, and later gets whole lines in order', async () => {
+  const ending = `for (let i = 1000; i < 3000; i++) log.event('info', 'audit', { i, s: '中'.repeat(300) })
+    console.log('logged')`
+  const { stdout, stderr } = spawn(process.execPath, childArguments(ending))
+  await once(stdout, 'data')
+  const lines = (await text(stderr)).trimEnd().split('\n')
+  const numbers = lines.map((line) => (JSON.parse(line) as { i: number }).i)
+  expect(numbers).toEqual(Array.from({ length: 3_000 }, (_, i) => i))
 })

@@ -41,6 +41,11 @@ const SWEEP_TIMES = 8
 const ROUND_MS = 5
 /** Time budget at startup, enough to keep up with the loading of saved instances. */
 const LOADING_ROUND_MS = 50
+/**
+ * Number of watched services whose names are hashed per second, at up to 30 µs each. One query can
+ * make the hashes of all watched services due at once.
+ */
+const HASHINGS_PER_SECOND = 1_000
 
 export interface PublisherOptions {
   readonly table: ZoneTable
@@ -73,6 +78,7 @@ interface Dirty {
 export class TablePublisher implements ZonePublisher {
   readonly #options: PublisherOptions
   readonly #dirty = new Map<string, Dirty>()
+  #hashings = { second: 0, count: 0 }
   /**
    * IDs of the services whose last compilation took at least `HEAVY_MS`. These services are
    * throttled.
@@ -148,7 +154,12 @@ export class TablePublisher implements ZonePublisher {
 
   watchQueries(ref: ServiceRef, labels: readonly string[]): () => boolean {
     const { table, emptyAnswers } = this.#options
-    return emptyAnswers?.watch(() => table.hashesOf(ref, labels)) ?? (() => false)
+    const hashNames = (): readonly number[] | undefined => {
+      const second = Math.floor(performance.now() / 1_000)
+      if (second !== this.#hashings.second) this.#hashings = { second, count: 0 }
+      return this.#hashings.count++ < HASHINGS_PER_SECOND ? table.hashesOf(ref, labels) : undefined
+    }
+    return emptyAnswers?.watch(hashNames) ?? (() => false)
   }
 
   hasNames(ref: ServiceRef, label?: string): boolean {

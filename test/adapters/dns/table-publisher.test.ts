@@ -2,6 +2,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { CairnError } from '../../../src/kernel/errors.ts'
 import { TablePublisher } from '../../../src/adapters/dns/table-publisher.ts'
 import type { ZoneTable } from '../../../src/core/dns/compile/zone-table.ts'
+import { EMPTY_ANSWERS_BYTES, EmptyAnswers } from '../../../src/core/dns/table/empty-answers.ts'
 import {
   DEFAULT_SETTINGS,
   EMPTY_SNAPSHOT,
@@ -278,4 +279,22 @@ test("the deadline of a service's roles waits only for that service's compilatio
   const start = now
   await turn()
   expect(table.rolesUntil).toEqual({ hung: start + 3_000, db: start + 2_000 })
+})
+
+test('one query makes at most 1,000 watched services hash their names per second', () => {
+  const emptyAnswers = new EmptyAnswers(new SharedArrayBuffer(EMPTY_ANSWERS_BYTES))
+  const hashesOf = vi.fn(({ name }: ServiceRef) => [Number(name)])
+  const publisher = new TablePublisher({
+    table: { hashesOf } as unknown as ZoneTable,
+    emptyAnswers,
+    telemetry: { event: () => undefined },
+    observeDelay: () => undefined,
+  })
+  const watches = Array.from({ length: 1_500 }, (_, n) => publisher.watchQueries(ref(`${n}`), []))
+  const poll = (): number[] => watches.flatMap((wasQueried, n) => (wasQueried() ? [n] : []))
+  emptyAnswers.record(5)
+  emptyAnswers.record(1_400)
+  expect([poll(), hashesOf.mock.calls.length]).toEqual([[5], 1_000])
+  now += 1_000
+  expect([poll(), hashesOf.mock.calls.length]).toEqual([[5, 1_400], 1_500])
 })

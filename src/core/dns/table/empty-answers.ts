@@ -38,17 +38,18 @@ export class EmptyAnswers {
 
   /**
    * Returns a function that tells whether one of some names has been queried since this call.
-   * `hashNames` is called at most once, and only after a query for any name has been recorded,
-   * because hashing costs more than a deregistration. Only the main thread may call this method.
+   * `hashNames` is called only after a query for any name has been recorded, because hashing costs
+   * more than a deregistration. It may return undefined to put the answer off until the next call.
+   * Only the main thread may call this method.
    */
-  watch(hashNames: () => readonly number[]): () => boolean {
+  watch(hashNames: () => readonly number[] | undefined): () => boolean {
     const epochs = this.#epochs
     const since = (epochs[CURRENT] = (epochs[CURRENT] ?? 0) + 1)
     let hashes: readonly number[] | undefined
     return () => {
       if ((epochs[LATEST] ?? 0) < since) return false
       hashes ??= hashNames()
-      return hashes.some((hash) => this.#wasQueried(hash, since))
+      return hashes?.some((hash) => this.#wasQueried(hash, since)) === true
     }
   }
 

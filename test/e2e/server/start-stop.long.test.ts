@@ -331,6 +331,11 @@ describe('SIGHUP', () => {
     const refused = await server.logged('reload_refused')
     expect(refused['message']).toBe('cairn.toml:2:1 dns.tttl: unknown key, did you mean dns.ttl?')
     await api.register('quiet', '10.0.0.2', 80)
+    // A second error shows that all earlier events have been written.
+    server.signal('SIGHUP')
+    await eventually(() => {
+      expect(server.log.filter(({ event }) => event === 'reload_refused')).toHaveLength(2)
+    })
     expect(server.log.filter(({ event }) => event === 'instance_registered')).toEqual([])
   })
 })

@@ -62,6 +62,6 @@ test('a large registry loads while the server answers, and no answer is wrong', 
   await eventually(async () => expect(await status('/readyz')).toBe(200))
   const after = await observe()
   expect(await (await send('/metrics')).text()).toContain('grpc_refused_total{cause="loading"} 1\n')
-  expect(server.log.map(({ event }) => event)).toContain('registry_loaded')
+  await server.logged('registry_loaded')
   expect(after).toEqual([200, 200, 'NOERROR', 'NOERROR', 'NXDOMAIN', 200, 200, known, 200])
 })

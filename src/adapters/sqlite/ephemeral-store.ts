@@ -26,7 +26,6 @@ const LOAD_ENTRIES = 250
 const LOAD_MS = 20
 /** Maximum number of entries queued while the disk is full. Beyond it, the oldest are dropped. */
 const PENDING_MAX = 1_000_000
-const INCOMING_MAX = 100
 
 type Encode = (() => string) | undefined
 
@@ -43,8 +42,6 @@ interface Batch {
 export class SqliteEphemeralStore implements EphemeralStore, AsyncDisposable {
   readonly #thread: StorageThread
   readonly #pending = new Map<string, Encode>()
-  /** The newest entries. Adding them to `#pending` together is cheaper than one by one. */
-  readonly #incoming: { readonly key: string; readonly encode: Encode }[] = []
   /** Number of entries in the write that is in progress. */
   #writing = 0
   #timer: NodeJS.Timeout | undefined
@@ -88,12 +85,12 @@ export class SqliteEphemeralStore implements EphemeralStore, AsyncDisposable {
   }
 
   put(key: string, encode: Encode): void {
-    if (this.#incoming.push({ key, encode }) >= INCOMING_MAX) this.#mergeIncoming()
+    this.#pending.set(key, encode)
+    evictOldest(this.#pending, PENDING_MAX)
     this.#scheduleFlush()
   }
 
   usage(): SqliteStats {
-    this.#mergeIncoming()
     const { counts, bytes } = this.#thread
     return { counts, bytes, waiting: this.#pending.size + this.#writing }
   }
@@ -111,20 +108,13 @@ export class SqliteEphemeralStore implements EphemeralStore, AsyncDisposable {
    * Writes all currently pending entries. If the disk is full, they stay queued for the next flush.
    */
   async #flush(): Promise<void> {
-    this.#mergeIncoming()
     for (let remaining = this.#pending.size; remaining > 0;) {
       const written = await this.#writeBatch()
       if (written === 0) break
       remaining -= written
     }
     this.#timer = undefined
-    this.#mergeIncoming()
     if (this.#pending.size > 0) this.#scheduleFlush()
-  }
-
-  #mergeIncoming(): void {
-    for (const { key, encode } of this.#incoming.splice(0)) this.#pending.set(key, encode)
-    evictOldest(this.#pending, PENDING_MAX)
   }
 
   #scheduleFlush(): void {
@@ -156,7 +146,6 @@ export class SqliteEphemeralStore implements EphemeralStore, AsyncDisposable {
    * has space.
    */
   #fillBatch(batch: Batch): boolean {
-    this.#mergeIncoming()
     const { changes } = batch
     const end = changes.length + GROUP_ENTRIES
     for (const [key, encode] of this.#pending) {

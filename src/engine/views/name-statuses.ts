@@ -10,7 +10,6 @@ import {
   type ServiceRef,
 } from '../../core/registry/state.ts'
 import { causeOfChange } from '../../core/routing/cause.ts'
-import { serviceRoutingOf } from '../../core/routing/imported-routes.ts'
 import {
   deriveStatuses,
   isOrdinary,
@@ -47,8 +46,6 @@ const SLICE = 2_000
 const SETTLE_MS = 15_000
 /** For this long after a start, a member may still expire instances that left in its absence. */
 const CATCH_UP_MS = 120_000
-/** A service with more instances is evaluated once per tick instead of examined at each change. */
-const SMALL_SERVICE_MAX = 8
 const HOSTS = { isPublishable: isPublishableHost }
 
 type Problem = Exclude<Severity, 'ok'>
@@ -231,26 +228,8 @@ export class NameStatuses implements Disposable {
   }
 
   #mark(ref: ServiceRef): void {
-    if (this.#staysHarmless(ref)) return this.#vacancies.watch(ref)
     this.#dirty.set(serviceId(ref), ref)
     this.#slicer.schedule()
-  }
-
-  /**
-   * Returns true if a small service without routes neither had nor has a problem, as when its only
-   * instance restarts. Such a service needs no evaluation.
-   */
-  #staysHarmless(ref: ServiceRef): boolean {
-    const service = findService(this.#deps.registry.snapshot, ref)
-    if (service === undefined || service.instances.size > SMALL_SERVICE_MAX) return false
-    if (this.#resuming.size > 0 || this.#departed.size > 0) return false
-    if (this.#entries.size > 0 && this.#entries.has(serviceId(ref))) return false
-    if (serviceRoutingOf(service) !== DEFAULT_ROUTING) return false
-    const { list } = service.instances
-    const vacancy = this.#vacancies.find(ref)
-    if (list.length === 0) return vacancy === undefined || !isOutage(vacancy)
-    if (vacancy !== undefined || this.#deps.lateness.isLate(ref)) return false
-    return list.every((instance) => isOrdinary(instance, HOSTS))
   }
 
   #tick(): void {

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Fetches the programs for the recipes in docs/dns/integrations.md that Debian lacks or that would
+# Fetches the programs for the recipes in docs/dns that Debian lacks or that would
 # reconfigure the host if installed (systemd-resolved: /etc/resolv.conf, NetworkManager: addresses,
 # Docker: the packet filter). They are unpacked in .cache/recipe-programs, and tests overlay them on
 # /usr and /etc in a mount namespace.

@@ -4,6 +4,8 @@ import { fileURLToPath } from 'node:url'
 
 const READMES = [
   '../../docs/dns/integrations.md',
+  '../../docs/dns/resolvers.md',
+  '../../docs/dns/kubernetes.md',
   '../../docs/dns/load-balancers.md',
   '../../docs/operations/proxies.md',
   '../../README.md',

@@ -130,7 +130,10 @@ test.each([
 test.runIf(IS_LONG && CAN_MOUNT && existsSync('/usr/sbin/nginx'))(
   "the manual's check keeps a file with which nginx can start",
   async () => {
-    const manual = readFileSync(new URL('../../../../docs/configs.md', import.meta.url), 'utf8')
+    const manual = readFileSync(
+      new URL('../../../../docs/config-files.md', import.meta.url),
+      'utf8',
+    )
     const main = `pid ${dir}/pid; events {} http { access_log off; include ${dir}/*.conf; }`
     writeFileSync(join(dir, 'main'), main)
     writeFileSync(file, '')

@@ -41,6 +41,7 @@ interface Options {
   readonly name?: string
   readonly sendMs?: number
   readonly limits?: NamingLimits
+  readonly copy?: MemoryEphemeralStore
 }
 
 /** Starts a cluster member whose peer `b` is simulated by the test. Each send takes `sendMs`. */
@@ -48,6 +49,7 @@ export async function startClustered({
   name = 'a',
   sendMs = 0,
   limits = DEFAULT_NAMING_LIMITS,
+  copy,
 }: Options = {}): Promise<ClusteredFixture> {
   const clock = new SimClock()
   const sent: Uint8Array[] = []
@@ -73,7 +75,7 @@ export async function startClustered({
       return { [Symbol.dispose]: () => undefined }
     },
   }
-  const { member, prober } = memberAmong(peers, clock, limits)
+  const { member, prober } = memberAmong(peers, clock, limits, copy)
   await clockDriver(clock)(member.start())
   return {
     member,
@@ -90,6 +92,7 @@ export function memberAmong(
   peers: Peers,
   clock: SimClock,
   limits: NamingLimits = DEFAULT_NAMING_LIMITS,
+  copy: MemoryEphemeralStore = new MemoryEphemeralStore(),
 ): Pick<ClusteredFixture, 'member' | 'prober'> {
   const trace = new Digest()
   const prober = new SimProber(clock)
@@ -99,7 +102,7 @@ export function memberAmong(
     zones: new SimZones(trace, clock),
     telemetry: new SimTelemetry(trace, clock),
     store: new MemoryStore(),
-    copy: new MemoryEphemeralStore(),
+    copy,
     rng: new SeededRng(1),
     prober,
     passwords: new SimPasswords(),

@@ -41,6 +41,7 @@ test('a persistent instance that another member removes during the load stays re
   const records = {
     stale: { restore: () => undefined },
     restoreVersions: () => undefined,
+    evictIncomplete: () => undefined,
     restore: (changes: unknown) => changes,
   }
   const onPage = (): void =>

@@ -146,6 +146,17 @@ export class DistroRecords {
     this.#deps.copy.put(recordVersionKey(existing), undefined)
   }
 
+  /**
+   * Drops the restored versions whose instance was not saved or is unreadable. Peers would take
+   * such a version for a complete record, and never send the instance.
+   */
+  evictIncomplete(): void {
+    for (const replica of this.replicas.all()) {
+      if (replica.stage === GONE || this.instanceOf(replica) !== undefined) continue
+      this.evict(replica.ref, replica.key)
+    }
+  }
+
   /** Removes tombstones that have passed their retention time. */
   pruneTombstones(): void {
     const { clock, copy } = this.#deps
@@ -248,14 +259,19 @@ export class DistroRecords {
    * Returns `changes` from disk with `ageMs`, the time since last seen alive, set for each
    * ephemeral instance. Heartbeats are not stored, so the age counts from the instance's last
    * stored version, which must be restored first. Peers correct the age later; without peers, the
-   * heartbeat timeouts restart.
+   * heartbeat timeouts restart. An instance with a tombstone is deleted instead, because the
+   * process ended between saving the tombstone and the removal.
    */
   restore(changes: readonly RegistryChange[]): readonly RegistryChange[] {
-    const { clock } = this.#deps
-    return changes.map((change) => {
+    const { clock, copy } = this.#deps
+    return changes.flatMap((change) => {
       if (change.kind !== 'instance_put' || change.after.kind === 'persistent') return change
       const { ref, after } = change
       const existing = this.find(ref, after.key)
+      if (existing?.stage === GONE) {
+        copy.put(instanceRecordKey(ref, after.key), undefined)
+        return []
+      }
       if (existing === undefined) this.write(ref, after.key, after)
       return { ...change, ageMs: existing === undefined ? 0 : clock.now() - existing.lastSeenAt }
     })

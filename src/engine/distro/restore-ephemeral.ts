@@ -76,6 +76,7 @@ async function restoreReplicas(deps: RestoreDeps, { records }: Distro): Promise<
     if (from > 0) await yieldToEventLoop(clock)
     registry.commit(records.restore(changesOf(saved.slice(from, from + SLICE), registry)))
   }
+  records.evictIncomplete()
 }
 
 function persistChange(store: EphemeralStore, change: AppliedChange): void {

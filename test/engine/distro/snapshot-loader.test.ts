@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest'
 import type { WireRecord } from '../../../src/core/distro/messages.ts'
-import { OPEN } from '../../../src/core/distro/record.ts'
+import { GONE, OPEN } from '../../../src/core/distro/record.ts'
 import { RECORD_POSITIONS } from '../../../src/core/distro/replicas.ts'
 import { parseWeight } from '../../../src/core/registry/ids.ts'
 import { encodeInstanceRecord, instanceRecordKey } from '../../../src/core/registry/records.ts'
 import { instance, ref } from '../../core/registry/build.ts'
 import { ofKind, OTHER, startClustered, type ClusteredFixture } from '../clustered.ts'
+import { MemoryEphemeralStore } from '../memory-ephemeral-store.ts'
 
 const { key } = instance(1)
 
@@ -15,8 +16,11 @@ function recordOf(index: number, weight = 1): WireRecord {
   return { path, value, at: weight, by: OTHER, stage: OPEN, holder: undefined, ageMs: 0 }
 }
 
-async function startWith(count: number): Promise<ClusteredFixture> {
-  const fixture = await startClustered()
+async function startWith(
+  count: number,
+  copy = new MemoryEphemeralStore(),
+): Promise<ClusteredFixture> {
+  const fixture = await startClustered({ copy })
   const records = Array.from({ length: count }, (_, index) => recordOf(index))
   fixture.deliver({ kind: 'records', records })
   return fixture
@@ -56,4 +60,31 @@ test.each([
   const ages = Array.from({ length: 5_000 }, (_, i) => health.timeSinceHeartbeat(ref(`s${i}`), key))
   expect(new Set(ages)).toEqual(new Set([500]))
   for (const { member } of [loader, peer]) member[Symbol.dispose]()
+})
+
+test.each([
+  ['missing', undefined],
+  ['unreadable', () => '{'],
+])('a member loads an instance that is %s beside its saved version', async (_title, encode) => {
+  const copy = new MemoryEphemeralStore()
+  const [killed, peer] = [await startWith(3, copy), await startWith(3)]
+  killed.member[Symbol.dispose]()
+  copy.put(recordOf(1).path, encode)
+  const restarted = await startClustered({ copy })
+  expect(load(restarted, peer, false)).toBe(1)
+  expect(restarted.member.registry.find(ref('s1'), key)).toBeDefined()
+  for (const { member } of [restarted, peer]) member[Symbol.dispose]()
+})
+
+test('a saved instance is not restored if its deregistration was saved too', async () => {
+  const copy = new MemoryEphemeralStore()
+  const killed = await startWith(1, copy)
+  const record = recordOf(0)
+  killed.deliver({ kind: 'records', records: [{ ...record, at: 2, stage: GONE, value: '1' }] })
+  killed.member[Symbol.dispose]()
+  copy.put(record.path, () => record.value)
+  const { member } = await startClustered({ copy })
+  expect(member.registry.find(ref('s0'), key)).toBeUndefined()
+  expect(copy.entries.has(record.path)).toBe(false)
+  member[Symbol.dispose]()
 })

@@ -1,7 +1,6 @@
 import { once } from 'node:events'
 import { readSync } from 'node:fs'
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
-import { setImmediate } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
 import { SocketWriter } from '../../../src/adapters/http2/lean/socket-writer.ts'
 import type { UnsentBytes } from '../../../src/adapters/http2/unsent-bytes.ts'
@@ -20,12 +19,14 @@ test('bytes for a slow client never overtake those that the socket has queued', 
   const { _handle: handle } = reader
   const received = Buffer.alloc(3 * LARGE + 1)
   let length = 0
-  const read = (): void => {
+  /** Reads the bytes that have arrived, and returns the total so far. */
+  const read = (): number => {
     try {
       length += readSync(handle.fd, received, length, received.length - length, null)
     } catch {
       // Nothing has arrived.
     }
+    return length
   }
   const unsent = { hold: () => undefined, release: () => undefined } as unknown as UnsentBytes
   let isLastSent = false
@@ -37,7 +38,7 @@ test('bytes for a slow client never overtake those that the socket has queued', 
     writer.write(Buffer.from('!'))
   })
   const readBeyond = async (position: number): Promise<void> => {
-    for (read(); length <= position; read()) await setImmediate()
+    while (read() <= position) await new Promise((resolve) => setImmediate(resolve))
   }
   writer.write(Buffer.alloc(LARGE))
   writer.write(Buffer.alloc(LARGE))

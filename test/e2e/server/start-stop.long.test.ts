@@ -228,7 +228,7 @@ test('--version, --help and --print-config print and exit with 0', async () => {
   )
   const help = await runCairn(['--help'])
   expect(help).toMatchObject({ code: 0, stderr: '' })
-  expect(help.stdout).toContain('cairn help settings')
+  expect(help.stdout).toContain('cairn help COMMAND')
   const printed = await runCairn(['--print-config', '--dns.ttl=7s'])
   expect(printed).toMatchObject({ code: 0, stderr: '' })
   expect(printed.stdout).toMatch(/^dns\.ttl = "7s" +# --dns\.ttl$/m)

@@ -44,7 +44,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a partially synced member claims to be fully synced',
-    seed: 63,
+    seed: 9,
     file: DRIVER,
     find: 'hasHeartbeats: this.isSynced && membership.isStable',
     put: 'hasHeartbeats: true',

@@ -14,7 +14,7 @@ export const WRITE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'the read barrier does not wait for the local replica',
-    seed: 10,
+    seed: 32,
     file: BARRIER,
     find: 'if (await this.#deps.waitUntilApplied(await read)) return',
     put: 'if ((await read) >= 0) return',

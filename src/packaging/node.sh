@@ -21,10 +21,12 @@ until [ -x "$node" ]; do
 done
 
 # The RPM depends on libatomic. The Debian package, the tarball and `cairn deploy` bring a copy.
-if [ "$platform" = darwin ] || has /usr/lib/*/libatomic.so.1 || has /usr/lib64/libatomic.so.1; then
+if [ "$platform" = darwin ] || has /usr/lib/*64-linux-gnu/libatomic.so.1 ||
+  has /usr/lib64/libatomic.so.1; then
   :
 elif has "$here/lib/libatomic.so.1"; then
-  export LD_LIBRARY_PATH="$here/lib"
+  # Programs that Cairn starts inherit the path, so it keeps the caller's directories.
+  export LD_LIBRARY_PATH="$here/lib${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}"
 elif [ "$node" != "$here/node" ]; then
   lib="${XDG_CACHE_HOME:-${HOME:-}/.cache}/cairn/lib"
   . "$here/libatomic.sh"

@@ -1,9 +1,9 @@
 #!/bin/sh
-# Boots a minimal Debian with systemd, in its own network namespace with access to the host's network.
+# Boots a minimal Debian with systemd, in its own network namespace with a link that reaches only this host.
 #   fresh-machine.sh FOLDER PROJECT [RELEASE]    creates the system in FOLDER/root if needed, copies
 #                                                the project to /srv/cairn.git, and runs it until the
 #                                                script exits; RELEASE defaults to Debian 12
-# Writes the PID of init to FOLDER/leader. Requires root, debootstrap, systemd-container and nftables.
+# Writes the PID of init to FOLDER/leader. Requires root, debootstrap and systemd-container.
 set -eu
 folder=$1
 project=$2
@@ -36,14 +36,7 @@ chroot "$root" useradd --create-home --shell /bin/bash ops
 git clone -q --bare "$project" "$root/srv/cairn.git"
 chroot "$root" chown -R ops /srv/cairn.git
 
-out=$(ip -o route get 1.1.1.1 | sed -n 's/.* dev \([^ ]*\).*/\1/p')
-forwarding=$(sysctl -n "net.ipv4.conf.$out.forwarding")
-clean() {
-  kill "$nspawn" 2>/dev/null && wait "$nspawn" || true
-  nft delete table ip $name 2>/dev/null || true
-  sysctl -qw "net.ipv4.conf.$out.forwarding=$forwarding"
-}
-trap clean EXIT
+trap 'kill "$nspawn" 2>/dev/null && wait "$nspawn" || true' EXIT
 trap 'exit 0' INT TERM
 unified=$([ -e /sys/fs/cgroup/cgroup.controllers ] && echo 1 || echo 0)
 # Debian 13 uses the legacy cgroup hierarchy only on request.
@@ -61,16 +54,7 @@ done
 link=ve-$name
 ip addr add $net.1/24 dev "$link"
 ip link set "$link" up
-sysctl -qw "net.ipv4.conf.$link.forwarding=1" "net.ipv4.conf.$out.forwarding=1"
-nft -f - <<NFT
-table ip $name {
-  chain out {
-    type nat hook postrouting priority 100;
-    ip saddr $net.0/24 oifname "$out" masquerade
-  }
-}
-NFT
-nsenter -t "$leader" -n sh -c "ip addr add $net.2/24 dev host0; ip link set host0 up; ip route add default via $net.1"
+nsenter -t "$leader" -n sh -c "ip addr add $net.2/24 dev host0; ip link set host0 up"
 until nsenter -t "$leader" -a -r systemctl is-active -q multi-user.target 2>/dev/null; do sleep 0.2; done
 echo "$leader" >"$folder/leader"
 wait "$nspawn"

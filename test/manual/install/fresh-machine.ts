@@ -1,8 +1,8 @@
 // Installs Cairn on a bare Debian 12 with the exact commands of the documentation, then checks the
 // service, a DNS name, that Debian's Prometheus has data for every panel, and access from
-// another host. Requires root, debootstrap, systemd-container, nftables, dnsmasq and network access
-// for packages. Takes about five minutes. Usage: `fresh-machine.ts [BASE]`, where BASE is a
-// debootstrap tree to copy.
+// another host. Requires root, debootstrap, systemd-container, dnsmasq and network access for
+// packages. Only the commands that download packages use this host's network. Takes about five
+// minutes. Usage: `fresh-machine.ts [BASE]`, where BASE is a debootstrap tree to copy.
 import assert from 'node:assert/strict'
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
@@ -33,6 +33,8 @@ const UPSTREAM_RECORD = { name: 'www.example.com', address: '192.0.2.80' }
  */
 const ROUNDS = 12
 const ROUND_MS = 10_000
+/** The flags of `nsenter` that enter the machine but stay in this host's network namespace. */
+const WITH_HOST_NETWORK = ['-m', '-p', '-u']
 
 if (process.argv[2] === 'boards') await checkBoards()
 else await main(process.argv[2])
@@ -59,14 +61,14 @@ async function main(base: string | undefined): Promise<void> {
 }
 
 function followDocuments(leader: string): void {
-  const type = (script: string): void => {
+  const type = (script: string, namespaces: readonly string[] = ['-a']): void => {
     console.log(script.replaceAll(/^/gm, '$ '))
     const login = ['runuser', '-l', 'ops', '-c', `set -e; cd cairn 2>/dev/null || true\n${script}`]
-    run('nsenter', ['-t', leader, '-a', '-r', '-w', ...login])
+    run('nsenter', ['-t', leader, ...namespaces, '-r', '-w', ...login])
   }
   const clone = blockWith('docs/getting-started.md', 'git clone')
-  type(clone.replace('ADDRESS-OF-THIS-REPOSITORY', '/srv/cairn.git'))
-  type(blockWith(INSTALL_PAGE, 'systemd/install.sh'))
+  type(clone.replace('ADDRESS-OF-THIS-REPOSITORY', '/srv/cairn.git'), WITH_HOST_NETWORK)
+  type(blockWith(INSTALL_PAGE, 'systemd/install.sh'), WITH_HOST_NETWORK)
   type('cairn health --wait 60; cairn services')
   // The traffic for the dashboards adds instances to `orders`, so use another service.
   type('cairn register site 127.0.0.1:8848 --persistent')
@@ -75,6 +77,8 @@ function followDocuments(leader: string): void {
   type(`sudo cp zones/example.test.zone /etc/cairn/zones/
     echo 'dns.transfer_allow = ["127.0.0.1"]' | sudo tee /etc/cairn/conf.d/transfers.toml
     cairn server --check-config && sudo systemctl restart cairn`)
+  // The block also connects to Cairn, so it needs the machine's loopback interface.
+  type('sudo apt install prometheus', WITH_HOST_NETWORK)
   type(blockWith('docs/operations/monitoring.md', 'apt install prometheus'))
   run('nsenter', ['-t', leader, '-n', process.execPath, HERE, 'boards'])
 

@@ -6,6 +6,7 @@ import {
   checkWrite,
   isArchived,
   changesLength,
+  WRITE_REFUSED,
   type KeyRange,
   type StoreWrite,
 } from '../../core/store/write.ts'
@@ -270,7 +271,7 @@ export class EtcdStore implements DurableStore, Disposable {
       this.#telemetry.event('error', 'etcd_full', { message })
     }
     if (code !== 'unavailable') throw error
-    const reason = `the cluster cannot accept changes now (${message})`
+    const reason = `${WRITE_REFUSED} (${message})`
     throw new CairnError('unavailable', reason, { cause: error })
   }
 

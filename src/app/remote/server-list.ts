@@ -6,6 +6,7 @@ import { get as getHttp, type IncomingMessage } from 'node:http'
 import { get as getHttps } from 'node:https'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Me } from '../../api/administration.ts'
+import { WRITE_REFUSED } from '../../core/store/write.ts'
 import { CairnError, errorMessage, systemErrorCode } from '../../kernel/errors.ts'
 import { asObject, parseJson } from '../../kernel/json.ts'
 import { displayUrl, routeUrl } from './server-url.ts'
@@ -159,7 +160,7 @@ export class ServerList {
         const failure: unknown = lost.signal.aborted ? lost.signal.reason : error
         if (!isServerFailure(failure)) throw failure
         if (this.#current?.server === server) this.#current = undefined
-        if (!isIdempotent && !isUnsent(failure)) throw unknownOutcome(failure)
+        if (!isIdempotent && mayBeApplied(failure)) throw unknownOutcome(failure)
         if (signal?.aborted === true || untried.length === 0) throw failure
         server = await this.#select(untried, signal).catch(() => Promise.reject(failure))
       } finally {
@@ -272,9 +273,11 @@ function isServerFailure(error: unknown): error is CairnError {
   return error instanceof CairnError && ['unavailable', 'internal'].includes(error.code)
 }
 
-function isUnsent({ cause }: CairnError): boolean {
+/** The status 503 alone proves nothing, because a proxy also sends it after losing the server. */
+function mayBeApplied({ cause, code, message }: CairnError): boolean {
+  if (code === 'unavailable' && message.includes(WRITE_REFUSED)) return false
   const isConnect = cause instanceof Error && 'syscall' in cause && cause.syscall === 'connect'
-  return isConnect || UNSENT_CODES.has(systemErrorCode(cause))
+  return !isConnect && !UNSENT_CODES.has(systemErrorCode(cause))
 }
 
 function unknownOutcome({ code, message }: CairnError): CairnError {

@@ -112,3 +112,6 @@ function bytesOf(changes: readonly EntryChange[]): number {
   const encoder = new TextEncoder()
   return changes.reduce((sum, { key, value = '' }) => sum + encoder.encode(key + value).length, 0)
 }
+
+/** Begins the error of a write that etcd has not applied, so that commands may repeat it. */
+export const WRITE_REFUSED = 'the cluster cannot accept changes now'

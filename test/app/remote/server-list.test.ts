@@ -126,9 +126,18 @@ test('a write that was never sent goes to the next member, and the command stays
   expect(await send('GET', 'users')).toBe(b.url)
 })
 
+test('a write that a member refuses for lack of a quorum goes to the next member', async () => {
+  const [a, b] = [await startMember(), await startMember()]
+  const message = 'the cluster cannot accept changes now (etcd: no leader)'
+  a.respond = (response) => response.writeHead(503).end(JSON.stringify({ code: 30000, message }))
+  expect(await connect([a, b])('POST', 'users/keys')).toBe(b.url)
+  expect(a.requests).toHaveLength(1)
+})
+
 const FAULTS: Readonly<Record<string, Member['respond']>> = {
   'closes the connection': (response) => response.destroy(),
   'breaks off its response': (response) => response.write('{', () => response.destroy()),
+  'is lost behind a proxy': (response) => response.writeHead(503).end('upstream reset'),
   'times out in its store': (response) => response.writeHead(504).end('{"code":504}'),
 }
 

@@ -149,7 +149,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'instances of an exited member are removed immediately',
-    seed: 57,
+    seed: 46,
     file: MEMBERS,
     find: 'return now - Math.max(at ??',
     put: 'if (peer?.start !== start) return Infinity; return now - Math.max(at ??',
@@ -177,7 +177,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'an update through a member with a stale connection marks an instance unhealthy',
-    seed: 458,
+    seed: 363,
     file: TAKE,
     find: 'before !== undefined && hasClientMoved(last, holder)',
     put: 'before === undefined && hasClientMoved(last, holder)',

@@ -263,7 +263,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a timed-out write is retried with a new ID',
-    seed: 4,
+    seed: 2,
     file: DURABLE,
     find: 'return await store.commit(write)',
     put: 'return await store.commit({ ...write, id: newWriteId(this.#deps.rng) })',

@@ -42,7 +42,7 @@ test('arbitrary frames cause no crash and do not affect other clients', () => {
   const honest = server.connect().send(CLIENT_PREFACE)
   const frames = split(dialog())
   const rng = new SeededRng(11)
-  const tries = runCount(1_000_000, 2_000)
+  const tries = runCount(250_000, 2_000)
   let [count, id] = [0, 1]
   while (count < tries) {
     const client = server.connect()

@@ -250,7 +250,9 @@ test.skipIf(!HAS_GRPCURL)(
     await compare(proxy.port, {}, '-plaintext')
     await compare(proxy.port, { authority: 'shop.test' }, '-plaintext -authority shop.test')
     await compare(mutual, { tls: true }, `-insecure -cert ${cert} -key ${key}`)
-    comparison.expect('-insecure -cert /cert.pem -key /key.pem: tls_handshake')
+    // In TLS 1.3, the server rejects the client late, so a reset may overtake its alert.
+    expect(['tls_handshake', 'reset']).toContain(comparison.lastError)
+    comparison.expect(`-insecure -cert /cert.pem -key /key.pem: ${comparison.lastError}`)
   },
 )
 

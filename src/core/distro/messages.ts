@@ -80,7 +80,7 @@ export const VERSION_BYTES = 24
 export type UnchangedRecord = NamedVersion & Pick<WireRecord, 'ageMs'>
 
 /** The versions of all records that a member has from a page's start up to the position `until`. */
-export interface KnownVersions {
+interface KnownVersions {
   readonly until: number
   readonly versions: readonly NamedVersion[]
 }

@@ -97,8 +97,9 @@ export class CheckResultSync {
   /**
    * Yields messages that together list all unhealthy instances of the services that this member
    * owns. Yields nothing until this member has had time to check the instances itself. After a
-   * change of owners, the other services are listed too, because a peer may still attribute them to
-   * this member, and would take an omitted instance for healthy.
+   * change of owners, a peer may attribute other services to this member, and would take an omitted
+   * instance for healthy. Their instances are listed as unknown, because this member has not checked
+   * them.
    */
   *fullReport(): Iterable<CheckResultMessage> {
     const { membership } = this.#deps
@@ -107,8 +108,9 @@ export class CheckResultSync {
     const parts = countMessages(this.#down.keys())
     const found = Array.from({ length: parts }, (): ReportedCheck[] => [])
     for (const [path, target] of this.#down) {
-      if (!hasNewOwners && !membership.isOwner(target.ref)) continue
-      found[target.name % parts]?.push(...this.#resultsFor(path, target))
+      const batch = found[target.name % parts]
+      if (membership.isOwner(target.ref)) batch?.push(...this.#resultsFor(path, target))
+      else if (hasNewOwners) batch?.push({ path, stamp: 0, state: UNKNOWN, failure: undefined })
     }
     const stamp = this.#stamp()
     for (const [part, batch] of found.entries()) {

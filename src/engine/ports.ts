@@ -135,6 +135,11 @@ export interface EphemeralStore {
    * the entry.
    */
   put(key: string, encode: (() => string) | undefined): void
+  /**
+   * Makes the store write each entry atomically with the pending write of its partner, whose key
+   * `partnerOf` returns. Absent from a store that writes all pending entries atomically.
+   */
+  pairEntries?(partnerOf: (key: string) => string): void
 }
 
 /**

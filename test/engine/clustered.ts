@@ -10,7 +10,7 @@ import {
 } from '../../src/core/distro/messages.ts'
 import { parseMemberName, type MemberName } from '../../src/core/cluster/ids.ts'
 import { createEngine, type Engine } from '../../src/engine/engine.ts'
-import type { Peers } from '../../src/engine/ports.ts'
+import type { EphemeralStore, Peers } from '../../src/engine/ports.ts'
 import type { NamingLimits } from '../../src/engine/naming/quota.ts'
 import { SeededRng } from '../../src/kernel/rng.ts'
 import { clockDriver } from '../contracts/clock-driver.ts'
@@ -41,7 +41,7 @@ interface Options {
   readonly name?: string
   readonly sendMs?: number
   readonly limits?: NamingLimits
-  readonly copy?: MemoryEphemeralStore
+  readonly copy?: EphemeralStore
 }
 
 /** Starts a cluster member whose peer `b` is simulated by the test. Each send takes `sendMs`. */
@@ -92,7 +92,7 @@ export function memberAmong(
   peers: Peers,
   clock: SimClock,
   limits: NamingLimits = DEFAULT_NAMING_LIMITS,
-  copy: MemoryEphemeralStore = new MemoryEphemeralStore(),
+  copy: EphemeralStore = new MemoryEphemeralStore(),
 ): Pick<ClusteredFixture, 'member' | 'prober'> {
   const trace = new Digest()
   const prober = new SimProber(clock)

@@ -48,6 +48,7 @@ export class SqliteEphemeralStore implements EphemeralStore, AsyncDisposable {
   /** The most recent flush that the timer started. */
   #lastFlush: Promise<void> | undefined
   #isClosing = false
+  #partnerOf: ((key: string) => string) | undefined
 
   private constructor(thread: StorageThread) {
     this.#thread = thread
@@ -88,6 +89,10 @@ export class SqliteEphemeralStore implements EphemeralStore, AsyncDisposable {
     this.#pending.set(key, encode)
     evictOldest(this.#pending, PENDING_MAX)
     this.#scheduleFlush()
+  }
+
+  pairEntries(partnerOf: (key: string) => string): void {
+    this.#partnerOf = partnerOf
   }
 
   usage(): SqliteStats {
@@ -149,14 +154,21 @@ export class SqliteEphemeralStore implements EphemeralStore, AsyncDisposable {
     const { changes } = batch
     const end = changes.length + GROUP_ENTRIES
     for (const [key, encode] of this.#pending) {
-      if (changes.length === end || batch.size >= WRITE_SIZE) break
-      const value = encode?.()
-      changes.push({ key, value })
-      batch.size += key.length + (value?.length ?? 0)
-      this.#pending.delete(key)
+      if (changes.length >= end || batch.size >= WRITE_SIZE) break
+      this.#moveToBatch(batch, key, encode)
+      const partner = this.#partnerOf?.(key)
+      if (partner !== undefined && this.#pending.has(partner))
+        this.#moveToBatch(batch, partner, this.#pending.get(partner))
     }
     this.#writing = changes.length
     return this.#pending.size > 0 && changes.length < WRITE_ENTRIES && batch.size < WRITE_SIZE
+  }
+
+  #moveToBatch(batch: Batch, key: string, encode: Encode): void {
+    const value = encode?.()
+    batch.changes.push({ key, value })
+    batch.size += key.length + (value?.length ?? 0)
+    this.#pending.delete(key)
   }
 
   async #page(from: string): Promise<SqlitePage> {

@@ -1,5 +1,6 @@
 import type { RegistryChange, AppliedChange, PutReason } from '../../core/registry/changes.ts'
 import { LAST_ALIVE_KEY } from './stale-records.ts'
+import { partnerKey } from './stored-versions.ts'
 import {
   encodeInstanceRecord,
   instanceRecordKey,
@@ -63,6 +64,8 @@ export async function restoreInstances(deps: RestoreDeps): Promise<void> {
 /** Restores a cluster member's instances. They need their versions, whose keys come later. */
 async function restoreReplicas(deps: RestoreDeps, { records }: Distro): Promise<void> {
   const { copy, registry, clock, onPage } = deps
+  // Anti-entropy compares only versions, so it cannot repair an old instance with a new version.
+  copy.pairEntries?.(partnerKey)
   const saved: SavedInstance[] = []
   let lastAlive: string | undefined
   await copy.load((page) => {

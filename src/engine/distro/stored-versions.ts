@@ -19,6 +19,13 @@ export function recordVersionKey({ ref, key }: ReplicaRecord): string {
   return RECORD_VERSION_PREFIX + instanceRecordKey(ref, key)
 }
 
+/** Returns the disk key of the version for that of an instance, and the reverse. */
+export function partnerKey(key: string): string {
+  return key.startsWith(RECORD_VERSION_PREFIX)
+    ? key.slice(RECORD_VERSION_PREFIX.length)
+    : RECORD_VERSION_PREFIX + key
+}
+
 interface StoredVersion extends RecordVersion {
   readonly holder: ConnectionOwner | undefined
   /**

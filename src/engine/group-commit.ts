@@ -1,4 +1,5 @@
 import { millis } from '../kernel/brand.ts'
+import { CairnError } from '../kernel/errors.ts'
 import type { Rng } from '../kernel/rng.ts'
 import { newWriteId, type Revision } from '../core/store/ids.ts'
 import { WriteGroup } from '../core/store/write-group.ts'
@@ -31,8 +32,8 @@ export interface GroupCommitDeps {
 /**
  * Commits concurrent writes in one transaction, because a transaction costs etcd and every member
  * far more than its entries. Writes that arrive during a commit form the next group. The group is
- * an ordinary write with an ID of its own, so older members apply it too. If it conflicts, nothing
- * was stored, and each of its writes is committed alone.
+ * an ordinary write with an ID of its own, so older members apply it too. If it conflicts or
+ * exceeds a limit of etcd, nothing was stored, and each of its writes is committed alone.
  */
 export class GroupCommit {
   readonly #deps: GroupCommitDeps
@@ -91,7 +92,12 @@ export class GroupCommit {
     }
     this.#inFlight++
     try {
-      const written = await this.#deps.commit(write, writer)
+      const written = await this.#deps.commit(write, writer).catch((error: unknown) => {
+        // An operator may have lowered etcd's --max-txn-ops or --max-request-bytes.
+        const isInvalid = error instanceof CairnError && error.code === 'invalid_argument'
+        if (isInvalid && second !== undefined) return 'conflict' as const
+        throw error
+      })
       for (const member of members) {
         if (written !== 'conflict' || second === undefined) member.outcome.resolve(written)
         else if (member.writer.isStale) member.outcome.reject(stalledRequestError())

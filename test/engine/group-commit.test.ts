@@ -69,6 +69,17 @@ test('a conflict fails only the write that caused it', async () => {
   expect(sent).toEqual(['a,b,c', 'a', 'b', 'c'])
 })
 
+test('a write that the store finds invalid fails alone', async () => {
+  const invalid = new CairnError('invalid_argument', 'request is too large')
+  const { sent, commitAll } = start((keys) =>
+    keys.includes('b') ? Promise.reject(invalid) : STORED,
+  )
+  const outcomes = await commitAll([put('a'), put('b'), put('c')])
+  expect(outcomes).toEqual([STORED, 'invalid_argument', STORED])
+  expect(await commitAll([put('b')])).toEqual(['invalid_argument'])
+  expect(sent).toEqual(['a,b,c', 'a', 'b', 'c', 'b'])
+})
+
 test('an unknown outcome is reported for every write, and none is sent again', async () => {
   const { sent, commitAll } = start(() => Promise.reject(new CairnError('timeout', 'lost')))
   expect(await commitAll([put('a'), put('b')])).toEqual(['timeout', 'timeout'])

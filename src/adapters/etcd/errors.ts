@@ -34,6 +34,11 @@ const NO_EFFECT_MESSAGES = [
  */
 const NO_SPACE_MESSAGE = 'space exceeded'
 /**
+ * Text in the error for a request far above `--max-request-bytes`. Its gRPC status is that of an
+ * overload, whereas a request just above the limit is an invalid argument.
+ */
+const OVERSIZED_MESSAGE = 'received message larger than max'
+/**
  * Error messages meaning that a membership change must wait until the other members are healthy.
  */
 const UNHEALTHY_MESSAGES = ['unhealthy cluster', 'not enough started members']
@@ -93,6 +98,7 @@ function codeOf(status: number, text: string): ErrorCode {
   if (mentions(UNHEALTHY_MESSAGES)) return 'conflict'
   if (mentions(NO_EFFECT_MESSAGES)) return 'unavailable'
   if (text.includes(NO_SPACE_MESSAGE)) return 'timeout'
+  if (text.includes(OVERSIZED_MESSAGE)) return 'invalid_argument'
   return CODES[status] ?? 'timeout'
 }
 

@@ -9,6 +9,7 @@ test.each([
   { status: 14, text: 'etcdserver: request timed out', code: 'timeout' },
   { status: 8, text: 'etcdserver: mvcc: database space exceeded', code: 'timeout' },
   { status: 8, text: 'etcdserver: too many requests', code: 'overloaded' },
+  { status: 8, text: 'grpc: received message larger than max (9 vs. 8)', code: 'invalid_argument' },
   { status: 3, text: 'etcdserver: invalid auth token', code: 'unauthenticated' },
 ])('the etcd error "$text" maps to $code', ({ status, text, code }) => {
   const headers = { 'grpc-status': `${status}`, 'grpc-message': encodeURIComponent(text) }

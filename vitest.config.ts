@@ -59,7 +59,8 @@ function namedLongFiles(): string[] {
 }
 
 /** Small but slow test files. If started last, one of them would run alone at the end. */
-const SLOW = /\/sim\/.*\.test\.ts$/
+const SLOW =
+  /\/(sim\/.*|(fresh-clone|packages?|readme|console-axe|bridge-ring)\.long|fuzz\/http2)\.test\.ts$/
 
 /** Starts slow files first. Without timings from an earlier run, Vitest orders files by size. */
 class SlowFirst extends BaseSequencer {

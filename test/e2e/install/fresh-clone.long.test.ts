@@ -90,9 +90,10 @@ async function expectDnsAnswer(command: string): Promise<void> {
   }
 }
 
-test('npm pack makes a tarball that installs and answers DNS', SLOW, async () => {
+test('npm pack runs npm run build, and the build and the tarball answer DNS', SLOW, async () => {
   const clone = await freshClone()
   await run(clone, 'npm', 'pack')
+  await expectDnsAnswer(join(clone, 'dist/cairn'))
   const tarball = readdirSync(clone).find((name) => name.endsWith('.tgz')) ?? 'missing.tgz'
   await expectDnsAnswer(await install(join(clone, tarball)))
 })
@@ -103,12 +104,6 @@ test('npm install PATH builds the clone and links a command that answers DNS', S
 
 test('a git URL installs and answers DNS', SLOW, async () => {
   await expectDnsAnswer(await install(`git+file://${origin}`))
-})
-
-test('npm run build makes a command that answers DNS', SLOW, async () => {
-  const clone = await freshClone()
-  await run(clone, 'npm', 'run', 'build')
-  await expectDnsAnswer(join(clone, 'dist/cairn'))
 })
 
 test('npm ci installs dependencies and builds nothing', SLOW, async () => {

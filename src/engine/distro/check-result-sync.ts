@@ -97,9 +97,9 @@ export class CheckResultSync {
   /**
    * Yields messages that together list all unhealthy instances of the services that this member
    * owns. Yields nothing until this member has had time to check the instances itself. After a
-   * change of owners, a peer may attribute other services to this member, and would take an omitted
-   * instance for healthy. Their instances are listed as unknown, because this member has not checked
-   * them.
+   * change of owners, a peer may attribute other services to this member, and would take an
+   * omitted instance for healthy. Their instances are listed as unknown, because this member has
+   * not checked them.
    */
   *fullReport(): Iterable<CheckResultMessage> {
     const { membership } = this.#deps

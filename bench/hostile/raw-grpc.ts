@@ -13,6 +13,8 @@ const HEAD = 9
 const CANCEL = Buffer.of(0, 0, 0, 8)
 /** `:method: POST`, `:scheme: http` and `:authority: x`, as HPACK has them. */
 const POST = Buffer.of(0x83, 0x86, 0x01, 1, 0x78)
+/** `content-type: application/grpc` and `te: trailers`, which Nacos requires. */
+const GRPC = Buffer.from('\x0f\x10\x10application/grpc\x00\x02te\x08trailers')
 /** Concurrent requests. The server allows 100. */
 const AT_ONCE = 50
 
@@ -26,7 +28,7 @@ function frame(type: number, flags: number, stream: number, payload: Uint8Array)
 }
 
 function begin(stream: number, path: string): Buffer {
-  const headers = Buffer.concat([POST, Buffer.of(0x04, path.length), Buffer.from(path)])
+  const headers = Buffer.concat([POST, Buffer.of(0x04, path.length), Buffer.from(path), GRPC])
   return frame(HEADERS, END_HEADERS, stream, headers)
 }
 

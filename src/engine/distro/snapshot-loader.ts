@@ -22,11 +22,10 @@ const RETRY_MS = 1_000
  * fully synced peer, or every peer believed alive, has sent all its records.
  */
 const GRACE_MS = 1_000
-/**
- * Time after which loading ends with the records received so far, if no fully synced peer has
- * replied.
- */
+/** Time without progress after which loading ends with the records received so far. */
 const LOAD_TIMEOUT_MS = 10_000
+/** If the chosen peer sends no page for this long, all peers are asked again. */
+const SOURCE_SILENT_MS = 2_000
 /** Maximum number of known versions in one page request. */
 const KNOWN_MAX = 2_000
 
@@ -42,13 +41,20 @@ export interface SnapshotLoaderDeps {
   readonly done: (result: SnapshotLoadResult) => void
 }
 
-/** Loads all Distro records from all peers page by page, at startup and after a long stall. */
+/**
+ * Loads all Distro records page by page, at startup and after a long stall. Every peer is asked for
+ * the first page. If one is fully synced and in contact with a majority, the rest comes only from
+ * it, for as long as it responds.
+ */
 export class SnapshotLoader {
   readonly #deps: SnapshotLoaderDeps
   /** The position of the next page to request from each peer. */
   readonly #cursors = new Map<MemberName, number>()
   #id = 0
-  #startedAt = 0
+  /** When loading began, or a peer that has further pages last sent one. */
+  #progressAt = 0
+  /** The peer that alone is asked for further pages, and when it last sent one. */
+  #source: { readonly name: MemberName; readonly at: number } | undefined
   /** The peers whose replies are awaited. The others may be down. */
   #awaited: readonly MemberName[] = []
   /** When a fully synced peer finished sending its records. */
@@ -71,7 +77,8 @@ export class SnapshotLoader {
   start(awaited: readonly MemberName[]): void {
     this.stop()
     this.#id++
-    this.#startedAt = this.#deps.clock.now()
+    this.#progressAt = this.#deps.clock.now()
+    this.#source = undefined
     this.#awaited = awaited
     this.#completeAt = undefined
     this.#hasLiveness = false
@@ -98,12 +105,24 @@ export class SnapshotLoader {
     this.#deps.records.accept(page.records, source)
     this.#deps.records.confirm(page.unchanged ?? [], source)
     this.#cursors.set(from, page.next)
-    if (page.next < RECORD_POSITIONS) this.#requestPage(from, page.next)
-    else {
-      if (page.isSynced) this.#completeAt ??= this.#deps.clock.now()
+    const now = this.#deps.clock.now()
+    const isReliable = page.isSynced && page.hasHeartbeats
+    if (!isReliable && this.#source?.name === from) this.#source = undefined
+    if (page.next >= RECORD_POSITIONS) {
+      if (page.isSynced) this.#completeAt ??= now
       this.#hasLiveness ||= page.hasHeartbeats
       this.#finishIfDone()
+    } else if (this.#isWanted(from)) {
+      this.#progressAt = now
+      if (isReliable) this.#source = { name: from, at: now }
+      this.#requestPage(from, page.next)
     }
+  }
+
+  #isWanted(name: MemberName): boolean {
+    const source = this.#source
+    if (source === undefined || source.name === name) return true
+    return this.#deps.clock.now() - source.at >= SOURCE_SILENT_MS
   }
 
   /**
@@ -144,7 +163,7 @@ export class SnapshotLoader {
     for (const name of this.#deps.peers.others) {
       const next = this.#cursors.get(name) ?? 0
       this.#cursors.set(name, next)
-      if (next < RECORD_POSITIONS) this.#requestPage(name, next)
+      if (next < RECORD_POSITIONS && this.#isWanted(name)) this.#requestPage(name, next)
     }
     this.#finishIfDone()
   }
@@ -160,10 +179,12 @@ export class SnapshotLoader {
   #finishIfDone(): void {
     const now = this.#deps.clock.now()
     const hasSentAll = (name: MemberName): boolean => this.#cursors.get(name) === RECORD_POSITIONS
-    const isComplete = this.#deps.peers.others.every(hasSentAll)
+    const source = this.#source?.name
+    const isComplete =
+      (source !== undefined && hasSentAll(source)) || this.#deps.peers.others.every(hasSentAll)
     const isEnough = this.#completeAt !== undefined || this.#awaited.every(hasSentAll)
-    const enoughAt = isEnough ? (this.#completeAt ?? this.#startedAt) + GRACE_MS : Infinity
-    if (!isComplete && now < Math.min(enoughAt, this.#startedAt + LOAD_TIMEOUT_MS)) return
+    const enoughAt = isEnough ? (this.#completeAt ?? this.#progressAt) + GRACE_MS : Infinity
+    if (!isComplete && now < Math.min(enoughAt, this.#progressAt + LOAD_TIMEOUT_MS)) return
     this.stop()
     // The only member of a cluster has all records.
     const hasAll = this.#completeAt !== undefined || this.#deps.peers.others.length === 0

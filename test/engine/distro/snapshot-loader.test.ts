@@ -1,9 +1,12 @@
 import { expect, test } from 'vitest'
-import type { WireRecord } from '../../../src/core/distro/messages.ts'
+import { parseMemberName } from '../../../src/core/cluster/ids.ts'
+import type { DistroMessage, WireRecord } from '../../../src/core/distro/messages.ts'
 import { GONE, OPEN } from '../../../src/core/distro/record.ts'
 import { RECORD_POSITIONS } from '../../../src/core/distro/replicas.ts'
 import { parseWeight } from '../../../src/core/registry/ids.ts'
 import { encodeInstanceRecord, instanceRecordKey } from '../../../src/core/registry/records.ts'
+import { SnapshotLoader } from '../../../src/engine/distro/snapshot-loader.ts'
+import type { Peers } from '../../../src/engine/ports.ts'
 import { instance, ref } from '../../core/registry/build.ts'
 import { ofKind, OTHER, startClustered, type ClusteredFixture } from '../clustered.ts'
 import { MemoryEphemeralStore } from '../memory-ephemeral-store.ts'
@@ -87,4 +90,68 @@ test('a saved instance is not restored if its deregistration was saved too', asy
   expect(member.registry.find(ref('s0'), key)).toBeUndefined()
   expect(copy.entries.has(record.path)).toBe(false)
   member[Symbol.dispose]()
+})
+
+/** Starts loading from the peers `b` and `c`, whose pages the test sends. */
+async function startLoading() {
+  const { member, clock } = await startClustered()
+  const { distro, membership } = member.cluster ?? expect.unreachable()
+  const requests = new Map<string, DistroMessage>()
+  const others = [OTHER, parseMemberName('c')]
+  const loader = new SnapshotLoader({
+    clock,
+    membership,
+    records: distro.records,
+    peers: { others } as unknown as Peers,
+    send: (to, message) => void requests.set(to, message),
+    done: () => undefined,
+  })
+  loader.start(others)
+  /** Answers the latest request to a peer. Returns false if there is none. */
+  const answer = (name: string, { isLast = false, hasHeartbeats = true } = {}): boolean => {
+    const request = requests.get(name)
+    if (request?.kind !== 'load') return false
+    requests.delete(name)
+    const { id, from } = request
+    const next = isLast ? RECORD_POSITIONS : from + 1
+    const sender = { start: 1, isSynced: true, hasHeartbeats }
+    loader.onPage(parseMemberName(name), { kind: 'page', id, from, next, ...sender, records: [] })
+    return true
+  }
+  const isReady = (): boolean => !loader.isLoading
+  return { clock, isReady, answer, [Symbol.dispose]: () => member[Symbol.dispose]() }
+}
+
+test('a member is not ready while pages keep arriving, and asks only one peer for them', async () => {
+  using loading = await startLoading()
+  const { clock, isReady, answer } = loading
+  expect([answer('b'), answer('c')]).toEqual([true, true])
+  for (let second = 0; second < 30; second++) {
+    clock.pass(1_000)
+    expect([isReady(), answer('b'), answer('c')]).toEqual([false, true, false])
+  }
+  answer('b', { isLast: true })
+  expect(isReady()).toBe(true)
+})
+
+test('loading continues from another peer if the chosen one falls silent', async () => {
+  using loading = await startLoading()
+  const { clock, isReady, answer } = loading
+  expect([answer('b'), answer('c')]).toEqual([true, true])
+  clock.pass(3_000)
+  expect([answer('c'), isReady(), answer('c', { isLast: true })]).toEqual([true, false, true])
+  expect(isReady()).toBe(true)
+})
+
+test('peers without a majority are all asked, and silence ends the loading', async () => {
+  using loading = await startLoading()
+  const { clock, isReady, answer } = loading
+  const cutOff = { hasHeartbeats: false }
+  for (let page = 0; page < 3; page++) {
+    expect([answer('b', cutOff), answer('c', cutOff)]).toEqual([true, true])
+  }
+  clock.pass(9_000)
+  expect(isReady()).toBe(false)
+  clock.pass(2_000)
+  expect(isReady()).toBe(true)
 })

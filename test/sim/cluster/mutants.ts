@@ -123,7 +123,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: 'clients are accepted before the initial sync',
     seed: 3,
     file: LOADER,
-    find: 'if (!isComplete && now < Math.min(enoughAt, this.#startedAt + LOAD_TIMEOUT_MS)) return',
+    find: 'if (!isComplete && now < Math.min(enoughAt, this.#progressAt + LOAD_TIMEOUT_MS)) return',
     put: '',
   },
   {

@@ -399,10 +399,12 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     if (isSyncRequest(message)) this.#throttle.submit(from, message)
     else if (message.kind === 'page') this.#loader.onPage(from, message)
     else if (message.kind === 'report') this.#onReport(from, message, bytes)
-    // Updates received while loading are covered by the load or repaired afterwards.
-    else if (!this.#isLoaded) return
-    else if (message.kind === 'records') this.#accept(message.records)
-    else if (this.#checkResults.apply(message)) this.#relay(from, message.origin, bytes)
+    else if (message.kind === 'records') {
+      // Other updates received while loading are covered by the load or repaired afterwards.
+      if (this.#isLoaded || this.#loader.takesUpdatesFrom(from)) this.#accept(message.records)
+    } else if (this.#isLoaded && this.#checkResults.apply(message)) {
+      this.#relay(from, message.origin, bytes)
+    }
   }
 
   #handleRequest(from: MemberName, message: SyncRequest): void {
@@ -434,8 +436,12 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     if (origin === peers.self || isStale || !membership.acceptReport(origin, start, sequence))
       return
     this.records.catchUp(report.latest)
-    // The snapshot being loaded already reflects these heartbeats.
-    if (!this.#isLoaded) return
+    if (!this.#isLoaded) {
+      // The next pages reflect these heartbeats, but the earlier pages do not.
+      const current = this.#loader.takesUpdatesFrom(from) ? heartbeats : []
+      for (const heartbeat of current) this.#applyHeartbeat(heartbeat)
+      return
+    }
     membership.mergeSightings(report.members)
     this.#relay(from, origin, bytes)
     const unknown = heartbeats

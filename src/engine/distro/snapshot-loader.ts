@@ -22,10 +22,11 @@ const RETRY_MS = 1_000
  * fully synced peer, or every peer believed alive, has sent all its records.
  */
 const GRACE_MS = 1_000
-/** Time without progress after which loading ends with the records received so far. */
+/**
+ * Time after which loading ends with the records received so far, if no fully synced peer has
+ * replied, or if a peer has stopped between two pages.
+ */
 const LOAD_TIMEOUT_MS = 10_000
-/** If the chosen peer sends no page for this long, all peers are asked again. */
-const SOURCE_SILENT_MS = 2_000
 /** Maximum number of known versions in one page request. */
 const KNOWN_MAX = 2_000
 
@@ -41,20 +42,15 @@ export interface SnapshotLoaderDeps {
   readonly done: (result: SnapshotLoadResult) => void
 }
 
-/**
- * Loads all Distro records page by page, at startup and after a long stall. Every peer is asked for
- * the first page. If one is fully synced and in contact with a majority, the rest comes only from
- * it, for as long as it responds.
- */
+/** Loads all Distro records from all peers page by page, at startup and after a long stall. */
 export class SnapshotLoader {
   readonly #deps: SnapshotLoaderDeps
   /** The position of the next page to request from each peer. */
   readonly #cursors = new Map<MemberName, number>()
   #id = 0
-  /** When loading began, or a peer that has further pages last sent one. */
+  #startedAt = 0
+  /** When a peer that has further pages last sent one. */
   #progressAt = 0
-  /** The peer that alone is asked for further pages, and when it last sent one. */
-  #source: { readonly name: MemberName; readonly at: number } | undefined
   /** The peers whose replies are awaited. The others may be down. */
   #awaited: readonly MemberName[] = []
   /** When a fully synced peer finished sending its records. */
@@ -71,14 +67,25 @@ export class SnapshotLoader {
   }
 
   /**
+   * Whether a peer's updates count although loading continues. They do in a load of several pages,
+   * once the peer has sent a page: whatever it queued during a stall has arrived before that page.
+   */
+  takesUpdatesFrom(name: MemberName): boolean {
+    return this.#isBetweenPages && (this.#cursors.get(name) ?? 0) > 0
+  }
+
+  get #isBetweenPages(): boolean {
+    return this.#cursors.values().some((next) => next > 0 && next < RECORD_POSITIONS)
+  }
+
+  /**
    * Starts loading from all peers. `awaited` lists the peers expected to be alive; loading waits
    * longer for their replies than for the others.
    */
   start(awaited: readonly MemberName[]): void {
     this.stop()
     this.#id++
-    this.#progressAt = this.#deps.clock.now()
-    this.#source = undefined
+    this.#startedAt = this.#progressAt = this.#deps.clock.now()
     this.#awaited = awaited
     this.#completeAt = undefined
     this.#hasLiveness = false
@@ -105,24 +112,14 @@ export class SnapshotLoader {
     this.#deps.records.accept(page.records, source)
     this.#deps.records.confirm(page.unchanged ?? [], source)
     this.#cursors.set(from, page.next)
-    const now = this.#deps.clock.now()
-    const isReliable = page.isSynced && page.hasHeartbeats
-    if (!isReliable && this.#source?.name === from) this.#source = undefined
-    if (page.next >= RECORD_POSITIONS) {
-      if (page.isSynced) this.#completeAt ??= now
+    if (page.next < RECORD_POSITIONS) {
+      this.#progressAt = this.#deps.clock.now()
+      this.#requestPage(from, page.next)
+    } else {
+      if (page.isSynced) this.#completeAt ??= this.#deps.clock.now()
       this.#hasLiveness ||= page.hasHeartbeats
       this.#finishIfDone()
-    } else if (this.#isWanted(from)) {
-      this.#progressAt = now
-      if (isReliable) this.#source = { name: from, at: now }
-      this.#requestPage(from, page.next)
     }
-  }
-
-  #isWanted(name: MemberName): boolean {
-    const source = this.#source
-    if (source === undefined || source.name === name) return true
-    return this.#deps.clock.now() - source.at >= SOURCE_SILENT_MS
   }
 
   /**
@@ -163,7 +160,7 @@ export class SnapshotLoader {
     for (const name of this.#deps.peers.others) {
       const next = this.#cursors.get(name) ?? 0
       this.#cursors.set(name, next)
-      if (next < RECORD_POSITIONS && this.#isWanted(name)) this.#requestPage(name, next)
+      if (next < RECORD_POSITIONS) this.#requestPage(name, next)
     }
     this.#finishIfDone()
   }
@@ -179,12 +176,12 @@ export class SnapshotLoader {
   #finishIfDone(): void {
     const now = this.#deps.clock.now()
     const hasSentAll = (name: MemberName): boolean => this.#cursors.get(name) === RECORD_POSITIONS
-    const source = this.#source?.name
-    const isComplete =
-      (source !== undefined && hasSentAll(source)) || this.#deps.peers.others.every(hasSentAll)
+    const isComplete = this.#deps.peers.others.every(hasSentAll)
     const isEnough = this.#completeAt !== undefined || this.#awaited.every(hasSentAll)
-    const enoughAt = isEnough ? (this.#completeAt ?? this.#progressAt) + GRACE_MS : Infinity
-    if (!isComplete && now < Math.min(enoughAt, this.#progressAt + LOAD_TIMEOUT_MS)) return
+    const enoughAt = isEnough ? (this.#completeAt ?? this.#startedAt) + GRACE_MS : Infinity
+    if (!isComplete && now < Math.min(enoughAt, this.#startedAt + LOAD_TIMEOUT_MS)) return
+    const patienceMs = this.#completeAt === undefined ? LOAD_TIMEOUT_MS : GRACE_MS
+    if (this.#isBetweenPages && now < this.#progressAt + patienceMs) return
     this.stop()
     // The only member of a cluster has all records.
     const hasAll = this.#completeAt !== undefined || this.#deps.peers.others.length === 0

@@ -6,6 +6,7 @@ import { RECORD_POSITIONS } from '../../../src/core/distro/replicas.ts'
 import { parseWeight } from '../../../src/core/registry/ids.ts'
 import { encodeInstanceRecord, instanceRecordKey } from '../../../src/core/registry/records.ts'
 import { SnapshotLoader } from '../../../src/engine/distro/snapshot-loader.ts'
+import type { SnapshotLoadResult } from '../../../src/engine/distro/sync-state.ts'
 import type { Peers } from '../../../src/engine/ports.ts'
 import { instance, ref } from '../../core/registry/build.ts'
 import { ofKind, OTHER, startClustered, type ClusteredFixture } from '../clustered.ts'
@@ -97,6 +98,7 @@ async function startLoading() {
   const { member, clock } = await startClustered()
   const { distro, membership } = member.cluster ?? expect.unreachable()
   const requests = new Map<string, DistroMessage>()
+  const results: SnapshotLoadResult[] = []
   const others = [OTHER, parseMemberName('c')]
   const loader = new SnapshotLoader({
     clock,
@@ -104,54 +106,68 @@ async function startLoading() {
     records: distro.records,
     peers: { others } as unknown as Peers,
     send: (to, message) => void requests.set(to, message),
-    done: () => undefined,
+    done: (result) => void results.push(result),
   })
   loader.start(others)
-  /** Answers the latest request to a peer. Returns false if there is none. */
-  const answer = (name: string, { isLast = false, hasHeartbeats = true } = {}): boolean => {
+  const answer = (name: string, { isLast = false, isSynced = true } = {}): void => {
     const request = requests.get(name)
-    if (request?.kind !== 'load') return false
-    requests.delete(name)
-    const { id, from } = request
+    const { id, from } = request?.kind === 'load' ? request : expect.unreachable()
     const next = isLast ? RECORD_POSITIONS : from + 1
-    const sender = { start: 1, isSynced: true, hasHeartbeats }
+    const sender = { start: 1, isSynced, hasHeartbeats: isSynced }
     loader.onPage(parseMemberName(name), { kind: 'page', id, from, next, ...sender, records: [] })
-    return true
   }
-  const isReady = (): boolean => !loader.isLoading
-  return { clock, isReady, answer, [Symbol.dispose]: () => member[Symbol.dispose]() }
+  return { clock, results, answer, [Symbol.dispose]: () => member[Symbol.dispose]() }
 }
 
-test('a member is not ready while pages keep arriving, and asks only one peer for them', async () => {
+const WHOLE = { isComplete: true, hasLiveness: true }
+const PART = { isComplete: false, hasLiveness: false }
+
+test('loading lasts while pages keep arriving, even if another peer has finished', async () => {
   using loading = await startLoading()
-  const { clock, isReady, answer } = loading
-  expect([answer('b'), answer('c')]).toEqual([true, true])
-  for (let second = 0; second < 30; second++) {
-    clock.pass(1_000)
-    expect([isReady(), answer('b'), answer('c')]).toEqual([false, true, false])
+  const { clock, results, answer } = loading
+  for (let second = 0; second < 60; second += 0.5) {
+    if (second === 30) answer('c', { isLast: true })
+    answer('b')
+    clock.pass(500)
   }
+  expect(results).toEqual([])
   answer('b', { isLast: true })
-  expect(isReady()).toBe(true)
+  expect(results).toEqual([WHOLE])
 })
 
-test('loading continues from another peer if the chosen one falls silent', async () => {
+test.each([
+  ['stops between two pages', false, 10_000],
+  ['has sent all that it has, and the other is down', true, 0],
+])('loading ends if the only responding peer %s', async (_title, isLast, waitMs) => {
   using loading = await startLoading()
-  const { clock, isReady, answer } = loading
-  expect([answer('b'), answer('c')]).toEqual([true, true])
-  clock.pass(3_000)
-  expect([answer('c'), isReady(), answer('c', { isLast: true })]).toEqual([true, false, true])
-  expect(isReady()).toBe(true)
-})
-
-test('peers without a majority are all asked, and silence ends the loading', async () => {
-  using loading = await startLoading()
-  const { clock, isReady, answer } = loading
-  const cutOff = { hasHeartbeats: false }
-  for (let page = 0; page < 3; page++) {
-    expect([answer('b', cutOff), answer('c', cutOff)]).toEqual([true, true])
+  const { clock, results, answer } = loading
+  for (let second = 0; second < 20; second++) {
+    answer('b', { isSynced: false })
+    clock.pass(1_000)
   }
-  clock.pass(9_000)
-  expect(isReady()).toBe(false)
-  clock.pass(2_000)
-  expect(isReady()).toBe(true)
+  expect(results).toEqual([])
+  answer('b', { isSynced: false, isLast })
+  clock.pass(waitMs)
+  expect(results).toEqual([PART])
+})
+
+test('updates and heartbeats count during a long load, from the first page on', async () => {
+  const [loader, peer] = [await startWith(1), await startWith(5_000)]
+  const { registry, health, cluster } = loader.member
+  loader.clock.stall(4_000)
+  expect(cluster?.distro.isReady).toBe(false)
+  loader.deliver({ kind: 'records', records: [recordOf(0, 2)] })
+  expect(registry.find(ref('s0'), key)?.weight).toBe(1)
+  peer.deliver(ofKind(loader.sent, 'load').at(-1) ?? expect.unreachable())
+  loader.deliver(ofKind(peer.sent, 'page').at(-1) ?? expect.unreachable())
+  loader.deliver({ kind: 'records', records: [recordOf(0, 3)] })
+  expect(registry.find(ref('s0'), key)?.weight).toBe(3)
+  loader.clock.pass(5_000)
+  peer.member.cluster?.distro.recordHeartbeat(ref('s0'), key)
+  peer.sent.length = 0
+  peer.clock.pass(2_000)
+  for (const report of ofKind(peer.sent, 'report')) loader.deliver({ ...report, origin: OTHER })
+  expect(health.timeSinceHeartbeat(ref('s0'), key)).toBeLessThanOrEqual(2_000)
+  expect(cluster?.distro.isReady).toBe(false)
+  for (const { member } of [loader, peer]) member[Symbol.dispose]()
 })

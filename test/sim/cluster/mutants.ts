@@ -123,7 +123,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: 'clients are accepted before the initial sync',
     seed: 3,
     file: LOADER,
-    find: 'if (!isComplete && now < Math.min(enoughAt, this.#progressAt + LOAD_TIMEOUT_MS)) return',
+    find: 'if (!isComplete && now < Math.min(enoughAt, this.#startedAt + LOAD_TIMEOUT_MS)) return',
     put: '',
   },
   {
@@ -177,10 +177,17 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'an update through a member with a stale connection marks an instance unhealthy',
-    seed: 363,
+    seed: 606,
     file: TAKE,
     find: 'before !== undefined && hasClientMoved(last, holder)',
     put: 'before === undefined && hasClientMoved(last, holder)',
+  },
+  {
+    name: "a member reports its saved check results for another member's services",
+    seed: 363,
+    file: 'src/engine/distro/check-result-sync.ts',
+    find: 'if (membership.isOwner(target.ref)) batch',
+    put: 'if (hasNewOwners || membership.isOwner(target.ref)) batch',
   },
   {
     name: 'an isolated member expires instances whose heartbeats it misses',

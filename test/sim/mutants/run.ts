@@ -17,7 +17,8 @@ const ONE: Suite = { mutants: MUTANTS, simulator: 'test/sim/run.ts', seeds: seed
 const CLUSTER: Suite = {
   mutants: CLUSTER_MUTANTS,
   simulator: 'test/sim/cluster/run.ts',
-  seeds: seedsTo(500),
+  // Few seeds update an instance through a member whose connection is stale.
+  seeds: [...seedsTo(500), 606],
 }
 const ETCD: Suite = {
   mutants: ETCD_MUTANTS,

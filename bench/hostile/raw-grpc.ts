@@ -15,6 +15,8 @@ const CANCEL = Buffer.of(0, 0, 0, 8)
 const POST = Buffer.of(0x83, 0x86, 0x01, 1, 0x78)
 /** `content-type: application/grpc` and `te: trailers`, which Nacos requires. */
 const GRPC = Buffer.from('\x0f\x10\x10application/grpc\x00\x02te\x08trailers')
+/** Nacos accepts instances only on a connection with these labels. */
+const SETUP = '{"abilityTable":{},"labels":{"source":"sdk","module":"naming"}}'
 /** Concurrent requests. The server allows 100. */
 const AT_ONCE = 50
 
@@ -70,7 +72,7 @@ export class RawGrpc {
     socket.on('error', () => undefined)
     const client = new RawGrpc(socket)
     const window = Buffer.of(0x3f, 0xff, 0, 0)
-    const setup = encodeGrpcFrame('ConnectionSetupRequest', '{"abilityTable":{}}')
+    const setup = encodeGrpcFrame('ConnectionSetupRequest', SETUP)
     socket.write(
       Buffer.concat([
         PREFACE,
@@ -156,9 +158,11 @@ export class RawGrpc {
       // The server pings after a pause and distrusts the connection's requests until it gets a
       // reply.
       if (type === PING) this.#socket.write(frame(PING, 1, 0, this.#bytes.subarray(at + HEAD, end)))
-      if (type === DATA && this.#bytes.readUInt32BE(at + 5) === 1) {
-        this.#isSetUp = true
-        if (this.acknowledgesPushes) this.#acknowledge(this.#bytes.subarray(at + HEAD, end))
+      if (this.#bytes.readUInt32BE(at + 5) === 1) {
+        // r-nacos does not acknowledge the setup, but only begins its response.
+        this.#isSetUp ||= type === HEADERS && (flags & END_STREAM) === 0
+        const isPush = type === DATA && this.acknowledgesPushes
+        if (isPush) this.#acknowledge(this.#bytes.subarray(at + HEAD, end))
       }
       if (type === DATA && this.#requests.size > 0) {
         this.#requests.get(this.#bytes.readUInt32BE(at + 5))?.(this.#bytes.subarray(at + HEAD, end))
@@ -172,6 +176,7 @@ export class RawGrpc {
 
   #acknowledge(push: Buffer): void {
     const { type, body } = decodePayload(push.subarray(GRPC_FRAME_HEADER_BYTES))
+    if (type === 'SetupAckRequest') return
     const { requestId } = JSON.parse(body) as { readonly requestId?: string }
     const answer = JSON.stringify({ requestId, resultCode: 200 })
     this.#socket.write(

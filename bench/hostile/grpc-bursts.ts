@@ -5,7 +5,7 @@ import type { HostileRequest } from './send.ts'
 
 const BURST_BYTES = 10_000
 /** HTTP/2 overhead per message, in bytes. */
-const OVERHEAD_BYTES = 45
+const OVERHEAD_BYTES = 77
 
 /**
  * Request types that write to disk. All calls of a burst change the same config, so they cannot

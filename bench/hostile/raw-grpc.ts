@@ -67,8 +67,16 @@ export class RawGrpc {
     host: string = '127.0.0.1',
     timeoutMs: number = 0,
   ): Promise<RawGrpc> {
+    const client = RawGrpc.connect(port, localAddress, host)
+    client.#socket.setTimeout(timeoutMs, () => client.#socket.destroy())
+    await client.#until(() => client.#isSetUp)
+    client.#socket.setTimeout(0)
+    return client
+  }
+
+  /** Sends the setup without waiting for its acknowledgement, which r-nacos does not send. */
+  static connect(port: number, localAddress: string, host: string | undefined): RawGrpc {
     const socket = connect({ host, port, localAddress, noDelay: true })
-    socket.setTimeout(timeoutMs, () => socket.destroy())
     socket.on('error', () => undefined)
     const client = new RawGrpc(socket)
     const window = Buffer.of(0x3f, 0xff, 0, 0)
@@ -82,8 +90,6 @@ export class RawGrpc {
         frame(DATA, 0, 1, setup),
       ]),
     )
-    await client.#until(() => client.#isSetUp)
-    socket.setTimeout(0)
     return client
   }
 
@@ -158,11 +164,9 @@ export class RawGrpc {
       // The server pings after a pause and distrusts the connection's requests until it gets a
       // reply.
       if (type === PING) this.#socket.write(frame(PING, 1, 0, this.#bytes.subarray(at + HEAD, end)))
-      if (this.#bytes.readUInt32BE(at + 5) === 1) {
-        // r-nacos does not acknowledge the setup, but only begins its response.
-        this.#isSetUp ||= type === HEADERS && (flags & END_STREAM) === 0
-        const isPush = type === DATA && this.acknowledgesPushes
-        if (isPush) this.#acknowledge(this.#bytes.subarray(at + HEAD, end))
+      if (type === DATA && this.#bytes.readUInt32BE(at + 5) === 1) {
+        this.#isSetUp = true
+        if (this.acknowledgesPushes) this.#acknowledge(this.#bytes.subarray(at + HEAD, end))
       }
       if (type === DATA && this.#requests.size > 0) {
         this.#requests.get(this.#bytes.readUInt32BE(at + 5))?.(this.#bytes.subarray(at + HEAD, end))
@@ -176,7 +180,6 @@ export class RawGrpc {
 
   #acknowledge(push: Buffer): void {
     const { type, body } = decodePayload(push.subarray(GRPC_FRAME_HEADER_BYTES))
-    if (type === 'SetupAckRequest') return
     const { requestId } = JSON.parse(body) as { readonly requestId?: string }
     const answer = JSON.stringify({ requestId, resultCode: 200 })
     this.#socket.write(

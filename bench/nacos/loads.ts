@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { encodeGrpcFrame } from '../../src/adapters/grpc/frame.ts'
 import { deregister, of, register, subscribe } from '../../test/adapters/grpc/requests.ts'
 import { RawGrpc } from '../hostile/raw-grpc.ts'
+import { sleep } from '../process.ts'
 
 /**
  * Paced gRPC loads in the shape of the Nacos project's generator (nacos-group/nacos-bench). Unlike
@@ -15,6 +16,7 @@ const SERVICES_PER_CLIENT = 3
 const SUBSCRIPTIONS_PER_CLIENT = 9
 const CONFIGS = 1_000
 const TIMEOUT_MS = 5_000
+const TRIES = 20
 /** Real clients check their connection at this interval. */
 const HEALTH_CHECK_MS = 5_000
 
@@ -106,12 +108,10 @@ export class PacedClients implements Disposable {
       void this.#send(client, ['HealthCheckRequest', {}])
     })
     for (let n = 0; n < CLIENTS; n++) {
-      const client = await RawGrpc.open(GRPC_PORT, '127.0.0.1', hosts[n % hosts.length], TIMEOUT_MS)
+      const client = RawGrpc.connect(GRPC_PORT, '127.0.0.1', hosts[n % hosts.length])
       client.acknowledgesPushes = true
       this.#clients.push(client)
-      for (const request of load.prepare(n)) {
-        if (!(await this.#send(n, request))) throw new Error(`the server rejected a ${request[0]}`)
-      }
+      for (const request of load.prepare(n)) await this.#insist(n, request)
     }
     this.#pace(load.rate, (client, turn) => {
       void this.#send(client, load.request(client, turn)).then((isOk) =>
@@ -134,6 +134,14 @@ export class PacedClients implements Disposable {
       for (; sent < due; sent++) send(sent % CLIENTS, Math.floor(sent / CLIENTS))
     }
     this.#timers.push(setInterval(catchUp, 1))
+  }
+
+  /** Repeats a request, as real clients do, because it can overtake the connection's setup. */
+  async #insist(client: number, request: Request): Promise<void> {
+    for (let tries = 1; !(await this.#send(client, request)); tries++) {
+      if (tries === TRIES) throw new Error(`the server rejected a ${request[0]}`)
+      await sleep(10 * tries)
+    }
   }
 
   async #send(client: number, [type, body]: Request): Promise<boolean> {

@@ -47,6 +47,8 @@ export class SnapshotLoader {
   readonly #deps: SnapshotLoaderDeps
   /** The position of the next page to request from each peer. */
   readonly #cursors = new Map<MemberName, number>()
+  /** What has held for all of a peer's pages so far. A peer can become synced between two pages. */
+  readonly #senders = new Map<MemberName, Pick<Page, 'isSynced' | 'hasHeartbeats'>>()
   #id = 0
   #startedAt = 0
   /** When a peer that has further pages last sent one. */
@@ -90,6 +92,7 @@ export class SnapshotLoader {
     this.#completeAt = undefined
     this.#hasLiveness = false
     this.#cursors.clear()
+    this.#senders.clear()
     this.#timer = this.#deps.clock.every(millis(RETRY_MS), () => this.#requestPages())
     this.#requestPages()
   }
@@ -112,12 +115,16 @@ export class SnapshotLoader {
     this.#deps.records.accept(page.records, source)
     this.#deps.records.confirm(page.unchanged ?? [], source)
     this.#cursors.set(from, page.next)
+    const before = this.#senders.get(from) ?? page
+    const isSynced = before.isSynced && page.isSynced
+    const hasHeartbeats = before.hasHeartbeats && page.hasHeartbeats
+    this.#senders.set(from, { isSynced, hasHeartbeats })
     if (page.next < RECORD_POSITIONS) {
       this.#progressAt = this.#deps.clock.now()
       this.#requestPage(from, page.next)
     } else {
-      if (page.isSynced) this.#completeAt ??= this.#deps.clock.now()
-      this.#hasLiveness ||= page.hasHeartbeats
+      if (isSynced) this.#completeAt ??= this.#deps.clock.now()
+      this.#hasLiveness ||= hasHeartbeats
       this.#finishIfDone()
     }
   }

@@ -93,7 +93,8 @@ export class StaleRecords {
     const { at, stage, ageMs } = record
     const isOld = ageMs > EXPIRED_AGE_MS || at < this.#deps.clock.wall() - STALE_RECORD_MS
     if (source === 'part' && isNew && isOld && stage !== GONE) this.#received.add(name)
-    if (source !== 'whole') return
+    const isConfirmed = source === 'whole' || (source === 'news' && !isOld)
+    if (!isConfirmed) return
     this.#local.delete(name)
     this.#received.delete(name)
   }

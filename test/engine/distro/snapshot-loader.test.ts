@@ -6,6 +6,7 @@ import { RECORD_POSITIONS } from '../../../src/core/distro/replicas.ts'
 import { parseWeight } from '../../../src/core/registry/ids.ts'
 import { encodeInstanceRecord, instanceRecordKey } from '../../../src/core/registry/records.ts'
 import { SnapshotLoader } from '../../../src/engine/distro/snapshot-loader.ts'
+import { STALE_RECORD_MS } from '../../../src/engine/distro/stale-records.ts'
 import type { SnapshotLoadResult } from '../../../src/engine/distro/sync-state.ts'
 import type { Peers } from '../../../src/engine/ports.ts'
 import { instance, ref } from '../../core/registry/build.ts'
@@ -149,6 +150,30 @@ test.each([
   answer('b', { isSynced: false, isLast })
   clock.pass(waitMs)
   expect(results).toEqual([PART])
+})
+
+test('a peer that becomes synced between two pages does not vouch for the earlier ones', async () => {
+  using loading = await startLoading()
+  const { results, answer } = loading
+  answer('b', { isSynced: false })
+  answer('b', { isLast: true })
+  answer('c', { isSynced: false, isLast: true })
+  expect(results).toEqual([PART])
+})
+
+test('an old instance stays if its client registers again during the load', async () => {
+  const { member, clock, deliver, sent } = await startWith(2)
+  clock.stall(STALE_RECORD_MS + 1_000)
+  expect(member.cluster?.distro.isReady).toBe(false)
+  // The first message after so long a silence restarts the load.
+  deliver({ kind: 'records', records: [] })
+  const { id } = ofKind(sent, 'load').at(-1) ?? expect.unreachable()
+  const page = { kind: 'page', id, start: 1, isSynced: true, hasHeartbeats: true } as const
+  deliver({ ...page, from: 0, next: 1, records: [] })
+  deliver({ kind: 'records', records: [{ ...recordOf(0), at: clock.wall() }] })
+  deliver({ ...page, from: 1, next: RECORD_POSITIONS, records: [] })
+  expect([0, 1].map((i) => member.registry.find(ref(`s${i}`), key)?.key)).toEqual([key, undefined])
+  member[Symbol.dispose]()
 })
 
 test('updates and heartbeats count during a long load, from the first page on', async () => {

@@ -43,7 +43,7 @@ export class ClusterRequests {
   readonly #deps: ClusterRequestsDeps
   /** Refused tokens by address. The peer port's rate limit bounds the size. */
   readonly #refusals = new Map<string, number>()
-  #windowStart = 0
+  #windowStart = -Infinity
   #isAdmitting = false
 
   constructor(deps: ClusterRequestsDeps) {

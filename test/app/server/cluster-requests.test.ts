@@ -5,7 +5,6 @@ import {
   createAuthority,
   type CertificateKeyPair,
 } from '../../../src/adapters/certificates/authority.ts'
-import { SystemClock } from '../../../src/adapters/clock/system-clock.ts'
 import { PeerListener } from '../../../src/adapters/peers/listener.ts'
 import { sendRequest } from '../../../src/adapters/peers/requests.ts'
 import { describeHost } from '../../../src/app/cli/cluster/cluster-host.ts'
@@ -19,6 +18,7 @@ import { CertificateKeeper } from '../../../src/app/server/cluster-certificates.
 import { ClusterRequests } from '../../../src/app/server/cluster-requests.ts'
 import { resolveSettings } from '../../../src/app/settings/read.ts'
 import type { Settings } from '../../../src/app/settings/settings.ts'
+import { millis } from '../../../src/kernel/brand.ts'
 import { newTempDir } from '../../contracts/temp-dir.ts'
 import { freeHttpPort } from '../../support/free-port.ts'
 import { CA, EXPIRED, GOOD, issue } from '../../support/tls-fixture.ts'
@@ -56,10 +56,11 @@ async function listen(
     read: async () => ({ tokens, members: MEMBERS, etcdMembers: [] }),
     readRaft: async () => ({ members: [] }),
   }
+  const time = { ms: 59_999 }
   const requests = new ClusterRequests({
     paths,
     store: store as unknown as MemberStore,
-    clock: new SystemClock(),
+    clock: { now: () => millis(time.ms), wall: () => millis(Date.now()) },
     telemetry: { event: (_level, name) => void events.push(name) },
     members: () => MEMBERS,
     isReady: () => true,
@@ -77,7 +78,7 @@ async function listen(
   const ask = (identity: object, request: Record<string, unknown>) => {
     return sendRequest({ ...server, ca: CA.cert, ...identity }, request, 10_000)
   }
-  return { server, ask, kinds, events, listener }
+  return { server, ask, kinds, events, listener, time }
 }
 
 test('a listed server gets the CA key, and that is logged', async () => {
@@ -102,12 +103,15 @@ test.each<[string, () => Promise<object>, string]>([
   await expect(ask(await identity(), { kind: 'ca-key' })).rejects.toThrow('only a member may ask')
 })
 
-test('refused tokens are logged, and limited per address', async () => {
-  const { ask, events } = await listen()
+test('refused tokens are logged, and limited per address for a minute', async () => {
+  const { ask, events, time } = await listen()
   const attempt = () => ask(OTHER_CA, { kind: 'join', member: 'c=127.0.0.4', secret: 'x' })
   for (let count = 0; count < 5; count++) await expect(attempt()).rejects.toThrow('is unknown')
+  time.ms += 60_000
   await expect(attempt()).rejects.toThrow('too many refused tokens')
   expect(events).toEqual(Array(5).fill('cluster_join_refused'))
+  time.ms += 1
+  await expect(attempt()).rejects.toThrow('is unknown')
 })
 
 test("a valid token for a current member's name is refused, and that is logged", async () => {

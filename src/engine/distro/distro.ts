@@ -437,9 +437,10 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
       return
     this.records.catchUp(report.latest)
     if (!this.#isLoaded) {
+      if (!this.#loader.takesUpdatesFrom(from)) return
+      this.#relay(from, origin, bytes)
       // The next pages reflect these heartbeats, but the earlier pages do not.
-      const current = this.#loader.takesUpdatesFrom(from) ? heartbeats : []
-      for (const heartbeat of current) this.#applyHeartbeat(heartbeat)
+      for (const heartbeat of heartbeats) this.#applyHeartbeat(heartbeat)
       return
     }
     membership.mergeSightings(report.members)

@@ -9,6 +9,7 @@ import {
 import { isSameVersion } from '../../core/distro/record.ts'
 import { recordPosition, RECORD_POSITIONS } from '../../core/distro/replicas.ts'
 import type { MemberName } from '../../core/cluster/ids.ts'
+import { STALE_RECORD_MS } from './stale-records.ts'
 import type { SnapshotLoadResult } from './sync-state.ts'
 import type { DistroRecords } from './records.ts'
 import type { Membership } from './membership.ts'
@@ -27,6 +28,11 @@ const GRACE_MS = 1_000
  * replied, or if a peer has stopped between two pages.
  */
 const LOAD_TIMEOUT_MS = 10_000
+/**
+ * Number of times that stalls make an unfinished load begin again. After that, it continues, so
+ * that an overloaded member still becomes ready.
+ */
+const RESTARTS_MAX = 1
 /** Maximum number of known versions in one page request. */
 const KNOWN_MAX = 2_000
 
@@ -50,6 +56,7 @@ export class SnapshotLoader {
   /** What has held for all of a peer's pages so far. A peer can become synced between two pages. */
   readonly #senders = new Map<MemberName, Pick<Page, 'isSynced' | 'hasHeartbeats'>>()
   #id = 0
+  #restarts = 0
   #startedAt = 0
   /** When a peer that has further pages last sent one. */
   #progressAt = 0
@@ -69,11 +76,11 @@ export class SnapshotLoader {
   }
 
   /**
-   * Whether a peer's updates count although loading continues. They do in a load of several pages,
-   * once the peer has sent a page: whatever it queued during a stall has arrived before that page.
+   * Whether a peer's updates count although loading continues. They do once the peer has sent a
+   * page: whatever it queued during a stall has arrived before that page.
    */
   takesUpdatesFrom(name: MemberName): boolean {
-    return this.#isBetweenPages && (this.#cursors.get(name) ?? 0) > 0
+    return (this.#cursors.get(name) ?? 0) > 0
   }
 
   get #isBetweenPages(): boolean {
@@ -85,14 +92,25 @@ export class SnapshotLoader {
    * longer for their replies than for the others.
    */
   start(awaited: readonly MemberName[]): void {
+    const now = this.#deps.clock.now()
+    const isUnderWay =
+      this.isLoading && this.#isBetweenPages && now - this.#progressAt < STALE_RECORD_MS
+    this.#restarts = isUnderWay ? this.#restarts + 1 : 0
     this.stop()
-    this.#id++
-    this.#startedAt = this.#progressAt = this.#deps.clock.now()
+    this.#startedAt = this.#progressAt = now
     this.#awaited = awaited
     this.#completeAt = undefined
     this.#hasLiveness = false
-    this.#cursors.clear()
-    this.#senders.clear()
+    if (this.#restarts > RESTARTS_MAX) {
+      // The earlier pages may be outdated, so the load counts as partial.
+      for (const name of this.#senders.keys()) {
+        this.#senders.set(name, { isSynced: false, hasHeartbeats: false })
+      }
+    } else {
+      this.#id++
+      this.#cursors.clear()
+      this.#senders.clear()
+    }
     this.#timer = this.#deps.clock.every(millis(RETRY_MS), () => this.#requestPages())
     this.#requestPages()
   }
@@ -187,8 +205,7 @@ export class SnapshotLoader {
     const isEnough = this.#completeAt !== undefined || this.#awaited.every(hasSentAll)
     const enoughAt = isEnough ? (this.#completeAt ?? this.#startedAt) + GRACE_MS : Infinity
     if (!isComplete && now < Math.min(enoughAt, this.#startedAt + LOAD_TIMEOUT_MS)) return
-    const patienceMs = this.#completeAt === undefined ? LOAD_TIMEOUT_MS : GRACE_MS
-    if (this.#isBetweenPages && now < this.#progressAt + patienceMs) return
+    if (this.#isBetweenPages && now < this.#progressAt + LOAD_TIMEOUT_MS) return
     this.stop()
     // The only member of a cluster has all records.
     const hasAll = this.#completeAt !== undefined || this.#deps.peers.others.length === 0

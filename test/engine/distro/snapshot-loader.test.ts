@@ -1,6 +1,10 @@
 import { expect, test } from 'vitest'
 import { parseMemberName } from '../../../src/core/cluster/ids.ts'
-import type { DistroMessage, WireRecord } from '../../../src/core/distro/messages.ts'
+import {
+  encodeDistroMessage,
+  type DistroMessage,
+  type WireRecord,
+} from '../../../src/core/distro/messages.ts'
 import { GONE, OPEN } from '../../../src/core/distro/record.ts'
 import { RECORD_POSITIONS } from '../../../src/core/distro/replicas.ts'
 import { parseWeight } from '../../../src/core/registry/ids.ts'
@@ -9,8 +13,10 @@ import { SnapshotLoader } from '../../../src/engine/distro/snapshot-loader.ts'
 import { STALE_RECORD_MS } from '../../../src/engine/distro/stale-records.ts'
 import type { SnapshotLoadResult } from '../../../src/engine/distro/sync-state.ts'
 import type { Peers } from '../../../src/engine/ports.ts'
+import { clockDriver } from '../../contracts/clock-driver.ts'
 import { instance, ref } from '../../core/registry/build.ts'
-import { ofKind, OTHER, startClustered, type ClusteredFixture } from '../clustered.ts'
+import { SimClock } from '../../sim/clock.ts'
+import { memberAmong, ofKind, OTHER, startClustered, type ClusteredFixture } from '../clustered.ts'
 import { MemoryEphemeralStore } from '../memory-ephemeral-store.ts'
 
 const { key } = instance(1)
@@ -117,7 +123,9 @@ async function startLoading() {
     const sender = { start: 1, isSynced, hasHeartbeats: isSynced }
     loader.onPage(parseMemberName(name), { kind: 'page', id, from, next, ...sender, records: [] })
   }
-  return { clock, results, answer, [Symbol.dispose]: () => member[Symbol.dispose]() }
+  const restart = (): void => loader.start(others)
+  const dispose = (): void => member[Symbol.dispose]()
+  return { clock, loader, requests, results, answer, restart, [Symbol.dispose]: dispose }
 }
 
 const WHOLE = { isComplete: true, hasLiveness: true }
@@ -126,10 +134,10 @@ const PART = { isComplete: false, hasLiveness: false }
 test('loading lasts while pages keep arriving, even if another peer has finished', async () => {
   using loading = await startLoading()
   const { clock, results, answer } = loading
-  for (let second = 0; second < 60; second += 0.5) {
+  for (let second = 0; second < 60; second += 5) {
     if (second === 30) answer('c', { isLast: true })
     answer('b')
-    clock.pass(500)
+    clock.pass(5_000)
   }
   expect(results).toEqual([])
   answer('b', { isLast: true })
@@ -159,6 +167,29 @@ test('a peer that becomes synced between two pages does not vouch for the earlie
   answer('b', { isLast: true })
   answer('c', { isSynced: false, isLast: true })
   expect(results).toEqual([PART])
+})
+
+test("a peer's updates count while loading waits for a peer that is down", async () => {
+  using loading = await startLoading()
+  loading.answer('b', { isLast: true })
+  expect([loading.results, loading.loader.takesUpdatesFrom(OTHER)]).toEqual([[], true])
+})
+
+test.each([
+  [4_000, [0, 1, 2], PART],
+  [STALE_RECORD_MS, [0, 0, 0], WHOLE],
+])('after repeated stalls of %d ms, loading goes on at %j', async (stallMs, positions, result) => {
+  using loading = await startLoading()
+  const { clock, requests, results, answer, restart } = loading
+  for (const from of positions) {
+    answer('b')
+    clock.stall(stallMs)
+    restart()
+    expect(requests.get('b')).toMatchObject({ from })
+  }
+  answer('b', { isLast: true })
+  answer('c', { isSynced: false, isLast: true })
+  expect(results).toEqual([result])
 })
 
 test('an old instance stays if its client registers again during the load', async () => {
@@ -195,4 +226,37 @@ test('updates and heartbeats count during a long load, from the first page on', 
   expect(health.timeSinceHeartbeat(ref('s0'), key)).toBeLessThanOrEqual(2_000)
   expect(cluster?.distro.isReady).toBe(false)
   for (const { member } of [loader, peer]) member[Symbol.dispose]()
+})
+
+test('a loading member relays reports between peers that cannot reach each other', async () => {
+  const [clock, third] = [new SimClock(), parseMemberName('c')]
+  const sent = new Map([OTHER, third].map((name) => [name, [] as Uint8Array[]]))
+  let listener: Parameters<Peers['listen']>[0] | undefined
+  const peers: Peers = {
+    self: parseMemberName('a'),
+    others: [OTHER, third],
+    members: [OTHER, third].map((name, i) => ({ name, host: `10.0.9.${i + 2}`, port: 7848 })),
+    send: (to, message) => sent.get(to)?.push(message) !== undefined,
+    listen: (take) => ((listener = take), { [Symbol.dispose]: () => undefined }),
+  }
+  const { member } = memberAmong(peers, clock)
+  await clockDriver(clock)(member.start())
+  clock.pass(2_000)
+  const [report = expect.unreachable()] = ofKind(sent.get(third) ?? [], 'report')
+  clock.stall(4_000)
+  expect(member.cluster?.distro.isReady).toBe(false)
+  const { id } = ofKind(sent.get(OTHER) ?? [], 'load').at(-1) ?? expect.unreachable()
+  const page = {
+    kind: 'page',
+    id,
+    start: report.start,
+    isSynced: true,
+    hasHeartbeats: true,
+  } as const
+  listener?.(OTHER, encodeDistroMessage({ ...page, from: 0, next: 1, records: [] }))
+  clock.pass(2_000)
+  listener?.(OTHER, encodeDistroMessage({ ...report, origin: OTHER }))
+  expect(ofKind(sent.get(third) ?? [], 'report').map(({ origin }) => origin)).toContain(OTHER)
+  expect(member.cluster?.distro.isReady).toBe(false)
+  member[Symbol.dispose]()
 })

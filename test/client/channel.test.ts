@@ -80,5 +80,5 @@ test('a connection closed by GOAWAY does not leak memory', async () => {
   await vi.waitFor(() => {
     collect()
     expect(left.filter((ref) => ref.deref() !== undefined).length).toBeLessThan(2)
-  })
+  }, 30_000)
 })

@@ -134,20 +134,23 @@ describe.skipIf(!hasEtcd)(`a member, while its etcd ${hasEtcd ? '' : NO_ETCD}`, 
 
   test('compacts a deletion while the member is offline: it still applies the deletion', async () => {
     await settle(writeOf({ a: '1' }))
-    await vi.waitFor(async () => expect(await values()).toEqual({ a: '1' }))
+    await vi.waitFor(async () => expect(await values()).toEqual({ a: '1' }), WAIT_OPTIONS)
     await member[Symbol.asyncDispose]()
     await using other = await MemberStore.open(newTempDir(), accessTo(etcd.url), 'b')
     const deleted = await other.store.commit(writeOf({ a: undefined }))
     using client = new EtcdClient(accessTo(etcd.url))
     await client.call(COMPACT, deleted === 'conflict' ? 0 : deleted.revision)
     member = await MemberStore.open(folder, accessTo(etcd.url))
-    await vi.waitFor(async () => expect(await values()).toEqual({}), 10_000)
+    await vi.waitFor(async () => expect(await values()).toEqual({}), WAIT_OPTIONS)
     expect(member.events).toEqual([])
   })
 
   test('silently dropped a change: the member detects it and reloads everything', async () => {
     await settle(writeOf({ a: '1', 'archive/a': '1' }))
-    await vi.waitFor(async () => expect(await values()).toEqual({ a: '1', 'archive/a': '1' }))
+    await vi.waitFor(
+      async () => expect(await values()).toEqual({ a: '1', 'archive/a': '1' }),
+      WAIT_OPTIONS,
+    )
     await member[Symbol.asyncDispose]()
     {
       await using replica = await SqliteReplica.open(join(folder, 'replica.db'))

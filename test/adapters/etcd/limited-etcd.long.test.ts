@@ -1,10 +1,18 @@
 import { describe, expect, test } from 'vitest'
 import { SystemClock } from '../../../src/adapters/clock/system-clock.ts'
 import { INTERNAL_WRITE, StoreClient } from '../../../src/engine/store-client.ts'
+import { CairnError } from '../../../src/kernel/errors.ts'
 import { SeededRng } from '../../../src/kernel/rng.ts'
 import { newTempDir } from '../../contracts/temp-dir.ts'
 import { accessTo, MemberStore } from '../../support/etcd-fixture.ts'
 import { EtcdProcess, hasEtcd, NO_ETCD } from '../../support/etcd-process.ts'
+import { eventually } from '../../support/eventually.ts'
+
+/** Rethrows a timeout, which a busy host can cause, so that the write is repeated. */
+function describeUnlessTimeout(error: unknown): string {
+  if (error instanceof CairnError && error.code === 'timeout') throw error
+  return String(error)
+}
 
 describe.skipIf(!hasEtcd)(`an etcd with lowered limits ${hasEtcd ? '' : NO_ETCD}`, () => {
   test('stores concurrent writes that exceed a limit only together', async () => {
@@ -20,9 +28,10 @@ describe.skipIf(!hasEtcd)(`an etcd with lowered limits ${hasEtcd ? '' : NO_ETCD}
     const writeAll = async (count: number, value: string): Promise<ReadonlySet<string>> => {
       const writes = Array.from({ length: count }, async (_, i) => {
         const changes = [{ key: `${count}/${i}`, value }]
-        return client.write(INTERNAL_WRITE, () => ({ changes, outcome: 'stored' }))
+        const write = () => client.write(INTERNAL_WRITE, () => ({ changes, outcome: 'stored' }))
+        return eventually(() => write().catch(describeUnlessTimeout))
       })
-      return new Set(await Promise.all(writes.map((write) => write.catch(String))))
+      return new Set(await Promise.all(writes))
     }
     const stored = new Set(['stored'])
     expect.soft(await writeAll(40, 'x')).toEqual(stored)

@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { afterEach, beforeEach, expect, test } from 'vitest'
 import { HttpFixture } from './fixture.ts'
 
 const V1 = '/nacos/v1/cs'
@@ -126,7 +126,7 @@ test('listeners are listed by config and by address', async () => {
     'Listening-Configs=a%02G%02%01b%02G%02%02dev%01',
     { 'long-pulling-timeout': '10000' },
   )
-  await vi.waitUntil(() => fixture.member.configs.count().waiting === 1)
+  await expect.poll(() => fixture.member.configs.count().waiting).toBe(1)
   const held = async (query: string): Promise<unknown> => {
     return (await fixture.json(`GET ${V3}/listener?ip=127.0.0.1${query}`))['data']
   }

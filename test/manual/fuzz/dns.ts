@@ -22,6 +22,10 @@ const { values } = parseArgs({
 })
 const seed = Number(values.seed)
 const CHUNK = 200_000
+/**
+ * Time limit per packet. Half a second would allow an attack, but short host pauses are tolerated.
+ */
+const SLOW_MS = 250
 
 console.log(`seed ${seed}`)
 let hasPassed = true
@@ -30,7 +34,7 @@ for (let done = 0; done < Number(values.count) && hasPassed; done += CHUNK) {
   const { answers, slowestMs, faults } = fuzz(count, seed + done)
   console.log(`${done + count} packets, ${answers} responses, slowest ${slowestMs.toFixed(2)} ms`)
   for (const fault of faults) console.log(`seed ${seed + done}: ${fault}`)
-  hasPassed = faults.length === 0
+  hasPassed = faults.length === 0 && slowestMs <= SLOW_MS
 }
 hasPassed = hasPassed && (await overSockets(Number(values.sockets)))
 console.log(hasPassed ? 'passed' : 'FAILED')

@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { md5 } from '../../../../src/kernel/hash.ts'
 import { HttpFixture, type TestHttpResponse } from '../fixture.ts'
 
@@ -96,7 +96,7 @@ async function timed(answer: Promise<TestHttpResponse>): Promise<string> {
   const start = fixture.clock.now()
   const came: TestHttpResponse[] = []
   void answer.then((response) => came.push(response))
-  await vi.waitUntil(() => came.length > 0 || fixture.member.configs.count().waiting > 0)
+  await expect.poll(() => came.length > 0 || fixture.member.configs.count().waiting > 0).toBe(true)
   while (fixture.member.configs.count().waiting > 0) fixture.clock.pass(100)
   const seconds = ((fixture.clock.now() - start) / 1_000).toFixed(1)
   const { status, text } = await answer
@@ -159,7 +159,7 @@ describe('a long poll', () => {
 
   test('returns on a change, with only the changed config', async () => {
     const poll = listen(at('a', CURRENT) + at('b', CURRENT, 'dev'))
-    await vi.waitUntil(() => fixture.member.configs.count().waiting === 1)
+    await expect.poll(() => fixture.member.configs.count().waiting).toBe(1)
     const holders = await fixture.text(`GET ${CONFIGS}/listener?dataId=a&group=G`)
     expect(holders).toContain(`"127.0.0.1":"${CURRENT}"`)
     const held = await fixture.json('GET /nacos/v1/cs/listener?ip=127.0.0.1&all=true')
@@ -170,7 +170,7 @@ describe('a long poll', () => {
 
   test('returns when the server shuts down', async () => {
     const poll = listen(at('a', CURRENT))
-    await vi.waitUntil(() => fixture.member.configs.count().waiting === 1)
+    await expect.poll(() => fixture.member.configs.count().waiting).toBe(1)
     fixture.member.watches.endAll()
     expect(await poll).toMatchObject({ status: 200, text: '' })
   })

@@ -20,16 +20,19 @@ import {
 const USAGE = `CPU time and memory of the built server under 1,000 gRPC clients at a fixed rate, beside any
 Nacos-compatible server. Each measurement starts a new server. Ports 8848 and 9848 must be free.
 
-node bench/nacos.bench.ts [options]
+src/launcher/node bench/nacos.bench.ts [options]
 
-  --peer COMMAND  A shell command that runs a server on 127.0.0.1:8848 without authentication,
-                  in an empty directory and in the foreground. May be repeated.
+  --peer COMMAND  A shell command that runs a server on 127.0.0.1 with both ports and without
+                  authentication, in the foreground. It starts in an empty directory, so use
+                  absolute paths. May be repeated; the table numbers the peers in this order.
   --cluster       Also measure three members of Cairn, without pinning (needs etcd).
   --dist DIR      Use this build instead of building the checkout.
-  --only PATTERN  Run only the matching loads: ${Object.keys(LOADS).join(', ')}.
+  --only REGEXP   Run only the matching loads: ${Object.keys(LOADS).join(', ')}.
   --runs N        Number of runs. Medians are printed (3).
   --warm-up S     Seconds of load before the measurement (25).
-  --seconds S     Seconds of measurement (15).`
+  --seconds S     Seconds of measurement (15).
+
+A row's ratio is the CPU time of Cairn divided by that of the row's server.`
 
 const READY_URL = 'http://127.0.0.1:8848/nacos/v1/ns/instance/list?serviceName=x'
 /** r-nacos responds before it has elected itself leader. */
@@ -141,6 +144,11 @@ async function main(): Promise<void> {
     },
   })
   if (values.help) return console.log(USAGE)
+  const loads = Object.entries(LOADS).filter(([name]) => new RegExp(values.only).test(name))
+  if (loads.length === 0) throw new Error(`--only matches none of ${Object.keys(LOADS).join(', ')}`)
+  for (const name of ['runs', 'warm-up', 'seconds'] as const) {
+    if (!/^[1-9]\d*$/.test(values[name])) throw new Error(`--${name} must be a positive integer`)
+  }
   using build = await buildServer(values.dist && resolve(values.dist))
   const starts = new Map([
     ['Cairn', standalone('Cairn', [build.command, '--server.data-dir=data'])],
@@ -156,8 +164,7 @@ async function main(): Promise<void> {
   console.error(describeMachine())
   const [warmUpMs, measureMs] = [Number(values['warm-up']) * 1_000, Number(values.seconds) * 1_000]
   const rows = []
-  for (const [name, load] of Object.entries(LOADS)) {
-    if (!new RegExp(values.only).test(name)) continue
+  for (const [name, load] of loads) {
     const results = new Map<string, Measurement[]>()
     for (let run = 0; run < Number(values.runs); run++) {
       for (const [server, start] of starts) {

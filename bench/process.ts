@@ -140,7 +140,10 @@ export class BenchProcess implements AsyncDisposable {
       const isOver = child.exitCode !== null || child.signalCode !== null
       if (isOver || performance.now() - started > within) {
         child.kill('SIGKILL')
-        throw new Error(`${launch.name} did not become ready:\n${output.said}`)
+        const fault = isOver
+          ? `exited with ${child.exitCode ?? child.signalCode}`
+          : 'did not become ready'
+        throw new Error(`${launch.name} ${fault}:\n${output.said}`)
       }
       await sleep(20)
     }

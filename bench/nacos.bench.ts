@@ -29,7 +29,8 @@ src/launcher/node bench/nacos.bench.ts [options]
   --dist DIR      Use this build instead of building the checkout.
   --only REGEXP   Run only the matching loads: ${Object.keys(LOADS).join(', ')}.
   --runs N        Number of runs. Medians are printed (3).
-  --warm-up S     Seconds of load before the measurement (25).
+  --warm-up S     Seconds of load before the measurement (100). On one core, Nacos needs about
+                  90 s to compile its code, and a shorter warm-up favours Cairn.
   --seconds S     Seconds of measurement (15).
 
 A row's ratio is the CPU time of Cairn divided by that of the row's server.`
@@ -139,7 +140,7 @@ async function main(): Promise<void> {
       dist: { type: 'string' },
       only: { type: 'string', default: '' },
       runs: { type: 'string', default: '3' },
-      'warm-up': { type: 'string', default: '25' },
+      'warm-up': { type: 'string', default: '100' },
       seconds: { type: 'string', default: '15' },
     },
   })

@@ -5,6 +5,7 @@ import {
   createAuthority,
   type CertificateKeyPair,
 } from '../../../src/adapters/certificates/authority.ts'
+import { SystemClock } from '../../../src/adapters/clock/system-clock.ts'
 import { PeerListener } from '../../../src/adapters/peers/listener.ts'
 import { sendRequest } from '../../../src/adapters/peers/requests.ts'
 import { describeHost } from '../../../src/app/cli/cluster/cluster-host.ts'
@@ -60,7 +61,7 @@ async function listen(
   const requests = new ClusterRequests({
     paths,
     store: store as unknown as MemberStore,
-    clock: { now: () => millis(time.ms), wall: () => millis(Date.now()) },
+    clock: { now: () => millis(time.ms), wall: () => new SystemClock().wall() },
     telemetry: { event: (_level, name) => void events.push(name) },
     members: () => MEMBERS,
     isReady: () => true,

@@ -18,6 +18,8 @@ import type { DoctorArgs } from './usage.ts'
 /** The `Date` header has whole seconds, so smaller differences cannot be measured reliably. */
 const SKEW_WARN_SECONDS = 5
 const SKEW_FAIL_SECONDS = 60
+/** The server verifies passwords at a low priority, so a busy host needs longer for a login. */
+const LOGIN_TIMEOUT_MS = 20_000
 
 export interface ServerReport {
   readonly findings: readonly Finding[]
@@ -77,7 +79,7 @@ export async function getJson<Shape>(url: string, route: string): Promise<Unvali
 }
 
 async function request(url: string, route: string, init: RequestInit = {}): Promise<Reply> {
-  const signal = AbortSignal.timeout(TIMEOUT_MS)
+  const signal = init.signal ?? AbortSignal.timeout(TIMEOUT_MS)
   // A redirect would lead to a host that the user did not name.
   const response = await fetchWithKey(routeUrl(url, route), { ...init, signal, redirect: 'manual' })
   const skewSeconds = (Date.now() - Date.parse(response.headers.get('date') ?? '')) / 1_000
@@ -148,7 +150,16 @@ function checkKey(url: string, { name, isOpen }: Unvalidated<Me>): Finding {
 
 async function checkLogin(url: string, login: NonNullable<DoctorArgs['login']>): Promise<Finding> {
   const body = new URLSearchParams(login)
-  const { status } = await request(url, '/nacos/v1/auth/login', { method: 'POST', body })
+  const init = { method: 'POST', body, signal: AbortSignal.timeout(LOGIN_TIMEOUT_MS) }
+  const reply = await request(url, '/nacos/v1/auth/login', init).catch((error: unknown) => {
+    if (!init.signal.aborted) throw error
+    return undefined
+  })
+  if (reply === undefined) {
+    const message = `the login of ${login.username} takes over ${LOGIN_TIMEOUT_MS / 1_000} s`
+    return fail('credentials', message, "Check the load of the server's host.")
+  }
+  const { status } = reply
   if (status === 200) return ok('credentials', `${login.username} can log in`)
   const advice = `Check NACOS_PASSWORD. An administrator sees the cause with: cairn auth status`
   return fail('credentials', `${login.username} cannot log in (HTTP ${status})`, advice)

@@ -28,7 +28,8 @@ describe.skipIf(!hasEtcd)(`an etcd with lowered limits ${hasEtcd ? '' : NO_ETCD}
     const writeAll = async (count: number, value: string): Promise<ReadonlySet<string>> => {
       const writes = Array.from({ length: count }, async (_, i) => {
         const changes = [{ key: `${count}/${i}`, value }]
-        const write = () => client.write(INTERNAL_WRITE, () => ({ changes, outcome: 'stored' }))
+        const write = async () =>
+          client.write(INTERNAL_WRITE, () => ({ changes, outcome: 'stored' }))
         return eventually(() => write().catch(describeUnlessTimeout))
       })
       return new Set(await Promise.all(writes))

@@ -77,7 +77,8 @@ export class SnapshotLoader {
 
   /**
    * Whether a peer's updates count although loading continues. They do once the peer has sent a
-   * page: whatever it queued during a stall has arrived before that page.
+   * page: whatever it queued during a stall has arrived before that page. A load that continues
+   * after repeated stalls also takes queued updates, and therefore counts as partial.
    */
   takesUpdatesFrom(name: MemberName): boolean {
     return (this.#cursors.get(name) ?? 0) > 0
@@ -89,7 +90,7 @@ export class SnapshotLoader {
 
   /**
    * Starts loading from all peers. `awaited` lists the peers expected to be alive; loading waits
-   * longer for their replies than for the others.
+   * longer for their replies than for the others. See `RESTARTS_MAX` for an unfinished load.
    */
   start(awaited: readonly MemberName[]): void {
     const now = this.#deps.clock.now()

@@ -18,9 +18,10 @@ import { eventually, makeDirectory, runCairn, TestServer } from '../../support/s
 const RULES = join(import.meta.dirname, '../../../grafana/alerts/cairn.rules.yml')
 const CAN_RUN = hasEtcd && spawnSync('promtool', ['--version']).error === undefined
 const ETCD_VERSION = spawnSync('etcd', ['--version'], { encoding: 'utf8' }).stdout ?? ''
-const QUOTA = `--quota-backend-bytes=${16 * 2 ** 20}`
 const ZONE = '$TTL 60\n@ SOA ns hostmaster 1 60 60 60 60\n@ NS ns\nns A 10.0.0.1\n'
 const SECRET = '00112233445566778899aabbccddeeff'
+
+const quotaOf = (mebibytes: number): string => `--quota-backend-bytes=${mebibytes * 2 ** 20}`
 
 async function etcdctl({ url }: EtcdProcess, args: string, input = ''): Promise<string> {
   const env = { ...process.env, ETCDCTL_API: '3' }
@@ -31,7 +32,10 @@ async function etcdctl({ url }: EtcdProcess, args: string, input = ''): Promise<
   return (await running).stdout
 }
 
-/** Writes to etcd as another program would, until its file has the given size. */
+/**
+ * Writes to etcd as another program would, until its file has the given size. The file can grow by
+ * a few MiB more, because the next write copies the page that holds the last values.
+ */
 async function fill(etcd: EtcdProcess, mebibytes: number): Promise<void> {
   for (;;) {
     const [{ Status: status }] = JSON.parse(await etcdctl(etcd, 'endpoint status -w json'))
@@ -125,7 +129,7 @@ test.skipIf(!CAN_RUN)(
   async () => {
     await using stack = new AsyncDisposableStack()
     const names = ['a', 'b', 'c']
-    const etcds = (await startEtcds(names, [QUOTA])).map((etcd) => stack.use(etcd))
+    const etcds = (await startEtcds(names, [quotaOf(64)])).map((etcd) => stack.use(etcd))
     const [firstEtcd, , lastEtcd] = etcds as [EtcdProcess, EtcdProcess, EtcdProcess]
     const keys = stack.adopt(makeDirectory(), (path) => rmSync(path, { recursive: true }))
     makeClusterCertificates(keys, names)
@@ -200,10 +204,10 @@ test.skipIf(!CAN_RUN)(
     await expectHealthy(all)
 
     await publish(a, 'kept')
-    await fill(firstEtcd, 13.5)
+    await fill(firstEtcd, 52)
     await expectNamed(all, {
       code: 'etcd_nearly_full',
-      text: /etcd on a uses \d+% of its quota of 16 MiB/,
+      text: /etcd on a uses \d+% of its quota of 64 MiB/,
       alert: 'CairnEtcdNearlyFull',
     })
 
@@ -288,7 +292,7 @@ test.skipIf(!CAN_RUN)(
 test.runIf(CAN_RUN && /Version: 3\.[6-9]/.test(ETCD_VERSION))(
   'etcd refuses the compaction until the user has the role root (skipped without etcd 3.6 in PATH)',
   async () => {
-    const [started] = (await startEtcds(['a'], [QUOTA])) as [EtcdProcess]
+    const [started] = (await startEtcds(['a'], [quotaOf(16)])) as [EtcdProcess]
     await using etcd = started
     using folder = new DisposableStack()
     const path = folder.adopt(makeDirectory(), (made) => rmSync(made, { recursive: true }))

@@ -36,10 +36,10 @@ struct line {
 
 enum phase { IDLE, REGISTERING, UPDATING };
 
-/* A new service: registered with weight 3, then updated to weight 7. */
+/* A new service: registered until DNS shows it, then disabled until DNS hides it. */
 struct probe {
   struct line line;
-  int fd, weight, is_told;
+  int fd, is_told;
   enum phase phase;
   uint32_t turn;
   uint16_t id;
@@ -126,26 +126,21 @@ static void ask(struct probe *p, const struct text *query, int64_t now) {
   send(p->fd, packet, query->length, MSG_DONTWAIT);
 }
 
-/* Returns the weight in a response for this name, even to an earlier poll, or -1 if none. */
+/* Returns whether a response for this name, even to an earlier poll, has records. -1 if none. */
 static int look(struct probe *p, const struct text *query, int64_t now) {
   uint8_t in[UDP_BUFFER];
   if (now - p->asked_at >= LOOK_EVERY) ask(p, query, now);
   ssize_t size = recv(p->fd, in, sizeof in, MSG_DONTWAIT);
-  /* The record: name (a pointer, as all servers write it), type, class, TTL, length, then priority
-   * and weight (RFC 2782). */
-  size_t weight = query->length + 2 + 10 + 2;
-  if (size < (ssize_t)weight + 2 || memcmp(in + 12, query->at + 12, query->length - 12) != 0) {
+  if (size < (ssize_t)query->length || memcmp(in + 12, query->at + 12, query->length - 12) != 0) {
     return -1;
   }
-  if ((in[3] & 15) != 0 || (in[6] | in[7]) == 0) return -1;
-  return in[weight] << 8 | in[weight + 1];
+  return (in[6] | in[7]) != 0;
 }
 
 static void begin(struct churn *c, enum phase phase) {
   struct probe *p = &c->probe;
   p->phase = phase;
   p->is_told = 0;
-  p->weight = phase == REGISTERING ? 3 : 7;
   p->started_at = now_ns();
   send_text(&p->line, &c->probes[p->turn][phase - REGISTERING]);
 }
@@ -164,7 +159,7 @@ static void turn_probe(struct churn *c, int64_t now) {
     if (!p->line.is_busy && now >= p->next_at) begin(c, REGISTERING);
     return;
   }
-  int is_seen = look(p, &c->probes[p->turn][2], now) == p->weight;
+  int is_seen = look(p, &c->probes[p->turn][2], now) == (p->phase == REGISTERING);
   if (!is_seen && now - p->started_at > UNSEEN_AFTER) {
     p->unseen++;
     return rest(p, now);

@@ -103,24 +103,21 @@ export class Churn {
 
 type Phase = 'idle' | 'registering' | 'updating'
 
-/**
- * Registers a new service and polls DNS until it appears, then does the same for a weight change.
- */
+/** Registers a new service and polls DNS until it appears, then disables it until it disappears. */
 class VisibilityProbe {
   readonly line: RawHttpConnection
   registered: Histogram = new Histogram()
   updated: Histogram = new Histogram()
   unseen = 0
-  readonly #poller: WeightPoller
+  readonly #poller: NamePoller
   #phase: Phase = 'idle'
   #startedAt = 0
   #nextAt = 0
   #turn = 0
-  #weight = 0
 
   constructor(libc: Libc, dnsPort: number, httpPort: number) {
     this.line = new RawHttpConnection(libc, httpPort)
-    this.#poller = new WeightPoller(libc, dnsPort)
+    this.#poller = new NamePoller(libc, dnsPort)
   }
 
   startOver(): void {
@@ -136,13 +133,13 @@ class VisibilityProbe {
   turn(now: number): void {
     if (this.line.isBusy) this.line.receive()
     if (this.#phase === 'idle') return this.#begin(now)
-    const weight = this.#poller.weight(now)
+    const hasRecords = this.#poller.hasRecords(now)
     if (now - this.#startedAt > UNSEEN_AFTER_MS) {
       this.unseen++
       this.#rest(now)
       return
     }
-    if (weight !== this.#weight) return
+    if (hasRecords !== (this.#phase === 'registering')) return
     if (this.#phase === 'registering') {
       this.registered.addMs(performance.now() - this.#startedAt)
       this.#begin(now)
@@ -159,8 +156,7 @@ class VisibilityProbe {
     if (isNew) this.#turn++
     const service = nameService(this.#turn, 'look')
     if (isNew) this.#poller.at(service)
-    this.#weight = isNew ? 3 : 7
-    const path = `${registerPath(service, '10.250.0.1')}&weight=${this.#weight}`
+    const path = `${registerPath(service, '10.250.0.1')}&enabled=${isNew}`
     this.#startedAt = performance.now()
     this.line.send(isNew ? 'POST' : 'PUT', path)
     this.#phase = isNew ? 'registering' : 'updating'
@@ -176,8 +172,8 @@ const BUFFER_BYTES = 1280
 const QUERY_BYTES = 128
 const SRV = 33
 
-/** Polls the SRV records of one name and reads the weight of the first. */
-class WeightPoller {
+/** Polls the SRV records of one name. */
+class NamePoller {
   readonly #libc: Libc
   readonly #fd: number
   readonly #query: Block
@@ -204,17 +200,13 @@ class WeightPoller {
     this.#length = packet.length
   }
 
-  /** @returns the weight that an answer shows now; undefined: no answer yet, or no such name. */
-  weight(now: number): number | undefined {
+  /** Returns whether the next answer has records, or undefined if none has arrived. */
+  hasRecords(now: number): boolean | undefined {
     if (now - this.#askedAt >= POLL_EVERY_MS) this.#sendQuery(now)
     const { recv } = this.#libc.functions
     const size = Number(recv(this.#fd, this.#answer.address, BigInt(BUFFER_BYTES), MSG_DONTWAIT))
-    const { view } = this.#answer
-    if (size <= this.#length || !this.#matchesQuery()) return undefined
-    if (view.getUint16(6) === 0 || (view.getUint8(3) & 15) !== 0) return undefined
-    // The record: name (a pointer, as all servers write it), type 2, class 2, TTL 4, length 2,
-    // then priority 2 and weight 2 (RFC 2782).
-    return view.getUint16(this.#length + 2 + 10 + 2)
+    if (size < this.#length || !this.#matchesQuery()) return undefined
+    return this.#answer.view.getUint16(6) > 0
   }
 
   /** Returns whether the answer is for the polled name, even if to an earlier query. */

@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs'
 
-import { addressOf, encodeQuery, nameService, type Packets } from './packets.ts'
+import { addressOf, encodeQuery, nameService, type Packets, type ServiceName } from './packets.ts'
 import { registerPath } from './raw-http.ts'
 
 /** Writes the input files of blast.c, little-endian like the hosts it runs on. */
@@ -31,15 +31,12 @@ export function writeChanges(file: string, names: number, run: number): void {
     const service = 1 + ((turn * 7_919) % count)
     // Never the weight that the service has: each request is a change.
     const weight = 1 + (((turn % count) + (turn < count ? 0 : 1)) % 9)
-    texts.push(requestOf('PUT', { name: nameService(service), ip: addressOf(service, 0), weight }))
+    texts.push(requestOf('PUT', nameService(service), addressOf(service, 0), `&weight=${weight}`))
   }
   for (let i = 0; i < PROBES; i++) {
     const name = nameService(run * PROBES + i, 'look')
     const ip = '10.250.0.1'
-    texts.push(
-      requestOf('POST', { name, ip, weight: 3 }),
-      requestOf('PUT', { name, ip, weight: 7 }),
-    )
+    texts.push(requestOf('POST', name, ip, ''), requestOf('PUT', name, ip, '&enabled=false'))
     texts.push(encodeQuery({ name: name.dns, type: 33, rcode: 0, answers: 1, hasEdns: false }))
   }
   const counts = toBuffer(Uint32Array.of(2 * count, PROBES))
@@ -47,14 +44,8 @@ export function writeChanges(file: string, names: number, run: number): void {
   writeFileSync(file, Buffer.concat([counts, ...parts]))
 }
 
-interface Change {
-  readonly name: ReturnType<typeof nameService>
-  readonly ip: string
-  readonly weight: number
-}
-
-function requestOf(method: 'POST' | 'PUT', { name, ip, weight }: Change): Buffer {
-  const path = `${registerPath(name, ip)}&weight=${weight}`
+function requestOf(method: 'POST' | 'PUT', name: ServiceName, ip: string, more: string): Buffer {
+  const path = registerPath(name, ip) + more
   const head = `${method} ${path} HTTP/1.1\r\nhost: 127.0.0.1\r\ncontent-length: 0\r\n\r\n`
   return Buffer.from(head, 'latin1')
 }

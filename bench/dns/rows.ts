@@ -139,7 +139,8 @@ function churnCells(middle: Middle): Row {
   const pair = (which: 'registerVisible' | 'updateVisible'): string => {
     const p50 = middle((m) => m.churn?.[which].p50 ?? Number.NaN)
     const p99 = middle((m) => m.churn?.[which].p99 ?? Number.NaN)
-    return `${round(p50, 0)} / ${round(p99, 0)}`
+    // An empty histogram reports zeros.
+    return p99 === 0 ? 'never seen' : `${round(p50, 0)} / ${round(p99, 0)}`
   }
   return {
     'changes/s': round(

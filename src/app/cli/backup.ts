@@ -10,6 +10,7 @@ import {
 import { streamBackup } from '../../adapters/backup/stream-backup.ts'
 import { writeBackup, type BackupWriteResult } from '../../adapters/backup/write-backup.ts'
 import { EtcdClient, type EtcdClientOptions } from '../../adapters/etcd/client.ts'
+import { MEMBER_LIST } from '../../adapters/etcd/proto/cluster.ts'
 import { restoreEtcd } from '../../adapters/etcd/restore.ts'
 import { copyStore } from '../../adapters/sqlite/copy-store.ts'
 import { isDamagedError } from '../../adapters/sqlite/database.ts'
@@ -36,6 +37,10 @@ import { ServerList } from '../remote/server-list.ts'
 import { displayUrl, routeUrl } from '../remote/server-url.ts'
 import { rejectForeignResponse } from '../remote/foreign-response.ts'
 import { formatAddress } from '../../kernel/address.ts'
+import { retry } from './cluster/cluster-host.ts'
+
+/** How long a restore waits for etcd to answer before it gives up without changing anything. */
+const ETCD_WAIT_MS = 10_000
 
 interface BackupArgs {
   readonly settings: Settings
@@ -277,6 +282,8 @@ async function restoreCluster(
   copyOwner(settings.server.dataDir, savedPath)
   print(`replacing ${lines} entries in the cluster; they are backed up in ${savedPath}`)
   using client = new EtcdClient(access)
+  // An etcd that has just been started, as in a rescue, may be slow to answer.
+  await retry({ print }, () => client.call(MEMBER_LIST, undefined), ETCD_WAIT_MS)
   await restoreKeepingAuth({ settings, target }, savedPath, print, async (backup) => {
     const entries = await restoreEtcd(client, backup)
     print(`restored ${entries} entries from ${target} to the cluster`)

@@ -20,7 +20,10 @@ test.skipIf(!hasEtcd)(`a restore waits for an etcd that is slow to answer ${NO_E
   let connections = 0
   await using proxy = createServer((socket) => {
     socket.on('error', ignore)
-    if (connections++ === 0) return void socket.resume()
+    if (connections++ === 0) {
+      socket.resume()
+      return
+    }
     const upstream = connect(Number(new URL(etcd.url).port), '127.0.0.1').on('error', ignore)
     socket.pipe(upstream).pipe(socket)
     socket.on('close', () => upstream.destroy())

@@ -274,6 +274,10 @@ async function restoreCluster(
   access: EtcdClientOptions,
   print: PrintLine,
 ): Promise<void> {
+  using client = new EtcdClient(access)
+  // An etcd that has just been started, as in a rescue, may be slow to answer. Wait before the
+  // backup, so that it includes the writes made meanwhile.
+  await retry({ print }, () => client.call(MEMBER_LIST, undefined), ETCD_WAIT_MS)
   const savedPath = join(
     settings.server.dataDir,
     `replaced-${formatFileTimestamp(new Date())}.backup`,
@@ -281,9 +285,6 @@ async function restoreCluster(
   const { lines } = await makeBackup({ settings, target: savedPath, urls: [] }, () => undefined)
   copyOwner(settings.server.dataDir, savedPath)
   print(`replacing ${lines} entries in the cluster; they are backed up in ${savedPath}`)
-  using client = new EtcdClient(access)
-  // An etcd that has just been started, as in a rescue, may be slow to answer.
-  await retry({ print }, () => client.call(MEMBER_LIST, undefined), ETCD_WAIT_MS)
   await restoreKeepingAuth({ settings, target }, savedPath, print, async (backup) => {
     const entries = await restoreEtcd(client, backup)
     print(`restored ${entries} entries from ${target} to the cluster`)

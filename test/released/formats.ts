@@ -19,7 +19,10 @@ import { parseInstanceKey, parseNamespaceId } from '../../src/core/registry/ids.
 import { encodeNamespace, readNamespace } from '../../src/core/registry/namespaces.ts'
 import * as registry from '../../src/core/registry/records.ts'
 import { readPrimaryRecord } from '../../src/core/roles/primary-record.ts'
+import * as roles from '../../src/core/roles/role-messages.ts'
+import * as status from '../../src/core/routing/status-record.ts'
 
+const SERVICE_KEY = 'service/prod/SHOP/orders'
 const INSTANCE_KEY = parseInstanceKey('10.0.0.7#8080#east#e')
 
 /** Decodes and re-encodes one record or peer message, by the kind that `formats.txt` names. */
@@ -49,10 +52,13 @@ export const ROUND_TRIPS: Readonly<Record<string, (encoded: string) => string | 
   },
   webhook: (value) => encodeStoredWebhook(decodeStoredWebhook('team', value), undefined),
   notification: (value) => notify.decodeNotification(value).map(notify.encodeNotification).join(),
-  outage: (value) => {
-    const outage = notify.readOutage('notify/outage/service/prod/SHOP/orders', value)
-    return outage && notify.writeOutage(outage)
-  },
+  outage: (value) => reencodeOutage(`notify/outage/${SERVICE_KEY}`, value),
+  'name-outage': (value) => reencodeOutage(`notify/name-outage/web-v2/${SERVICE_KEY}`, value),
+  'name-statuses': (value) =>
+    JSON.stringify(status.readStatusesEntry(`status/names/${SERVICE_KEY}`, value)?.[1]),
+  vacancy: (value) =>
+    JSON.stringify(status.readVacancyEntry(`status/vacancy/${SERVICE_KEY}`, value)?.[1]),
+  'vacancy-message': (value) => status.encodeVacancies(status.decodeVacancies(value)),
   'delivery-message': (value) => encodeDeliveryMessage(decodeDeliveryMessage(value, 0)),
   'delivery-states': (value) => encodeDeliveryStatuses(decodeDeliveryStatuses(value)),
   'history-query': (value) => history.encodeHistoryQuery(history.decodeHistoryQuery(value)),
@@ -60,9 +66,24 @@ export const ROUND_TRIPS: Readonly<Record<string, (encoded: string) => string | 
     const result = history.decodeHistoryResult(value)
     return result && history.encodeHistoryResult(result)
   },
+  roles: (value) => {
+    const { views, results, ...header } = roles.decodeRoleMessage(value, 0)
+    return roles.encodeRoleMessage(
+      header,
+      Array.from(views, ([service, view]) => roles.encodeRoleView(service, view, 0)),
+      results.map(({ service, key, isHealthy, seen }) =>
+        roles.encodeSharedResult({ service, key, isHealthy, seen }),
+      ),
+    )
+  },
   distro: (hex) => {
     const message = decodeDistroMessage(Uint8Array.fromHex(hex))
     return message && encodeDistroMessage(message).toHex()
   },
   'cluster-query': (hex) => encodeClusterQuery(decodeClusterQuery(Uint8Array.fromHex(hex))).toHex(),
+}
+
+function reencodeOutage(key: string, value: string): string | undefined {
+  const outage = notify.readOutage(key, value)
+  return outage && notify.writeOutage(outage)
 }

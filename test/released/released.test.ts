@@ -169,4 +169,6 @@ const SERVICES: readonly (readonly [ServiceRef, readonly Instance[]])[] = [
   [ref('orders', 'shop', 'prod'), [at('10.0.0.9')]],
   [ref('a.b', 'shop', 'prod'), [at('10.0.0.10')]],
   [ref('a+b'), [at('10.0.0.11')]],
+  [ref('db_main'), [at('10.0.0.12')]],
+  [ref('x_ray', 'MY_GROUP'), [at('10.0.0.13')]],
 ]

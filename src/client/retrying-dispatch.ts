@@ -1,6 +1,6 @@
 import type { Dispatcher } from 'undici'
 import { pickWeighted, type Weighted } from './weighted-pick.ts'
-import { formatAddress } from '../kernel/address.ts'
+import { canonicalHost, formatAddress } from '../kernel/address.ts'
 
 interface Target extends Weighted {
   readonly ip: string
@@ -134,5 +134,5 @@ const NOT_SENT: Dispatcher.DispatchController = {
 }
 
 function addressOf({ ip, port }: { readonly ip: string; readonly port: number | string }): string {
-  return formatAddress(ip, port)
+  return formatAddress(canonicalHost(ip), port)
 }

@@ -1,4 +1,7 @@
-import { formatIPv6, isIPv4, parseIpBytes, parseIPv6 } from './ip.ts'
+import { formatIpBytes, formatIPv6, hasPrefix, isIPv4, parseIpBytes, parseIPv6 } from './ip.ts'
+
+/** The prefix `fe80::/10`. */
+const LINK_LOCAL = Uint8Array.of(0xfe, 0x80)
 
 export interface HostAndPort {
   /** An IP address without brackets, or a name that the caller must validate. */
@@ -46,6 +49,29 @@ export function parseIpAddress(text: string): string | undefined {
   if (isIPv4(text)) return text
   const bytes = parseIPv6(text.replace(/^\[(.*)\]$/, '$1'))
   return bytes === undefined ? undefined : formatIPv6(bytes)
+}
+
+/**
+ * Returns the spelling in which the hosts of instances are compared. The registry stores hosts as
+ * clients send them: Java writes all eight groups of an IPv6 address and may append a zone ID, and
+ * Spring adds brackets.
+ *
+ * An IPv6 address is written as in RFC 5952, an IPv4-mapped one as IPv4, and a name in lower case.
+ * A zone ID names an interface of the client, so only a link-local address keeps it.
+ */
+export function canonicalHost(host: string): string {
+  if (!host.includes(':')) return host.toLowerCase()
+  const unbracketed = host.startsWith('[') && host.endsWith(']') ? host.slice(1, -1) : host
+  const [literal = ''] = unbracketed.split('%', 1)
+  const bytes = parseIPv6(literal)
+  if (bytes === undefined) return host.toLowerCase()
+  const zone = hasPrefix(bytes, LINK_LOCAL, 10) ? unbracketed.slice(literal.length) : ''
+  return formatIpBytes(bytes) + zone
+}
+
+/** Returns true if two spellings mean the same IP address or host name. */
+export function isSameHost(a: string, b: string): boolean {
+  return a === b || canonicalHost(a) === canonicalHost(b)
 }
 
 /**

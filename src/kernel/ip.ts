@@ -1,5 +1,8 @@
 const DOT = 0x2e
 
+/** The prefix of IPv4-mapped IPv6 addresses, `::ffff:0:0/96`. */
+const MAPPED = Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff)
+
 /**
  * Returns true for a dotted quad. Leading zeros are rejected because some programs read "010" as
  * octal.
@@ -53,12 +56,17 @@ export function formatIPv6(bytes: Uint8Array): string {
     { length: 8 },
     (_, i) => ((bytes[2 * i] ?? 0) << 8) | (bytes[2 * i + 1] ?? 0),
   )
-  const isMapped = groups.slice(0, 5).every((group) => group === 0) && groups[5] === 0xffff
-  if (isMapped) return `::ffff:${bytes.subarray(12, 16).join('.')}`
+  if (hasPrefix(bytes, MAPPED, 96)) return `::ffff:${bytes.subarray(12, 16).join('.')}`
   const { from, count } = longestZeros(groups)
   // A single zero group is not shortened to "::" (RFC 5952 §4.2.2).
   if (count < 2) return formatGroups(groups)
   return `${formatGroups(groups.slice(0, from))}::${formatGroups(groups.slice(from + count))}`
+}
+
+/** Formats a 4-byte or 16-byte address canonically, and an IPv4-mapped address as IPv4. */
+export function formatIpBytes(bytes: Uint8Array): string {
+  if (bytes.length === 4) return bytes.join('.')
+  return hasPrefix(bytes, MAPPED, 96) ? bytes.subarray(12).join('.') : formatIPv6(bytes)
 }
 
 /** Formats a 32-bit address as a dotted quad, such as `10.0.0.1`. */
@@ -94,8 +102,7 @@ export function clientNetworkOf(address: string): string {
   const [withoutZone = ''] = address.split('%')
   const bytes = parseIPv6(withoutZone)
   if (bytes === undefined) return address
-  const text = formatIPv6(bytes)
-  if (text.startsWith('::ffff:') && text.includes('.')) return text.slice('::ffff:'.length)
+  if (hasPrefix(bytes, MAPPED, 96)) return formatIpBytes(bytes)
   return `${formatIPv6(bytes.fill(0, 8))}/64`
 }
 

@@ -1,6 +1,7 @@
 import { BlockList, isIPv6 } from 'node:net'
-import { formatIPv6, parseIPv6 } from '../../kernel/ip.ts'
+import { parseIPv6 } from '../../kernel/ip.ts'
 import type { EngineClock } from '../../engine/ports.ts'
+import { canonicalHost } from '../../kernel/address.ts'
 
 export interface ProbeEgressSettings {
   /** Networks, such as `10.0.0.0/8`, in which instances may be health-checked. */
@@ -43,8 +44,8 @@ export class ProbeEgressPolicy {
    * An allowed check counts against that address's rate limit.
    */
   denialReason(literal: string): string | undefined {
-    const address = canonicalAddress(literal)
-    // A zone ID after `%` names a local interface and would bypass the network lists.
+    const address = canonicalHost(literal)
+    // The zone ID of a link-local address names a local interface, which no network list covers.
     if (address.includes('%') || !this.#isAllowed(address)) return 'network_not_allowed'
     const second = Math.floor(this.#clock.now() / 1_000)
     if (second !== this.#second) this.#counts.clear()
@@ -92,13 +93,4 @@ const NAT64 = new NetworkSet(['64:ff9b::/96', '64:ff9b:1::/48'])
  */
 function unwrapNat64(address: string): string {
   return NAT64.has(address) ? (parseIPv6(address)?.subarray(12).join('.') ?? address) : address
-}
-
-/**
- * Returns the canonical form of an IP address. For example, `::ffff:10.0.0.1` becomes `10.0.0.1`.
- */
-function canonicalAddress(address: string): string {
-  const bytes = parseIPv6(address)
-  const text = bytes === undefined ? address : formatIPv6(bytes)
-  return /^::ffff:[\d.]+$/.test(text) ? text.slice('::ffff:'.length) : text
 }

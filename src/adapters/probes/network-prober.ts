@@ -8,6 +8,7 @@ import type { ResultCallback } from './endpoint.ts'
 import { probeHttp } from './http.ts'
 import { ProbeThread } from './probe-thread.ts'
 import { probeTcp } from './tcp.ts'
+import { canonicalHost } from '../../kernel/address.ts'
 
 /** A check is not started if name resolution has left it less than this share of its timeout. */
 const TIME_LEFT_MIN = 0.2
@@ -35,8 +36,9 @@ export class NetworkProber implements Prober {
   }
 
   probe(check: HealthCheck, onResult: ResultCallback): ProbeAttempt {
-    if (isIP(check.ip) === 0) return this.#resolve(check, onResult)
-    return this.#start(check, [check.ip], checkTimeoutMs(check), onResult)
+    const host = canonicalHost(check.ip)
+    if (isIP(host) === 0) return this.#resolve(check, onResult)
+    return this.#start(check, [host], checkTimeoutMs(check), onResult)
   }
 
   prepare({ checker: { type } }: HealthCheck): Promise<void> | undefined {
@@ -72,7 +74,7 @@ export class NetworkProber implements Prober {
 
   /** Starts a check on those of the candidate addresses that the egress policy allows. */
   #start(
-    { checker, ip: host, port, reportsRole }: HealthCheck,
+    { checker, ip, port, reportsRole }: HealthCheck,
     candidates: readonly string[],
     timeoutMs: number,
     onResult: ResultCallback,
@@ -80,7 +82,7 @@ export class NetworkProber implements Prober {
     const denials = candidates.map((address) => this.#policy.denialReason(address))
     const addresses = candidates.filter((_, index) => denials[index] === undefined)
     if (addresses.length === 0) return untriedAttempt(denials[0] ?? '', onResult)
-    const endpoint = { host, addresses, port, timeoutMs }
+    const endpoint = { host: canonicalHost(ip), addresses, port, timeoutMs }
     if (checker.type === 'TCP') return probeTcp(endpoint, onResult)
     if (checker.type === 'HTTP') return probeHttp(endpoint, checker, onResult)
     const thread = this.#threadFor(checker.type)

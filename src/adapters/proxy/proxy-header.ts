@@ -1,5 +1,4 @@
-import { parseIpBytes } from '../../kernel/ip.ts'
-import { formatIpBytes } from './address-text.ts'
+import { formatIpBytes, parseIpBytes } from '../../kernel/ip.ts'
 
 // Parses the header of the PROXY protocol, versions 1 (text) and 2 (binary).
 

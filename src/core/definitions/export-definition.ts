@@ -1,4 +1,4 @@
-import { formatAddress } from '../../kernel/address.ts'
+import { canonicalHost, formatAddress } from '../../kernel/address.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { JsonObject } from '../../kernel/json.ts'
 import { findMetadataErrors } from '../routing/metadata-errors.ts'
@@ -14,6 +14,7 @@ import type { RegistryService } from '../registry/state.ts'
 import { omitKeys } from './definition.ts'
 import { parseAddress, TO_TEXT } from './parse-definition.ts'
 import { checkPolicyKey, policyName } from './policy.ts'
+import { tryParse } from '../../kernel/try-parse.ts'
 
 export interface ExportedDefinition {
   /** Applying it to the same service changes nothing. */
@@ -46,8 +47,8 @@ export function exportDefinition(
   const listed = instances.list.filter((instance) => {
     if (instance.kind !== 'persistent' || instance.copiedFrom !== undefined) return false
     if (owner !== undefined && instance.metadata.get(OWNER_KEY) !== owner) return false
-    const address = formatAddress(instance.ip, instance.port)
-    if (isSameJson(instance.ip, () => parseAddress(address).ip)) return true
+    const address = exportAddress(instance)
+    if (isValidAddress(address)) return true
     omitted.push(`instance ${address}, whose address is invalid`)
     return false
   })
@@ -98,8 +99,18 @@ const FROM_TEXT: Readonly<Record<ValueForm, (text: string) => unknown>> = {
     ),
 }
 
+function isValidAddress(address: string): boolean {
+  return tryParse(() => parseAddress(address)) !== undefined
+}
+
+/** Returns an instance's address as it is registered, unless a file cannot hold that spelling. */
+function exportAddress({ ip, port }: Instance): string {
+  const address = formatAddress(ip, port)
+  return isValidAddress(address) ? address : formatAddress(canonicalHost(ip), port)
+}
+
 function exportInstance(instance: Instance): string | JsonObject {
-  const address = formatAddress(instance.ip, instance.port)
+  const address = exportAddress(instance)
   const options = instanceOptions(instance)
   return Object.keys(options).length === 0 ? address : { address, ...options }
 }

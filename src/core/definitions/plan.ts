@@ -1,8 +1,8 @@
-import { formatAddress } from '../../kernel/address.ts'
+import { canonicalHost, formatAddress } from '../../kernel/address.ts'
 import { CairnError, invalid } from '../../kernel/errors.ts'
 import { findRejectedMetadata } from '../routing/metadata-errors.ts'
 import { validateMetadata, type MetadataLimits } from '../nacos/parse-metadata.ts'
-import { DEFAULT_CLUSTER, instanceKey, type InstanceKey } from '../registry/ids.ts'
+import { canonicalKey, DEFAULT_CLUSTER, instanceKey, type InstanceKey } from '../registry/ids.ts'
 import {
   DRAIN_KEY,
   NO_METADATA,
@@ -99,7 +99,30 @@ export function planDefinition(
   service: RegistryService | undefined,
   request: DefinitionRequest,
 ): Plan {
-  return new Planner(service, request).plan()
+  const definition = request.definition && withRegisteredSpellings(request.definition, service)
+  return new Planner(service, { ...request, definition }).plan()
+}
+
+/** Spells each address as it is registered, so that another spelling adds no second instance. */
+function withRegisteredSpellings(
+  definition: ServiceDefinition,
+  service: RegistryService | undefined,
+): ServiceDefinition {
+  if (service === undefined) return definition
+  const listed = new Set(definition.instances.map(keyOf))
+  const others = service.instances.list.filter(({ key, kind }) => {
+    return kind === 'persistent' && !listed.has(key)
+  })
+  const spellings = new Map(others.map(({ key, ip }) => [canonicalKey(key), ip]))
+  const respell = (instance: InstanceDefinition): InstanceDefinition => {
+    if (service.instances.get(keyOf(instance)) !== undefined) return instance
+    const key = canonicalKey(keyOf(instance))
+    const ip = spellings.get(key) ?? instance.ip
+    // A file may list two spellings of one address, which are then two instances.
+    spellings.delete(key)
+    return { ...instance, ip }
+  }
+  return { ...definition, instances: definition.instances.map(respell) }
 }
 
 const OVERRULED_NOTE =
@@ -128,7 +151,7 @@ class Planner {
     const out = (service?.instances.list ?? []).filter(({ kind, drain, enabled }) => {
       return kind === 'persistent' && (drain !== undefined || !enabled)
     })
-    this.#outOfService = new Map(out.map((item) => [formatAddress(item.ip, item.port), item]))
+    this.#outOfService = new Map(out.map((item) => [addressKeyOf(item), item]))
     const { owners = [] } = service?.settings ?? {}
     this.#claims = new Map(owners.map(({ name, claims }) => [name, new Map(claims)]))
     const isForced = request.isForce && request.definition?.policy.some(isSplit) === true
@@ -213,7 +236,7 @@ class Planner {
     const previousOwner = before?.metadata.get(OWNER_KEY)
     const metadata = new Map(instance.metadata)
     // A new `cluster` makes a new instance, which must not bring the address back into DNS.
-    const previous = before ?? this.#outOfService.get(formatAddress(instance.ip, instance.port))
+    const previous = before ?? this.#outOfService.get(addressKeyOf(instance))
     const drain = previous?.metadata.get(DRAIN_KEY)
     if (drain !== undefined) metadata.set(DRAIN_KEY, drain)
     const label = owner ?? previousOwner
@@ -335,6 +358,10 @@ class Planner {
 
 function keyOf({ ip, port, cluster }: InstanceDefinition): InstanceKey {
   return instanceKey('persistent', ip, port, cluster)
+}
+
+function addressKeyOf({ ip, port }: Pick<Instance, 'ip' | 'port'>): string {
+  return formatAddress(canonicalHost(ip), port)
 }
 
 function nameOf(instance: Pick<Instance, 'ip' | 'port' | 'cluster'>): string {

@@ -1,5 +1,6 @@
 import { clientNetworkOf } from '../../kernel/ip.ts'
 import type { Host } from '../registry/ids.ts'
+import { canonicalHost } from '../../kernel/address.ts'
 
 /**
  * Minimum number of hosts that must time out in health checks before this server considers itself
@@ -110,7 +111,7 @@ export class HostReachability {
   }
 
   #count(host: Host, delta: Network): void {
-    const name = clientNetworkOf(host)
+    const name = clientNetworkOf(canonicalHost(host))
     const before = this.#networks.get(name) ?? { hosts: 0, silent: 0 }
     const after = { hosts: before.hosts + delta.hosts, silent: before.silent + delta.silent }
     this.#silent += delta.silent

@@ -2,6 +2,7 @@ import {
   DEFAULT_CLUSTER,
   instanceKey,
   type ClusterName,
+  type Host,
   type InstanceKey,
   type InstanceKind,
 } from '../registry/ids.ts'
@@ -10,8 +11,8 @@ import type { RegistryService } from '../registry/state.ts'
 import type { InstanceAddress } from './parse-instance.ts'
 
 /**
- * Returns the instance at an address, preferring the requested kind (ephemeral or persistent) over
- * the other.
+ * Returns the instance at an address. Prefers the request's spelling of the address, and then the
+ * requested kind (ephemeral or persistent).
  */
 export function findInstance(
   service: RegistryService | undefined,
@@ -19,12 +20,33 @@ export function findInstance(
   cluster: ClusterName,
 ): Instance | undefined {
   if (service === undefined) return undefined
-  const { kind, ip, port } = address
+  const exact = findAsSpelled(service, address, cluster)
+  if (exact !== undefined) return exact
+  const others = service.instances.atAddress(address).filter((other) => other.cluster === cluster)
+  return others.find(({ kind }) => kind === address.kind) ?? others[0]
+}
+
+function findAsSpelled(
+  { instances }: RegistryService,
+  { kind, ip, port }: InstanceAddress,
+  cluster: ClusterName,
+): Instance | undefined {
   const other: InstanceKind = kind === 'ephemeral' ? 'persistent' : 'ephemeral'
   return (
-    service.instances.get(instanceKey(kind, ip, port, cluster)) ??
-    service.instances.get(instanceKey(other, ip, port, cluster))
+    instances.get(instanceKey(kind, ip, port, cluster)) ??
+    instances.get(instanceKey(other, ip, port, cluster))
   )
+}
+
+/** Returns the host as it is registered with this kind, port and cluster, or else as given. */
+export function registeredSpelling(
+  service: RegistryService | undefined,
+  location: Pick<Instance, 'kind' | 'ip' | 'port' | 'cluster'>,
+): Host {
+  const { kind, ip, port, cluster } = location
+  if (service?.instances.get(instanceKey(kind, ip, port, cluster)) !== undefined) return ip
+  const others = service?.instances.atAddress(location)
+  return others?.find((other) => other.kind === kind && other.cluster === cluster)?.ip ?? ip
 }
 
 /**
@@ -38,14 +60,12 @@ export function resolveCluster(
 ): ClusterName {
   if (address.cluster !== undefined) return address.cluster
   if (service === undefined) return DEFAULT_CLUSTER
-  if (findInstance(service, address, DEFAULT_CLUSTER) !== undefined) return DEFAULT_CLUSTER
-  let match: ClusterName | undefined
-  for (const { ip, port, cluster } of service.instances.list) {
-    if (port !== address.port || ip !== address.ip || cluster === match) continue
-    if (match !== undefined) return DEFAULT_CLUSTER
-    match = cluster
-  }
-  return match ?? DEFAULT_CLUSTER
+  if (findAsSpelled(service, address, DEFAULT_CLUSTER) !== undefined) return DEFAULT_CLUSTER
+  const all = service.instances.atAddress(address)
+  const exact = all.filter(({ ip }) => ip === address.ip)
+  const clusters = new Set((exact.length > 0 ? exact : all).map(({ cluster }) => cluster))
+  const [first = DEFAULT_CLUSTER] = clusters
+  return clusters.size > 1 ? DEFAULT_CLUSTER : first
 }
 
 /**
@@ -71,8 +91,9 @@ export function resolveInstanceKey(
   service: RegistryService | undefined,
   address: InstanceAddress,
 ): InstanceKey {
-  const { kind, isKindNamed, ip, port } = address
+  const { kind, isKindNamed, port } = address
   const cluster = resolveCluster(service, address)
   const instance = isKindNamed ? undefined : findInstance(service, address, cluster)
-  return instance?.key ?? instanceKey(kind, ip, port, cluster)
+  if (instance !== undefined) return instance.key
+  return instanceKey(kind, registeredSpelling(service, { ...address, cluster }), port, cluster)
 }

@@ -2,12 +2,13 @@ import { isIPv4 } from '../../kernel/ip.ts'
 import { invalid, type CairnError } from '../../kernel/errors.ts'
 import type { Brand } from '../../kernel/brand.ts'
 import type { Rng } from '../../kernel/rng.ts'
+import { canonicalHost } from '../../kernel/address.ts'
 
 export type NamespaceId = Brand<string, 'NamespaceId'>
 export type GroupName = Brand<string, 'GroupName'>
 export type ServiceName = Brand<string, 'ServiceName'>
 export type ClusterName = Brand<string, 'ClusterName'>
-/** An IPv4 or IPv6 literal, or a host name. */
+/** An IP address or a host name, as its client spelled it. Compare hosts with `isSameHost`. */
 export type Host = Brand<string, 'Host'>
 export type Port = Brand<number, 'Port'>
 /** An instance's weight, from 0 to 10,000. 0 means no traffic. */
@@ -190,6 +191,13 @@ export function splitInstanceKey(key: InstanceKey): {
 export function portOf(key: InstanceKey): number {
   const clusterAt = key.lastIndexOf('#', key.lastIndexOf('#') - 1)
   return Number(key.slice(key.lastIndexOf('#', clusterAt - 1) + 1, clusterAt))
+}
+
+/** Returns a string that is equal for keys that differ only in the spelling of the host. */
+export function canonicalKey(key: InstanceKey): string {
+  const clusterAt = key.lastIndexOf('#', key.lastIndexOf('#') - 1)
+  const portAt = key.lastIndexOf('#', clusterAt - 1)
+  return canonicalHost(key.slice(0, portAt)) + key.slice(portAt)
 }
 
 /** Checks the shape of a stored instance key. `splitInstanceKey` validates its components. */

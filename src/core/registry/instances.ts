@@ -1,6 +1,7 @@
 import { partitionPoint } from '../../kernel/binary-search.ts'
 import type { ClusterName, InstanceKey } from './ids.ts'
 import type { Instance } from './instance.ts'
+import { canonicalHost } from '../../kernel/address.ts'
 
 /**
  * The instances of one service, as an immutable array sorted by key so that instances on one
@@ -60,6 +61,25 @@ export class Instances {
   get(key: InstanceKey): Instance | undefined {
     return find(this.list, key)
   }
+
+  /** Returns the instances at an address in any spelling. Visits every instance. */
+  atAddress(address: Pick<Instance, 'ip' | 'port'>): readonly Instance[] {
+    const host = canonicalHost(address.ip)
+    return this.list.filter((item) => item.port === address.port && canonicalHostOf(item) === host)
+  }
+}
+
+const canonicalIPv6 = new WeakMap<Instance, string>()
+
+/** Returns the `canonicalHost` of an instance. Parses its IPv6 address only once, for scans. */
+export function canonicalHostOf(instance: Instance): string {
+  if (!instance.ip.includes(':')) return canonicalHost(instance.ip)
+  let host = canonicalIPv6.get(instance)
+  if (host === undefined) {
+    host = canonicalHost(instance.ip)
+    canonicalIPv6.set(instance, host)
+  }
+  return host
 }
 
 /** Estimated memory per character, and overhead per metadata entry. */

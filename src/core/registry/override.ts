@@ -1,6 +1,6 @@
 import { CairnError } from '../../kernel/errors.ts'
 import { millis, type Millis } from '../../kernel/brand.ts'
-import { parseWeight, type InstanceKey } from './ids.ts'
+import { canonicalKey, parseWeight, type InstanceKey } from './ids.ts'
 import {
   isSameMetadata,
   type OverrideExpiries,
@@ -200,6 +200,19 @@ export function pruneAddressOverride(
   return { ...rule, ends, until, set: pick(rule.set, (field) => kept.has(field)) }
 }
 
+/** Returns the override for an instance's address, preferring the instance's own spelling. */
+export function findAddressOverride(
+  rules: readonly AddressOverride[] | undefined,
+  key: InstanceKey,
+): AddressOverride | undefined {
+  if (rules === undefined) return undefined
+  const canonical = canonicalKey(key)
+  return (
+    rules.find((rule) => rule.key === key) ??
+    rules.find((rule) => canonicalKey(rule.key) === canonical)
+  )
+}
+
 /**
  * Returns `rules` with the override for `key` replaced by `rule`, or removed if `rule` is
  * undefined. Drops expired overrides. Throws `too_large` if the result exceeds `RULES_LENGTH_MAX`.
@@ -210,7 +223,8 @@ export function withAddressOverride(
   rule: AddressOverride | undefined,
   wall: Millis,
 ): readonly AddressOverride[] | undefined {
-  const others = rules?.filter((other) => other.key !== key && other.until > wall) ?? []
+  const replaced = findAddressOverride(rules, key)
+  const others = rules?.filter((other) => other !== replaced && other.until > wall) ?? []
   const all = rule === undefined ? others : [...others, rule]
   if (addressOverridesLength(all) > RULES_LENGTH_MAX) throw tooManyRules()
   return all.length === 0 ? undefined : all
@@ -223,8 +237,8 @@ export function applyAddressOverride<Fields extends ClientFields>(
   reported: Fields,
   wall: Millis,
 ): Fields {
-  const rule = rules.find((other) => other.key === key && other.until > wall)
-  if (rule === undefined) return reported
+  const rule = findAddressOverride(rules, key)
+  if (rule === undefined || rule.until <= wall) return reported
   const { by, at } = rule
   const ends = rule.ends.filter(([, end]) => end > wall)
   const fields = new Set(ends.map(([field]) => field))

@@ -1,4 +1,4 @@
-import { formatIPv6, parseIPv6 } from '../../kernel/ip.ts'
+import { parseIPv6 } from '../../kernel/ip.ts'
 import {
   asObject,
   asString,
@@ -10,7 +10,7 @@ import {
 import { readEvidence, type Evidence } from '../health/evidence.ts'
 import { SERVICE_PREFIX, serviceRecordKey } from '../registry/records.ts'
 import type { ServiceRef } from '../registry/state.ts'
-import { formatAddress } from '../../kernel/address.ts'
+import { canonicalHost, formatAddress } from '../../kernel/address.ts'
 
 /** Key prefix of primary records in the durable store. Releases without roles ignore it. */
 export const PRIMARY_PREFIX = 'primary/'
@@ -79,10 +79,16 @@ export const NO_RECORD: PrimaryRecord = { primary: '', term: 0, superseded: [] }
 
 /** Returns `host:port` in canonical spelling, with an IPv6 address in brackets. */
 export function addressOf({ ip, port }: { readonly ip: string; readonly port: number }): string {
-  const v6 = ip.includes(':') ? parseIPv6(ip) : undefined
-  if (v6 !== undefined) return formatAddress(formatIPv6(v6), port)
+  const host = canonicalHost(ip)
+  if (parseIPv6(host) !== undefined) return formatAddress(host, port)
   // The result is stored, so other hosts get no brackets even if they contain a colon.
-  return `${ip.toLowerCase().replace(/\.$/, '')}:${port}`
+  return `${host.replace(/\.$/, '')}:${port}`
+}
+
+/** Reads a stored address. Up to 0.4.0, some spellings of IPv6 were stored as registered. */
+function readAddress(value: unknown): string {
+  const address = asString(value)
+  return /:.*:/.test(address) ? addressOf(splitRecordedAddress(address)) : address
 }
 
 /** Splits a result of `addressOf`. */
@@ -108,13 +114,15 @@ export function readPrimaryRecord(value: string): PrimaryRecord {
   const contest = asObject<Contest>(json['contest'])
   const named = asObject<PrimaryRecord['named']>(json['named'])
   const rivals = objectsIn(contest.rivals).map(({ address, evidence }) => {
-    return { address: asString(address), evidence: readEvidence(evidence) }
+    return { address: readAddress(address), evidence: readEvidence(evidence) }
   })
   return {
     ...json,
-    primary: asString(json['primary']),
+    primary: readAddress(json['primary']),
     term,
-    superseded: asStrings(json['superseded']).filter((address) => address !== ''),
+    superseded: asStrings(json['superseded'])
+      .map(readAddress)
+      .filter((address) => address !== ''),
     contest:
       contest.term === term ? { term, since: requireNumber(contest.since), rivals } : undefined,
     restored: asObject(json['restored'])['term'] === term ? { term } : undefined,

@@ -2,7 +2,7 @@ import { DENIAL_REASONS, type DenialReason } from '../../core/auth/denial-reason
 import { asObject } from '../../kernel/json.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
 import { ignore } from '../../kernel/errors.ts'
-import { parseIpBytes } from '../../kernel/ip.ts'
+import { canonicalHost } from '../../kernel/address.ts'
 import { evictOldest } from '../../kernel/evict-oldest.ts'
 import type { EngineClock } from '../ports.ts'
 import type { AccessLogPeers } from './access-log.ts'
@@ -102,7 +102,7 @@ function serviceKeyOf({ namespace, group, name }: ServiceNames): string {
 
 /** Returns a canonical key for an address, since an IP address has several textual forms. */
 function addressKeyOf({ ip, port }: Address): string {
-  return `${parseIpBytes(ip)?.join('.') ?? ip} ${port}`
+  return `${canonicalHost(ip)} ${port}`
 }
 
 /** Parses a peer's reply, skipping unknown reasons that a newer version may send. */

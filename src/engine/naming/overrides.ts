@@ -9,6 +9,7 @@ import {
   type Override,
 } from '../../core/registry/instance.ts'
 import {
+  findAddressOverride,
   withoutOverride,
   overrideEntries,
   nextOverrideExpiry,
@@ -130,7 +131,7 @@ export class InstanceOverrides implements Disposable {
       this.#naming.patchMany(grant, [key], makePatch)
     const service = this.#naming.find(grant)
     const before = service?.instances.get(key)
-    const rule = service?.settings.overrides?.find((other) => other.key === key)
+    const rule = findAddressOverride(service?.settings.overrides, key)
     if (rule === undefined || before === undefined) return change()
     const remaining = pruneAddressOverride(rule, { ...before, ...makePatch(before) })
     // The durable write can fail, so it goes first.
@@ -150,7 +151,7 @@ export class InstanceOverrides implements Disposable {
     if (scope !== 'instance') await this.#naming.afterSync(grant, () => undefined)
     const service = this.#naming.find(grant)
     const before = service?.instances.get(key)
-    const hasRule = service?.settings.overrides?.some((rule) => rule.key === key) === true
+    const hasRule = findAddressOverride(service?.settings.overrides, key) !== undefined
     if (hasRule) await this.#setRule(grant, key, undefined)
     if (before?.override !== undefined) {
       await this.#naming.patchMany(grant, [key], (instance) => {

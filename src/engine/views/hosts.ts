@@ -12,6 +12,8 @@ import { createVisibilityFilter } from './visibility.ts'
 import { visitServices } from './visit-services.ts'
 import { listedInstances } from '../../core/routing/listed-instances.ts'
 import { allRolesOf } from '../../core/routing/imported-routes.ts'
+import { canonicalHost } from '../../kernel/address.ts'
+import { canonicalHostOf } from '../../core/registry/instances.ts'
 
 /** The number of instances on one address, by state. */
 type HostCounts = Record<InstanceStateCode, number>
@@ -56,11 +58,12 @@ export class HostViews {
   /** Lists the first `limit` hosts whose address contains `search`. */
   async list(grant: Grant<ListNamespaces>, search: string, limit: number): Promise<HostList> {
     const needle = search.trim().toLowerCase()
+    const host = canonicalHost(needle)
     const hosts = new Map<string, HostCounts>()
     await this.#visit(grant, (service) => {
       for (const instance of listedInstances(service)) {
-        const ip = instance.ip.toLowerCase()
-        if (!ip.includes(needle)) continue
+        const ip = canonicalHostOf(instance)
+        if (!ip.includes(host) && !instance.ip.toLowerCase().includes(needle)) continue
         const counts = hosts.get(ip) ?? { well: 0, unhealthy: 0, draining: 0, off: 0 }
         counts[instanceStateOf(instance)]++
         hosts.set(ip, counts)
@@ -72,8 +75,8 @@ export class HostViews {
 
   /** Lists the first `limit` instances that are registered with an address or host name. */
   async get(grant: Grant<ListNamespaces>, host: string, limit: number): Promise<HostView> {
-    const address = host.toLowerCase()
-    const isOnHost = ({ ip }: Instance): boolean => ip.toLowerCase() === address
+    const address = canonicalHost(host)
+    const isOnHost = (instance: Instance): boolean => canonicalHostOf(instance) === address
     const wall = this.#deps.clock.wall()
     const instances: HostInstanceView[] = []
     let count = 0

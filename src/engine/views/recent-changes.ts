@@ -21,6 +21,7 @@ import { maySeeChange, classifyChange, type RecentChange } from './recent-change
 import type { HistoryWriter } from './history-writer.ts'
 import type { NameStatuses } from './name-statuses.ts'
 import { onOutageEdits } from './outage-edits.ts'
+import { isSameHost } from '../../kernel/address.ts'
 
 export interface RecentChangesQuery {
   /**
@@ -206,7 +207,7 @@ export class RecentChangeLog {
     const { registry, durable } = this.#deps
     const isDurable = instance?.kind !== 'ephemeral'
     const by = authorOf(isDurable ? durable.contextFor(entryKeyOf(change)) : registry.writeContext)
-    return by === instance?.ip ? undefined : by
+    return instance !== undefined && isSameHost(by ?? '', instance.ip) ? undefined : by
   }
 
   #add(

@@ -27,6 +27,8 @@ import { runningCanaryOf, type RunningCanary } from '../../core/routing/canary.t
 import type { Instance, Metadata } from '../../core/registry/instance.ts'
 import { visitServices } from './visit-services.ts'
 import { createVisibilityFilter } from './visibility.ts'
+import { canonicalHost } from '../../kernel/address.ts'
+import { canonicalHostOf } from '../../core/registry/instances.ts'
 
 /** Number of service rows built per event-loop tick. */
 const ROWS_PER_TICK = 500
@@ -218,9 +220,12 @@ function createServiceMatcher(
  */
 function createAddressMatcher(needle: string): (instance: Instance) => boolean {
   const colon = needle.lastIndexOf(':')
-  const host = needle.slice(0, colon).replace(/^\[(.*)\]$/, '$1')
+  const host = canonicalHost(needle.slice(0, colon))
   const port = needle.slice(colon + 1)
-  return (instance) =>
-    instance.ip.includes(needle) ||
-    (colon > 0 && instance.ip.endsWith(host) && String(instance.port).startsWith(port))
+  const whole = canonicalHost(needle)
+  return (instance) => {
+    const ip = canonicalHostOf(instance)
+    if (ip.includes(whole) || instance.ip.includes(needle)) return true
+    return colon > 0 && ip.endsWith(host) && String(instance.port).startsWith(port)
+  }
 }

@@ -40,6 +40,16 @@ test('an open port passes and a closed port fails as refused', async () => {
   expect(await runCheck(tcp(port))).toEqual({ outcome: 'failed', error: 'refused' })
 })
 
+test.each(['[0:0:0:0:0:ffff:7f00:1]', '::ffff:127.0.0.1%eth9'])(
+  '%s is checked as the address that it spells, if the egress policy allows that',
+  async (ip) => {
+    const check = tcp(await listen(), ip)
+    expect((await runCheck(check)).outcome).toBe('passed')
+    const denied = await runCheck(check, { exceptNetworks: ['127.0.0.1'] })
+    expect(denied.error).toBe('network_not_allowed')
+  },
+)
+
 test('does not connect to an address that the egress policy denies', async () => {
   const result = await runCheck(tcp(await listen()), { exceptNetworks: ['127.0.0.1'] })
   expect(result).toEqual({ outcome: 'untried', error: 'network_not_allowed' })

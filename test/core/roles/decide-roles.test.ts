@@ -129,6 +129,8 @@ test.each([
   ['DB.Example', 'db.example:5432'],
   ['db.example.', 'db.example:5432'],
   ['2001:DB8:0::7', '[2001:db8::7]:5432'],
+  ['[2001:db8:0:0:0:0:0:7]', '[2001:db8::7]:5432'],
+  ['::ffff:10.0.0.7', '10.0.0.7:5432'],
 ])('another spelling of %s has the same mark', (host, address) => {
   expect(addressOf({ ip: parseHost(host), port: parsePort('5432') })).toBe(address)
 })
@@ -138,6 +140,15 @@ test.each([
   ['fe80::7%eth0', 'fe80::7%eth0:5432'],
 ])('the mark of %s has the spelling that 0.3.0 stored', (host, address) => {
   expect(addressOf({ ip: parseHost(host), port: parsePort('5432') })).toBe(address)
+})
+
+test('addresses that 0.4.0 recorded in other spellings still name their instances', () => {
+  const superseded = ['[fd00:0:0:0:0:0:0:7]:5432', 'fe80::7%eth0:5432']
+  const stored = JSON.stringify({ primary: '[::ffff:10.0.0.7]:5432', term: 1, superseded })
+  expect(readPrimaryRecord(stored)).toMatchObject({
+    primary: '10.0.0.7:5432',
+    superseded: ['[fd00::7]:5432', 'fe80::7%eth0:5432'],
+  })
 })
 
 const CONTEST = { term: 4, since: 1, rivals: [{ address: 'db1' }, { address: 'db2' }] }

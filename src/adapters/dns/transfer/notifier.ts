@@ -1,7 +1,7 @@
 import { ignore } from '../../../kernel/errors.ts'
 import { randomInt } from 'node:crypto'
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
-import { parseIPv6 } from '../../../kernel/ip.ts'
+import { isSameHost } from '../../../kernel/address.ts'
 import { formatName } from '../../../core/dns/name.ts'
 import {
   makeNotify,
@@ -145,7 +145,7 @@ export class ZoneNotifier {
     for (const target of this.#targets.values()) {
       const { notify, secondary } = target
       if (notify === undefined || from.port !== secondary.port) continue
-      if (!isSameAddress(from.address, secondary.address)) continue
+      if (!isSameHost(from.address, secondary.address)) continue
       const result = readNotifyResponse(answer, notify, now)
       if (result === undefined) continue
       this.#finish(target, result)
@@ -190,11 +190,4 @@ export class ZoneNotifier {
 function createTarget(secondary: Secondary, apex: Uint8Array): NotifyTarget {
   const idle = { notify: undefined, retry: undefined, pause: undefined }
   return { secondary, apex, ...idle, attempts: 0, isBehind: false }
-}
-
-/** Compares two IP addresses, allowing for different notations of IPv6. */
-function isSameAddress(a: string, b: string): boolean {
-  if (a === b) return true
-  const [left, right] = [parseIPv6(a), parseIPv6(b)]
-  return left !== undefined && right !== undefined && left.every((byte, i) => byte === right[i])
 }

@@ -11,12 +11,13 @@ import {
   parseServiceQueryRequest,
   parseSubscription,
 } from '../../../core/nacos/grpc/parse-naming.ts'
-import { instanceKey } from '../../../core/registry/ids.ts'
+import { type InstanceKey, instanceKey } from '../../../core/registry/ids.ts'
 import type { ServiceRef } from '../../../core/registry/state.ts'
 import type { ReadService, WriteService } from '../../../engine/auth/actions.ts'
 import { grpcEndpoint, formatResult, type AnyGrpcEndpoint } from '../endpoint.ts'
 import type { GrpcDeps } from '../dependencies.ts'
 import { isBridge, ListPushes } from '../instance-list-pushes.ts'
+import { registeredSpelling } from '../../../core/nacos/find-instance.ts'
 
 interface HasService {
   readonly ref: ServiceRef
@@ -94,11 +95,13 @@ function persistent({ naming, limits }: GrpcDeps): AnyGrpcEndpoint {
     parse: ({ body }) => parseInstanceRequest(body, 'persistent', limits.metadata),
     access: writes,
     handle({ type, instance }, grant) {
-      const { ip, port, cluster } = instance
+      const { port, cluster } = instance
+      const key = (): InstanceKey =>
+        instanceKey('persistent', registeredSpelling(naming.find(grant), instance), port, cluster)
       const result =
         type === 'registerInstance'
           ? naming.register(grant, instance)
-          : naming.deregister(grant, instanceKey('persistent', ip, port, cluster))
+          : naming.deregister(grant, key())
       return formatResult<unknown>(result, () => grpcSuccess(`,"type":"${type}"`))
     },
   })

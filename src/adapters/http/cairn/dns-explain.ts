@@ -15,7 +15,7 @@ import { parseNamespaceId, splitGroupedName } from '../../../core/registry/ids.t
 import type { ServiceRef } from '../../../core/registry/state.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { millis } from '../../../kernel/brand.ts'
-import { formatIPv6, parseIPv6 } from '../../../kernel/ip.ts'
+import { canonicalHost } from '../../../kernel/address.ts'
 import type { Grant } from '../../../engine/auth/authorizer.ts'
 import type { ReadOwnAccount, Action } from '../../../engine/auth/actions.ts'
 import { endpoint, type HttpResult, type AnyEndpoint } from '../endpoint.ts'
@@ -283,10 +283,8 @@ type InstanceDetails = Pick<
 
 const NO_DETAILS: InstanceDetails = {}
 
-/** Returns a lookup key for a host and port. IPv6 addresses are normalized first. */
 function addressKey(host: string, port: number): string {
-  const v6 = parseIPv6(host)
-  return `${v6 === undefined ? host : formatIPv6(v6)} ${port}`
+  return `${canonicalHost(host)} ${port}`
 }
 
 function encodeInstance(

@@ -29,15 +29,14 @@ export function instanceIdentityToJson(
 }
 
 /**
- * Returns all instances at an address, in every cluster unless the request names one. The instance
- * that `requireInstance` would choose is first.
+ * Returns all instances at an address, in every spelling, and in every cluster unless the request
+ * names one. The instance that `requireInstance` would choose is first.
  */
 export function requireInstances(
   service: RegistryService | undefined,
   address: InstanceAddress,
 ): readonly [Instance, ...Instance[]] {
-  const all = (service?.instances.list ?? []).filter(({ ip, port, cluster, kind }) => {
-    if (ip !== address.ip || port !== address.port) return false
+  const all = (service?.instances.atAddress(address) ?? []).filter(({ cluster, kind }) => {
     return (
       cluster === (address.cluster ?? cluster) && (!address.isKindNamed || kind === address.kind)
     )

@@ -8,6 +8,7 @@ import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import { instanceIdentityToJson } from './instance-params.ts'
 import { jsonReply } from './json-replies.ts'
 import { parsePrecondition } from '../precondition.ts'
+import { registeredSpelling } from '../../../core/nacos/find-instance.ts'
 
 /** Returns the endpoint that registers a persistent instance and reports whether it changed. */
 export function persistentInstanceEndpoint({ naming, limits }: HttpDeps): AnyEndpoint {
@@ -21,10 +22,11 @@ export function persistentInstanceEndpoint({ naming, limits }: HttpDeps): AnyEnd
     }),
     access: writesService,
     async handle({ ref, instance, isPending, check }, grant) {
-      const spec = { ...instance, pending: isPending || undefined }
+      const ip = registeredSpelling(naming.find(grant), instance)
+      const spec = { ...instance, ip, pending: isPending || undefined }
       const outcome = await naming.register(grant, spec, (exists) => check({ exists }))
       return jsonReply({
-        ...instanceIdentityToJson(ref, instance),
+        ...instanceIdentityToJson(ref, spec),
         outcome,
         changed: outcome !== 'unchanged',
       } satisfies RegisterResponse)

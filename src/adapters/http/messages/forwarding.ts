@@ -1,6 +1,5 @@
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
-import { parseIpBytes } from '../../../kernel/ip.ts'
-import { formatIpBytes } from '../../proxy/address-text.ts'
+import { formatIpBytes, parseIpBytes } from '../../../kernel/ip.ts'
 import { ProxyNetworks } from '../../proxy/proxy-networks.ts'
 
 /** The headers that may identify the client, in order of precedence. */

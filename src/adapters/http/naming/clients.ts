@@ -18,6 +18,7 @@ import { simpleGet, endpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { errorResultReply, resultReply, type HttpReply } from '../messages/send.ts'
 import { admin, readsService } from '../auth-actions.ts'
+import { isSameHost } from '../../../kernel/address.ts'
 
 /** Maximum number of clients in one response. */
 const CLIENTS_MAX = 5_000
@@ -81,7 +82,8 @@ function publishersEndpoint({ naming }: HttpDeps): AnyEndpoint {
       const all = naming.find(grant)?.instances.list ?? []
       const matches = all.filter((instance) => {
         const isMatch =
-          (ip === '' || instance.ip === ip) && (port === '' || String(instance.port) === port)
+          (ip === '' || isSameHost(instance.ip, ip)) &&
+          (port === '' || String(instance.port) === port)
         return instance.kind === kind && isMatch
       })
       return resultReply(jsonArray(matches, publisherJson))

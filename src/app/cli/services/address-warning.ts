@@ -1,8 +1,9 @@
 import { parseIpBytes } from '../../../kernel/ip.ts'
+import { canonicalHost } from '../../../kernel/address.ts'
 
 /** Returns a warning for an instance's host that is valid but probably a mistake. */
 export function addressWarning(host: string): string | undefined {
-  if (parseIpBytes(host)?.every((byte) => byte === 0) === true) {
+  if (parseIpBytes(canonicalHost(host))?.every((byte) => byte === 0) === true) {
     return `${host} is an address to listen on; clients that get it connect to their own host`
   }
   const isRange = /^\d+(?:\.\d+){3}-[\d.]+$/.test(host)

@@ -1,10 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ServiceResponse, InstanceJson } from '../../../api/services.ts'
 import { DEFAULT_CLUSTER, type InstanceKind } from '../../../core/registry/ids.ts'
-import { formatAddress } from '../../../kernel/address.ts'
+import { isSameHost, formatAddress } from '../../../kernel/address.ts'
 import { asObjects, asObject, asString } from '../../../kernel/json.ts'
 import { CairnError } from '../../../kernel/errors.ts'
-import { parseIpBytes } from '../../../kernel/ip.ts'
 import { getCairnApi, requestData, type Form } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { instanceParams } from './instance-params.ts'
@@ -27,7 +26,7 @@ const RESPONSE_MS = 5_000
 interface Registration {
   readonly kind: InstanceKind
   readonly cluster: string
-  /** The IP address exactly as it was registered, because the server compares addresses as text. */
+  /** The IP address exactly as it was registered, because older servers compare it as text. */
   readonly ip: string
 }
 
@@ -135,7 +134,8 @@ async function findRegistrations(
     const { instances } = asObject<ServiceResponse>(await getCairnApi(url, 'service', form))
     return asObjects<InstanceJson>(instances)
       .filter(
-        ({ ip, port }) => port === Number(form['port']) && normalize(ip) === normalize(form['ip']),
+        ({ ip, port }) =>
+          port === Number(form['port']) && isSameHost(asString(ip), form['ip'] ?? ''),
       )
       .map(({ isEphemeral, cluster, ip }) => ({
         ip: asString(ip),
@@ -147,14 +147,6 @@ async function findRegistrations(
     if (error instanceof CairnError && error.code === 'permission_denied') return undefined
     throw error
   }
-}
-
-/**
- * Returns a canonical form of an IP address or host name, so that different spellings compare
- * equal.
- */
-function normalize(host: unknown): string {
-  return parseIpBytes(asString(host))?.join('.') ?? asString(host).toLowerCase()
 }
 
 function includes(list: readonly Registration[], { kind, cluster }: Registration): boolean {

@@ -10,7 +10,7 @@ import { NODE_RUNTIME } from '../../../client/node-runtime.ts'
 import type { Transport } from '../../../client/transport.ts'
 import type { ClientRuntime } from '../../../client/runtime.ts'
 import { CHECK_KEY, PENDING_KEY } from '../../../core/registry/clusters.ts'
-import { formatAddress } from '../../../kernel/address.ts'
+import { isSameHost, formatAddress } from '../../../kernel/address.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { withSameKey, isLocalServerUrl } from '../../server/operator-key.ts'
 import {
@@ -113,7 +113,7 @@ async function printResult(
   }
   const found = asObjects<InstanceJson>(service?.instances).find((other) => {
     const isInCluster = other.cluster === (args.flags.get('cluster') ?? 'DEFAULT')
-    return other.ip === ip && other.port === Number(port) && isInCluster
+    return isSameHost(asString(other.ip), ip) && other.port === Number(port) && isInCluster
   })
   if (found !== undefined && found.drain !== null) {
     writeStderr(

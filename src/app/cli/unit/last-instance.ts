@@ -11,6 +11,7 @@ import { CairnError } from '../../../kernel/errors.ts'
 import { asObject, asObjects, asString, type Unvalidated } from '../../../kernel/json.ts'
 import { getCairnApi } from '../../remote/api-client.ts'
 import type { UnitInstance } from './instances.ts'
+import { isSameHost } from '../../../kernel/address.ts'
 
 /** A service with this many instances is assumed to have a working one. */
 const LISTED_MAX = 100
@@ -54,7 +55,7 @@ export async function isChecked(instance: UnitInstance, url: string): Promise<bo
 }
 
 function isSameAddress({ ip, port }: Unvalidated<InstanceJson>, instance: UnitInstance): boolean {
-  return ip === instance.ip && String(port) === instance.port
+  return isSameHost(asString(ip), instance.ip) && String(port) === instance.port
 }
 
 function ignoreRejection(error: unknown): undefined {

@@ -23,6 +23,7 @@ import {
 } from './instances.ts'
 import { withTimeout } from './timeout.ts'
 import { ENVIRONMENT_FILE, type UnitArgs } from './usage.ts'
+import { isSameHost } from '../../../kernel/address.ts'
 
 /** A proxy in front of a stopped server responds with 502 or 504, which map to `internal`. */
 const TRANSIENT_ERRORS: ReadonlySet<ErrorCode> = new Set(['unavailable', 'overloaded', 'internal'])
@@ -114,7 +115,9 @@ async function requireListening(
 ): Promise<void> {
   // A service without a check may not use TCP.
   const checked = services.filter(({ json }) => asObject(json['check'])['type'] !== 'none')
-  for (const instance of listInstances(checked).filter(({ ip }) => ip === localAddress)) {
+  for (const instance of listInstances(checked).filter(({ ip }) =>
+    isSameHost(ip, localAddress ?? ''),
+  )) {
     const socket = connect(Number(instance.port), instance.ip)
     try {
       await once(socket, 'connect', { signal: AbortSignal.timeout(CONNECT_TIMEOUT_MS) })

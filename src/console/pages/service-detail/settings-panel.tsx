@@ -16,6 +16,7 @@ import { describeOverride } from './override-note.tsx'
 import { OwnerMark, OwnerWarning, policyOwners } from './owners.tsx'
 import { metadataTexts, serviceTexts } from './texts.tsx'
 import { useEdit } from '../../components/use-edit.ts'
+import { isSameHost } from '../../../kernel/address.ts'
 
 /** Shows a service's protection threshold, its owners, and the overrides that have no instance. */
 export function SettingsPanel(props: ServiceTabProps) {
@@ -23,7 +24,7 @@ export function SettingsPanel(props: ServiceTabProps) {
   const texts = adminTexts()
   const waiting = service.overrides.filter(({ ip, port, cluster }) => {
     return !service.instances.some(
-      (at) => at.ip === ip && at.port === port && at.cluster === cluster,
+      (at) => isSameHost(at.ip, ip) && at.port === port && at.cluster === cluster,
     )
   })
   return (

@@ -1,15 +1,16 @@
 import { CairnError } from '../../../kernel/errors.ts'
-import { parseIPv6 } from '../../../kernel/ip.ts'
+import { parseIPv4, parseIPv6 } from '../../../kernel/ip.ts'
 import { ipLabel } from '../labels.ts'
 import { parseName } from '../name.ts'
 import type { BlockBuilder } from './block-builder.ts'
+import { canonicalHost } from '../../../kernel/address.ts'
 
 const DOT = 0x2e
 
 /**
- * Parses an IPv4 literal to an unsigned 32-bit number, or returns −1. Does minimal validation,
- * because hosts were validated at registration and this runs for every instance whenever its
- * service changes.
+ * Parses an IPv4 or IPv4-mapped address to an unsigned 32-bit number, or returns −1. Does minimal
+ * validation, because hosts were validated at registration and this runs for every instance
+ * whenever its service changes.
  */
 export function ipv4ToNumber(host: string): number {
   let value = 0
@@ -22,7 +23,7 @@ export function ipv4ToNumber(host: string): number {
       value = value * 256 + octet
       octet = -1
     } else {
-      if (char < 0x30 || char > 0x39) return -1
+      if (char < 0x30 || char > 0x39) return mappedToNumber(host)
       octet = (octet < 0 ? 0 : octet * 10) + char - 0x30
       if (octet > 255) return -1
     }
@@ -30,9 +31,21 @@ export function ipv4ToNumber(host: string): number {
   return dots === 3 && octet >= 0 ? value * 256 + octet : -1
 }
 
+/** Returns the IPv4 address in an IPv4-mapped address, or −1 for any other host. */
+export function mappedToNumber(host: string): number {
+  const parsed = host.includes(':') ? parseNonIPv4Host(host) : undefined
+  return parsed?.family === 6 ? parsed.mapped : -1
+}
+
 /** A parsed instance host that is not an IPv4 literal: an IPv6 address or a hostname. */
 export type NonIPv4Host =
-  | { readonly family: 6; readonly octets: Uint8Array; readonly label: string }
+  | {
+      readonly family: 6
+      readonly octets: Uint8Array
+      readonly label: string
+      /** The IPv4 address in an IPv4-mapped address, and otherwise −1. */
+      readonly mapped: number
+    }
   | {
       readonly family: 'name'
       /** The hostname in wire format, or undefined if it is not a valid hostname. */
@@ -61,11 +74,12 @@ export function parseNonIPv4Host(host: string): NonIPv4Host {
 }
 
 function parseUncached(host: string): NonIPv4Host {
-  // The registry stores hosts as the client sent them, possibly in URL-style brackets.
-  const unbracketed = host.startsWith('[') && host.endsWith(']') ? host.slice(1, -1) : host
-  const octets = parseIPv6(unbracketed)
+  const canonical = canonicalHost(host)
+  const mapped = host.includes(':') ? (parseIPv4(canonical) ?? -1) : -1
+  const literal = mapped < 0 ? canonical : `::ffff:${canonical}`
+  const octets = parseIPv6(literal)
   if (octets === undefined) return { family: 'name', target: parseTarget(host) }
-  return { family: 6, octets, label: ipLabel(unbracketed) ?? '' }
+  return { family: 6, octets, label: ipLabel(literal) ?? '', mapped }
 }
 
 /**
@@ -101,7 +115,7 @@ export function addressIdOf(host: string): AddressId | undefined {
  * hostname.
  */
 export function hostLabelOf(host: string): string | undefined {
-  if (ipv4ToNumber(host) >= 0) return host.replaceAll('.', '-')
+  if (ipv4ToNumber(host) >= 0) return canonicalHost(host).replaceAll('.', '-')
   const parsed = parseNonIPv4Host(host)
   return parsed.family === 6 ? parsed.label : undefined
 }

@@ -15,8 +15,8 @@ export function usesMetadataIPv6({ metadata }: Pick<ServiceSettings, 'metadata'>
   return readPolicy(metadata, POLICY_KEYS.ipv6) === true
 }
 
-/** The longest notation of an IPv6 address, with brackets. */
-const TEXT_MAX = 47
+/** The longest notation of an IPv6 address, with brackets and the name of a Linux interface. */
+const TEXT_MAX = 63
 
 /**
  * Returns the second address of an instance that is registered with an IPv4 address. Returns

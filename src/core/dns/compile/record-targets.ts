@@ -1,7 +1,9 @@
 import type { Instance, Metadata } from '../../registry/instance.ts'
 import { LABEL_MAX } from '../name.ts'
-import { ipv4ToNumber, parseNonIPv4Host } from './address.ts'
+import { mappedToNumber, ipv4ToNumber, parseNonIPv4Host } from './address.ts'
 import { metadataIPv6Of } from './metadata-ipv6.ts'
+import { canonicalHost } from '../../../kernel/address.ts'
+import { parseHost } from '../../registry/ids.ts'
 
 /** The distinct addresses of one IP family, each with the summed weight of its instances. */
 export interface WeightedAddresses {
@@ -28,7 +30,7 @@ export function mergeByAddress(chosen: readonly Instance[], isDualStack: boolean
   const v6: WeightedAddresses = { hosts: [], weights: [] }
   /** Index of each IPv6 address in `v6`. */
   let v6Indexes: Map<string, number> | undefined
-  for (const instance of chosen) {
+  for (const instance of withIPv4Adjacent(chosen)) {
     const { weight } = instance
     let ip: string | undefined = instance.ip
     if (ipv4ToNumber(ip) >= 0) {
@@ -48,6 +50,19 @@ export function mergeByAddress(chosen: readonly Instance[], isDualStack: boolean
     addWeight(v6, existing ?? -1, ip, weight)
   }
   return { v4, v6, named }
+}
+
+/** Respells IPv4-mapped hosts as IPv4, and moves them next to the instances at that address. */
+function withIPv4Adjacent(sorted: readonly Instance[]): readonly Instance[] {
+  if (!sorted.some(isMapped)) return sorted
+  const respelled = sorted.map((instance) =>
+    isMapped(instance) ? { ...instance, ip: parseHost(canonicalHost(instance.ip)) } : instance,
+  )
+  return respelled.sort((a, b) => (a.ip === b.ip ? a.port - b.port : a.ip < b.ip ? -1 : 1))
+}
+
+function isMapped({ ip }: Instance): boolean {
+  return mappedToNumber(ip) >= 0
 }
 
 function addWeight(
@@ -84,7 +99,7 @@ export function mergeTargets(instances: readonly Instance[]): readonly SrvTarget
    * duplicate target, and the key `host` finds the first target on that host.
    */
   let byKey: Map<string, SrvTarget> | undefined
-  for (const instance of instances) {
+  for (const instance of withIPv4Adjacent(instances)) {
     const { ip, port, metadata, weight } = instance
     const last = targets.at(-1)
     if (last !== undefined && isSameTarget(last.instance, instance)) {

@@ -3,6 +3,7 @@ import { reverseName } from '../compile/reverse-name.ts'
 import { displayName } from '../display-name.ts'
 import { formatName } from '../name.ts'
 import { parseGroupName, parseServiceName, PUBLIC_NAMESPACE } from '../../registry/ids.ts'
+import { canonicalHost } from '../../../kernel/address.ts'
 
 /** The DNS queries that a user's free-form input could mean. */
 export interface ParsedNameInput {
@@ -22,7 +23,7 @@ export interface ParsedNameInput {
  */
 export function parseNameInput(text: string, zone: string): ParsedNameInput {
   const host = extractHost(text.trim())
-  const address = parseIpBytes(host)
+  const address = parseIpBytes(canonicalHost(host))
   if (address !== undefined) return { names: [formatName(reverseName(address))], type: 'PTR' }
   const [, group = '', service = ''] = /^([^@]+)@@([^@]+)$/.exec(host) ?? []
   if (service !== '') return { names: [`${nameOf(group, service)}.${zone}`] }

@@ -273,6 +273,41 @@ describe('a service with addresses and host names', () => {
   })
 })
 
+describe('spellings of an address', () => {
+  test('share one AAAA record, and a link-local address with a zone ID has none', () => {
+    const dns = createFixture()
+    const hosts = ['[fd00:0:0:0:0:0:0:7]', 'FD00::7', 'fd00:0:0:0:0:0:0:8%eth0', 'fe80::9%eth0']
+    dns.put(
+      ref('db'),
+      hosts.map((host) => at(host)),
+    )
+    const records = dns.query('_all.db.nacos', 'AAAA').answers.map(({ data }) => data)
+    expect(records.toSorted()).toEqual(['fd00:0:0:0:0:0:0:7', 'fd00:0:0:0:0:0:0:8'])
+  })
+
+  test('an IPv4-mapped address is served as IPv4', async () => {
+    const dns = createFixture()
+    const hosts = ['10.0.0.1', '10.0.0.2', '::ffff:10.0.0.1', '[::ffff:a00:3]']
+    dns.put(
+      ref('db'),
+      hosts.map((host) => at(host)),
+    )
+    const dataOf = (type: 'A' | 'AAAA' | 'SRV') =>
+      dns.query('_all.db.nacos', type).answers.map(({ data }) => data)
+    expect(dataOf('A').toSorted()).toEqual(['10.0.0.1', '10.0.0.2', '10.0.0.3'])
+    expect(dataOf('AAAA')).toEqual([])
+    expect(
+      dataOf('SRV')
+        .map((data) => data.split(' ').at(-1) ?? '')
+        .toSorted(),
+    ).toEqual([1, 2, 3].map((n) => `10-0-0-${n}.nacos.`))
+    expect(dns.lookup('10-0-0-3.nacos')).toBe('10.0.0.3')
+    expect(new Set(reasonsOf(await explain(dns, '_all.db.nacos', 'A')))).toEqual(
+      new Set(['healthy']),
+    )
+  })
+})
+
 describe('IPv6 metadata', () => {
   const optIn = withMetadata({ 'dns.ipv6': 'true' })
 

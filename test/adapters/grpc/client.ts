@@ -1,13 +1,17 @@
 import { connect, type ClientHttp2Session, type ClientHttp2Stream } from 'node:http2'
 import { GrpcFrameDecoder } from '../../../src/kernel/grpc-framing.ts'
-import { decodePayload, type GrpcPayload } from '../../../src/core/nacos/grpc/payload.ts'
-import { encodeGrpcFrame } from '../../../src/adapters/grpc/frame.ts'
+import {
+  decodePayload,
+  encodePayloadFrame,
+  type GrpcPayload,
+} from '../../../src/core/nacos/grpc/payload.ts'
 
 export interface ReceivedGrpcMessage {
   readonly type: string
   readonly json: Record<string, unknown>
 }
 
+const HEADERS = { ':method': 'POST', 'content-type': 'application/grpc', te: 'trailers' }
 const ARRIVING = { messageBytesMax: 1 << 28, reserve: (): void => undefined }
 
 /** A minimal wire-level Nacos gRPC client with one connection. */
@@ -17,6 +21,8 @@ export class GrpcClient implements Disposable {
   /** Builds the acknowledgement for a push. If undefined, none is sent. */
   acknowledge: ((push: ReceivedGrpcMessage) => object | undefined) | undefined
   stream: ClientHttp2Stream | undefined
+  /** The address that the client reports as its own. */
+  clientIp = ''
   readonly closed: Promise<void>
   #wake: () => void = () => undefined
 
@@ -38,12 +44,12 @@ export class GrpcClient implements Disposable {
 
   /** Sends a unary request. Returns the response, or the `grpc-status` if it is not 0. */
   request(type: string, body: object | string = {}): Promise<ReceivedGrpcMessage> {
-    return this.send(encodeGrpcFrame(type, typeof body === 'string' ? body : JSON.stringify(body)))
+    return this.send(this.#encode(type, typeof body === 'string' ? body : JSON.stringify(body)))
   }
 
   send(bytes: Buffer, path: string = '/Request/request'): Promise<ReceivedGrpcMessage> {
     return new Promise((done, fail) => {
-      const stream = this.session.request({ ':method': 'POST', ':path': path })
+      const stream = this.session.request({ ...HEADERS, ':path': path })
       let response: ReceivedGrpcMessage | undefined
       let status: string | undefined
       const frames = new GrpcFrameDecoder(
@@ -74,7 +80,7 @@ export class GrpcClient implements Disposable {
 
   sendOnStream(type: string, body: object): void {
     this.stream ??= this.#open()
-    this.stream.write(encodeGrpcFrame(type, JSON.stringify(body)))
+    this.stream.write(this.#encode(type, JSON.stringify(body)))
   }
 
   /** Waits for the next unread push. */
@@ -86,9 +92,13 @@ export class GrpcClient implements Disposable {
     }
   }
 
+  #encode(type: string, body: string): Buffer {
+    return encodePayloadFrame(Buffer, type, body, { clientIp: this.clientIp })
+  }
+
   #open(): ClientHttp2Stream {
     const path = '/BiRequestStream/requestBiStream'
-    const stream = this.session.request({ ':method': 'POST', ':path': path })
+    const stream = this.session.request({ ...HEADERS, ':path': path })
     stream.on('error', () => undefined)
     const frames = new GrpcFrameDecoder(ARRIVING, (bytes) =>
       this.#onPush(read(decodePayload(bytes))),

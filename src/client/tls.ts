@@ -10,7 +10,7 @@ export function toNodeTlsOptions({
   ...rest
 }: TlsOptions): ConnectionOptions {
   return {
-    ...(ca !== undefined && { ca: pemOf(ca) }),
+    ...(ca !== undefined && { ca: pemOf(ca), allowPartialTrustChain: true }),
     ...(cert !== undefined && { cert: pemOf(cert) }),
     ...(key !== undefined && { key: pemOf(key) }),
     ...(servername !== undefined && { servername }),

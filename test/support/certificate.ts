@@ -1,5 +1,6 @@
 import { execFileSync, spawnSync } from 'node:child_process'
-import { renameSync } from 'node:fs'
+import { mkdtempDisposableSync, readFileSync, renameSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
 /** Whether the `openssl` program is installed. */
@@ -33,4 +34,21 @@ export function makeCertificate(folder: string, organization: string = 'first'):
 
 export function tlsFlags({ cert, key }: CertificateFiles): readonly string[] {
   return [`--dns.tls-cert=${cert}`, `--dns.tls-key=${key}`, '--dns.dot-port=0', '--dns.doh-port=0']
+}
+
+/** Returns the PEM texts of a certificate for localhost and its CA, which is not a root. */
+export function makeIssuedCertificate(): CertificateFiles & { readonly ca: string } {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'cairn-chain-'))
+  const issue = (name: string, ...more: readonly string[]): void => {
+    const key = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes']
+    const out = ['-subj', `/CN=${name}`, '-keyout', `${name}.key`, '-out', `${name}.pem`]
+    const options = { cwd: folder.path, stdio: 'ignore' } as const
+    execFileSync('openssl', ['req', '-x509', ...key, ...out, ...more], options)
+  }
+  issue('root')
+  issue('issuer', '-CA', 'root.pem', '-CAkey', 'root.key')
+  const names = ['-addext', 'subjectAltName=DNS:localhost,IP:127.0.0.1']
+  issue('localhost', '-CA', 'issuer.pem', '-CAkey', 'issuer.key', ...names)
+  const read = (name: string): string => readFileSync(join(folder.path, name), 'utf8')
+  return { ca: read('issuer.pem'), cert: read('localhost.pem'), key: read('localhost.key') }
 }

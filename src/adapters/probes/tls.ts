@@ -55,7 +55,8 @@ export function certificateExpiry(socket: TLSSocket): number | undefined {
 function contextFor(ca: string | undefined): SecureContext {
   let context = contexts.get(ca)
   if (context === undefined) {
-    const trust = ca === undefined ? {} : { ca: ca === '' ? [] : ca }
+    // As in curl and Go, `ca` may hold an issuing CA or the server's certificate without its root.
+    const trust = ca === undefined ? {} : { ca: ca === '' ? [] : ca, allowPartialTrustChain: true }
     context = process
       .getBuiltinModule('node:tls')
       .createSecureContext({ ...trust, ecdhCurve: GROUPS })

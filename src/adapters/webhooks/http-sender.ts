@@ -35,6 +35,7 @@ interface PostOptions extends RequestOptions {
   readonly path: string
   readonly headers: OutgoingHttpHeaders
   readonly ca?: string
+  readonly allowPartialTrustChain?: boolean
 }
 
 /** A host name has no address, or its lookup timed out. */
@@ -74,7 +75,8 @@ export class HttpWebhookSender implements Webhooks {
     try {
       const url = new URL(request.url)
       const { proxy = '', ca = '' } = transport
-      const options = { ...requestOptions(request, url), ...(ca === '' ? {} : { ca }), signal }
+      const trust = ca === '' ? {} : { ca, allowPartialTrustChain: true }
+      const options = { ...requestOptions(request, url), ...trust, signal }
       if (proxy !== '') {
         await this.#checkProxiedTarget(url, networks, transport)
         const proxyUrl = new URL(proxy)
@@ -178,9 +180,10 @@ async function sendThroughProxy(
   const socket = await openTunnel(url, proxy, connection)
   const host = hostOf(url)
   // SNI must not contain an IP address (RFC 6066 §3).
-  const identity = { host, ca: options.ca, ...(isIP(host) === 0 ? { servername: host } : {}) }
+  const identity = { host, ...(isIP(host) === 0 ? { servername: host } : {}) }
+  const trust = { ca: options.ca, allowPartialTrustChain: options.allowPartialTrustChain }
   try {
-    const createConnection = (): Socket => connect({ ...identity, socket })
+    const createConnection = (): Socket => connect({ ...identity, ...trust, socket })
     return await send(https.request({ ...options, createConnection }), body)
   } finally {
     socket.destroy()

@@ -150,7 +150,8 @@ export async function fetchWithKey(url: string | URL, init: RequestInit): Promis
   return fetch(target, { ...init, headers })
 }
 
-const PRIVATE_CA_ADVICE = 'To trust a private CA, set NODE_EXTRA_CA_CERTS to its certificate file'
+const PRIVATE_CA_ADVICE =
+  'To trust a private CA, set NODE_EXTRA_CA_CERTS to its root certificate file'
 
 /**
  * If the connection is reset while sending a request body larger than this, the error suggests that

@@ -6,7 +6,7 @@ import { createServer as createTcp } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { describe, expect, test } from 'vitest'
 import type { Checker } from '../../../src/core/registry/checkers/checker.ts'
-import { hasOpenssl } from '../../support/certificate.ts'
+import { makeIssuedCertificate, hasOpenssl } from '../../support/certificate.ts'
 import { createKeyPair, listen, runCheck, summarize } from './fixture.ts'
 
 const HTTPS: Checker<'HTTPS'> = { type: 'HTTPS', path: '/', headers: [], expected: 200 }
@@ -53,6 +53,14 @@ describe.skipIf(!hasOpenssl)('HTTPS', () => {
     expect(await check({ ca })).toBe('passed')
     expect(await check({ ca }, 'localhost')).toBe('passed')
     expect(await check({ ca, verify: false }, 'other.test')).toBe('passed')
+  })
+
+  test("trusts an issuing CA or the server's own certificate without the root", async () => {
+    const { ca: issuer, cert, key } = makeIssuedCertificate()
+    const port = await listen(createHttps({ cert, key }, (_, response) => response.end()))
+    const check = async (ca: string) => summarize(await runCheck(port, { ...HTTPS, ca }))
+    expect([await check(issuer), await check(cert)]).toEqual(['passed', 'passed'])
+    expect(await check(makeIssuedCertificate().ca)).toBe('failed certificate_untrusted')
   })
 
   test('an expired certificate fails verification and still reports its expiry', async () => {

@@ -10,7 +10,7 @@ import { expect, test, vi } from 'vitest'
 import { HttpWebhookSender } from '../../../src/adapters/webhooks/http-sender.ts'
 import { createWebhookClient } from '../../../src/app/server/webhooks.ts'
 import { resolveSettings } from '../../../src/app/settings/read.ts'
-import { hasOpenssl, makeCertificate } from '../../support/certificate.ts'
+import { makeIssuedCertificate, hasOpenssl, makeCertificate } from '../../support/certificate.ts'
 import { SimClock } from '../../sim/clock.ts'
 
 const EVERYWHERE = ['0.0.0.0/0', '::/0']
@@ -119,6 +119,14 @@ test.skipIf(!hasOpenssl)('over HTTPS the certificate must be valid for the host 
   const trusted = await poster.post(request, EVERYWHERE)
   setDefaultCACertificates(before)
   expect(trusted).toEqual({ status: 200, text: 'thanks' })
+})
+
+test.skipIf(!hasOpenssl)('ca may hold an issuing CA without its root', async () => {
+  const { ca, cert, key } = makeIssuedCertificate()
+  await using server = await listen(createHttps({ cert, key }, recordingHandler([])))
+  const poster = new HttpWebhookSender('a', () => undefined, LOOPBACK)
+  const request = requestTo(`https://localhost:${server.port}/`)
+  expect(await poster.post(request, EVERYWHERE, { ca })).toMatchObject({ status: 200 })
 })
 
 test.each([

@@ -84,7 +84,7 @@ export async function checkCertificate({ host, port }: HttpAddress): Promise<rea
     const advice =
       code === 'CERT_NOT_YET_VALID'
         ? "Check this host's clock."
-        : 'To trust a private CA, set NODE_EXTRA_CA_CERTS to its certificate file.'
+        : 'To trust a private CA, set NODE_EXTRA_CA_CERTS to its root certificate file.'
     return [fail('certificate', `${subject} is not trusted (${code})`, advice)]
   } catch {
     return []

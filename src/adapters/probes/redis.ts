@@ -10,6 +10,7 @@ import { encodeCommand, parseReplies, type Reply } from './redis-replies.ts'
 /** Maximum bytes read during a check. ROLE and INFO have about 130 bytes per replica. */
 const RESPONSE_BYTES_MAX = 16_384
 const INFO = 'INFO'
+const ROLE = 'ROLE'
 
 const REJECTED_LOGIN: ProbeResult = { ...failure('authentication'), denial: 'login' }
 const NO_CONNECTION: ProbeResult = { ...failure('too_many_connections'), denial: 'connections' }
@@ -31,8 +32,8 @@ interface RedisCheck {
 
 /**
  * Runs a Redis health check with AUTH, PING and ROLE. PING is needed because ROLE also succeeds
- * while the server loads its data. ROLE may be forbidden or disabled unless `needsRole` is set.
- * INFO only supplies evidence, and may always be forbidden.
+ * while the server loads its data. Unless `needsRole` is set, ROLE only reveals a disconnected
+ * replica, and may be forbidden or unknown. INFO only supplies evidence, and is always optional.
  */
 export function probeRedis(
   endpoint: Endpoint,
@@ -43,16 +44,32 @@ export function probeRedis(
   const { user, password } = checker
   const login = user === '' ? ['AUTH', password] : ['AUTH', user, password]
   const hasLogin = user !== '' || password !== ''
-  const commands = [...(hasLogin ? [login] : []), ['PING'], ['ROLE']]
+  const commands = [...(hasLogin ? [login] : []), ['PING'], ...(needsRole ? [[ROLE]] : [])]
   const connection = new ProbeConnection(endpoint, onResult)
   const denied = new DeniedQueries(endpoint, user)
   return connection.open(checker.tls === true ? checker : undefined, () => {
     let text = hasLogin ? '' : '+OK\r\n'
     let hasSentInfo = false
+    let role: 'unsent' | 'awaited' | 'received' = needsRole ? 'awaited' : 'unsent'
+    // twemproxy closes the connection at an unknown command, and drops the replies before it.
+    const askForRole = (ping: Reply): void => {
+      if (ping !== '+PONG') return connection.end(errorResult(ping))
+      if (denied.has(ROLE)) return connection.end(PASSED)
+      role = 'awaited'
+      const onClose = (): void => {
+        if (role !== 'awaited') return
+        denied.add(ROLE)
+        connection.finish(PASSED)
+      }
+      connection.socket.prependListener('end', onClose).prependListener('error', onClose)
+      connection.socket.write(encodeCommand([ROLE]))
+    }
     connection.read(RESPONSE_BYTES_MAX, (chunk) => {
       text += chunk.toString('latin1')
       const replies = parseReplies(text)
       const result = evaluateReplies({ connection, checker, needsRole }, replies)
+      if (result !== undefined) role = 'received'
+      else if (role === 'unsent' && replies[1] !== undefined) askForRole(replies[1])
       if (result === undefined) return
       const info = replies[3]
       if (info !== undefined) {

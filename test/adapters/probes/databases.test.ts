@@ -194,6 +194,22 @@ describe('Redis', () => {
     expect(summarize(await runCheck(port, CHECKER))).toBe(expected)
   })
 
+  test('a proxy that closes the connection at ROLE passes, unless the role is needed', async () => {
+    let rejections = 0
+    const proxy = createServer((socket) => {
+      socket.on('data', (command) => {
+        if (command.includes('ROLE')) {
+          rejections++
+          socket.destroy()
+        } else socket.write('+PONG\r\n')
+      })
+    })
+    const port = await listen(proxy)
+    for (const _ of [1, 2]) expect(summarize(await runCheck(port, CHECKER))).toBe('passed')
+    expect(rejections).toBe(1)
+    expect(summarize(await runCheck(port, CHECKER, { reportsRole: true }))).toBe('failed reset')
+  })
+
   test('a denied INFO is not repeated with the next check', async () => {
     const { port } = await startMock(`+PONG\r\n${MASTER}`, () => `-NOPERM ${++denials}\r\n`)
     let denials = 0

@@ -13,6 +13,7 @@ const OTHER_VARIABLES = [
   'server_uuid',
   'gtid_mode',
   'gtid_current_pos',
+  'gtid_binlog_pos',
 ]
 /** SHOW skips the variables that a server lacks, and needs no grant. */
 const VARIABLES = show('variables', [
@@ -110,11 +111,14 @@ export async function readProgress(session: MysqlSession, state: ServerState): P
   const ofMariaDb = state.get('gtid_current_pos')
   const rows = state.get('gtid_mode') === 'ON' ? await session.queryIfAllowed(GTID_SET) : undefined
   const gtids = (ofMariaDb ?? rows?.[0]?.['gtids'])?.replaceAll(/\s/g, '')
+  // A primary sends only its binary log. Its current position also has the domains that it once
+  // applied as a replica.
+  const sent = isReadOnly(state) ? undefined : state.get('gtid_binlog_pos')?.replaceAll(/\s/g, '')
   const parse = ofMariaDb === undefined ? parseGtidSet : parseGtidPosition
   connection.record({
     evidence: { systemId, position: gtids },
     replication: {
-      position: gtids === undefined ? undefined : parse(gtids),
+      position: gtids === undefined ? undefined : parse(sent ?? gtids),
       isConnected: needsLag ? await isReceiving(session, ofMariaDb !== undefined) : undefined,
     },
   })

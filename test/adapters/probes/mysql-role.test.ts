@@ -1,5 +1,9 @@
-import { expect, test } from 'vitest'
-import { isReadOnlyQuery } from '../../../src/adapters/probes/mysql-role.ts'
+import { expect, test, vi } from 'vitest'
+import {
+  isReadOnlyQuery,
+  readProgress,
+  type MysqlSession,
+} from '../../../src/adapters/probes/mysql-role.ts'
 
 test.each([
   ["show global variables where variable_name='read_only'", true],
@@ -10,4 +14,20 @@ test.each([
   ['select 1', false],
 ])('%j asks for a writable server: %s', (query, expected) => {
   expect(isReadOnlyQuery(query)).toBe(expected)
+})
+
+test.each([
+  ['OFF', { 0: 3 }],
+  ['ON', { 0: 3, 7: 500 }],
+])('with read_only=%s, the position of a former MariaDB replica is %j', async (flag, position) => {
+  const connection = { record: vi.fn<MysqlSession['connection']['record']>(), settle: () => {} }
+  const query = vi.fn<MysqlSession['query']>().mockResolvedValue([])
+  const checker = { type: 'MYSQL', user: '', password: '', command: '' } as const
+  const state = { read_only: flag, gtid_current_pos: '0-1-3,7-99-500', gtid_binlog_pos: '0-1-3' }
+  const session = { connection, checker, query, queryIfAllowed: query }
+  await readProgress(session, new Map(Object.entries(state)))
+  expect(connection.record).toHaveBeenCalledWith({
+    evidence: { position: '0-1-3,7-99-500' },
+    replication: { position },
+  })
 })

@@ -62,6 +62,7 @@ import { CheckTests } from './naming/check-tests.ts'
 import { createViews, type Views, type ViewSettings } from './views/views.ts'
 import { BackgroundIterator } from './push/background-iterator.ts'
 import { PendingRecords } from './naming/pending-records.ts'
+import { ListClock } from './list-clock.ts'
 
 export interface EngineSettings extends ViewSettings {
   readonly limits: NamingLimits
@@ -127,6 +128,7 @@ export interface Engine extends Disposable, Views {
   readonly serviceNames: FuzzyWatches<ReadServices>
   readonly configNames: FuzzyWatches<ReadConfigs>
   readonly drains: Drains
+  readonly listClock: ListClock
   readonly counts: RegistryCounts
   /** The cluster components, or undefined for a standalone server. */
   readonly cluster: Cluster | undefined
@@ -378,6 +380,7 @@ export function createEngine(
     serviceNames,
     configNames,
     drains,
+    listClock: new ListClock(ports),
     counts,
     cluster,
     featureGate,

@@ -163,7 +163,7 @@ export class AnswerCounters {
   ): void {
     const isSampled = this.#isSampled || log.shouldSample()
     this.#isSampled = false
-    const wallMs = performance.timeOrigin + performance.now()
+    const wallMs = Date.now()
     if (isSampled && !log.write(responder, { ...measured, wallMs })) this.add('log_lost', 1)
   }
 

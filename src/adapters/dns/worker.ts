@@ -129,9 +129,8 @@ class DnsWorker {
     const doh = { ...handlerDeps, settings: data.tcp, output: tcpOutput }
     this.#doh = secure?.openDoh(doh)
     const reportAlive = (): void => {
-      const nowMs = performance.timeOrigin + performance.now()
-      this.#cookies.unixSeconds = Math.floor(nowMs / 1_000)
-      counters.set('alive_ms', nowMs)
+      this.#cookies.unixSeconds = Math.floor(Date.now() / 1_000)
+      counters.set('alive_ms', performance.timeOrigin + performance.now())
       this.#udp.reportLosses()
       counters.set('serial_seen', Atomics.load(table.words, TABLE_HEADER.SERIAL >> 2) >>> 0)
     }

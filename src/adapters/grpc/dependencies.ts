@@ -52,6 +52,7 @@ export interface GrpcLimits extends GrpcTimeouts, GrpcResourceLimits {
 type UseCase =
   | 'access'
   | 'naming'
+  | 'listClock'
   | 'configs'
   | 'connections'
   | 'subscriptions'

@@ -3,10 +3,9 @@ import type { InstanceListQuery } from '../../core/nacos/parse-service.ts'
 import type { NamingClient } from '../../core/registry/clients.ts'
 import type { RegistryService } from '../../core/registry/state.ts'
 import type { PushCallback } from '../../engine/push-delivery.ts'
-import type { EngineClock } from '../../engine/ports.ts'
 import type { ServiceSubscriber } from '../../engine/push/subscriptions.ts'
-import { millis, type Millis } from '../../kernel/brand.ts'
 import type { GrpcConnection } from './connection.ts'
+import type { GrpcDeps } from './dependencies.ts'
 import { encodeGrpcFrame } from './frame.ts'
 import { nextPushId, type Push } from './push.ts'
 import { BRIDGE_APP_NAME } from '../../core/bridge/remote-instance.ts'
@@ -56,12 +55,7 @@ class ListSubscriber implements ServiceSubscriber {
  * one frame.
  */
 export class ListPushes {
-  readonly #clock: Pick<EngineClock, 'now' | 'wall'>
-  /**
-   * Wall-clock time at which the monotonic clock read 0. Computed once at startup, so that setting
-   * the host's clock back does not affect push timestamps.
-   */
-  readonly #origin: number
+  readonly #deps: Pick<GrpcDeps, 'clock' | 'listClock'>
   /**
    * The service snapshot for which `#pushes` holds encoded frames. That cache is cleared when a
    * different snapshot is pushed.
@@ -69,17 +63,8 @@ export class ListPushes {
   #service: RegistryService | undefined
   readonly #pushes = new Map<string, Push>()
 
-  constructor(clock: Pick<EngineClock, 'now' | 'wall'>) {
-    this.#clock = clock
-    this.#origin = clock.wall() - clock.now()
-  }
-
-  /**
-   * Returns the timestamp for an instance list: wall-clock time that never goes backwards. Clients
-   * ignore a list with an older timestamp than the list they hold.
-   */
-  now(): Millis {
-    return millis(this.#origin + this.#clock.now())
+  constructor(deps: Pick<GrpcDeps, 'clock' | 'listClock'>) {
+    this.#deps = deps
   }
 
   subscriber(
@@ -96,7 +81,11 @@ export class ListPushes {
     filter: ClusterFilter,
     end: PushCallback,
   ): void {
-    connection.push(this.#pushOf(service, filter, isBridge(connection)), this.#clock.now(), end)
+    connection.push(
+      this.#pushOf(service, filter, isBridge(connection)),
+      this.#deps.clock.now(),
+      end,
+    )
   }
 
   #pushOf(service: RegistryService, filter: ClusterFilter, isForBridge: boolean): Push {
@@ -109,7 +98,7 @@ export class ListPushes {
     if (cached !== undefined) return cached
     const id = nextPushId()
     const query = { ...filter, ref: service.ref, healthyOnly: false, isForBridge }
-    const info = encodeServiceInfo(service, query, this.now())
+    const info = encodeServiceInfo(service, query, this.#deps.listClock.now())
     const body = `{"headers":{},"requestId":"${id}","module":"naming","serviceInfo":${info}}`
     const push = { id, frame: encodeGrpcFrame('NotifySubscriberRequest', body) }
     if (this.#pushes.size < FILTERS_MAX) this.#pushes.set(variant, push)

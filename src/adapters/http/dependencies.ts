@@ -158,6 +158,7 @@ export interface GrpcClientAdmin {
 
 type UseCase =
   | 'naming'
+  | 'listClock'
   | 'metadataEdits'
   | 'definitions'
   | 'overrides'

@@ -44,7 +44,7 @@ function readLocalStats(
   const { bavail, bsize } = statfsSync(server.dataDir)
   const ends = Object.values(expiries).map((seconds) => seconds * 1_000)
   return {
-    startedAt: Math.round(performance.timeOrigin),
+    startedAt: Math.round(Date.now() - performance.now()),
     freeBytes: bavail * bsize,
     certificateEndsAt: ends.length === 0 ? null : Math.min(...ends),
   }

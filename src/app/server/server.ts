@@ -297,6 +297,7 @@ function createSubsystems(
   const pushes = (subsystems.pushes = new UdpPushes({
     subscriptions: engine.subscriptions,
     clock,
+    listClock: engine.listClock,
     limits: settings.http,
     addresses: settings.server.listen,
   }))

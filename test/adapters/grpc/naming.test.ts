@@ -30,6 +30,15 @@ async function pushed(fixture: GrpcFixture, client: GrpcClient): Promise<Receive
 }
 
 describe('a subscriber', () => {
+  test('gets the corrected time after a slow clock is set forward', async () => {
+    await using fixture = await GrpcFixture.start()
+    const { clock } = fixture.built
+    const reader = await fixture.connect()
+    clock.stepWall(3_600_000)
+    const list = await reader.request('SubscribeServiceRequest', subscribe('orders'))
+    expect(infoOf(list).lastRefTime).toBe(clock.wall())
+  })
+
   test('gets each change, with an increasing lastRefTime', async () => {
     await using fixture = await GrpcFixture.start()
     const [publisher, reader] = [await fixture.connect(), await fixture.connect()]

@@ -156,6 +156,7 @@ export class HttpFixture implements AsyncDisposable {
       overrides.admission ?? new HttpAdmission(DEFAULT_ADMISSION_LIMITS, realTurns(), stalls)
     this.pushes = new UdpPushes({
       subscriptions: this.member.subscriptions,
+      listClock: this.member.listClock,
       clock: this.clock,
       limits: { subscriptionsMax: 5, subscriptionsPerClientMax: 3 },
       addresses: ['127.0.0.1'],
@@ -212,6 +213,7 @@ export class HttpFixture implements AsyncDisposable {
   #deps(): Omit<HttpDeps, 'explain'> {
     return {
       naming: this.member.naming,
+      listClock: this.member.listClock,
       probes: this.member.probes,
       checkTests: this.member.checkTests,
       hostViews: this.member.hostViews,

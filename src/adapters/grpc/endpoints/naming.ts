@@ -39,12 +39,12 @@ function registerAction(
 }
 
 export function namingEndpoints(deps: GrpcDeps): readonly AnyGrpcEndpoint[] {
-  const lists = new ListPushes(deps.clock)
+  const lists = new ListPushes(deps)
   return [
     instance(deps),
     batch(deps),
     persistent(deps),
-    query(deps, lists),
+    query(deps),
     subscribe(deps, lists),
     list(deps),
   ]
@@ -107,21 +107,24 @@ function persistent({ naming, limits }: GrpcDeps): AnyGrpcEndpoint {
   })
 }
 
-function query({ naming }: GrpcDeps, lists: ListPushes): AnyGrpcEndpoint {
+function query({ naming, listClock }: GrpcDeps): AnyGrpcEndpoint {
   return grpcEndpoint({
     type: 'ServiceQueryRequest',
     response: 'QueryServiceResponse',
     parse: ({ body }) => parseServiceQueryRequest(body),
     access: reads,
     handle(request, grant) {
-      const info = encodeQueriedServiceInfo(naming.discover(grant), request, lists.now())
+      const info = encodeQueriedServiceInfo(naming.discover(grant), request, listClock.now())
       return grpcSuccess(`,"serviceInfo":${info}`)
     },
   })
 }
 
 /** Endpoint for subscriptions. A second subscription to the same service replaces the first. */
-function subscribe({ naming, subscriptions }: GrpcDeps, lists: ListPushes): AnyGrpcEndpoint {
+function subscribe(
+  { naming, subscriptions, listClock }: GrpcDeps,
+  lists: ListPushes,
+): AnyGrpcEndpoint {
   return grpcEndpoint({
     type: 'SubscribeServiceRequest',
     response: 'SubscribeServiceResponse',
@@ -137,7 +140,7 @@ function subscribe({ naming, subscriptions }: GrpcDeps, lists: ListPushes): AnyG
       )
       if (isSubscribe) connection.retainGrant(grant)
       const variant = { ...request, isForBridge: isBridge(connection) }
-      const info = encodeServiceInfo(naming.find(grant), variant, lists.now())
+      const info = encodeServiceInfo(naming.find(grant), variant, listClock.now())
       return grpcSuccess(`,"message":"success","serviceInfo":${info}`)
     },
   })

@@ -8,7 +8,6 @@ import { groupedName } from '../../../core/registry/state.ts'
 import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { ApiRequest } from '../messages/request.ts'
 import type { HttpDeps } from '../dependencies.ts'
-import { createNondecreasingClock } from '../udp-push/nondecreasing-clock.ts'
 import { errorResultReply, resultReply, sharedReply } from '../messages/send.ts'
 import { readsService } from '../auth-actions.ts'
 import type { NamingApiVersion } from './api-version.ts'
@@ -21,7 +20,6 @@ export function instanceListEndpoint(
   clusterParam: 'clusters' | 'clusterName',
   { wrap }: NamingApiVersion,
 ): AnyEndpoint {
-  const orderedWall = createNondecreasingClock(deps.clock)
   return endpoint({
     route: 'GET /instance/list',
     parse(request) {
@@ -36,7 +34,10 @@ export function instanceListEndpoint(
         : deps.naming.discover(grant, listener !== undefined)
       const isPushed = listener !== undefined && deps.pushes.subscribe(grant, query, listener)
       const cacheMs = isPushed ? PUSHED_CACHE_MS : deps.switches.current.defaultCacheMillis
-      return sharedReply(wrap, encodeInstanceListParts(service, query, orderedWall(), cacheMs))
+      return sharedReply(
+        wrap,
+        encodeInstanceListParts(service, query, deps.listClock.now(), cacheMs),
+      )
     },
   })
 }

@@ -8,8 +8,7 @@ import {
   PUSHED_CACHE_MS,
 } from '../../../core/nacos/push-packet.ts'
 import type { RegistryService } from '../../../core/registry/state.ts'
-import type { EngineClock } from '../../../engine/ports.ts'
-import { createNondecreasingClock } from './nondecreasing-clock.ts'
+import type { ListClock } from '../../../engine/list-clock.ts'
 
 /** Maximum payload of a UDP datagram over IPv4, in bytes. */
 const DATAGRAM_MAX = 65_507
@@ -40,7 +39,7 @@ export function nextPacketId(): number {
 
 /** Encodes instance lists as UDP push packets. Clients with the same query share one packet. */
 export class PushPacketCache {
-  readonly #wall: () => ReturnType<EngineClock['wall']>
+  readonly #clock: ListClock
   /**
    * The service snapshot from which the cached packets were encoded. The cache is cleared when a
    * different snapshot is requested.
@@ -48,8 +47,8 @@ export class PushPacketCache {
   #service: RegistryService | undefined
   readonly #packets = new Map<string, Promise<PushPacket | undefined>>()
 
-  constructor(clock: Pick<EngineClock, 'wall'>) {
-    this.#wall = createNondecreasingClock(clock)
+  constructor(clock: ListClock) {
+    this.#clock = clock
   }
 
   /**
@@ -78,7 +77,7 @@ export class PushPacketCache {
     query: InstanceListQuery,
   ): Promise<PushPacket | undefined> {
     const all = { ...query, healthyOnly: false, isForBridge: false }
-    const list = encodeInstanceList(service, all, this.#wall(), PUSHED_CACHE_MS)
+    const list = encodeInstanceList(service, all, this.#clock.now(), PUSHED_CACHE_MS)
     if (list.length > LIST_MAX) return undefined
     const id = nextPacketId()
     const raw = Buffer.from(listPacket(list, id))

@@ -5,6 +5,7 @@ import { groupedName, type RegistryService } from '../../../core/registry/state.
 import type { Grant } from '../../../engine/auth/authorizer.ts'
 import type { ReadService } from '../../../engine/auth/actions.ts'
 import type { PushCallback } from '../../../engine/push-delivery.ts'
+import type { ListClock } from '../../../engine/list-clock.ts'
 import type { EngineClock } from '../../../engine/ports.ts'
 import type {
   SubscriptionHandle,
@@ -23,6 +24,7 @@ interface PushLimits {
 export interface UdpPushDeps {
   readonly subscriptions: ServiceSubscriptions
   readonly clock: EngineClock
+  readonly listClock: ListClock
   readonly limits: PushLimits
   /** The addresses that this server listens on. */
   readonly addresses: readonly string[]
@@ -95,7 +97,7 @@ export class UdpPushes implements Disposable {
 
   constructor(deps: UdpPushDeps) {
     this.#deps = deps
-    this.#packets = new PushPacketCache(deps.clock)
+    this.#packets = new PushPacketCache(deps.listClock)
     this.#socket = new UdpPushSocket(deps.addresses)
     this.#timer = deps.clock.every(TICK_MS, () => this.#tick())
   }

@@ -38,8 +38,8 @@ test('lastRefTime is wall time, and does not follow a clock that is set back', a
   expect(first).toBe(fixture.clock.wall())
   fixture.clock.stepWall(-60_000)
   expect(await time()).toBe(first)
-  fixture.clock.pass(60_001)
-  expect(await time()).toBe(Number(first) + 1)
+  fixture.clock.pass(70_000)
+  expect(await time()).toBe(fixture.clock.wall())
 })
 
 test('registering again replaces, with the same instance id', async () => {

@@ -108,11 +108,12 @@ function parseInvocation(build: Build): Command {
 
 /**
  * Returns the directory from which the user ran `npm start` or `./cairn`, both of which change to
- * the package directory. Returns an empty string if Cairn was started another way.
+ * the package directory. Returns an empty string if that is the same directory, or if Cairn was
+ * started another way.
  */
 function callerDirectory(): string {
   const { npm_package_json: script, INIT_CWD: dir = '' } = process.env
-  return script === fileURLToPath(PACKAGE_JSON) ? dir : ''
+  return script === fileURLToPath(PACKAGE_JSON) && dir !== dirname(script) ? dir : ''
 }
 
 async function check(command: Extract<Command, { kind: 'check' }>): Promise<void> {

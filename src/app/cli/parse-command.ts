@@ -151,7 +151,10 @@ function loadSettings(
 } {
   const { file, dropIns, errors } = readSettingsFiles(context, path)
   const loaded = {
-    ...resolveSettings({ file, dropIns, env: context.env, flags }, context.host),
+    ...resolveSettings(
+      { file, dropIns, env: context.env, flags, baseDir: context.baseDir },
+      context.host,
+    ),
     file: file?.path,
     dropIns: dropIns.map((dropIn) => dropIn.path),
   }

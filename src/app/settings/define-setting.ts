@@ -17,6 +17,8 @@ export interface SettingOptions {
    * members. Its default must not depend on the host.
    */
   readonly mustMatch?: MatchRule
+  /** Set for a path that is relative to `server.data_dir`, not to the working directory. */
+  readonly isInDataDir?: boolean
 }
 
 /** What cluster members compare and copy: the value, or the contents of the file that it names. */

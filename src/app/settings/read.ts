@@ -1,3 +1,4 @@
+import { join } from 'node:path'
 import type { SettingType, RawSetting } from './value-types.ts'
 import { closestName } from '../../kernel/edit-distance.ts'
 import { isShortName } from '../../kernel/short-name.ts'
@@ -32,6 +33,8 @@ export interface SettingSources {
   readonly dropIns?: readonly TomlFile[]
   readonly env: Env
   readonly flags: readonly SettingFlag[]
+  /** The directory for relative paths in the sources, unless it is the working directory. */
+  readonly baseDir?: string
 }
 
 /** The effective value and origin of one setting, as `--print-config` shows it. */
@@ -131,7 +134,7 @@ class SettingsResolver {
         continue
       }
       const parsed = kind.parse(raw)
-      if (parsed.ok) [value, origin] = [parsed.value, where]
+      if (parsed.ok) [value, origin] = [this.#located(parsed.value, kind, options), where]
       else this.errors.push({ where, what: `${written}: ${redact(parsed.problem, kind, options)}` })
     }
     if (kind.isPath === true && typeof value === 'string' && value.startsWith('~')) {
@@ -144,6 +147,15 @@ class SettingsResolver {
     const row = { key, formatted, isSecret, origin, ...shared }
     this.rows.push(formerKey === undefined ? row : { ...row, formerKey })
     return value
+  }
+
+  /** Resolves a relative path from `baseDir`. Returns any other value unchanged. */
+  #located<T>(value: T, kind: SettingType<T>, { isInDataDir }: SettingOptions): T {
+    const { baseDir = '' } = this.#sources
+    if (kind.isPath !== true || isInDataDir === true || baseDir === '') return value
+    if (typeof value !== 'string' || !/^[^/~]/.test(value)) return value
+    const parsed = kind.parse({ form: 'text', text: join(baseDir, value) })
+    return parsed.ok ? parsed.value : value
   }
 
   /**

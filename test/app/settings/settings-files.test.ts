@@ -107,3 +107,14 @@ test('a setting is edited in the last file that sets it, and a new one goes to a
     ]),
   )
 })
+
+test("relative paths are resolved from the caller's directory, but defaults are not", () => {
+  write({ 'cairn.toml': '[backup]\ndir = "old"\n' })
+  expect(run('server --server.data-dir=data')).toMatchObject({
+    settings: {
+      server: { dataDir: join(dir, 'data') },
+      dns: { zonesDir: './zones' },
+      backup: { dir: 'old' },
+    },
+  })
+})

@@ -42,6 +42,7 @@ export function describeBackup(define: DefineSetting): BackupSettings {
     }),
     dir: define('backup.dir', PATH, 'backups', {
       doc: 'Directory for scheduled backups. A relative path is resolved from server.data_dir.',
+      isInDataDir: true,
     }),
     keep: define('backup.keep', integer(1, 10_000), 7, {
       doc: 'Number of scheduled backups to keep. Older ones are deleted.',

@@ -65,7 +65,8 @@ export class DnsSubsystem {
   readonly #secrets: CookieSecrets
   readonly #warmUpMs: Millis
   #isLoaded = false
-  #isWarm = false
+  /** How much the table knows during the warm-up. Undefined afterwards. */
+  #warming: 'no' | 'names' | undefined = 'no'
   #complete: keyof typeof COMPLETENESS = 'always'
   #hasLoadedZones = false
 
@@ -139,10 +140,12 @@ export class DnsSubsystem {
    * Runs `load`, which restores the registry, and resolves when all its services are in the DNS
    * table. Until then, a name without records gets SERVFAIL.
    */
-  async loadRegistry(load: () => Promise<void>): Promise<void> {
+  async loadRegistry(load: () => Promise<void>, downtimeMs: number): Promise<void> {
     this.#table.setComplete('loading')
     await this.publisher.compileDuring(load)
     this.#isLoaded = true
+    // A quick restart has restored every name. SERVFAIL would end musl's search list for nothing.
+    if (downtimeMs < this.#warmUpMs) this.#warming = 'names'
     this.#setComplete(this.#complete)
     void this.#warmUp()
   }
@@ -234,7 +237,7 @@ export class DnsSubsystem {
 
   #setComplete(complete: keyof typeof COMPLETENESS): void {
     this.#complete = complete
-    if (this.#isLoaded) this.#table.setComplete(this.#isWarm ? complete : 'no')
+    if (this.#isLoaded) this.#table.setComplete(this.#warming ?? complete)
   }
 
   /**
@@ -244,7 +247,7 @@ export class DnsSubsystem {
    */
   async #warmUp(): Promise<void> {
     if (this.#warmUpMs > 0) await setTimeout(this.#warmUpMs, undefined, { ref: false })
-    this.#isWarm = true
+    this.#warming = undefined
     this.#setComplete(this.#complete)
   }
 }

@@ -127,7 +127,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       sharedSettings: () => subsystems.sharedSettings.pack(),
     })
     dns.preload()
-    loading = loadRegistry(subsystems, options, secrets)
+    loading = loadRegistry(subsystems, options, secrets, storage)
     // Load the stored data first, so that even the first DNS query is answered from it. The rest of
     // a large registry loads while the server runs.
     await Promise.race([loading, engine.registry.load.whenLarge])
@@ -206,15 +206,18 @@ async function loadRegistry(
   { engine, dns }: Subsystems,
   { settings, log }: ServerOptions,
   secrets: LastGoodFiles,
+  { shared, downtimeMs }: Storage,
 ): Promise<void> {
   const { load } = engine.registry
   load.begin()
   void load.whenLarge.then(() => log.event('info', 'registry_loading', {}))
-  await dns.loadRegistry(async () => {
+  const start = async (): Promise<void> => {
     await engine.start()
     // Configure the webhooks before any client can cause an event.
     engine.notifier?.setStatic(loadWebhooks(settings, log, secrets))
-  })
+  }
+  // Other members may have registered services during any downtime.
+  await dns.loadRegistry(start, shared === undefined ? downtimeMs : Infinity)
   if (load.isLarge) log.event('info', 'registry_loaded', {})
 }
 

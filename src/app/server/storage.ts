@@ -43,6 +43,8 @@ export interface Storage {
    * even if the data directory has been used before.
    */
   readonly isNew: boolean
+  /** The time since the saved instances were last known to be current. Infinite if any are lost. */
+  readonly downtimeMs: number
   /** Returns the statistics of each database file. */
   read(): readonly (readonly [file: string, SqliteStats])[]
   stop(): Promise<void>
@@ -78,11 +80,16 @@ export async function openStorage(settings: Settings, log: Pick<Log, 'event'>): 
       : openShared(settings, log, onFull(REPLICA_DB_FILE))
   // No client's write waits for `copy.db` or the history, so they share a thread.
   const background = new SharedThread('background')
+  let isIntact = !isFirstStart && !wasReset
+  const onCopyLoss = (message: string): void => {
+    isIntact = false
+    lossLogger(log, dataDir, EPHEMERAL_DB_FILE)(message)
+  }
   const openCopy = (): Promise<SqliteEphemeralStore> =>
     SqliteEphemeralStore.open(
       join(dataDir, EPHEMERAL_DB_FILE),
       onFull(EPHEMERAL_DB_FILE),
-      lossLogger(log, dataDir, EPHEMERAL_DB_FILE),
+      onCopyLoss,
       background,
     )
   // `copy.db` marks the directory as used, so the first start creates it last. After a crash, it
@@ -104,7 +111,8 @@ export async function openStorage(settings: Settings, log: Pick<Log, 'event'>): 
     }
     const read = (): ReturnType<Storage['read']> => [durable.read(), ['copy', copy.usage()]]
     const { store, shared } = durable
-    return { store, shared, copy, history, expiryClock, isNew, read, stop }
+    const downtimeMs = isIntact && clockState ? Math.abs(Date.now() - clockState.time) : Infinity
+    return { store, shared, copy, history, expiryClock, isNew, downtimeMs, read, stop }
   } catch (error) {
     for (const result of await Promise.allSettled(opening)) {
       if (result.status === 'fulfilled') await result.value[Symbol.asyncDispose]()

@@ -1,3 +1,5 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { DnsClient, rcodeOf } from '../../support/dns-client.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
@@ -14,4 +16,22 @@ test('during warm-up unknown services are SERVFAIL and known ones resolve', asyn
   await new NacosApi(server.url).register('orders', '10.20.0.1', 8080)
   await eventually(async () => expect(await rcodes()).toEqual(['SERVFAIL', 'NOERROR']))
   await eventually(async () => expect(await rcodes()).toEqual(['NXDOMAIN', 'NOERROR']))
+})
+
+test('after a quick restart only empty services are SERVFAIL, unless instances are lost', async () => {
+  const options = { flags: ['--dns.warm-up=10m'] }
+  await using first = await TestServer.start(options)
+  await fetch(`${first.url}/nacos/v1/ns/service?serviceName=empty`, { method: 'POST' })
+  await first.stop()
+  const rcodesAfterStart = async (): Promise<readonly string[]> => {
+    const server = await TestServer.start(options, first.folder)
+    using dns = new DnsClient(server.dns)
+    const names = ['www.example.com.nacos', 'empty.nacos']
+    const answers = await Promise.all(names.map((name) => dns.query(name, 'A')))
+    await server.stop()
+    return answers.map(rcodeOf)
+  }
+  expect(await rcodesAfterStart()).toEqual(['NXDOMAIN', 'SERVFAIL'])
+  writeFileSync(join(first.folder, 'data/copy.db'), 'damaged'.repeat(1_000))
+  expect(await rcodesAfterStart()).toEqual(['SERVFAIL', 'SERVFAIL'])
 })

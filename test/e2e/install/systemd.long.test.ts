@@ -44,7 +44,7 @@ describe.each(['batch', 'dgram'])('with the %s engine', (engine) => {
       const options = systemd.options([...flags, '--dns.warm-up=10m'])
       await using _second = await TestServer.start(options, first.folder)
       for (const response of await Promise.all(queries)) expect(response).toMatchObject(ANSWER)
-      expect(rcodeOf(await unknown)).toBe('SERVFAIL')
+      expect(rcodeOf(await unknown)).toBe('NXDOMAIN')
       expect(systemd.stored).toEqual(stored)
     },
   )

@@ -85,14 +85,16 @@ describe('a search list with the service zone last:', () => {
   })
 
   test.skipIf(!hasMusl || !hasServer('dnsmasq', '--version'))(
-    'musl continues if Cairn can forward',
+    'musl continues if Cairn can forward, even during the warm-up',
     async () => {
-      await using machine = await startSearching(`--dns.forward=${ADDRESS_2}`)
+      await using machine = await startSearching(`--dns.forward=${ADDRESS_2}`, '--dns.warm-up=10m')
       await using _ = machine.run(...otherServer('--host-record=wiki.corp.example,10.30.0.1'))
       machine.write('/run/find.c', FIND)
       machine.succeeds('musl-gcc', '-static', '-o', '/run/find', '/run/find.c')
       await findsOrders(machine, '/run/find')
-      expect(machine.addresses('wiki', ['/run/find'])).toEqual(['10.30.0.1'])
+      for (const name of ['wiki', 'wiki.corp.example']) {
+        expect(machine.addresses(name, ['/run/find'])).toEqual(['10.30.0.1'])
+      }
     },
   )
 

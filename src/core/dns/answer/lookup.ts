@@ -168,8 +168,9 @@ export class NameLookup {
   /** Returns true if the last name looked up has no records, but may get some from the registry. */
   #mayAppear(): boolean {
     const { result, block } = this
-    if (result === LOOKUP_RESULT.NO_SUCH_NAME) return true
-    if (this.#table.getInt32(TABLE_HEADER.COMPLETE, true) !== COMPLETENESS.loading) return false
+    const complete = this.#table.getInt32(TABLE_HEADER.COMPLETE, true)
+    if (result === LOOKUP_RESULT.NO_SUCH_NAME) return complete !== COMPLETENESS.names
+    if (complete !== COMPLETENESS.loading) return false
     if (result !== LOOKUP_RESULT.NAME) return result === LOOKUP_RESULT.EMPTY
     return this.isNode(block) && this.#table.getInt32(block + NODE.RRSET_COUNT, true) === 0
   }

@@ -16,6 +16,8 @@ export const MAGIC = 0x63_61_69_72
  * SERVFAIL instead of NXDOMAIN.
  */
 export const COMPLETENESS = {
+  /** All names are known, but a service may lack instances, such as a primary not yet checked. */
+  names: -2,
   /** Saved services are missing, so empty non-terminals get SERVFAIL too: they may be services. */
   loading: -1,
   no: 0,

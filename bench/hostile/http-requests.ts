@@ -5,7 +5,7 @@ import { HttpFixture } from '../../test/adapters/http/fixture.ts'
 import { PIECES } from '../../test/fuzz/hostile/pieces.ts'
 import { sendOnce, type HostileRequest } from './send.ts'
 
-/** Sizes within the limits of 64 KiB for request line and headers, and about 81 KiB for a form. */
+/** Sizes within the limits of 64 KiB for request line and headers, and about 89 KiB for a form. */
 const QUERY_MAX = 60_000
 const FORM_MAX = 80_000
 const NAMES: readonly string[] = Object.keys(PARAM_LENGTH_MAX)

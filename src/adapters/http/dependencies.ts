@@ -55,7 +55,7 @@ export const DEFAULT_HTTP_LIMITS: HttpLimits = {
   // Java sends all parameters in the query string, and 8 KiB of metadata is 24 KiB when
   // percent-encoded. Node's default of 16 KiB would reject valid requests.
   headerBytesMax: 64 * 1_024,
-  metadata: { keysMax: 64, bytesMax: 8_192 },
+  metadata: { keysMax: 400, bytesMax: 8_192 },
   headersMs: millis(10_000),
   requestMs: millis(25_000),
   keepAliveMs: millis(65_000),

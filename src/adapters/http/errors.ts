@@ -3,7 +3,7 @@ import { jsonString } from '../../core/nacos/json.ts'
 import { MissingParamError, RESULT_CODE, ResultError } from '../../core/nacos/result.ts'
 import * as texts from '../../core/nacos/error-messages.ts'
 import { CairnError, LimitedError, type ErrorCode } from '../../kernel/errors.ts'
-import type { HttpDeps } from './dependencies.ts'
+import { maxFormBytes, type HttpDeps } from './dependencies.ts'
 import type { HttpExchange } from './messages/exchange.ts'
 import { urlPathOf } from './messages/request.ts'
 import {
@@ -160,7 +160,13 @@ function toCairnError(
   }
   // Keep the connection open and discard the rest of the body, for up to `requestMs`. Closing with
   // unread bytes would reset it before the client sees the response.
-  return new CairnError('too_large', format.tooLong(bodyLimit))
+  return new CairnError('too_large', format.tooLong(bodyLimit) + settingOf(bodyLimit, deps))
+}
+
+/** Names the setting behind a route's body limit, unless that limit is fixed. */
+function settingOf(bodyLimit: number, { limits }: HttpDeps): string {
+  if (bodyLimit === limits.bodyBytesMax) return ' (http.body_max)'
+  return bodyLimit === maxFormBytes(limits) ? ' (derived from naming.metadata_bytes_max)' : ''
 }
 
 /** Returns the 4xx status of a client error raised by Fastify or Node, or 500 for anything else. */

@@ -48,7 +48,13 @@ export function tooLong(name: string, max: number): string {
 }
 
 export function metadataTooMany(keysMax: number): string {
-  return `Param 'metadata' is illegal, it should not have more than ${keysMax} keys.\n`
+  const limit = `${keysMax} keys (naming.metadata_keys_max)`
+  return `Param 'metadata' is illegal, it should not have more than ${limit}.\n`
+}
+
+/** Returns the error for a parameter whose maximum length follows from that of the metadata. */
+export function metadataTooLong(name: 'metadata' | 'beat', max: number): string {
+  return tooLong(name, max).replace('.\n', ' (naming.metadata_bytes_max).\n')
 }
 
 export const METADATA_UNPRINTABLE =

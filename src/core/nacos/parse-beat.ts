@@ -55,7 +55,7 @@ export function parseBeat(params: RequestParams, limits: MetadataLimits): BeatRe
 function readBody(json: string, limits: MetadataLimits): JsonBody {
   const lengthMax = maxMetadataJsonLength(limits) + BASE_LENGTH_MAX
   if (json.length > lengthMax) {
-    throw new CairnError('invalid_argument', messages.tooLong('beat', lengthMax))
+    throw new CairnError('invalid_argument', messages.metadataTooLong('beat', lengthMax))
   }
   checkJsonValueCount(json, limits.keysMax + BASE_FIELDS_MAX, limits)
   return bodyOf(parseJson(json))

@@ -103,7 +103,7 @@ function incorrect(text: string): CairnError {
 }
 
 function tooLong(limits: MetadataLimits): CairnError {
-  return new CairnError('invalid_argument', messages.tooLong('metadata', limits.bytesMax))
+  return new CairnError('invalid_argument', messages.metadataTooLong('metadata', limits.bytesMax))
 }
 
 function unprintable(): CairnError {

@@ -151,7 +151,7 @@ test('/nacos/serverlist lists all members that are not down, without a final new
 test('a body over the limit is rejected with a clear message', async () => {
   await using fixture = new HttpFixture({ limits: { ...DEFAULT_HTTP_LIMITS, bodyBytesMax: 1_000 } })
   const { status, text } = await fixture.request(`POST ${NS}/instance`, 'x'.repeat(1_001))
-  expect([status, text]).toEqual([413, 'the request body exceeds 1000 bytes'])
+  expect([status, text]).toEqual([413, 'the request body exceeds 1000 bytes (http.body_max)'])
   expect((await fixture.request(`POST ${NS}/instance`, 'x'.repeat(1_000))).status).toBe(400)
   expect(fixture.faults).toEqual([])
 })
@@ -161,10 +161,10 @@ test('the form limit fits maximal metadata in any encoding, and not a byte more'
   const value = '%5Cu0041'.repeat(8_192 - 1)
   const form = `serviceName=x&ip=1.1.1.1&port=80&metadata={"a":"${value}"}&junk=`
   const fill = (bytes: number): string => form + 'x'.repeat(bytes - form.length)
-  const max = 16_384 + 8 * 8_192 + 24 * 64
+  const max = 16_384 + 8 * 8_192 + 24 * 400
   expect((await fixture.request(`POST ${NS}/instance`, fill(max))).text).toBe('ok')
   expect(await fixture.text(`POST ${NS}/instance`, fill(max + 1))).toBe(
-    `413 the request body exceeds ${max} bytes`,
+    `413 the request body exceeds ${max} bytes (derived from naming.metadata_bytes_max)`,
   )
 })
 

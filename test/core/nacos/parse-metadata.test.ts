@@ -62,10 +62,12 @@ function keys(count: number): string {
 
 test('64 keys and 8 KiB are allowed, one more is not', () => {
   expect(catchText(() => parse(keys(64)))).toBeUndefined()
-  expect(catchText(() => parse(keys(65)))).toMatch(/not have more than 64 keys/)
+  expect(catchText(() => parse(keys(65)))).toMatch(
+    /not have more than 64 keys \(naming.metadata_keys_max\)/,
+  )
   expect(catchText(() => parse(JSON.stringify({ a: 'x'.repeat(8_191) })))).toBeUndefined()
   expect(catchText(() => parse(JSON.stringify({ a: 'x'.repeat(8_192) })))).toBe(
-    "Param 'metadata' is illegal, the param length should not exceed 8192.\n",
+    "Param 'metadata' is illegal, the param length should not exceed 8192 (naming.metadata_bytes_max).\n",
   )
 })
 

@@ -35,7 +35,8 @@ export function describeNaming(define: DefineSetting, memory: MemoryDefaults): N
       doc: 'Maximum number of namespaces with services.',
       mustMatch: 'value',
     }),
-    metadataKeysMax: define('naming.metadata_keys_max', integer(0, METADATA_KEYS_MAX), 64, {
+    // Dubbo adds a key for each option of each method. At over 20 bytes each, 8 KiB holds fewer.
+    metadataKeysMax: define('naming.metadata_keys_max', integer(0, METADATA_KEYS_MAX), 400, {
       doc: 'Maximum number of metadata keys per instance.',
       mustMatch: 'value',
     }),

@@ -100,15 +100,15 @@ test('metadata of many instances change at once', async () => {
 })
 
 function keysFrom(first: number): string {
-  return Array.from({ length: 40 }, (_, i) => `k${first + i}=1`).join(',')
+  return Array.from({ length: 300 }, (_, i) => `k${first + i}=1`).join(',')
 }
 
 test('a batch cannot fill an instance beyond the limits, nor change more than 100', async () => {
   await using fixture = await filled()
   const batch = `PUT ${NS}/instance/metadata/batch?serviceName=orders`
   expect((await fixture.request(`${batch}&metadata=${keysFrom(0)}`)).status).toBe(200)
-  expect(await fixture.text(`${batch}&metadata=${keysFrom(40)}`)).toMatch(
-    /^400 .*more than 64 keys/,
+  expect(await fixture.text(`${batch}&metadata=${keysFrom(300)}`)).toMatch(
+    /^400 .*more than 400 keys/,
   )
   const many = Array.from({ length: 101 }, (_, i) => `{"ip":"1.1.1.1","port":${i}}`).join()
   expect(await fixture.text(`${batch}&metadata=a=1&instances=[${many}]`)).toMatch(/^413 101 instan/)

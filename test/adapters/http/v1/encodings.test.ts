@@ -129,14 +129,14 @@ test('prototype keys are treated as ordinary metadata', async () => {
   expect(proto).toBeUndefined()
 })
 
-test('64 keys and 8 KiB of metadata fit into a query, even percent-encoded', async () => {
+test('8 KiB of metadata fit into a query, even percent-encoded', async () => {
   await using fixture = new HttpFixture()
   const value = encodeURIComponent(JSON.stringify({ a: '"'.repeat(8_191) }))
   expect(value.length).toBeGreaterThan(16_384)
   expect(await fixture.text(`POST ${INSTANCE}?${WHO}&metadata=${value}`)).toBe('ok')
   const more = encodeURIComponent(JSON.stringify({ a: 'x'.repeat(8_192) }))
   expect(await fixture.text(`POST ${INSTANCE}`, `${WHO}&metadata=${more}`)).toBe(
-    "400 Param 'metadata' is illegal, the param length should not exceed 8192.\n",
+    "400 Param 'metadata' is illegal, the param length should not exceed 8192 (naming.metadata_bytes_max).\n",
   )
 })
 

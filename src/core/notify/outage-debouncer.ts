@@ -89,14 +89,26 @@ export class Outages<About> {
     }
   }
 
-  /** Returns up to `max` transitions that have lasted long enough. Each is returned only once. */
-  takeDue(now: number, max: number = Infinity): readonly OutageTransition<About>[] {
+  /** Returns true if the last notification about this ID reported an outage. */
+  isToldDown(id: string): boolean {
+    return this.#outages.get(id)?.isToldDown === true
+  }
+
+  /**
+   * Returns up to `max` transitions that have lasted long enough. Each is returned only once. A
+   * transition waits for as long as `isHeld` returns true for it.
+   */
+  takeDue(
+    now: number,
+    max: number = Infinity,
+    isHeld?: (transition: OutageTransition<About>) => boolean,
+  ): readonly OutageTransition<About>[] {
     const transitions: OutageTransition<About>[] = []
     for (const [id, outage] of this.#outages) {
       if (transitions.length >= max) break
       const { isDown, since, about, times } = outage
       if (isDown !== outage.isToldDown) {
-        if (now - since < settleMsOf(outage)) continue
+        if (now - since < settleMsOf(outage) || isHeld?.(outage) === true) continue
         this.#put(id, { ...outage, isToldDown: isDown, times: isDown ? times + 1 : times })
         transitions.push({ isDown, about })
       } else if (!isDown && (times === 0 || now - since >= RESET_MS)) this.#remove(id)

@@ -82,8 +82,8 @@ export class WebhookNotifier implements Disposable {
       ...deps,
       emit: (notification) => this.#enqueue(notification),
     })
-    deps.nameStatuses.onChange((ref) => {
-      if (this.#ticker !== undefined) this.#services.onStatusChange(ref)
+    deps.nameStatuses.onChange((ref, before) => {
+      if (this.#ticker !== undefined) this.#services.onStatusChange(ref, before)
     })
     deps.registry.onRoles((change) => this.#onRoles(change))
     deps.cluster?.queries.handle(DELIVERY_TOPIC, (text) => {

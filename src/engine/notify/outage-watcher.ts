@@ -1,8 +1,9 @@
 import { isHealthy, instanceStatusOf } from '../../core/routing/instance-status.ts'
 import { causeOfChange } from '../../core/routing/cause.ts'
+import { isIdleName, isIntendedLoss, isIntendedOutage } from '../../core/notify/extra-names.ts'
 import { FlapDetector } from '../../core/notify/flap-detector.ts'
 import type { EventNotification } from '../../core/notify/notification.ts'
-import { Outages } from '../../core/notify/outage-debouncer.ts'
+import { Outages, type OutageTransition } from '../../core/notify/outage-debouncer.ts'
 import {
   outageKey,
   readOutage,
@@ -13,7 +14,7 @@ import type { AppliedChange } from '../../core/registry/changes.ts'
 import type { Instance } from '../../core/registry/instance.ts'
 import { serviceRoutingOf } from '../../core/routing/imported-routes.ts'
 import { findService, serviceId, type ServiceRef } from '../../core/registry/state.ts'
-import { isUp } from '../../core/routing/name-status.ts'
+import { isUp, type ServiceStatuses } from '../../core/routing/name-status.ts'
 import type { NameStatus } from '../../core/routing/status-reasons.ts'
 import { evictOldest } from '../../kernel/evict-oldest.ts'
 import type { Registry } from '../registry.ts'
@@ -28,8 +29,8 @@ const PENDING_MAX = 100_000
 const MISSING_MS = 86_400_000
 
 export interface StatusSource {
-  statusesOf(ref: ServiceRef): readonly NameStatus[]
-  onChange(listener: (ref: ServiceRef) => void): void
+  statusesOf(ref: ServiceRef): ServiceStatuses
+  onChange(listener: (ref: ServiceRef, before: readonly NameStatus[]) => void): void
 }
 
 /** A service to check, with the latest change in the health of an instance, if there was one. */
@@ -37,6 +38,10 @@ interface PendingCheck {
   readonly details: ServiceEventDetails
   /** True if the service has lost a healthy instance. */
   readonly hasLoss: boolean
+  /** Whether all losses since the last check were intended. Undefined if there was none. */
+  readonly isIntended?: boolean | undefined
+  /** The statuses at the last check. Undefined if they have not changed. */
+  readonly before?: readonly NameStatus[] | undefined
 }
 
 interface OutageWatcherDeps {
@@ -99,23 +104,27 @@ export class OutageWatcher {
     const { ip, port, copiedFrom } = change.kind === 'instance_put' ? change.after : change.before
     const origin = { trigger: { ip, port }, cause: causeOfChange(change), copiedFrom }
     const details = { ...ref, at: this.#deps.clock.wall(), ...origin, reason, error, by }
-    this.#queueCheck(id, { details, hasLoss: wasHealthy })
+    const earlier = this.#pending.get(id)
+    const isIntended = wasHealthy
+      ? isIntendedLoss(details) && earlier?.isIntended !== false
+      : earlier?.isIntended
+    this.#queueCheck(id, { ...earlier, details, hasLoss: wasHealthy, isIntended })
     if (wasHealthy && before !== undefined)
       this.#recordFailure(`${id}\n${before.key}`, before, details)
   }
 
-  onStatusChange(ref: ServiceRef, isOld?: true): void {
+  onStatusChange(ref: ServiceRef, before?: readonly NameStatus[], isOld?: true): void {
     const id = serviceId(ref)
-    if (this.#pending.has(id)) return
     const { namespace, group, name } = ref
     const details = { namespace, group, name, at: this.#deps.clock.wall(), ...(isOld && { isOld }) }
-    this.#queueCheck(id, { details, hasLoss: false })
+    const check: PendingCheck = this.#pending.get(id) ?? { details, hasLoss: false }
+    this.#queueCheck(id, { ...check, before: check.before ?? before })
   }
 
   /** Schedules notifications for outages and recoveries that have lasted long enough. */
   tick(): void {
     // All instances have been restored by now.
-    for (const ref of this.#restored.splice(0)) this.onStatusChange(ref, true)
+    for (const ref of this.#restored.splice(0)) this.onStatusChange(ref, undefined, true)
     this.#emitter.schedule()
   }
 
@@ -134,7 +143,8 @@ export class OutageWatcher {
         status === 'down'
           ? service !== undefined || details.at > from
           : (service?.instances.size ?? 0) > 0
-      if (isRelevant && this.#hasName(details)) yield { ...details, event: 'service_down' }
+      if (!isRelevant || this.#isHeld({ isDown: true, about: details })) continue
+      if (this.#hasName(details)) yield { ...details, event: 'service_down' }
     }
   }
 
@@ -150,9 +160,21 @@ export class OutageWatcher {
     return this.#deps.nameStatuses.statusesOf(details).some((name) => name.extraName === extraName)
   }
 
+  /**
+   * Returns true if an event of an extra name would mislead a receiver that takes it for an event
+   * of the service.
+   */
+  #isHeld({ isDown, about }: OutageTransition<ServiceEventDetails>): boolean {
+    if (about.extraName === undefined || !this.#hasName(about)) return false
+    const [own] = this.#deps.nameStatuses.statusesOf(about)
+    if (isDown) return isUp(own) && isIntendedOutage(about)
+    return !isUp(own) || this.#outages.isToldDown(serviceId(about))
+  }
+
   /** Emits one batch of due notifications. Returns true if more may remain. */
   #emitDue(): boolean {
-    const transitions = this.#outages.takeDue(this.#deps.clock.now(), SLICE)
+    const now = this.#deps.clock.now()
+    const transitions = this.#outages.takeDue(now, SLICE, (due) => this.#isHeld(due))
     for (const { isDown, about: details } of transitions) {
       if (!this.#hasName(details)) continue
       this.#deps.emit({ ...details, event: isDown ? 'service_down' : 'service_up' })
@@ -173,16 +195,18 @@ export class OutageWatcher {
 
   /** Checks one batch of services for outages. Returns true if more remain. */
   #checkBatch(): boolean {
-    for (const [id, check] of Iterator.from(this.#pending).take(SLICE)) {
-      // Reading the statuses may report their change, which this check already covers.
-      const statuses = this.#deps.nameStatuses.statusesOf(check.details)
+    for (const [id, queued] of Iterator.from(this.#pending).take(SLICE)) {
+      // Reading the statuses may report their change, which is added to the check.
+      const statuses = this.#deps.nameStatuses.statusesOf(queued.details)
+      const check = this.#pending.get(id) ?? queued
       this.#pending.delete(id)
-      for (const name of statuses) this.#checkName(name, check)
+      for (const name of statuses) this.#checkName(name, statuses, check)
     }
     return this.#pending.size > 0
   }
 
-  #checkName(name: NameStatus, { details, hasLoss }: PendingCheck): void {
+  #checkName(name: NameStatus, statuses: ServiceStatuses, check: PendingCheck): void {
+    const { details, hasLoss, isIntended = false } = check
     const { extraName, status } = name
     const [statusReason] = name.reasons
     if (statusReason === 'dubbo_consumers') return
@@ -196,6 +220,10 @@ export class OutageWatcher {
       if (hasLoss && known.trigger === undefined) return { ...about, at: known.at }
       return known.statusReason === statusReason ? known : { ...known, status, statusReason }
     })
+    if (extraName !== undefined && !isUp(name)) {
+      const before = (check.before ?? statuses).find((each) => each.extraName === extraName)
+      if (isIdleName(name, { own: statuses[0], before, isIntended })) return
+    }
     if (status !== 'stopped' || hasLoss) {
       this.#outages.observe(id, !isUp(name), about, this.#deps.clock.now())
     }

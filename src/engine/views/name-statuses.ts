@@ -50,7 +50,7 @@ const HOSTS = { isPublishable: isPublishableHost }
 
 type Problem = Exclude<Severity, 'ok'>
 
-/** A service of which at least one name has a problem. */
+/** A service that has extra names or a problem. */
 interface Entry {
   readonly ref: ServiceRef
   readonly statuses: ServiceStatuses<DatedStatus>
@@ -71,8 +71,9 @@ interface Deps extends VacanciesDeps {
 
 /**
  * Keeps the status of every DNS name, which metrics, webhooks, the history and the API all read.
- * Stores only the services that have a problem. A commit marks its services, and they are evaluated
- * in a later tick or when they are read, so a burst of changes to one service costs one evaluation.
+ * Stores only the services that have a problem or extra names. A commit marks its services, and
+ * they are evaluated in a later tick or when they are read, so a burst of changes to one service
+ * costs one evaluation.
  */
 export class NameStatuses implements Disposable {
   readonly #deps: Deps
@@ -276,12 +277,14 @@ export class NameStatuses implements Disposable {
     const derived = this.#derive(ref, before.length > 0 ? before : saved)
     this.#departed.delete(id)
     const hasProblem = derived.some((name) => severityOf(name) !== 'ok')
-    if (!hasProblem && before.length === 0) return derived
+    // Listeners must be able to tell an extra name that was up from one that is new or unused.
+    const isKept = hasProblem || derived.length > 1
+    if (!isKept && before.length === 0) return derived
     const [own, ...extra] = derived
     const now = this.#deps.clock.wall()
     const date = (name: NameStatus): DatedStatus => withSince(name, [...saved, ...before], now)
     const statuses: ServiceStatuses<DatedStatus> = [date(own), ...extra.map(date)]
-    this.#index(id, { ref, statuses }, hasProblem, service === undefined)
+    this.#index(id, { ref, statuses }, isKept, service === undefined)
     const text = JSON.stringify(statuses)
     const isChanged = text !== JSON.stringify(before)
     // Until the start, the registry is incomplete and the saved statuses may not have been read.
@@ -295,11 +298,11 @@ export class NameStatuses implements Disposable {
     return statuses
   }
 
-  #index(id: string, entry: Entry, hasProblem: boolean, isGone: boolean): void {
+  #index(id: string, entry: Entry, isKept: boolean, isGone: boolean): void {
     const { ref, statuses } = entry
     const severity = severityOf(worstStatusOf(statuses))
     const isStarting = statuses.some(({ reasons }) => reasons[0] === 'starting')
-    setIf(this.#entries, id, entry, hasProblem)
+    setIf(this.#entries, id, entry, isKept)
     for (const [problem, refs] of Object.entries(this.#classes)) {
       setIf(refs, id, ref, problem === severity)
     }

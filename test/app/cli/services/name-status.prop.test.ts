@@ -9,6 +9,7 @@ import { parseWeight, type InstanceKey } from '../../../../src/core/registry/ids
 import type { Instance } from '../../../../src/core/registry/instance.ts'
 import type { InstanceRole } from '../../../../src/core/registry/roles.ts'
 import { DEFAULT_SETTINGS, findService } from '../../../../src/core/registry/state.ts'
+import { isUp as isNameUp } from '../../../../src/core/routing/name-status.ts'
 import { millis } from '../../../../src/kernel/brand.ts'
 import { SeededRng } from '../../../../src/kernel/rng.ts'
 import { HttpFixture } from '../../../adapters/http/fixture.ts'
@@ -36,6 +37,7 @@ const STATES: readonly Partial<Instance>[] = [
   { far: true },
 ]
 const METADATA = [[], [], [['v', '2']], [['dns.standby', 'true']]] as const
+const UNUSED = new Set<string | undefined>(['no_match', 'no_replica', 'expired'])
 const ROLES = ['replica', 'replica', 'superseded', 'contested', undefined] as const
 
 interface WebhookEvent {
@@ -141,7 +143,10 @@ test.for(SEEDS)(
           const { answers } = dns.query(`_all.${label}.nacos.`)
           const isUp = answers.some(({ data }) => healthy.has(data))
           expect(status === 'ok' || status === 'degraded', context).toBe(isUp)
-          if (status !== 'stopped') expect(reported.get(label) ?? false, context).toBe(!isUp)
+          // Webhooks omit an unused extra name, and delay its recovery while its service is down.
+          const isExempt = isUp ? !isNameUp(statuses[0]) : UNUSED.has(reasons[0])
+          if (status !== 'stopped' && (extraName === undefined || !isExempt))
+            expect(reported.get(label) ?? false, context).toBe(!isUp)
           const series = `service="${name}",extra_name="${extraName ?? ''}",status="${status}"`
           expect(body, context).toContain(series)
           seen.add(status)

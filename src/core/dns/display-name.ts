@@ -1,6 +1,8 @@
 /**
  * The DNS names that Cairn offers to users. They are host names (RFC 1123 §2.1), unlike the
- * canonical names, because Java's `URI` finds no host in a name with an underscore.
+ * canonical names, because Java's `URI` finds no host in a name with an underscore. No label has
+ * hyphens as its third and fourth characters, which IDNA2008 reserves (RFC 5891 §4.2.3.1), and for
+ * which `dig` and `host` refuse a name.
  */
 import type { ServiceRef } from '../registry/state.ts'
 import {
@@ -40,15 +42,20 @@ export function displayName(
   })
   // URL parsers read a label that begins with `xn--` as Punycode.
   const isMisread = labels.some((label) => label.startsWith('xn--') || looksLikeHashLabel(label))
-  const isUsable = !isMisread && labels.length <= LABELS_MAX && fits(labels, DEFAULT_APEX_OCTETS)
-  return isUsable ? labels.join('.') : hashLabel(ref)
+  const shown = labels.map((label) => (label.startsWith('--', 2) ? escapeFirst(label) : label))
+  const isUsable = !isMisread && shown.length <= LABELS_MAX && fits(shown, DEFAULT_APEX_OCTETS)
+  return isUsable ? shown.join('.') : hashLabel(ref)
 }
 
 /** Escapes the first character of a label that is also an alias of something else. */
 function spell(label: string, aliases: ReadonlyMap<string, string>): string {
   const escaped = escapeUnderscores(label)
   const isShadowed = (aliases.get(escaped) ?? label) !== label
-  return isShadowed ? `x--${escaped.charCodeAt(0).toString(16)}${escaped.slice(1)}` : escaped
+  return isShadowed ? escapeFirst(escaped) : escaped
+}
+
+function escapeFirst(label: string): string {
+  return `x--${label.charCodeAt(0).toString(16)}${label.slice(1)}`
 }
 
 /** A leading `x` before an escape would be read as the guard of a leading hyphen. */

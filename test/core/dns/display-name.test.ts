@@ -21,6 +21,7 @@ test.each([
   [ref('a.b'), 'a.b.default.public'],
   [ref('order_items', 'DEV_GROUP'), 'order--5fitems.dev--5fgroup'],
   [ref('orders', 'DEFAULT_GROUP', 'a'), 'orders.default.x--61'],
+  [ref('db_main', 'MY_GROUP'), 'x--64b--5fmain.x--6dy--5fgroup'],
   [ref('xn_a'), hashLabel(ref('xn_a'))],
 ])('%j is displayed as %s', (service, name) => {
   expect(displayName(service, ALIASES)).toBe(name)
@@ -34,6 +35,8 @@ test('a displayed name is a host name that leads back to its service', () => {
       const service = ref(name, group ?? undefined, namespace ?? undefined)
       const labels = displayName(service, ALIASES).split('.')
       for (const label of labels) expect(label).toMatch(/^[a-z\d](?:[a-z\d-]{0,61}[a-z\d])?$/)
+      // IDNA2008 reserves this pattern.
+      for (const label of labels) expect(label).not.toMatch(/^..--/)
       const { full, hash } = serviceNames(service)
       expect([full, hash]).toContainEqual(canonicalLabels(labels, ALIASES))
     }),

@@ -14,6 +14,7 @@ import { equalsLabel, type NameAliases, type WireAlias } from './name-variants.t
 export const VARIANT_LABELS_MAX = 40
 
 const UNDERSCORE = 0x5f
+const HYPHEN = 0x2d
 const LETTER_X = 0x78
 const ESCAPED_UNDERSCORE: Uint8Array = new TextEncoder().encode('--5f')
 const DEFAULT_GROUP: Uint8Array = new TextEncoder().encode(GROUP_LABEL)
@@ -21,9 +22,10 @@ const PUBLIC_NAMESPACE: Uint8Array = new TextEncoder().encode(NAMESPACE_LABEL)
 const NO_ALIASES: readonly WireAlias[] = []
 
 /**
- * Optimized version of `canonicalCandidates` for the names that Cairn displays, which have aliases
- * and `--5f` for an underscore. Other escapes are copied. The result may thus be no canonical name,
- * but if a service has that name, it is the service that the query means. Allocation-free.
+ * Optimized version of `canonicalCandidates` for the names that Cairn displays, which have aliases,
+ * `--5f` for an underscore, and an escaped first character. Other escapes are copied. The result
+ * may thus be no canonical name, but if a service has that name, it is the service that the query
+ * means. Allocation-free.
  */
 export class FastVariant {
   /** Room for the longest name, and for the longest group and namespace labels. */
@@ -91,7 +93,9 @@ export class FastVariant {
     // In `x--5f`, the `x` guards the leading hyphen, and the escape is canonical.
     const first = key[start] === LETTER_X ? start + 2 : start + 1
     let to = sizeAt + 1
-    for (let i = start; i < end;) {
+    const initial = escapedInitial(key, start, end)
+    if (initial !== 0) out[to++] = initial
+    for (let i = initial === 0 ? start : start + 5; i < end;) {
       const isEscape = i >= first && i + 4 <= end && equalsLabel(key, i, i + 4, ESCAPED_UNDERSCORE)
       out[to++] = isEscape ? UNDERSCORE : (key[i] ?? 0)
       i += isEscape ? 4 : 1
@@ -108,4 +112,20 @@ export class FastVariant {
     for (let i = 0; i < label.length; i++) out[to++] = label[i] ?? 0
     this.#length = to
   }
+}
+
+/** Returns the letter or digit for which a label begins with an escape such as `x--64`, or 0. */
+function escapedInitial(key: Uint8Array, start: number, end: number): number {
+  if (end - start < 6 || key[start] !== LETTER_X) return 0
+  if (key[start + 1] !== HYPHEN || key[start + 2] !== HYPHEN) return 0
+  const octet = 16 * hexValue(key[start + 3] ?? 0) + hexValue(key[start + 4] ?? 0)
+  // An `x` before another escape is escaped in the canonical name too.
+  if (octet === LETTER_X && key[start + 5] === HYPHEN) return 0
+  return (octet >= 0x61 && octet <= 0x7a) || (octet >= 0x30 && octet <= 0x39) ? octet : 0
+}
+
+/** Returns the value of a lower-case hexadecimal digit, or NaN for any other octet. */
+function hexValue(octet: number): number {
+  if (octet >= 0x30 && octet <= 0x39) return octet - 0x30
+  return octet >= 0x61 && octet <= 0x66 ? octet - 0x57 : Number.NaN
 }

@@ -20,6 +20,7 @@ test.each([
   [ref('orders', 'DEFAULT_GROUP', 'prod'), undefined],
   [ref('orders', 'DEFAULT_GROUP', UUID), 'live'],
   [ref('order_items'), undefined],
+  [ref('db_main', 'MY_GROUP', 'xy_1'), undefined],
   [ref('order_items', 'DEV_GROUP'), undefined],
   [ref('providers:com.shop.Order_Api:1.0.0:', 'DEV_GROUP', 'pre_prod'), undefined],
 ])('the fast path answers the displayed name of %j', (service, alias) => {
@@ -48,7 +49,7 @@ test('a rewritten name finds no other service than its canonical name does', () 
   const aliases = new Map([['a', 'x_a']])
   const fixture = new DnsFixture({ groupAliases: aliases, namespaceAliases: aliases })
   const parts = ['a', 'x_a', '_a', 'a_', 'default']
-  for (const name of [...parts, 'a.a', 'ns1']) {
+  for (const name of [...parts, 'a.a', '.a', 'ns1']) {
     for (const group of [...parts, 'DEFAULT_GROUP']) {
       for (const id of [...parts, 'public']) fixture.put(ref(name, group, id), [at('10.0.0.1')])
     }
@@ -56,7 +57,20 @@ test('a rewritten name finds no other service than its canonical name does', () 
   const { nameAliases } = fixture.settings
   const variant = new FastVariant(fixture.memory, nameAliases)
   const finder = new NameFinder(fixture.memory)
-  const label = constantFrom(...parts, 'x--5fa', 'x--78--5fa', 'a--5f', '--5fa', 'a--2ea', 'ns1')
+  const label = constantFrom(
+    ...parts,
+    'x--5fa',
+    'x--78--5fa',
+    'a--5f',
+    '--5fa',
+    'a--2ea',
+    'ns1',
+    'x--61',
+    'x--61--5f',
+    'x--64efault',
+    'x--78--2ea',
+    'x--6es1',
+  )
   const noise = string({ unit: constantFrom('a', 'x', '-', '--5f'), maxLength: 2 })
   let found = 0
   assert(

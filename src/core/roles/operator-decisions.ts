@@ -73,5 +73,7 @@ export function restoredRecord(
   const inOrder = [backup, replaced ?? backup].toSorted((a, b) => a.term - b.term)
   const rivals = inOrder.flatMap((each) => each.contest?.rivals ?? [{ address: each.primary }])
   const next = withRivals(merged, distinctRivals(rivals), wall)
-  return { ...next, restored: { term: next.term } }
+  // An operator's choice outlasts the new term, unless the restore itself contests it.
+  const named = next.contest === undefined ? backup.named : undefined
+  return { ...next, restored: { term: next.term }, named: named && { ...named, term: next.term } }
 }

@@ -219,6 +219,13 @@ test('a restore keeps a later record of the same primary, and contests another p
   )
 })
 
+test('a restore keeps who named the primary, unless it starts a contest', () => {
+  const named = { ...RECORD, named: { term: RECORD.term, by: 'ops' } }
+  const stored = JSON.stringify(restoredRecord(named, undefined, 0))
+  expect(readPrimaryRecord(stored).named?.by).toBe('ops')
+  expect(restoredRecord(named, { ...RECORD, primary: 'db2' }, 0).named).toBeUndefined()
+})
+
 test('a stored lockout outlasts a first check that could not run, and a joining member', () => {
   const record = { ...RECORD, keptSince: 45_000 }
   const untried = observe(undefined, { outcome: 'untried', error: 'busy' }, at(1_000))

@@ -17,6 +17,8 @@ export interface ApplyResponse {
   readonly changes: readonly DifferenceJson[]
   /** Describes each object that was left alone although it differs from the definition. */
   readonly notes: readonly string[]
+  /** The service's new names that its owner has also applied as extra names of another service. */
+  readonly movedNames?: readonly string[] | undefined
 }
 
 export interface DefinitionResponse {

@@ -89,6 +89,8 @@ export interface InvalidMetadataJson {
   readonly message: string
   /** The address of the instance that has the entry. Absent for service metadata. */
   readonly instance?: string | undefined
+  /** True if the value applies, but is probably a mistake. */
+  readonly isWarning?: boolean
 }
 /** An override that applies to any instance that registers at the address. */
 export type AddressOverrideJson = Pick<InstanceJson, 'ip' | 'port' | 'cluster'> &
@@ -235,6 +237,8 @@ export interface DrainResponse extends InstanceIdentityJson {
   readonly clearInMs?: number
   readonly outOfAnswersAt?: string | undefined
   readonly clearOfCachesAt?: string | undefined
+  /** The clusters whose drain a DELETE request has not ended, because it must name them. */
+  readonly keptClusters?: readonly string[] | undefined
 }
 export interface OverrideResponse extends InstanceIdentityJson {
   /** The override after a POST request, or the outcome of a DELETE request, such as `ended`. */

@@ -12,6 +12,7 @@ const routeTexts = defineTexts(
     split: (parts: string) => `Split: ${parts}.`,
     others: 'other instances',
     invalid: (key: string, message: string) => `Invalid metadata ${key}: ${message}`,
+    suspect: (key: string, message: string) => `Warning about ${key}: ${message}`,
   },
   {
     route: (steps) => `路由：${steps}。`,
@@ -23,6 +24,7 @@ const routeTexts = defineTexts(
     split: (parts) => `分流：${parts}。`,
     others: '其余实例',
     invalid: (key, message) => `元数据 ${key} 无效：${message}`,
+    suspect: (key, message) => `元数据 ${key} 可能有误：${message}`,
   },
 )
 
@@ -46,6 +48,12 @@ export function describeRoute({ steps, step, isByRole, split }: RouteJson): {
   }
 }
 
-export function describeInvalidMetadata({ key, message, instance }: InvalidMetadataJson): string {
+export function describeInvalidMetadata({
+  key,
+  message,
+  instance,
+  isWarning,
+}: InvalidMetadataJson): string {
+  if (isWarning === true) return routeTexts().suspect(key, message)
   return routeTexts().invalid(instance === undefined ? key : `${key} (${instance})`, message)
 }

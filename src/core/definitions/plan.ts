@@ -1,6 +1,7 @@
 import { canonicalHost, formatAddress } from '../../kernel/address.ts'
 import { CairnError, invalid } from '../../kernel/errors.ts'
 import { findRejectedMetadata } from '../routing/metadata-errors.ts'
+import { findSelectorWarnings } from '../routing/selector-warnings.ts'
 import { validateMetadata, type MetadataLimits } from '../nacos/parse-metadata.ts'
 import { canonicalKey, DEFAULT_CLUSTER, instanceKey, type InstanceKey } from '../registry/ids.ts'
 import {
@@ -11,7 +12,7 @@ import {
   type Metadata,
 } from '../registry/instance.ts'
 import { lengthOfOwners, OWNER_KEY, type ServiceOwner } from '../registry/owners.ts'
-import { routingOf, usesRoles } from '../registry/routing.ts'
+import { DEFAULT_ROUTING, routingOf, usesRoles } from '../registry/routing.ts'
 import { DEFAULT_SETTINGS, type RegistryService, type ServiceSettings } from '../registry/state.ts'
 import { type InstanceDefinition, type PolicyEntry, type ServiceDefinition } from './definition.ts'
 import { instanceOptions } from './export-definition.ts'
@@ -167,7 +168,9 @@ class Planner {
     const removals = this.#pruneInstances()
     const pruned = prunable ? declared : this.#prunePolicy(declared, removals.length)
     if (declared.metadata !== before.metadata) validateMetadata(pruned.metadata, limits)
-    if (definition !== undefined) this.#notes.push(...checkNotes(pruned))
+    if (definition !== undefined) {
+      this.#notes.push(...checkNotes(pruned), ...this.#selectorNotes(pruned, puts, removals))
+    }
     if (this.#differences.length === 0 && pruned !== before) {
       const action = definition === undefined ? 'remove' : 'change'
       this.#differences.push({ action, kind: 'owner', name: owner ?? '' })
@@ -180,6 +183,19 @@ class Planner {
       differences: this.#differences,
       notes: this.#notes,
     }
+  }
+
+  #selectorNotes(
+    settings: ServiceSettings,
+    puts: Plan['puts'],
+    removals: Plan['removals'],
+  ): readonly string[] {
+    // The notes would reveal selectors and metadata that the caller may not read.
+    if (this.#request.isWriteOnly === true || routingOf(settings) === DEFAULT_ROUTING) return []
+    const gone = new Set([...removals, ...puts.map(({ before }) => before?.key)])
+    const staying = this.#service?.instances.list.filter(({ key }) => !gone.has(key)) ?? []
+    const instances = [...staying, ...puts.map(({ to }) => to)]
+    return findSelectorWarnings(settings, instances).map(({ message }) => message)
   }
 
   /** Returns the settings with the definition's policy and the owner's claims added. */

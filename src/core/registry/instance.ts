@@ -39,6 +39,8 @@ export interface Drain {
   readonly by: 'operator' | 'metadata'
   /** The label of the automation that started an `operator` drain. Absent for a manual drain. */
   readonly owner?: string | undefined
+  /** Set if an `operator` drain was begun in only one of several clusters that have the address. */
+  readonly isClusterOnly?: true | undefined
   /**
    * While `leaving`, DNS still returns the instance with a short TTL. Once `drained`, it does not.
    */
@@ -49,10 +51,15 @@ export interface Drain {
   readonly clearAt: Millis
 }
 
-/** Returns true if a request to drain, with or without an owner label, leaves `drain` unchanged. */
-export function keepsDrain(drain: Drain | undefined, owner: string | undefined): boolean {
+/** What a request to drain adds to the schedule. */
+export type DrainOptions = Pick<Drain, 'owner' | 'isClusterOnly'>
+
+/** Returns true if a request to drain leaves `drain` unchanged. */
+export function keepsDrain(drain: Drain | undefined, request: DrainOptions): boolean {
   if (drain === undefined) return false
-  return owner !== undefined || (drain.by === 'operator' && drain.owner === undefined)
+  if (request.owner !== undefined) return true
+  const isManual = drain.by === 'operator' && drain.owner === undefined
+  return isManual && (request.isClusterOnly !== true || drain.isClusterOnly === true)
 }
 
 /**

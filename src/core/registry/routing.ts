@@ -141,7 +141,6 @@ function parseRouting(metadata: Metadata): Routing {
   // An invalid route returns nothing, because a wider answer could send writes to a replica.
   const readRoute = (key: string): Route => {
     const steps = read(key, parseSteps)
-    errors.push(...findOperator(key, steps ?? []))
     const isByRole = steps?.some(hasRole) ?? /role|primary|replica/i.test(metadata.get(key) ?? '')
     return { steps: steps ?? [], split: [], isByRole }
   }
@@ -150,7 +149,6 @@ function parseRouting(metadata: Metadata): Routing {
   const own = declared.steps.length > 0 || declared.isByRole ? declared : DEFAULT_ROUTE
   const split = read(SPLIT_KEY, parseSplit) ?? []
   const splitSelectors = split.map(({ selector }) => selector)
-  errors.push(...findOperator(SPLIT_KEY, splitSelectors))
   const isByRole = own.isByRole || splitSelectors.some(hasRole)
   const route = split.length === 0 ? own : { ...own, split, isByRole }
   const names = new Map<string, Route>()
@@ -168,19 +166,6 @@ function parseRouting(metadata: Metadata): Routing {
     pairs: selectors.flat().filter(([key]) => key !== 'role' && key !== 'cluster'),
     errors,
   }
-}
-
-/**
- * Returns an error for the first pair that uses the syntax of Kubernetes or Prometheus. The pair
- * still applies as literal text, because 0.3.0 accepted it, and an upgrade must not change answers.
- */
-function findOperator(key: string, selectors: readonly Selector[]): readonly MetadataError[] {
-  const pair = selectors
-    .flat()
-    .find(([name, value]) => /^[!{"']|[!<>~^$*]$/.test(name) || /^[!~<>"']|\*$|\|\|/.test(value))
-  if (pair === undefined) return []
-  const rule = 'selectors have no quotes, patterns or operators other than ='
-  return [{ key, message: `${rule}, so ${pair.join('=')} would match only that literal text` }]
 }
 
 function hasRole(selector: Selector): boolean {

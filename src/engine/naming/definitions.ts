@@ -18,6 +18,11 @@ const BATCH_LENGTH_MAX = 200_000
 
 type Deps = Pick<NamingDeps, 'registry' | 'durable' | 'builder' | 'collisions' | 'primaries'>
 
+interface CheckedPlan extends Plan {
+  /** The names that the service gets, and that its owner has also applied to another service. */
+  readonly movedNames: readonly string[]
+}
+
 /**
  * Brings services to their definitions. A plan may need several store writes. Each write is planned
  * from the current state, so it cannot undo a concurrent drain or another owner's change, and
@@ -31,18 +36,23 @@ export class Definitions {
   }
 
   /** Returns the plan that a request would carry out. Fails like the real request. */
-  async preview(grant: Grant<WriteService>, request: DefinitionRequest): Promise<Plan> {
+  async preview(grant: Grant<WriteService>, request: DefinitionRequest): Promise<CheckedPlan> {
     return this.#deps.durable.afterSync(grant, () => {
       const plan = this.#plan(grant, request)
       const { collisions } = this.#deps
-      if (plan.differences.length > 0) collisions.checkNewService(grant)
-      this.#check(grant, [...this.#batches(grant, plan)].flat())
-      return { ...plan, notes: [...plan.notes, ...collisions.describeRivals(grant)] }
+      if (plan.differences.length > 0) collisions.checkNewService(grant, request.owner)
+      this.#check(grant, [...this.#batches(grant, plan, request)].flat())
+      const movedNames = plan.settings ? collisions.findMovedNames(grant, plan.settings) : []
+      const shared = (request.isPrune ? [] : movedNames).map(
+        (name) => `another service also has the name ${name}; --prune removes it there`,
+      )
+      const notes = [...plan.notes, ...shared, ...collisions.describeRivals(grant)]
+      return { ...plan, notes, movedNames }
     })
   }
 
   /** Carries out a request and returns its initial plan. Writes only the differences. */
-  async apply(grant: Grant<WriteService>, request: DefinitionRequest): Promise<Plan> {
+  async apply(grant: Grant<WriteService>, request: DefinitionRequest): Promise<CheckedPlan> {
     const plan = await this.preview(grant, request)
     if (plan.differences.length === 0) return plan
     for (const part of partsOf(request, plan)) await this.#carryOut(grant, part, BATCH_MAX + 10)
@@ -59,7 +69,7 @@ export class Definitions {
     const { durable, primaries } = this.#deps
     for (let writes = 0; writes < writesMax; writes++) {
       const isDone = await durable.write(grant, () => {
-        const [changes = [], next] = this.#batches(grant, this.#plan(grant, request))
+        const [changes = [], next] = this.#batches(grant, this.#plan(grant, request), request)
         this.#check(grant, changes)
         const removed = changes.flatMap((each) =>
           each.kind === 'instance_removed' ? each.key : [],
@@ -87,9 +97,13 @@ export class Definitions {
    * Yields the store writes of a plan in order. Settings never share a write with instances,
    * because members publish the two kinds of entry to DNS separately.
    */
-  *#batches(grant: Grant<WriteService>, plan: Plan): Generator<readonly RegistryChange[], void> {
+  *#batches(
+    grant: Grant<WriteService>,
+    plan: Plan,
+    { owner }: DefinitionRequest,
+  ): Generator<readonly RegistryChange[], void> {
     const ref = grant.action.service
-    if (plan.settings !== undefined) yield [this.#putSettings(grant, plan.settings)]
+    if (plan.settings !== undefined) yield [this.#putSettings(grant, plan.settings, owner)]
     let [batch, length]: [RegistryChange[], number] = [[], 0]
     for (const put of plan.puts) {
       const size = metadataCharCount(put.to.metadata)
@@ -108,13 +122,17 @@ export class Definitions {
     if (plan.pruned === undefined) return
     // Deleting the record keeps any remaining instances.
     if (isDefault(plan.pruned)) yield [{ kind: 'service_removed', ref }]
-    else yield [this.#putSettings(grant, plan.pruned)]
+    else yield [this.#putSettings(grant, plan.pruned, owner)]
   }
 
-  #putSettings(grant: Grant<WriteService>, fields: ServiceSettings): RegistryChange {
+  #putSettings(
+    grant: Grant<WriteService>,
+    fields: ServiceSettings,
+    owner?: string,
+  ): RegistryChange {
     const { collisions } = this.#deps
-    collisions.checkExtraNames(grant, fields)
-    const settings = { ...fields, yields: collisions.mustYield(grant) }
+    collisions.checkExtraNames(grant, fields, owner)
+    const settings = { ...fields, yields: collisions.mustYield(grant, owner) }
     return { kind: 'service_put', ref: grant.action.service, settings, declared: true }
   }
 

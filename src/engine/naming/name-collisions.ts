@@ -3,6 +3,8 @@ import {
   extraNameRef,
   preferredCaseVariant,
 } from '../../core/dns/compile/name-claims.ts'
+import { metadataPolicyKey } from '../../core/definitions/policy.ts'
+import { lowerAscii } from '../../core/dns/labels.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
 import type { NamespaceId } from '../../core/registry/ids.ts'
 import { NAME_PREFIX, routingOf } from '../../core/registry/routing.ts'
@@ -75,13 +77,15 @@ export class NameCollisions {
    * Throws `permission_denied` if a new service would take over the
    * DNS alias of a namespace or group.
    */
-  mustYield(grant: Grant<WriteService>): true | undefined {
+  mustYield(grant: Grant<WriteService>, appliedBy?: string): true | undefined {
     const ref = grant.action.service
     if (!this.#aliases.hasServices(ref.namespace)) this.#aliases.checkId(ref.namespace)
-    if (!grant.isAdmin && findService(this.#registry.snapshot, ref) === undefined) {
+    const isNew = findService(this.#registry.snapshot, ref) === undefined
+    if (!grant.isAdmin && isNew) {
       checkAliases(grant, this.#aliases.configured, this.#namespaces.has(ref.namespace))
     }
-    if (this.#extraNameAt(ref) !== undefined) return true
+    const isMoved = isNew && this.#isMovable(grant, ref, appliedBy)
+    if (!isMoved && this.#extraNameAt(ref) !== undefined) return true
     const owner = grant.isAdmin ? undefined : this.#otherOwnerOf(ref)
     return owner === undefined || mayWrite(grant, owner) ? undefined : true
   }
@@ -91,7 +95,7 @@ export class NameCollisions {
    * service name. That requires write permission for the name, and for its current owner if the
    * spelling differs in case. Throws `conflict` if the name would be taken from another service.
    */
-  checkExtraNames(grant: Grant<WriteService>, settings: ServiceSettings): void {
+  checkExtraNames(grant: Grant<WriteService>, settings: ServiceSettings, appliedBy?: string): void {
     const { service } = grant.action
     const before = findService(this.#registry.snapshot, service)?.settings ?? DEFAULT_SETTINGS
     for (const label of routingOf(settings).names.keys()) {
@@ -100,7 +104,7 @@ export class NameCollisions {
       const owner = this.#otherOwnerOf(ref) ?? this.#extraNameAt(ref) ?? ref
       const denied = [ref, owner].find((each) => !grant.isAdmin && !mayWrite(grant, each))
       if (denied === undefined) {
-        this.#checkUnused(grant, ref)
+        if (!this.#isMovable(grant, ref, appliedBy)) this.#checkUnused(grant, ref)
         continue
       }
       const reason =
@@ -113,11 +117,40 @@ export class NameCollisions {
   }
 
   /** Throws `conflict` if a service that does not exist yet has the name of an extra name. */
-  checkNewService(grant: Grant<WriteService>): void {
+  checkNewService(grant: Grant<WriteService>, appliedBy?: string): void {
     const ref = grant.action.service
     if (findService(this.#registry.snapshot, ref) !== undefined) return
     const [holder] = this.#declarersAt(ref)
-    if (holder !== undefined) throw nameInUseError(grant, ref, holder)
+    if (holder === undefined || this.#isMovable(grant, ref, appliedBy)) return
+    throw nameInUseError(grant, ref, holder)
+  }
+
+  /** Returns the extra names of other services that a service would get with these settings. */
+  findMovedNames(grant: Grant<WriteService>, settings: ServiceSettings): readonly string[] {
+    const { service } = grant.action
+    const stored = findService(this.#registry.snapshot, service)
+    const { names } = routingOf(stored?.settings ?? DEFAULT_SETTINGS)
+    const added = [...routingOf(settings).names.keys()].filter((label) => !names.has(label))
+    return (stored === undefined ? [service.name, ...added] : added).filter(
+      (label) => this.#declarersAt(extraNameRef(service, label)).length > 0,
+    )
+  }
+
+  /**
+   * Returns true if a name is an extra name that only the owner `appliedBy` has applied. That owner
+   * may move it, and does so by adding it first, so that the name never stops resolving.
+   */
+  #isMovable(grant: Grant<WriteService>, ref: ServiceRef, appliedBy: string | undefined): boolean {
+    if (appliedBy === undefined) return false
+    const key = lowerAscii(metadataPolicyKey(NAME_PREFIX + ref.name))
+    const holders = this.#declarersAt(ref)
+    const isOwn = (holder: ServiceRef): boolean => {
+      const { owners = [] } = findService(this.#registry.snapshot, holder)?.settings ?? {}
+      const claimants = owners.filter(({ claims }) => claims.some(([k]) => lowerAscii(k) === key))
+      return claimants.length === 1 && claimants[0]?.name === appliedBy
+    }
+    const mayMove = (holder: ServiceRef): boolean => grant.isAdmin || mayWrite(grant, holder)
+    return holders.length > 0 && holders.every((holder) => isOwn(holder) && mayMove(holder))
   }
 
   /** Describes each name for which a service competes with another service and its extra names. */

@@ -23,6 +23,7 @@ import {
   keepsDrain,
   leaseKindOf,
   type Drain,
+  type DrainOptions,
   type Instance,
   type InstancePatch,
 } from '../../core/registry/instance.ts'
@@ -314,14 +315,16 @@ export class Naming {
   drain(
     grant: Grant<WriteService>,
     key: InstanceKey,
-    owner?: string,
+    { owner, isClusterOnly }: DrainOptions = {},
   ): MaybePromise<Drain | undefined> {
     const ref = grant.action.service
     return this.#decide(grant, splitInstanceKey(key).kind, () => {
       const before = this.#find(ref, key)
-      if (before === undefined || keepsDrain(before.drain, owner)) return { outcome: before?.drain }
+      if (before === undefined || keepsDrain(before.drain, { owner, isClusterOnly })) {
+        return { outcome: before?.drain }
+      }
       const schedule = before.drain ?? this.#deps.drains.plan(ref, 'operator')
-      const drain: Drain = { ...schedule, by: 'operator', owner }
+      const drain: Drain = { ...schedule, by: 'operator', owner, isClusterOnly }
       return put(
         ref,
         withInstanceFields(before, { drain }, this.#deps.clock.wall()),

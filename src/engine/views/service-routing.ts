@@ -1,5 +1,6 @@
 import type { InvalidMetadataJson, RouteJson } from '../../api/services.ts'
 import { findMetadataErrors } from '../../core/routing/metadata-errors.ts'
+import { findSelectorWarnings } from '../../core/routing/selector-warnings.ts'
 import { NAME_PREFIX, routingOf } from '../../core/registry/routing.ts'
 import type { RegistryService } from '../../core/registry/state.ts'
 import type { ZonePublisher } from '../ports.ts'
@@ -20,7 +21,12 @@ export function listInvalidMetadata(
   { ref, settings, instances }: RegistryService,
   zones: Pick<ZonePublisher, 'hasNames'>,
 ): readonly InvalidMetadataJson[] {
-  const errors: InvalidMetadataJson[] = [...findMetadataErrors(settings.metadata, 'service')]
+  const errors: InvalidMetadataJson[] = [
+    ...findMetadataErrors(settings.metadata, 'service'),
+    ...findSelectorWarnings(settings, instances.list).map(({ key, message }) => {
+      return { key, message, isWarning: true }
+    }),
+  ]
   for (const label of routingOf(settings).names.keys()) {
     if (zones.hasNames(ref, label)) continue
     const message = 'the name belongs to another service, or is too long for this zone'

@@ -32,12 +32,6 @@ test.each([
   ['dns.route', 'a=1;', 'KEY=VALUE'],
   ['dns.route', 'a==1', 'KEY=VALUE'],
   ['dns.route', 'a=1,a=2', 'repeats'],
-  ...['a!=1', 'a >= 1', 'a<=1', 'a=~1', 'a~=1', '!a=1', 'a="1"', '{a=1}', 'a=*', 'a=1||2'].map(
-    (selector) => ['dns.route', selector, 'operators'],
-  ),
-  ...['a=!1', 'a=v2.*'].map((selector) => ['dns.route', selector, 'operators']),
-  ['dns.name.old', 'a=1;b!=2', 'b!=2'],
-  ['dns.split', 'a!=1:5', 'operators'],
   ['dns.route', 'role=master', 'primary or replica'],
   ['dns.route', list(5, () => '*', ';'), '4 steps'],
   ['dns.route', list(9, (i) => `k${i}=v`, ','), '8 pairs'],
@@ -74,7 +68,7 @@ test.each([
   expect(usesRoles({ metadata: new Map([[key, value]]) })).toBe(expected)
 })
 
-test('a stored route with an operator selects what it selected in 0.3.0', () => {
+test('an operator in a selector is literal text', () => {
   const { route } = parse({ 'dns.route': 'zone=a;version!=v2' })
   expect(route.steps).toEqual([[['zone', 'a']], [['version!', 'v2']]])
 })

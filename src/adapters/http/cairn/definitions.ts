@@ -63,7 +63,7 @@ function applyEndpoint(deps: HttpDeps, method: 'PUT' | 'DELETE'): AnyEndpoint {
         throw new CairnError('permission_denied', 'a dry run that prunes requires read permission')
       }
       const request = { ...options, definition, limits: limits.metadata, isWriteOnly: !mayRead }
-      const { differences, notes } = await definitions[isDryRun ? 'preview' : 'apply'](
+      const { differences, notes, movedNames } = await definitions[isDryRun ? 'preview' : 'apply'](
         grant,
         request,
       )
@@ -86,6 +86,7 @@ function applyEndpoint(deps: HttpDeps, method: 'PUT' | 'DELETE'): AnyEndpoint {
         changed: isChanged,
         changes: mayRead ? differences : differences.map(({ from: _from, ...change }) => change),
         notes,
+        movedNames: movedNames.length > 0 ? movedNames : undefined,
       } satisfies ApplyResponse)
     },
   })

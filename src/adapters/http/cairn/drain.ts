@@ -29,9 +29,12 @@ export function drainEndpoints({ naming, audit, clock }: HttpDeps): readonly Any
     handle: (address, grant) =>
       naming.withTargets(grant, [address], async (service) => {
         const instances = requireInstances(service, address)
+        const inAllClusters = requireInstances(service, { ...address, cluster: undefined })
+        const isClusterOnly = inAllClusters.length > instances.length || undefined
+        const options = { owner: address.owner, isClusterOnly }
         const drains: Drain[] = []
         for (const instance of instances) {
-          const pending = naming.drain(grant, instance.key, address.owner)
+          const pending = naming.drain(grant, instance.key, options)
           const subject = instanceAuditName(address.ref, instance)
           const drain = await audit.log(grant, 'instance_drained', subject, pending)
           if (drain !== undefined) drains.push(drain)
@@ -42,7 +45,7 @@ export function drainEndpoints({ naming, audit, clock }: HttpDeps): readonly Any
           ...instanceIdentityToJson(address.ref, instances[0]),
           ...drainToJson(last),
           clearInMs: Math.max(0, Math.ceil(last.clearAt - clock.wall())),
-          changed: instances.some(({ drain }) => !keepsDrain(drain, address.owner)),
+          changed: instances.some(({ drain }) => !keepsDrain(drain, options)),
         })
       }),
   })
@@ -53,8 +56,12 @@ export function drainEndpoints({ naming, audit, clock }: HttpDeps): readonly Any
     handle: (address, grant) =>
       naming.withTargets(grant, [address], async (service) => {
         const instances = requireInstances(service, address)
-        const outcomes = new Set<string>()
+        // A request that names the cluster or the drain's label can only mean that drain.
+        const isGeneral = (address.cluster ?? address.owner) === undefined
+        const kept = instances.filter(({ drain }) => isGeneral && drain?.isClusterOnly === true)
+        const outcomes = new Set<string>(kept.length > 0 ? ['kept'] : [])
         for (const instance of instances) {
+          if (kept.includes(instance)) continue
           const pending = naming.undrain(grant, instance.key, address.owner)
           const subject = instanceAuditName(address.ref, instance)
           outcomes.add(await audit.log(grant, 'instance_undrained', subject, pending))
@@ -65,6 +72,8 @@ export function drainEndpoints({ naming, audit, clock }: HttpDeps): readonly Any
           ...instanceIdentityToJson(address.ref, instances[0]),
           drain,
           changed: drain === 'undrained',
+          keptClusters:
+            kept.length > 0 ? [...new Set(kept.map(({ cluster }) => cluster))] : undefined,
         } satisfies DrainResponse)
       }),
   })

@@ -13,6 +13,7 @@ import type { Progress } from '../progress.ts'
 import { addressWarning } from '../services/address-warning.ts'
 import { fetchServices } from '../services/list.ts'
 import { localAddressFor } from '../services/local-address.ts'
+import { findTakenNames, removesName } from './moved-names.ts'
 import { readServiceFiles, type FileService } from './read-files.ts'
 import { formatReport, type ServiceResult } from './report.ts'
 import type { ApplyArgs } from './usage.ts'
@@ -56,14 +57,17 @@ export async function runApply(
   const targets: readonly Target[] = [...files.services, ...unlisted]
   const run = { url, args, errors, progress }
   const planned = await sendAll(targets, true, run, new Map())
+  errors.push(...findTakenNames(files.services, (service) => planned.get(service)))
   const applied = new Map<Target, ServiceResult>()
   const listResults = (...maps: readonly ReadonlyMap<Target, ServiceResult>[]): ServiceResult[] =>
     targets.flatMap((target) => maps.find((map) => map.has(target))?.get(target) ?? [])
   const changed = targets.filter((target) => planned.get(target)?.changed === true)
+  // Removals go last, so that a renamed service or a moved name exists before the old one goes.
+  const stageOf = (target: Target): number =>
+    target.json === undefined ? 2 : Number(removesName(planned.get(target)))
   try {
-    // Removals go last, so that a renamed service exists before its old name disappears.
-    for (const isRemoval of args.isDryRun ? [] : [false, true]) {
-      const batch = changed.filter(({ json }) => (json === undefined) === isRemoval)
+    for (const stage of args.isDryRun ? [] : [0, 1, 2]) {
+      const batch = changed.filter((target) => stageOf(target) === stage)
       if (errors.length === 0) await sendAll(batch, false, run, applied)
     }
   } catch (error) {

@@ -50,7 +50,9 @@ async function fetchProblems(url: string, ref: ServiceRef): Promise<readonly str
     const message = 'the files are applied, but --wait needs a server of version 0.4.0 or later'
     throw new CairnError('invalid_argument', message)
   }
-  const invalid = asObjects<InvalidMetadataJson>(service.invalidMetadata)
+  const invalid = asObjects<InvalidMetadataJson>(service.invalidMetadata).filter(
+    ({ isWarning }) => isWarning !== true,
+  )
   return asObjects<NameStatusJson>(service.statuses ?? [service.status]).flatMap((name) => {
     const label = asString(name.extraName)
     const subject = `${label === '' ? '' : `${label} of `}${asString(service.dns)}`

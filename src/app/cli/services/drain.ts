@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { DrainResponse, InstanceJson } from '../../../api/services.ts'
-import { asObject, asObjects, asString, type Unvalidated } from '../../../kernel/json.ts'
+import { asObject, asObjects, asString, asStrings, type Unvalidated } from '../../../kernel/json.ts'
 import { callCairnApi } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
-import { formatRows } from '../format-output.ts'
+import { formatRows, sanitizeForTerminal } from '../format-output.ts'
 import { instanceParams, serviceParams } from './instance-params.ts'
 import { stringifyFields } from './override.ts'
 import { findService } from './resolve-service.ts'
@@ -24,13 +24,17 @@ export async function runDrain(args: ServiceArgs, context: ClientCommandContext)
   const response = asObject<DrainResponse>(
     await callCairnApi(context.url, method, 'instance/drain', form),
   )
-  const { changed: _changed, clearInMs: _clearInMs, ...fields } = response
+  const { changed: _changed, clearInMs: _clearInMs, keptClusters, ...fields } = response
   const writeText = output === 'table' ? context.write : context.writeStderr
   const { service, ip, port } = response
   const instance = `${asString(service)} ${formatAddress(asString(ip), Number(port))}`
   if (output !== 'table') context.write(formatRows([stringifyFields(fields)], output))
   if (output === 'table' || response.changed === false)
     writeText(`${instance} ${describeDrain(response)}\n`)
+  for (const cluster of asStrings(keptClusters)) {
+    const note = `the drain in cluster ${cluster} stays; to end it, add --cluster ${cluster}`
+    context.writeStderr(`${sanitizeForTerminal(note)}\n`)
+  }
   if (method === 'POST' && (await isFullyDrained(args, context.url))) {
     context.writeStderr('every instance of the service is drained, so DNS will return none\n')
   }
@@ -52,7 +56,10 @@ async function isFullyDrained(args: ServiceArgs, url: string): Promise<boolean> 
   return isComplete && instances.every(({ drain }) => drain !== null)
 }
 
-function describeDrain({ drain, changed, clearOfCachesAt }: RawDrain): string {
+function describeDrain({ drain, changed, clearOfCachesAt, keptClusters }: RawDrain): string {
+  if (keptClusters !== undefined) {
+    return drain === 'kept' ? 'stays drained; nothing changed' : 'is drained in fewer clusters'
+  }
   if (drain === 'kept') return 'stays drained, because the drain has another owner; nothing changed'
   if (drain === 'not_draining') return 'is not drained; nothing changed'
   if (clearOfCachesAt === undefined) return 'is no longer drained'

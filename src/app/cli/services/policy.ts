@@ -1,5 +1,6 @@
 import type { RouteJson, ServiceChecksResponse, ServiceResponse } from '../../../api/services.ts'
 import { pathOfMetadata } from '../../../core/definitions/definition.ts'
+import { isRoutingKey } from '../../../core/registry/routing.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { asObject, asObjects, asString, type JsonObject } from '../../../kernel/json.ts'
 import { getCairnApi, requestData, requestOrThrow } from '../../remote/api-client.ts'
@@ -10,6 +11,7 @@ import { checkSettingsOf, updateCheck } from './checks.ts'
 import { serviceParams } from './instance-params.ts'
 import { metadataKeyOf } from './policy-settings.ts'
 import { findService, rejectShadowing } from './resolve-service.ts'
+import { invalidMetadataLines } from './route-text.ts'
 import type { ServiceArgs } from './usage.ts'
 import { routeUrl } from '../../remote/server-url.ts'
 import { rejectOldServer } from './lookups.ts'
@@ -40,16 +42,24 @@ export async function runPolicy(args: ServiceArgs, context: ClientCommandContext
   if (args.output !== 'table')
     write(formatRows([{ changed: changes.length > 0, changes }], args.output))
   else if (changes.length === 0) write('no changes\n')
-  if (args.policy.get('split')) await warnOfUnusedShares(args, context)
+  if (
+    args.policy.entries().some(([key, value]) => value !== '' && isRoutingKey(metadataKeyOf(key)))
+  ) {
+    await warnOfSelectors(args, context)
+  }
   return 0
 }
 
-/** Reports the parts of a split that get no traffic, as happens with a mistyped selector. */
-async function warnOfUnusedShares(
+/** Reports selectors that seem to be mistyped, such as a part of a split that gets no traffic. */
+async function warnOfSelectors(
   args: ServiceArgs,
   { url, writeStderr }: ClientCommandContext,
 ): Promise<void> {
   const service = await findService(url, { ...serviceParams(args), limit: '1' })
+  for (const line of invalidMetadataLines(service?.invalidMetadata)) {
+    writeStderr(`${sanitizeForTerminal(line)}\n`)
+  }
+  if (!args.policy.get('split')) return
   const parts = asObjects<RouteJson['split'][number]>(asObject<RouteJson>(service?.route).split)
   for (const { selector, percent, current } of parts) {
     if (typeof selector !== 'string' || percent === 0 || current !== 0) continue

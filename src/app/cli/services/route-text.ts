@@ -23,8 +23,9 @@ export function routeLines(value: unknown): readonly string[] {
 }
 
 export function invalidMetadataLines(value: unknown): readonly string[] {
-  return asObjects<InvalidMetadataJson>(value).map(({ key, message, instance }) => {
+  return asObjects<InvalidMetadataJson>(value).map(({ key, message, instance, isWarning }) => {
     const owner = instance === undefined ? '' : ` of ${asString(instance)}`
-    return `Invalid metadata ${JSON.stringify(key)}${owner}: ${asString(message)}`
+    const title = isWarning === true ? 'Warning about' : 'Invalid metadata'
+    return `${title} ${JSON.stringify(key)}${owner}: ${asString(message)}`
   })
 }

@@ -390,7 +390,8 @@ describe('an address that moves to another cluster', () => {
     expect(await drained('POST', '&clusterName=DEFAULT')).toEqual([true, true, false])
     expect(await drained('POST', '')).toEqual([true, true, true])
     expect(await drained('POST', '')).toEqual([false, true, true])
-    expect(await drained('DELETE', '')).toEqual([true, false, false])
+    expect(await drained('DELETE', '')).toEqual([true, true, false])
+    expect(await drained('DELETE', '&clusterName=DEFAULT')).toEqual([true, false, false])
   })
 })
 
@@ -408,6 +409,17 @@ test('a large definition replaces and prunes instances in several parts', async 
   const perNet = Map.groupBy(http.instances, ({ ip }) => ip.split('.')[2])
   expect([...perNet.values()].map(({ length }) => length)).toEqual([3, 1, 55])
   expect(http.ttl).toBeUndefined()
+})
+
+test('a selector that looks like a pattern gets a note only while it matches nothing', async () => {
+  await using http = new Fixture()
+  const instances = [{ address: '10.0.0.1:80', metadata: { path: '/api/*' } }]
+  expect(await http.apply({ instances, route: 'path=/api/*' })).toHaveLength(2)
+  const warning = expect.stringContaining('path!=/api matches no instance')
+  expect(await http.apply({ route: 'path!=/api' })).toEqual(['change route', warning])
+  expect(await http.json('GET /cairn/v1/service?serviceName=db')).toMatchObject({
+    invalidMetadata: [{ key: 'dns.route', message: warning, isWarning: true }],
+  })
 })
 
 async function withHolder(label: string): Promise<Fixture> {
@@ -443,6 +455,29 @@ describe('an extra name of another service', () => {
     expect(
       await http.text('PUT /cairn/v1/service/definition?serviceName=orders', 'definition={}'),
     ).toContain('the service db also wants the name db, which stays here')
+  })
+
+  test('can be moved only by the one owner that has applied it, with write permission', async () => {
+    await using http = await securedFixture({ shop: 'other:*:*' })
+    for (const name of ['green', 'live']) {
+      await http.member.accountAdmin.addPermission(
+        internalGrant({ action: 'admin' }),
+        parseRoleName('role-of-shop'),
+        parseRight(`public:*:naming/${name}`, 'rw'),
+      )
+    }
+    const put = async (user: string, service: string, owner: string): Promise<number> => {
+      const path = `/cairn/v1/service/definition?serviceName=${service}&owner=${owner}&${as(user)}`
+      const dryRun = `&dryRun=${service === 'green'}`
+      return (await http.request(`PUT ${path}${dryRun}`, 'definition={"names":{"live":"*"}}'))
+        .status
+    }
+    await put('ops', 'blue', 'a')
+    expect(await put('ops', 'green', 'a')).toBe(200)
+    expect(await put('ops', 'green', 'b')).toBe(409)
+    expect(await put('shop', 'green', 'a')).toBe(409)
+    await put('ops', 'blue', 'b')
+    expect(await put('ops', 'green', 'a')).toBe(409)
   })
 
   test('does not displace a service that had the name first', async () => {

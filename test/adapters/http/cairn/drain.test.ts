@@ -1,4 +1,5 @@
 import { expect, test, vi } from 'vitest'
+import type { DrainResponse, ServiceResponse } from '../../../../src/api/services.ts'
 import { HttpFixture } from '../fixture.ts'
 
 const WHO = 'serviceName=orders&ip=10.0.0.7&port=8080'
@@ -100,4 +101,32 @@ test.each(['fd00::7', '[fd00::7]'])('errors and the audit log bracket %s once', 
   const events = vi.spyOn(fixture.telemetry, 'event')
   await drain(80)
   expect(JSON.stringify(events.mock.calls)).toContain('v6 [fd00::7]:80')
+})
+
+test.each([
+  [['POST east', 'POST', 'DELETE'], ['east']],
+  [['POST', 'POST east', 'DELETE'], ['east']],
+  [['POST DEFAULT', 'DELETE'], ['DEFAULT']],
+  [['POST east web1', 'DELETE'], ['east']],
+  [['POST east web1', 'DELETE  web1'], []],
+  [['POST east', 'DELETE east'], []],
+  [['POST', 'DELETE'], []],
+])('after %j, an address in two clusters is drained in %j', async (requests, expected) => {
+  await using fixture = await withInstance()
+  await fixture.text(`POST ${INSTANCE}?${WHO}&clusterName=east`)
+  let response: unknown
+  for (const request of requests) {
+    const [method, cluster = '', owner = ''] = request.split(' ')
+    response = await fixture.json(`${method} ${DRAIN}?${WHO}&clusterName=${cluster}&owner=${owner}`)
+  }
+  const text = await fixture.text('GET /cairn/v1/service?serviceName=orders')
+  const { instances } = JSON.parse(text) as ServiceResponse
+  expect(instances.flatMap(({ cluster, drain }) => (drain ? cluster : []))).toEqual(expected)
+  expect((response as DrainResponse).keptClusters ?? []).toEqual(expected)
+})
+
+test('a drain in the only cluster of an address ends without its name', async () => {
+  await using fixture = await withInstance()
+  await fixture.json(`POST ${DRAIN}?${WHO}&clusterName=DEFAULT`)
+  expect(await fixture.json(`DELETE ${DRAIN}?${WHO}`)).toMatchObject({ drain: 'undrained' })
 })

@@ -180,7 +180,6 @@ test.each([
 
 test.each([
   ['check = { type = "tcp", interval = 2000 }', 'must be a duration'],
-  ['route = "version!=v2"', 'operators'],
   ['check = { type = "redis", password_file = "/dev/zero" }', '/dev/zero: larger than 4 MiB'],
 ])('%s is refused', async (line, message) => {
   const { errors } = await read({ 'a.toml': `[service.a]\n${line}\n` })

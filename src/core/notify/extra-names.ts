@@ -23,7 +23,7 @@ const EMPTY_REASONS: ReadonlySet<StatusReason | undefined> = new Set([
 
 type Loss = Pick<EventNotification, 'cause' | 'copiedFrom'>
 
-/** Returns true if someone took an instance out of service. A bridge does not learn why one left. */
+/** Returns true if someone took an instance out of service. A bridge cannot tell why one left. */
 export function isIntendedLoss({ cause, copiedFrom }: Loss): boolean {
   return INTENDED_CAUSES.has(cause) && (cause !== 'deregistered' || copiedFrom === undefined)
 }

@@ -7,3 +7,11 @@ export function isStrictUpdater(userAgent: string): boolean {
   const match = /^Nacos-Java-Client:v?(\d{1,9})\./.exec(userAgent)
   return match !== null && Number(match[1]) >= 1
 }
+
+/**
+ * Returns true if the headers `User-Agent` and `Client-Version` identify a Nacos client library,
+ * such as `Nacos-Go-Client:v2.3.5`.
+ */
+export function isClientLibrary(userAgent: string, clientVersion: string): boolean {
+  return clientVersion !== '' || /^nacos-/i.test(userAgent)
+}

@@ -78,7 +78,7 @@ export interface OverridableFields {
  */
 export type OverrideExpiries = readonly (readonly [word: string, at: Millis])[]
 
-/** An operator's override of the values that an ephemeral instance's client reports. */
+/** An operator's override of the values that an instance's client reports. */
 export interface Override {
   /** Whether the override ends with the instance, or applies to any instance at its address. */
   readonly scope: 'instance' | 'address'
@@ -174,6 +174,8 @@ export interface InstancePatch extends Partial<
    * lasts as long as the instance.
    */
   readonly terms?: Pick<OverrideTerms, 'scope' | 'until' | 'fields'>
+  /** True if the values come from a remote registry, so that they create no override. */
+  readonly isCopied?: true
 }
 
 /** How an instance stays registered: by heartbeats, by its connection, or permanently. */

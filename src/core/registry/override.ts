@@ -150,6 +150,28 @@ function pick(
   }
 }
 
+/**
+ * Returns the part of an override whose values `set` are still current, after a write that has
+ * replaced an instance's values. Only for overrides that do not expire.
+ */
+export function remainingOverride(
+  override: Override | undefined,
+  set: OverridableFields,
+  current: ClientFields,
+): Override | undefined {
+  if (override === undefined) return undefined
+  const kept = matchingFields(set, current)
+  const said = pick(override.said, (field) => kept.has(field))
+  return isEmpty(said) ? undefined : { ...override, said }
+}
+
+/** Returns the names of the fields in `set` that have the same value in `current`. */
+function matchingFields(set: OverridableFields, current: ClientFields): ReadonlySet<string> {
+  const values = new Map(overrideEntries(projectFields(current, set)))
+  const matching = overrideEntries(set).filter(([field, value]) => values.get(field) === value)
+  return new Set(matching.map(([field]) => field))
+}
+
 /** Reapplies an instance's existing override to a new registration. */
 export function keepOverride<Fields extends ClientFields>(
   before: Instance,
@@ -189,10 +211,7 @@ export function pruneAddressOverride(
   rule: AddressOverride,
   current: ClientFields,
 ): AddressOverride | undefined {
-  const has = new Map(overrideEntries(projectFields(current, rule.set)))
-  const kept = new Map(
-    overrideEntries(rule.set).filter(([field, value]) => has.get(field) === value),
-  )
+  const kept = matchingFields(rule.set, current)
   const ends = rule.ends.filter(([field]) => kept.has(field))
   if (ends.length === rule.ends.length) return rule
   if (ends.length === 0) return undefined

@@ -35,7 +35,12 @@ import {
   type Metadata,
   type Override,
 } from './instance.ts'
-import { readOverridableFields, type AddressOverride } from './override.ts'
+import {
+  overriddenValues,
+  readOverridableFields,
+  remainingOverride,
+  type AddressOverride,
+} from './override.ts'
 import { readOwners } from './owners.ts'
 import type { ServiceRef, ServiceSettings } from './state.ts'
 
@@ -95,7 +100,13 @@ export function encodeServiceSettings(settings: ServiceSettings): string {
 }
 
 export function encodeInstanceRecord(instance: Instance): string {
-  return JSON.stringify({ ...instance, ...OMITTED_FIELDS, metadata: [...instance.metadata] })
+  const record = { ...instance, ...OMITTED_FIELDS, metadata: [...instance.metadata] }
+  const { kind, override } = instance
+  if (kind === 'ephemeral' || override === undefined) return JSON.stringify(record)
+  // 0.4.0 could never end the `override` of a persistent instance. It keeps this field unread, so
+  // `set` shows which values it has replaced since.
+  const persistentOverride = { ...override, set: overriddenValues(instance) }
+  return JSON.stringify({ ...record, override: undefined, persistentOverride })
 }
 
 /**
@@ -214,8 +225,12 @@ export function readInstanceRecord(key: InstanceKey, value: string): Instance {
     far: json['far'] === true || undefined,
   }
   // A plain literal is built much faster than a spread, and V8 stores all its fields inline.
-  const hasNewerFields = Object.keys(json).some((field) => !Object.hasOwn(instance, field))
-  return hasNewerFields ? { ...json, ...instance } : instance
+  if (Object.keys(json).every((field) => Object.hasOwn(instance, field))) return instance
+  const { persistentOverride, ...rest } = json
+  if (!isObject(persistentOverride)) return { ...rest, ...instance }
+  const { set, ...terms } = persistentOverride
+  const override = remainingOverride(readOverride(terms), readOverridableFields(set), instance)
+  return { ...rest, ...instance, override }
 }
 
 function readOverride(value: unknown): Override | undefined {

@@ -75,7 +75,7 @@ export class PersistentFollower {
       try {
         await (patch === undefined
           ? naming.deregister(grant, key)
-          : naming.patch(grant, key, patch))
+          : naming.patch(grant, key, { ...patch, isCopied: true }))
         if (this.#pending.get(key) === change) this.#pending.delete(key)
       } catch (error) {
         failure = `cannot update a persistent instance: ${errorMessage(error)}`

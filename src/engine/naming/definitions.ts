@@ -3,6 +3,7 @@ import { applyChanges } from '../../core/registry/apply-changes.ts'
 import type { RegistryChange } from '../../core/registry/changes.ts'
 import { metadataCharCount } from '../../core/registry/instances.ts'
 import { parseLeaseTimes } from '../../core/registry/lease-times.ts'
+import { overriddenValues, remainingOverride } from '../../core/registry/override.ts'
 import { DEFAULT_SETTINGS, findService, type ServiceSettings } from '../../core/registry/state.ts'
 import { CHANGES_PER_WRITE_MAX } from '../../core/store/write.ts'
 import { CairnError } from '../../kernel/errors.ts'
@@ -142,7 +143,8 @@ export class Definitions {
     const ref = grant.action.service
     const fields = { ...to, times: parseLeaseTimes(to.metadata) }
     if (before !== undefined) {
-      const after = builder.build(ref, before, { ...before, ...fields })
+      const override = remainingOverride(before.override, overriddenValues(before), to)
+      const after = builder.build(ref, before, { ...before, ...fields, override })
       return { kind: 'instance_put', ref, after, reason: 'updated' }
     }
     const spec = { ...fields, kind: 'persistent', healthy: true, pending: true } as const

@@ -19,6 +19,16 @@ import { checkStepQuota, type NamingLimits } from './quota.ts'
  */
 export type InstanceSpec = Omit<Instance, 'key' | 'since' | 'drain'>
 
+export interface RegistrationOptions {
+  /** Refuses the registration by throwing. */
+  readonly check?: (exists: boolean) => void
+  /**
+   * True for a Nacos client library, which registers at every start of its application. It keeps
+   * the override of a persistent instance, which any other registration ends.
+   */
+  readonly isFromLibrary?: boolean
+}
+
 export function keyOfSpec({ kind, ip, port, cluster }: InstanceSpec): InstanceKey {
   return instanceKey(kind, ip, port, cluster)
 }

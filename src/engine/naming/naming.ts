@@ -44,7 +44,12 @@ import type { ClientConnections } from './connections.ts'
 import type { Drains } from './drains.ts'
 import { authorOf, type StoreClient, type MaybePromise } from '../store-client.ts'
 import type { LeaseExpiry } from '../health/lease-expiry.ts'
-import { keyOfSpec, type InstanceSpec, type InstanceBuilder } from './instance-builder.ts'
+import {
+  keyOfSpec,
+  type InstanceSpec,
+  type InstanceBuilder,
+  type RegistrationOptions,
+} from './instance-builder.ts'
 import type { EngineClock } from '../ports.ts'
 import type { NameCollisions } from './name-collisions.ts'
 import type { NamingCluster } from './cluster-port.ts'
@@ -161,12 +166,12 @@ export class Naming {
    * Registers or replaces an instance. The call also counts as a heartbeat. An ephemeral instance
    * becomes healthy unless its health checks are failing; an existing persistent instance keeps its
    * last check result. If an open connection registered the instance earlier, the instance stays
-   * tied to it. Nothing changes if `check` throws.
+   * tied to it.
    */
   register(
     grant: Grant<WriteService>,
     spec: InstanceSpec,
-    check?: (exists: boolean) => void,
+    { check, isFromLibrary }: RegistrationOptions = {},
   ): MaybePromise<RegistrationOutcome> {
     const ref = grant.action.service
     const key = keyOfSpec(spec)
@@ -176,7 +181,9 @@ export class Naming {
       const before = unlessImported(service?.instances.get(key))
       check?.(before !== undefined)
       const connection = spec.connection ?? connections.ownerOf(ref, before)
-      const after = builder.register(grant, { service, before }, spec, connection)
+      const keepsOverride = isFromLibrary === true || isEphemeral(spec)
+      const prior = keepsOverride ? before : before && { ...before, override: undefined }
+      const after = builder.register(grant, { service, before: prior }, spec, connection)
       if (before !== undefined && isSameInstance(before, after)) return this.#touch(grant, before)
       const outcome = before ? 'updated' : 'registered'
       return put(ref, after, outcome, outcome)

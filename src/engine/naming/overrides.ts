@@ -60,7 +60,7 @@ interface OverridesDeps {
 }
 
 /**
- * Lets operators override fields that clients report for ephemeral instances, such as the weight.
+ * Lets operators override fields that clients report for instances, such as the weight.
  * An override survives re-registration and is removed when it expires.
  */
 export class InstanceOverrides implements Disposable {
@@ -93,7 +93,8 @@ export class InstanceOverrides implements Disposable {
   ): Promise<Instance | undefined> {
     const before = this.#naming.find(grant)?.instances.get(key)
     if (before === undefined) return undefined
-    if (before.kind === 'persistent') throw persistentError()
+    const isTemporary = forMs !== undefined || scope === 'address'
+    if (before.kind === 'persistent' && isTemporary) throw persistentError()
     if (forMs !== undefined && forMs > DURATION_MAX_MS) throw tooLongError()
     const wall = this.#clock.wall()
     const defaultMs = scope === 'address' ? ADDRESS_DEFAULT_MS : Infinity
@@ -218,9 +219,8 @@ export class InstanceOverrides implements Disposable {
 }
 
 function persistentError(): CairnError {
-  const problem = 'overrides apply only to ephemeral instances'
-  const remedy = 'change a persistent instance in the console or with PATCH /nacos/v1/ns/instance'
-  return new CairnError('invalid_argument', `${problem}: ${remedy}`)
+  const problem = 'the override of a persistent instance lasts as long as the instance'
+  return new CairnError('invalid_argument', `${problem}: omit --for and --address`)
 }
 
 function tooLongError(): CairnError {

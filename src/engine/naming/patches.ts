@@ -1,7 +1,7 @@
 import { operatorHealth } from '../../core/health/health-precedence.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import type { Instance, InstancePatch, OverrideTerms } from '../../core/registry/instance.ts'
-import { overrideOf } from '../../core/registry/override.ts'
+import { overriddenValues, overrideOf, remainingOverride } from '../../core/registry/override.ts'
 import { rejectImported } from './write-errors.ts'
 
 /** A compare-and-swap update of an instance's weight, from the expected value to a new one. */
@@ -17,14 +17,15 @@ export interface WeightChange {
  */
 export function applyInstancePatch(
   before: Instance,
-  { terms, ...patch }: InstancePatch,
+  { terms, isCopied, ...patch }: InstancePatch,
   setter: Pick<OverrideTerms, 'by' | 'at'>,
 ): Instance {
   rejectImported(before)
   const { healthy } = patch
   const health = healthy === undefined ? {} : operatorHealth(before, healthy)
   const after = { ...before, ...patch, ...health }
-  // A persistent instance needs no override, because no client re-registers it automatically.
-  if (before.kind === 'persistent') return after
-  return { ...after, override: overrideOf(before, after, { ...terms, ...setter }) }
+  const override = isCopied
+    ? remainingOverride(before.override, overriddenValues(before), after)
+    : overrideOf(before, after, { ...terms, ...setter })
+  return { ...after, override }
 }

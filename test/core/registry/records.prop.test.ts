@@ -49,6 +49,7 @@ import {
   SERVICE_PREFIX,
 } from '../../../src/core/registry/records.ts'
 import type { Drain, Instance } from '../../../src/core/registry/instance.ts'
+import { instance as buildInstance } from './build.ts'
 import type { ServiceRef } from '../../../src/core/registry/state.ts'
 
 /** Generates text with separator characters and arbitrary Unicode. */
@@ -228,4 +229,18 @@ test('random namespace IDs are distinct version 4 UUIDs', () => {
   // Every digit except the version varies.
   const digits = Array.from({ length: 36 }, (_, at) => new Set(ids.map((id) => id[at])).size)
   expect(digits.filter((size) => size === 1)).toHaveLength(5)
+})
+
+test('0.4.0 sees no override of a persistent instance, and ends it for the values it replaces', () => {
+  const said = { weight: parseWeight(1), enabled: true }
+  const override = { scope: 'instance', by: 'ann', at: millis(1), ends: [], said } as const
+  const fields = { kind: 'persistent', weight: parseWeight(5), enabled: false, override } as const
+  const stored = buildInstance(1, fields)
+  const json = JSON.parse(encodeInstanceRecord(stored)) as object
+  expect(json).not.toHaveProperty('override')
+  const readWith = (values: object): Instance =>
+    readInstanceRecord(stored.key, JSON.stringify({ ...json, ...values }))
+  expect(readWith({}).override).toEqual(override)
+  expect(readWith({ weight: 2 }).override?.said).toEqual({ enabled: true })
+  expect(encodeInstanceRecord(readWith({ weight: 2, enabled: true }))).not.toMatch(/override/i)
 })

@@ -28,7 +28,7 @@ test('an imported persistent instance follows remote changes and outlives the br
   built.member.bridges.retain(new Set())
   await pass(built, 5 * SECOND)
   expect(findService(built.member.registry.snapshot, ORDERS)?.instances.list).toMatchObject([
-    { ip: '10.0.0.2', kind: 'persistent', weight: 7, enabled: false },
+    { ip: '10.0.0.2', kind: 'persistent', weight: 7, enabled: false, override: undefined },
     { ip: '10.0.0.3', kind: 'persistent', weight: 1, enabled: true },
   ])
 })

@@ -87,7 +87,8 @@ export class ServiceSubject implements Subject<NamingStep> {
     if (step.verb === 'beat') {
       const params = this.#toParams(step.target)
       const body = { ip: params.ip, port: params.port, cluster: params.clusterName, weight: 1 }
-      const beat = step.isFull ? JSON.stringify(body) : undefined
+      const serviceName = `DEFAULT_GROUP@@${this.#name}`
+      const beat = step.isFull ? JSON.stringify({ ...body, serviceName }) : undefined
       const { data } = await this.#http('PUT /v1/ns/instance/beat', { ...params, beat })
       return { isOk: (data as { code: number }).code === 10_200, data }
     }

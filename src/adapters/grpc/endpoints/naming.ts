@@ -100,7 +100,7 @@ function persistent({ naming, limits }: GrpcDeps): AnyGrpcEndpoint {
         instanceKey('persistent', registeredSpelling(naming.find(grant), instance), port, cluster)
       const result =
         type === 'registerInstance'
-          ? naming.register(grant, instance)
+          ? naming.register(grant, instance, { isFromLibrary: true })
           : naming.deregister(grant, key())
       return formatResult<unknown>(result, () => grpcSuccess(`,"type":"${type}"`))
     },

@@ -24,7 +24,7 @@ export function persistentInstanceEndpoint({ naming, limits }: HttpDeps): AnyEnd
     async handle({ ref, instance, isPending, check }, grant) {
       const ip = registeredSpelling(naming.find(grant), instance)
       const spec = { ...instance, ip, pending: isPending || undefined }
-      const outcome = await naming.register(grant, spec, (exists) => check({ exists }))
+      const outcome = await naming.register(grant, spec, { check: (exists) => check({ exists }) })
       return jsonReply({
         ...instanceIdentityToJson(ref, spec),
         outcome,

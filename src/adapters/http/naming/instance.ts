@@ -1,4 +1,4 @@
-import { isStrictUpdater } from '../../../core/nacos/user-agent.ts'
+import { isClientLibrary, isStrictUpdater } from '../../../core/nacos/user-agent.ts'
 import { hostJson } from '../../../core/nacos/encode-instance.ts'
 import {
   resolveCluster,
@@ -31,16 +31,18 @@ export function registerEndpoint(
 ): AnyEndpoint {
   return endpoint({
     route: 'POST /instance',
-    parse({ params }) {
+    parse(request) {
+      const { params } = request
       const ref = parseServiceRef(params)
       return {
         ref,
         instance: parseInstance(params, limits.metadata, defaultInstanceKind(switches.current)),
+        isFromLibrary: isClientLibrary(request.agent, request.header('client-version')),
       }
     },
     access: ({ ref, instance }) => keepsAlive(ref, instance),
-    handle: ({ instance }, grant) =>
-      mapMaybePromise(naming.register(grant, instance), () => success),
+    handle: ({ instance, isFromLibrary }, grant) =>
+      mapMaybePromise(naming.register(grant, instance, { isFromLibrary }), () => success),
   })
 }
 

@@ -58,7 +58,8 @@ const CALLS: Readonly<
   configs: ['/v1/cs/configs', 'POST', 'POST'],
   services: ['/v1/ns/service', 'POST', 'PUT'],
   clusters: ['/v1/ns/cluster', 'PUT', 'PUT'],
-  instances: ['/v1/ns/instance', 'POST', 'PUT'],
+  // A PUT would create an override, which the instance's own client could not change.
+  instances: ['/v1/ns/instance', 'POST', 'POST'],
 }
 
 type Job = () => Promise<void>
@@ -370,7 +371,9 @@ class Importer {
       return
     }
     const [path, create, update] = CALLS[kind]
-    const form = { ...existing, ...desired, src_user: userName() }
+    const form: Record<string, string> = { ...existing, ...desired, src_user: userName() }
+    if (kind === 'instances' && existing !== undefined)
+      form['metadata'] = sortedJson({ ...metadataOf(existing), ...metadataOf(desired) })
     const response = await this.#server.send(existing === undefined ? create : update, path, form)
     if (response === 'false') throw invalid('Cairn does not allow this name')
     this.report.add(kind, existing === undefined ? 'created' : 'changed')

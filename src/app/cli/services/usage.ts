@@ -134,6 +134,7 @@ ${CHECK_HELP}`,
     summary: "override an instance's weight, enabled state or metadata",
     details: `  SERVICE is a service name or a DNS name. An override takes precedence over the
   client's values, even after re-registration. It is removed together with the instance.
+  For a persistent instance, cairn register also ends it, and --for and --address fail.
 
   --weight NUMBER, --enabled true|false, --metadata KEY=VALUE,...
   --for 90m|8h|7d                remove the override after this time

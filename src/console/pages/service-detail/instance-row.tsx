@@ -230,8 +230,8 @@ function Buttons({
 }
 
 /** Returns true if an operator took an ephemeral instance offline, which a restart can undo. */
-function isOfflineByOverride({ override, copiedFrom }: InstanceJson): boolean {
-  return override?.set.enabled === false && copiedFrom === undefined
+function isOfflineByOverride({ override, copiedFrom, isEphemeral }: InstanceJson): boolean {
+  return isEphemeral && override?.set.enabled === false && copiedFrom === undefined
 }
 
 function OfflineNote({ instance, actions, disabledReason }: ButtonProps) {

@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
+import { MemoryStore } from '../../../engine/memory-store.ts'
 import { HttpFixture } from '../fixture.ts'
 
 const WHO = 'serviceName=orders&ip=10.0.0.7&port=8080'
@@ -92,8 +93,80 @@ test.each([
   expect((await fixture.request(`${method} ${OVERRIDE}?${words}`)).status).toBe(status)
 })
 
-test('a persistent instance cannot have an override', async () => {
-  await using fixture = new HttpFixture()
-  await fixture.text(`POST ${INSTANCE}?${WHO}&ephemeral=false`)
-  expect((await fixture.request(`POST ${OVERRIDE}?${WHO}&weight=2`)).status).toBe(400)
+describe('the override of a persistent instance', () => {
+  const PERSISTENT = `${WHO}&ephemeral=false`
+  const LIBRARY = { 'user-agent': 'Nacos-Go-Client:v1.1.6' }
+
+  /** Registers an instance, which an operator then disables and gives the weight 5. */
+  async function overridden(store = new MemoryStore()): Promise<HttpFixture> {
+    const fixture = new HttpFixture({}, store)
+    await fixture.request(`POST ${INSTANCE}?${PERSISTENT}&metadata=v=1`, undefined, LIBRARY)
+    await fixture.text(`PUT ${INSTANCE}?${PERSISTENT}&enabled=false`)
+    await fixture.text(`POST ${OVERRIDE}?${WHO}&weight=5`)
+    return fixture
+  }
+
+  async function valuesOf(fixture: HttpFixture): Promise<string> {
+    const { data } = await fixture.json(`GET /nacos/v3/admin/ns/instance?${WHO}`)
+    const { weight, enabled, metadata } = data as Record<string, unknown>
+    return JSON.stringify([weight, enabled, metadata])
+  }
+
+  async function restartApplication(
+    fixture: HttpFixture,
+    headers: Record<string, string> = LIBRARY,
+  ): Promise<string> {
+    await fixture.request(
+      `POST ${INSTANCE}?${PERSISTENT}&weight=2&metadata=v=2`,
+      undefined,
+      headers,
+    )
+    return valuesOf(fixture)
+  }
+
+  test.each([
+    [LIBRARY, '[5,false,{"v":"2"}]'],
+    [{ 'user-agent': 'Java/17', 'client-version': '1.4.8' }, '[5,false,{"v":"2"}]'],
+    [{ 'user-agent': 'curl/8.5.0' }, '[2,true,{"v":"2"}]'],
+  ])('after a registration with %j, the values are %s', async (headers, values) => {
+    await using fixture = await overridden()
+    expect(await restartApplication(fixture, headers)).toBe(values)
+    expect(await restartApplication(fixture)).toBe(values)
+  })
+
+  test('survives a restart of the server, is shown, and can be undone', async () => {
+    const store = new MemoryStore()
+    await (await overridden(store))[Symbol.asyncDispose]()
+    await using fixture = new HttpFixture({}, store)
+    expect(await restartApplication(fixture)).toBe('[5,false,{"v":"2"}]')
+    expect(await shownIn(fixture, 'service?serviceName=orders')).toMatchObject({
+      set: { weight: 5, enabled: false },
+      client: { weight: 2, enabled: true },
+    })
+    await fixture.text(`DELETE ${OVERRIDE}?${WHO}`)
+    expect(await valuesOf(fixture)).toBe('[2,true,{"v":"2"}]')
+  })
+
+  test('ends with cairn register', async () => {
+    await using fixture = await overridden()
+    await fixture.text(`PUT /cairn/v1/instance?${WHO}`)
+    expect(await valuesOf(fixture)).toBe('[1,true,{}]')
+    expect(await restartApplication(fixture)).toBe('[2,true,{"v":"2"}]')
+  })
+
+  test('ends for the values that cairn apply changes', async () => {
+    await using fixture = await overridden()
+    const definition = JSON.stringify({ instances: ['10.0.0.7:8080'] })
+    await fixture.text(
+      `PUT /cairn/v1/service/definition?serviceName=orders`,
+      `definition=${definition}`,
+    )
+    expect(await valuesOf(fixture)).toBe('[1,false,{}]')
+    expect(await restartApplication(fixture)).toBe('[2,false,{"v":"2"}]')
+  })
+
+  test.each(['for=1h', 'scope=address'])('cannot have %s', async (terms) => {
+    await using fixture = await overridden()
+    expect((await fixture.request(`POST ${OVERRIDE}?${WHO}&weight=2&${terms}`)).status).toBe(400)
+  })
 })

@@ -21,6 +21,7 @@ export interface ConfigPublication {
   /** Addresses of the clients that receive a beta release. */
   readonly addresses: readonly string[]
   readonly content: string
+  /** Empty for a gray release that takes the type of the formal release. */
   readonly type: string
   /**
    * The key for encrypted content. Undefined when importing a config export, which omits keys. In
@@ -98,7 +99,8 @@ export function publishRelease(
   digest: Pick<Release, 'md5' | 'bytes'>,
   meta: VersionMeta,
 ): (ConfigMutation & { readonly config: Config }) | 'stale' {
-  const { channel, type, expectedMd5, message } = input
+  const { channel, expectedMd5, message } = input
+  const type = input.type || (current?.formal?.type ?? 'text')
   const before = releaseOf(current, channel)
   const ownKey = before?.md5 === digest.md5 ? before.encryptedDataKey : ''
   const { encryptedDataKey = ownKey } = input
@@ -159,7 +161,10 @@ function newConfig(ref: ConfigRef, { id, number, at, author }: VersionMeta): Con
 }
 
 function withDetails(config: Config, publication: ConfigPublication): Config {
-  const { details, app = config.app, labels = config.labels, copiedFrom } = publication
+  // The first formal release inherits nothing from a gray release, unless it promotes that release.
+  const inherits = config.formal !== undefined || publication.promotes !== undefined
+  const inherited = inherits ? config : { app: '', labels: [] }
+  const { details, app = inherited.app, labels = inherited.labels, copiedFrom } = publication
   return { ...config, ...details, app, labels, copiedFrom }
 }
 

@@ -112,11 +112,13 @@ export function parsePublication(
   // JSON can contain lone surrogates, which UTF-8 cannot, so they could not be stored or hashed.
   if (!content.isWellFormed()) throw invalid('content is not valid Unicode (unpaired surrogate)')
   if (content.trim() === '') throw invalid(`content is blank : ${content.slice(0, 100)}`)
+  const channel = headers.betaIps === '' ? parseChannel(params) : BETA
+  const type = optionalParam(params, 'type')
   return {
-    channel: headers.betaIps === '' ? parseChannel(params) : BETA,
+    channel,
     addresses: parseBetaAddresses(headers.betaIps),
     content,
-    type: parseConfigType(optionalParam(params, 'type')),
+    type: type === '' && channel.kind !== 'formal' ? '' : parseConfigType(type),
     encryptedDataKey: parseDataKey(optionalParam(params, 'encryptedDataKey')),
     details: {
       description: detail(params, 'desc'),

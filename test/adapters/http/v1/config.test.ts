@@ -83,6 +83,23 @@ test('publishing clears omitted fields, except for the app and the tags', async 
   expect(cleared).toMatchObject({ appName: '', configTags: '' })
 })
 
+test('a gray release without a type has the type of the formal release', async () => {
+  await fixture.request(`POST ${CONFIGS}`, 'dataId=a&group=G&content=1&type=yaml')
+  await fixture.request(`POST ${CONFIGS}`, 'dataId=a&group=G&content=2&tag=blue')
+  const { headers } = await fixture.request(`GET ${CONFIGS}?dataId=a&group=G&tag=blue`)
+  expect(headers['config-type']).toBe('yaml')
+})
+
+test('the first formal release inherits neither app nor tags from a gray release', async () => {
+  await fixture.request(
+    `POST ${CONFIGS}`,
+    'dataId=a&group=G&content=1&tag=b&appName=p&config_tags=t',
+  )
+  await publish('a', '2')
+  const shown = await fixture.json(`GET ${CONFIGS}?dataId=a&group=G&show=all`)
+  expect(shown).toMatchObject({ appName: '', configTags: '' })
+})
+
 async function listen(
   records: string,
   headers: Record<string, string> = {},

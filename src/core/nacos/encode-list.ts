@@ -39,12 +39,23 @@ export function encodeInstanceListParts(
   return ['{"hosts":', hosts, `,"cacheMillis":${cacheMs},"lastRefTime":${at}${tail}`]
 }
 
-/** Encodes only the hosts array of an instance list, as v3 returns it. */
+/** Encodes only the hosts array of an instance list, as v3 returns it to clients. */
 export function encodeHosts(
   service: RegistryService | undefined,
   query: InstanceListQuery,
 ): string {
   return service === undefined ? '[]' : cachedList(service, query).head
+}
+
+/** Encodes the hosts array for operators, with disabled instances and with the actual health. */
+export function encodeOperatorHosts(service: RegistryService, query: InstanceListQuery): string {
+  return memoizeList(service, `operator ${query.healthyOnly} ${query.clustersText}`, () => {
+    const all = inClusters(listedInstances(service), query.clusters)
+    const listed = query.healthyOnly ? all.filter(({ healthy }) => healthy) : all
+    const grouped = groupedName(service.ref)
+    const hosts = listed.map((instance) => hostJson(instance, grouped, instance.healthy))
+    return { head: `[${hosts.join(',')}]`, tail: '' }
+  }).head
 }
 
 function cachedList(service: RegistryService, query: InstanceListQuery): EncodedList {

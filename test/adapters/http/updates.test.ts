@@ -131,3 +131,12 @@ describe.each([V1, V2, V3])('a batch at %s/metadata', (base) => {
     expect(await all(fixture)).toEqual(['c persistent 1 on {"a":"1"}'])
   })
 })
+
+test("the operator's list includes disabled instances, and ignores the protect threshold", async () => {
+  await using fixture = new HttpFixture()
+  await fixture.request(`POST ${V1}?${WHO}&healthy=false`)
+  await fixture.request(`PUT ${V3}?${WHO}&enabled=false`)
+  const list = `GET ${V3}/list?serviceName=x`
+  expect(await fixture.json(list)).toMatchObject({ data: [{ enabled: false, healthy: false }] })
+  expect(await fixture.json(`${list}&healthyOnly=true`)).toMatchObject({ data: [] })
+})

@@ -1,4 +1,8 @@
-import { encodeHosts, encodeInstanceListParts } from '../../../core/nacos/encode-list.ts'
+import {
+  encodeHosts,
+  encodeInstanceListParts,
+  encodeOperatorHosts,
+} from '../../../core/nacos/encode-list.ts'
 import { parseListQuery, parseUdpPort } from '../../../core/nacos/parse-service.ts'
 import { PUSHED_CACHE_MS } from '../../../core/nacos/push-packet.ts'
 import * as texts from '../../../core/nacos/error-messages.ts'
@@ -68,9 +72,11 @@ export function instanceListEndpointV3(
     parse: ({ params }) => parseListQuery(params, 'clusterName', defaultCluster),
     access: readsService,
     handle(query, grant) {
-      const service = caller === 'client' ? naming.discover(grant) : naming.find(grant)
-      if (service !== undefined || caller === 'client')
-        return sharedReply(resultReply, [encodeHosts(service, query)])
+      if (caller === 'client')
+        return sharedReply(resultReply, [encodeHosts(naming.discover(grant), query)])
+      const service = naming.find(grant)
+      if (service !== undefined)
+        return sharedReply(resultReply, [encodeOperatorHosts(service, query)])
       return errorResultReply(404, 30000, texts.serviceIsNotFound(groupedName(query.ref)))
     },
   })

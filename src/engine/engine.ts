@@ -16,6 +16,8 @@ import { ChangeLogger } from './change-logger.ts'
 import { Registry } from './registry.ts'
 import { Distro } from './distro/distro.ts'
 import { Drains } from './naming/drains.ts'
+import type { RegistryChange } from '../core/registry/changes.ts'
+import { HttpRegistrations } from './naming/http-registrations.ts'
 import { ClientConnections } from './naming/connections.ts'
 import { ConfigImportExport } from './config/import-export.ts'
 import { ConfigHistory, type ConfigHistoryLimits } from './config/history.ts'
@@ -175,6 +177,7 @@ export function createEngine(
     sources: () => [...connections.heartbeatSources(), ...(cluster?.membership.contacts ?? [])],
     isInMinority: () => cluster?.membership.isStable === false,
     protectsName: (ref) => collisions.protectsName(ref),
+    resolve: (change): RegistryChange => connections.succession.resolve(change),
   })
   const isOwnedByPeer = (ref: ServiceRef): boolean => cluster?.membership.isOwner(ref) === false
   const probes = new ProbeDriver(
@@ -226,7 +229,14 @@ export function createEngine(
     namespaces,
     naming: (): Naming => naming,
   })
-  const connections = new ClientConnections(registry, clock, builder)
+  const connections = new ClientConnections({
+    ...ports,
+    registry,
+    builder,
+    health,
+    stalls,
+    limits: settings.limits,
+  })
   const { features } = ports
   const featureGate = features && new FeatureGate({ clock, durable, features })
   const isCheckedByAll = (ref: ServiceRef): boolean => roles.isShared(ref)
@@ -254,6 +264,7 @@ export function createEngine(
     builder,
     collisions,
     connections,
+    http: new HttpRegistrations({ registry, health, connections, clock }),
     bridges,
     cluster: distro,
   })

@@ -58,7 +58,7 @@ test('overrides last for their duration whether they are set before or after a j
   const { member } = build({ clock, expiryClock })
   const [early, late] = [instance(1), instance(2)]
   const register = (): void =>
-    member.connections.register(toWrite(ORDERS), connectionId('c'), [early, late])
+    void member.connections.register(toWrite(ORDERS), connectionId('c'), [early, late])
   const disable = (key: typeof early.key, forMs: number): Promise<unknown> =>
     member.overrides.set(toWrite(ORDERS), key, {
       makePatch: () => ({ enabled: false }),
@@ -74,7 +74,7 @@ test('overrides last for their duration whether they are set before or after a j
   expect(enabled()).toEqual([false, false])
   clock.pass(1_000)
   expect(enabled()).toEqual([false, true])
-  await member.naming.deregister(toWrite(ORDERS), early.key)
+  await member.connections.register(toWrite(ORDERS), connectionId('c'), [late])
   expect(enabled()).toEqual([undefined, true])
   register()
   expect(enabled()).toEqual([false, true])

@@ -80,7 +80,7 @@ export class ConnectedClients {
     if (!isUp) return false
     const { ip, port, cluster } = spec
     member.connections.open(connection, { id: connection, ip, port, agent: '', app: '' })
-    member.connections.register(toWrite(LINKED), connection, [spec])
+    void member.connections.register(toWrite(LINKED), connection, [spec])
     this.#open.add(connection)
     const key = instanceKey('ephemeral', ip, port, cluster)
     this.#instances.set(key, {

@@ -1,3 +1,4 @@
+import { IDLE_MS } from '../../core/health/heartbeat-sources.ts'
 import type { ConnectionId } from '../../core/registry/ids.ts'
 import type { LongLivedGrant } from '../../engine/auth/authorizer.ts'
 import type { DisconnectReason } from '../../engine/naming/connections.ts'
@@ -217,6 +218,7 @@ export class GrpcClients {
       }
       if (cause !== undefined) this.close(connection, cause)
       else if (this.#needsProbe(connection, now)) this.#probe(connection, now)
+      else if (this.#needsPing(connection, now)) this.#ping(connection, now)
     }
     this.enforceLimits()
     return true
@@ -295,11 +297,25 @@ export class GrpcClients {
     return setup !== undefined && !isProbed && now - lastSeenAt >= this.#deps.limits.silentMs
   }
 
+  /**
+   * Returns true for a quiet client with a waiting registration, which can be listed only while the
+   * client is known to be alive. Unlike a probe, an unanswered ping does not close the connection.
+   */
+  #needsPing({ id, lastSeenAt, pingedAt }: GrpcConnection, now: number): boolean {
+    const isDue = now - lastSeenAt >= IDLE_MS && pingedAt <= lastSeenAt
+    return isDue && this.#deps.connections.hasWaiting(id)
+  }
+
   #probe(connection: GrpcConnection, now: number): void {
-    const id = nextPushId()
-    const body = `{"headers":{},"requestId":"${id}","module":"internal"}`
     connection.isProbed = true
     connection.probedAt = now
+    this.#ping(connection, now)
+  }
+
+  #ping(connection: GrpcConnection, now: number): void {
+    const id = nextPushId()
+    const body = `{"headers":{},"requestId":"${id}","module":"internal"}`
+    connection.pingedAt = now
     connection.pushes?.write(encodeGrpcFrame('ClientDetectionRequest', body), now)
   }
 

@@ -38,6 +38,8 @@ export class GrpcConnection {
   /** True while a liveness probe to the client is unanswered. */
   isProbed = false
   probedAt = 0
+  /** Time at which the client was last asked for a sign of life. */
+  pingedAt = 0
   /** Time at which either side closed the connection. */
   closedAt = 0
   /** Time at which the client was last asked to connect to another server. */

@@ -1,4 +1,4 @@
-import { DRAIN_KEY, type Instance } from '../registry/instance.ts'
+import { DRAIN_KEY, withoutClosed, type Instance } from '../registry/instance.ts'
 import { instanceAddress } from './address.ts'
 import { ORIGIN_KEY, type RemoteInstance } from './remote-instance.ts'
 import { routingOf } from '../registry/routing.ts'
@@ -62,7 +62,7 @@ export function exportableInstances(service: RegistryService): readonly Instance
   const { route } = routingOf(service.settings)
   if (!route.isByRole) return listedInstances(service)
   const { excluded } = planServiceRoute(service, route, false)
-  return service.instances.list.map((instance) => {
+  return Array.from(withoutClosed(service.instances.list), (instance) => {
     const listed = listedInstance(service, instance)
     if (instance.healthy && !excluded.has(instance)) return listed
     return { ...listed, metadata: new Map(listed.metadata).set(DRAIN_KEY, 'true') }

@@ -3,6 +3,7 @@ import type { MemberProcess } from '../cluster/ids.ts'
 import type { RegistryChange } from '../registry/changes.ts'
 import { isRepeatedRegistration, isSameMetadata, type Instance } from '../registry/instance.ts'
 import { readInstanceRecord } from '../registry/records.ts'
+import type { ServiceRef } from '../registry/state.ts'
 import type { WireRecord } from './messages.ts'
 import { heartbeatTimeoutMs } from './heartbeat-grace.ts'
 import {
@@ -24,8 +25,6 @@ const MARGIN_MS = 5_000
 export interface LocalRecordState extends Pick<ReplicaRecord, 'name' | 'ref' | 'key'> {
   readonly record: ReplicaRecord | undefined
   readonly instance: Instance | undefined
-  /** True if the client last registered the instance over a connection to this member. */
-  readonly isRegisteredLocally: boolean
 }
 
 /** The state of the member that merges a record. */
@@ -37,8 +36,8 @@ export interface MergeContext {
    * updates from peers. If false, records of any age are accepted.
    */
   readonly isLive: boolean
-  /** Returns true if the instance's connection is open on this member. */
-  isConnected(instance: Instance): boolean
+  /** Returns true if the instance's connection is open on this member and holds the address. */
+  isConnected(ref: ServiceRef, instance: Instance): boolean
 }
 
 /** The effects of merging a record from another member. */
@@ -56,8 +55,6 @@ export interface MergeResult {
    * members still store the record.
    */
   readonly rejected?: ReplicaRecord
-  /** The updated registration for a client that is connected to this member. */
-  readonly registration?: Instance
   /** True if the record counts as a heartbeat of the local instance. */
   readonly isHeartbeat?: boolean
 }
@@ -87,23 +84,20 @@ export function mergeRecord(
   }
   const after = readInstanceRecord(key, sent.value)
   const isOld = context.isLive && ageMs > heartbeatTimeoutMs(after, true) - MARGIN_MS
-  if (before !== undefined && (isElsewhere || (isOld && context.isConnected(before)))) {
-    const kept = withLocalConnection(before, after, context)
+  if (before !== undefined && (isElsewhere || (isOld && context.isConnected(ref, before)))) {
+    const kept = withLocalConnection(before, after, context.isConnected(ref, before))
     return { change: { kind: 'instance_put', ref, after: kept, reason: 'updated', origin: 'here' } }
   }
   const isOurs = isHeldBy(holder, context.self)
-  const isConnectedHere = isOurs && context.isConnected(after)
-  if (stage === OPEN && isOurs && !(isConnectedHere && local.isRegisteredLocally))
-    return correctClosedConnection(record, after, last, context)
+  if (stage === OPEN && isOurs && !context.isConnected(ref, after))
+    return correctClosedConnection(record, after, local, context)
   if (isOld) return { rejected: record }
   const merged = withCheckResult(withSharedMetadata(after, before), before)
-  // The instance was updated through another member, which may know only an older connection.
-  const accepted = { record, ...(isConnectedHere ? { registration: after } : {}) }
   if (before !== undefined && isRepeatedRegistration(before, merged))
-    return { ...accepted, isHeartbeat: true }
+    return { record, isHeartbeat: true }
   const reason = stage === CLOSED ? 'disconnected' : before ? 'updated' : 'registered'
   return {
-    ...accepted,
+    record,
     change: { ...fromPeer, kind: 'instance_put', after: merged, reason, ageMs },
   }
 }
@@ -119,10 +113,10 @@ function withSharedMetadata(after: Instance, before: Instance | undefined): Inst
  * (`before`). This is needed when an operator edits an instance through a member that does not know
  * the client's current connection. The result is replicated as a new version.
  */
-function withLocalConnection(before: Instance, after: Instance, context: MergeContext): Instance {
-  const { connection, healthy, down } = before
-  const isAlive = healthy || down !== undefined || context.isConnected(before)
-  return { ...after, connection, healthy: isAlive && after.down === undefined }
+function withLocalConnection(before: Instance, after: Instance, isConnected: boolean): Instance {
+  const { connection, closedConnection, healthy, down } = before
+  const isAlive = healthy || down !== undefined || isConnected
+  return { ...after, connection, closedConnection, healthy: isAlive && after.down === undefined }
 }
 
 /**
@@ -134,7 +128,7 @@ function withLocalConnection(before: Instance, after: Instance, context: MergeCo
 function correctClosedConnection(
   ended: ReplicaRecord,
   after: Instance,
-  last: ReplicaRecord | undefined,
+  { record: last, instance: before }: LocalRecordState,
   { self, now }: MergeContext,
 ): MergeResult {
   const { ref, key } = ended
@@ -145,7 +139,8 @@ function correctClosedConnection(
     const change = { ...fromPeer, kind: 'instance_removed', key, reason: 'deregistered' } as const
     return { record, change, send: 'record' }
   }
-  const disconnected = { after: { ...after, healthy: false }, ageMs: now - ended.lastSeenAt }
+  const closed = { ...after, healthy: false, closedConnection: before?.closedConnection }
+  const disconnected = { after: closed, ageMs: now - ended.lastSeenAt }
   const change = {
     ...fromPeer,
     ...disconnected,

@@ -18,6 +18,11 @@ export interface ReplicaRecord extends RecordVersion {
   readonly lastSeenAt: number
   /** Set only if the instance was deregistered: the timestamp of its last version before that. */
   readonly ended?: number | undefined
+  /**
+   * The peer whose connection this member last saw displaced as the holder. That connection may
+   * still hold the address. Neither stored nor replicated.
+   */
+  readonly displaced?: MemberProcess | undefined
 }
 
 export const BUCKETS = 1_024

@@ -1,4 +1,4 @@
-import type { Instance } from '../registry/instance.ts'
+import { isClosed, type Instance } from '../registry/instance.ts'
 
 type Health = Partial<Pick<Instance, 'healthy' | 'down' | 'failure' | 'pending' | 'healthSaid'>>
 
@@ -49,5 +49,5 @@ export function withCheckResult(after: Instance, before: Instance | undefined): 
   if (isSame && failure === after.failure && pending === after.pending) return after
   return before.down === 'checks'
     ? { ...after, healthy: false, down: 'checks', failure, pending }
-    : { ...after, healthy: true, down: undefined, failure, pending }
+    : { ...after, healthy: !isClosed(after), down: undefined, failure, pending }
 }

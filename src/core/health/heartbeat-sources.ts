@@ -1,5 +1,8 @@
 import { clientNetworkOf } from '../../kernel/ip.ts'
 
+/** A connection is unresponsive after this long without a message. Clients send one every 5 s. */
+export const IDLE_MS = 10_000
+
 /** A remote host from which this server expects heartbeats. */
 export interface HeartbeatSource {
   /** The address that heartbeats come from, which may differ from the instance's address. */

@@ -1,5 +1,5 @@
 import { INSTANCE_REASONS, type InstanceReason } from '../routing/reasons.ts'
-import { isProtectionActive } from '../routing/candidates.ts'
+import { protectionOf } from '../routing/candidates.ts'
 import { planRoute, routedInstances, summarizeRoute, type Routable } from '../routing/route-plan.ts'
 import {
   isInclusionReason,
@@ -67,12 +67,14 @@ export function reconstructAnswers(
   const eligible = onSide(routed, side)
   const total = eligible.filter(({ standing }) => isCandidate(standing)).length
   const healthy = eligible.filter(({ standing }) => isHealthy(standing)).length
-  const isProtected = isProtectionActive({ healthy, total }, plan.protectThreshold, plan.failOpen)
+  const closed = eligible.filter((item) => item.isClosed && isCandidate(item.standing)).length
+  const protection = protectionOf({ healthy, total, closed }, plan.protectThreshold, plan.failOpen)
   const reasonOf = (item: RoutableRecord): InstanceReason => {
     // DNS answered SERVFAIL.
     if (route.isByRole && item.metadata.get(ROLE_FIELD) === ROLES_UNKNOWN) return 'no_role'
     const exclusion = plan.excluded.get(item)
     if (exclusion !== undefined) return reasonForStatus(exclusion, false, healthy)
+    const isProtected = item.isClosed ? protection.includesClosed : protection.isProtected
     return isOnSide(item, side)
       ? reasonForStatus(item.standing, isProtected, healthy)
       : reasonForInactiveSide(item.standing)

@@ -3,6 +3,7 @@ import { DEFAULT_CLUSTER } from '../registry/ids.ts'
 import type { NameFilter } from './name-filter.ts'
 import {
   RECORD_OFFSET,
+  CLOSED_BY_CLIENT,
   DISCONNECTED,
   ENABLED_VALUES,
   FAR_BIT,
@@ -43,6 +44,7 @@ function matchesName(bytes: Uint8Array, from: number, length: number, names: Nam
 
 function withFailure(instance: PastInstance, text: string): PastInstance {
   if (text === DISCONNECTED) return { ...instance, isDisconnected: true }
+  if (text === CLOSED_BY_CLIENT) return { ...instance, isDisconnected: true, isClosed: true }
   const failure = readFailure(text)
   return failure === undefined ? instance : { ...instance, failure }
 }

@@ -1,8 +1,15 @@
 import { INSTANCE_STATUS, instanceStatusOf } from '../routing/instance-status.ts'
 import { DEFAULT_CLUSTER } from '../registry/ids.ts'
-import { leaseKindOf, type Instance, type Metadata, type Override } from '../registry/instance.ts'
+import {
+  isClosed,
+  leaseKindOf,
+  type Instance,
+  type Metadata,
+  type Override,
+} from '../registry/instance.ts'
 import {
   RECORD_OFFSET,
+  CLOSED_BY_CLIENT,
   DISCONNECTED,
   ENABLED_VALUES,
   FAR_BIT,
@@ -100,7 +107,8 @@ export class RecordWriter {
     if (hasNewWeight) this.#u32(Math.round(before.weight * WEIGHT_UNIT))
     if (hasMore) this.#extraFields(after)
     const isLost = status === INSTANCE_STATUS.SILENT || head.what === 'removed'
-    const failure = isLost && leaseKindOf(after) === 'connected' ? DISCONNECTED : after.failure
+    const loss = isClosed(after) ? CLOSED_BY_CLIENT : DISCONNECTED
+    const failure = isLost && leaseKindOf(after) === 'connected' ? loss : after.failure
     this.#end(start, by, failure, routing, head.edits)
   }
 

@@ -24,6 +24,8 @@ export interface PastInstance {
   readonly failure?: string | undefined
   /** The instance is unhealthy or expired because its gRPC connection was closed. */
   readonly isDisconnected?: true | undefined
+  /** Set with `isDisconnected` if the client itself closed the connection (see `isClosed`). */
+  readonly isClosed?: true | undefined
 }
 
 /** An operator's override of an instance's weight or `enabled` flag. */
@@ -82,7 +84,7 @@ export interface HistoryRecord {
 // status. With SINCE, u48 time of the last status change. With WEIGHT, u32 previous weight. With
 // MORE, string bridge, string operator, u32 client-reported weight, u8 index into `ENABLED_VALUES`
 // combined with `FAR_BIT`. If the record continues after the author, a string with the cause of the
-// last failed check follows, or `DISCONNECTED`. Older releases ignore it.
+// last failed check follows, or `DISCONNECTED` or `CLOSED_BY_CLIENT`. Older releases ignore it.
 //
 // Service: u32 protect threshold. Weights are in thousandths, thresholds in millionths.
 //
@@ -124,6 +126,8 @@ export const FAR_BIT = 4
 export const WEIGHT_NOT_SET = 0xffff_ffff
 /** Stored in place of a failed check's cause for `PastInstance.isDisconnected`. */
 export const DISCONNECTED = 'disconnected'
+/** Likewise for `PastInstance.isClosed`. */
+export const CLOSED_BY_CLIENT = 'closed_by_client'
 export const WEIGHT_UNIT = 1_000
 export const THRESHOLD_UNIT = 1_000_000
 /** 2^32, for splitting a 48-bit time into two fields. */

@@ -1,5 +1,5 @@
 import { isProtected } from '../registry/select.ts'
-import type { Instance } from '../registry/instance.ts'
+import { withoutClosed, type Instance } from '../registry/instance.ts'
 import { groupedName, type RegistryService } from '../registry/state.ts'
 import { hostJson } from './encode-instance.ts'
 import { clusterJson } from './encode-cluster.ts'
@@ -26,7 +26,8 @@ export function serviceSummaryJson(service: RegistryService): string {
 
 function encodeSummary(service: RegistryService): string {
   const { ref, settings, instances } = service
-  const { size, clusters } = instances
+  const { clusters } = instances
+  const size = withoutClosed(instances.list).length
   const healthy =
     allRolesOf(service) === undefined
       ? instances.healthyCount

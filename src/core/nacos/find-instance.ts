@@ -49,6 +49,15 @@ export function registeredSpelling(
   return others?.find((other) => other.kind === kind && other.cluster === cluster)?.ip ?? ip
 }
 
+/** Returns the key of an instance, with the host as it is registered. */
+export function registeredKey(
+  service: RegistryService | undefined,
+  location: Pick<Instance, 'kind' | 'ip' | 'port' | 'cluster'>,
+): InstanceKey {
+  const { kind, port, cluster } = location
+  return instanceKey(kind, registeredSpelling(service, location), port, cluster)
+}
+
 /**
  * Returns the cluster that a request refers to. If it names none, this is `DEFAULT`, unless the
  * address exists in exactly one other cluster and not in `DEFAULT`. Python clients register with a
@@ -91,9 +100,7 @@ export function resolveInstanceKey(
   service: RegistryService | undefined,
   address: InstanceAddress,
 ): InstanceKey {
-  const { kind, isKindNamed, port } = address
   const cluster = resolveCluster(service, address)
-  const instance = isKindNamed ? undefined : findInstance(service, address, cluster)
-  if (instance !== undefined) return instance.key
-  return instanceKey(kind, registeredSpelling(service, { ...address, cluster }), port, cluster)
+  const instance = address.isKindNamed ? undefined : findInstance(service, address, cluster)
+  return instance?.key ?? registeredKey(service, { ...address, cluster })
 }

@@ -1,5 +1,5 @@
 import type { InstanceKey } from './ids.ts'
-import { isSameExceptConnection, type Instance } from './instance.ts'
+import { hasSameHolders, isSameExceptHolders, type Instance } from './instance.ts'
 import type { ServiceRef, ServiceSettings } from './state.ts'
 
 /** Why an instance was written. The set is fixed, so values can be metric labels. */
@@ -68,6 +68,11 @@ interface InstanceRemoved {
 /** A change to the registry. Only `applyChanges` applies it. */
 export type RegistryChange = ServicePut | ServiceRemoved | InstancePut | InstanceRemoved
 
+/** Returns the change that removes an instance at a client's or operator's request. */
+export function removal(ref: ServiceRef, key: InstanceKey): RegistryChange {
+  return { kind: 'instance_removed', ref, key, reason: 'deregistered' }
+}
+
 /** A registry change that took effect, with the previous value. */
 export type AppliedChange =
   | (ServicePut & { readonly before: ServiceSettings | undefined })
@@ -76,15 +81,15 @@ export type AppliedChange =
   | (InstanceRemoved & { readonly before: Instance })
 
 /**
- * Returns true if a client has registered an unchanged instance over a new connection. Nothing
- * that clients, DNS or operators see of the instance has changed.
+ * Returns true if only the holders of a connected instance have changed, as when its client has
+ * registered it over a new connection. Nothing that clients, DNS or operators see has changed.
  */
 export function isReconnection(change: AppliedChange): boolean {
   if (change.kind !== 'instance_put' || change.reason !== 'updated') return false
   const { before, after } = change
   if (before?.connection === undefined || after.connection === undefined) return false
-  const hasMoved = before.connection !== after.connection
-  return hasMoved && before.since === after.since && isSameExceptConnection(before, after)
+  if (hasSameHolders(before, after)) return false
+  return before.since === after.since && isSameExceptHolders(before, after)
 }
 
 /**

@@ -7,10 +7,12 @@ export const LEVELS = {
   /** DNS routing, service checks, checks that Nacos lacks, and account names outside ASCII. */
   V0_3: 1,
   V0_4: 2,
+  /** Members keep an address for their own connections, and answer queries for its holders. */
+  V0_5: 3,
 } as const
 
 export type Release = keyof typeof LEVELS
 export type FeatureLevel = (typeof LEVELS)[Release]
 
 /** The level that this version announces. */
-export const FEATURE_LEVEL: FeatureLevel = LEVELS.V0_4
+export const FEATURE_LEVEL: FeatureLevel = LEVELS.V0_5

@@ -149,6 +149,16 @@ export interface Instance {
    */
   readonly connection?: ConnectionId | undefined
   /**
+   * Equals `connection` once its client has closed it (see `isClosed`). It is not a flag, because
+   * 0.4.0 copies fields that it does not know into the instance's next registration.
+   */
+  readonly closedConnection?: ConnectionId | undefined
+  /**
+   * A registration of this address over HTTP, which waits while that of `connection` is listed. It
+   * is part of the instance because it belongs to no member.
+   */
+  readonly httpRegistration?: Registration | undefined
+  /**
    * True if another service maps to the same DNS name and the registering client lacks write
    * permission for that service. The other service then keeps the name.
    */
@@ -165,10 +175,11 @@ export interface Instance {
   readonly far?: true | undefined
 }
 
+/** The values with which one client has registered an address. */
+export type Registration = Pick<Instance, 'weight' | 'enabled' | 'healthy' | 'metadata' | 'times'>
+
 /** A partial update of an instance. Absent fields are unchanged. */
-export interface InstancePatch extends Partial<
-  Pick<Instance, 'weight' | 'enabled' | 'healthy' | 'metadata' | 'times'>
-> {
+export interface InstancePatch extends Partial<Registration> {
   /**
    * Scope and expiry of the operator override that this update creates. If absent, the override
    * lasts as long as the instance.
@@ -184,6 +195,18 @@ export type LeaseKind = 'beating' | 'connected' | 'permanent'
 export function leaseKindOf({ kind, connection, copiedFrom }: Instance): LeaseKind {
   if (kind === 'persistent' || copiedFrom !== undefined) return 'permanent'
   return connection === undefined ? 'beating' : 'connected'
+}
+
+/**
+ * Returns true if the last holder of an instance has closed its connection or crashed. Nacos' API
+ * and the protect threshold treat such an instance as removed.
+ */
+export function isClosed({ connection, closedConnection, healthy }: Instance): boolean {
+  return !healthy && connection !== undefined && connection === closedConnection
+}
+
+export function withoutClosed(instances: readonly Instance[]): readonly Instance[] {
+  return instances.some(isClosed) ? instances.filter((other) => !isClosed(other)) : instances
 }
 
 /**
@@ -216,10 +239,20 @@ export function withInstanceFields(
  * Returns true if a re-registration changes nothing. Some clients re-register every few seconds.
  */
 export function isSameInstance(a: Instance, b: Instance): boolean {
-  return a.connection === b.connection && isSameExceptConnection(a, b)
+  return hasSameHolders(a, b) && isSameExceptHolders(a, b)
 }
 
-export function isSameExceptConnection(a: Instance, b: Instance): boolean {
+export function hasSameHolders(a: Instance, b: Instance): boolean {
+  return a.connection === b.connection && isSameRegistration(a.httpRegistration, b.httpRegistration)
+}
+
+export function isSameRegistration(a?: Registration, b?: Registration): boolean {
+  if (a === undefined || b === undefined) return a === b
+  const hasSameFlags = a.enabled === b.enabled && a.healthy === b.healthy
+  return hasSameFlags && a.weight === b.weight && isSameMetadata(a.metadata, b.metadata)
+}
+
+export function isSameExceptHolders(a: Instance, b: Instance): boolean {
   return (
     hasSameRouting(a, b) &&
     isSameOverride(a.override, b.override) &&
@@ -237,6 +270,7 @@ export function hasSameRouting(a: Instance, b: Instance): boolean {
     a.weight === b.weight &&
     a.enabled === b.enabled &&
     a.healthy === b.healthy &&
+    isClosed(a) === isClosed(b) &&
     a.down === b.down &&
     a.failure === b.failure &&
     a.pending === b.pending &&

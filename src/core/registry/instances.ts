@@ -109,8 +109,7 @@ export class InstancesDraft {
     const at = indexOf(this.#current, instance.key)
     const existing = this.#at(at, instance.key)
     this.#splice(at, existing === undefined ? 0 : 1, instance)
-    this.#metadataLength +=
-      metadataCharCount(instance.metadata) - metadataCharCount(existing?.metadata)
+    this.#metadataLength += charCountOf(instance) - charCountOf(existing)
     this.#indexBytes += indexBytesOf(instance) - indexBytesOf(existing)
     return existing
   }
@@ -121,7 +120,7 @@ export class InstancesDraft {
     const existing = this.#at(at, key)
     if (existing === undefined) return undefined
     this.#splice(at, 1)
-    this.#metadataLength -= metadataCharCount(existing.metadata)
+    this.#metadataLength -= charCountOf(existing)
     this.#indexBytes -= indexBytesOf(existing)
     return existing
   }
@@ -159,6 +158,11 @@ function find(list: readonly Instance[], key: InstanceKey): Instance | undefined
 /** Returns the index at which the key is or would be inserted. */
 function indexOf(list: readonly Instance[], key: InstanceKey): number {
   return partitionPoint(list, (instance) => instance.key < key)
+}
+
+function charCountOf(instance: Instance | undefined): number {
+  const { metadata, httpRegistration } = instance ?? {}
+  return metadataCharCount(metadata) + metadataCharCount(httpRegistration?.metadata)
 }
 
 /** Returns the total number of characters in metadata keys and values. */

@@ -34,6 +34,7 @@ import {
   type Instance,
   type Metadata,
   type Override,
+  type Registration,
 } from './instance.ts'
 import {
   overriddenValues,
@@ -100,8 +101,9 @@ export function encodeServiceSettings(settings: ServiceSettings): string {
 }
 
 export function encodeInstanceRecord(instance: Instance): string {
-  const record = { ...instance, ...OMITTED_FIELDS, metadata: [...instance.metadata] }
-  const { kind, override } = instance
+  const { kind, override, metadata, httpRegistration: http } = instance
+  const httpRegistration = http && { ...http, times: undefined, metadata: [...http.metadata] }
+  const record = { ...instance, ...OMITTED_FIELDS, metadata: [...metadata], httpRegistration }
   if (kind === 'ephemeral' || override === undefined) return JSON.stringify(record)
   // 0.4.0 could never end the `override` of a persistent instance. It keeps this field unread, so
   // `set` shows which values it has replaced since.
@@ -200,6 +202,7 @@ export function readInstanceRecord(key: InstanceKey, value: string): Instance {
   const { weight, enabled, healthy, down, healthSaid, since, drain, connection, copiedFrom } = json
   const pairs = readMetadata(json['metadata'])
   const { kind, ip, port, cluster } = splitInstanceKey(key)
+  const owner = typeof connection === 'string' ? connectionId(intern(connection)) : undefined
   const instance: Instance = {
     key,
     kind,
@@ -218,7 +221,10 @@ export function readInstanceRecord(key: InstanceKey, value: string): Instance {
     // A release without this field keeps it after a check has passed.
     pending: (down === 'checks' && json['pending'] === true) || undefined,
     healthSaid: typeof healthSaid === 'number' ? healthSaid : undefined,
-    connection: typeof connection === 'string' ? connectionId(intern(connection)) : undefined,
+    connection: owner,
+    // A release without these two fields keeps them after the connection has been replaced.
+    closedConnection: json['closedConnection'] === owner ? owner : undefined,
+    httpRegistration: owner === undefined ? undefined : readRegistration(json['httpRegistration']),
     override: readOverride(json['override']),
     yields: json['yields'] === true || undefined,
     copiedFrom: typeof copiedFrom === 'string' ? parseBridgeName(copiedFrom) : undefined,
@@ -231,6 +237,19 @@ export function readInstanceRecord(key: InstanceKey, value: string): Instance {
   const { set, ...terms } = persistentOverride
   const override = remainingOverride(readOverride(terms), readOverridableFields(set), instance)
   return { ...rest, ...instance, override }
+}
+
+function readRegistration(value: unknown): Registration | undefined {
+  if (!isObject(value)) return undefined
+  const metadata = readMetadata(value['metadata'])
+  return {
+    ...value,
+    weight: parseWeight(requireNumber(value['weight'])),
+    enabled: value['enabled'] === true,
+    healthy: value['healthy'] === true,
+    metadata,
+    times: parseLeaseTimes(metadata),
+  }
 }
 
 function readOverride(value: unknown): Override | undefined {

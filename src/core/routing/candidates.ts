@@ -1,5 +1,9 @@
-import type { Instance } from '../registry/instance.ts'
-import { isProtected, selectLocality, type FailoverSide } from '../registry/select.ts'
+import { isClosed, type Instance } from '../registry/instance.ts'
+import {
+  isProtected as reachesThreshold,
+  selectLocality,
+  type FailoverSide,
+} from '../registry/select.ts'
 import { isCandidate, isHealthy, statusRank, instanceStatusOf } from './instance-status.ts'
 
 /**
@@ -16,6 +20,8 @@ export interface Candidates {
   readonly capacity: number
   /** True if unhealthy instances are returned too, because too few are healthy. */
   readonly isProtected: boolean
+  /** True if closed instances are returned too, which only failing open does. */
+  readonly includesClosed: boolean
 }
 
 /**
@@ -32,37 +38,46 @@ export function chooseCandidates(
   failOpen: boolean,
 ): Candidates {
   const counts = countCandidates(instances)
-  if (isProtectionActive(counts, protectThreshold, failOpen)) {
-    const chosen = instances.filter((instance) => isCandidate(instanceStatusOf(instance)))
-    return { ...counts, chosen, isProtected: true }
-  }
   const { healthy, total, capacity } = counts
+  const { isProtected, includesClosed } = protectionOf(counts, protectThreshold, failOpen)
+  if (isProtected) {
+    const chosen = instances.filter((instance) => {
+      return isCandidate(instanceStatusOf(instance)) && (includesClosed || !isClosed(instance))
+    })
+    return { healthy, total, capacity, chosen, isProtected, includesClosed }
+  }
   const areAllHealthy = healthy === instances.length
   const chosen = areAllHealthy
     ? instances
     : instances.filter((instance) => isHealthy(instanceStatusOf(instance)))
-  return { healthy, total, capacity, chosen, isProtected: false }
+  return { healthy, total, capacity, chosen, isProtected, includesClosed }
+}
+
+interface Counts extends Pick<Candidates, 'healthy' | 'total'> {
+  /** The instances in `total` whose client has closed its connection. */
+  readonly closed: number
 }
 
 /**
- * Returns true if DNS should also return unhealthy instances. This happens when the share of
- * healthy instances is at or below the Nacos protect threshold. If the threshold is 0 and no
- * instance is healthy, `failOpen` decides.
+ * Decides whether DNS also returns unhealthy instances. It returns all of them if none is healthy
+ * and `failOpen` is set. It returns those that are not closed if their healthy share is at or below
+ * a Nacos protect threshold above 0.
  */
-export function isProtectionActive(
-  { healthy, total }: Pick<Candidates, 'healthy' | 'total'>,
+export function protectionOf(
+  { healthy, total, closed }: Counts,
   protectThreshold: number,
   failOpen: boolean,
-): boolean {
+): Pick<Candidates, 'isProtected' | 'includesClosed'> {
+  if (failOpen && healthy === 0 && total > 0) return { isProtected: true, includesClosed: true }
+  const counted = total - closed
   // If all instances are healthy, protection changes nothing and should not be reported.
-  const hasUnhealthy = healthy < total
-  const mayProtect = hasUnhealthy && (healthy > 0 || protectThreshold > 0 || failOpen)
-  return mayProtect && isProtected(healthy, total, protectThreshold)
+  const mayProtect = protectThreshold > 0 && healthy < counted
+  const isProtected = mayProtect && reachesThreshold(healthy, counted, protectThreshold)
+  return { isProtected, includesClosed: false }
 }
 
-function countCandidates(
-  instances: readonly Instance[],
-): Pick<Candidates, 'healthy' | 'total' | 'capacity'> {
+function countCandidates(instances: readonly Instance[]): Counts & Pick<Candidates, 'capacity'> {
+  let closed = 0
   let healthy = 0
   let total = 0
   let healthyWeight = 0
@@ -72,9 +87,10 @@ function countCandidates(
     if (!isCandidate(status)) continue
     total++
     weight += instance.weight
+    if (isClosed(instance)) closed++
     if (!isHealthy(status)) continue
     healthy++
     healthyWeight += instance.weight
   }
-  return { healthy, total, capacity: total === 0 ? 0 : healthyWeight / weight }
+  return { healthy, total, closed, capacity: total === 0 ? 0 : healthyWeight / weight }
 }

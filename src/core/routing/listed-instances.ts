@@ -1,4 +1,4 @@
-import type { Instance } from '../registry/instance.ts'
+import { withoutClosed, type Instance } from '../registry/instance.ts'
 import { DEFAULT_ROUTE, routingOf, SPLIT_KEY, type Route } from '../registry/routing.ts'
 import { isReportedHealthy, type ListedInstance } from '../registry/select.ts'
 import type { RegistryService } from '../registry/state.ts'
@@ -24,18 +24,26 @@ export function listedInstance(service: RegistryService, instance: Instance): Li
   return { ...instance, metadata, ...(isBarred && { healthy: false, isBarred }) }
 }
 
-/** Returns a service's instances as Nacos clients see them. A bridge also gets the verdicts. */
+/**
+ * Returns a service's instances as Nacos clients see them, which omits the closed ones. A bridge
+ * also gets the verdicts.
+ */
 export function listedInstances(
   service: RegistryService,
   isForBridge: boolean = false,
 ): readonly ListedInstance[] {
   const judge = isForBridge ? createJudge(service) : undefined
-  return service.instances.list.map((instance) => {
+  return Array.from(withoutClosed(service.instances.list), (instance) => {
     const listed = listedInstance(service, instance)
     if (judge === undefined) return listed
     const verdict = JSON.stringify(judge(instance, listed))
     return { ...listed, metadata: new Map(listed.metadata).set(VERDICT_KEY, verdict) }
   })
+}
+
+/** Like `listedInstances`, for operators, who also see the closed instances. */
+export function describedInstances(service: RegistryService): readonly ListedInstance[] {
+  return service.instances.list.map((instance) => listedInstance(service, instance))
 }
 
 function createJudge(

@@ -15,7 +15,8 @@ import { DISCONNECTED_TIMES, type InstanceLease } from '../../core/health/lease.
 import type { MemberName } from '../../core/cluster/ids.ts'
 import { DEAD_MS, REPORT_INTERVAL_MS } from '../../core/cluster/members.ts'
 import { REQUESTED_REASONS, type AppliedChange } from '../../core/registry/changes.ts'
-import { splitInstanceKey, type ConnectionId, type InstanceKey } from '../../core/registry/ids.ts'
+import { splitInstanceKey, type InstanceKey } from '../../core/registry/ids.ts'
+import { LEVELS } from '../../core/registry/features.ts'
 import type { Instance } from '../../core/registry/instance.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
 import { SyncBatcher } from './sync-batcher.ts'
@@ -33,13 +34,20 @@ import { ExpiryDecisions } from './expiry-decisions.ts'
 import type { ClusterExpiryPolicy } from '../health/lease-expiry.ts'
 import type { NamingCluster } from '../naming/cluster-port.ts'
 import type { StallDetector } from '../stall-detector.ts'
-import type { Peers } from '../ports.ts'
+import type { InstanceLocation } from '../naming/registrations.ts'
+import type { ClusterQueries } from './cluster-queries.ts'
+import { HolderQueries } from './holder-queries.ts'
 
 /**
  * The member that owns a service normally decides when its instances expire. Other members wait
  * this much longer before they expire an instance themselves.
  */
 const NON_OWNER_DELAY_MS = 15_000
+/**
+ * The owner waits this long if a peer's connection may hold the address too. That peer does not
+ * wait, and lists its registration first.
+ */
+const SHARED_DELAY_MS = 1_000
 
 const ANTI_ENTROPY_MS = 5_000
 /** After a process stall longer than this, the member must reload its state from its peers. */
@@ -63,7 +71,7 @@ const RECENT_HEARTBEAT_MS = 60_000
 const DEREGISTER_GRACE_MS = 60_000
 
 export interface DistroDriverDeps extends DistroDeps {
-  readonly peers: Peers
+  readonly peers: ClusterQueries
   readonly stalls: StallDetector
 }
 
@@ -77,6 +85,7 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
   readonly #deps: DistroDriverDeps
   readonly #decisions: ExpiryDecisions
   readonly #checkResults: CheckResultSync
+  readonly #holders: HolderQueries
   readonly #loader: SnapshotLoader
   readonly #throttle: SyncRequestThrottle
   readonly #timers: Disposable[] = []
@@ -105,6 +114,7 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     this.#syncState = new SyncState(deps)
     this.#decisions = new ExpiryDecisions(deps, this.records, this.#syncState)
     this.#checkResults = new CheckResultSync(deps, this.records)
+    this.#holders = new HolderQueries(deps, deps.peers, this.records, () => this.#flush())
     this.#loader = new SnapshotLoader({
       ...deps,
       records: this.records,
@@ -192,8 +202,17 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     return replica?.stage === GONE && this.records.ages.ageOf(replica) < DEREGISTER_GRACE_MS
   }
 
-  onActivity(connection: ConnectionId): void {
-    if (this.isReady) this.#deps.registry.commit(this.records.registrations.missing(connection))
+  mayBeShared(ref: ServiceRef, key: InstanceKey): boolean {
+    const displaced = this.records.find(ref, key)?.displaced
+    return displaced !== undefined && this.records.ages.isLivePeer(displaced)
+  }
+
+  askHolders(locations: readonly InstanceLocation[]): Promise<boolean> {
+    // An older member would not answer.
+    if (this.#deps.featureGate?.supports(LEVELS.V0_5) === false) return Promise.resolve(false)
+    // The peers must know the registration that ends.
+    this.#flush()
+    return this.#holders.ask(locations)
   }
 
   hasStalledSince(lastSeenAt: number): boolean {
@@ -201,18 +220,19 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     return lastSeenAt < this.#recoveredAt + LEAVING_MS
   }
 
-  close(connection: ConnectionId): void {
-    this.records.registrations.close(connection)
-  }
-
   recordHeartbeat(ref: ServiceRef, key: InstanceKey): void {
     this.#reporter.recordHeartbeat(ref, key)
   }
 
   graceMsOf(lease: InstanceLease, now: number): number {
-    return heartbeatGraceMs(lease, now, this.#syncState, this.records, (candidate) =>
-      this.#isAuthority(candidate),
-    )
+    return heartbeatGraceMs(lease, now, this.#syncState, this.records, () => this.#delayMsOf(lease))
+  }
+
+  /** Returns how long this member leaves an overdue heartbeat to other members. */
+  #delayMsOf({ ref, key }: InstanceLease): number {
+    if (this.#deps.connections.succession.takeOver(ref, key) !== undefined) return 0
+    if (!this.#isAuthority({ ref })) return NON_OWNER_DELAY_MS
+    return this.mayBeShared(ref, key) ? SHARED_DELAY_MS : 0
   }
 
   hasRemoteConnection({ connection }: Instance): boolean {
@@ -294,7 +314,7 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
 
   #onPut({ ref, before, after, reason }: AppliedChange & { readonly kind: 'instance_put' }): void {
     const isMoved = reason === 'recovered' && before?.connection !== after.connection
-    if (REQUESTED_REASONS.has(reason) || isMoved) this.records.write(ref, after.key, after)
+    if (REQUESTED_REASONS.has(reason) || isMoved) this.records.write(ref, after.key, after, before)
     else if (reason === 'disconnected' || reason === 'unheard') this.records.close(ref, after.key)
     else if (reason === 'silent') this.#recordExpiry(this.records.find(ref, after.key), false)
   }
@@ -467,8 +487,10 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
   #applyHeartbeat({ name, ageMs }: ReportedHeartbeat): boolean {
     const replica = this.records.replicas.get(name)
     if (replica === undefined) return false
-    const instance = replica.holder === undefined && this.records.instanceOf(replica)
-    if (instance) this.records.applyHeartbeat(replica.ref, instance, ageMs)
+    const { ref, key, holder } = replica
+    const instance = this.records.instanceOf(replica)
+    if (instance?.httpRegistration) this.#deps.health.recordWaitingHeartbeat(ref, key, ageMs)
+    else if (instance && holder === undefined) this.records.applyHeartbeat(ref, instance, ageMs)
     return true
   }
 
@@ -491,12 +513,11 @@ function heartbeatGraceMs(
   now: number,
   { countsFrom }: Pick<SyncState, 'countsFrom'>,
   records: DistroRecords,
-  isAuthority: (lease: InstanceLease) => boolean,
+  delayMs: () => number,
 ): number {
   const { ref, key, times, renewedAt, lastHeartbeatAt = renewedAt } = lease
   const grace = Math.max(0, countsFrom - renewedAt)
-  if (times !== DISCONNECTED_TIMES)
-    return grace + minGraceMs(times) + (isAuthority(lease) ? 0 : NON_OWNER_DELAY_MS)
+  if (times !== DISCONNECTED_TIMES) return grace + minGraceMs(times) + delayMs()
   const replica = records.replicas.get(asRecordId((lease.recordId ??= recordIdOf(ref, key))))
   if (replica?.stage !== OPEN) return grace
   const ageMs = records.ages.ageOf(replica, now - countsFrom, now - lastHeartbeatAt)

@@ -113,12 +113,15 @@ export class ExpiryDecisions {
   }
 
   #apply({ ref, key }: ReplicaRecord, before: Instance, isGone: boolean): void {
-    const { registry, clock } = this.#deps
+    const { connections, clock } = this.#deps
+    const fromPeer = { ref, origin: 'member' } as const
     if (isGone) {
-      registry.commit([{ kind: 'instance_removed', ref, key, reason: 'expired', origin: 'member' }])
+      connections.commitFromPeer([
+        { ...fromPeer, kind: 'instance_removed', key, reason: 'expired' },
+      ])
     } else if (before.healthy) {
       const after = withInstanceFields(before, { healthy: false }, clock.wall())
-      registry.commit([{ kind: 'instance_put', ref, after, reason: 'silent', origin: 'member' }])
+      connections.commitFromPeer([{ ...fromPeer, kind: 'instance_put', after, reason: 'silent' }])
     }
   }
 }

@@ -2,12 +2,14 @@ import { GONE, isHeldBy, OPEN, type ConnectionOwner } from '../../core/distro/re
 import { RECONNECT_MAX_MS, ReconnectWave } from '../../core/distro/reconnect-wave.ts'
 import type { ReplicaRecord } from '../../core/distro/replicas.ts'
 import type { MemberProcess } from '../../core/cluster/ids.ts'
+import { DEAD_MS } from '../../core/cluster/members.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
 import type { Registry } from '../registry.ts'
 import type { LeaseExpiry } from '../health/lease-expiry.ts'
 import type { ClientConnections } from '../naming/connections.ts'
 import type { NamingLimits } from '../naming/quota.ts'
 import type { EnginePorts } from '../ports.ts'
+import type { FeatureGate } from './feature-gate.ts'
 import type { Membership } from './membership.ts'
 
 /** Dependencies shared by all Distro components. */
@@ -16,6 +18,7 @@ export interface DistroDeps extends Pick<EnginePorts, 'clock' | 'telemetry' | 'c
   readonly health: LeaseExpiry
   readonly connections: ClientConnections
   readonly membership: Membership
+  readonly featureGate: Pick<FeatureGate, 'supports'> | undefined
   readonly limits: NamingLimits
   /** The identity of this member's current process. */
   readonly self: MemberProcess
@@ -82,6 +85,12 @@ export class RecordAges {
     const { membership, self } = this.#deps
     if (stage !== OPEN || holder === undefined || holder.member === self.member) return Infinity
     return membership.timeSinceContact(holder.member, holder.start)
+  }
+
+  /** Returns true for the process of another member that is not considered dead. */
+  isLivePeer({ member, start }: MemberProcess): boolean {
+    const { membership, self } = this.#deps
+    return member !== self.member && membership.timeSinceContact(member, start) < DEAD_MS
   }
 
   /**

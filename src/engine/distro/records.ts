@@ -16,6 +16,7 @@ import {
 } from '../../core/distro/record.ts'
 import { Replicas, type ReplicaRecord } from '../../core/distro/replicas.ts'
 import type { RegistryChange } from '../../core/registry/changes.ts'
+import { LEVELS } from '../../core/registry/features.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import {
   encodeInstanceRecord,
@@ -31,7 +32,6 @@ import { HEARTBEAT_SKEW_MS, heartbeatTimeoutMs } from '../../core/distro/heartbe
 import { RecordAges, type DistroDeps } from './record-ages.ts'
 import { StaleRecords, type ReplicationSource } from './stale-records.ts'
 import { recordVersionKey, readReplicas, encodeRecordVersion } from './stored-versions.ts'
-import { ConnectionRegistrations } from './connection-registrations.ts'
 import { ClusterQuota } from './cluster-quota.ts'
 
 /** Maximum number of tombstones kept. */
@@ -46,7 +46,6 @@ const CENTURY_MS = 100 * 365 * 86_400_000
 export class DistroRecords {
   readonly replicas: Replicas = new Replicas(TOMBSTONES_MAX)
   readonly ages: RecordAges
-  readonly registrations: ConnectionRegistrations
   readonly stale: StaleRecords
   readonly quota: ClusterQuota
   readonly #deps: DistroDeps
@@ -70,7 +69,6 @@ export class DistroRecords {
     this.#onExpired = onExpired
     this.#onChanged = onChanged
     this.ages = new RecordAges(deps)
-    this.registrations = new ConnectionRegistrations(this.replicas, this.ages)
     this.stale = new StaleRecords(deps, this.replicas, this.ages)
   }
 
@@ -83,12 +81,17 @@ export class DistroRecords {
   }
 
   /** Creates a new record version for a client request, even if the instance is unchanged. */
-  write(ref: ServiceRef, key: InstanceKey, after: Instance | undefined): void {
+  write(
+    ref: ServiceRef,
+    key: InstanceKey,
+    after: Instance | undefined,
+    before: Instance | undefined = after,
+  ): void {
     const { clock, self } = this.#deps
     const at = this.makeVersion()
     const name = recordIdOf(ref, key)
     const existing = this.replicas.get(name)
-    const holder = this.#holderOf(after, existing, at)
+    const holder = this.#holderOf(before, after, existing, at)
     const stage = this.#stageOf(after, existing)
     const version = { at, by: self.member, stage }
     const ended = stage === GONE ? existing?.at : undefined
@@ -100,10 +103,10 @@ export class DistroRecords {
       holder,
       lastSeenAt: clock.now(),
       ended,
+      displaced: this.#displacedBy(holder, existing),
     }
     this.ages.onReplace(existing, replica)
     this.#put(replica)
-    this.#trackRegistration(replica, after)
     this.#onChanged(name)
   }
 
@@ -142,7 +145,6 @@ export class DistroRecords {
     const existing = this.find(ref, key)
     if (existing === undefined || existing.stage === GONE) return
     this.replicas.delete(existing.name)
-    this.registrations.onRecordChange(existing.name)
     this.#deps.copy.put(recordVersionKey(existing), undefined)
   }
 
@@ -178,7 +180,7 @@ export class DistroRecords {
       self,
       now: clock.now(),
       isLive: source === 'news',
-      isConnected: ({ connection }) => connections.clients.has(connection ?? ''),
+      isConnected: (ref, instance) => connections.isRegistered(ref, instance),
     }
     for (const record of records) {
       try {
@@ -216,7 +218,7 @@ export class DistroRecords {
   }
 
   #commit(changes: readonly RegistryChange[]): void {
-    this.#deps.registry.commit(changes)
+    this.#deps.connections.commitFromPeer(changes)
     this.quota.recordExcess(changes)
   }
 
@@ -287,6 +289,7 @@ export class DistroRecords {
   }
 
   #holderOf(
+    before: Instance | undefined,
     after: Instance | undefined,
     existing: ReplicaRecord | undefined,
     at: number,
@@ -295,9 +298,19 @@ export class DistroRecords {
     if (after?.connection === undefined) return undefined
     // Any member may update the instance without holding its connection.
     if (!connections.clients.has(after.connection)) return existing?.holder
-    const isSame =
-      existing !== undefined && this.registrations.connectionOf(existing.name) === after.connection
-    return isSame && this.ages.isLocal(existing.holder) ? existing.holder : { ...self, since: at }
+    const isSame = before?.connection === after.connection && this.ages.isLocal(existing?.holder)
+    return isSame ? existing?.holder : { ...self, since: at }
+  }
+
+  /** Returns the `displaced` field of a record that follows `previous`. */
+  #displacedBy(
+    holder: ConnectionOwner | undefined,
+    previous: ReplicaRecord | undefined,
+  ): ReplicaRecord['displaced'] {
+    if (previous?.stage !== OPEN || previous.holder === undefined) return previous?.displaced
+    const isDisplaced =
+      previous.holder.since !== holder?.since && this.ages.isLivePeer(previous.holder)
+    return isDisplaced ? previous.holder : previous.displaced
   }
 
   #stageOf(after: Instance | undefined, existing: ReplicaRecord | undefined): RecordStage {
@@ -324,18 +337,11 @@ export class DistroRecords {
     const name = recordIdOf(ref, key)
     const previous = this.replicas.get(name)
     this.stale.onRecord(name, sent, source, previous === undefined)
-    const isWanted = this.registrations.connectionOf(name) !== undefined
-    const local = { name, ref, key, record: previous, instance, isRegisteredLocally: isWanted }
-    const { record, change, send, rejected, registration, isHeartbeat } = mergeRecord(
-      sent,
-      local,
-      context,
-    )
+    const local = { name, ref, key, record: previous, instance }
+    const { record, change, send, rejected, isHeartbeat } = mergeRecord(sent, local, context)
     if (change?.kind === 'instance_put') this.quota.check(ref, instance, change.after)
     if (record !== undefined && context.isLive) this.ages.onReplace(previous, record)
-    if (record !== undefined) this.#put(record)
-    if (record !== undefined && registration !== undefined)
-      this.#trackRegistration(record, registration)
+    if (record !== undefined) this.#putReceived(record, previous)
     if (send === 'record') this.#onChanged(name)
     if (send === 'version') this.write(ref, key, instance)
     if (rejected !== undefined) this.#onExpired(rejected)
@@ -360,14 +366,15 @@ export class DistroRecords {
     ])
   }
 
-  #trackRegistration(replica: ReplicaRecord, after: Instance | undefined): void {
-    if (after === undefined) this.registrations.delete(replica.name)
-    else
-      this.registrations.record(
-        replica,
-        after,
-        this.ages.isLocal(replica.holder) ? after.connection : undefined,
-      )
+  #putReceived(record: ReplicaRecord, previous: ReplicaRecord | undefined): void {
+    const { connections, featureGate } = this.#deps
+    const displaced = this.#displacedBy(record.holder, previous)
+    this.#put(displaced === undefined ? record : { ...record, displaced })
+    // Until every member runs 0.5.0, a deregistration ends all registrations that its member knew.
+    const isInformed = record.ended !== undefined && record.ended >= (previous?.at ?? Infinity)
+    if (isInformed && featureGate?.supports(LEVELS.V0_5) === false) {
+      connections.endRegistrationsOf(record.ref, record.key)
+    }
   }
 
   #advance(replica: ReplicaRecord, stage: RecordStage): void {
@@ -378,7 +385,6 @@ export class DistroRecords {
   #put(replica: ReplicaRecord): void {
     const { clock, copy } = this.#deps
     const dropped = this.replicas.put(replica)
-    this.registrations.onRecordChange(replica.name)
     if (dropped !== undefined) copy.put(recordVersionKey(dropped), undefined)
     const lastSeenAt = clock.wall() - (clock.now() - replica.lastSeenAt)
     copy.put(recordVersionKey(replica), () => encodeRecordVersion(replica, lastSeenAt))

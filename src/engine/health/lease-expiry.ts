@@ -20,12 +20,19 @@ import type {
   PutReason,
 } from '../../core/registry/changes.ts'
 import { connectionAddress, type InstanceKey } from '../../core/registry/ids.ts'
-import { withInstanceFields, leaseKindOf, type Instance } from '../../core/registry/instance.ts'
+import {
+  withInstanceFields,
+  isClosed,
+  isSameRegistration,
+  leaseKindOf,
+  type Instance,
+} from '../../core/registry/instance.ts'
 import { serviceId, findService, type ServiceRef } from '../../core/registry/state.ts'
 import type { Registry } from '../registry.ts'
 import { IsolationDetector } from './isolation-detector.ts'
 import type { EnginePorts } from '../ports.ts'
 import type { SwitchStore } from './switches.ts'
+import { WaitingHeartbeats } from './waiting-heartbeats.ts'
 import type { ProbeOptions } from './probe-driver.ts'
 
 /** How often leases are checked for expiry. */
@@ -126,6 +133,8 @@ interface ExpiryContext {
   isInMinority(): boolean
   /** Returns true if removing this empty service would let another service take its DNS name. */
   protectsName(ref: ServiceRef): boolean
+  /** Returns the change that lists another client's registration instead, or else `change`. */
+  resolve(change: RegistryChange): RegistryChange
 }
 
 /**
@@ -139,6 +148,7 @@ export class LeaseExpiry {
   readonly #options: HealthOptions
   readonly #clock: LeaseClock
   readonly #leases: Leases
+  readonly #waiting = new WaitingHeartbeats()
   readonly #isolation: IsolationDetector
   readonly #context: ExpiryContext
   /** Services that may be empty and since when, oldest first. */
@@ -209,6 +219,21 @@ export class LeaseExpiry {
   recordHeartbeat(ref: ServiceRef, instance: Pick<Instance, 'key' | 'times'>, from: string): void {
     this.#leases.renew(ref, instance.key, instance.times, this.#now(), from)
     this.clusterPolicy?.recordHeartbeat(ref, instance.key)
+  }
+
+  /**
+   * Records a heartbeat of the HTTP registration that waits behind an instance's connection.
+   * `remoteAgeMs` is the heartbeat's age if another member received it.
+   */
+  recordWaitingHeartbeat(ref: ServiceRef, key: InstanceKey, remoteAgeMs?: number): void {
+    this.#waiting.record(ref, key, this.#now() - (remoteAgeMs ?? 0))
+    if (remoteAgeMs === undefined) this.clusterPolicy?.recordHeartbeat(ref, key)
+  }
+
+  /** Returns the milliseconds since the last heartbeat of a waiting HTTP registration. */
+  waitingAgeOf(ref: ServiceRef, key: InstanceKey): number {
+    const now = this.#now()
+    return now - (this.#waiting.lastAt(ref, key) ?? now)
   }
 
   /**
@@ -310,10 +335,24 @@ export class LeaseExpiry {
 
   #onCommit(changes: readonly AppliedChange[]): void {
     for (const change of changes) {
+      this.#trackWaiting(change)
       if (change.kind === 'instance_removed') {
         this.#leases.release(change.ref, change.key)
         this.#trackEmpty(change.ref)
       } else if (change.kind === 'instance_put') this.#onPut(change)
+    }
+  }
+
+  /** Must run before `#onPut`, which releases the lease of a registration that begins to wait. */
+  #trackWaiting(change: AppliedChange): void {
+    if (change.kind !== 'instance_put' && change.kind !== 'instance_removed') return
+    const { ref, before } = change
+    if (change.kind === 'instance_removed' || change.after.httpRegistration === undefined) {
+      if (before?.httpRegistration !== undefined) this.#waiting.delete(ref, before.key)
+    } else if (!isSameRegistration(before?.httpRegistration, change.after.httpRegistration)) {
+      const { key } = change.after
+      const lease = before?.connection === undefined ? this.#leases.find(ref, key) : undefined
+      this.#waiting.record(ref, key, lease?.renewedAt ?? this.#now())
     }
   }
 
@@ -333,15 +372,17 @@ export class LeaseExpiry {
         this.clusterPolicy?.recordHeartbeat(ref, after.key)
     }
     if (kind !== 'connected' || NON_HEARTBEAT_REASONS.has(reason)) return
+    // An operator's update does not prolong an instance whose client has ended.
+    if (isClosed(after) && !DISCONNECT_REASONS.has(reason)) return
     this.#leases.release(ref, after.key)
     const isRemote = this.clusterPolicy?.hasRemoteConnection(after) === true
     if (!isRemote && !DISCONNECT_REASONS.has(reason)) return
     const hasDisconnected = reason === 'disconnected' && this.clusterPolicy === undefined
     this.#leases.renew(ref, after.key, hasDisconnected ? CLOSED_TIMES : DISCONNECTED_TIMES, at)
     // A timed-out client may still be running; one that closed its connection has ended.
-    const isClosed = reason === 'disconnected' || (reason === 'restored' && !isRemote)
+    const hasEnded = reason === 'disconnected' || (reason === 'restored' && !isRemote)
     const from = reason === 'unheard' ? connectionAddress(after.connection) : undefined
-    if (!isClosed) this.#leases.renew(ref, after.key, DISCONNECTED_TIMES, at, from)
+    if (!hasEnded) this.#leases.renew(ref, after.key, DISCONNECTED_TIMES, at, from)
   }
 
   /** Records a service that may have become empty. `tick` removes it if it stays empty. */
@@ -363,7 +404,8 @@ export class LeaseExpiry {
     const scannedBefore = this.#leases.checkCount
     const startedAt = this.#ports.clock.now()
     const due = this.#leases.takeDue(now, SCANS_PER_TICK, this.#changesPerTick)
-    this.#registry.commit(due.flatMap((entry) => this.#changeFor(entry)))
+    const changes = due.flatMap((entry) => this.#changeFor(entry))
+    this.#registry.commit(changes.map((change) => this.#context.resolve(change)))
     this.#registry.commit(this.#emptyServices(now))
     this.#recordMetrics(this.#leases.checkCount - scannedBefore)
     this.#adaptTo(this.#ports.clock.now() - startedAt)

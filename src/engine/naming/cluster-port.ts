@@ -1,8 +1,11 @@
-import type { ConnectionId, InstanceKey } from '../../core/registry/ids.ts'
+import type { InstanceKey } from '../../core/registry/ids.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
+import type { InstanceLocation } from './registrations.ts'
 
 /** The operations that the service registry needs from the cluster's replication layer. */
 export interface NamingCluster {
+  /** False while this member is still loading state from its peers. */
+  readonly isReady: boolean
   /** Throws `unavailable` while this member is still loading state from its peers. */
   checkReady(): void
   /**
@@ -17,13 +20,13 @@ export interface NamingCluster {
   isRecentlyRemoved(ref: ServiceRef, key: InstanceKey): boolean
   /** Returns true if a live peer holds an open connection for the instance. */
   isHeldByPeer(ref: ServiceRef, key: InstanceKey): boolean
+  /** Returns true if this member has seen a live peer's registration of the address displaced. */
+  mayBeShared(ref: ServiceRef, key: InstanceKey): boolean
   /**
-   * Called for each message on a client connection. Restores any instances that the connection
-   * registered and that have since been lost.
+   * Tells the peers that the listed registrations of some addresses are about to end, so that they
+   * list their own. Resolves to true if one of them has an active holder. Never rejects.
    */
-  onActivity(connection: ConnectionId): void
+  askHolders(locations: readonly InstanceLocation[]): Promise<boolean>
   /** Returns true if a stall or a cut may have driven away a client last seen at that time. */
   hasStalledSince(lastSeenAt: number): boolean
-  /** Stops tracking the registrations of a closed client connection. */
-  close(connection: ConnectionId): void
 }

@@ -1,31 +1,64 @@
 import { ReconnectWave } from '../../core/distro/reconnect-wave.ts'
-import type { HeartbeatSource } from '../../core/health/heartbeat-sources.ts'
-import type { RegistryChange, AppliedChange } from '../../core/registry/changes.ts'
+import { IDLE_MS, type HeartbeatSource } from '../../core/health/heartbeat-sources.ts'
+import { removal, type RegistryChange, type AppliedChange } from '../../core/registry/changes.ts'
 import type { NamingClient } from '../../core/registry/clients.ts'
 import type { ConnectionId, InstanceKey } from '../../core/registry/ids.ts'
-import { withInstanceFields, isSameInstance, type Instance } from '../../core/registry/instance.ts'
-import { withoutOverride } from '../../core/registry/override.ts'
-import { findService, type ServiceRef } from '../../core/registry/state.ts'
+import {
+  withInstanceFields,
+  isSameInstance,
+  type Instance,
+  type Registration,
+} from '../../core/registry/instance.ts'
+import { isUsable, registrationOf, toRegistration } from '../../core/registry/registration.ts'
+import { findService, groupedName, type ServiceRef } from '../../core/registry/state.ts'
 import type { Millis } from '../../kernel/brand.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { WriteService } from '../auth/actions.ts'
+import type { LeaseExpiry } from '../health/lease-expiry.ts'
 import type { Registry } from '../registry.ts'
 import { keyOfSpec, type InstanceSpec, type InstanceBuilder } from './instance-builder.ts'
 import type { NamingCluster } from './cluster-port.ts'
-import type { EngineClock } from '../ports.ts'
+import type { EngineClock, Telemetry } from '../ports.ts'
+import { stalledRequestError, type StallDetector } from '../stall-detector.ts'
+import type { MaybePromise } from '../store-client.ts'
+import type { NamingLimits } from './quota.ts'
+import { Registrations, type InstanceLocation } from './registrations.ts'
+import { Succession, type HolderStatus } from './succession.ts'
 import { unlessImported } from './write-errors.ts'
-import { HeldInstances } from './held-instances.ts'
-import { ShadowedRegistrations } from './shadowed-registrations.ts'
+
+interface ConnectionsDeps {
+  readonly registry: Registry
+  readonly builder: InstanceBuilder
+  readonly health: Pick<LeaseExpiry, 'waitingAgeOf'>
+  readonly stalls: Pick<StallDetector, 'lastStall' | 'onStall'>
+  readonly limits: Pick<NamingLimits, 'memoryMax'>
+  readonly clock: Pick<EngineClock, 'now' | 'wall'>
+  readonly telemetry: Pick<Telemetry, 'count' | 'event'>
+}
 
 /** A client with an open connection, and the time of its last message. */
 interface ConnectedClient extends NamingClient {
   lastSeenAt: Millis
+  /** When the addresses for which its registrations wait were last examined. */
+  reviewedAt: number
 }
 
 /** `unheard` is an idle timeout. `moved` follows a redirection or a delay by this server. */
 export type DisconnectReason = 'disconnected' | 'unheard' | 'moved'
 
 type ClosedConnection = readonly [ConnectionId, DisconnectReason]
+
+type InstanceChange = Extract<AppliedChange, { readonly reason: string }>
+
+/** A listed registration whose connection has ended. */
+interface EndedRegistration {
+  readonly location: InstanceLocation
+  readonly connection: ConnectionId
+  readonly reason: DisconnectReason
+  readonly ageMs: number
+  /** True if the client has stopped or crashed, rather than lost this server. */
+  readonly isFinal: boolean
+}
 
 interface Departure {
   readonly since: Millis
@@ -35,13 +68,8 @@ interface Departure {
 
 const DISCONNECT_REASONS: ReadonlySet<string> = new Set(['disconnected', 'unheard', 'restored'])
 
-const NONE: ReadonlySet<InstanceKey> = new Set()
-
-/**
- * A connection counts as unresponsive after this long without a message. Clients send one every 5
- * s.
- */
-const IDLE_MS = 10_000
+/** Limits the work for a busy connection that has many waiting registrations. */
+const REVIEW_MS = 1_000
 /**
  * How long the instances of a departed connection stay healthy. The Java client registers again
  * within 3 s, and the Python client within 30 s.
@@ -51,41 +79,40 @@ const DEPARTED_MS = 40_000
 const DEPARTED_SERVICES_MAX = 2_000
 
 /**
- * Ties ephemeral instances to the client connections that registered them, and marks them unhealthy
- * when the connection closes.
+ * Ties ephemeral instances to the client connections that registered them. An instance stays while
+ * any client holds its address, and is marked unhealthy when the last connection closes.
  */
-export class ClientConnections {
+export class ClientConnections implements HolderStatus {
+  readonly succession: Succession
+  readonly #deps: ConnectionsDeps
   readonly #registry: Registry
-  readonly #clock: Pick<EngineClock, 'now' | 'wall'>
-  readonly #builder: InstanceBuilder
-  readonly #held = new HeldInstances()
+  readonly #clock: ConnectionsDeps['clock']
+  readonly #registrations = new Registrations()
   readonly #open = new Map<ConnectionId, ConnectedClient>()
-  readonly #shadowed = new ShadowedRegistrations()
-  /**
-   * Instances that two connections registered and whose newer connection has closed, keyed by the
-   * older connection. The older one takes them over at its next message.
-   */
-  readonly #toReclaim = new Map<ConnectionId, (readonly [ServiceRef, InstanceKey])[]>()
   /**
    * When each connection ended that its client closed because of this cluster member. Clients close
    * the old connection before they register on the new one, so it counts as open until they have.
    */
   readonly #departed = new Map<ConnectionId, Departure>()
   readonly #wave = new ReconnectWave()
+  #stalledAt = Number.NEGATIVE_INFINITY
+  #isForgetting = false
   /** The cluster's replication layer. Undefined on a standalone server. */
   cluster: NamingCluster | undefined
 
-  constructor(
-    registry: Registry,
-    clock: Pick<EngineClock, 'now' | 'wall'>,
-    builder: InstanceBuilder,
-  ) {
-    this.#registry = registry
-    this.#clock = clock
-    this.#builder = builder
-    registry.onAnyCommit((changes) => {
+  constructor(deps: ConnectionsDeps) {
+    this.#deps = deps
+    this.#registry = deps.registry
+    this.#clock = deps.clock
+    this.succession = new Succession({ ...deps, registrations: this.#registrations, holders: this })
+    deps.stalls.onStall(() => (this.#stalledAt = deps.clock.now()))
+    deps.registry.onAnyCommit((changes) => {
       for (const change of changes) this.#onChange(change)
     })
+  }
+
+  get isReady(): boolean {
+    return this.cluster?.isReady ?? true
   }
 
   /** The clients with an open connection, by connection id. */
@@ -109,27 +136,37 @@ export class ClientConnections {
   }
 
   open(connection: ConnectionId, client: NamingClient): void {
-    this.#open.set(connection, { ...client, lastSeenAt: this.#clock.now() })
+    this.#open.set(connection, { ...client, lastSeenAt: this.#clock.now(), reviewedAt: -Infinity })
   }
 
   /**
-   * Records activity on a connection, which proves that its client and the instances it registered
-   * are alive.
+   * Records activity on a connection, which proves that its client is alive. Lists its waiting
+   * registrations where the address has lost its holder meanwhile.
    */
   recordActivity(connection: ConnectionId): void {
     const client = this.#open.get(connection)
-    if (client !== undefined) client.lastSeenAt = this.#clock.now()
-    this.cluster?.onActivity(connection)
-    const reclaimable = this.#toReclaim.get(connection)
-    if (reclaimable === undefined) return
-    this.#toReclaim.delete(connection)
-    const changes = reclaimable.flatMap(([ref, key]) => this.#reclaim(connection, ref, key))
-    this.#registry.commit(changes)
+    if (client === undefined) return
+    const now = (client.lastSeenAt = this.#clock.now())
+    if (!this.hasWaiting(connection) || now - client.reviewedAt < REVIEW_MS) return
+    client.reviewedAt = now
+    const awaited = this.#registrations.awaitedBy(connection)
+    this.#registry.commit(awaited.flatMap(([ref, key]) => this.succession.repair(ref, key) ?? []))
+  }
+
+  isActive(connection: ConnectionId): boolean {
+    const client = this.#open.get(connection)
+    if (client === undefined || this.#departed.has(connection)) return false
+    return this.#clock.now() - client.lastSeenAt < IDLE_MS
+  }
+
+  /** Returns true if a connection has a registration that is not listed. */
+  hasWaiting(connection: ConnectionId): boolean {
+    return this.#registrations.hasWaiting(connection)
   }
 
   /** Returns the number of services in which a connection has instances. */
   serviceCountOf(connection: ConnectionId): number {
-    return this.#held.serviceCountOf(connection)
+    return this.#registrations.serviceCountOf(connection)
   }
 
   /** Returns the open connection that keeps an instance alive, if any. */
@@ -140,56 +177,114 @@ export class ClientConnections {
     return isHeld ? instance.connection : undefined
   }
 
+  /** Returns true if an instance's connection has a registration on this server, listed or not. */
+  isRegistered(ref: ServiceRef, { connection, key }: Instance): boolean {
+    if (connection === undefined) return false
+    const isListed = this.#registrations.isListed(connection, this.#ownRef(ref), key)
+    return isListed || this.#registrations.isWaiting(connection, ref, key)
+  }
+
+  /** Returns true if an active connection to this server has registered the address. */
+  hasActiveHolder(ref: ServiceRef, key: InstanceKey): boolean {
+    const listed = this.#registry.find(ref, key)
+    const isActive = (connection: ConnectionId): boolean => this.isActive(connection)
+    if (listed?.connection && this.#holds(ref, listed) && isActive(listed.connection)) return true
+    return (['usable', 'unusable'] as const).some((kind) => {
+      return this.#registrations.newestAt([ref, key], kind, isActive) !== undefined
+    })
+  }
+
   /**
-   * Replaces the set of ephemeral instances that a connection has registered in a service.
-   * Instances missing from `specs` are deregistered.
+   * Replaces a connection's registrations in a service. Those missing from `specs` end. The result
+   * is a promise only if peers must be asked first.
    */
   register(
     grant: Grant<WriteService>,
     connection: ConnectionId,
     specs: readonly InstanceSpec[],
-  ): void {
+  ): MaybePromise<void> {
     this.#registry.load.checkFinished()
     this.cluster?.checkReady()
-    const ref = grant.action.service
+    const ref = this.#ownRef(grant.action.service)
     const requested = new Map<InstanceKey, InstanceSpec>()
     for (const spec of specs) requested.set(keyOfSpec(spec), spec)
-    this.#shadowed.retain(connection, ref, requested)
-    const changes: RegistryChange[] = []
-    for (const key of this.#heldBy(connection, ref)) {
-      if (!requested.has(key)) changes.push(removal(ref, key))
-    }
-    const service = findService(this.#registry.snapshot, ref)
-    for (const [key, spec] of requested) {
-      const before = unlessImported(service?.instances.get(key))
-      const after = this.#builder.register(grant, { service, before }, spec, connection)
-      if (before !== undefined && isSameInstance(before, after)) {
-        this.cluster?.rebroadcast(ref, key)
-        continue
-      }
-      const reason = before === undefined ? 'registered' : 'updated'
-      changes.push({ kind: 'instance_put', ref, after, reason })
-    }
-    this.#registry.commit(changes, (step) => this.#builder.check(ref, step))
+    const ending = this.#registrations.listedKeysIn(connection, ref).filter((key) => {
+      const spec = requested.get(key)
+      return spec === undefined || !isUsable(spec)
+    })
+    if (!this.needsHandover(ref, ending)) return this.#register(grant, connection, requested)
+    return this.handOver(grant, ending).then(() => {
+      if (this.isActive(connection)) this.#register(grant, connection, requested)
+      return undefined
+    })
   }
 
   /**
-   * Deregisters all instances that `connection` has registered in a service. Also deregisters the
-   * instance `key` if it was registered over a connection that is now closed, since the client may
-   * have reconnected in between.
+   * Ends a connection's registrations in a service. Also removes the instance `key` if a connection
+   * registered it and no live client holds it, since the client may have reconnected in between.
    */
-  deregister(grant: Grant<WriteService>, connection: ConnectionId, key: InstanceKey): void {
+  deregister(
+    grant: Grant<WriteService>,
+    connection: ConnectionId,
+    key: InstanceKey,
+  ): MaybePromise<void> {
     this.cluster?.checkReady()
-    const ref = grant.action.service
-    const changes: RegistryChange[] = []
-    for (const held of this.#heldBy(connection, ref)) changes.push(removal(ref, held))
-    this.#shadowed.retain(connection, ref, NONE)
-    const instance = this.#registry.find(ref, key)
-    const isOrphaned = instance?.connection !== undefined && !this.#holds(ref, instance)
-    if (isOrphaned) changes.push(removal(ref, key))
-    // The registration may not have been replicated to this member yet.
-    if (instance === undefined) this.cluster?.rebroadcast(ref, key)
-    this.#registry.commit(changes)
+    const ref = this.#ownRef(grant.action.service)
+    const ending = this.#registrations.listedKeysIn(connection, ref)
+    if (this.needsHandover(ref, ending)) {
+      return this.handOver(grant, ending).then(() => this.#deregister(ref, connection, key, true))
+    }
+    const isHeldByPeer = this.cluster?.isHeldByPeer(ref, key) === true
+    if (!isHeldByPeer || this.#registrations.isWaiting(connection, ref, key)) {
+      return this.#deregister(ref, connection, key, true)
+    }
+    // Only the peer can tell another client from this client's abandoned connection.
+    const asked = this.#registry.find(ref, key)?.connection
+    return this.handOver(grant, [key]).then((isHeld) => {
+      const isReplaced = this.#registry.find(ref, key)?.connection !== asked
+      return this.#deregister(ref, connection, key, isHeld || isReplaced)
+    })
+  }
+
+  /**
+   * Returns true if only a peer may have a usable registration to list instead of one of those that
+   * are about to end.
+   */
+  needsHandover(ref: ServiceRef, keys: readonly InstanceKey[]): boolean {
+    return keys.some((key) => {
+      return this.cluster?.mayBeShared(ref, key) === true && !this.succession.takeOver(ref, key)
+    })
+  }
+
+  /**
+   * Lets the peers list their registrations of some addresses. Resolves to true if a peer has an
+   * active holder. Rejects if this member has stalled meanwhile.
+   */
+  async handOver(grant: Grant<WriteService>, keys: readonly InstanceKey[]): Promise<boolean> {
+    const isHeld = await this.cluster?.askHolders(keys.map((key) => [grant.action.service, key]))
+    if (grant.isStale) throw stalledRequestError()
+    this.cluster?.checkReady()
+    return isHeld === true
+  }
+
+  /** Commits changes from a peer, except where they would take an address from a live client. */
+  commitFromPeer(changes: readonly RegistryChange[]): void {
+    const resolved = changes.flatMap((change) => {
+      const result = this.succession.resolve(change)
+      if (result === change || result.kind !== 'instance_put') return result
+      const before = this.#registry.find(result.ref, result.after.key)
+      if (before === undefined || !isSameInstance(before, result.after)) return result
+      this.cluster?.rebroadcast(result.ref, before.key)
+      return []
+    })
+    this.#registry.commit(resolved)
+  }
+
+  /** Ends the registrations that this server's connections have of an address. */
+  endRegistrationsOf(ref: ServiceRef, key: InstanceKey): void {
+    const connection = this.#registry.find(ref, key)?.connection
+    if (connection !== undefined) this.#registrations.end(connection, this.#ownRef(ref), key)
+    this.#registrations.endQueue(ref, key)
   }
 
   close(connection: ConnectionId, reason: DisconnectReason = 'disconnected'): void {
@@ -197,9 +292,8 @@ export class ClientConnections {
   }
 
   /**
-   * Closes connections and marks their instances unhealthy. The instances expire later unless they
-   * are registered again. If another open connection registered the same instance earlier, it takes
-   * the instance over at its next message. A connection that ended because of this cluster member
+   * Closes connections. Their instances pass to other holders, or else become unhealthy and expire
+   * later unless they are registered again. A connection that ended because of this cluster member
    * is left to `closeDeparted`.
    */
   closeAll(closed: readonly ClosedConnection[]): void {
@@ -207,7 +301,10 @@ export class ClientConnections {
       this.#isDeparture(entry) ? 'departed' : 'ended',
     )
     const since = this.#clock.now()
-    for (const [id, reason] of departed) this.#departed.getOrInsert(id, { since, reason })
+    for (const [id, reason] of departed) {
+      this.#departed.getOrInsert(id, { since, reason })
+      this.#registrations.endAllWaiting(id)
+    }
     this.#close(ended, 0)
   }
 
@@ -217,7 +314,7 @@ export class ClientConnections {
     const closed: ClosedConnection[] = []
     let services = 0
     for (const [connection, { since, reason }] of this.#departed) {
-      const count = this.#held.serviceCountOf(connection)
+      const count = this.#registrations.serviceCountOf(connection)
       if (count > 0 && this.#wave.countedMs(now - since, now) < DEPARTED_MS) continue
       closed.push([connection, reason])
       services += count
@@ -229,36 +326,121 @@ export class ClientConnections {
   #isDeparture([connection, reason]: ClosedConnection): boolean {
     const client = this.#open.get(connection)
     if (this.cluster === undefined || client === undefined) return false
-    if (this.#held.serviceCountOf(connection) === 0) return false
+    if (this.serviceCountOf(connection) === 0) return false
     return reason === 'moved' || this.cluster.hasStalledSince(client.lastSeenAt)
+  }
+
+  #register(
+    grant: Grant<WriteService>,
+    connection: ConnectionId,
+    requested: ReadonlyMap<InstanceKey, InstanceSpec>,
+  ): void {
+    const { builder } = this.#deps
+    const service = findService(this.#registry.snapshot, grant.action.service)
+    const ref = service?.ref ?? grant.action.service
+    const isDropped = (key: InstanceKey): boolean => !requested.has(key)
+    const dropped = this.#registrations.listedKeysIn(connection, ref).filter(isDropped)
+    const changes = dropped.map((key) => this.succession.resolve(removal(ref, key), connection))
+    const outranked: (readonly [InstanceKey, InstanceSpec])[] = []
+    for (const [key, spec] of requested) {
+      const before = unlessImported(service?.instances.get(key))
+      const rival =
+        before === undefined || isUsable(spec)
+          ? undefined
+          : this.succession.outrank(ref, before, connection)
+      if (rival !== undefined) {
+        outranked.push([key, spec])
+        if (rival.after !== before) changes.push(rival)
+        continue
+      }
+      const built = builder.register(grant, { service, before }, spec, connection)
+      const after = this.succession.keepHttpRegistration(ref, before, built)
+      if (before !== undefined && isSameInstance(before, after)) {
+        this.cluster?.rebroadcast(ref, key)
+        continue
+      }
+      const reason = before === undefined ? 'registered' : 'updated'
+      changes.push({ kind: 'instance_put', ref, after, reason })
+    }
+    this.#registry.commit(changes, (step) => builder.check(ref, step))
+    // The table changes last, because a limit may reject the request.
+    if (this.hasWaiting(connection)) {
+      for (const key of this.#registrations.waitingKeysIn(connection, ref).filter(isDropped)) {
+        this.#registrations.end(connection, ref, key)
+      }
+    }
+    for (const [key, spec] of outranked) this.#wait(connection, [ref, key], toRegistration(spec))
+  }
+
+  /** `trustsPeer` is false if the peer that seems to hold the instance `key` has no live holder. */
+  #deregister(
+    service: ServiceRef,
+    connection: ConnectionId,
+    key: InstanceKey,
+    trustsPeer: boolean,
+  ): void {
+    const ref = this.#ownRef(service)
+    const registrations = this.#registrations
+    const ended = new Set(registrations.listedKeysIn(connection, ref))
+    for (const own of [...ended, ...registrations.waitingKeysIn(connection, ref)]) {
+      registrations.end(connection, ref, own)
+    }
+    const instance = this.#registry.find(ref, key)
+    if (instance?.connection !== undefined) {
+      const isHeld = trustsPeer ? this.ownerOf(ref, instance) : this.#holds(ref, instance)
+      if (!isHeld) ended.add(key)
+    }
+    // The registration may not have been replicated to this member yet.
+    if (instance === undefined) this.cluster?.rebroadcast(ref, key)
+    this.#registry.commit([...ended].map((own) => this.succession.resolve(removal(ref, own))))
   }
 
   /** Closes connections that ended `ageMs` ago. */
   #close(closed: readonly ClosedConnection[], ageMs: number): void {
-    const wall = this.#clock.wall()
-    const changes: RegistryChange[] = []
-    for (const [connection] of closed) {
+    const ended = closed.flatMap(([connection, reason]) => {
+      const isFinal = this.#hasClientEnded(connection, reason)
       this.#open.delete(connection)
       this.#departed.delete(connection)
-      this.#toReclaim.delete(connection)
+      return this.#registrations
+        .take(connection)
+        .map((location) => ({ location, connection, reason, ageMs, isFinal }))
+    })
+    const { now = [], later = [] } = Object.groupBy(ended, ({ location: [ref, key] }) =>
+      this.needsHandover(ref, [key]) ? 'later' : 'now',
+    )
+    const disconnect = (ends: readonly EndedRegistration[]): void => {
+      this.#registry.commit(ends.flatMap((end) => this.#disconnect(end) ?? []))
     }
-    for (const [connection, reason] of closed) {
-      for (const [ref, key] of this.#held.take(connection)) {
-        changes.push(...this.#markDisconnected(ref, key, wall, reason, ageMs))
-      }
-      this.cluster?.close(connection)
-    }
-    this.#registry.commit(changes)
+    disconnect(now)
+    if (later.length === 0) return
+    void this.cluster
+      ?.askHolders(later.map(({ location }) => location))
+      .then(() => disconnect(later))
   }
 
-  /** Returns true if an open connection to this server holds the instance. */
+  /** Returns true if a client closed its connection for no reason that lies with this server. */
+  #hasClientEnded(connection: ConnectionId, reason: DisconnectReason): boolean {
+    if (reason !== 'disconnected' || this.#departed.has(connection)) return false
+    this.#deps.stalls.lastStall()
+    return (this.#open.get(connection)?.lastSeenAt ?? Infinity) >= this.#stalledAt
+  }
+
+  #disconnect(ended: EndedRegistration): RegistryChange | undefined {
+    const { location, connection, reason: cause, ageMs, isFinal } = ended
+    const [ref, key] = location
+    const before = this.#registry.find(ref, key)
+    if (before?.connection !== connection) return undefined
+    const fields = { healthy: false, closedConnection: isFinal ? connection : undefined }
+    const after = withInstanceFields(before, fields, this.#clock.wall())
+    const reason = cause === 'unheard' ? cause : 'disconnected'
+    const age = ageMs > 0 && { ageMs }
+    return this.succession.resolve({ kind: 'instance_put', ref, after, reason, ...age })
+  }
+
+  /** Returns true if an instance has the registration of an open connection to this server. */
   #holds(ref: ServiceRef, { connection, key }: Instance): boolean {
     if (connection === undefined || this.#departed.has(connection)) return false
-    return this.#held.has(connection, this.#ownRef(ref), key)
-  }
-
-  #heldBy(connection: ConnectionId, ref: ServiceRef): readonly InstanceKey[] {
-    return this.#held.keysIn(connection, this.#ownRef(ref))
+    return this.#registrations.isListed(connection, this.#ownRef(ref), key)
   }
 
   /** Returns the registry's own object for a request's service. */
@@ -266,40 +448,27 @@ export class ClientConnections {
     return findService(this.#registry.snapshot, ref)?.ref ?? ref
   }
 
-  #markDisconnected(
-    ref: ServiceRef,
-    key: InstanceKey,
-    wall: Millis,
-    cause: DisconnectReason,
-    ageMs: number,
-  ): readonly RegistryChange[] {
-    const before = this.#registry.find(ref, key)
-    if (before === undefined) return []
-    const earlier = this.#shadowed.find(ref, key)?.connection
-    if (earlier !== undefined && this.#open.has(earlier)) {
-      const reclaimable = this.#toReclaim.get(earlier) ?? []
-      reclaimable.push([ref, key])
-      this.#toReclaim.set(earlier, reclaimable)
-    }
-    const after = withInstanceFields(before, { healthy: false }, wall)
-    const reason = cause === 'unheard' ? cause : 'disconnected'
-    return [{ kind: 'instance_put', ref, after, reason, ...(ageMs > 0 && { ageMs }) }]
-  }
-
   /**
-   * Returns the change that reassigns a disconnected instance to `connection`, which registered it
-   * earlier. Called only when that connection receives a message, because an idle connection may be
-   * dead.
+   * Lets a registration wait. Waiting registrations may take as much memory as the registry. Beyond
+   * that they are forgotten, because refusing one would keep a working client from starting.
    */
-  #reclaim(connection: ConnectionId, ref: ServiceRef, key: InstanceKey): readonly RegistryChange[] {
-    const before = this.#registry.find(ref, key)
-    const shadowed = this.#shadowed.find(ref, key)
-    if (before === undefined || shadowed?.connection !== connection) return []
-    if (this.ownerOf(ref, before) !== undefined) return []
-    const after = this.#builder.fromRegistration(ref, before, withoutOverride(shadowed), connection)
-    return [{ kind: 'instance_put', ref, after, reason: 'updated' }]
+  #wait(connection: ConnectionId, location: InstanceLocation, values: Registration): void {
+    const { limits, telemetry } = this.#deps
+    const [ref, key] = location
+    this.#registrations.end(connection, ref, key)
+    const { waitingBytes } = this.#registrations
+    if (waitingBytes < limits.memoryMax) {
+      if (waitingBytes < limits.memoryMax / 2) this.#isForgetting = false
+      return this.#registrations.wait(connection, location, values)
+    }
+    telemetry.count('registry_refusals', 'limit', 1)
+    if (this.#isForgetting) return
+    this.#isForgetting = true
+    const fields = { namespace: ref.namespace, service: groupedName(ref) }
+    telemetry.event('warn', 'registrations_forgotten', fields)
   }
 
+  /** Keeps the table in step with the registry, whoever has changed that. */
   #onChange(change: AppliedChange): void {
     if (change.kind !== 'instance_put' && change.kind !== 'instance_removed') return
     const { ref, before } = change
@@ -311,19 +480,21 @@ export class ClientConnections {
       change.origin !== 'member' || (connection !== undefined && this.#open.has(connection))
     const isLive = !DISCONNECT_REASONS.has(change.reason) && isLocal
     const owner = isLive ? connection : undefined
-    // Other changes to a disconnected instance do not restore its connection.
-    if (owner !== undefined && owner === before?.connection) return
-    if (before?.connection !== undefined && before.connection !== owner) {
-      if (owner !== undefined && this.#holds(ref, before)) this.#shadowed.add(ref, before)
-      if (this.#departed.has(before.connection) && change.reason === 'updated')
-        this.#wave.recordReturn(this.#clock.now())
-      this.#held.delete(before.connection, ref, before.key)
-    }
-    if (after === undefined) this.#shadowed.remove(ref, key)
-    if (owner !== undefined) this.#held.add(owner, ref, key)
+    if (owner !== undefined && owner === before?.connection) {
+      // Other changes to a disconnected instance do not restore its connection.
+      if (!this.#registrations.isWaiting(owner, ref, key)) return
+    } else if (before?.connection !== undefined) this.#displace(before.connection, change, before)
+    if (owner !== undefined) this.#registrations.list(owner, ref, key)
+    if (change.kind === 'instance_removed') this.#registrations.recordRemoval(ref, change.before)
   }
-}
 
-function removal(ref: ServiceRef, key: InstanceKey): RegistryChange {
-  return { kind: 'instance_removed', ref, key, reason: 'deregistered' }
+  /** Handles a change after which the registration of `connection` is no longer listed. */
+  #displace(connection: ConnectionId, change: InstanceChange, before: Instance): void {
+    const { ref, reason } = change
+    if (!this.#registrations.isListed(connection, ref, before.key)) return
+    const hasDeparted = this.#departed.has(connection)
+    if (hasDeparted && reason === 'updated') this.#wave.recordReturn(this.#clock.now())
+    if (hasDeparted) this.#registrations.end(connection, ref, before.key)
+    else this.#wait(connection, [ref, before.key], registrationOf(before))
+  }
 }

@@ -49,6 +49,8 @@ interface BuilderPorts {
 type InstanceDraft = Omit<Instance, 'since' | 'drain'>
 
 const CLEARED_FIELDS = {
+  closedConnection: undefined,
+  httpRegistration: undefined,
   down: undefined,
   failure: undefined,
   pending: undefined,
@@ -76,6 +78,8 @@ const INSTANCE_SHAPE = {
   since: undefined,
   drain: undefined,
   connection: undefined,
+  closedConnection: undefined,
+  httpRegistration: undefined,
   yields: undefined,
   down: undefined,
   failure: undefined,
@@ -159,6 +163,8 @@ export class InstanceBuilder {
       key: before?.key ?? keyOfSpec(spec),
       connection,
     }
+    // Over HTTP, registering again counts as a heartbeat. A connection's word stands, as in Nacos.
+    if (connection !== undefined && !spec.healthy) draft.healthy = false
     // Indexes refer to the old strings, and a new equal map would make the old one garbage.
     if (before !== undefined) draft.ip = before.ip
     if (before !== undefined && isSameMetadata(before.metadata, draft.metadata)) {

@@ -2,7 +2,7 @@ import { ignore } from '../../kernel/errors.ts'
 import { CHANGES_PER_WRITE_MAX, type EntryChange } from '../../core/store/write.ts'
 import { targetsEphemeral } from '../../core/nacos/find-instance.ts'
 import type { InstanceAddress } from '../../core/nacos/parse-instance.ts'
-import type { RegistryChange, PutReason } from '../../core/registry/changes.ts'
+import { removal, type RegistryChange, type PutReason } from '../../core/registry/changes.ts'
 import type { CheckInput } from '../../core/registry/checkers/check-json.ts'
 import {
   setCheck,
@@ -19,6 +19,7 @@ import {
 import {
   DRAIN_KEY,
   withInstanceFields,
+  isClosed,
   isSameInstance,
   keepsDrain,
   leaseKindOf,
@@ -35,12 +36,14 @@ import {
   type ServiceRef,
   type ServiceSettings,
 } from '../../core/registry/state.ts'
+import { isUsable } from '../../core/registry/registration.ts'
 import { applyChanges, type ApplyResult } from '../../core/registry/apply-changes.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { ReadService, ReadServices, WriteService } from '../auth/actions.ts'
 import type { Registry } from '../registry.ts'
 import type { Millis } from '../../kernel/brand.ts'
 import type { ClientConnections } from './connections.ts'
+import type { HttpRegistrations } from './http-registrations.ts'
 import type { Drains } from './drains.ts'
 import { authorOf, type StoreClient, type MaybePromise } from '../store-client.ts'
 import type { LeaseExpiry } from '../health/lease-expiry.ts'
@@ -81,6 +84,7 @@ export interface NamingDeps {
   readonly builder: InstanceBuilder
   readonly collisions: NameCollisions
   readonly connections: ClientConnections
+  readonly http: HttpRegistrations
   readonly bridges: ImportStatus
   readonly primaries: {
     /** Returns the store writes with which removed instances leave a contest for the primary. */
@@ -165,8 +169,7 @@ export class Naming {
   /**
    * Registers or replaces an instance. The call also counts as a heartbeat. An ephemeral instance
    * becomes healthy unless its health checks are failing; an existing persistent instance keeps its
-   * last check result. If an open connection registered the instance earlier, the instance stays
-   * tied to it.
+   * last check result. An unusable registration waits while a connection's usable one is listed.
    */
   register(
     grant: Grant<WriteService>,
@@ -175,25 +178,27 @@ export class Naming {
   ): MaybePromise<RegistrationOutcome> {
     const ref = grant.action.service
     const key = keyOfSpec(spec)
-    return this.#decide(grant, spec.kind, () => {
-      const { builder, connections } = this.#deps
-      const service = this.#service(ref)
-      const before = unlessImported(service?.instances.get(key))
-      check?.(before !== undefined)
-      const connection = spec.connection ?? connections.ownerOf(ref, before)
-      const keepsOverride = isFromLibrary === true || isEphemeral(spec)
-      const prior = keepsOverride ? before : before && { ...before, override: undefined }
-      const after = builder.register(grant, { service, before: prior }, spec, connection)
-      if (before !== undefined && isSameInstance(before, after)) return this.#touch(grant, before)
-      const outcome = before ? 'updated' : 'registered'
-      return put(ref, after, outcome, outcome)
-    })
+    const keepsOverride = isFromLibrary === true || isEphemeral(spec)
+    const register = (): MaybePromise<RegistrationOutcome> =>
+      this.#decide(grant, spec.kind, () => {
+        const service = this.#service(ref)
+        const before = unlessImported(service?.instances.get(key))
+        check?.(before !== undefined)
+        const prior = keepsOverride ? before : before && { ...before, override: undefined }
+        const after =
+          this.#deps.http.outranked(ref, before, spec) ??
+          this.#deps.builder.register(grant, { service, before: prior }, spec)
+        if (before !== undefined && isSameInstance(before, after)) return this.#touch(grant, before)
+        const outcome = before ? 'updated' : 'registered'
+        return put(ref, after, outcome, outcome)
+      })
+    return isUsable(spec) ? register() : this.#deps.http.afterHandover(grant, key, register)
   }
 
   /**
-   * Deregisters an instance. Returns false if it did not exist, which is not an error for Nacos
-   * clients. Removing a persistent instance ends its part in a contest for the primary role, unless
-   * `isByOwnUnit` is set.
+   * Deregisters an instance, unless a connected client holds it. Returns false if it did not exist
+   * or stays, which is not an error for Nacos clients. Removing a persistent instance ends its part
+   * in a contest for the primary role, unless `isByOwnUnit` is set.
    */
   deregister(
     grant: Grant<WriteService>,
@@ -201,16 +206,22 @@ export class Naming {
     isByOwnUnit = false,
   ): MaybePromise<boolean> {
     const ref = grant.action.service
-    return this.#decide(grant, splitInstanceKey(key).kind, () => {
-      if (removableOrThrow(ref, this.#find(ref, key), this.#deps.bridges) === undefined) {
-        // The registration may not have been replicated to this member yet.
-        if (splitInstanceKey(key).kind === 'ephemeral') this.#deps.cluster?.rebroadcast(ref, key)
-        return { outcome: false }
-      }
-      const change: RegistryChange = { kind: 'instance_removed', ref, key, reason: 'deregistered' }
-      const entries = isByOwnUnit ? [] : this.#deps.primaries.entriesForRemoval(grant, [key])
-      return { changes: [change], entries, outcome: true }
-    })
+    const { http, bridges, cluster, primaries } = this.#deps
+    const deregister = (): MaybePromise<boolean> =>
+      this.#decide(grant, splitInstanceKey(key).kind, () => {
+        const before = removableOrThrow(ref, this.#find(ref, key), bridges)
+        if (before === undefined) {
+          // The registration may not have been replicated to this member yet.
+          if (splitInstanceKey(key).kind === 'ephemeral') cluster?.rebroadcast(ref, key)
+          return { outcome: false }
+        }
+        const kept = http.keptByConnection(ref, before)
+        if (kept === before) return { outcome: false }
+        if (kept !== undefined) return put(ref, kept, 'updated', false)
+        const entries = isByOwnUnit ? [] : primaries.entriesForRemoval(grant, [key])
+        return { changes: [removal(ref, key)], entries, outcome: true }
+      })
+    return http.afterHandover(grant, key, deregister)
   }
 
   /** Updates the given fields of an existing instance, which counts as a heartbeat. */
@@ -285,7 +296,7 @@ export class Naming {
       typeof target === 'string' ? this.#find(grant.action.service, target) : target,
     )
     if (existing === undefined) return { kind: 'unknown' }
-    this.#renew(grant, existing)
+    this.#deps.http.renew(grant, existing)
     return heartbeatAccepted(existing)
   }
 
@@ -299,7 +310,7 @@ export class Naming {
     const key = keyOfSpec(spec)
     const existing = unlessImported(this.#find(ref, key))
     if (existing !== undefined) {
-      this.#renew(grant, existing)
+      this.#deps.http.renew(grant, existing)
       return heartbeatAccepted(existing)
     }
     return this.#decide(grant, spec.kind, () => {
@@ -449,10 +460,15 @@ export class Naming {
 
   /**
    * Deletes a service. A service with instances is not deleted, which is safer and matches Nacos
-   * 2.x. Deleting a service that has vanished ends its outage.
+   * 2.x. Closed instances do not count. Deleting a service that has vanished ends its outage.
    */
   deleteService(grant: Grant<WriteService>): MaybePromise<'deleted' | 'not_found' | 'not_empty'> {
     const ref = grant.action.service
+    const instances = this.#service(ref)?.instances.list ?? []
+    if (instances.length > 0 && instances.every(isClosed)) {
+      const changes = instances.map(({ key }) => removal(ref, key))
+      void this.#decide(grant, 'ephemeral', () => ({ changes, outcome: undefined }))
+    }
     return this.#decide(grant, 'persistent', () => {
       const service = this.#service(ref)
       if (service === undefined) {
@@ -488,11 +504,12 @@ export class Naming {
     return this.#decide(grant, kind, () => {
       const existing = keys.flatMap((key) => this.#find(ref, key) ?? [])
       const changes = existing.map((before): RegistryChange => {
+        const patched = applyInstancePatch(before, makePatch(before), setter)
         // Without its connection, the instance relies on heartbeats, and this update is one. In a
         // cluster, an unreachable peer may still hold the connection.
-        const owner = this.#deps.connections.ownerOf(ref, before)
-        const connection = owner ?? (this.#deps.cluster && before.connection)
-        const fields = { ...applyInstancePatch(before, makePatch(before), setter), connection }
+        const isHeld = this.#deps.cluster ?? this.#deps.connections.ownerOf(ref, before)
+        const detached = { connection: undefined, httpRegistration: undefined }
+        const fields = isHeld || isClosed(patched) ? patched : { ...patched, ...detached }
         const after = this.#deps.builder.build(ref, before, fields)
         return { kind: 'instance_put', ref, after, reason: 'updated' }
       })
@@ -508,6 +525,7 @@ export class Naming {
     const ref = action.service
     if (leaseKindOf(existing) === 'beating')
       this.#deps.health.recordHeartbeat(ref, existing, address)
+    else if (existing.httpRegistration) this.#deps.health.recordWaitingHeartbeat(ref, existing.key)
     if (isEphemeral(existing)) this.#deps.cluster?.rebroadcast(ref, existing.key)
     return { outcome: 'unchanged' }
   }
@@ -542,18 +560,6 @@ export class Naming {
 
   #find(ref: ServiceRef, key: InstanceKey): Instance | undefined {
     return this.#deps.registry.find(ref, key)
-  }
-
-  #renew({ action, address }: Grant<WriteService>, existing: Instance): void {
-    if (!isEphemeral(existing)) return
-    const ref = action.service
-    if (!existing.healthy && existing.down === undefined) {
-      // The instance may have lost its connection; from now on heartbeats keep it alive.
-      const recovered = { healthy: true, connection: undefined }
-      const after = withInstanceFields(existing, recovered, this.#deps.clock.wall())
-      this.#deps.registry.commit([{ kind: 'instance_put', ref, after, reason: 'recovered' }])
-    } else if (leaseKindOf(existing) === 'beating')
-      this.#deps.health.recordHeartbeat(ref, existing, address)
   }
 }
 

@@ -10,7 +10,7 @@ import { ScanQueue } from '../scan-queue.ts'
 import { instanceStateOf, stateReasonOf } from './instance-state.ts'
 import { createVisibilityFilter } from './visibility.ts'
 import { visitServices } from './visit-services.ts'
-import { listedInstances } from '../../core/routing/listed-instances.ts'
+import { describedInstances } from '../../core/routing/listed-instances.ts'
 import { allRolesOf } from '../../core/routing/imported-routes.ts'
 import { canonicalHost } from '../../kernel/address.ts'
 import { canonicalHostOf } from '../../core/registry/instances.ts'
@@ -61,7 +61,7 @@ export class HostViews {
     const host = canonicalHost(needle)
     const hosts = new Map<string, HostCounts>()
     await this.#visit(grant, (service) => {
-      for (const instance of listedInstances(service)) {
+      for (const instance of describedInstances(service)) {
         const ip = canonicalHostOf(instance)
         if (!ip.includes(host) && !instance.ip.toLowerCase().includes(needle)) continue
         const counts = hosts.get(ip) ?? { well: 0, unhealthy: 0, draining: 0, off: 0 }
@@ -83,7 +83,7 @@ export class HostViews {
     await this.#visit(grant, (service) => {
       const { ref } = service
       if (!service.instances.list.some(isOnHost)) return
-      const list = listedInstances(service)
+      const list = describedInstances(service)
       const local = list.filter(isOnHost)
       count += local.length
       const isLast = !list.some((other) => !isOnHost(other) && instanceStateOf(other) === 'well')

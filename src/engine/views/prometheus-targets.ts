@@ -11,7 +11,7 @@ import { ScanQueue } from '../scan-queue.ts'
 import { instanceStateOf } from './instance-state.ts'
 import { visitServices, type ServiceNameFilter } from './visit-services.ts'
 import { createVisibilityFilter } from './visibility.ts'
-import { listedInstances } from '../../core/routing/listed-instances.ts'
+import { describedInstances } from '../../core/routing/listed-instances.ts'
 
 /** Selects scrape targets by the namespace, group and name of their service. */
 export interface ScrapeTargetsQuery extends ServiceNameFilter {
@@ -68,7 +68,7 @@ export class PrometheusTargets {
     const visit = (service: RegistryService): void => {
       const { ref, instances } = service
       if (targets.length + instances.size > TARGETS_MAX) throw tooManyError()
-      for (const instance of listedInstances(service)) {
+      for (const instance of describedInstances(service)) {
         targets.push({ ref, instance, state: instanceStateOf(instance) })
       }
     }

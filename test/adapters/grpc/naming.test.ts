@@ -181,7 +181,7 @@ test('closed connections with many instances are cleaned up in separate commits'
   for (const [n, id] of [...connections.clients.keys()].entries()) {
     for (let i = 0; i < 500; i++) {
       const grant = internalGrant({ action: 'write', service: ref(`s${i}`) } as const)
-      connections.register(grant, connectionId(id), [instance(n)])
+      void connections.register(grant, connectionId(id), [instance(n)])
     }
   }
   const sizes: number[] = []

@@ -45,7 +45,6 @@ interface Case {
   ]
   readonly ageMs?: number
   readonly isNews?: boolean
-  readonly isWanted?: boolean
 }
 
 test.each<readonly [string, Case, string]>([
@@ -101,9 +100,8 @@ test.each<readonly [string, Case, string]>([
       known: [1, OPEN, byUs(1)],
       before: LOCAL,
       sent: [2, OPEN, LOCAL_CHANGED, byUs(1)],
-      isWanted: true,
     },
-    'keeps 2:0, updated by member, wants it',
+    'keeps 2:0, updated by member',
   ],
   [
     'a connection to this member that never existed',
@@ -116,14 +114,15 @@ test.each<readonly [string, Case, string]>([
     'keeps 2:1, disconnected by member, sends record',
   ],
 ])('%s', (_, testCase, expected) => {
-  const { before, isNews: isLive = true, isWanted: isRegisteredLocally = false } = testCase
+  const { before, isNews: isLive = true } = testCase
   const name = recordIdOf(ORDERS, BEATS.key)
   const identity = { name, ref: ORDERS, key: BEATS.key }
   const [knownAt, knownStage = OPEN, knownHolder] = testCase.known ?? []
   const version = { by: OTHER, stage: knownStage, holder: knownHolder, lastSeenAt: NOW }
   const record = knownAt === undefined ? undefined : { ...identity, ...version, at: knownAt }
-  const known: LocalRecordState = { ...identity, record, instance: before, isRegisteredLocally }
-  const isOpen = ({ connection }: Instance): boolean => connection === LOCAL.connection
+  const known: LocalRecordState = { ...identity, record, instance: before }
+  const isOpen = (_ref: unknown, { connection }: Instance): boolean =>
+    connection === LOCAL.connection
   const taker = { self: { member: SELF, start: 1 }, now: NOW, isLive, isConnected: isOpen }
   const result = mergeRecord(sentOf(testCase), known, taker)
   const { change } = result
@@ -133,7 +132,6 @@ test.each<readonly [string, Case, string]>([
     result.send && `sends ${result.send}`,
     result.rejected && `refuses ${result.rejected.at}:${result.rejected.stage}`,
     result.isHeartbeat && 'is heard',
-    result.registration && 'wants it',
   ]
   expect(outcome.filter(Boolean).join(', ')).toBe(expected)
   // Values from another member never detach an instance from its local connection.

@@ -97,7 +97,7 @@ describe('an application that migrates', () => {
       agent: '',
       app: '',
     })
-    member.connections.register(toWrite(ORDERS), connectionId('c1'), [instance(1)])
+    void member.connections.register(toWrite(ORDERS), connectionId('c1'), [instance(1)])
     expect(instanceSummary(built)).toBe('1+ 2+')
     expect(find(member, ORDERS, instance(1))?.copiedFrom).toBeUndefined()
     other.set(ORDERS, remoteInstance(1, { healthy: false }), remoteInstance(2))

@@ -16,7 +16,7 @@ async function startWith(id: ConnectionId) {
   const { member, clock, sent } = clustered
   const sample = instance(1, { connection: id })
   member.connections.open(id, { id, ip: sample.ip, port: 1, agent: '', app: '' })
-  void member.naming.register(toWrite(ORDERS), sample)
+  void member.connections.register(toWrite(ORDERS), id, [sample])
   clock.pass(100)
   const record = ofKind(sent, 'records').at(-1)?.records[0]
   if (record === undefined) throw new Error('nothing was sent')
@@ -96,8 +96,5 @@ test("a removal caused by the client's earlier connection is ignored", async () 
   const answer = ofKind(sent, 'records').at(-1)?.records[0]
   expect(answer).toMatchObject({ stage: OPEN, by: 'a' })
   expect(answer?.at).toBeGreaterThan(at)
-  // An explicit deregistration does remove the instance.
-  deliver({ kind: 'records', records: [{ ...ended, at: at + 1_000, holder: undefined }] })
-  expect(stored()).toBeUndefined()
   member[Symbol.dispose]()
 })

@@ -44,7 +44,7 @@ async function startWithPeer() {
     },
     registerHere: (id: ConnectionId, ...numbers: readonly number[]): void => {
       member.connections.open(id, { id, ip: '10.0.0.1', port: 1, agent: '', app: '' })
-      member.connections.register(
+      void member.connections.register(
         toWrite(ORDERS),
         id,
         numbers.map((n) => instance(n)),
@@ -172,7 +172,7 @@ test('a redirected client that returns can deregister before it has registered a
   cluster.registerHere(OLD, 1)
   cluster.member.connections.close(OLD, 'moved')
   cluster.registerHere(NEW)
-  cluster.member.connections.deregister(toWrite(ORDERS), NEW, instance(1).key)
+  void cluster.member.connections.deregister(toWrite(ORDERS), NEW, instance(1).key)
   expect(cluster.isHealthy(1)).toBeUndefined()
 })
 

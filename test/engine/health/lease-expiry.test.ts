@@ -311,7 +311,7 @@ test.each([
   for (const [i, id] of ids.entries()) {
     const { ip, port } = instance(i + 1)
     connections.open(id, { id, ip, port, agent: '', app: '' })
-    connections.register(toWrite(i % 2 === 0 ? ORDERS : BOOKS), id, [instance(i + 1)])
+    void connections.register(toWrite(i % 2 === 0 ? ORDERS : BOOKS), id, [instance(i + 1)])
   }
   answer(built, [1, 2, 3, 4], LOST)
   for (const id of ids) connections.close(id, reason)

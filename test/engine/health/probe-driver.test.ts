@@ -150,7 +150,8 @@ function healthy({ zones }: EngineFixture): number {
 test('re-registering does not clear failed checks of a connection-bound instance', () => {
   const { member, clock, prober } = build()
   const spec = instance(1, { metadata: new Map([['health.check', 'true']]) })
-  const hold = (): void => member.connections.register(toWrite(ORDERS), connectionId('c1'), [spec])
+  const hold = (): void =>
+    void member.connections.register(toWrite(ORDERS), connectionId('c1'), [spec])
   const isUp = (): boolean | undefined => find(member, ORDERS, spec)?.healthy
   hold()
   prober.targets.set(AT, LOST)

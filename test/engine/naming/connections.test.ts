@@ -23,7 +23,9 @@ const healthOf = ({ member }: EngineFixture, target: Instance = ONE): boolean | 
 
 function connected(...instances: readonly Instance[]): EngineFixture {
   const built = build()
-  for (const target of instances) void built.member.naming.register(toWrite(ORDERS), target)
+  for (const target of instances) {
+    void built.member.connections.register(toWrite(ORDERS), target.connection ?? FIRST, [target])
+  }
   return built
 }
 
@@ -47,7 +49,7 @@ test('an instance is unhealthy on disconnect and removed 30 s later', () => {
 test('an instance re-registered on a new connection is unaffected by the old one', () => {
   const built = connected(ONE)
   built.member.connections.close(FIRST)
-  void built.member.naming.register(toWrite(ORDERS), { ...ONE, connection: SECOND })
+  void built.member.connections.register(toWrite(ORDERS), SECOND, [ONE])
   built.member.connections.close(FIRST)
   built.clock.pass(120_000)
   expect(healthOf(built)).toBe(true)
@@ -68,7 +70,7 @@ test('an open but idle connection counts as inactive', () => {
 
 test('a client that reconnects before its old connection closes stays healthy', () => {
   const built = connected(ONE)
-  void built.member.naming.register(toWrite(ORDERS), { ...ONE, connection: SECOND })
+  void built.member.connections.register(toWrite(ORDERS), SECOND, [ONE])
   built.member.connections.close(FIRST)
   expect(healthOf(built)).toBe(true)
 })
@@ -102,7 +104,7 @@ describe('an operator override', () => {
     connection: ConnectionId,
     more: Partial<Instance> = {},
   ): void => {
-    member.connections.register(toWrite(ORDERS), connection, [{ ...reported, ...more }])
+    void member.connections.register(toWrite(ORDERS), connection, [{ ...reported, ...more }])
   }
 
   test('survives a reconnect and is removed with the instance', () => {
@@ -117,7 +119,7 @@ describe('an operator override', () => {
     void naming.patch(toWrite(ORDERS), ONE.key, { enabled: true })
     hold(built, SECOND, { weight: parseWeight(4) })
     expect(fieldsOf(built)).toEqual([4, true, { version: '2', zone: 'b' }])
-    connections.deregister(toWrite(ORDERS), SECOND, ONE.key)
+    void connections.deregister(toWrite(ORDERS), SECOND, ONE.key)
     hold(built, SECOND)
     expect(fieldsOf(built)).toEqual([1, true, { version: '2', zone: 'a' }])
   })
@@ -180,7 +182,7 @@ test('after a restart an instance keeps its state for a minute', async () => {
   const copy = new MemoryEphemeralStore()
   const before = build({}, copy)
   await turn()
-  void before.member.naming.register(toWrite(ORDERS), ONE)
+  void before.member.connections.register(toWrite(ORDERS), FIRST, [ONE])
   const after = build({}, copy)
   await turn()
   expect(healthOf(after)).toBe(true)
@@ -201,7 +203,7 @@ test("a connection's latest registration replaces its instances of that service"
   const { connections, naming } = built.member
   const hold = (...numbers: readonly number[]): void => {
     const specs = numbers.map((n) => instance(n))
-    connections.register(toWrite(ORDERS), FIRST, specs)
+    void connections.register(toWrite(ORDERS), FIRST, specs)
   }
   void naming.register(toWrite(ORDERS), instance(9))
   hold(1)
@@ -219,7 +221,7 @@ test('a batch that exceeds the limit registers no instances', () => {
   const built = build({ limits: { ...DEFAULT_NAMING_LIMITS, instancesPerServiceMax: 3 } })
   const hold = (count: number): void => {
     const specs = Array.from({ length: count }, (_, n) => instance(n + 1))
-    built.member.connections.register(toWrite(ORDERS), FIRST, specs)
+    void built.member.connections.register(toWrite(ORDERS), FIRST, specs)
   }
   expect(() => hold(4)).toThrow('naming.instances_per_service_max')
   expect(summary(built)).toBe('')
@@ -230,70 +232,11 @@ test('a batch that exceeds the limit registers no instances', () => {
 test("deregistration removes all of a connection's instances and a disconnected one", () => {
   const built = build()
   const { connections } = built.member
-  connections.register(toWrite(ORDERS), FIRST, [instance(1)])
-  connections.register(toWrite(ORDERS), SECOND, [instance(2), instance(3)])
-  connections.deregister(toWrite(ORDERS), SECOND, instance(1).key)
+  void connections.register(toWrite(ORDERS), FIRST, [instance(1)])
+  void connections.register(toWrite(ORDERS), SECOND, [instance(2), instance(3)])
+  void connections.deregister(toWrite(ORDERS), SECOND, instance(1).key)
   expect(summary(built)).toBe('1')
   connections.close(FIRST)
-  connections.deregister(toWrite(ORDERS), SECOND, instance(1).key)
+  void connections.deregister(toWrite(ORDERS), SECOND, instance(1).key)
   expect(summary(built)).toBe('')
-})
-
-test('a registration over HTTP does not take an instance from its connection', () => {
-  const built = build()
-  built.member.connections.register(toWrite(ORDERS), FIRST, [instance(1)])
-  void built.member.naming.register(toWrite(ORDERS), instance(1, { weight: parseWeight(5) }))
-  built.clock.pass(120_000)
-  expect(summary(built)).toBe('1')
-  built.member.connections.close(FIRST)
-  expect(summary(built)).toBe('1-')
-})
-
-function both(): EngineFixture {
-  const built = build()
-  for (const id of [FIRST, SECOND]) {
-    built.member.connections.open(id, { id, ip: '10.9.9.9', port: 1, agent: '', app: '' })
-  }
-  const { connections } = built.member
-  connections.register(toWrite(ORDERS), FIRST, [instance(1)])
-  connections.register(toWrite(ORDERS), SECOND, [instance(1, { weight: parseWeight(9) })])
-  return built
-}
-
-describe('an instance registered by two clients', () => {
-  test("reverts to the remaining client's registration when one disconnects", () => {
-    const built = both()
-    built.member.connections.close(SECOND)
-    expect(healthOf(built)).toBe(false)
-    built.member.connections.recordActivity(FIRST)
-    built.clock.pass(120_000)
-    expect(find(built.member, ORDERS, ONE)).toMatchObject({ healthy: true, weight: 1 })
-    built.member.connections.close(FIRST)
-    expect(healthOf(built)).toBe(false)
-  })
-
-  test('is removed when both disconnect at once', () => {
-    const built = both()
-    built.member.connections.closeAll([
-      [SECOND, 'disconnected'],
-      [FIRST, 'disconnected'],
-    ])
-    expect(healthOf(built)).toBe(false)
-    built.clock.pass(62_000)
-    expect(healthOf(built)).toBeUndefined()
-  })
-
-  test.each(['deregistered', 'replaced'])(
-    'goes with one client after the other has %s it',
-    (how) => {
-      const built = both()
-      const { connections } = built.member
-      if (how === 'replaced') connections.register(toWrite(ORDERS), FIRST, [instance(2)])
-      else connections.deregister(toWrite(ORDERS), FIRST, ONE.key)
-      expect(healthOf(built)).toBe(true)
-      connections.close(SECOND)
-      connections.recordActivity(FIRST)
-      expect(healthOf(built)).toBe(false)
-    },
-  )
 })

@@ -47,7 +47,7 @@ test.each([
   [
     'registers over a connection',
     ({ connections }: Engine, grant: Grant<WriteService>) =>
-      connections.register(grant, connectionId('1_10.0.0.9_80'), [ONE]),
+      void connections.register(grant, connectionId('1_10.0.0.9_80'), [ONE]),
   ],
   [
     'creates the service',

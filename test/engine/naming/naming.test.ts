@@ -111,7 +111,7 @@ describe('while memory is full', () => {
     expect(() => naming.register(toWrite(ref('s0')), longer)).toThrow(full)
     expect(() => naming.createService(toWrite(ref('c')), DEFAULT_SETTINGS)).toThrow(full)
     expect(() => {
-      member.connections.register(toWrite(ref('s1')), connectionId('1'), [
+      void member.connections.register(toWrite(ref('s1')), connectionId('1'), [
         instance(90),
         instance(91),
       ])

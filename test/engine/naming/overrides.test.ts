@@ -19,7 +19,7 @@ const REPORTED = instance(1, { metadata: metadataOf({ version: '2', zone: 'a' })
 const turn = (): Promise<unknown> => new Promise((done) => void setImmediate(done))
 
 function hold(member: Engine, connection: ConnectionId, more: Partial<Instance> = {}): void {
-  member.connections.register(toWrite(ORDERS), connection, [{ ...REPORTED, ...more }])
+  void member.connections.register(toWrite(ORDERS), connection, [{ ...REPORTED, ...more }])
 }
 
 function overrideRequest(

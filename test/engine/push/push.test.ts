@@ -80,9 +80,8 @@ test('an unresponsive client gets seven attempts, then pushes only on changes', 
   const fixture = start()
   const { client, clock } = fixture
   // A connection-bound instance needs no heartbeats.
-  const connection = connectionId('c1')
   const change = (n: number): void => {
-    void fixture.member.naming.register(toWrite(ORDERS), instance(n, { connection }))
+    void fixture.member.connections.register(toWrite(ORDERS), connectionId(`c${n}`), [instance(n)])
   }
   client.outcome = 'lost'
   change(1)

@@ -215,7 +215,7 @@ export class ClusterClient {
       this.#inFlight++
       const hold = (host: SimHost): SimResponse => {
         if (!host.isActive(connection.id)) return 'closed'
-        host.member?.connections.register(toWrite(this.ref, this.id), connection.id, [spec])
+        void host.member?.connections.register(toWrite(this.ref, this.id), connection.id, [spec])
         return 'ok'
       }
       this.#requests.send(connection.to, hold, (answer) => {
@@ -313,7 +313,7 @@ export class ClusterClient {
     }
     const release = (host: SimHost): SimResponse => {
       if (!host.isActive(connection.id)) return 'closed'
-      host.member?.connections.deregister(toWrite(this.ref, this.id), connection.id, this.key)
+      void host.member?.connections.deregister(toWrite(this.ref, this.id), connection.id, this.key)
       return 'ok'
     }
     this.#requests.send(connection.to, release, (answer) => done(answer, connection.to))

@@ -116,8 +116,8 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: 'every member expires instances without waiting for the owner',
     seed: 110,
     file: DRIVER,
-    find: '(isAuthority(lease) ? 0 : NON_OWNER_DELAY_MS)',
-    put: '0',
+    find: 'if (!this.#isAuthority({ ref })) return NON_OWNER_DELAY_MS',
+    put: '',
   },
   {
     name: 'clients are accepted before the initial sync',
@@ -172,8 +172,8 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: "an operator's update detaches an instance from its connection",
     seed: 133,
     file: NAMING,
-    find: 'owner ?? (this.#deps.cluster && before.connection)',
-    put: 'owner',
+    find: 'this.#deps.cluster ?? this.#deps.connections.ownerOf(ref, before)',
+    put: 'this.#deps.connections.ownerOf(ref, before)',
   },
   {
     name: 'an update through a member with a stale connection marks an instance unhealthy',

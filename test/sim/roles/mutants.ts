@@ -52,8 +52,8 @@ export const ROLE_MUTANTS: readonly Mutant[] = [
     name: 'a restored record is not compared with the claims',
     seed: 32,
     file: OPERATOR,
-    find: 'return { ...next, restored: { term: next.term } }',
-    put: 'return next',
+    find: 'return { ...next, restored: { term: next.term },',
+    put: 'return { ...next,',
   },
   {
     name: 'the login rule has no time limit',

@@ -4,7 +4,7 @@
 import type { Exception } from './exceptions.ts'
 
 /** `beta` is a beta release for the observing client, and `otherBeta` one for another address. */
-export type Channel = 'formal' | 'beta' | 'otherBeta' | 'tag'
+type Channel = 'formal' | 'beta' | 'otherBeta' | 'tag'
 
 export interface Publication {
   readonly content: string

@@ -11,13 +11,12 @@ import {
   parseServiceQueryRequest,
   parseSubscription,
 } from '../../../core/nacos/grpc/parse-naming.ts'
-import { type InstanceKey, instanceKey } from '../../../core/registry/ids.ts'
 import type { ServiceRef } from '../../../core/registry/state.ts'
 import type { ReadService, WriteService } from '../../../engine/auth/actions.ts'
 import { grpcEndpoint, formatResult, type AnyGrpcEndpoint } from '../endpoint.ts'
 import type { GrpcDeps } from '../dependencies.ts'
 import { isBridge, ListPushes } from '../instance-list-pushes.ts'
-import { registeredSpelling } from '../../../core/nacos/find-instance.ts'
+import { registeredKey } from '../../../core/nacos/find-instance.ts'
 
 interface HasService {
   readonly ref: ServiceRef
@@ -54,7 +53,7 @@ export function namingEndpoints(deps: GrpcDeps): readonly AnyGrpcEndpoint[] {
  * Returns the endpoint that registers and deregisters ephemeral instances. A connection holds one
  * registration per service, so registering again replaces the earlier one.
  */
-function instance({ connections, limits }: GrpcDeps): AnyGrpcEndpoint {
+function instance({ connections, naming, limits }: GrpcDeps): AnyGrpcEndpoint {
   return grpcEndpoint({
     type: 'InstanceRequest',
     response: 'InstanceResponse',
@@ -63,12 +62,12 @@ function instance({ connections, limits }: GrpcDeps): AnyGrpcEndpoint {
       type === 'registerInstance' ? registerAction(ref, [instance]) : writes({ ref }),
     handle({ type, instance }, grant, connection) {
       const { id } = connection
-      const { ip, port, cluster } = instance
-      if (type === 'registerInstance') {
-        connections.register(grant, id, [instance])
-        connection.retainGrant(grant)
-      } else connections.deregister(grant, id, instanceKey('ephemeral', ip, port, cluster))
-      return grpcSuccess(`,"type":"${type}"`)
+      const result =
+        type === 'registerInstance'
+          ? connections.register(grant, id, [instance])
+          : connections.deregister(grant, id, registeredKey(naming.find(grant), instance))
+      if (type === 'registerInstance') connection.retainGrant(grant)
+      return formatResult(result, () => grpcSuccess(`,"type":"${type}"`))
     },
   })
 }
@@ -80,9 +79,9 @@ function batch({ connections, limits }: GrpcDeps): AnyGrpcEndpoint {
     parse: ({ body }) => parseBatchRequest(body, limits.metadata),
     access: ({ ref, instances }) => registerAction(ref, instances),
     handle({ instances }, grant, connection) {
-      connections.register(grant, connection.id, instances)
+      const result = connections.register(grant, connection.id, instances)
       connection.retainGrant(grant)
-      return grpcSuccess(',"type":"batchRegisterInstance"')
+      return formatResult(result, () => grpcSuccess(',"type":"batchRegisterInstance"'))
     },
   })
 }
@@ -95,13 +94,10 @@ function persistent({ naming, limits }: GrpcDeps): AnyGrpcEndpoint {
     parse: ({ body }) => parseInstanceRequest(body, 'persistent', limits.metadata),
     access: writes,
     handle({ type, instance }, grant) {
-      const { port, cluster } = instance
-      const key = (): InstanceKey =>
-        instanceKey('persistent', registeredSpelling(naming.find(grant), instance), port, cluster)
       const result =
         type === 'registerInstance'
           ? naming.register(grant, instance, { isFromLibrary: true })
-          : naming.deregister(grant, key())
+          : naming.deregister(grant, registeredKey(naming.find(grant), instance))
       return formatResult<unknown>(result, () => grpcSuccess(`,"type":"${type}"`))
     },
   })

@@ -10,6 +10,7 @@ import {
 import { encodeResponsible } from '../../../core/nacos/encode-operator.ts'
 import { optionalParam, requiredParam } from '../../../core/nacos/params.ts'
 import { parseKind } from '../../../core/nacos/parse-instance.ts'
+import { withoutClosed } from '../../../core/registry/instance.ts'
 import { parsePageParams } from '../../../core/nacos/parse-search.ts'
 import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
 import * as texts from '../../../core/nacos/error-messages.ts'
@@ -79,7 +80,7 @@ function publishersEndpoint({ naming }: HttpDeps): AnyEndpoint {
     }),
     access: readsService,
     handle({ kind, ip, port }, grant) {
-      const all = naming.find(grant)?.instances.list ?? []
+      const all = withoutClosed(naming.find(grant)?.instances.list ?? [])
       const matches = all.filter((instance) => {
         const isMatch =
           (ip === '' || isSameHost(instance.ip, ip)) &&

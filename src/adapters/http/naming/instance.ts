@@ -17,6 +17,7 @@ import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
 import { defaultInstanceKind } from '../../../core/nacos/switches.ts'
 import * as texts from '../../../core/nacos/error-messages.ts'
 import { DEFAULT_CLUSTER, instanceKey } from '../../../core/registry/ids.ts'
+import { isClosed } from '../../../core/registry/instance.ts'
 import { groupedName, type ServiceRef } from '../../../core/registry/state.ts'
 import { endpoint, mapMaybePromise, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
@@ -172,7 +173,7 @@ export function getInstanceEndpoint(
       const { ref, cluster = DEFAULT_CLUSTER } = address
       const service = naming.find(grant)
       const existing = findInstance(service, address, cluster)
-      if (service !== undefined && existing !== undefined) {
+      if (service !== undefined && existing !== undefined && !isClosed(existing)) {
         return wrap(instance(ref, listedInstance(service, existing)))
       }
       const isEmpty = service === undefined

@@ -1,6 +1,13 @@
-import type { Instance } from '../../registry/instance.ts'
+import { isClosed, type Instance } from '../../registry/instance.ts'
 import { instanceStatusOf } from '../../routing/instance-status.ts'
-import { ROW, ROW_EXCLUDED, ROW_FAMILY, ROW_FAILOVER, SERVICE } from '../table/layout.ts'
+import {
+  ROW,
+  ROW_CLOSED,
+  ROW_EXCLUDED,
+  ROW_FAMILY,
+  ROW_FAILOVER,
+  SERVICE,
+} from '../table/layout.ts'
 import { ipv4ToNumber, parseNonIPv4Host, pushAddress } from './address.ts'
 import type { BlockBuilder } from './block-builder.ts'
 import { protocolToken } from './record-targets.ts'
@@ -43,7 +50,7 @@ export function buildInstanceRows(
     const failoverFlag = instance.far === true ? ROW_FAILOVER : 0
     const exclusion = excluded.size === 0 ? undefined : excluded.get(instance)
     const status = exclusion === undefined ? instanceStatusOf(instance) : exclusion | ROW_EXCLUDED
-    builder.setInt32(at + ROW.STATUS, status | failoverFlag)
+    builder.setInt32(at + ROW.STATUS, status | failoverFlag | (isClosed(instance) ? ROW_CLOSED : 0))
     builder.setInt32(at + ROW.SECTION, sectionOf(instance, options))
     buildHost(builder, at, instance, options.hosts)
     const token = options.hasTokens ? protocolToken(instance.metadata) : undefined

@@ -249,6 +249,7 @@ function buildSection(
     : mergeByAddress(candidates.chosen, options.hosts.isDualStack)
   const flags =
     (candidates.isProtected ? SECTION_FLAG.PROTECTED : 0) |
+    (candidates.includesClosed ? SECTION_FLAG.INCLUDES_CLOSED : 0) |
     (options.hasTokens ? SECTION_FLAG.TOKENS : 0) |
     SIDE_FLAGS[side] |
     (isSplit || isUneven(v4) ? SECTION_FLAG.A_UNEQUAL : 0) |

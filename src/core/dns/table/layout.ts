@@ -304,6 +304,8 @@ export const SECTION_FLAG = {
    */
   LOCAL_ONLY: 16,
   FAILOVER_ONLY: 32,
+  /** Set with `PROTECTED` if closed instances are returned too. */
+  INCLUDES_CLOSED: 64,
 } as const
 
 /**
@@ -354,6 +356,8 @@ export const ROW = {
 export const ROW_FAILOVER = 0x100
 /** Set in `ROW.STATUS` if the name's route excludes the instance, even when failing open. */
 export const ROW_EXCLUDED = 0x200
+/** Set in `ROW.STATUS` if the instance's client has closed its connection. */
+export const ROW_CLOSED = 0x400
 
 /** Kind of host in an instance row. The values below `V4` are stored as text. */
 export const ROW_FAMILY = {

@@ -6,6 +6,7 @@ import type { Selectors } from '../selection/selectors.ts'
 import { TYPE } from '../protocol.ts'
 import {
   ROW,
+  ROW_CLOSED,
   ROW_EXCLUDED,
   ROW_FAMILY,
   ROW_FAILOVER,
@@ -128,7 +129,7 @@ export class ReasonEvaluator {
     const isOtherCluster = this.#selectors.clusterLength > 0 && rowSection !== selected
     if (isOtherCluster) return OTHER_CLUSTER
     const statusBits = table.getInt32(row + ROW.STATUS, true)
-    const status = statusBits & ~(ROW_FAILOVER | ROW_EXCLUDED)
+    const status = statusBits & ~(ROW_FAILOVER | ROW_EXCLUDED | ROW_CLOSED)
     const isExcluded = (statusBits & ROW_EXCLUDED) !== 0
     if (isExcluded || !isCandidate(status)) return OMITTED_BY_STATUS[status] ?? HEALTHY
     if (this.#isOnlyLocal() && rowSection !== local) {
@@ -137,7 +138,9 @@ export class ReasonEvaluator {
     const oppositeSide =
       (statusBits & ROW_FAILOVER) === 0 ? SECTION_FLAG.FAILOVER_ONLY : SECTION_FLAG.LOCAL_ONLY
     if (section !== 0 && this.#hasFlag(section, oppositeSide)) return inactiveSideCode(status)
-    const isProtected = section !== 0 && this.#hasFlag(section, SECTION_FLAG.PROTECTED)
+    const isClosed = (statusBits & ROW_CLOSED) !== 0
+    const protection = isClosed ? SECTION_FLAG.INCLUDES_CLOSED : SECTION_FLAG.PROTECTED
+    const isProtected = section !== 0 && this.#hasFlag(section, protection)
     if (isReturnedByDns(status, isProtected)) {
       const mismatch = this.#typeMismatch(row, type, isFiltered)
       if (mismatch >= 0) return mismatch

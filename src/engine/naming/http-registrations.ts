@@ -1,0 +1,105 @@
+import { removal } from '../../core/registry/changes.ts'
+import type { InstanceKey } from '../../core/registry/ids.ts'
+import { leaseKindOf, withInstanceFields, type Instance } from '../../core/registry/instance.ts'
+import {
+  isUsable,
+  registrationOf,
+  toRegistration,
+  withHttpRegistration,
+} from '../../core/registry/registration.ts'
+import type { ServiceRef } from '../../core/registry/state.ts'
+import type { WriteService } from '../auth/actions.ts'
+import type { Grant } from '../auth/authorizer.ts'
+import type { LeaseExpiry } from '../health/lease-expiry.ts'
+import type { EngineClock } from '../ports.ts'
+import type { Registry } from '../registry.ts'
+import type { MaybePromise } from '../store-client.ts'
+import type { ClientConnections } from './connections.ts'
+import type { InstanceSpec } from './instance-builder.ts'
+
+interface HttpRegistrationsDeps {
+  readonly registry: Registry
+  readonly health: LeaseExpiry
+  readonly connections: ClientConnections
+  readonly clock: Pick<EngineClock, 'wall'>
+}
+
+/**
+ * Handles the ephemeral registration that an address has over HTTP, where connections may hold the
+ * address too. Any member can renew or end that registration.
+ */
+export class HttpRegistrations {
+  readonly #deps: HttpRegistrationsDeps
+
+  constructor(deps: HttpRegistrationsDeps) {
+    this.#deps = deps
+  }
+
+  /** Calls `end`, which may end a listed HTTP registration, once peers could list their own. */
+  afterHandover<Result>(
+    grant: Grant<WriteService>,
+    key: InstanceKey,
+    end: () => MaybePromise<Result>,
+  ): MaybePromise<Result> {
+    const { registry, connections } = this.#deps
+    const ref = grant.action.service
+    const listed = registry.find(ref, key)
+    const isListed = listed !== undefined && leaseKindOf(listed) === 'beating'
+    if (!isListed || !connections.needsHandover(ref, [key])) return end()
+    return connections.handOver(grant, [key]).then(end)
+  }
+
+  /**
+   * Returns the instance in which `spec` waits behind a connection's registration, or undefined if
+   * `spec` is to be listed.
+   */
+  outranked(
+    ref: ServiceRef,
+    listed: Instance | undefined,
+    spec: InstanceSpec,
+  ): Instance | undefined {
+    if (listed === undefined || isUsable(spec)) return undefined
+    const rival = this.#deps.connections.succession.outrank(ref, listed, undefined)
+    return rival && withHttpRegistration(rival.after, toRegistration(spec))
+  }
+
+  /** Returns the instance that remains after a DELETE, or undefined if no connection holds it. */
+  keptByConnection(ref: ServiceRef, listed: Instance): Instance | undefined {
+    const { connections } = this.#deps
+    if (connections.ownerOf(ref, listed) !== undefined) {
+      return withHttpRegistration(listed, undefined)
+    }
+    const change = connections.succession.resolve(removal(ref, listed.key))
+    const isKept = change.kind === 'instance_put' && change.after.connection !== undefined
+    return isKept ? withHttpRegistration(change.after, undefined) : undefined
+  }
+
+  /** Handles a heartbeat for an existing instance. */
+  renew({ action, address }: Grant<WriteService>, existing: Instance): void {
+    const { registry, health, clock } = this.#deps
+    const ref = action.service
+    const kind = leaseKindOf(existing)
+    if (kind === 'permanent') return
+    if (kind === 'connected') return this.#renewWaiting(ref, existing)
+    if (existing.healthy || existing.down !== undefined) {
+      return health.recordHeartbeat(ref, existing, address)
+    }
+    const after = withInstanceFields(existing, { healthy: true }, clock.wall())
+    registry.commit([{ kind: 'instance_put', ref, after, reason: 'recovered' }])
+  }
+
+  /**
+   * Handles a heartbeat for a connection's instance. It proves that a client holds the address over
+   * HTTP. If that client's values are unknown, it gets the listed ones.
+   */
+  #renewWaiting(ref: ServiceRef, listed: Instance): void {
+    const { registry, health, connections } = this.#deps
+    const known = listed.httpRegistration
+    const renewed = known?.healthy ? known : { ...(known ?? registrationOf(listed)), healthy: true }
+    if (known !== undefined) health.recordWaitingHeartbeat(ref, listed.key)
+    const change = connections.succession.review(ref, { ...listed, httpRegistration: renewed })
+    if (change !== undefined) return registry.commit([{ ...change, reason: 'recovered' }])
+    const after = withHttpRegistration(listed, renewed)
+    if (after !== listed) registry.commit([{ kind: 'instance_put', ref, after, reason: 'updated' }])
+  }
+}

@@ -17,7 +17,7 @@ import { Digest } from './digest.ts'
 import { Violation, type Rules } from './invariants.ts'
 import { SimProcess } from './process.ts'
 import { ConnectedClients } from './links.ts'
-import { Model, type ExpectedInstance, type SimTime } from './model.ts'
+import { Model, type SimTime } from './model.ts'
 import { SimTargets } from './prober.ts'
 import { SimTelemetry, type SimZones } from './ports.ts'
 import { checkReturn, survivingInstances, type SurvivingInstance } from './restart.ts'
@@ -160,7 +160,7 @@ export class Simulation {
 
   fullBeat(ref: ServiceRef, spec: InstanceSpec): boolean {
     const known = this.model.find(ref, keyOf(spec))
-    const heard = { ...spec, times: (known ?? spec).times }
+    const heard = known ? { ...spec, times: known.times, healthy: true } : spec
     const grant = toWrite(ref, spec.ip)
     return this.#submit(ref, heard, (member) => member.naming.fullBeat(grant, spec))
   }
@@ -173,7 +173,7 @@ export class Simulation {
     const known = this.model.find(ref, key)
     if (!isKnown) return false
     if (known === undefined) throw new Violation(`${key} exists but was never registered`)
-    this.#recordContact(ref, known, { ...known, healthy: true })
+    this.#recordContact(ref, { ...known, healthy: true })
     return true
   }
 
@@ -345,20 +345,19 @@ export class Simulation {
     const isTaken = this.#isTaken(ref, known, () => {
       this.#request(`register ${key}`, specFields(spec), run, { ref, key })
     })
-    if (isTaken && spec.kind === 'ephemeral') this.#recordContact(ref, known, { ...spec, key })
+    if (isTaken && spec.kind === 'ephemeral') this.#recordContact(ref, { ...spec, key })
     return isTaken
   }
 
   /** Records a registration or heartbeat of an ephemeral instance in the model. */
   #recordContact(
     ref: ServiceRef,
-    known: ExpectedInstance | undefined,
     fields: Pick<Instance, 'key' | 'kind' | 'times' | 'healthy'>,
   ): void {
     if (fields.kind === 'persistent') return
     const at = this.moment()
     const expected = this.model.recordContact(ref, fields, at)
-    this.model.reportDown(expected, known === undefined && !fields.healthy, at)
+    this.model.reportDown(expected, !fields.healthy, at)
   }
 
   /** Runs a registration and checks that it is rejected exactly when a limit is reached. */

@@ -163,8 +163,7 @@ export class InstanceBuilder {
       key: before?.key ?? keyOfSpec(spec),
       connection,
     }
-    // Over HTTP, registering again counts as a heartbeat. A connection's word stands, as in Nacos.
-    if (connection !== undefined && !spec.healthy) draft.healthy = false
+    if (spec.kind === 'ephemeral' && !spec.healthy) draft.healthy = false
     // Indexes refer to the old strings, and a new equal map would make the old one garbage.
     if (before !== undefined) draft.ip = before.ip
     if (before !== undefined && isSameMetadata(before.metadata, draft.metadata)) {

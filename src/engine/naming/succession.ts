@@ -1,11 +1,6 @@
 import type { InstancePut, RegistryChange } from '../../core/registry/changes.ts'
 import type { ConnectionId, InstanceKey } from '../../core/registry/ids.ts'
-import {
-  leaseKindOf,
-  withInstanceFields,
-  type Instance,
-  type Registration,
-} from '../../core/registry/instance.ts'
+import { leaseKindOf, type Instance, type Registration } from '../../core/registry/instance.ts'
 import {
   hasUsableRegistration,
   isUsable,
@@ -14,7 +9,6 @@ import {
 } from '../../core/registry/registration.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
 import type { LeaseExpiry } from '../health/lease-expiry.ts'
-import type { EngineClock } from '../ports.ts'
 import type { Registry } from '../registry.ts'
 import type { InstanceBuilder } from './instance-builder.ts'
 import type { Registrations } from './registrations.ts'
@@ -36,7 +30,6 @@ interface SuccessionDeps {
   readonly holders: HolderStatus
   readonly builder: InstanceBuilder
   readonly health: Pick<LeaseExpiry, 'waitingAgeOf'>
-  readonly clock: Pick<EngineClock, 'wall'>
 }
 
 /** A registration that can be listed. One over HTTP has no connection, but a heartbeat's age. */
@@ -151,7 +144,7 @@ export class Succession {
     state: 'ended' | 'unusable',
     leaving?: ConnectionId,
   ): InstancePut | undefined {
-    const { holders, builder, clock } = this.#deps
+    const { holders, builder } = this.#deps
     if (leaseKindOf(instance) === 'permanent') return undefined
     const successor = this.#choose(ref, instance, state === 'ended', leaving)
     if (successor === undefined || !holders.isReady) return undefined
@@ -159,7 +152,6 @@ export class Succession {
     const { kind, ip, port, cluster } = instance
     const spec = { kind, ip, port, cluster, ...values }
     let after = builder.fromRegistration(ref, instance, spec, connection)
-    if (!values.healthy) after = withInstanceFields(after, { healthy: false }, clock.wall())
     const isHttpEnded = state === 'ended' && instance.connection === undefined
     if (connection !== undefined && !isHttpEnded) {
       after = this.keepHttpRegistration(ref, instance, after)

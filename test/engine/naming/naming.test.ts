@@ -50,6 +50,13 @@ describe('a registration', () => {
     expect(find(member, ORDERS, ONE)?.healthy).toBe(true)
   })
 
+  test('as unhealthy also applies to an existing instance', () => {
+    const { member } = build()
+    void member.naming.register(toWrite(ORDERS), ONE)
+    void member.naming.register(toWrite(ORDERS), DOWN)
+    expect(find(member, ORDERS, ONE)?.healthy).toBe(false)
+  })
+
   test('of an existing persistent instance keeps its health', async () => {
     const { member } = build()
     await member.naming.register(toWrite(ORDERS), PERSISTENT)

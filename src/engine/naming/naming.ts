@@ -57,6 +57,7 @@ import type { EngineClock } from '../ports.ts'
 import type { NameCollisions } from './name-collisions.ts'
 import type { NamingCluster } from './cluster-port.ts'
 import { applyInstancePatch, type WeightChange } from './patches.ts'
+import { prepareDeletion } from './service-deletion.ts'
 import {
   partialUpdateError,
   unlessImported,
@@ -168,7 +169,7 @@ export class Naming {
 
   /**
    * Registers or replaces an instance. The call also counts as a heartbeat. An ephemeral instance
-   * becomes healthy unless its health checks are failing; an existing persistent instance keeps its
+   * has the registered health unless its checks are failing; a persistent instance keeps its
    * last check result. An unusable registration waits while a connection's usable one is listed.
    */
   register(
@@ -462,21 +463,15 @@ export class Naming {
    * Deletes a service. A service with instances is not deleted, which is safer and matches Nacos
    * 2.x. Closed instances do not count. Deleting a service that has vanished ends its outage.
    */
-  deleteService(grant: Grant<WriteService>): MaybePromise<'deleted' | 'not_found' | 'not_empty'> {
+  async deleteService(grant: Grant<WriteService>): Promise<'deleted' | 'not_found' | 'not_empty'> {
     const ref = grant.action.service
-    const instances = this.#service(ref)?.instances.list ?? []
-    if (instances.length > 0 && instances.every(isClosed)) {
-      const changes = instances.map(({ key }) => removal(ref, key))
-      void this.#decide(grant, 'ephemeral', () => ({ changes, outcome: undefined }))
-    }
+    await prepareDeletion(this.#deps, grant)
     return this.#decide(grant, 'persistent', () => {
       const service = this.#service(ref)
       if (service === undefined) {
         return { outcome: this.statuses?.recordDeletion(ref) === true ? 'deleted' : 'not_found' }
       }
       if (service.instances.size > 0) return { outcome: 'not_empty' }
-      // Such a service has no record, and etcd reports no event for deleting a missing key.
-      if (!service.declared) this.statuses?.recordDeletion(ref)
       return { changes: [{ kind: 'service_removed', ref }], outcome: 'deleted' }
     })
   }

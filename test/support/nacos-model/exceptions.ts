@@ -14,7 +14,7 @@ export const EXCEPTIONS = [
   'script-replaces-update',
   'beat-finds-any-instance',
   'http-list-protects',
-  'threshold-pushed',
+  'repeat-not-pushed',
   'no-service-without-instance',
   'cas-needs-release',
   'gray-cas',

@@ -67,11 +67,15 @@ export class NamingModel {
   readonly #exceptions: ReadonlySet<Exception>
   /** Oldest first. */
   #registrations: readonly Registration[] = []
+  /** The registration of each instance that `address-listed-once` lists. */
+  #listed: readonly Registration[] = []
   /** What operators have set, by instance ID. It takes precedence over what clients register. */
   readonly #updates = new Map<string, Partial<Values>>()
   /** A service has a threshold only after an operator has created or updated it. */
   #service: { readonly ephemeral: boolean; readonly threshold?: number } | undefined
   #pushed: readonly Instance[] = []
+  /** True if no instance has changed since the threshold was set. */
+  #isThresholdNew = false
 
   constructor(exceptions: Iterable<Exception> = []) {
     this.#exceptions = new Set(exceptions)
@@ -82,32 +86,32 @@ export class NamingModel {
     return this.#service && (this.#service.threshold ?? 0)
   }
 
-  /** The list that a subscriber has. */
-  get pushed(): readonly Instance[] {
-    return this.#has('threshold-pushed') ? this.list() : this.#pushed
+  /** The list that a subscriber has, or undefined if it may or may not reflect a new threshold. */
+  get pushed(): readonly Instance[] | undefined {
+    return this.#isThresholdNew && this.#has('repeat-not-pushed') ? undefined : this.#pushed
   }
 
   /** Carries out a step and returns true if the call succeeds. */
   apply(step: NamingStep): boolean {
     const before = this.#registrations
+    const shownBefore = this.#describe()
     const isOk = this.#apply(step)
+    const after = this.#registrations
+    this.#chooseListed(step.verb === 'beat' ? [] : after.filter((each) => !before.includes(each)))
     if (this.#has('update-ends-with-instance')) {
       const ids = new Set(this.#registrations.map(({ instance }) => this.#idOf(instance)))
       for (const id of this.#updates.keys()) if (!ids.has(id)) this.#updates.delete(id)
     }
-    const after = this.#registrations
     const isSame = after.length === before.length && after.every((each) => before.includes(each))
     if (!isSame || (isOk && ['update', 'batch'].includes(step.verb))) this.#pushed = this.list()
+    if (this.#describe() !== shownBefore) this.#isThresholdNew = false
     return isOk
   }
 
   /** Returns what an operator's list shows, including disabled instances. */
   instances(): readonly Instance[] {
-    const registered = this.#registrations.filter(({ holder }) => holder !== CLOSED)
-    const all = registered.map(({ instance }) => instance)
-    const shown = this.#has('address-listed-once')
-      ? all.filter((instance) => instance === this.#shown(instance))
-      : all
+    const all = this.#has('address-listed-once') ? this.#listed : this.#registrations
+    const shown = all.filter(({ holder }) => holder !== CLOSED).map(({ instance }) => instance)
     const updated = shown.map((each) => withValues(each, this.#updates.get(this.#idOf(each))))
     return [...new Map(updated.map((each) => [describeInstance(each), each])).values()]
   }
@@ -123,6 +127,10 @@ export class NamingModel {
     const share = counted.filter((each) => each.healthy).length / counted.length
     const isProtected = threshold !== undefined && share <= threshold
     return isProtected ? enabled.map((each) => ({ ...each, healthy: true })) : enabled
+  }
+
+  #describe(): string {
+    return this.instances().map(describeInstance).toSorted().join()
   }
 
   #apply(step: NamingStep): boolean {
@@ -165,7 +173,7 @@ export class NamingModel {
     const ended = this.#registrations.filter(({ holder }) => holder === connection)
     this.#drop(connection)
     if (!this.#has('closed-instance-remains')) return true
-    const last = ended.filter(({ instance }) => this.#shown(instance) === undefined)
+    const last = ended.filter(({ instance }) => this.#registrationsOf(instance).length === 0)
     const closed = last.map(({ instance }) => ({ holder: CLOSED, instance }))
     this.#registrations = [...this.#registrations, ...closed]
     return true
@@ -178,15 +186,12 @@ export class NamingModel {
     if (own !== undefined) {
       const renewed = { holder, instance: { ...own.instance, healthy: true } }
       this.#registrations = this.#registrations.map((each) => (each === own ? renewed : each))
+      this.#listed = this.#listed.map((each) => (each === own ? renewed : each))
       return true
     }
     const other = this.#has('beat-finds-any-instance') ? this.#find(target) : undefined
-    if (other !== undefined) {
-      const isClosed = this.#registrations.some(
-        (each) => each.holder === CLOSED && each.instance === other,
-      )
-      return !isClosed || this.#register('http', { ...other, healthy: true })
-    }
+    if (other !== undefined)
+      return !other.ephemeral || this.#register('http', { ...other, healthy: true })
     return isFull && this.#register('http', { ...target, ...DEFAULT_VALUES, healthy: true })
   }
 
@@ -212,11 +217,13 @@ export class NamingModel {
   #saveService({ verb, ephemeral, threshold }: ServiceStep): boolean {
     if ((verb === 'createService') !== (this.#service === undefined)) return false
     this.#service = { ephemeral, ...this.#service, threshold }
+    this.#isThresholdNew = true
     return true
   }
 
   #deleteService(): boolean {
-    if (this.#service === undefined || this.#registrations.length > 0) return false
+    if (this.#service === undefined || this.instances().length > 0) return false
+    this.#drop(CLOSED)
     this.#service = undefined
     return true
   }
@@ -234,14 +241,29 @@ export class NamingModel {
 
   /** Returns the registered instance that a request names, or else the one of the other kind. */
   #find(target: Target): Instance | undefined {
-    return this.#shown(target) ?? this.#shown({ ...target, ephemeral: !target.ephemeral })
+    const kinds = [target, { ...target, ephemeral: !target.ephemeral }]
+    const listed = this.#listed.map(({ instance }) => instance)
+    return kinds.flatMap((kind) => listed.filter((instance) => this.#isSame(instance, kind)))[0]
   }
 
-  /** Returns the newest usable registration of an instance, or else the newest. */
-  #shown(target: Target): Instance | undefined {
-    const all = this.#registrations.map(({ instance }) => instance)
-    const same = all.filter((instance) => this.#isSame(instance, target))
-    return same.findLast((each) => each.enabled && each.healthy && each.weight > 0) ?? same.at(-1)
+  /**
+   * Chooses a usable registration for each instance if possible. Among equals, the order is: one
+   * that was just `added`, the listed one, the newest connection's, and the one over HTTP.
+   */
+  #chooseListed(added: readonly Registration[]): void {
+    const rank = (each: Registration): number =>
+      8 * Number(each.instance.enabled && each.instance.healthy && each.instance.weight > 0) +
+      4 * Number(added.includes(each)) +
+      2 * Number(this.#listed.includes(each)) +
+      Number(!each.holder.includes('#'))
+    this.#listed = this.#registrations.filter((each) => {
+      const rivals = this.#registrationsOf(each.instance)
+      return each === rivals.toSorted((a, b) => rank(a) - rank(b)).at(-1)
+    })
+  }
+
+  #registrationsOf(target: Target): readonly Registration[] {
+    return this.#registrations.filter(({ instance }) => this.#isSame(instance, target))
   }
 
   /** A connection holds only ephemeral instances. All others belong to their address. */

@@ -49,11 +49,12 @@ export class ServiceSubject implements Subject<NamingStep> {
       this.#http('GET /v3/admin/ns/instance/list', { clusterName: 'DEFAULT' }),
       this.#http('GET /v3/admin/ns/service', {}),
     ])
+    const { pushes } = await this.#client('reader')
     const { protectThreshold } = (service.data ?? {}) as { protectThreshold?: number }
     return {
       query: this.#describe(hostsIn(query.data)),
       east: this.#describe(hostsIn(east.data)),
-      pushed: this.#describe(hostsIn((await this.#client('reader')).pushes.at(-1)?.json)),
+      pushed: this.model.pushed && this.#describe(hostsIn(pushes.at(-1)?.json)),
       http: this.#describe((http.data as { hosts: Host[] }).hosts),
       admin: this.#describe(admin.isOk ? (admin.data as Host[]) : []),
       threshold: protectThreshold,
@@ -65,7 +66,7 @@ export class ServiceSubject implements Subject<NamingStep> {
     return {
       query: describeAll(model.list()),
       east: describeAll(model.list('grpc', 'east')),
-      pushed: describeAll(model.pushed),
+      pushed: model.pushed && describeAll(model.pushed),
       http: describeAll(model.list('http')),
       admin: describeAll(model.instances().filter(({ cluster }) => cluster === 'DEFAULT')),
       threshold: model.threshold,

@@ -303,6 +303,7 @@ export const REAL_TIME: readonly string[] = [
   'test/support/',
   // Real members, clients, partitions and kills, run by hand.
   'test/manual/',
+  'test/chaos/',
   // The delay of the event loop is measured by Node, in real time.
   'test/adapters/telemetry/metrics.test.ts',
 ]

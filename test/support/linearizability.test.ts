@@ -36,6 +36,10 @@ test.each<[string, readonly Operation[]]>([
     'an unknown write that applies late',
     [put([1, 2], 'a', 'unknown'), put([3, 4], 'b'), read(5, 'a')],
   ],
+  [
+    'an abandoned write that applies before the next write',
+    [{ ...put([1, 2], 'a', 'unknown'), isAbandoned: true }, read(3, undefined), read(4, 'a')],
+  ],
   ['equal values of different keys', [put([1, 2], 'a'), readOperation('other', undefined, 3)]],
 ])('accepts %s', (_title, history) => {
   expect(checkLinearizability(history)).toEqual([])

@@ -12,6 +12,8 @@ export interface Operation {
    * time after `start`, also after `end`, or never.
    */
   readonly result: 'applied' | 'rejected' | 'unknown'
+  /** If true, the operation takes no effect after an applied write that started after its `end`. */
+  readonly isAbandoned?: boolean
   readonly start: number
   readonly end: number
 }
@@ -33,8 +35,17 @@ interface SearchState {
 const STATES_MAX = 1_000_000
 
 /** Returns a linearizable read as an operation: a compare-and-set that changes nothing. */
-export function readOperation(key: string, value: string | undefined, time: number): Operation {
-  return { key, condition: { value }, value, result: 'applied', start: time, end: time }
+export function readOperation(
+  key: string,
+  value: string | undefined,
+  start: number,
+  end: number = start,
+): Operation {
+  return { key, condition: { value }, value, result: 'applied', start, end }
+}
+
+export function isRead({ condition, value }: Operation): boolean {
+  return typeof condition === 'object' && condition.value === value
 }
 
 /**
@@ -73,6 +84,7 @@ function search(
   const candidates = all
     .toReversed()
     .toSorted((a, b) => Number(b.result === 'unknown') - Number(a.result === 'unknown'))
+  const writes = all.filter((operation) => operation.result === 'applied' && !isRead(operation))
   const stack: SearchState[] = [{ placed: 0n, value: undefined }]
   const visited = new Set<string>()
   for (let state = stack.pop(); state !== undefined; state = stack.pop()) {
@@ -82,7 +94,9 @@ function search(
     if (ends.length === 0) return 'linearizable'
     if (visited.size > statesMax) return 'inconclusive'
     const firstEnd = Math.min(...ends)
+    const lastWriteStart = writes.findLast(({ bit }) => (placed & bit) !== 0n)?.start ?? -Infinity
     for (const operation of remaining) {
+      if (operation.isAbandoned && operation.end < lastWriteStart) continue
       const applies = operation.result !== 'rejected'
       if (operation.start > firstEnd || holds(operation.condition, value) !== applies) continue
       const next = { placed: placed | operation.bit, value: applies ? operation.value : value }

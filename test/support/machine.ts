@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'vitest'
+import { UNSHARE } from './network.ts'
 import { UNPACKED } from './recipe.ts'
 import { eventually, makeDirectory, TestServer } from './server.ts'
 
@@ -31,12 +32,9 @@ const SET_UP = `
   for i in getent curl dig nsenter; do command -v $i >/dev/null; done
 `
 
-/** Runs a command in new namespaces. All processes in them end with the command. */
-const UNSHARE = ['unshare', '-n', '-m', '-p', '-f', '--kill-child', '--mount-proc'] as const
-
 export const CAN_CREATE_MACHINE: boolean =
   process.getuid?.() === 0 &&
-  spawnSync(UNSHARE[0], [...UNSHARE.slice(1), 'sh', '-ec', SET_UP]).status === 0
+  spawnSync('unshare', [...UNSHARE.slice(1), 'sh', '-ec', SET_UP]).status === 0
 
 /** A simulated host that runs Cairn in namespaces with their own files, addresses and port 53. */
 export class Machine implements AsyncDisposable {

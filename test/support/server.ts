@@ -181,16 +181,17 @@ export function makeDirectory(): string {
   return mkdtempSync(join(tmpdir(), 'cairn-e2e-'))
 }
 
-function spawnCairn(
+/** Starts Cairn. Its output goes to the descriptor `log`, or else to pipes. */
+export function spawnCairn(
   flags: readonly string[],
-  options: StartOptions & { readonly folder: string },
+  options: StartOptions & { readonly folder: string; readonly log?: number },
 ): ChildProcess {
   const { wrapper = [], env = {}, descriptors = [], folder, command: built } = options
   const command = built === undefined ? [process.execPath, ...NODE_FLAGS, MAIN] : [built]
   const [file = '', ...args] = [...wrapper, ...command, ...flags]
   const child = spawn(file, args, {
     cwd: folder,
-    stdio: ['pipe', 'pipe', 'pipe', ...descriptors],
+    stdio: ['pipe', options.log ?? 'pipe', options.log ?? 'pipe', ...descriptors],
     env: { ...ownEnvironment(), ...COMPILED, ...env },
   })
   // Kill the server when the test process exits.

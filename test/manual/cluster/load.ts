@@ -3,9 +3,6 @@
 import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { DnsClient, rcodeOf } from '../../support/dns-client.ts'
-import { drawFrom } from './client.ts'
-import { requestMember, HttpClient } from './http-client.ts'
-import { readAnswer, readList } from './instance-list.ts'
 
 export interface Load {
   readonly questions: number
@@ -24,7 +21,7 @@ const INTERVAL_MS = 100
 /** The DNS timeout, equal to that of the libc resolver. */
 const DNS_TIMEOUT_MS = 5_000
 const UDP_SIZE = 1_232
-const ALL = { selector: '_all.', type: 'A', most: Infinity } as const
+const HEARTBEAT_MS = 5_000
 /** The number of instances of the queried service. */
 const INSTANCES = 10
 
@@ -37,18 +34,14 @@ async function main(members: readonly string[]): Promise<void> {
     together: 0,
     unanswered: Object.fromEntries(members.map((member) => [member, 0])),
   }
-  const clients = Array.from(
-    { length: INSTANCES },
-    (_, at) => new HttpClient('steady', `10.9.1.${at + 1}`, members),
-  )
-  for (const client of clients) client.join()
+  for (let i = 1; i <= INSTANCES; i++) void sendHeartbeats(members, `10.9.1.${i}`)
   const resolvers = members.map((member) => ({ member, dns: new DnsClient(53, member) }))
   const isRight = async ({ member, dns }: (typeof resolvers)[number]): Promise<boolean> => {
     const answer = await dns
       .query('_all.steady.nacos', 'A', DNS_TIMEOUT_MS, UDP_SIZE)
       .catch(() => undefined)
     seen.questions++
-    const found = answer && readAnswer(answer, ALL)?.hosts.size
+    const found = answer && rcodeOf(answer) === 'NOERROR' ? answer.answers?.length : undefined
     if (found === INSTANCES) return true
     // A starting or stopping member may return these errors, and clients then try the next member.
     if (answer === undefined || ['SERVFAIL', 'REFUSED'].includes(rcodeOf(answer))) {
@@ -71,7 +64,8 @@ async function main(members: readonly string[]): Promise<void> {
   let count = 0
   const ticking = setInterval(() => {
     const ip = `10.8.${count >> 8}.${count++ & 255}`
-    run(register(members, ip).then(() => void registered.push(ip)))
+    const query = `?serviceName=many&ip=${ip}&port=80&ephemeral=false`
+    run(send(members, 'POST', query).then(() => void registered.push(ip)))
     run(
       Promise.all(resolvers.map(isRight)).then((all) => {
         if (all.filter((isCorrect) => !isCorrect).length > 1) seen.together++
@@ -84,18 +78,35 @@ async function main(members: readonly string[]): Promise<void> {
 
   const lost: string[] = []
   for (const member of members) {
-    const text = await requestMember(member, 'GET', '/nacos/v1/ns/instance/list?serviceName=many')
-    const { hosts } = readList(text ?? '{"hosts":[]}')
-    lost.push(...registered.filter((ip) => !hosts.has(ip)).map((ip) => `${member}: ${ip}`))
+    const list = await send([member], 'GET', '/list?serviceName=many')
+    lost.push(
+      ...registered.filter((ip) => !list.includes(`"${ip}"`)).map((ip) => `${member}: ${ip}`),
+    )
   }
   const load: Load = { ...seen, registered: registered.length, lost }
   console.log(JSON.stringify(load))
   process.exit()
 }
 
-/** Registers an instance at a random member and retries until it succeeds. */
-async function register(members: readonly string[], ip: string): Promise<void> {
-  const path = `/nacos/v1/ns/instance?serviceName=many&ip=${ip}&port=80&ephemeral=false`
-  while ((await requestMember(drawFrom(members), 'POST', path)) === undefined)
+/** Keeps an instance registered, as a Nacos 1.x client does. */
+async function sendHeartbeats(members: readonly string[], ip: string): Promise<void> {
+  const query = `?serviceName=steady&ip=${ip}&port=80&ephemeral=true`
+  for (;;) {
+    const isUnknown = (await send(members, 'PUT', `/beat${query}`)).includes('20404')
+    if (isUnknown) await send(members, 'POST', query)
+    await sleep(HEARTBEAT_MS)
+  }
+}
+
+/** Sends a request about instances to random members until one accepts it. Returns the body. */
+async function send(members: readonly string[], method: string, path: string): Promise<string> {
+  for (;;) {
+    const member = members[Math.floor(Math.random() * members.length)]
+    const url = `http://${member}:8848/nacos/v1/ns/instance${path}`
+    const text = await fetch(url, { method, signal: AbortSignal.timeout(3_000) })
+      .then((response) => (response.ok ? response.text() : undefined))
+      .catch(() => undefined)
+    if (text !== undefined) return text
     await sleep(INTERVAL_MS)
+  }
 }

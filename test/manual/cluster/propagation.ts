@@ -1,73 +1,67 @@
+// Measures how long a change on one member takes to reach another: registrations until DNS returns
+// them, and publishes until a listener is notified. Requires root and etcd-server.
+// Usage: `propagation.ts [CHANGES_PER_SECOND] [SECONDS]`.
 import { setTimeout as sleep } from 'node:timers/promises'
+import { describeMachine } from '../../../bench/process.ts'
 import { DnsClient } from '../../support/dns-client.ts'
-import { requestMember } from './http-client.ts'
-import type { Lab } from './lab.ts'
+import { formCluster, loopbackMembers } from '../../support/members.ts'
+import { enterNamespaces } from '../../support/network.ts'
 
-/** The delay before repeating a query that found nothing. */
-const RETRY_MS = 5
-const LOST_MS = 5_000
-/** How long each instance stays registered. */
-const STAY_MS = 2_000
+const [perSecond = 500, seconds = 30] = process.argv.slice(2).map(Number)
+const PUBLISHES = 200
 
-export interface PropagationResult {
-  readonly changes: number
-  readonly refused: number
-  /** The sorted delays in ms from a registration on one member to the DNS answer of another. */
-  readonly seen: readonly number[]
-  readonly lost: number
-}
+enterNamespaces()
+const members = loopbackMembers(['a', 'b', 'c'], ['--dns.rrl-exempt=127.0.0.0/8'])
+await formCluster(members)
+const [first, , last] = members
+const dns = new DnsClient(53, last?.address)
 
-/**
- * Measures propagation by registering instances on the first member and querying their DNS names on
- * the last.
- */
-export async function measurePropagation(
-  lab: Lab,
-  perSecond: number,
-  ms: number,
-): Promise<PropagationResult> {
-  const [first, last] = [lab.members[0]?.address ?? '', lab.members.at(-1)?.address ?? '']
-  const dns = new DnsClient(5_300, last)
-  const seen: number[] = []
-  let [changes, refused, lost] = [0, 0, 0]
-  const live = async (i: number): Promise<void> => {
-    const ip = `10.${50 + (i >> 16)}.${(i >> 8) & 255}.${i & 255}`
-    const path = `/nacos/v1/ns/instance?serviceName=spread${i % 100}&ip=${ip}&port=80`
-    const begun = performance.now()
-    const response = requestMember(first, 'POST', path)
-    const delay = await untilSeen(dns, `${ip.replaceAll('.', '-')}.nacos`, begun)
-    if ((await response) === undefined) refused++
-    else if (delay === undefined) lost++
-    else seen.push(delay)
-    await sleep(STAY_MS)
-    await requestMember(first, 'DELETE', path)
-    changes += 2
+async function timeRegistration(i: number): Promise<number> {
+  const ip = `10.${50 + (i >> 16)}.${(i >> 8) & 255}.${i & 255}`
+  const url = `${first?.url}/nacos/v1/ns/instance?serviceName=s${i % 100}&ip=${ip}&port=80`
+  const start = performance.now()
+  const registered = fetch(url, { method: 'POST' }).then((response) => response.text())
+  while ((await dns.addresses(`${ip.replaceAll('.', '-')}.nacos`)).length === 0) {
+    if (performance.now() - start > 5_000) return Infinity
+    await sleep(5)
   }
-  const all: Promise<void>[] = []
-  const begin = performance.now()
-  // Each iteration makes two changes, a registration and a deregistration.
-  for (let i = 0; performance.now() - begin < ms; i++) {
-    const due = begin + (i * 2_000) / perSecond
-    if (due > performance.now()) await sleep(due - performance.now())
-    all.push(live(i))
-  }
-  await Promise.all(all)
-  dns[Symbol.dispose]()
-  return { changes, refused, lost, seen: seen.toSorted((a, b) => a - b) }
+  const delay = performance.now() - start
+  await Promise.all([registered, sleep(2_000)])
+  await (await fetch(url, { method: 'DELETE' })).text()
+  return delay
 }
 
-async function untilSeen(dns: DnsClient, name: string, begun: number): Promise<number | undefined> {
-  while (performance.now() - begun < LOST_MS) {
-    try {
-      if ((await dns.addresses(name)).length > 0) return performance.now() - begun
-    } catch {
-      // No response, so retry.
-    }
-    await sleep(RETRY_MS)
-  }
-  return undefined
+async function timePublish(i: number): Promise<number> {
+  const notified = fetch(`${last?.url}/nacos/v1/cs/configs/listener`, {
+    method: 'POST',
+    headers: { 'long-pulling-timeout': '30000' },
+    body: `Listening-Configs=n${i}%02g%02%01`,
+  }).then(async (response) => ((await response.text()) === '' ? Infinity : performance.now()))
+  await sleep(50)
+  const start = performance.now()
+  await fetch(`${first?.url}/nacos/v1/cs/configs?dataId=n${i}&group=g&content=1`, {
+    method: 'POST',
+  })
+  return (await notified) - start
 }
 
-export function quantileOf(sorted: readonly number[], q: number): number {
-  return Math.round(sorted[Math.floor(q * (sorted.length - 1))] ?? 0)
+function print(what: string, delays: readonly number[]): void {
+  const sorted = delays.toSorted((a, b) => a - b)
+  const at = (share: number) => sorted[Math.floor(share * (sorted.length - 1))]?.toFixed(0)
+  console.log(`${what}: p50 ${at(0.5)} ms, p99 ${at(0.99)} ms, maximum ${at(1)} ms`)
 }
+
+console.log(describeMachine())
+const registrations: Promise<number>[] = []
+const start = performance.now()
+// Each registration is followed by a deregistration, so it counts as two changes.
+for (let i = 0; i < (perSecond * seconds) / 2; i++) {
+  const wait = start + (i * 2_000) / perSecond - performance.now()
+  if (wait > 0) await sleep(wait)
+  registrations.push(timeRegistration(i))
+}
+print('registration to DNS', await Promise.all(registrations))
+const publishes: number[] = []
+for (let i = 0; i < PUBLISHES; i++) publishes.push(await timePublish(i))
+print('publish to listener', publishes)
+process.exit()

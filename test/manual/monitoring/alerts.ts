@@ -4,14 +4,15 @@
 // trial takes about 14 minutes. It also compares the dashboards' counts with `cairn services`.
 //
 // Usage: alerts.ts [FOLDER]. The folder keeps the data of Prometheus, for use with Grafana.
-// Needs the Debian packages prometheus, prometheus-alertmanager, etcd-server, postgresql and
-// redis-server.
+// Needs root, and the Debian packages prometheus, prometheus-alertmanager, etcd-server, postgresql
+// and redis-server.
 import { mkdirSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { countsOnDashboards, countsOfCommand, seriesOf } from '../../support/board-metrics.ts'
 import { Postgres } from '../../support/databases/postgres.ts'
 import { Redis } from '../../support/databases/redis.ts'
+import { enterNamespaces } from '../../support/network.ts'
 import { makeDirectory } from '../../support/server.ts'
 import { AuthenticatedCluster } from './cluster.ts'
 import { startWatchers } from './watchers.ts'
@@ -23,6 +24,7 @@ const RECOVERY_MS = 45_000
 const WARM_UP_MS = 20_000
 const { Shop, Billing, Staging } = NAMESPACES
 
+enterNamespaces()
 const folder = process.argv[2] ?? makeDirectory()
 mkdirSync(folder, { recursive: true })
 await using stack = new AsyncDisposableStack()
@@ -64,8 +66,9 @@ async function declareDatabase(
 }
 
 async function restartMembers(): Promise<void> {
-  for (const host of cluster.hosts) {
-    await host.restartServer()
+  for (const member of cluster.members) {
+    await member.stop(['server'], 'SIGTERM')
+    member.start()
     await cluster.waitUntilHealthy()
     await sleep(WARM_UP_MS)
   }
@@ -83,8 +86,8 @@ async function replace(from: string, to: string): Promise<() => Promise<void>> {
   }
 }
 
-const cluster = await AuthenticatedCluster.start(stack)
-const [, second, third] = cluster.hosts
+const cluster = await AuthenticatedCluster.start()
+const [, second, third] = cluster.members
 const workload = stack.use(await Workload.start(cluster))
 const postgres = stack.use(await Postgres.start({ host: '127.0.0.21' }))
 const standby = stack.use(await postgres.startReplica({ host: '127.0.0.22' }))
@@ -120,19 +123,23 @@ await observe('a service without instances, a database without a primary and a c
 ])
 
 await Promise.all([workload.launch(Shop, 'checkout'), postgres.start(), replica.follow(redis)])
-await third.switchOff()
+await third?.stop()
 await observe('one member off', [
   'page CairnMemberDead: Member ns3 of east is unreachable. Further failures tolerated: 0.',
 ])
-await third.switchOn()
+third?.start()
 await cluster.waitUntilHealthy()
 await observe('the member is back', [], RECOVERY_MS)
 
-await Promise.all([second.switchOff(), third.switchOff()])
+await Promise.all([second?.stop(), third?.stop()])
 await observe('a lost quorum', [
   'page CairnNoMajority: east has lost its quorum and rejects writes to configs and persistent instances. Unreachable: ns2, ns3.',
 ])
-await Promise.all([second.switchOn(), third.switchOn()])
+second?.start()
+third?.start()
 await cluster.waitUntilHealthy()
 await observe('the quorum is back', [], 2 * RECOVERY_MS)
 check('firing alerts', await seriesOf(prometheus, 'ALERTS{alertstate="firing"}'), 0)
+// The members end with this process.
+await stack.disposeAsync()
+process.exit()

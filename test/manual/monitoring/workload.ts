@@ -51,7 +51,7 @@ export class Workload implements AsyncDisposable {
 
   /** Starts an application on a new address that registers as an instance of the services. */
   async launch(namespace: string, ...services: readonly string[]): Promise<Nacos> {
-    const servers = this.#cluster.hosts.map(({ url }) => url)
+    const servers = this.#cluster.members.map(({ url }) => url)
     const options = { namespace, username: 'app', password: this.#password, timeout: 20_000 }
     const application = new Nacos(servers, options)
     this.#stack.defer(() => application.close().catch(ignore))
@@ -68,8 +68,8 @@ export class Workload implements AsyncDisposable {
 
   /** Like a resolver, the client asks the next member if one does not respond. */
   #sendQueries(): void {
-    const clients = this.#cluster.hosts.map(({ address, ports }) =>
-      this.#stack.use(new DnsClient(ports.dns, address)),
+    const clients = this.#cluster.members.map(({ address }) =>
+      this.#stack.use(new DnsClient(53, address)),
     )
     let count = 0
     let isRunning = true

@@ -8,11 +8,12 @@ import { HAS_MARIADB } from '../databases/mariadb.ts'
 import { HAS_POSTGRES } from '../databases/postgres.ts'
 import { HAS_REDIS } from '../databases/redis.ts'
 import { HAS_SENTINEL } from '../databases/sentinel.ts'
+import { UNSHARE } from '../network.ts'
 import type { DatabaseName } from './pairs.ts'
 import type { WriteCounts } from './writer.ts'
 
 const PROGRAM = fileURLToPath(new URL('scenarios.ts', import.meta.url))
-const NAMESPACES = ['--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc']
+const NAMESPACES = UNSHARE.slice(1)
 /** Creates the interface `void`, which discards the packets that are routed to it. */
 const NETWORK = `ip link set lo up
 ip link add void type veth peer name void-peer

@@ -1,19 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { makeClusterCertificates } from '../cluster-certificates.ts'
-import { startEtcds, type EtcdProcess } from '../etcd-process.ts'
-import { eventually, makeDirectory, TestServer } from '../server.ts'
-
-const NAMES = ['a', 'b', 'c']
-
-interface Member {
-  readonly name: string
-  readonly host: string
-  readonly flags: readonly string[]
-  readonly directory: string
-  readonly etcd: EtcdProcess | undefined
-  server: TestServer | undefined
-}
+import { eventually } from '../eventually.ts'
+import { formCluster, loopbackMembers, type Member } from '../members.ts'
 
 /**
  * A standalone Cairn, or a cluster of three members with one etcd each. The servers listen on port
@@ -27,28 +15,10 @@ export class NameServers {
   }
 
   static async start(isCluster: boolean, resolvConf: string): Promise<NameServers> {
-    const etcds = isCluster ? await startEtcds(NAMES) : []
-    await Promise.all(etcds.map((etcd) => etcd.waitUntilReady()))
-    const certificates = isCluster ? makeClusterCertificates(makeDirectory(), NAMES) : undefined
-    const members = NAMES.slice(0, isCluster ? 3 : 1).map((name, index): Member => {
-      const host = hostOf(name)
-      const flags = [`--server.name=${name}`, `--server.listen=${host}`, '--http.port=8848']
-      flags.push('--dns.port=53', '--dns.warm-up=15s', '--health.checks=true')
-      const files = certificates?.get(name)
-      if (files !== undefined) {
-        flags.push(
-          `--cluster.members=${NAMES.map((peer) => `${peer}=${hostOf(peer)}:7848`).join(',')}`,
-          `--cluster.etcd=${etcds.map(({ url }) => url).join(',')}`,
-          ...Object.entries(files).map(([key, path]) => `--cluster.${key}=${path}`),
-        )
-      }
-      const directory = makeDirectory()
-      return { name, host, flags, directory, etcd: etcds[index], server: undefined }
-    })
-    writeFileSync(resolvConf, members.map(({ host }) => `nameserver ${host}\n`).join(''))
-    const servers = new NameServers(members)
-    await servers.startStopped()
-    return servers
+    const members = loopbackMembers(isCluster ? ['a', 'b', 'c'] : ['a'])
+    writeFileSync(resolvConf, members.map(({ address }) => `nameserver ${address}\n`).join(''))
+    await formCluster(members)
+    return new NameServers(members)
   }
 
   /** Sends a request to a running member, with retries, and returns the response body. */
@@ -66,7 +36,7 @@ export class NameServers {
     return eventually(async () => {
       const bodies = await Promise.all(this.#running.map((member) => send(member, path)))
       const owners = new Set(
-        bodies.map((body) => NAMES.find((name) => body.includes(hostOf(name)))),
+        bodies.map((body) => this.#members.find(({ address }) => body.includes(address))?.name),
       )
       const [owner] = owners
       if (owner === undefined || owners.size > 1) throw new Error(`owners: ${[...owners].join()}`)
@@ -79,24 +49,19 @@ export class NameServers {
     const owner = await this.waitForOwner(serviceName)
     const member = this.#running.find(({ name }) => name === owner)
     if (member === undefined) throw new Error(`the owner ${owner} is not running`)
-    await Promise.all([kill(member), member.etcd?.kill()])
+    await member.stop()
   }
 
   /** Kills all Cairn processes, and starts them again with their data. */
   async restart(): Promise<void> {
-    await Promise.all(this.#running.map(kill))
+    await Promise.all(this.#running.map((member) => member.stop(['server'])))
     await this.startStopped()
   }
 
   /** Starts the members that are not running, and waits until all members are ready. */
   async startStopped(): Promise<void> {
-    await Promise.all(
-      this.#members.map(async (member) => {
-        if (member.etcd?.pid === undefined) member.etcd?.start()
-        member.server ??= await TestServer.start({ flags: member.flags }, member.directory)
-        await eventually(() => send(member, '/readyz'))
-      }),
-    )
+    for (const member of this.#members) member.start()
+    for (const member of this.#members) await eventually(() => send(member, '/readyz'))
   }
 
   /** Waits until every running member knows the roles and reports `host` with `role`. */
@@ -117,7 +82,7 @@ export class NameServers {
   }
 
   get #running(): readonly Member[] {
-    return this.#members.filter(({ server }) => server !== undefined)
+    return this.#members.filter((member) => member.pidOf('server') !== undefined)
   }
 
   async #waitForAll(path: string, isExpected: (body: string) => boolean): Promise<void> {
@@ -132,18 +97,8 @@ export class NameServers {
   }
 }
 
-function hostOf(name: string): string {
-  return `127.0.2.${NAMES.indexOf(name) + 1}`
-}
-
-async function kill(member: Member): Promise<void> {
-  const { server } = member
-  member.server = undefined
-  await server?.stop('SIGKILL')
-}
-
 async function send(member: Member | undefined, path: string, method = 'GET'): Promise<string> {
-  const response = await fetch(`http://${member?.host}:8848${path}`, { method })
+  const response = await fetch(`${member?.url}${path}`, { method })
   const body = await response.text()
   if (!response.ok) throw new Error(`${method} ${path}: ${response.status} ${body}`)
   return body

@@ -1,0 +1,191 @@
+import { expect, test } from 'vitest'
+import { readOperation } from '../support/linearizability.ts'
+import { emptyHistory, type History, type RecordedOperation, type Registration } from './history.ts'
+import { judge } from './judges.ts'
+import { formatReport } from './report.ts'
+import { drawSchedule, faultKinds, type Fault } from './schedule.ts'
+import { STANDBY, WEB_HOSTS } from './site.ts'
+
+// All times in this file are seconds.
+type Span = readonly [start: number, end: number]
+
+const OPTIONS = { seed: 7, minutes: 20, clients: 8, isStandalone: false, isStarved: false }
+const ADDRESS = '10.100.0.1'
+
+const period = ([start, end]: Span) => ({ start: start * 1_000, end: end * 1_000 })
+const times = ([start, end]: Span): number[] =>
+  Array.from({ length: end - start + 1 }, (_, i) => (start + i) * 1_000)
+
+function historyOf(parts: Partial<History>): History {
+  const counterWrites = times([1, 500]).map((time) => ({ member: 'b', time, value: time }) as const)
+  return { ...emptyHistory(drawSchedule(OPTIONS, [])), counterWrites, ...parts }
+}
+
+function put(span: Span, value: string, result: RecordedOperation['result']): RecordedOperation {
+  return { key: 'k', member: 'a', condition: 'always', value, result, ...period(span) }
+}
+
+function read(time: number, value: string): RecordedOperation {
+  return { ...readOperation('k', value, time * 1_000), member: 'a' }
+}
+
+/** Member a's answers, one per second. */
+function answers(span: Span, addresses: readonly string[] | undefined, service = 'app') {
+  return times(span).map((start) => {
+    return { member: 'a', service, via: 'A', start, end: start, addresses } as const
+  })
+}
+
+/** A client that member b confirms until the end of `span`, when it crashes or deregisters. */
+function client(kind: Registration['client'], span: Span, how: 'crash' | 'leave'): Registration {
+  const { start, end: stop } = period(span)
+  const confirmations = times(span).map((time) => ({ member: 'b', time }) as const)
+  const end = how === 'crash' ? { time: stop } : ({ time: stop, member: 'b' } as const)
+  return { service: 'app', address: ADDRESS, client: kind, start, confirmations, stop, end }
+}
+
+const LEFT = [client('http', [0, 100], 'leave')]
+const CUT: Fault = {
+  kind: 'cut',
+  members: ['a'],
+  peers: ['b', 'c'],
+  direction: 'both',
+  ...period([90, 200]),
+}
+const KILL: Fault = { kind: 'kill', members: ['c'], programs: ['server'], ...period([90, 400]) }
+const HOSTS_OFF: Fault = { kind: 'hosts-off', members: [], hosts: WEB_HOSTS, ...period([50, 200]) }
+const statuses = (subject: string) =>
+  times([100, 150]).map((time) => {
+    const problems = [{ code: 'any', subjects: [subject] }]
+    return { member: 'a', time, isReady: true, problems } as const
+  })
+
+test.each<[string, readonly string[], Partial<History>]>([
+  [
+    'a write that was given up applies before the next',
+    [],
+    { operations: [put([1, 4], '1', 'unknown'), read(5, '1'), put([6, 7], '2', 'applied')] },
+  ],
+  [
+    'a write that was given up applies after the next',
+    ['undone'],
+    { operations: [put([1, 4], '1', 'unknown'), put([5, 6], '2', 'applied'), read(7, '1')] },
+  ],
+  [
+    'an acknowledged write vanishes',
+    ['lost'],
+    { operations: [put([1, 2], '1', 'applied'), put([3, 4], '2', 'applied'), read(5, '1')] },
+  ],
+  [
+    'a conditional write ignores its condition',
+    ['linearizable'],
+    { operations: [{ ...put([1, 2], '1', 'applied'), condition: 'exists' }] },
+  ],
+  [
+    'a member returns an overwritten config',
+    ['stale'],
+    { counterReads: [{ member: 'a', time: 20_000, value: 10_000 }] },
+  ],
+  [
+    'a member goes back to an older config',
+    ['stale'],
+    { counterReads: [10_000, 9_000].map((value) => ({ member: 'a', time: 10_000, value })) },
+  ],
+  ['a new instance is not there yet', [], { registrations: LEFT, answers: answers([0, 2], []) }],
+  ['one answer omits it', ['missing'], { registrations: LEFT, answers: answers([50, 50], []) }],
+  [
+    'an answer omits it after another member has died',
+    ['missing'],
+    { registrations: LEFT, faults: [KILL], answers: answers([95, 95], []) },
+  ],
+  [
+    'a deregistered instance stays',
+    ['dead'],
+    { registrations: LEFT, answers: answers([100, 110], [ADDRESS]) },
+  ],
+  [
+    'another client holds the address',
+    [],
+    {
+      registrations: [...LEFT, client('grpc', [50, 200], 'leave')],
+      answers: answers([100, 190], [ADDRESS]),
+    },
+  ],
+  [
+    'a crashed HTTP client stays for 15 s',
+    [],
+    { registrations: [client('http', [0, 9], 'crash')], answers: answers([9, 24], [ADDRESS]) },
+  ],
+  [
+    'a crashed HTTP client stays for as long as a member is down',
+    ['dead'],
+    {
+      registrations: [client('http', [0, 90], 'crash')],
+      faults: [KILL],
+      answers: answers([90, 135], [ADDRESS]),
+    },
+  ],
+  [
+    'a gRPC client stays for five minutes after it crashed beside a member',
+    [],
+    {
+      registrations: [client('grpc', [0, 95], 'crash')],
+      faults: [KILL],
+      answers: answers([95, 395], [ADDRESS]),
+    },
+  ],
+  ...(['a', 'other'] as const).map((subject): [string, string[], Partial<History>] => [
+    `an isolated member is outdated, and a problem names "${subject}"`,
+    subject === 'a' ? [] : ['silent'],
+    {
+      registrations: [client('persistent', [0, 100], 'leave')],
+      faults: [CUT],
+      answers: answers([100, 150], [ADDRESS]),
+      statuses: statuses(subject),
+    },
+  ]),
+  [
+    'the standby replaces dead hosts',
+    [],
+    { faults: [HOSTS_OFF], answers: answers([60, 90], [STANDBY], 'shop') },
+  ],
+  [
+    'dead hosts stay',
+    ['dead', 'missing', 'silent'],
+    { faults: [HOSTS_OFF], answers: answers([60, 90], WEB_HOSTS, 'shop') },
+  ],
+  [
+    'the name of a database returns its replica',
+    ['dead', 'missing'],
+    {
+      primaries: [{ address: '10.0.0.41', start: 0 }],
+      answers: answers([20, 21], ['10.0.0.42'], 'db'),
+    },
+  ],
+  ['a member does not answer', ['available'], { answers: answers([10, 20], undefined) }],
+  ['a server crashes', ['available'], { crashes: [{ member: 'a', time: 1_000 }] }],
+  [
+    'two of three members accept no write',
+    ['available'],
+    { faults: [KILL], counterWrites: [], answers: answers([200, 200], []) },
+  ],
+])('if %s, the judges %j object', (_title, judges, parts) => {
+  const found = new Set(judge(historyOf(parts)).map((finding) => finding.judge))
+  expect([...found].toSorted()).toEqual(judges)
+})
+
+test('a report has the seed, the preceding faults and the offending history', () => {
+  const operations = [put([95, 98], '1', 'unknown'), put([99, 99], '2', 'applied'), read(110, '1')]
+  const history = historyOf({ operations, faults: [CUT] })
+  expect(formatReport(history, judge(history))).toMatch(
+    /UNDONE \(NEW\).*fault at 90.00 s: cut a for 110 s.*put 1: unknown.*read 1.*Seed 7: 1 new/s,
+  )
+})
+
+test('a seed always gives the same schedule, in which faults of every kind overlap', () => {
+  const kinds = faultKinds(false)
+  const { faults } = drawSchedule(OPTIONS, kinds)
+  expect(drawSchedule(OPTIONS, kinds).faults).toEqual(faults)
+  expect(new Set(faults.map(({ kind }) => kind))).toEqual(new Set(kinds))
+  expect(faults.some(({ start }, i) => start < (faults[i - 1]?.end ?? 0))).toBe(true)
+})

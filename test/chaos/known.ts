@@ -1,0 +1,47 @@
+// The faults of Cairn that are known and not yet fixed. Their findings are marked, and still count.
+import type { Finding } from './judges.ts'
+import type { Fault, FaultKind } from './schedule.ts'
+import { WEB_SERVICES } from './site.ts'
+
+interface KnownBug {
+  readonly name: string
+  readonly judges: readonly Finding['judge'][]
+  /** One of these faults must precede the finding. */
+  readonly after: readonly FaultKind[]
+  matches?(finding: Finding, fault: Fault): boolean
+}
+
+const KNOWN_BUGS: readonly KnownBug[] = [
+  {
+    name: 'a member that catches up slowly carries out old writes',
+    judges: ['undone'],
+    after: ['pause', 'freeze', 'starve'],
+    matches: ({ member, start }, { members, end }) =>
+      members.some((name) => name === member) && start < end,
+  },
+  {
+    name: 'a member with a full disk serves frozen data',
+    judges: ['stale', 'missing', 'dead', 'silent'],
+    after: ['full-disk'],
+    matches: ({ member, start }, { members, end }) =>
+      members.some((name) => name === member) && start < end + 10_000,
+  },
+  {
+    name: 'a member that reaches no checked host decides alone, and ignores failed checks',
+    judges: ['missing', 'dead', 'silent'],
+    after: ['hosts-off', 'hosts-cut'],
+    matches: ({ subject, start }, { end }) =>
+      WEB_SERVICES.includes(subject) && start < end + 10_000,
+  },
+]
+
+/** Returns the name of the known bug that explains a finding, given the faults before it. */
+export function findKnownBug(finding: Finding, faults: readonly Fault[]): string | undefined {
+  return KNOWN_BUGS.find(
+    (bug) =>
+      bug.judges.includes(finding.judge) &&
+      faults.some(
+        (fault) => bug.after.includes(fault.kind) && (bug.matches?.(finding, fault) ?? true),
+      ),
+  )?.name
+}

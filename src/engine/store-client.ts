@@ -129,6 +129,8 @@ export class StoreClient implements Disposable {
    * tracked.
    */
   readonly #contexts = new Map<string, WriteContext>()
+  /** The arrival times of a standalone server's unfinished client requests, oldest first. */
+  readonly #requests = new Map<WriteContext, number>()
   readonly #waiting = new Set<Waiter>()
   #watch: Disposable | undefined
   #fencing: WriteFencing | undefined
@@ -228,9 +230,9 @@ export class StoreClient implements Disposable {
 
   /**
    * Waits until this server has applied every write acknowledged so far, then calls `run`. A
-   * standalone server calls `run` immediately. Any state that decides the response, such as whether
-   * a record already exists, must be read inside `run`, because a write detects conflicts only on
-   * the keys that it changes.
+   * standalone server waits only for overdue requests. Any state that decides the response, such as
+   * whether a record already exists, must be read inside `run`, because a write detects conflicts
+   * only on the keys that it changes.
    */
   afterSync<Result>(
     context: WriteContext,
@@ -247,8 +249,36 @@ export class StoreClient implements Disposable {
       return action()
     }
     const write: Write = (decide) => this.#decide(context, () => inTime(decide))
-    if (this.#barrier === undefined) return run(write)
+    if (this.#barrier === undefined) return this.#afterOverdue(context, () => run(write))
     return this.#barrier.wait().then(() => inTime(() => run(write)))
+  }
+
+  /**
+   * Calls `run` once the requests whose clients may have given up have ended. Otherwise a deletion
+   * could find nothing to delete, and be undone by a creation that still waits for a slow disk.
+   */
+  #afterOverdue<Result>(
+    context: WriteContext,
+    run: () => MaybePromise<Result>,
+  ): MaybePromise<Result> {
+    if (context.address === '' || this.#requests.has(context)) return run()
+    const now = this.#deps.clock.now()
+    const isClear = (): boolean =>
+      now - (this.#requests.values().next().value ?? now) <= REQUEST_WAIT_MAX_MS
+    const end = (): void => {
+      this.#requests.delete(context)
+      this.#wake()
+    }
+    const runIf = (isInTime: boolean): MaybePromise<Result> => {
+      if (!isInTime) throw expiredRequestError()
+      return run()
+    }
+    const result = isClear() ? run() : this.#until(isClear).then(runIf)
+    if (result instanceof Promise) {
+      this.#requests.set(context, now)
+      void result.then(end, end)
+    }
+    return result
   }
 
   #decide<Outcome>(

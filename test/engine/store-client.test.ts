@@ -101,6 +101,34 @@ describe('a durable write', () => {
     )
   })
 
+  test.each([
+    [4_000, 'deleted'],
+    [9_000, 'late'],
+  ])('that waits %d ms for the disk does not undo a later deletion', async (diskMs, expected) => {
+    const { live, clock, join } = bound(new Counters())
+    const pass = (ms: number) => new Promise<void>((done) => clock.after(millis(ms), done))
+    const { durable, known, wish } = await join((link) => ({
+      ...link,
+      commit: async (write) => {
+        if (write.changes[0]?.value !== undefined) await pass(diskMs)
+        return link.commit(write)
+      },
+    }))
+    const creation = durable.write(wish, () => ({
+      changes: [{ key: A, value: '1' }],
+      outcome: 'created',
+    }))
+    const deletion = pass(3_000).then(() =>
+      durable.write({ isStale: false }, () => ({
+        changes: known.has(A) ? [{ key: A, value: undefined }] : [],
+        outcome: 'deleted',
+      })),
+    )
+    const outcome = deletion.catch((error: CairnError) => error.code)
+    expect(await live(Promise.all([creation, outcome]))).toEqual(['created', expected])
+    expect(known.has(A)).toBe(expected === 'late')
+  })
+
   test('is retried when another member wins the race, so no increment is lost', async () => {
     const { live, store, join } = bound(new Counters())
     const [counter, two] = [await join(), await join()]

@@ -9,7 +9,7 @@ export const WRITE_MUTANTS: readonly Mutant[] = [
     name: 'a no-op is decided on a stale local replica',
     seed: 2,
     file: DURABLE,
-    find: 'if (this.#barrier === undefined) return run(write)',
+    find: 'if (this.#barrier === undefined) return this.#afterOverdue(context, () => run(write))',
     put: 'return run(write)',
   },
   {

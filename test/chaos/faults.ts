@@ -57,14 +57,14 @@ export class Host {
     this.#faults = active.filter(({ members }) => members.includes(this.name))
     this.#setFirewall(active)
     this.#setClock()
-    const filler = join(this.member.dataDirectory, 'filler')
-    if (this.#find('full-disk') === undefined) rmSync(filler, { force: true })
-    else spawnSync('dd', ['if=/dev/zero', `of=${filler}`, 'bs=1M', 'oflag=append', 'conv=notrunc'])
     this.supervise()
   }
 
-  /** Kills, starts and slows down the programs. */
+  /** Kills, starts and slows down the programs, and takes any disk space that they have freed. */
   supervise(): void {
+    const filler = join(this.member.dataDirectory, 'filler')
+    if (this.#find('full-disk') === undefined) rmSync(filler, { force: true })
+    else spawnSync('dd', ['if=/dev/zero', `of=${filler}`, 'bs=1M', 'oflag=append', 'conv=notrunc'])
     for (const program of this.member.programs) {
       const isOff = this.#hits(program, 'kill') || this.#find('restart-all', 'replace')
       if (isOff) void this.member.stop([program])

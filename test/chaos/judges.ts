@@ -201,12 +201,17 @@ function judgeAnswers(history: History, disturbances: Disturbances): readonly Se
           end: answer.end,
           isWrong: contradicts(answer, expectation),
           isExcused: answer.start < deadline || disturbances.isIsolated(member, answer.start),
-          text: `${answer.via}: ${answer.addresses?.toSorted().join(' ') || 'no address'}`,
+          text: formatAnswer(answer),
         }))
         return { finding, verdicts, toleranceMs }
       })
     })
   })
+}
+
+function formatAnswer({ via, addresses = [], unhealthy = [] }: Answer): string {
+  const all = [...addresses, ...unhealthy.map((address) => `${address} (unhealthy)`)]
+  return `${via}: ${all.toSorted().join(', ') || 'no address'}`
 }
 
 function contradicts({ addresses = [], unhealthy = [] }: Answer, expected: Expectation): boolean {

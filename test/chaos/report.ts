@@ -7,7 +7,7 @@ import type { Fault } from './schedule.ts'
 /** TCP retransmits for up to two minutes, so a fault can have effects for that long. */
 const AFTERMATH_MS = 120_000
 /** How many findings of one group are printed with their history, and how many at all. */
-const [DETAILED_MAX, LISTED_MAX] = [2, 8]
+const [DETAILED_MAX, LISTED_MAX] = [1, 5]
 
 interface ExplainedFinding extends Finding {
   readonly before: readonly Fault[]

@@ -188,15 +188,18 @@ export class Writers {
     const reads: Promise<unknown>[] = []
     while (!this.#run.isOver) {
       await sleep(1_000)
+      const [member, start] = [this.#random.pick(this.#run.members), this.#run.now()]
       const registers = this.#slots.map(({ register }) => register)
-      reads.push(this.#read(this.#random.pick(this.#run.members), registers))
+      if (await this.#synchronize(member)) reads.push(this.#read(member, start, registers))
     }
     await Promise.all(reads)
   }
 
   async #readFinally(member: MemberName): Promise<void> {
     for (let attempt = 0; attempt < 30; attempt++) {
-      if (await this.#read(member, this.#registers)) return
+      const start = this.#run.now()
+      const isSynchronized = await this.#synchronize(member)
+      if (isSynchronized && (await this.#read(member, start, this.#registers))) return
       await sleep(1_000)
     }
     const message = `${member} does not serve writes and reads after the last fault`
@@ -204,15 +207,20 @@ export class Writers {
   }
 
   /**
-   * Reads linearizably: a member that has acknowledged a write of the counter has applied all
-   * earlier writes. Returns false if a request failed.
+   * Writes the counter, and returns true if the member acknowledges that. The member has then
+   * applied all earlier writes, so reads from it are linearizable.
    */
-  async #read(member: MemberName, registers: readonly Register[]): Promise<boolean> {
+  async #synchronize(member: MemberName): Promise<boolean> {
+    const value = ++this.#counter
+    const { status } = await this.#auditor.send(member, `POST ${COUNTER_PATH}&content=${value}`)
+    if (status === 200)
+      this.#run.history.counterWrites.push({ member, value, time: this.#run.now() })
+    return status === 200
+  }
+
+  /** `start` is when the member's synchronization began. Returns false if a request failed. */
+  async #read(member: MemberName, start: number, registers: readonly Register[]): Promise<boolean> {
     const run = this.#run
-    const [start, value] = [run.now(), ++this.#counter]
-    const barrier = await this.#auditor.send(member, `POST ${COUNTER_PATH}&content=${value}`)
-    if (barrier.status !== 200) return false
-    run.history.counterWrites.push({ member, value, time: run.now() })
     for (const register of registers) {
       const { resource, id } = register
       const { status, text } = await this.#auditor.send(member, `GET ${resource.readPath(id)}`)

@@ -20,6 +20,13 @@ const KNOWN_BUGS: readonly KnownBug[] = [
       members.some((name) => name === member) && start < end,
   },
   {
+    name: 'writes that are refused as late delay the expiry of all instances by 30 s',
+    judges: ['dead', 'silent'],
+    after: ['clock', 'pause', 'freeze', 'starve'],
+    matches: ({ message, start, end }) =>
+      message.includes('http client had ended') && end - start < 30_000,
+  },
+  {
     name: 'a member with a full disk serves frozen data',
     judges: ['stale', 'missing', 'dead', 'silent'],
     after: ['full-disk'],

@@ -1,4 +1,5 @@
 import { checkToJson } from '../registry/checkers/check-json.ts'
+import { ROLE_TYPE_NAMES } from '../registry/checkers/check-types.ts'
 import { passwordWarning } from '../registry/checkers/check-warnings.ts'
 import { passwordOf } from '../registry/checkers/checker.ts'
 import { hasRoleCheck } from '../registry/clusters.ts'
@@ -16,7 +17,7 @@ export function checkNotes(settings: ServiceSettings): readonly string[] {
     const hasMaxLag = checkers.some((checker) => 'maxLagMs' in checker)
     if (hasMaxLag) notes.add('max_lag has no effect unless the service routes by role')
   } else if (!hasRoleCheck(settings)) {
-    notes.add('routing by role returns nothing without a postgres, mysql, redis or patroni check')
+    notes.add(`routing by role returns nothing without a check of type ${ROLE_TYPE_NAMES}`)
   }
   return [...notes]
 }

@@ -16,10 +16,11 @@ const EXAMPLES: Partial<Readonly<Record<OptionName, string>>> = {
 
 /** Returns the values that empty fields stand for. Routing by role makes checks more frequent. */
 function defaultsOf(type: string, usesRoles: boolean): Partial<Record<OptionName, string>> {
-  const isRoleCheck = usesRoles && /^(?:mysql|postgres|redis|patroni)$/.test(type)
+  const { readsRole = false, timeoutMs = 1_500 } = TYPES_BY_NAME.get(type) ?? {}
+  const isRoleCheck = usesRoles && readsRole
   return {
     interval: isRoleCheck ? '1s' : '2–7s',
-    timeout: `${TYPES_BY_NAME.get(type)?.timeoutMs ?? 1_500}ms`,
+    timeout: `${timeoutMs}ms`,
     rise: isRoleCheck ? '1' : '3',
     fall: '3',
   }

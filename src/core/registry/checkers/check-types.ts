@@ -108,3 +108,9 @@ export const TYPES_BY_NAME: ReadonlyMap<string, CheckType> = new Map(
 )
 
 export const CHECK_TYPE_NAMES: string = [...TYPES_BY_NAME.keys()].join(', ')
+
+/** The types that read roles, as in "mysql, postgres or redis". */
+export const ROLE_TYPE_NAMES: string = [...TYPES_BY_NAME]
+  .flatMap(([name, { readsRole }]) => (readsRole === true ? [name] : []))
+  .join(', ')
+  .replace(/, (?=\w+$)/, ' or ')

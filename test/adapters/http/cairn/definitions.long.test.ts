@@ -81,7 +81,7 @@ test('a role route without a database check is applied with a note', async () =>
   await using http = new Fixture()
   expect(await http.apply({ route: DB.route })).toEqual([
     'add route',
-    'routing by role returns nothing without a postgres, mysql, redis or patroni check',
+    'routing by role returns nothing without a check of type mysql, postgres, redis or patroni',
   ])
   expect(await http.apply({ clusters: { east: { check: POSTGRES } } })).toEqual([
     'add clusters.east.check',

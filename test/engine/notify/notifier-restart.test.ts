@@ -172,6 +172,17 @@ test('sends reminders while a service stays down, once per cluster', async () =>
   expect(texts[3]).toBe('orders has a healthy instance again')
 })
 
+test('reminders keep their reason after an expired service has left the registry', async () => {
+  const fixture = new NotifierFixture([])
+  fixture.add('a', false, new MemoryEphemeralStore(), [{ ...HOOK, remind: '1h' }])
+  fixture.put(ONE, 'registered')
+  fixture.remove(ONE)
+  await fixture.pass(60)
+  fixture.registry.commit([{ kind: 'service_removed', ref: ref('orders'), isIdle: true }])
+  await fixture.pass(2.1 * 3_600)
+  expect(textsOf(fixture)).toEqual(Array(3).fill(expect.stringMatching(/heartbeats have stopped$/)))
+})
+
 test("notifications stay queued while the webhook's secret is unreadable", async () => {
   const fixture = new NotifierFixture([])
   const notifier = fixture.add('a', false)

@@ -126,7 +126,7 @@ test('chunks over the limit are refused too', async () => {
   await using fixture = new HttpFixture({ limits: { ...DEFAULT_HTTP_LIMITS, bodyBytesMax: 1_000 } })
   const head = `POST ${NS}/instance HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n`
   const chunk = `400\r\n${'x'.repeat(1_024)}\r\n`
-  const text = await talk(await open(fixture), [head, chunk, chunk, '0\r\n\r\n'], /bytes$/)
+  const text = await talk(await open(fixture), [head, chunk, chunk, '0\r\n\r\n'], /\r\n\r\n/)
   expect(text).toMatch(/^HTTP\/1\.1 413 /)
 })
 

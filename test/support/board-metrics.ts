@@ -4,6 +4,7 @@ import { SERVICES } from '../../grafana/services.ts'
 import { GrpcClient } from '../adapters/grpc/client.ts'
 import { queryOverTcp, DnsClient } from './dns-client.ts'
 import { EPHEMERAL, NacosApi } from './nacos-api.ts'
+import { sendRequest } from './send-request.ts'
 
 interface Ports {
   readonly http: number
@@ -20,7 +21,7 @@ export async function makeTraffic({ http, grpc, dns }: Ports): Promise<void> {
   // Persistent instances get health checks, which must not leave this host.
   await api.register('carts', '127.0.0.3', 80, '&enabled=false&ephemeral=false')
   await api.listed('orders')
-  await fetch(`${url}/nacos/v1/ns/instance?serviceName=orders`, { method: 'POST' })
+  await sendRequest(`${url}/nacos/v1/ns/instance?serviceName=orders`, { method: 'POST' })
   using dnsClient = new DnsClient(dns)
   for (const type of ['A', 'AAAA', 'SRV', 'TXT'] as const)
     await dnsClient.query('orders.nacos', type)
@@ -38,7 +39,10 @@ interface Sample {
 /** Runs a query at a local Prometheus, with the dashboard variables set to select everything. */
 async function samplesOf(port: number, expr: string): Promise<readonly Sample[]> {
   const body = new URLSearchParams({ query: expandVariables(expr) })
-  const response = await fetch(`http://127.0.0.1:${port}/api/v1/query`, { method: 'POST', body })
+  const response = await sendRequest(`http://127.0.0.1:${port}/api/v1/query`, {
+    method: 'POST',
+    body,
+  })
   if (!response.ok) throw new Error(`${expr}: ${await response.text()}`)
   return ((await response.json()) as { data: { result: readonly Sample[] } }).data.result
 }

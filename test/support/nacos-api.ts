@@ -1,3 +1,5 @@
+import { sendRequest } from './send-request.ts'
+
 /** Query parameters for an ephemeral instance that stays healthy for an hour without heartbeats. */
 export const EPHEMERAL =
   '&ephemeral=true&metadata=preserved.heart.beat.timeout=3600000,preserved.ip.delete.timeout=3600000'
@@ -29,10 +31,8 @@ export class NacosApi {
   }
 
   async call(method: string, path: string): Promise<string> {
-    const response = await fetch(this.#url + path, { method })
+    const response = await sendRequest(this.#url + path, { method })
     const text = await response.text()
-    // A server that was stalled by a busy host requests a retry.
-    if (response.status === 503 && text.includes('send it again')) return this.call(method, path)
     if (!response.ok) throw new Error(`${method} ${path}: ${response.status} ${text}`)
     return text
   }

@@ -6,6 +6,7 @@ import { text } from 'node:stream/consumers'
 import { connect as connectTls } from 'node:tls'
 import { expect } from 'vitest'
 import { makeCertificate } from './certificate.ts'
+import { sendRequest } from './send-request.ts'
 import { eventually, type TestServer } from './server.ts'
 
 /**
@@ -57,7 +58,9 @@ export async function expectClientsThrough(
     const [response] = (await once(outgoing, 'response')) as [IncomingMessage]
     expect(await text(response)).toContain('"count"')
     await eventually(async () => {
-      expect(await (await fetch(`${server.url}/cairn/v1/access`)).text()).toContain(`"${address}"`)
+      expect(await (await sendRequest(`${server.url}/cairn/v1/access`)).text()).toContain(
+        `"${address}"`,
+      )
     })
   }
 }

@@ -1,10 +1,11 @@
 import { expect, test } from 'vitest'
 import { freeHttpPort } from '../../support/free-port.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { runCairn, TestServer } from '../../support/server.ts'
 
 async function post(server: TestServer, path: string, form: Record<string, string>): Promise<void> {
   const url = `${server.url}/nacos/v1/auth/${path}`
-  const { status } = await fetch(url, { method: 'POST', body: new URLSearchParams(form) })
+  const { status } = await sendRequest(url, { method: 'POST', body: new URLSearchParams(form) })
   expect(status).toBe(200)
 }
 
@@ -15,7 +16,7 @@ test('with authentication required, commands work for users who can read the dat
   await post(server, 'users', { username: 'ops', password: 'ops secret' })
   await post(server, 'roles', { username: 'ops', role: 'ROLE_ADMIN' })
   const query = 'username=anonymous&role=ROLE_ADMIN'
-  await fetch(`${server.url}/nacos/v1/auth/roles?${query}`, { method: 'DELETE' })
+  await sendRequest(`${server.url}/nacos/v1/auth/roles?${query}`, { method: 'DELETE' })
   expect((await runCairn(['services', port], { folder })).code).toBe(0)
   expect((await runCairn(['backup', 'all', port], { folder })).code).toBe(0)
   // Another directory has no key.

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { sendRequest } from '../../support/send-request.ts'
 import { runCairn, TestServer } from '../../support/server.ts'
 
 test('commands that succeed with limited permissions are not counted as denied', async () => {
@@ -10,7 +11,10 @@ test('commands that succeed with limited permissions are not counted as denied',
     return stdout
   }
   const namespace = new URLSearchParams({ customNamespaceId: 'prod', namespaceName: 'prod' })
-  await fetch(`${server.url}/nacos/v1/console/namespaces`, { method: 'POST', body: namespace })
+  await sendRequest(`${server.url}/nacos/v1/console/namespaces`, {
+    method: 'POST',
+    body: namespace,
+  })
   await run('user add ops --admin --without-password')
   await run('user add vms --role client@prod --without-password')
   const [key] = /cairn_\S+/.exec(await run('user key vms')) ?? []
@@ -25,7 +29,9 @@ test('commands that succeed with limited permissions are not counted as denied',
   await run('register Cart 127.0.0.2:80 --persistent --group shop --namespace prod')
   await run('deregister Cart 127.0.0.2:80 --group shop --namespace prod')
   const cart = 'serviceName=Cart&groupName=shop&namespaceId=prod'
-  const removal = await fetch(`${server.url}/nacos/v1/ns/service?${cart}`, { method: 'DELETE' })
+  const removal = await sendRequest(`${server.url}/nacos/v1/ns/service?${cart}`, {
+    method: 'DELETE',
+  })
   expect(await removal.text()).toBe('ok')
   await run('auth enable --yes')
   expect(await run('history cart.shop.prod.nacos', upperCase)).toContain('joined')
@@ -41,8 +47,8 @@ test('commands that succeed with limited permissions are not counted as denied',
   // A client that still asks for the emptied service makes it down.
   const pay = 'serviceName=pay&groupName=shop&namespaceId=prod'
   const headers = { authorization: `Bearer ${key}` }
-  await (await fetch(`${server.url}/nacos/v1/ns/instance/list?${pay}`, { headers })).text()
-  const metrics = await (await fetch(`${server.url}/metrics`)).text()
+  await (await sendRequest(`${server.url}/nacos/v1/ns/instance/list?${pay}`, { headers })).text()
+  const metrics = await (await sendRequest(`${server.url}/metrics`)).text()
   const counts = metrics.match(/^cairn_refused_total.*/gm) ?? []
   expect(counts.length).toBeGreaterThan(0)
   expect(counts.filter((line) => !line.endsWith(' 0'))).toEqual([])

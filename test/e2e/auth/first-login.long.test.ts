@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
 import { freeHttpPort } from '../../support/free-port.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
 
 /** Flags with which an operator would start a server for a network. */
@@ -11,11 +12,12 @@ const NETWORK_FLAGS = ['--listen=0.0.0.0', '--access.open=false']
 const STORED = fileURLToPath(new URL('../../released/3a6bdac/stored.tar.gz', import.meta.url))
 
 async function statusOf({ url }: TestServer, credentials = ''): Promise<number> {
-  return (await fetch(`${url}/nacos/v1/ns/service/list?pageNo=1&pageSize=1${credentials}`)).status
+  return (await sendRequest(`${url}/nacos/v1/ns/service/list?pageNo=1&pageSize=1${credentials}`))
+    .status
 }
 
 const verbose = async ({ url }: TestServer): Promise<string> =>
-  await (await fetch(`${url}/readyz?verbose`)).text()
+  await (await sendRequest(`${url}/readyz?verbose`)).text()
 
 test('a new networked server requires login and shows how to create the first user', async () => {
   const port = `--http.port=${await freeHttpPort()}`
@@ -42,7 +44,7 @@ test('data that predates logins keeps authentication disabled, with a warning', 
   const { level, message } = await server.logged('open_to_network')
   expect([level, message]).toEqual(['warn', expect.stringContaining('`cairn auth enable`')])
   expect(await verbose(server)).toContain('`cairn auth enable`')
-  expect(await (await fetch(`${server.url}/metrics`)).text()).toContain('\ncairn_open 1\n')
+  expect(await (await sendRequest(`${server.url}/metrics`)).text()).toContain('\ncairn_open 1\n')
 })
 
 test('a localhost-only server is not exposed without authentication by accident', async () => {

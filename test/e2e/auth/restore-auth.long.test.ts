@@ -4,19 +4,20 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { BACKUP_HEADER } from '../../../src/core/store/backup-lines.ts'
 import { EtcdProcess, hasEtcd, NO_ETCD } from '../../support/etcd-process.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
 
 const CONFIG = '/nacos/v1/cs/configs?dataId=app&group=g'
 const LOGIN = 'username=ops&password=ops-password'
 
 async function post(server: TestServer, path: string): Promise<void> {
-  expect((await fetch(server.url + path, { method: 'POST' })).status).toBe(200)
+  expect((await sendRequest(server.url + path, { method: 'POST' })).status).toBe(200)
 }
 
 /** Publishes a config, and writes `old.backup` as a version without logins would have. */
 async function saveOldBackup(server: TestServer): Promise<void> {
   await post(server, `${CONFIG}&content=old`)
-  const lines = (await (await fetch(`${server.url}/cairn/v1/backup`)).text()).split('\n')
+  const lines = (await (await sendRequest(`${server.url}/cairn/v1/backup`)).text()).split('\n')
   const entries = lines.filter((line) => line.startsWith('["') && !line.startsWith('["access/'))
   const text = `${[BACKUP_HEADER, ...entries].join('\n')}\n`
   const sha256 = createHash('sha256').update(text).digest('hex')
@@ -36,12 +37,12 @@ async function restore({ folder }: TestServer, ...flags: string[]): Promise<stri
 }
 
 async function anonymousStatus({ url }: TestServer): Promise<number> {
-  return (await fetch(url + CONFIG)).status
+  return (await sendRequest(url + CONFIG)).status
 }
 
 async function expectRestoredAndSecured(server: TestServer): Promise<void> {
   await eventually(async () => {
-    expect(await (await fetch(`${server.url}${CONFIG}&${LOGIN}`)).text()).toBe('old')
+    expect(await (await sendRequest(`${server.url}${CONFIG}&${LOGIN}`)).text()).toBe('old')
   })
   expect(await anonymousStatus(server)).toBe(403)
 }

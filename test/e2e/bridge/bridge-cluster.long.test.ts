@@ -6,6 +6,7 @@ import { hasEtcd, NO_ETCD } from '../../support/etcd-process.ts'
 import { freeHttpPort } from '../../support/free-port.ts'
 import { hasOpenssl } from '../../support/certificate.ts'
 import { DnsClient } from '../../support/dns-client.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, HANG_MS, runCairn, TestServer } from '../../support/server.ts'
 import { Cluster } from '../../support/test-cluster.ts'
 
@@ -72,7 +73,7 @@ test.skipIf(isSkipped)(
     const body = 'serviceName=billing&ip=10.0.0.7&port=80&ephemeral=false'
     await eventually(async () => {
       const url = `${cluster.servers[0]?.url}/nacos/v1/ns/instance?${body}`
-      expect(await (await fetch(url, { method: 'POST' })).text()).toBe('ok')
+      expect(await (await sendRequest(url, { method: 'POST' })).text()).toBe('ok')
     })
     const first = await eventually(() => findExporter(cluster.servers))
     expect(await first?.stop()).toBe(0)

@@ -4,11 +4,12 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { EtcdProcess, hasEtcd, NO_ETCD } from '../../support/etcd-process.ts'
 import { freePort } from '../../support/free-port.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { CA, issue, writeFiles } from '../../support/tls-fixture.ts'
 import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
 
 async function metric(server: TestServer, series: string): Promise<number> {
-  const lines = (await (await fetch(`${server.url}/metrics`)).text()).split('\n')
+  const lines = (await (await sendRequest(`${server.url}/metrics`)).text()).split('\n')
   return Number(
     lines
       .find((line) => line.startsWith(series))

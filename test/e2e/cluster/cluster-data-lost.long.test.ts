@@ -2,11 +2,12 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { EtcdProcess, hasEtcd, NO_ETCD } from '../../support/etcd-process.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, runCairn, TestServer } from '../../support/server.ts'
 
 const CONFIG = '/nacos/v1/cs/configs?dataId=app&group=g'
 
-const read = async ({ url }: TestServer) => (await fetch(url + CONFIG)).text()
+const read = async ({ url }: TestServer) => (await sendRequest(url + CONFIG)).text()
 
 test.skipIf(!hasEtcd)(
   `the commands suggested in the log restore data that etcd has lost ${NO_ETCD}`,
@@ -15,7 +16,8 @@ test.skipIf(!hasEtcd)(
     const access = `--cluster.etcd=${etcd.url}`
     const start = (name: string) => TestServer.start({ flags: [`--server.name=${name}`, access] })
     await using a = await start('a')
-    const publish = (text: string) => fetch(`${a.url}${CONFIG}&content=${text}`, { method: 'POST' })
+    const publish = (text: string) =>
+      sendRequest(`${a.url}${CONFIG}&content=${text}`, { method: 'POST' })
     expect((await publish('one')).status).toBe(200)
     await etcd.kill()
     rmSync(join(etcd.folder, 'data'), { recursive: true })

@@ -13,6 +13,7 @@ import { ignore } from '../../../src/kernel/errors.ts'
 import { makeClusterCertificates } from '../../support/cluster-certificates.ts'
 import { EtcdProcess, hasEtcd, startEtcds } from '../../support/etcd-process.ts'
 import { freeHttpPort, freePort } from '../../support/free-port.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
 
 const RULES = join(import.meta.dirname, '../../../grafana/alerts/cairn.rules.yml')
@@ -46,11 +47,15 @@ async function fill(etcd: EtcdProcess, mebibytes: number): Promise<void> {
 
 async function publish({ url }: TestServer, content: string): Promise<void> {
   const body = new URLSearchParams({ dataId: 'app', group: 'g', content })
-  expect((await fetch(`${url}/nacos/v1/cs/configs`, { method: 'POST', body })).status).toBe(200)
+  expect((await sendRequest(`${url}/nacos/v1/cs/configs`, { method: 'POST', body })).status).toBe(
+    200,
+  )
 }
 
 async function problemsOf({ url }: TestServer): Promise<readonly string[]> {
-  const { health } = (await (await fetch(`${url}/cairn/v1/cluster`)).json()) as ClusterResponse
+  const { health } = (await (
+    await sendRequest(`${url}/cairn/v1/cluster`)
+  ).json()) as ClusterResponse
   return [...new Set(health.problems.map(({ code }) => code))]
 }
 
@@ -72,7 +77,7 @@ async function expectAlerts(
   const series = []
   for (const [index, { url }] of servers.entries()) {
     const metrics = await eventually(async () => {
-      const text = await (await fetch(`${url}/metrics`)).text()
+      const text = await (await sendRequest(`${url}/metrics`)).text()
       const rows = [...text.matchAll(/^cairn_cluster_problems\{problem="(\w+)".* 1$/gm)]
       expect([...new Set(rows.map((row) => row[1]))]).toEqual(code === undefined ? [] : [code])
       return text
@@ -172,7 +177,7 @@ test.skipIf(!CAN_RUN)(
     }
     await expectNamed([a, b, c], forwarder)
     // Authentication is disabled, so this caller is an administrator.
-    expect((await fetch(`${c.url}/cairn/v1/cluster/shared-settings?name=a`)).status).toBe(403)
+    expect((await sendRequest(`${c.url}/cairn/v1/cluster/shared-settings?name=a`)).status).toBe(403)
     expect(await sync()).toContain('dns.forward = ["127.0.0.99:53"]')
     c.signal('SIGHUP')
     await c.logged('setting_needs_restart')

@@ -8,6 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { hasEtcd, NO_ETCD } from '../../support/etcd-process.ts'
 import { freePort } from '../../support/free-port.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import {
   eventually,
   makeDirectory,
@@ -66,7 +67,7 @@ class Host implements AsyncDisposable {
 
   async request(method: string, path: string): Promise<string> {
     const url = `http://${this.#address}:${PORTS.http}/nacos/v1/${path}`
-    return (await fetch(url, { method })).text()
+    return (await sendRequest(url, { method })).text()
   }
 
   resolve(name: string): Promise<string[]> {

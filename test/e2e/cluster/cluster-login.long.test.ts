@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { hasEtcd, NO_ETCD } from '../../support/etcd-process.ts'
 import { hasOpenssl } from '../../support/certificate.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, type TestServer } from '../../support/server.ts'
 import { Cluster } from '../../support/test-cluster.ts'
 
@@ -13,7 +14,7 @@ interface Answer {
 
 async function post({ url }: TestServer, path: string, form: object = {}): Promise<Answer> {
   const body = new URLSearchParams({ ...form })
-  const response = await fetch(`${url}${path}`, { method: 'POST', body })
+  const response = await sendRequest(`${url}${path}`, { method: 'POST', body })
   return { status: response.status, text: await response.text() }
 }
 

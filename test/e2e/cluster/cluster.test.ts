@@ -10,6 +10,7 @@ import { absentIn } from '../../support/board-metrics.ts'
 import { hasOpenssl } from '../../support/certificate.ts'
 import { DnsClient } from '../../support/dns-client.ts'
 import { EPHEMERAL } from '../../support/nacos-api.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, runCairn } from '../../support/server.ts'
 import { Cluster } from '../../support/test-cluster.ts'
 
@@ -30,7 +31,7 @@ describe.skipIf(!hasOpenssl || !hasEtcd)(`three members ${NO_ETCD}:`, () => {
     expect(servers.map((member) => member.commit)).toEqual([commit, commit, commit])
     const where = 'serviceName=orders&ip=10.0.0.7&port=8080'
     const instance = `/nacos/v1/ns/instance?${where}${EPHEMERAL}`
-    await fetch(`${a?.url}${instance}`, { method: 'POST' })
+    await sendRequest(`${a?.url}${instance}`, { method: 'POST' })
     // The report includes the client's access through the other member.
     expect(JSON.parse(await text(`${b?.url}/cairn/v1/access`))).toMatchObject({
       silentMembers: [],
@@ -64,7 +65,7 @@ describe.skipIf(!hasOpenssl || !hasEtcd)(`three members ${NO_ETCD}:`, () => {
       const left = { names: ['only-b.example'], silent: ['a'] }
       expect(await fetchTopNames(c?.url ?? '')).toEqual(left)
     })
-    await fetch(`${b?.url}${instance}`, { method: 'DELETE' })
+    await sendRequest(`${b?.url}${instance}`, { method: 'DELETE' })
     await eventually(async () => expect(await dns.addresses('orders.nacos')).toEqual([]))
     await eventually(async () => {
       expect(await text(`${b?.url}/nacos/v1/core/cluster/nodes`)).toContain('"state":"DOWN"')
@@ -111,5 +112,5 @@ async function ownedBy(url: string): Promise<string> {
 }
 
 async function text(url: string): Promise<string> {
-  return (await fetch(url)).text()
+  return (await sendRequest(url)).text()
 }

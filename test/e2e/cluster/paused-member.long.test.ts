@@ -8,6 +8,7 @@ import { afterAll, expect, test } from 'vitest'
 import { GrpcClient } from '../../adapters/grpc/client.ts'
 import { hasEtcd, NO_ETCD } from '../../support/etcd-process.ts'
 import { hasOpenssl, makeCertificate } from '../../support/certificate.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, type StartOptions, type TestServer } from '../../support/server.ts'
 import { Cluster } from '../../support/test-cluster.ts'
 
@@ -39,7 +40,7 @@ const ALL_MADE = [200, 200, 200, 200]
 /** Returns the four values written by `set`, as a member reports them. */
 async function readValues({ url }: TestServer): Promise<string> {
   const texts = [CONFIG, SPACE, `/nacos/v1/ns/instance/list?serviceName=s`].map(async (path) => {
-    return (await fetch(url + path)).text()
+    return (await sendRequest(url + path)).text()
   })
   const [config = '', spaces = '', list = ''] = await Promise.all(texts)
   const [, space] = /"namespace":"n","namespaceShowName":"(\w+)"/.exec(spaces) ?? []
@@ -93,7 +94,7 @@ test.skipIf(!hasOpenssl || !hasEtcd).each([
     })
     const states = `${b.url}/nacos/v1/core/cluster/nodes`
     await eventually(async () => {
-      expect(await (await fetch(states)).text()).toMatch(/"state":"(SUSPICIOUS|DOWN)"/)
+      expect(await (await sendRequest(states)).text()).toMatch(/"state":"(SUSPICIOUS|DOWN)"/)
     })
     await eventually(async () => expect(await set(b, 'new')).toEqual(ALL_MADE))
     a.signal('SIGCONT')

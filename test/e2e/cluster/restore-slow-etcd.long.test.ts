@@ -4,6 +4,7 @@ import { expect, test } from 'vitest'
 import { ignore } from '../../../src/kernel/errors.ts'
 import { EtcdProcess, hasEtcd, NO_ETCD } from '../../support/etcd-process.ts'
 import { freePort } from '../../support/free-port.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, runCairn, TestServer } from '../../support/server.ts'
 
 test.skipIf(!hasEtcd)(`a restore waits for an etcd that is slow to answer ${NO_ETCD}`, async () => {
@@ -12,7 +13,10 @@ test.skipIf(!hasEtcd)(`a restore waits for an etcd that is slow to answer ${NO_E
   const publish = (content: string) =>
     eventually(async () => {
       const body = new URLSearchParams({ dataId: 'app', group: 'g', content })
-      const response = await fetch(`${server.url}/nacos/v1/cs/configs`, { method: 'POST', body })
+      const response = await sendRequest(`${server.url}/nacos/v1/cs/configs`, {
+        method: 'POST',
+        body,
+      })
       expect(response.status).toBe(200)
     })
 
@@ -43,7 +47,7 @@ test.skipIf(!hasEtcd)(`a restore waits for an etcd that is slow to answer ${NO_E
   await publish('later')
   expect(await run('restore')).toMatchObject({ code: 0 })
   await eventually(async () => {
-    const response = await fetch(`${server.url}/nacos/v1/cs/configs?dataId=app&group=g`)
+    const response = await sendRequest(`${server.url}/nacos/v1/cs/configs?dataId=app&group=g`)
     expect(await response.text()).toBe('saved')
   })
 })

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { HAS_CHROMIUM, TestBrowser } from '../../support/browser.ts'
 import { OtherUser, publishFromReview, reviewAndPublish, write } from './config-page.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { TestServer } from '../../support/server.ts'
 
 const browser = new TestBrowser()
@@ -40,7 +41,9 @@ test.skipIf(!HAS_CHROMIUM)(
       await page.keyboard.press('Control+Enter')
       await page.getByText('Version 1 published').waitFor()
       expect(await other.read()).toBe('pool: 20\n')
-      const stored = await fetch(`${server.url}/cairn/v1/config?groupName=shop&dataId=orders.yaml`)
+      const stored = await sendRequest(
+        `${server.url}/cairn/v1/config?groupName=shop&dataId=orders.yaml`,
+      )
       expect(await stored.json()).toMatchObject({
         about: { description: 'Checkout', labels: ['web', 'prod'] },
       })

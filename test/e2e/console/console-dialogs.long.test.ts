@@ -4,6 +4,7 @@ import type { HostResponse } from '../../../src/api/hosts.ts'
 import { HAS_CHROMIUM, TestBrowser } from '../../support/browser.ts'
 import { HAS_REDIS, Redis } from '../../support/databases/redis.ts'
 import { EPHEMERAL } from '../../support/nacos-api.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually } from '../../support/server.ts'
 import { sharedServer } from '../../support/shared-server.ts'
 import {
@@ -31,13 +32,13 @@ async function startSite(): Promise<Site> {
   const { server, password } = await startSecured(['--health.checks=true'], undefined, false)
   const { url } = stack.use(server)
   const form = new URLSearchParams({ username: 'ops', password })
-  const login = await fetch(`${url}/nacos/v1/auth/login`, { method: 'POST', body: form })
+  const login = await sendRequest(`${url}/nacos/v1/auth/login`, { method: 'POST', body: form })
   const { accessToken } = (await login.json()) as { accessToken: string }
   const api: Api = async (request, params) => {
     const [method = '', path = ''] = request.split(' ')
     const headers = { authorization: `Bearer ${accessToken}` }
     const body = params === undefined ? null : new URLSearchParams(params)
-    const response = await fetch(url + path, { method, headers, body })
+    const response = await sendRequest(url + path, { method, headers, body })
     const text = await response.text()
     expect(response.status, text).toBe(200)
     return text
@@ -76,7 +77,7 @@ async function signIn(form: Locator, user: User): Promise<void> {
 async function endSession(page: Page): Promise<void> {
   await page.evaluate(`{
     const session = Object.values(localStorage).find((text) => text.includes('"secret"'))
-    fetch('login', { method: 'DELETE', headers: { 'cairn-session': JSON.parse(session).secret } })
+    globalThis.fetch('login', { method: 'DELETE', headers: { 'cairn-session': JSON.parse(session).secret } })
   }`)
 }
 

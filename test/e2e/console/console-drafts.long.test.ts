@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { HAS_CHROMIUM, TestBrowser } from '../../support/browser.ts'
 import { OtherUser, write } from './config-page.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, TestServer } from '../../support/server.ts'
 import { sharedServer } from '../../support/shared-server.ts'
 
@@ -54,7 +55,9 @@ describe.skipIf(!HAS_CHROMIUM)('drafts of configs (skipped without Chromium)', (
     const other = new OtherUser(server().url)
     const exported = async (content: string): Promise<Buffer> => {
       await other.publish(content)
-      const answer = await fetch(`${server().url}/cairn/v1/configs/export`, { method: 'POST' })
+      const answer = await sendRequest(`${server().url}/cairn/v1/configs/export`, {
+        method: 'POST',
+      })
       return Buffer.from(await answer.arrayBuffer())
     }
     const archives = [await exported('a: 1\n'), await exported('a: 2\n')]

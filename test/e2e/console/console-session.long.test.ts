@@ -6,6 +6,7 @@ import { describe, expect, test } from 'vitest'
 import { HAS_CHROMIUM, TestBrowser } from '../../support/browser.ts'
 import { startSecured } from './secured-server.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, TestServer } from '../../support/server.ts'
 import { auditLanguages } from './page-audit.ts'
 
@@ -46,9 +47,9 @@ describe.skipIf(!HAS_CHROMIUM)('console sessions (skipped without Chromium)', ()
       await signIn(page, closed.password)
       const cookie = await cookiesSentToOtherPort(page)
       expect(cookie).toMatch(/^cairn=.+/)
-      expect((await fetch(`${server.url}/cairn/v1/users`, { headers: { cookie } })).status).toBe(
-        401,
-      )
+      expect(
+        (await sendRequest(`${server.url}/cairn/v1/users`, { headers: { cookie } })).status,
+      ).toBe(401)
 
       const tab = await page.context().newPage()
       await tab.goto(`${server.url}/#/cluster`)

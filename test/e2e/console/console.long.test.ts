@@ -8,6 +8,7 @@ import { HAS_CHROMIUM, TestBrowser } from '../../support/browser.ts'
 import { OtherUser } from './config-page.ts'
 import { dig, HAS_DIG } from '../../support/dig.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
 import { sharedServer } from '../../support/shared-server.ts'
 
@@ -82,7 +83,7 @@ describe.skipIf(!HAS_CHROMIUM)('the console (skipped without Chromium)', () => {
     await once(client.bind(0, '127.0.0.1'), 'listening')
     const { port } = client.address()
     const query = `serviceName=followed&udpPort=${port}`
-    await fetch(`${server().url}/nacos/v1/ns/instance/list?${query}`, { headers })
+    await sendRequest(`${server().url}/nacos/v1/ns/instance/list?${query}`, { headers })
     await browser.visit(
       `${server().url}/#/services/DEFAULT_GROUP/followed/clients`,
       async (page) => {

@@ -3,6 +3,7 @@ import { connect } from 'node:net'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { query } from '../../core/dns/answer/fixture.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { makeDirectory, TestServer } from '../../support/server.ts'
 
 const EXAMPLE = fileURLToPath(new URL('../../../zones/example.test.zone', import.meta.url))
@@ -20,7 +21,7 @@ export async function startWithTransfers(): Promise<TestServer> {
 export async function floodWithTransfers(server: TestServer, requests: number): Promise<number> {
   const each = requests / CONNECTIONS
   await Promise.all(Array.from({ length: CONNECTIONS }, () => flood(server.dns, each)))
-  const counted = await (await fetch(`${server.url}/metrics`)).text()
+  const counted = await (await sendRequest(`${server.url}/metrics`)).text()
   return Number(/transfers_total\{kind="axfr",result="limited"\} (\d+)/.exec(counted)?.[1])
 }
 

@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { sendRequest } from '../../support/send-request.ts'
 import { makeDirectory, runCairn, TestServer } from '../../support/server.ts'
 
 const run = promisify(execFile)
@@ -79,7 +80,7 @@ describe.skipIf(!has('dig'))('cookies (skipped without dig)', () => {
     expect(first.got).toMatch(/^0123456789abcdef01000000[0-9a-f]{24}$/)
     const again = await dig(memberB, first.got, '+nobadcookie')
     expect(again).toMatchObject({ status: 'NOERROR', got: first.got })
-    const metrics = await (await fetch(`${memberB.url}/metrics`)).text()
+    const metrics = await (await sendRequest(`${memberB.url}/metrics`)).text()
     expect(metrics).toContain('cairn_dns_cookies_total{state="valid"} 1')
     await expectBareCookie(memberA)
     await expectRenewal(memberB, first.got)
@@ -93,15 +94,12 @@ describe.skipIf(!has('dig'))('cookies (skipped without dig)', () => {
     expect((await dig(strict, CLIENT, '+tcp', '+nobadcookie')).status).toBe('NOERROR')
   })
 
-  test.skipIf(!has('kdig +cookie also retries (skipped without kdig)'))(
-    'kdig +cookie asks again, too (skipped without kdig)',
-    async () => {
-      const args = ['@127.0.0.1', '-p', String(strict.dns), '+cookie', '+badcookie', 'nacos', 'SOA']
-      const { stdout } = await run('kdig', args)
-      expect(stdout).toMatch(/COOKIE: [0-9A-F]{48}/)
-      expect(stdout).toContain('status: NOERROR')
-    },
-  )
+  test.skipIf(!has('kdig'))('kdig +cookie also retries (skipped without kdig)', async () => {
+    const args = ['@127.0.0.1', '-p', String(strict.dns), '+cookie', '+badcookie', 'nacos', 'SOA']
+    const { stdout } = await run('kdig', args)
+    expect(stdout).toMatch(/COOKIE: [0-9A-F]{48}/)
+    expect(stdout).toContain('status: NOERROR')
+  })
 
   test('a random secret is replaced by SIGHUP, too', async () => {
     const { got: old } = await dig(strict, CLIENT)

@@ -6,6 +6,7 @@ import { describe, expect, test } from 'vitest'
 import { isBatchEngineAvailable } from '../../adapters/dns/udp-batch/availability.ts'
 import { dig, HAS_DIG } from '../../support/dig.ts'
 import { queryOverTcp, DnsClient, rcodeOf } from '../../support/dns-client.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
 import { sharedServer } from '../../support/shared-server.ts'
 
@@ -25,7 +26,7 @@ const WITHOUT: readonly (readonly [how: string, options: string, why: RegExp])[]
 
 /** Returns the UDP engine that the metrics report. */
 async function engineOf(server: TestServer): Promise<string> {
-  const text = await (await fetch(`${server.url}/metrics`)).text()
+  const text = await (await sendRequest(`${server.url}/metrics`)).text()
   const found = [...text.matchAll(/^cairn_dns_engine_info\{engine="(\w+)"\} 1$/gm)]
   return found.map(([, engine]) => engine).join(' ')
 }

@@ -78,37 +78,31 @@ describe.skipIf(!hasOpenssl)('TLS and HTTPS', () => {
     expect(output.match(/^Reused, TLSv1\.2/gm)).toHaveLength(5)
   })
 
-  test.skipIf(!needs('curl --doh-url resolves a host through Cairn'))(
-    'curl --doh-url finds a host through us',
-    async () => {
-      const url = `http://web.example.test:${server.http}/readyz`
-      const ca = ['--cacert', join(folder, 'cert.pem')]
-      const by = ['--doh-url', `https://localhost:${doh}/dns-query`, ...ca]
-      const { stdout } = await run('curl', ['-sS', '-o', '-', '-w', ' %{http_code}', ...by, url])
-      expect(stdout).toMatch(/ 200$/)
-      const nobody = `http://nobody.example.test:${server.http}/readyz`
-      await expect(run('curl', ['-sS', ...by, nobody])).rejects.toThrow(/curl: \(6\)/)
-    },
-  )
+  test.skipIf(!needs('curl'))('curl --doh-url resolves a host through Cairn', async () => {
+    const url = `http://web.example.test:${server.http}/readyz`
+    const ca = ['--cacert', join(folder, 'cert.pem')]
+    const by = ['--doh-url', `https://localhost:${doh}/dns-query`, ...ca]
+    const { stdout } = await run('curl', ['-sS', '-o', '-', '-w', ' %{http_code}', ...by, url])
+    expect(stdout).toMatch(/ 200$/)
+    const nobody = `http://nobody.example.test:${server.http}/readyz`
+    await expect(run('curl', ['-sS', ...by, nobody])).rejects.toThrow(/curl: \(6\)/)
+  })
 
-  test.skipIf(!needs('no HTTP header can spoof the client address'))(
-    'no header of HTTP makes a client another one',
-    async () => {
-      // A query for www.example A with RD set. A client in 192.0.2.0/24 would get SERVFAIL with RA
-      // set.
-      const query = Buffer.from('000001000001000000000000037777770765786d61706c650000010001', 'hex')
-      const path = `dns-query?dns=${query.toString('base64url')}`
-      const spoofed = [
-        'x-forwarded-for: 192.0.2.5',
-        'forwarded: for=192.0.2.5',
-        'x-real-ip: 192.0.2.5',
-      ]
-      const headers = spoofed.flatMap((line) => ['-H', line])
-      const args = ['-sSk', '--http2', ...headers, `https://127.0.0.1:${doh}/${path}`]
-      const { stdout } = await run('curl', args, { encoding: 'buffer' })
-      expect(stdout.subarray(2, 4).toString('hex')).toBe('8105')
-    },
-  )
+  test.skipIf(!needs('curl'))('no HTTP header can spoof the client address', async () => {
+    // A query for www.example A with RD set. A client in 192.0.2.0/24 would get SERVFAIL with RA
+    // set.
+    const query = Buffer.from('000001000001000000000000037777770765786d61706c650000010001', 'hex')
+    const path = `dns-query?dns=${query.toString('base64url')}`
+    const spoofed = [
+      'x-forwarded-for: 192.0.2.5',
+      'forwarded: for=192.0.2.5',
+      'x-real-ip: 192.0.2.5',
+    ]
+    const headers = spoofed.flatMap((line) => ['-H', line])
+    const args = ['-sSk', '--http2', ...headers, `https://127.0.0.1:${doh}/${path}`]
+    const { stdout } = await run('curl', args, { encoding: 'buffer' })
+    expect(stdout.subarray(2, 4).toString('hex')).toBe('8105')
+  })
 })
 
 describe.skipIf(!needs('delv', 'dnssec-keygen', 'dnssec-signzone'))('signatures', () => {

@@ -8,6 +8,7 @@ import { freePort } from '../../support/free-port.ts'
 import { DnsClient, rcodeOf } from '../../support/dns-client.ts'
 import { Inspector } from '../../support/inspector.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, HANG_MS, TestServer } from '../../support/server.ts'
 
 async function startInspected(
@@ -48,7 +49,7 @@ test('every query is answered while the main thread is blocked', async () => {
   inspector.start(BLOCK)
   await eventually(() => expect(existsSync(join(server.folder, 'blocked'))).toBe(true))
   let isBlocked = true
-  const http = fetch(`${server.url}/readyz`).then(() => (isBlocked = false))
+  const http = sendRequest(`${server.url}/readyz`).then(() => (isBlocked = false))
   for (let i = 0; i < 50; i++) expect(await answersTo(2, server)).toBe(2)
   expect(isBlocked).toBe(true)
   writeFileSync(join(server.folder, 'free'), '')
@@ -70,7 +71,7 @@ test('workers that die are replaced, and the port is served again', async () => 
   expect(sources).not.toContain(0)
   expect(rcodeOf(await client.query('nope.nacos', 'A'))).toBe('NXDOMAIN')
   await eventually(async () => {
-    expect((await fetch(`${server.url}/readyz`)).status).toBe(200)
+    expect((await sendRequest(`${server.url}/readyz`)).status).toBe(200)
   })
   // Later registrations are also served, because the new workers share the table.
   await new NacosApi(server.url).register('late-service', '10.0.0.9', 8080)

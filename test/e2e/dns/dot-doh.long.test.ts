@@ -17,6 +17,7 @@ import {
   send,
   type Http2Response,
 } from '../../support/dot-doh-client.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
 
 const ZONE = `$TTL 60
@@ -218,7 +219,7 @@ describe.skipIf(!hasOpenssl)(`DNS over TLS and HTTPS ${SKIP_NOTE}`, () => {
       for (const socket of halves) socket.on('error', () => undefined).end('half a hello')
     }
     await eventually(async () => {
-      const metrics = await (await fetch(`${server.url}/metrics`)).text()
+      const metrics = await (await sendRequest(`${server.url}/metrics`)).text()
       expect(metrics).toMatch(/cairn_dns_tcp_connections\{proto="dot"\} 0/)
       expect(metrics).toMatch(/cairn_dns_tcp_connections\{proto="doh"\} 0/)
     })
@@ -236,7 +237,7 @@ describe.skipIf(!hasOpenssl)(`DNS over TLS and HTTPS ${SKIP_NOTE}`, () => {
     })
     for (const socket of sockets) socket.destroy()
     await eventually(async () => {
-      const metrics = await (await fetch(`${server.url}/metrics`)).text()
+      const metrics = await (await sendRequest(`${server.url}/metrics`)).text()
       expect(metrics).toMatch(/cairn_dns_tcp_refused_total\{proto="dot"\} [1-9]/)
     })
     await eventually(async () => {
@@ -246,7 +247,7 @@ describe.skipIf(!hasOpenssl)(`DNS over TLS and HTTPS ${SKIP_NOTE}`, () => {
   })
 
   test('responses are counted by transport', async () => {
-    const metrics = await (await fetch(`${server.url}/metrics`)).text()
+    const metrics = await (await sendRequest(`${server.url}/metrics`)).text()
     for (const proto of ['dot', 'doh']) {
       expect(metrics).toMatch(
         new RegExp(

@@ -9,6 +9,7 @@ import {
 } from '../../adapters/dns/forward/fake-upstream.ts'
 import { answerTo } from '../../core/dns/forward/upstream-message.ts'
 import { queryOverTcp, DnsClient, rcodeOf } from '../../support/dns-client.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, makeDirectory, TestServer } from '../../support/server.ts'
 import { sharedServer } from '../../support/shared-server.ts'
 import { HAS_UNBOUND, Unbound } from '../../support/unbound.ts'
@@ -36,13 +37,13 @@ function dig(server: TestServer, ...args: readonly string[]): string {
 const HAS_DIG = spawnSync('dig', ['-v']).error === undefined
 
 async function metric(server: TestServer, name: string): Promise<number> {
-  const text = await (await fetch(`${server.url}/metrics`)).text()
+  const text = await (await sendRequest(`${server.url}/metrics`)).text()
   const found = new RegExp(`^${name.replaceAll(/[{}]/g, '\\$&')} (\\S+)$`, 'm').exec(text)
   return Number(found?.[1])
 }
 
 async function getDnsApi(server: TestServer, path: string): Promise<unknown> {
-  return await (await fetch(`${server.url}/cairn/v1/dns/${path}`)).json()
+  return await (await sendRequest(`${server.url}/cairn/v1/dns/${path}`)).json()
 }
 
 function data(answers: readonly object[] | undefined): unknown {

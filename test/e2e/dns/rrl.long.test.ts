@@ -3,6 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { queryOverTcp, DnsClient } from '../../support/dns-client.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, makeDirectory, TestServer } from '../../support/server.ts'
 import { FloodSource } from '../../support/udp-flood.ts'
 
@@ -53,7 +54,7 @@ test('a client over the rate limit gets TC or nothing, and others are unaffected
   await using exempt = await FloodSource.open('127.0.77.1', server.dns)
   const { truncated } = await exempt.flood(2_000, 500, () => WWW)
   expect(truncated).toBe(0)
-  const metrics = await (await fetch(`${server.url}/metrics`)).text()
+  const metrics = await (await sendRequest(`${server.url}/metrics`)).text()
   expect(metrics).toMatch(/cairn_dns_dropped_total\{cause="rate"\} [1-9]/)
   expect(metrics).toMatch(/cairn_dns_rate_slipped_total [1-9]/)
 })

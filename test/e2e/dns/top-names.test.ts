@@ -3,6 +3,7 @@ import { HAS_CHROMIUM, TestBrowser } from '../../support/browser.ts'
 import { queryOverTcp, DnsClient } from '../../support/dns-client.ts'
 import { IS_LONG, sampleOf } from '../../support/long.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { TestServer } from '../../support/server.ts'
 
 const browser = new TestBrowser()
@@ -29,7 +30,7 @@ test.each(sampleOf(['auto', 'dgram'], 1))(
   async (engine) => {
     await using server = await TestServer.start({ flags: [`--dns.engine=${engine}`] })
     await sendQueries(server)
-    const answer = await fetch(`${server.url}/cairn/v1/dns/busiest`)
+    const answer = await sendRequest(`${server.url}/cairn/v1/dns/busiest`)
     const { names, seconds } = (await answer.json()) as Answer
     expect(names.map(({ name, service }) => [name, service])).toEqual([
       ['orders.nacos', { namespace: 'public', group: 'DEFAULT_GROUP', name: 'orders' }],

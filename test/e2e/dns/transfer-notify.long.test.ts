@@ -2,6 +2,7 @@ import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
 import { once } from 'node:events'
 import { expect, test } from 'vitest'
 import { ChangingZone } from './changing-zone.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, makeDirectory, TestServer } from '../../support/server.ts'
 
 interface ReceivedMessage {
@@ -41,7 +42,7 @@ class FakeSecondary implements AsyncDisposable {
 }
 
 async function counted(server: TestServer): Promise<Readonly<Record<string, number>>> {
-  const text = await (await fetch(`${server.url}/metrics`)).text()
+  const text = await (await sendRequest(`${server.url}/metrics`)).text()
   const rows = text.matchAll(/^cairn_dns_notifies_total\{result="(\w+)"\} (\d+)$/gm)
   return Object.fromEntries([...rows].map(([, result, count]) => [result, Number(count)]))
 }

@@ -14,6 +14,7 @@ import {
   serialOf,
   type SecondaryOptions,
 } from './knot.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, makeDirectory, TestServer } from '../../support/server.ts'
 
 const ZONE = 'follow.test.'
@@ -43,7 +44,7 @@ for (const { name, program, start } of KINDS) {
       expect(ours.length).toBeGreaterThan(200)
       expect(await axfr(port, ZONE)).toEqual(ours)
     }
-    const counted = await (await fetch(`${server.url}/metrics`)).text()
+    const counted = await (await sendRequest(`${server.url}/metrics`)).text()
     expect(counted).toMatch(/cairn_dns_transfers_total\{kind="ixfr",result="delta"\} [1-9]/)
     expect(counted).toMatch(/cairn_dns_notifies_total\{result="acknowledged"\} [1-9]/)
   })

@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { TYPE_CASES } from '../../core/dns/records/type-cases.ts'
 import { hasProgram, KEY, KEY_NAME, KEY_SECRET, recordsIn, serialOf, tool } from './knot.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
 
 const EXAMPLE = fileURLToPath(new URL('../../../zones/example.test.zone', import.meta.url))
@@ -169,7 +170,7 @@ describe.skipIf(!hasTools)('transfers (skipped without kdig, dig and named-check
   })
 
   test('metrics count transfers and TSIG failures', async () => {
-    const text = await (await fetch(`${server.url}/metrics`)).text()
+    const text = await (await sendRequest(`${server.url}/metrics`)).text()
     for (const pattern of [
       /cairn_dns_transfers_total\{kind="axfr",result="full"\} [1-9]/,
       /cairn_dns_transfers_total\{kind="ixfr",result="delta"\} [1-9]/,

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { DnsClient, rcodeOf } from '../../support/dns-client.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, TestServer } from '../../support/server.ts'
 
 test('during warm-up unknown services are SERVFAIL and known ones resolve', async () => {
@@ -21,7 +22,7 @@ test('during warm-up unknown services are SERVFAIL and known ones resolve', asyn
 test('after a quick restart only empty services are SERVFAIL, unless instances are lost', async () => {
   const options = { flags: ['--dns.warm-up=10m'] }
   await using first = await TestServer.start(options)
-  await fetch(`${first.url}/nacos/v1/ns/service?serviceName=empty`, { method: 'POST' })
+  await sendRequest(`${first.url}/nacos/v1/ns/service?serviceName=empty`, { method: 'POST' })
   await first.stop()
   const rcodesAfterStart = async (): Promise<readonly string[]> => {
     const server = await TestServer.start(options, first.folder)

@@ -2,6 +2,7 @@ import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { DnsClient, rcodeOf } from '../../support/dns-client.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, makeDirectory, TestServer, type LogLine } from '../../support/server.ts'
 import { sharedServer } from '../../support/shared-server.ts'
 
@@ -68,7 +69,7 @@ test('a zone of 100,000 records loads without blocking other requests', async ()
   writeFileSync(`${path}.new`, HEAD + hosts.join(''))
   renameSync(`${path}.new`, path)
   await eventually(async () => {
-    expect((await fetch(`${server.url}/livez`)).status).toBe(200)
+    expect((await sendRequest(`${server.url}/livez`)).status).toBe(200)
     expect(await dns.addresses('www.a.test')).toEqual(['192.0.2.80'])
     expect(server.log.some(isBigLoaded)).toBe(true)
   })

@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { freePort } from '../../support/free-port.ts'
+import { sendRequest } from '../../support/send-request.ts'
 
 /** Each test runs the host's npm as the first command in a fresh clone. Needs an npm registry. */
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
@@ -80,7 +81,7 @@ async function expectDnsAnswer(command: string): Promise<void> {
     const [banner]: unknown[] = await Promise.race([once(server.stdout, 'data'), exited])
     const [, url] = /(http:\S+)\/metrics/.exec(String(banner)) ?? []
     const instance = 'serviceName=web&ip=127.0.0.7&port=80'
-    await fetch(`${url}/nacos/v1/ns/instance?${instance}`, { method: 'POST' })
+    await sendRequest(`${url}/nacos/v1/ns/instance?${instance}`, { method: 'POST' })
     const dig = (): Promise<string> =>
       run(cwd, 'dig', '+short', '@127.0.0.1', '-p', port, 'web.nacos')
     await expect.poll(dig, { timeout: 10_000 }).toBe('127.0.0.7\n')

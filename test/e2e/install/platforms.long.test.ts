@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { DnsClient } from '../../support/dns-client.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, runCairn, TestServer } from '../../support/server.ts'
 
 const HIDE_PROC = 'mount -t tmpfs none /proc && mount -t tmpfs none /sys && exec "$@"'
@@ -30,7 +31,8 @@ test.skipIf(!isRoot)(
     await eventually(async () => expect(await dns.addresses('orders.nacos')).toEqual(['127.0.0.1']))
     expect(await cairn('why orders')).toContain('127.0.0.1')
     expect(await cairn('user add ops --admin --generate')).toContain('ops')
-    for (const path of ['/', '/metrics']) expect((await fetch(server.url + path)).status).toBe(200)
+    for (const path of ['/', '/metrics'])
+      expect((await sendRequest(server.url + path)).status).toBe(200)
     expect(await server.logged('dns_engine_dgram')).toMatchObject({
       why: expect.stringContaining('darwin'),
     })

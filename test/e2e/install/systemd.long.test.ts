@@ -10,6 +10,7 @@ import { DnsClient, queryOverTcp, rcodeOf } from '../../support/dns-client.ts'
 import { Inspector } from '../../support/inspector.ts'
 import { MockSystemd } from './mock-systemd.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, HANG_MS, TestServer } from '../../support/server.ts'
 
 const ANSWER = { answers: [{ data: '127.0.0.7' }] }
@@ -150,7 +151,7 @@ test('the watchdog is not reset while a DNS worker hangs', async () => {
   // The main thread keeps responding, through far more than one ping interval of 50 ms.
   let quiet = 0
   await eventually(async () => {
-    await (await fetch(`${server.url}/readyz`)).text()
+    await (await sendRequest(`${server.url}/readyz`)).text()
     quiet = systemd.received.splice(0).includes('WATCHDOG=1') ? 0 : quiet + 1
     expect(quiet).toBeGreaterThan(50)
   })

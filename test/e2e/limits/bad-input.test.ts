@@ -5,6 +5,7 @@ import { connect } from 'node:net'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { queryOverTcp, DnsClient, rcodeOf } from '../../support/dns-client.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, TestServer } from '../../support/server.ts'
 
 /**
@@ -42,7 +43,7 @@ async function expectUnharmed(): Promise<void> {
   const { answers = [] } = await dns.query('_all.steady-1.nacos', 'A')
   expect(answers).toHaveLength(5)
   expect(rcodeOf(await queryOverTcp(server.dns, 'nobody.nacos', 'A'))).toBe('NXDOMAIN')
-  expect((await fetch(`${server.url}/readyz`)).status).toBe(200)
+  expect((await sendRequest(`${server.url}/readyz`)).status).toBe(200)
   expect(server.log.filter(({ level }) => level === 'error')).toEqual([])
 }
 
@@ -87,7 +88,7 @@ test.each<
   ['an unknown path', 'GET', '/nacos/v1/ns/nothing', 501, 'nothing'],
   ['a path that is not a valid URL', 'GET', '/nacos/%E0%A4%A', 400, ''],
 ])('%s is refused with a reason', async (_what, method, path, status, expectedText) => {
-  const response = await fetch(server.url + path, { method })
+  const response = await sendRequest(server.url + path, { method })
   const text = await response.text()
   expect({ status: response.status, text }).toMatchObject({ status })
   expect(text).toContain(expectedText)

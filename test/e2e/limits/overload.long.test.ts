@@ -2,11 +2,12 @@ import { connect, type Socket } from 'node:net'
 import { expect, test } from 'vitest'
 import { queryOverTcp, DnsClient } from '../../support/dns-client.ts'
 import { QUERY, startWithOrders } from './orders-server.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, type TestServer } from '../../support/server.ts'
 import { FloodSource } from '../../support/udp-flood.ts'
 
 async function metric(server: TestServer, pattern: RegExp): Promise<number> {
-  const text = await (await fetch(`${server.url}/metrics`)).text()
+  const text = await (await sendRequest(`${server.url}/metrics`)).text()
   return Number(pattern.exec(text)?.[1] ?? Number.NaN)
 }
 

@@ -2,6 +2,7 @@ import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
 import { createServer } from 'node:tls'
 import { expect } from 'vitest'
+import { sendRequest } from '../../support/send-request.ts'
 import { GOOD } from '../../support/tls-fixture.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
 import { TestServer } from '../../support/server.ts'
@@ -22,7 +23,10 @@ export async function startContestedService(
   for (const port of ports) await api.register('db', '127.0.0.1', port, '&ephemeral=false')
   const put = async (path: string, fields: Record<string, string>): Promise<void> => {
     const body = new URLSearchParams(fields)
-    const response = await fetch(`${server.url}${path}?serviceName=db`, { method: 'PUT', body })
+    const response = await sendRequest(`${server.url}${path}?serviceName=db`, {
+      method: 'PUT',
+      body,
+    })
     expect(response.status, await response.text()).toBe(200)
   }
   await put('/cairn/v1/service/check', { check: JSON.stringify({ type: 'redis', tls: true }) })

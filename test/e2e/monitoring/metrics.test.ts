@@ -9,6 +9,7 @@ import { DASHBOARDS } from '../../../grafana/build.ts'
 import { absentIn, emptyPanels, makeTraffic, seriesOf } from '../../support/board-metrics.ts'
 import { startContestedService } from './contested-service.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, TestServer } from '../../support/server.ts'
 import { settingsWith, TestWebhook } from './webhook.ts'
 
@@ -38,7 +39,7 @@ afterAll(async () => {
 })
 
 async function scrape({ url }: TestServer = server): Promise<string> {
-  return await (await fetch(`${url}/metrics`)).text()
+  return await (await sendRequest(`${url}/metrics`)).text()
 }
 
 /** Sum over all series of that name. */

@@ -3,6 +3,7 @@ import { dirname } from 'node:path'
 import { expect, test } from 'vitest'
 import { hasEtcd, NO_ETCD } from '../../support/etcd-process.ts'
 import { hasOpenssl } from '../../support/certificate.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually } from '../../support/server.ts'
 import { Cluster } from '../../support/test-cluster.ts'
 import { publish, setOverHttp, settingsWith, TestWebhook } from './webhook.ts'
@@ -11,7 +12,7 @@ import { publish, setOverHttp, settingsWith, TestWebhook } from './webhook.ts'
 const NAMES = ['a', 'b', 'c']
 
 async function metricsOf(url: string): Promise<string> {
-  return (await fetch(`${url}/metrics`)).text()
+  return (await sendRequest(`${url}/metrics`)).text()
 }
 
 const isAble = hasOpenssl && hasEtcd
@@ -52,7 +53,7 @@ test.skipIf(!isAble)(NAME, async () => {
     const texts = webhook.textsAt('/set')
     expect(texts.some((text) => text.includes('config third was published'))).toBe(true)
   })
-  const list = (await (await fetch(`${left.url}/cairn/v1/webhooks`)).json()) as {
+  const list = (await (await sendRequest(`${left.url}/cairn/v1/webhooks`)).json()) as {
     webhooks: readonly { name: string; from: string }[]
   }
   expect(list.webhooks.map(({ name, from }) => [name, from])).toEqual([

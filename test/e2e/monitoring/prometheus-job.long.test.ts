@@ -5,6 +5,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { parse } from 'yaml'
 import { parseExamples } from '../../architecture/readme-examples.ts'
 import { EPHEMERAL, NacosApi } from '../../support/nacos-api.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { makeDirectory, runCairn, TestServer } from '../../support/server.ts'
 
 interface Job {
@@ -39,7 +40,9 @@ test('the printed job has a key that sees all names in the metrics and nothing e
   const targets = [`127.0.0.1:${server.http}`]
   expect(job).toMatchObject({ job_name: 'east', scheme: 'http', static_configs: [{ targets }] })
   const get = (path: string, key: string) =>
-    fetch(server.url + path, { headers: key === '' ? {} : { authorization: `Bearer ${key}` } })
+    sendRequest(server.url + path, {
+      headers: key === '' ? {} : { authorization: `Bearer ${key}` },
+    })
   const { credentials } = job.authorization
   // There are more requests than the server renders pages in a second.
   const keys = Array.from({ length: 45 }, (_, i) => [credentials, '', otherKey][i % 3] ?? '')

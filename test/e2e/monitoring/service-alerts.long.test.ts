@@ -7,6 +7,7 @@ import { OVERVIEW } from '../../../grafana/overview.ts'
 import { freePort } from '../../support/free-port.ts'
 import { countsOfCommand, countsOnDashboards, samplesOfPanel } from '../../support/board-metrics.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, runCairn, TestServer } from '../../support/server.ts'
 
 const hasPrometheus = spawnSync('prometheus', ['--version']).error === undefined
@@ -45,7 +46,7 @@ async function startPrometheus(server: TestServer): Promise<number> {
 }
 
 async function firingAlerts(port: number): Promise<readonly string[]> {
-  const response = await fetch(`http://127.0.0.1:${port}/api/v1/alerts`)
+  const response = await sendRequest(`http://127.0.0.1:${port}/api/v1/alerts`)
   const { data } = (await response.json()) as { data: { alerts: readonly Alert[] } }
   return data.alerts
     .filter(({ state, labels }) => state === 'firing' && labels['alertname']?.includes('Service'))
@@ -68,7 +69,9 @@ test.skipIf(!hasPrometheus)(
     const carts = 'serviceName=carts&ip=127.0.0.3&port=80&ephemeral=false'
     await api.call('DELETE', `/nacos/v1/ns/instance?${carts}`)
     await api.call('DELETE', '/nacos/v1/ns/service?serviceName=carts')
-    expect((await fetch(`${server.url}/nacos/v1/ns/service?serviceName=carts`)).ok).toBe(false)
+    expect((await sendRequest(`${server.url}/nacos/v1/ns/service?serviceName=carts`)).ok).toBe(
+      false,
+    )
     await api.register('search', '127.0.0.6', 80, '&ephemeral=true')
     await api.call('DELETE', '/nacos/v1/ns/instance?serviceName=search&ip=127.0.0.6&port=80')
     for (const name of ['carts', 'search'])

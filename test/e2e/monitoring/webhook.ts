@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { expect } from 'vitest'
 import { NacosApi } from '../../support/nacos-api.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, makeDirectory, type TestServer } from '../../support/server.ts'
 
 /** A request received by the test webhook. */
@@ -80,7 +81,7 @@ export async function publish({ url }: Pick<TestServer, 'url'>, dataId: string):
 /** Creates a webhook that subscribes to `config_published`. */
 export async function setOverHttp(server: Pick<TestServer, 'url'>, url: string): Promise<void> {
   const body = JSON.stringify({ name: 'set', url, events: ['config_published'] })
-  const answer = await fetch(`${server.url}/cairn/v1/webhooks`, { method: 'PUT', body })
+  const answer = await sendRequest(`${server.url}/cairn/v1/webhooks`, { method: 'PUT', body })
   expect([answer.status, await answer.text()]).toEqual([200, '{}'])
 }
 
@@ -90,7 +91,7 @@ export async function waitingOnDisk(
   count: number,
 ): Promise<void> {
   await eventually(async () => {
-    const metrics = await (await fetch(`${url}/metrics`)).text()
+    const metrics = await (await sendRequest(`${url}/metrics`)).text()
     expect(/^cairn_notify_waiting\{.*\} (\d+)$/m.exec(metrics)?.[1]).toBe(`${count}`)
     expect(metrics).toContain('cairn_storage_waiting_writes{file="copy"} 0\n')
   })

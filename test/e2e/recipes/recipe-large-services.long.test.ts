@@ -8,6 +8,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { freePort } from '../../support/free-port.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
 import { recipe } from '../../support/recipe.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, runCairn, TestServer } from '../../support/server.ts'
 import { HAS_UNBOUND, Unbound } from '../../support/unbound.ts'
 
@@ -89,7 +90,7 @@ describe.skipIf(!HAS_UNBOUND)('with Unbound as the upstream server', () => {
       try {
         await eventually(async () => {
           for (let i = 0; i < count; i++) {
-            const response = await fetch(`http://127.0.0.1:${front}/`)
+            const response = await sendRequest(`http://127.0.0.1:${front}/`)
             const address = await response.text()
             if (response.ok) reached.add(address)
           }

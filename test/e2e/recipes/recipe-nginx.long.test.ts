@@ -9,6 +9,7 @@ import { expect, test } from 'vitest'
 import { freePort } from '../../support/free-port.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
 import { hasServer, recipe } from '../../support/recipe.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, TestServer } from '../../support/server.ts'
 
 const HAS_NGINX = hasServer('nginx', '-v')
@@ -46,7 +47,7 @@ test.skipIf(!HAS_NGINX)(
     const stderr = text(child.stderr)
     const gone = once(child, 'exit')
     const reached = async (): Promise<readonly string[]> => {
-      const requests = Array.from({ length: 30 }, () => fetch(`http://127.0.0.1:${front}/`))
+      const requests = Array.from({ length: 30 }, () => sendRequest(`http://127.0.0.1:${front}/`))
       const seen = await Promise.all((await Promise.all(requests)).map((reply) => reply.text()))
       return [...new Set(seen)].toSorted()
     }

@@ -7,6 +7,7 @@ import { RemoteNacos } from '../../../src/adapters/bridge/remote-nacos.ts'
 import { v1Header } from '../../adapters/proxy/headers.ts'
 import { hasOpenssl } from '../../support/certificate.ts'
 import { expectClientsThrough, proxyProtocolFlags } from '../../support/proxied-clients.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { makeDirectory, runCairn, TestServer } from '../../support/server.ts'
 
 async function listen(server: Server): Promise<number> {
@@ -69,18 +70,20 @@ function startPathProxy(target: string, prefix: string, replacement: string): Pr
 test('the console, commands and import work below a path', async () => {
   await using server = await TestServer.start({ flags: ['--http.context-path=/'] })
   const body = new URLSearchParams({ dataId: 'app', group: 'DEFAULT_GROUP', content: 'one' })
-  expect((await fetch(`${server.url}/v1/cs/configs`, { method: 'POST', body })).status).toBe(200)
+  expect((await sendRequest(`${server.url}/v1/cs/configs`, { method: 'POST', body })).status).toBe(
+    200,
+  )
 
   const onlyNacos = `${await startPathProxy(server.url, '/nacos/', '/nacos/')}/nacos`
-  const page = await fetch(`${onlyNacos}/index.html`, { headers: { accept: 'text/html' } })
+  const page = await sendRequest(`${onlyNacos}/index.html`, { headers: { accept: 'text/html' } })
   const [, script = ''] = /<script[^>]* src="([^"]+)"/.exec(await page.text()) ?? []
   expect(script).toMatch(/^assets\//)
   for (const path of [script, 'cairn/v1/me', 'v3/admin/core/namespace/list']) {
-    expect((await fetch(new URL(path, page.url))).status, path).toBe(200)
+    expect((await sendRequest(new URL(path, page.url))).status, path).toBe(200)
   }
-  expect((await fetch(`${onlyNacos}/nacos/v1/cs/configs`, { method: 'POST', body })).status).toBe(
-    404,
-  )
+  expect(
+    (await sendRequest(`${onlyNacos}/nacos/v1/cs/configs`, { method: 'POST', body })).status,
+  ).toBe(404)
 
   const prefixed = `${await startPathProxy(server.url, '/tools/', '/')}/tools/`
   for (const url of [onlyNacos, prefixed]) {

@@ -1,6 +1,7 @@
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, TestServer } from '../../support/server.ts'
 
 const RELEASED = join(import.meta.dirname, '../../released')
@@ -23,7 +24,7 @@ test.each(globSync('*/responses.txt', { cwd: RELEASED }))(
     for (const [, request = '', fields] of entries) {
       const [method = '', path = '', body = null] = request.split(' ')
       const check = async (): Promise<void> => {
-        const response = await fetch(server.url + path, { method, body })
+        const response = await sendRequest(server.url + path, { method, body })
         const text = await response.text()
         const present = fields === undefined ? [] : fieldPaths(JSON.parse(text))
         const missing = fields?.split(' ').filter((field) => !present.includes(field)) ?? []

@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { rmSync } from 'node:fs'
 import { connect } from 'node:tls'
 import { expect, test } from 'vitest'
+import { sendRequest } from '../../support/send-request.ts'
 import { CA, EXPIRED, GOOD, writeFiles } from '../../support/tls-fixture.ts'
 import { portIn } from '../../support/dot-doh-client.ts'
 import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
@@ -39,7 +40,7 @@ test('every listener keeps its certificate through failed renewals', async () =>
   const { serialNumber, validToDate } = new X509Certificate(GOOD.cert)
   const ports = [server.http, server.grpc, portIn(server.banner, 'tls')]
   expect(await Promise.all(ports.map(servedSerial))).toEqual(ports.map(() => serialNumber))
-  const metrics = await (await fetch(`${server.url}/metrics`)).text()
+  const metrics = await (await sendRequest(`${server.url}/metrics`)).text()
   for (const name of SECTIONS) {
     const series = `cairn_tls_certificate_expiry_timestamp_seconds{setting="${name}.tls_cert"}`
     expect(metrics).toContain(`${series} ${validToDate.getTime() / 1_000}\n`)

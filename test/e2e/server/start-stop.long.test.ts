@@ -11,6 +11,7 @@ import { readGitCommit } from '../../../src/app/build.ts'
 import { freePort } from '../../support/free-port.ts'
 import { queryOverTcp, DnsClient, rcodeOf } from '../../support/dns-client.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
 import { sharedServer } from '../../support/shared-server.ts'
 
@@ -51,7 +52,7 @@ describe('a server with default settings', () => {
     expect(server.banner).toContain(`127.0.0.1:${server.dns} udp+tcp`)
     expect(server.banner).toContain('(gRPC)')
     for (const path of ['livez', 'readyz']) {
-      expect(await (await fetch(`${server.url}/${path}`)).text()).toBe('ok')
+      expect(await (await sendRequest(`${server.url}/${path}`)).text()).toBe('ok')
     }
     using dns = new DnsClient(server.dns)
     expect(rcodeOf(await dns.query('nacos', 'SOA'))).toBe('NOERROR')
@@ -81,14 +82,14 @@ describe('a server with default settings', () => {
     // The first server is unaffected.
     using client = new DnsClient(dns)
     expect(rcodeOf(await client.query('nacos', 'SOA'))).toBe('NOERROR')
-    expect((await fetch(`${first.url}/readyz`)).status).toBe(200)
+    expect((await sendRequest(`${first.url}/readyz`)).status).toBe(200)
   })
 
   test.skipIf(!hasV6)('serves ::1 as well as 127.0.0.1 (skipped without IPv6)', async () => {
     const server = running()
     using dns = new DnsClient(server.dns, '::1')
     expect(rcodeOf(await dns.query('nacos', 'SOA'))).toBe('NOERROR')
-    expect((await fetch(`http://[::1]:${server.http}/livez`)).status).toBe(200)
+    expect((await sendRequest(`http://[::1]:${server.http}/livez`)).status).toBe(200)
   })
 
   test('exits with 0 on SIGTERM', async () => await expectEnd(running(), 'SIGTERM'))
@@ -103,7 +104,7 @@ describe('a server with a list of addresses', () => {
     for (const address of ['127.0.0.1', '127.0.0.2']) {
       using dns = new DnsClient(server.dns, address)
       expect(rcodeOf(await dns.query('nacos', 'SOA'))).toBe('NOERROR')
-      expect((await fetch(`http://${address}:${server.http}/livez`)).status).toBe(200)
+      expect((await sendRequest(`http://${address}:${server.http}/livez`)).status).toBe(200)
     }
   })
 
@@ -165,12 +166,12 @@ test('while draining, the server is not ready but still serves', async () => {
   server.signal('SIGTERM')
   await server.logged('stopping')
   const readyz = await eventually(async () => {
-    const response = await fetch(`${server.url}/readyz`)
+    const response = await sendRequest(`${server.url}/readyz`)
     expect(response.status).toBe(503)
     return response
   })
   expect(await readyz.text()).toContain('starting or stopping')
-  expect((await fetch(`${server.url}/livez`)).status).toBe(200)
+  expect((await sendRequest(`${server.url}/livez`)).status).toBe(200)
   await new NacosApi(server.url).register('late', '10.0.0.1', 80)
   using dns = new DnsClient(server.dns)
   await eventually(async () => expect(await dns.addresses('late.nacos')).toEqual(['10.0.0.1']))
@@ -354,7 +355,7 @@ test('0.0.0.0 listens on every IPv4 address, even if one is also listed', async 
   expect(server.banner).toContain('0.0.0.0:')
   using dns = new DnsClient(server.dns)
   expect(rcodeOf(await dns.query('nacos', 'SOA'))).toBe('NOERROR')
-  expect((await fetch(`http://127.0.0.1:${server.http}/livez`)).status).toBe(200)
+  expect((await sendRequest(`http://127.0.0.1:${server.http}/livez`)).status).toBe(200)
 })
 
 function readIfInet6(): string {
@@ -404,7 +405,9 @@ test('no status route reports UP before the gRPC port accepts connections', asyn
     'actuator/health',
   ].map(async (path) => {
     await eventually(async () => {
-      expect(await (await fetch(`http://127.0.0.1:${http}/nacos/${path}`)).text()).toContain('UP')
+      expect(await (await sendRequest(`http://127.0.0.1:${http}/nacos/${path}`)).text()).toContain(
+        'UP',
+      )
     })
     const socket = connect(grpc, '127.0.0.1')
     await once(socket, 'connect')

@@ -12,6 +12,7 @@ import { hasEtcd, NO_ETCD } from '../../support/etcd-process.ts'
 import { NODE_FLAGS } from '../../support/node-flags.ts'
 import { hasOpenssl } from '../../support/certificate.ts'
 import { DnsClient } from '../../support/dns-client.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, runCairn, TestServer, type CairnRunResult } from '../../support/server.ts'
 import { Cluster } from '../../support/test-cluster.ts'
 
@@ -135,7 +136,7 @@ test('a second run completes a run that was killed halfway', async () => {
       return
     }
     const headers = { 'content-type': 'application/x-www-form-urlencoded' }
-    const result = await fetch(server.url + request.url, { method: 'PUT', body, headers })
+    const result = await sendRequest(server.url + request.url, { method: 'PUT', body, headers })
     response.end(await result.text())
   }
   await using proxy = createServer((request, response) => void forward(request, response))

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { IS_LONG } from '../../support/long.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { runCairn, TestServer } from '../../support/server.ts'
 
 interface ServiceHistory {
@@ -10,7 +11,7 @@ interface ServiceHistory {
 }
 
 async function fetchHistory({ url }: TestServer, query = ''): Promise<ServiceHistory> {
-  const answer = await fetch(`${url}/cairn/v1/service/history?serviceName=orders${query}`)
+  const answer = await sendRequest(`${url}/cairn/v1/service/history?serviceName=orders${query}`)
   return (await answer.json()) as ServiceHistory
 }
 
@@ -47,7 +48,7 @@ test.runIf(IS_LONG)('history suggests the intended name, as the why command does
 
 test.runIf(IS_LONG)('history is disabled when history.size is 0', async () => {
   await using server = await TestServer.start({ flags: ['--history.size=0B'] })
-  const answer = await fetch(`${server.url}/cairn/v1/history`)
+  const answer = await sendRequest(`${server.url}/cairn/v1/history`)
   expect([answer.status, await answer.text()]).toEqual([
     404,
     '{"code":"not_found","message":"history is disabled on this server (history.size)"}',

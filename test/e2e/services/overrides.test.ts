@@ -3,6 +3,7 @@ import { hasEtcd, NO_ETCD } from '../../support/etcd-process.ts'
 import { IS_LONG } from '../../support/long.ts'
 import { hasOpenssl } from '../../support/certificate.ts'
 import { EPHEMERAL, NacosApi } from '../../support/nacos-api.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, makeDirectory, TestServer } from '../../support/server.ts'
 import { Cluster } from '../../support/test-cluster.ts'
 
@@ -54,7 +55,7 @@ test('overrides survive a killed server and a re-registration', async () => {
   await override(first)
   // Ephemeral instances are written within a second.
   await eventually(async () => {
-    const page = await (await fetch(`${first.url}/metrics`)).text()
+    const page = await (await sendRequest(`${first.url}/metrics`)).text()
     expect(page).toContain('cairn_storage_waiting_writes{file="copy"} 0\n')
   })
   await first.stop('SIGKILL')

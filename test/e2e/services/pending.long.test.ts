@@ -5,6 +5,7 @@ import { expect, test } from 'vitest'
 import { hasEtcd } from '../../support/etcd-process.ts'
 import { hasOpenssl } from '../../support/certificate.ts'
 import { DnsClient } from '../../support/dns-client.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, runCairn } from '../../support/server.ts'
 import { Cluster } from '../../support/test-cluster.ts'
 
@@ -21,7 +22,9 @@ test.skipIf(!hasOpenssl || !hasEtcd)('no member returns a pending instance', asy
   })
   for (const server of cluster.servers) {
     await eventually(async () => {
-      const service = await (await fetch(`${server.url}/cairn/v1/service?serviceName=web`)).json()
+      const service = await (
+        await sendRequest(`${server.url}/cairn/v1/service?serviceName=web`)
+      ).json()
       expect(service).toMatchObject({ instances: [{ reason: 'pending', error: 'status_503' }] })
     })
     using dns = new DnsClient(server.dns)
@@ -33,7 +36,7 @@ test.skipIf(!hasOpenssl || !hasEtcd)('no member returns a pending instance', asy
     await eventually(async () => expect(await dns.addresses('web.nacos')).toEqual(['127.0.0.1']))
   }
   await eventually(async () => {
-    const backup = await (await fetch(`${cluster.servers[0]?.url}/cairn/v1/backup`)).text()
+    const backup = await (await sendRequest(`${cluster.servers[0]?.url}/cairn/v1/backup`)).text()
     expect(backup).toContain('instance/public/DEFAULT_GROUP/web/')
     expect(backup).not.toContain('pending')
   })

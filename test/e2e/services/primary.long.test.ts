@@ -9,6 +9,7 @@ import type { ChecksResponse } from '../../../src/api/services.ts'
 import { HAS_POSTGRES, Postgres } from '../../support/databases/postgres.ts'
 import { HAS_REDIS, Redis } from '../../support/databases/redis.ts'
 import { DnsClient } from '../../support/dns-client.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, runCairn, TestServer, type CairnRunResult } from '../../support/server.ts'
 
 if (!HAS_POSTGRES) console.warn('postgresql is not installed: skipping its contests')
@@ -78,7 +79,7 @@ class Site implements AsyncDisposable {
   }
 
   async text(path: string): Promise<string> {
-    return (await fetch(this.#server.url + path)).text()
+    return (await sendRequest(this.#server.url + path)).text()
   }
 
   /** Waits until the service has a state, and DNS returns the primary or has no address. */

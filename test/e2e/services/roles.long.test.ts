@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { DnsClient } from '../../support/dns-client.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, runCairn, TestServer } from '../../support/server.ts'
 
 /** Makes SIGUSR2 block the server's main thread for 6 s, while its DNS workers keep running. */
@@ -98,7 +99,9 @@ test('a superseded primary is reported, backed up and reinstated, and roles expi
     // The roles of another service have their own expiry.
     expect(await dns.query('slow.nacos', 'A')).toMatchObject(slowAnswer)
     // The main thread is still blocked.
-    await expect(fetch(server.url, { signal: AbortSignal.timeout(200) })).rejects.toThrow('timeout')
+    await expect(sendRequest(server.url, { signal: AbortSignal.timeout(200) })).rejects.toThrow(
+      'timeout',
+    )
   })
   await answers('127.0.0.1')
 })

@@ -5,6 +5,7 @@ import { hasOpenssl } from '../../support/certificate.ts'
 import { DnsClient } from '../../support/dns-client.ts'
 import { hasEtcd, NO_ETCD } from '../../support/etcd-process.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, runCairn, TestServer, type CairnRunResult } from '../../support/server.ts'
 import { Cluster } from '../../support/test-cluster.ts'
 
@@ -14,7 +15,7 @@ function cairn({ http, folder }: TestServer, command: string): Promise<CairnRunR
 
 /** Returns the status and the reason that the metrics give for `orders`, or '' if it is absent. */
 async function statusOf({ url }: TestServer): Promise<string> {
-  const text = await (await fetch(`${url}/metrics`)).text()
+  const text = await (await sendRequest(`${url}/metrics`)).text()
   const match = /^cairn_name_status.*"orders".*status="(\w+)",reason="(\w*)"/m.exec(text)
   return match?.slice(1).join(' ').trim() ?? ''
 }

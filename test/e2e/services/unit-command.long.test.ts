@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { freePort } from '../../support/free-port.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { runCairn, TestServer, type CairnRunResult } from '../../support/server.ts'
 
 let server: TestServer
@@ -33,7 +34,7 @@ function writeService(name: string, key = 'instances', port: number = server.htt
 }
 
 async function isDrained(name: string): Promise<boolean> {
-  const response = await fetch(`${server.url}/cairn/v1/service?serviceName=${name}`)
+  const response = await sendRequest(`${server.url}/cairn/v1/service?serviceName=${name}`)
   const { instances } = (await response.json()) as { instances: { ip: string; drain?: unknown }[] }
   const own = instances.filter(({ ip }) => ip === '127.0.0.1')
   expect(own).toHaveLength(1)

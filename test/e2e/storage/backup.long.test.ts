@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { freeHttpPort } from '../../support/free-port.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, MAIN, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
 
 const PERSISTENT = '&ephemeral=false'
@@ -108,8 +109,8 @@ test('only one backup is sent at a time, and the next may start when it ends', a
     )
   }
   // The backup exceeds the socket buffers, so it stays in progress until it is read.
-  const slow = await fetch(`${server.url}/cairn/v1/backup`)
-  const other = await fetch(`${server.url}/cairn/v1/backup`)
+  const slow = await sendRequest(`${server.url}/cairn/v1/backup`)
+  const other = await sendRequest(`${server.url}/cairn/v1/backup`)
   expect([other.status, await other.json()]).toEqual([
     503,
     { code: 'overloaded', message: 'another backup is running' },

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { DnsClient } from '../../support/dns-client.ts'
 import { EPHEMERAL, NacosApi } from '../../support/nacos-api.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, TestServer } from '../../support/server.ts'
 
 const MOUNT = 'mkdir -p data && mount -t tmpfs -o size=16m none data'
@@ -32,7 +33,7 @@ async function untilRefused(url: string): Promise<string> {
   const metadata = `metadata=${'k'.repeat(100)}=${'v'.repeat(7_000)}`
   for (let i = 0; i < 5_000; i++) {
     const query = `serviceName=kept&ip=10.1.${i >> 8}.${i & 255}&port=80&ephemeral=false`
-    const response = await fetch(`${url}${INSTANCE}?${query}&${metadata}`, { method: 'POST' })
+    const response = await sendRequest(`${url}${INSTANCE}?${query}&${metadata}`, { method: 'POST' })
     const text = await response.text()
     if (text !== 'ok') return `${response.status} ${text}`
   }

@@ -7,6 +7,7 @@ import { parseHost } from '../../../src/core/registry/ids.ts'
 import { encodeInstanceRecord, instanceRecordKey } from '../../../src/core/registry/records.ts'
 import { instance, ref } from '../../core/registry/build.ts'
 import { DnsClient, rcodeOf } from '../../support/dns-client.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, TestServer } from '../../support/server.ts'
 
 /** The listeners open after 100,000 instances. The rest keep the server loading for a while. */
@@ -40,7 +41,7 @@ test('a large registry loads while the server answers, and no answer is wrong', 
   using dns = new DnsClient(server.dns)
   const rcode = async (name: string): Promise<string> => rcodeOf(await dns.query(name, 'A'))
   const send = (path: string, method = 'GET'): Promise<Response> =>
-    fetch(server.url + path, { method })
+    sendRequest(server.url + path, { method })
   const status = async (path: string, method?: string): Promise<number> =>
     (await send(path, method)).status
   const last = 'serviceName=zz-last&ip=127.0.0.1&port=8080'

@@ -3,6 +3,7 @@ import { freeHttpPort, freePort } from '../../support/free-port.ts'
 import { DnsClient } from '../../support/dns-client.ts'
 import { sampleOf } from '../../support/long.ts'
 import { EPHEMERAL, NacosApi } from '../../support/nacos-api.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, TestServer } from '../../support/server.ts'
 
 const NAMESPACES = '/nacos/v1/console/namespaces'
@@ -59,7 +60,7 @@ async function fill(api: NacosApi): Promise<void> {
 /** Waits until ephemeral instances are on disk. They are written within a second, best effort. */
 async function untilCopied(server: TestServer): Promise<void> {
   await eventually(async () => {
-    const page = await (await fetch(`${server.url}/metrics`)).text()
+    const page = await (await sendRequest(`${server.url}/metrics`)).text()
     expect(page).toContain('cairn_storage_waiting_writes{file="copy"} 0\n')
   })
 }

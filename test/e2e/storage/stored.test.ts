@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, test } from 'vitest'
 import { sampleOf } from '../../support/long.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
 
 const RELEASED = fileURLToPath(new URL('../../released/', import.meta.url))
@@ -24,7 +25,7 @@ async function expectAll(server: TestServer, release: string, place: string): Pr
     const expected: unknown = JSON.parse(expectedJson)
     // An instance that drops out of the answers does so shortly after startup.
     await eventually(async () => {
-      const text = await (await fetch(server.url + path)).text()
+      const text = await (await sendRequest(server.url + path)).text()
       const answer: unknown = typeof expected === 'string' ? text : JSON.parse(text)
       expect({ path, answer }).toMatchObject({ path, answer: expected })
     })

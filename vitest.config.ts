@@ -4,6 +4,7 @@ import { defineConfig, type ViteUserConfig } from 'vitest/config'
 import { BaseSequencer, parseCLI, type TestSpecification } from 'vitest/node'
 import { HANG_MS } from './test/support/eventually.ts'
 import { IS_LONG } from './test/support/long.ts'
+import { isSampled, startsCluster } from './test/support/test-files.ts'
 
 if (Number.parseInt(process.versions.node) < 26) {
   throw new Error(`the tests need Node 26, not ${process.version}: run \`npm test -- [FILE]\``)
@@ -22,6 +23,8 @@ const ISOLATED = [
 const HAS_OTHER_ENGINE = process.env['CAIRN_DNS_ENGINE'] !== undefined
 const ROOT = new URL('.', import.meta.url).pathname
 const PROGRAM = new URL('test/support/built-program.ts', import.meta.url).pathname
+const CLUSTER_SLOT = new URL('test/support/cluster-slot.ts', import.meta.url).pathname
+const CORES = availableParallelism()
 
 /** Tests run through Node's own type stripping: what would fail in production fails here. */
 const common = {
@@ -33,11 +36,11 @@ const common = {
   hookTimeout: 3 * HANG_MS,
   expect: { poll: { timeout: HANG_MS, interval: 10 } },
 }
+/** The options of projects whose tests start servers. */
+const withServers = { ...common, globalSetup: [PROGRAM], setupFiles: [CLUSTER_SLOT] }
 
 const FILES = fs.globSync('test/**/*.test.ts', { cwd: ROOT })
 const isLongFile = (path: string): boolean => path.endsWith('.long.test.ts')
-const isSampled = (path: string): boolean =>
-  / from '.*\/long\.ts'$/m.test(fs.readFileSync(ROOT + path, 'utf8'))
 
 /**
  * Returns the files that run with all their cases. In the long suite, these include the files that
@@ -45,7 +48,7 @@ const isSampled = (path: string): boolean =>
  */
 function longFiles(): string[] {
   if (!IS_LONG) return HAS_OTHER_ENGINE ? [] : namedLongFiles()
-  return FILES.filter((path) => isLongFile(path) || isSampled(path))
+  return FILES.filter((path) => isLongFile(path) || isSampled(ROOT + path))
 }
 
 /** Returns the matches of each filter on the command line that matches only long files. */
@@ -62,25 +65,36 @@ function namedLongFiles(): string[] {
 const SLOW =
   /\/(sim\/.*|(fresh-clone|packages?|readme|console-axe|bridge-ring)\.long|fuzz\/http2)\.test\.ts$/
 
-/** Starts slow files first. Without timings from an earlier run, Vitest orders files by size. */
-class SlowFirst extends BaseSequencer {
+/**
+ * Starts slow files first. Without timings from an earlier run, Vitest orders files by size.
+ * Files with clusters take turns, so they are spread out, and few workers wait for their turn.
+ */
+class FileOrder extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const { slow = [], others = [] } = Object.groupBy(await super.sort(files), ({ moduleId }) =>
-      SLOW.test(moduleId) ? 'slow' : 'others',
-    )
-    return [...slow, ...others]
+    const groups = Object.groupBy(await super.sort(files), ({ moduleId }) => {
+      if (startsCluster(moduleId)) return 'clusters'
+      return SLOW.test(moduleId) ? 'slow' : 'others'
+    })
+    const { slow = [], others = [], clusters = [] } = groups
+    const order = [...slow, ...others]
+    // The last third consists of small files, which end too soon to run beside a cluster.
+    const gap = ((2 / 3) * files.length) / clusters.length
+    for (const [n, file] of clusters.entries()) order.splice(Math.floor(n * gap), 0, file)
+    return order
   }
 }
 
 const LONG_FILES = longFiles()
 const LONG_PROJECT = {
-  ...common,
+  ...withServers,
   name: 'long',
   include: LONG_FILES,
   env: { TESTS: 'long' },
   testTimeout: 20 * HANG_MS,
   hookTimeout: 20 * HANG_MS,
-  globalSetup: [PROGRAM],
+  // These tests mostly wait for timeouts and for other programs.
+  maxWorkers: CORES + 4,
+  sequence: { groupOrder: 2 },
 }
 const SHORT_PROJECTS = [
   {
@@ -93,22 +107,24 @@ const SHORT_PROJECTS = [
   },
   { ...common, name: 'isolated', include: ISOLATED, exclude: LONG_FILES },
   {
-    ...common,
+    ...withServers,
     name: 'e2e',
     include: [E2E],
     exclude: HAS_OTHER_ENGINE ? [] : [LONG, ...LONG_FILES],
     // These tests do nearly all their work in child processes.
     isolate: false,
-    globalSetup: [PROGRAM],
+    // They wait half the time. They run after the unit tests, whose load would stall servers.
+    maxWorkers: CORES + 2,
+    sequence: { groupOrder: 1 },
   },
 ]
 
 const config: ViteUserConfig = defineConfig({
   test: {
     globalSetup: [new URL('test/support/own-run.ts', import.meta.url).pathname],
-    // Server tests spend half their time waiting, so use more workers than cores.
-    maxWorkers: availableParallelism() + 4,
-    sequence: { sequencer: SlowFirst },
+    // Unit tests keep a core busy, and each further worker loads and compiles the program again.
+    maxWorkers: CORES,
+    sequence: { sequencer: FileOrder },
     projects: [
       ...(process.env['TESTS'] === 'long' ? [] : SHORT_PROJECTS),
       ...(LONG_FILES.length === 0 ? [] : [LONG_PROJECT]),

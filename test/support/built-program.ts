@@ -2,20 +2,24 @@ import { execFileSync } from 'node:child_process'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import type { TestProject } from 'vitest/node'
 import { setup as setUpRun } from './own-run.ts'
 
 const BUILD = fileURLToPath(new URL('../../src/packaging/build.ts', import.meta.url))
+/** The number of end-to-end files from which a build saves more time than it takes. */
+const FILES_MIN = 5
 
 /**
- * In a full run, builds the packaged program for the test servers, which starts with a third less
- * CPU time. A run of a few named files is not worth the build and starts from source.
- * So does watch mode, in which the build would become stale, and a run that measures coverage.
+ * Builds the packaged program for the test servers, which starts with half the CPU time. A run of
+ * a few files is not worth the build and starts from source. So does watch mode, in which the build
+ * would become stale, and a run that measures coverage.
  */
-export function setup(): ReturnType<typeof setUpRun> {
+export function setup({ vitest }: TestProject): ReturnType<typeof setUpRun> {
   const endRun = setUpRun()
-  const isFullRun =
-    process.argv.includes('run') && !process.argv.some((arg) => /e2e\/|^--coverage/.test(arg))
-  if (isFullRun && process.env['CAIRN_MAIN'] === undefined) {
+  const files = vitest.state.getPaths().filter((path) => path.includes('/test/e2e/'))
+  const { watch, coverage } = vitest.config
+  const shouldBuild = files.length >= FILES_MIN && !watch && !coverage.enabled
+  if (shouldBuild && process.env['CAIRN_MAIN'] === undefined) {
     const folder = join(tmpdir(), 'program')
     execFileSync(process.execPath, [BUILD, folder], { stdio: ['ignore', 'ignore', 'inherit'] })
     process.env['CAIRN_MAIN'] = join(folder, 'main.js')

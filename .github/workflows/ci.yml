@@ -14,18 +14,34 @@ concurrency:
 
 jobs:
   check:
+    name: ${{ matrix.parts }}
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 45
+    strategy:
+      fail-fast: false
+      matrix:
+        parts:
+          - static test memory node
+          - long:1/3
+          - long:2/3
+          - long:3/3
+          - cluster dgram
     container:
       image: debian:12
       # Tests create network and mount namespaces, and keep databases in /dev/shm.
       options: --privileged --init --shm-size=2g
     steps:
       # Without Git, the next step downloads an archive, but some tests need a clone.
-      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends git ca-certificates
+      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends git ca-certificates bzip2
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0
           persist-credentials: false
       - run: git config --system --add safe.directory '*'
-      - run: .ci/run
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      # Without micromamba in the PATH, the MySQL and grpcurl tests would be skipped.
+      - run: micromamba --version
+      - run: .ci/run install
+      - run: .ci/run ${{ matrix.parts }}

@@ -11,7 +11,7 @@ import type { StreamHandler, Http2Stream } from '../../../src/adapters/http2/tra
 import { hasOpenssl, makeCertificate } from '../../support/certificate.ts'
 import { MemoryServer } from './memory-server.ts'
 
-/** The h2spec conformance suite. `.ci/run` builds it if Go is installed. */
+/** The h2spec conformance suite, which `.ci/run install` builds. */
 const H2SPEC = fileURLToPath(new URL('../../../.cache/bin/h2spec', import.meta.url))
 const ALL = ['--strict', '--timeout', '20', '--path', '/Request/request']
 

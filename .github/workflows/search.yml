@@ -1,0 +1,60 @@
+name: Search for faults
+
+on:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+# The seeds follow from the run's number, so each run tries new ones and a rerun repeats them.
+jobs:
+  chaos:
+    name: chaos ${{ matrix.options }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        options: [--minutes 30, --minutes 15 --standalone]
+    container:
+      image: debian:12
+      # The members run in network and mount namespaces.
+      options: --privileged --init --shm-size=2g
+    steps:
+      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends git ca-certificates
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: git config --system --add safe.directory '*'
+      - run: .ci/run install
+      - run: npm run chaos -- --seed "$((100000 + GITHUB_RUN_NUMBER))" ${{ matrix.options }} --out /tmp/chaos
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: chaos-${{ strategy.job-index }}
+          path: /tmp/chaos
+
+  simulate:
+    name: ${{ matrix.program }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { program: test/sim/run.ts, seeds: 5000 }
+          - { program: test/sim/cluster/run.ts, seeds: 300 }
+          - { program: test/sim/etcd/run.ts, seeds: 1000 }
+          - { program: test/sim/roles/run.ts, seeds: 1000 }
+    env:
+      PROGRAM: ${{ matrix.program }}
+      SEEDS: ${{ matrix.seeds }}
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: |
+          first=$((100000 + GITHUB_RUN_NUMBER * SEEDS))
+          src/launcher/node "$PROGRAM" --seeds "$first-$((first + SEEDS - 1))"

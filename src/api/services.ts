@@ -160,6 +160,11 @@ export interface InstanceJson {
         readonly ip: string
         readonly app?: string | undefined
         readonly agent?: string | undefined
+        /**
+         * True while the connection is open, on any member. Deregistering the instance over HTTP
+         * then does not remove it. Older servers omit this field.
+         */
+        readonly isConnected?: boolean | undefined
       }
     | undefined
 }

@@ -10,23 +10,39 @@ interface ConfirmOptions {
   readonly confirmText: string
 }
 
-interface PendingConfirm extends ConfirmOptions {
-  readonly answer: (isYes: boolean) => void
+interface ChoiceOptions {
+  readonly title: string
+  readonly text: string
+  /** The labels of the buttons that follow Cancel. */
+  readonly choices: readonly string[]
 }
 
-const pending = signal<PendingConfirm | undefined>(undefined)
+interface PendingChoice extends ChoiceOptions {
+  readonly answer: (choice?: string) => void
+}
+
+const pending = signal<PendingChoice | undefined>(undefined)
 
 /** Asks the user to confirm an action that cannot be undone. Resolves to true if confirmed. */
-export function confirmDialog(options: ConfirmOptions): Promise<boolean> {
+export async function confirmDialog({
+  title,
+  text,
+  confirmText,
+}: ConfirmOptions): Promise<boolean> {
+  return (await choiceDialog({ title, text, choices: [confirmText] })) !== undefined
+}
+
+/** Asks the user to choose an action. Resolves to its label, or to undefined if cancelled. */
+export function choiceDialog(options: ChoiceOptions): Promise<string | undefined> {
   return new Promise((resolve) => {
     const controller = new AbortController()
-    const answer = (isYes: boolean): void => {
+    const answer = (choice?: string): void => {
       controller.abort()
       pending.value = undefined
-      resolve(isYes)
+      resolve(choice)
     }
     // Navigating away counts as cancelling.
-    addEventListener('hashchange', () => answer(false), { signal: controller.signal })
+    addEventListener('hashchange', () => answer(), { signal: controller.signal })
     pending.value = { ...options, answer }
   })
 }
@@ -39,12 +55,19 @@ export function ConfirmDialogHost() {
   }, [value])
   if (value === undefined) return null
   return (
-    <dialog ref={dialog} aria-labelledby="question" onClose={() => value.answer(false)}>
+    <dialog ref={dialog} aria-labelledby="question" onClose={() => value.answer()}>
       <h2 id="question">{value.title}</h2>
       <p>{value.text}</p>
       <div class="actions">
-        <Button text={shellTexts().cancel} onClick={() => value.answer(false)} />
-        <Button variant="danger" text={value.confirmText} onClick={() => value.answer(true)} />
+        <Button text={shellTexts().cancel} onClick={() => value.answer()} />
+        {value.choices.map((choice) => (
+          <Button
+            key={choice}
+            variant="danger"
+            text={choice}
+            onClick={() => value.answer(choice)}
+          />
+        ))}
       </div>
     </dialog>
   )

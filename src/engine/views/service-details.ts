@@ -89,7 +89,7 @@ interface Deps {
   readonly registry: Pick<Registry, 'snapshot'>
   readonly zones: Pick<ZonePublisher, 'hasNames'>
   readonly naming: Pick<Naming, 'find'>
-  readonly connections: Pick<ClientConnections, 'clients'>
+  readonly connections: Pick<ClientConnections, 'clients' | 'ownerOf'>
   readonly serviceViews: ServiceViews
   readonly namespaces: Pick<Namespaces, 'aliases'>
   readonly nameStatuses: Pick<NameStatuses, 'statusesOf' | 'vanished'>
@@ -234,14 +234,18 @@ export class ServiceDetails {
     const { lastSeenAt, removedAt } = health.leaseStatusOf(service.ref, instance) ?? {}
     const error = reason === 'failed_check' || reason === 'pending' ? instance.failure : undefined
     const state = instanceStateOf(instance)
-    const [role, client] = [allRolesOf(service)?.get(instance.key), this.#clientOf(instance)]
+    const role = allRolesOf(service)?.get(instance.key)
+    const client = this.#clientOf(service.ref, instance)
     return { instance, state, reason, error, lastSeenAt, removedAt, role, client }
   }
 
-  #clientOf({ connection }: Instance): InstanceJson['client'] {
+  #clientOf(ref: ServiceRef, instance: Instance): InstanceJson['client'] {
+    const { connections } = this.#deps
+    const { connection } = instance
     if (connection === undefined) return undefined
-    const { app, agent } = this.#deps.connections.clients.get(connection) ?? {}
-    return { ip: connectionAddress(connection) ?? '', app, agent }
+    const { app, agent } = connections.clients.get(connection) ?? {}
+    const isConnected = connections.ownerOf(ref, instance) !== undefined
+    return { ip: connectionAddress(connection) ?? '', app, agent, isConnected }
   }
 }
 

@@ -1,12 +1,18 @@
+import type { Page } from 'playwright-core'
 import { describe, expect, test } from 'vitest'
 import { GrpcClient } from '../../adapters/grpc/client.ts'
-import { subscribe } from '../../adapters/grpc/requests.ts'
+import { register, subscribe } from '../../adapters/grpc/requests.ts'
 import { HAS_CHROMIUM, TestBrowser } from '../../support/browser.ts'
 import { EPHEMERAL, NacosApi } from '../../support/nacos-api.ts'
 import { eventually, TestServer } from '../../support/server.ts'
 import { sharedServer } from '../../support/shared-server.ts'
 
 const browser = new TestBrowser()
+
+async function clickRemove(page: Page, address: string): Promise<void> {
+  await page.getByRole('button', { name: `More actions for ${address}` }).click()
+  await page.getByRole('button', { name: 'Remove now' }).first().click()
+}
 
 describe.skipIf(!HAS_CHROMIUM)('instances in the console (skipped without Chromium)', () => {
   const server = sharedServer(async () => await TestServer.start({ flags: ['--dns.ttl=1s'] }))
@@ -147,6 +153,66 @@ describe.skipIf(!HAS_CHROMIUM)('instances in the console (skipped without Chromi
       await note.getByRole('button', { name: 'Take offline' }).click()
       await page.getByText('Safe to stop. DNS caches expired at').waitFor()
     })
+  })
+
+  async function connectAndRegister(service: string): Promise<GrpcClient> {
+    const client = new GrpcClient(server().grpc)
+    client.setUp({ abilityTable: {} })
+    await client.next()
+    await client.request('InstanceRequest', register(service, 1))
+    return client
+  }
+
+  test("removing a connected client's instance offers to drain or disable it", async () => {
+    await new NacosApi(server().url).register('held', '10.0.0.2', 80, EPHEMERAL)
+    using client = await connectAndRegister('held')
+    await browser.visit(pageOf('held'), async (page) => {
+      const dialog = page.getByRole('dialog', { name: '10.0.0.1:8080 cannot be removed' })
+      await clickRemove(page, '10.0.0.1:8080')
+      await dialog.getByText('A connected gRPC client holds the instance').waitFor()
+      await dialog.getByRole('button', { name: 'Drain' }).click()
+      await page.getByRole('button', { name: 'Stop draining' }).waitFor()
+      await clickRemove(page, '10.0.0.1:8080')
+      await dialog.waitFor()
+      expect(await dialog.getByRole('button').allInnerTexts()).toEqual(['Cancel', 'Take offline'])
+      await dialog.getByRole('button', { name: 'Take offline' }).click()
+      await page.getByRole('button', { name: 'Bring online' }).waitFor()
+
+      client[Symbol.dispose]()
+      await eventually(async () => {
+        const text = await new NacosApi(server().url).call(
+          'GET',
+          '/cairn/v1/service?serviceName=held',
+        )
+        expect(text).toContain('"isConnected":false')
+      })
+      await page.reload()
+      await clickRemove(page, '10.0.0.1:8080')
+      await page.getByRole('dialog').getByRole('button', { name: 'Remove now' }).click()
+      await page.getByText('10.0.0.1:8080 removed.').waitFor()
+      await page.getByRole('row', { name: '10.0.0.1:8080' }).waitFor({ state: 'detached' })
+    })
+  })
+
+  test('no removal is reported if a connected client waited behind an HTTP client', async () => {
+    using _client = await connectAndRegister('behind')
+    await new NacosApi(server().url).register('behind', '10.0.0.1', 8080, EPHEMERAL)
+    await browser.visit(
+      pageOf('behind'),
+      async (page) => {
+        await page.getByRole('button', { name: '10.0.0.1:8080 的更多操作' }).click()
+        await page.getByRole('button', { name: '立即移除' }).click()
+        await page.getByRole('dialog').getByRole('button', { name: '立即移除' }).click()
+        const dialog = page.getByRole('dialog', { name: '无法移除 10.0.0.1:8080' })
+        await dialog.waitFor()
+        expect(await dialog.getByRole('button').allInnerTexts()).toEqual(['取消', '摘流', '下线'])
+        expect(await page.getByText('已移除').count()).toBe(0)
+        // The instance is the last one, so a second question follows.
+        await dialog.getByRole('button', { name: '下线' }).click()
+        await page.getByRole('dialog', { name: '操作后将没有健康实例' }).waitFor()
+      },
+      { locale: 'zh-CN' },
+    )
   })
 
   test('a drained instance is not safe to stop when the others miss heartbeats', async () => {

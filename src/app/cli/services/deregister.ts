@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import { shellQuote } from '../../../adapters/ssh/remote-host.ts'
 import type { ServiceResponse, InstanceJson } from '../../../api/services.ts'
 import { DEFAULT_CLUSTER, type InstanceKind } from '../../../core/registry/ids.ts'
 import { isSameHost, formatAddress } from '../../../kernel/address.ts'
@@ -28,9 +29,14 @@ interface Registration {
   readonly cluster: string
   /** The IP address exactly as it was registered, because older servers compare it as text. */
   readonly ip: string
+  /** True if a connected gRPC client holds the instance, which the server then does not remove. */
+  readonly isHeld: boolean
 }
 
-/** Runs `cairn deregister`. Returns exit code 1 if the instance is still registered afterwards. */
+/**
+ * Runs `cairn deregister`. Returns exit code 1 if the instance is still registered afterwards,
+ * unless a connected client holds it.
+ */
 export async function deregister(
   args: ServiceArgs,
   context: ClientCommandContext,
@@ -55,9 +61,28 @@ export async function deregister(
   for (const target of removed) write(`deregistered ${instance} (${describe([target])})\n`)
   if (remaining.length > 0)
     writeStderr(`${instance} is still registered (${describe(remaining)})\n`)
-  if (removed.length === targets.length) return 0
+  if (remaining.some((entry) => entry.isHeld && includes(targets, entry))) {
+    const isAmbiguous = remaining.some((entry) => entry.cluster !== cluster)
+    writeStderr(describeHolder({ ...form, clusterName: isAmbiguous ? cluster : '' }))
+  }
+  if (isSettled(targets, remaining)) return 0
   writeStderr('Its client may have registered it again. Stop the client, or use cairn drain.\n')
   return 1
+}
+
+/** Returns the warning that a client holds an instance, with the commands that stop traffic. */
+function describeHolder(form: Form): string {
+  const { serviceName = '', ip = '', port = '', namespaceId, groupName, clusterName } = form
+  const scope = Object.entries({ namespace: namespaceId, group: groupName, cluster: clusterName })
+  const flags = scope.flatMap(([flag, value]) => (value ? [`--${flag}`, value] : []))
+  const target = [serviceName, formatAddress(ip, port), ...flags]
+    .map((word) => (/^[\w.:@/-]+$/.test(word) ? word : shellQuote(word)))
+    .join(' ')
+  return (
+    'warning: a connected gRPC client holds the instance, so it stays until that client stops.\n' +
+    `To remove it from DNS:      cairn drain ${target}\n` +
+    `From Nacos clients as well: cairn override ${target} --enabled false\n`
+  )
 }
 
 function reportUnmatched(
@@ -107,8 +132,8 @@ function remove(url: string, form: Form, kind: InstanceKind): Promise<unknown> {
 }
 
 /**
- * Polls until all `targets` are deregistered or the attempts run out. Returns the registrations
- * that the address still has.
+ * Polls until all `targets` are settled or the attempts run out. Returns the registrations that the
+ * address still has.
  */
 async function waitForRemoval(
   url: string,
@@ -117,9 +142,14 @@ async function waitForRemoval(
 ): Promise<readonly Registration[]> {
   for (let check = 1; ; check++) {
     const found = (await findRegistrations(url, form)) ?? []
-    if (check === CHECKS_MAX || !targets.some((target) => includes(found, target))) return found
+    if (check === CHECKS_MAX || isSettled(targets, found)) return found
     await sleep(CHECK_INTERVAL_MS)
   }
+}
+
+/** Returns true if each of `targets` is missing from `found`, or held by a connected client. */
+function isSettled(targets: readonly Registration[], found: readonly Registration[]): boolean {
+  return found.every((entry) => entry.isHeld || !includes(targets, entry))
 }
 
 /**
@@ -137,10 +167,11 @@ async function findRegistrations(
         ({ ip, port }) =>
           port === Number(form['port']) && isSameHost(asString(ip), form['ip'] ?? ''),
       )
-      .map(({ isEphemeral, cluster, ip }) => ({
+      .map(({ isEphemeral, cluster, ip, client }) => ({
         ip: asString(ip),
         kind: isEphemeral === true ? 'ephemeral' : 'persistent',
         cluster: asString(cluster),
+        isHeld: asObject(client)['isConnected'] === true,
       }))
   } catch (error) {
     if (error instanceof CairnError && error.code === 'not_found') return []

@@ -105,7 +105,8 @@ ${CHECK_HELP}`,
     summary: 'remove an instance',
     details: `  SERVICE is a service name or a DNS name. :PORT means this host's address.
   Removes ephemeral and persistent instances, and prints the removed instances.
-  Exits 1 if the instance is still registered, and 0 if it was not registered.
+  The instance of a connected gRPC client stays; the command warns and exits 0.
+  Exits 1 if any other instance is still registered, and 0 if it was not registered.
 
   --persistent                   remove only a persistent instance
   --cluster NAME                 required if the address exists in several clusters

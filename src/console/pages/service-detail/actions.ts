@@ -1,13 +1,14 @@
 import type { InstanceJson, ServiceResponse, SaveWeightsBody } from '../../../api/services.ts'
 import { ApiRequestError, apiSend, sendJson } from '../../api/client.ts'
 import { toastOnError } from '../../shell/error-toast.ts'
-import { confirmDialog } from '../../shell/confirm-dialog.tsx'
+import { choiceDialog, confirmDialog } from '../../shell/confirm-dialog.tsx'
 import { toast } from '../../shell/toast.tsx'
 import { shortTime } from '../../components/time.tsx'
 import {
+  isActionApplicable,
   sendInstanceAction,
   sendKeepOffline,
-  INSTANCE_API,
+  sendRemoval,
   OVERRIDE_API,
 } from './instance-requests.ts'
 import {
@@ -116,6 +117,7 @@ export class InstanceActions {
   }
 
   async remove(instance: InstanceJson): Promise<void> {
+    if (instance.client?.isConnected === true) return this.#offerAlternatives(instance)
     const texts = serviceTexts()
     const { removeTitle, removeEphemeral, removePersistent } = detailTexts()
     const address = formatInstanceEndpoint(instance)
@@ -124,10 +126,25 @@ export class InstanceActions {
     const text = withOwnerWarning(last + effect, instanceOwners(instance))
     if (!(await confirmDialog({ title: removeTitle(address), text, confirmText: texts.remove })))
       return
-    const isDone = await this.#run(
-      apiSend('DELETE', INSTANCE_API, instanceParamsOf(this.#serviceId, instance)),
-    )
-    if (isDone) toast(texts.removed(address))
+    const removal = sendRemoval(this.#serviceId, instance)
+    if (!(await this.#run(removal))) return
+    const held = await removal
+    if (held === undefined) toast(texts.removed(address))
+    else await this.#offerAlternatives(held)
+  }
+
+  /** Explains that a connected client holds an instance, and offers to stop its traffic instead. */
+  async #offerAlternatives(instance: InstanceJson): Promise<void> {
+    const { drain, takeOffline } = serviceTexts()
+    const { heldTitle, heldText: text } = detailTexts()
+    const choices = [
+      ...(isActionApplicable(instance, 'drain') ? [drain] : []),
+      ...(isActionApplicable(instance, 'off') ? [takeOffline] : []),
+    ]
+    const title = heldTitle(formatInstanceEndpoint(instance))
+    const choice = await choiceDialog({ title, text, choices })
+    if (choice === drain) await this.drain(instance)
+    if (choice === takeOffline) await this.setEnabled(instance, false)
   }
 
   /** Saves all edited weights atomically. Returns false if nothing was saved. */

@@ -140,6 +140,10 @@ export const detailTexts = defineTexts(
     removeEphemeral:
       'A running client registers the instance again. To remove it permanently, drain it and ' +
       'then stop the application.',
+    heldTitle: (address: string) => `${address} cannot be removed`,
+    heldText:
+      'A connected gRPC client holds the instance, so it stays until that client stops. ' +
+      'Draining removes it from DNS. Taking it offline also hides it from Nacos clients.',
     removeOverrideTitle: (address: string) => `Remove the override of ${address}?`,
     removeOverrideText: (values: string) => `The client's own values replace these: ${values}`,
     offlineUntilRestart:
@@ -178,6 +182,10 @@ export const detailTexts = defineTexts(
       '该实例会立即从 DNS 中移除，且不会重新注册，权重和元数据一并删除。' +
       '如果只是暂时停用，请改用摘流。',
     removeEphemeral: '运行中的客户端会重新注册该实例。如需彻底移除，请先摘流，再停止应用。',
+    heldTitle: (address) => `无法移除 ${address}`,
+    heldText:
+      '该实例的 gRPC 客户端仍保持连接，客户端停止前实例会一直保留。' +
+      '摘流可将其从 DNS 中移除；下线后 Nacos 客户端也不再使用它。',
     removeOverrideTitle: (address) => `取消 ${address} 的覆盖？`,
     removeOverrideText: (values) => `以下值将恢复为客户端上报的值：${values}`,
     offlineUntilRestart: '下线仅对本次注册有效。应用重启并重新注册后，可能再次接收流量。',

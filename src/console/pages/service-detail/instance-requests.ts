@@ -1,6 +1,11 @@
-import type { InstanceJson } from '../../../api/services.ts'
-import { apiSend } from '../../api/client.ts'
-import { instanceParamsOf, type InstanceId, type ServiceIdParams } from './instance-params.ts'
+import type { InstanceJson, ServiceResponse } from '../../../api/services.ts'
+import { ApiRequestError, apiGet, apiSend } from '../../api/client.ts'
+import {
+  instanceParamsOf,
+  instanceRowKey,
+  type InstanceId,
+  type ServiceIdParams,
+} from './instance-params.ts'
 
 export const OVERRIDE_API = 'cairn/v1/instance/override'
 const DRAIN_API = 'cairn/v1/instance/drain'
@@ -32,6 +37,26 @@ export async function sendInstanceAction(
   if (action === 'undrain') return apiSend('DELETE', DRAIN_API, { ...params, owner })
   await apiSend('PUT', `${INSTANCE_API}/partial`, { ...params, enabled: action === 'on' })
   return {}
+}
+
+/**
+ * Deregisters an instance. Returns the instance if it stays because a connected client holds it.
+ * Nacos' API reports success in that case too, so the service is read again.
+ */
+export async function sendRemoval(
+  serviceId: ServiceIdParams,
+  instance: InstanceId,
+): Promise<InstanceJson | undefined> {
+  await apiSend('DELETE', INSTANCE_API, instanceParamsOf(serviceId, instance))
+  if (!instance.isEphemeral) return undefined
+  try {
+    const { instances } = await apiGet<ServiceResponse>('cairn/v1/service', { ...serviceId })
+    const key = instanceRowKey(instance)
+    return instances.find((other) => instanceRowKey(other) === key && other.client?.isConnected)
+  } catch (error) {
+    if (error instanceof ApiRequestError && error.status === 404) return undefined
+    throw error
+  }
 }
 
 /** Keeps an ephemeral instance offline when its client registers it anew. */

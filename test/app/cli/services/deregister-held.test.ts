@@ -1,0 +1,106 @@
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import { runServiceCommand } from '../../../../src/app/cli/services/commands.ts'
+import { parseServiceCommand } from '../../../../src/app/cli/services/usage.ts'
+import {
+  connectionId,
+  parseClusterName,
+  parseHost,
+  parsePort,
+} from '../../../../src/core/registry/ids.ts'
+import { HttpFixture } from '../../../adapters/http/fixture.ts'
+import { instance, ref } from '../../../core/registry/build.ts'
+import { toWrite } from '../../../engine/grants.ts'
+
+let fixture: HttpFixture
+let url = ''
+beforeEach(async () => {
+  fixture = new HttpFixture()
+  url = await fixture.server.listen({ host: '127.0.0.1', port: 0 })
+})
+afterEach(() => fixture[Symbol.asyncDispose]())
+
+/** Deregisters an address of `orders`. Returns the output, and the exit code if it is not 0. */
+async function deregister(address: string, flags: Record<string, string> = {}): Promise<string> {
+  const args = parseServiceCommand(
+    'deregister',
+    ['orders', address],
+    new Map(Object.entries(flags)),
+  )
+  if (typeof args === 'string') throw new Error(args)
+  let printed = ''
+  const code = await runServiceCommand(args, {
+    url,
+    zone: 'nacos.',
+    write: (text) => (printed += text),
+    writeStderr: (text) => (printed += `note: ${text}`),
+    waitForSignal: () => new Promise(() => {}),
+  })
+  return code === 0 ? printed : `${printed}exit ${code}`
+}
+
+const REGISTER = 'POST /nacos/v1/ns/instance?serviceName=orders&port=80'
+
+/** Registers port 80 of `ip` in `orders` over a new gRPC connection, and returns the connection. */
+async function registerOverGrpc(ip: string, clusterName = 'DEFAULT', groupName = 'DEFAULT_GROUP') {
+  const id = connectionId('1700000000000_10.0.0.5_5000')
+  const { connections } = fixture.member
+  connections.open(id, { id, ip: '10.0.0.5', port: 5_000, agent: 'Nacos-Java-Client', app: 'shop' })
+  const address = {
+    ip: parseHost(ip),
+    port: parsePort('80'),
+    cluster: parseClusterName(clusterName),
+  }
+  await connections.register(toWrite(ref('orders', groupName)), id, [instance(1, address)])
+  return id
+}
+
+test('deregister warns that a connected client holds the instance, and succeeds', async () => {
+  const connection = await registerOverGrpc('10.0.0.7')
+  await fixture.text(`${REGISTER}&ip=10.0.0.7&ephemeral=false`)
+  expect(await deregister('10.0.0.7:80')).toBe(
+    'deregistered orders 10.0.0.7:80 (persistent, cluster DEFAULT)\n' +
+      'note: orders 10.0.0.7:80 is still registered (ephemeral, cluster DEFAULT)\n' +
+      'note: warning: a connected gRPC client holds the instance, so it stays until that client stops.\n' +
+      'To remove it from DNS:      cairn drain orders 10.0.0.7:80\n' +
+      'From Nacos clients as well: cairn override orders 10.0.0.7:80 --enabled false\n',
+  )
+  fixture.member.connections.close(connection)
+  expect(await deregister('10.0.0.7:80')).toBe(
+    'deregistered orders 10.0.0.7:80 (ephemeral, cluster DEFAULT)\n',
+  )
+})
+
+test('deregister warns of a connected client that waited behind an HTTP client', async () => {
+  await registerOverGrpc('10.0.0.7')
+  await fixture.text(`${REGISTER}&ip=10.0.0.7`)
+  const output = await deregister('10.0.0.7:80')
+  expect(output).toContain('a connected gRPC client holds the instance')
+  expect(output).not.toMatch(/deregistered|exit/)
+})
+
+test('the commands that deregister offers name the same instance', async () => {
+  await registerOverGrpc('fd00::7', 'east', 'shop')
+  await fixture.text(`${REGISTER}&ip=fd00::7&groupName=shop&clusterName=west`)
+  const output = await deregister('[fd00::7]:80', { group: 'shop', cluster: 'east' })
+  expect(output).toContain("cairn drain orders '[fd00::7]:80' --group shop --cluster east\n")
+})
+
+test('deregister waits for an older server to remove the instance of a gRPC client', async () => {
+  const listed = { ip: '10.0.0.7', port: 80, cluster: 'DEFAULT', isEphemeral: true }
+  // The first read after the DELETE still has the instance.
+  let staleReads = Infinity
+  await using server = createServer(({ method }, response) => {
+    const instances = staleReads-- > 0 ? [{ ...listed, client: { ip: '10.0.0.5' } }] : []
+    if (method === 'DELETE') staleReads = 1
+    response.setHeader('content-type', 'application/json')
+    response.end(JSON.stringify(method === 'DELETE' ? { code: 0, data: 'ok' } : { instances }))
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  expect(await deregister('10.0.0.7:80')).toBe(
+    'deregistered orders 10.0.0.7:80 (ephemeral, cluster DEFAULT)\n',
+  )
+})

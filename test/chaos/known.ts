@@ -11,6 +11,7 @@ interface KnownBug {
   matches?(finding: Finding, fault: Fault): boolean
 }
 
+/** The first match counts, so a bug of some services precedes a bug of a whole member. */
 const KNOWN_BUGS: readonly KnownBug[] = [
   {
     name: 'a member that catches up slowly carries out old writes',
@@ -27,18 +28,18 @@ const KNOWN_BUGS: readonly KnownBug[] = [
       message.includes('http client had ended') && end - start < 30_000,
   },
   {
-    name: 'a member with a full disk serves frozen data',
-    judges: ['stale', 'missing', 'dead', 'silent'],
-    after: ['full-disk'],
-    matches: ({ member, start }, { members, end }) =>
-      members.some((name) => name === member) && start < end + 10_000,
-  },
-  {
     name: 'a member that reaches no checked host decides alone, and ignores failed checks',
     judges: ['missing', 'dead', 'silent'],
     after: ['hosts-off', 'hosts-cut'],
     matches: ({ subject, start }, { end }) =>
       WEB_SERVICES.includes(subject) && start < end + 10_000,
+  },
+  {
+    name: 'a member with a full disk serves frozen data',
+    judges: ['stale', 'missing', 'dead', 'silent'],
+    after: ['full-disk'],
+    matches: ({ member, start }, { members, end }) =>
+      members.some((name) => name === member) && start < end + 10_000,
   },
 ]
 

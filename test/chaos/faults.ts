@@ -81,10 +81,12 @@ export class Host {
     }
   }
 
-  async destroy(): Promise<void> {
+  /** Kills the programs and removes the disk. A second call does nothing. */
+  destroy(): void {
     const { programs, dataDirectory } = this.member
+    if (programs.length === 0) return
     this.member.programs = []
-    await this.member.stop(programs)
+    void this.member.stop(programs)
     sh(`umount --lazy '${dataDirectory}'`)
   }
 
@@ -161,7 +163,7 @@ export class FaultInjector {
   async injectAll(): Promise<void> {
     await Promise.all(
       this.#run.history.schedule.faults.map(async (fault) => {
-        await sleep(fault.start - this.#run.now())
+        await sleep(Math.max(0, fault.start - this.#run.now()))
         // These take as long as they need, and two at once would destroy all copies of the data.
         const isExclusive = fault.kind === 'replace' || fault.kind === 'failover'
         const previous = isExclusive ? this.#last.get(fault.kind) : undefined

@@ -1,14 +1,15 @@
-import { execFileSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { execFile } from 'node:child_process'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { parseArgs } from 'node:util'
+import { parseArgs, promisify } from 'node:util'
 import { SimRandom } from '../sim/random.ts'
 import { hasProgram } from '../support/databases/process.ts'
 import { formCluster } from '../support/members.ts'
 import { enterNamespaces, Network } from '../support/network.ts'
+import { MAIN } from '../support/server.ts'
 import { runApplications } from './applications.ts'
 import { CheckedHosts } from './checked-hosts.ts'
 import { FaultInjector, Host, LIBFAKETIME } from './faults.ts'
@@ -47,7 +48,7 @@ function readOptions() {
 }
 
 function readSchedule(options: ReturnType<typeof readOptions>): Schedule {
-  if (options.replay !== undefined) return readJson(options.replay) as Schedule
+  if (options.replay !== undefined) return readRecord(options.replay, 'schedule') as Schedule
   const seed = Number(options.seed ?? Math.floor(Math.random() * 1e9))
   const [minutes, clients] = [Number(options.minutes ?? 10), Number(options.clients ?? 40)]
   if (!Number.isInteger(seed)) throw new Error('--seed needs an integer')
@@ -75,15 +76,27 @@ function checkRequirements(schedule: Schedule): void {
   if (missing.length > 0) throw new Error(`first run: apt-get install ${missing.join(' ')}`)
 }
 
-/** Builds Cairn, unless CAIRN_MAIN names a program. Later edits then do not affect the run. */
+/** Creates the run's directory, and returns the environment that refers to it. */
 function prepare(out: string | undefined): NodeJS.ProcessEnv {
   const directory = out === undefined ? mkdtempSync(join(tmpdir(), 'cairn-chaos-')) : pathOf(out)
   if (out !== undefined) mkdirSync(directory)
   const temporary = join(directory, 'tmp')
   mkdirSync(temporary)
   const main = process.env['CAIRN_MAIN']
-  if (main === undefined) execFileSync(process.execPath, [BUILD, join(temporary, 'program')])
-  return { TMPDIR: temporary, CAIRN_MAIN: main ?? join(temporary, 'program/main.js') }
+  const program = main === undefined ? join(temporary, 'program/main.js') : pathOf(main)
+  return { TMPDIR: temporary, CAIRN_MAIN: program }
+}
+
+/** Builds Cairn, unless CAIRN_MAIN names a program. Later edits then do not affect the run. */
+async function build(): Promise<void> {
+  const program = join(tmpdir(), 'program')
+  if (dirname(MAIN) === program) await promisify(execFile)(process.execPath, [BUILD, program])
+}
+
+/** Deletes the temporary files. The logs stay after a finding or an error, and with `--out`. */
+function cleanUp(directory: string, code: number, isKept: boolean): void {
+  const hasLogsToKeep = isKept || code === 1 || code === 2
+  rmSync(hasLogsToKeep ? tmpdir() : directory, { recursive: true, force: true, maxRetries: 5 })
 }
 
 async function play(schedule: Schedule, directory: string): Promise<History> {
@@ -98,6 +111,8 @@ async function play(schedule: Schedule, directory: string): Promise<History> {
   const hosts = run.members.map(
     (name) => new Host(name, network, join(directory, name), has(schedule, 'clock')),
   )
+  // A directory cannot be deleted while a disk is mounted in it.
+  for (const host of hosts) process.prependOnceListener('exit', () => host.destroy())
   await formCluster(hosts.map(({ member }) => member))
   const checked = await CheckedHosts.start(run, network)
   origin = performance.now()
@@ -115,7 +130,7 @@ async function play(schedule: Schedule, directory: string): Promise<History> {
     runApplications(run, random.fork('applications')),
     observe(run),
   ])
-  await Promise.all(hosts.map((host) => host.destroy()))
+  for (const host of hosts) host.destroy()
   return run.history
 }
 
@@ -134,19 +149,20 @@ async function main(): Promise<number> {
     console.log(USAGE)
     return 0
   }
-  if (options.judge !== undefined) return report(readJson(options.judge) as History)
+  if (options.judge !== undefined) return report(readRecord(options.judge, 'history') as History)
   const schedule = readSchedule(options)
   checkRequirements(schedule)
   enterNamespaces(() => prepare(options.out))
   const directory = resolve(tmpdir(), '..')
+  process.once('exit', (code) => cleanUp(directory, code, options.out !== undefined))
   const scheduleFile = join(directory, 'schedule.json')
   writeFileSync(scheduleFile, JSON.stringify(schedule, undefined, 2))
   console.log(`Seed ${schedule.seed}, ${schedule.faults.length} faults, logs in ${directory}`)
+  await build()
   const history = await play(schedule, directory)
   writeFileSync(join(directory, 'history.json'), JSON.stringify(history))
   const code = report(history, directory)
   if (code !== 0) console.log(`Replay: npm run chaos -- --replay ${scheduleFile}`)
-  rmSync(code === 0 && options.out === undefined ? directory : tmpdir(), { recursive: true })
   return code
 }
 
@@ -159,11 +175,17 @@ function pathOf(path: string): string {
   return resolve(process.env['INIT_CWD'] ?? '.', path)
 }
 
-function readJson(path: string): unknown {
-  return JSON.parse(readFileSync(pathOf(path), 'utf8'))
+/** Reads one of the two files that a run records. */
+function readRecord(path: string, name: 'schedule' | 'history'): unknown {
+  const text = statSync(pathOf(path)).isFile() ? readFileSync(pathOf(path), 'utf8') : '{}'
+  const record = JSON.parse(text) as Partial<Schedule & History>
+  if ((name === 'schedule' ? record.seed : record.schedule) !== undefined) return record
+  throw new Error(`${path} is not the ${name}.json of a run`)
 }
 
 process.on('uncaughtException', (error) => {
+  // Ctrl-C also ends the command that the run is waiting for.
+  if ('signal' in error && error.signal === 'SIGINT') process.exit(130)
   console.error(process.pid === 1 ? error : `chaos: ${error.message}`)
   process.exit(2)
 })

@@ -108,7 +108,7 @@ export class RequestChecker {
     else if (revision > this.acknowledged) this.acknowledged = revision
   }
 
-  /** Checks an acknowledgement without a write, which is valid only for a no-op registration. */
+  /** Checks an acknowledgement without a write, which is valid only if nothing was to change. */
   #checkNoOp({ what, fields }: TrackedRequest, { written }: MemberView): void {
     const found = written()
     const isSo =

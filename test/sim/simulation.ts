@@ -230,7 +230,12 @@ export class Simulation {
 
   deleteService(ref: ServiceRef): void {
     if (!this.isUp) return
-    this.#request(`delete ${ref.name}`, {}, ({ naming }) => naming.deleteService(toWrite(ref)))
+    const { model, member } = this.#life
+    // Deleting a service that has vanished needs no write. It only ends the service's outage.
+    const written = () => (findService(member.registry.snapshot, ref) ? undefined : {})
+    this.asked.track({ ...placeOf(model, undefined), written }, `delete ${ref.name}`, {}, () =>
+      member.naming.deleteService(toWrite(ref)),
+    )
   }
 
   describeNamespace(id: NamespaceId, name: string | undefined): void {

@@ -10,6 +10,7 @@ import {
 import { findService, type ServiceRef } from '../../../src/core/registry/state.ts'
 import type { InstanceSpec } from '../../../src/engine/naming/instance-builder.ts'
 import type { Engine } from '../../../src/engine/engine.ts'
+import type { MaybePromise } from '../../../src/engine/store-client.ts'
 import { toWrite } from '../../engine/grants.ts'
 import type { SimRandom } from '../random.ts'
 import type { SimHost } from './host.ts'
@@ -30,6 +31,8 @@ interface Connection {
 export interface ClusterClientDeps extends SimRequestDeps {
   /** Members that a client may know. */
   readonly names: () => readonly MemberName[]
+  /** The client's own address, if that is not the one that it registers. */
+  readonly ip?: string
 }
 
 /** A simulated client. Its fields are the ground truth against which members are checked. */
@@ -86,7 +89,7 @@ export class ClusterClient {
     this.#spec = spec
     this.#deps = deps
     this.key = instanceKey(spec.kind, spec.ip, spec.port, spec.cluster)
-    this.id = `client-${spec.ip}`
+    this.id = `client-${deps.ip ?? spec.ip}`
     this.isGrpc = kind.startsWith('grpc')
     this.server = this.#pick()
     this.#phaseMs = deps.chance.between(0, 30_000)
@@ -176,7 +179,7 @@ export class ClusterClient {
    * deregisters.
    */
   #tryAll(
-    run: (member: Engine) => SimResponse,
+    run: (member: Engine) => MaybePromise<SimResponse>,
     done: (answer: SimResponse) => void,
     session?: number,
     lateMs = 0,
@@ -186,7 +189,7 @@ export class ClusterClient {
     const first = isRandom
       ? this.#deps.chance.between(0, names.length - 1)
       : Math.max(0, names.indexOf(this.server))
-    const ask = ({ member }: SimHost): SimResponse => member && run(member)
+    const ask = ({ member }: SimHost): MaybePromise<SimResponse> => member && run(member)
     const step = (i: number): void => {
       const to = names[(first + i) % names.length]
       const isOver = session !== undefined && session !== this.#session
@@ -213,9 +216,9 @@ export class ClusterClient {
     if (this.isGrpc) {
       if (connection === undefined) return
       this.#inFlight++
-      const hold = (host: SimHost): SimResponse => {
+      const hold = async (host: SimHost): Promise<SimResponse> => {
         if (!host.isActive(connection.id)) return 'closed'
-        void host.member?.connections.register(toWrite(this.ref, this.id), connection.id, [spec])
+        await host.member?.connections.register(toWrite(this.ref, this.id), connection.id, [spec])
         return 'ok'
       }
       this.#requests.send(connection.to, hold, (answer) => {
@@ -227,8 +230,8 @@ export class ClusterClient {
       return
     }
     this.#inFlight++
-    const register = ({ naming }: Engine): SimResponse => {
-      void naming.register(toWrite(this.ref, this.id), spec)
+    const register = async ({ naming }: Engine): Promise<SimResponse> => {
+      await naming.register(toWrite(this.ref, this.id), spec)
       return 'ok'
     }
     const done = (answer: SimResponse): void => {
@@ -299,8 +302,8 @@ export class ClusterClient {
       this.goneBy = by
     }
     if (!this.isGrpc) {
-      const leave = ({ naming }: Engine): SimResponse => {
-        void naming.deregister(toWrite(this.ref, this.id), this.key)
+      const leave = async ({ naming }: Engine): Promise<SimResponse> => {
+        await naming.deregister(toWrite(this.ref, this.id), this.key)
         return 'ok'
       }
       this.#tryAll(leave, (answer) => done(answer, this.server))
@@ -311,9 +314,9 @@ export class ClusterClient {
       again()
       return
     }
-    const release = (host: SimHost): SimResponse => {
+    const release = async (host: SimHost): Promise<SimResponse> => {
       if (!host.isActive(connection.id)) return 'closed'
-      void host.member?.connections.deregister(toWrite(this.ref, this.id), connection.id, this.key)
+      await host.member?.connections.deregister(toWrite(this.ref, this.id), connection.id, this.key)
       return 'ok'
     }
     this.#requests.send(connection.to, release, (answer) => done(answer, connection.to))

@@ -68,7 +68,7 @@ async function started(): Promise<ClusterSimulation> {
   const settings = { size: 3, wallErrorMs: 50 }
   const sim = new ClusterSimulation(settings, new SimRandom(1))
   for (const host of sim.hosts.values()) sim.start(host)
-  await sim.runUntil(5_000, () => {})
+  await sim.runUntil(5_000)
   return sim
 }
 
@@ -84,10 +84,10 @@ test('registration and deregistration reach every member within 200 ms', async (
   const sim = await started()
   const [client] = sim.clients
   client?.up()
-  await sim.runUntil(5_200, () => {})
+  await sim.runUntil(5_200)
   expect(seenBy(sim)).toEqual([true, true, true])
   client?.down()
-  await sim.runUntil(5_400, () => {})
+  await sim.runUntil(5_400)
   expect(seenBy(sim)).toEqual([undefined, undefined, undefined])
 })
 
@@ -96,7 +96,7 @@ test('a registration is replicated even if its member dies right after respondin
   const [first, second] = sim.hosts.values()
   void first?.member?.naming.register(toWrite(refOf(9)), specOf(9))
   first?.kill(false)
-  await sim.runUntil(5_100, () => {})
+  await sim.runUntil(5_100)
   expect(countAt(second, refOf(9))).toBe(1)
 })
 
@@ -108,12 +108,12 @@ test('a member receives registrations made while it was loading', async () => {
   second.kill(false)
   // The second one waits for it.
   third?.kill(false)
-  await sim.runUntil(7_000, () => {})
+  await sim.runUntil(7_000)
   sim.start(second)
-  await sim.runUntil(8_000, () => {})
+  await sim.runUntil(8_000)
   void first?.member?.naming.register(toWrite(client.ref), specOf(0))
-  while (!second.isReady) await sim.runUntil(sim.clock.now() + 100, () => {})
-  await sim.runUntil(sim.clock.now() + 200, () => {})
+  while (!second.isReady) await sim.runUntil(sim.clock.now() + 100)
+  await sim.runUntil(sim.clock.now() + 200)
   expect(countAt(second, client.ref)).toBe(1)
 })
 
@@ -130,7 +130,7 @@ test('members agree on service ownership, also after one dies', async () => {
   expect(new Set(views()).size).toBe(1)
   const [first] = sim.hosts.values()
   first?.kill(false)
-  await sim.runUntil(20_000, () => {})
+  await sim.runUntil(20_000)
   expect(new Set(views()).size).toBe(1)
   expect(views()[0]).not.toContain(first?.name)
 })
@@ -142,7 +142,7 @@ async function withChecked(sim: ClusterSimulation): Promise<readonly ServiceRef[
   for (const [i, ref] of refs.entries()) {
     void first?.member?.naming.register(toWrite(ref), { ...specOf(100 + i), kind: 'persistent' })
   }
-  await sim.runSettled(30_000)
+  await sim.runUntil(30_000)
   return refs
 }
 
@@ -164,7 +164,7 @@ test('checks resume within 15 s of their member dying, and no instance is marked
   const [first, second, third] = sim.hosts.values()
   const killedAt = sim.clock.now()
   first?.kill(false)
-  await sim.runSettled(killedAt + 15_000)
+  await sim.runUntil(killedAt + 15_000)
   const checked = [second, third].flatMap((host) => host?.prober?.checked ?? [])
   const since = new Set(checked.filter(({ at }) => at > killedAt).map(({ what }) => what))
   expect(since.size).toBe(refs.length + sim.checked.length)
@@ -177,15 +177,15 @@ test.each([0, 14, 28, 30, 31.5])(
   async (seconds) => {
     const sim = await started()
     for (const client of sim.clients) client.up()
-    await sim.runUntil(30_000, () => {})
+    await sim.runUntil(30_000)
     const [first, second, third] = sim.hosts.values()
     const refs = Array.from({ length: 30 }, (_, i) => refOf(10 + i))
     for (const [i, ref] of refs.entries()) {
       void second?.member?.naming.register(toWrite(ref), specOf(100 + i))
     }
-    await sim.runUntil(30_100 + seconds * 1_000, () => {})
+    await sim.runUntil(30_100 + seconds * 1_000)
     first?.kill(false)
-    await sim.runUntil(75_000, () => {})
+    await sim.runUntil(75_000)
     const left = [second, third].flatMap((host) => refs.map((ref) => countAt(host, ref)))
     expect(left.filter((count) => count > 0)).toEqual([])
   },
@@ -196,7 +196,7 @@ test('a member that reaches none of its instances marks none unhealthy', async (
   const refs = await withChecked(sim)
   const [first, second] = sim.hosts.values()
   for (let i = 0; i < refs.length; i++) sim.network.cut(first?.name ?? '', `10.0.0.${100 + i}`, 1e9)
-  await sim.runSettled(90_000)
+  await sim.runUntil(90_000)
   expect(unhealthyAt(second, refs)).toBe(0)
 })
 
@@ -218,10 +218,10 @@ test('only the owner checks an instance, and every member gets the result', asyn
       return member?.probes.find(ref, key)?.results.length !== 0
     })
   }
-  await sim.runSettled(10_000)
+  await sim.runUntil(10_000)
   expect(seen()).toEqual([true, true, true])
   sim.targets.set(`${spec.ip}:${spec.port}`, REFUSED)
-  await sim.runSettled(35_000)
+  await sim.runUntil(35_000)
   expect(seen()).toEqual([false, false, false])
   expect(checking().filter(Boolean).length).toBe(1)
   const failures = (): readonly unknown[] => {
@@ -232,9 +232,9 @@ test('only the owner checks an instance, and every member gets the result', asyn
     afterMs: 1,
     finding: { outcome: 'failed', error: 'read_only' },
   })
-  await sim.runSettled(45_000)
+  await sim.runUntil(45_000)
   expect(failures()).toEqual(['read_only', 'read_only', 'read_only'])
   sim.targets.set(`${spec.ip}:${spec.port}`, HEALTHY_TARGET)
-  await sim.runSettled(60_000)
+  await sim.runUntil(60_000)
   expect(seen()).toEqual([true, true, true])
 })

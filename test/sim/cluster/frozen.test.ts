@@ -41,7 +41,7 @@ test.each([
     const sim = new ClusterSimulation({ size: 3, wallErrorMs: 50 }, new SimRandom(seed))
     const [a, b] = [...sim.hosts.values()]
     if (a === undefined || b === undefined) throw new Error('two members')
-    const run = (ms: number): Promise<void> => sim.runSettled(sim.clock.now() + ms)
+    const run = (ms: number): Promise<void> => sim.runUntil(sim.clock.now() + ms)
     const after = async (ask: Promise<string>): Promise<string> => {
       await run(1_000)
       return ask
@@ -55,7 +55,7 @@ test.each([
     a.freeze(frozenMs)
     await run(newMs)
     const made = register(b, NEW)
-    await sim.runSettled(thawedAt + readMs)
+    await sim.runUntil(thawedAt + readMs)
     expect(await made).toBe('made')
     expect(await after(register(a, OLD, madeAfter))).toBe('late')
     await run(5_000)

@@ -10,6 +10,7 @@ import type { EngineClock, DurableStore, PeerFeatures, Peers } from '../../../sr
 import { HEALTH, DEFAULT_NAMING_LIMITS, DEFAULT_CONFIG_LIMITS } from '../../engine/build.ts'
 import { MemoryHistory } from '../../engine/memory-history.ts'
 import type { SimRandom } from '../random.ts'
+import type { MaybePromise } from '../../../src/engine/store-client.ts'
 import type { SimClock } from '../clock.ts'
 import type { SimEvent } from '../event-queue.ts'
 import { SimEphemeralStore } from '../ephemeral-store.ts'
@@ -226,11 +227,14 @@ export class SimHost {
    * Handles a write sent after the given pause, as a protocol server would. Returns undefined if
    * the member is not ready or the request is stale, so the client retries.
    */
-  answer<Answer>(run: (host: SimHost) => Answer, sentAfter: number): Answer | undefined {
+  async answer<Answer>(
+    run: (host: SimHost) => MaybePromise<Answer>,
+    sentAfter: number,
+  ): Promise<Answer | undefined> {
     if (!this.isStarted) return undefined
     try {
       void this.member?.access.authorize({ action: 'admin' }, '', NO_CREDENTIALS, sentAfter)
-      return run(this)
+      return await run(this)
     } catch (error) {
       if (error instanceof CairnError && RETRYABLE_CODES.has(error.code)) return undefined
       throw error

@@ -10,9 +10,9 @@ const MINUTE = 60_000
 async function startSimulation(size: number, seed: number): Promise<ClusterSimulation> {
   const sim = new ClusterSimulation({ size, wallErrorMs: 50 }, new SimRandom(seed))
   for (const host of sim.hosts.values()) sim.start(host)
-  await sim.runUntil(12_000, () => {})
+  await sim.runUntil(12_000)
   for (const client of sim.clients) client.up()
-  await sim.runUntil(40_000, () => {})
+  await sim.runUntil(40_000)
   return sim
 }
 
@@ -47,10 +47,10 @@ test.each([
     const sim = await startSimulation(size, seed)
     const hosts = [...sim.hosts.values()]
     for (const host of hosts.slice(1)) host.kill(false)
-    await sim.runUntil(100_000, () => {})
+    await sim.runUntil(100_000)
     const [left, there] = [sim.clients.slice(0, 6), sim.clients.slice(6)]
     for (const client of left) client.down()
-    await sim.runUntil(minutes * MINUTE, () => {})
+    await sim.runUntil(minutes * MINUTE)
 
     for (const host of hosts.slice(1)) sim.start(host)
     const until = sim.clock.now() + 2 * MINUTE
@@ -64,17 +64,17 @@ test.each([1, 4, 8])(
   'a starting member drops nothing because of a recently partitioned peer (seed %i)',
   async (seed) => {
     const sim = await startSimulation(2, seed)
-    await sim.runUntil(31 * MINUTE, () => {})
+    await sim.runUntil(31 * MINUTE)
     const [one, other] = [...sim.hosts.values()]
     if (one === undefined || other === undefined) throw new Error('two members')
     sim.network.cut(one.name, other.name, 90_000)
     sim.network.cut(other.name, one.name, 90_000)
-    await sim.runUntil(sim.clock.now() + 89_000, () => {})
+    await sim.runUntil(sim.clock.now() + 89_000)
     const shown = sim.clients.filter(({ ref, key }) => instanceAt(other, ref, key) !== undefined)
     const both = shown.filter(({ ref, key }) => instanceAt(one, ref, key) !== undefined)
     expect(both.length).toBeLessThan(shown.length)
     other.kill(false)
-    await sim.runUntil(sim.clock.now() + 2_000, () => {})
+    await sim.runUntil(sim.clock.now() + 2_000)
 
     sim.start(other)
     const until = sim.clock.now() + 40_000
@@ -101,7 +101,7 @@ test.each([1, 2, 3])(
     const [host] = sim.hosts.values()
     if (host === undefined) throw new Error('a cluster has members')
     isolate(sim, host, 40 * MINUTE)
-    await sim.runUntil(40_000 + 40 * MINUTE - 1_000, () => {})
+    await sim.runUntil(40_000 + 40 * MINUTE - 1_000)
     const shown = sim.clients.filter(({ ref, key }) => instanceAt(host, ref, key) !== undefined)
     expect(shown.length).toBeGreaterThan(0)
     sim.network.faults.tail = 1
@@ -118,13 +118,13 @@ test.each([1, 2])(
     const [host] = hosts
     if (host === undefined) throw new Error('a cluster has members')
     host.kill(false)
-    await sim.runUntil(60_000, () => {})
+    await sim.runUntil(60_000)
     const left = sim.clients.slice(0, 6)
     for (const client of left) client.down()
-    await sim.runUntil(65 * MINUTE, () => {})
+    await sim.runUntil(65 * MINUTE)
     isolate(sim, host, 30_000)
     sim.start(host)
-    await sim.runUntil(sim.clock.now() + 30_000, () => {})
+    await sim.runUntil(sim.clock.now() + 30_000)
     host.kill(false)
 
     sim.start(host)
@@ -137,17 +137,17 @@ test.each([1, 2, 6])(
   'messages read after a pause resurrect no dead client on other members (seed %i)',
   async (seed) => {
     const sim = await startSimulation(3, seed)
-    await sim.runUntil(150_000, () => {})
+    await sim.runUntil(150_000)
     const [still, lost, third] = [...sim.hosts.values()]
     if (still === undefined || lost === undefined || third === undefined) throw new Error('three')
     still.pause(100_000)
-    await sim.runUntil(155_000, () => {})
+    await sim.runUntil(155_000)
     const dead = sim.clients.filter(({ connection }) => connection?.to === lost.name)
     for (const client of dead) client.die(true)
     lost.kill(false)
     expect(dead.length).toBeGreaterThan(0)
 
-    await sim.runUntil(225_000, () => {})
+    await sim.runUntil(225_000)
     expect(await watch(sim, 400_000, [third], dead, (isThere) => isThere)).toEqual([])
   },
 )

@@ -1,4 +1,5 @@
 import type { MemberName } from '../../../src/core/cluster/ids.ts'
+import type { MaybePromise } from '../../../src/engine/store-client.ts'
 import type { SimRandom } from '../random.ts'
 import type { SimClock } from '../clock.ts'
 import type { SimHost } from './host.ts'
@@ -29,7 +30,7 @@ export class Requests {
   /** Sends a request and calls `done` exactly once. `lateMs` adds latency. */
   send(
     to: MemberName,
-    run: (host: SimHost) => SimResponse,
+    run: (host: SimHost) => MaybePromise<SimResponse>,
     done: (answer: SimResponse) => void,
     lateMs = 0,
   ): void {
@@ -49,13 +50,13 @@ export class Requests {
     const { boot } = host
     this.#later(chance.between(1, 20) + lateMs, () => {
       const { lastPause } = host
-      const carryOut = (): void => {
-        // The member cannot see that the client gave up, because some gRPC clients do not cancel.
-        const answer = host.answer(run, lastPause)
+      const respond = (answer: SimResponse): void => {
         this.#later(chance.between(1, 20), () => {
           if (!network.isCut(to, this.#client)) end(answer)
         })
       }
+      // The member cannot see that the client gave up, because some gRPC clients do not cancel.
+      const carryOut = (): void => void host.answer(run, lastPause).then(respond)
       host.whenAwake(boot, () => {
         if (host.lastPause === lastPause) carryOut()
         // Queued requests are read gradually, during and after loading.

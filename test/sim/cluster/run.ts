@@ -30,7 +30,7 @@ export async function runSeed(
   promises.start()
   // Anything after a violation proves nothing.
   while (sim.clock.now() < endsAt && promises.violations.size === 0) {
-    await sim.runUntil(Math.min(sim.clock.now() + SLICE_MS, endsAt), () => {})
+    await sim.runUntil(Math.min(sim.clock.now() + SLICE_MS, endsAt))
   }
   for (const host of sim.hosts.values()) host.kill(false)
   const { events, digest } = sim

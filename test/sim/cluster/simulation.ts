@@ -60,7 +60,6 @@ export class ClusterSimulation {
   readonly #named = new Map<MemberName, readonly MemberName[]>()
   /** The members known to clients. */
   #known: readonly MemberName[]
-  #starting = 0
   events = 0
   /** Receives trace lines. */
   onTrace: (what: string) => void = () => {}
@@ -127,9 +126,7 @@ export class ClusterSimulation {
   }
 
   start(host: SimHost): void {
-    if (host.member !== undefined) return
-    this.#starting++
-    void host.start().finally(() => this.#starting--)
+    if (host.member === undefined) void host.start()
   }
 
   /** Returns whether two members are connected, directly or through others. */
@@ -149,21 +146,13 @@ export class ClusterSimulation {
     return this.network.isCut(one, other) || this.network.isCut(other, one)
   }
 
-  /** `check` is called after every event. */
-  async runUntil(until: number, check: () => void): Promise<void> {
+  /** After every event, lets promises settle and calls `check`. */
+  async runUntil(until: number, check?: () => void): Promise<void> {
     while (this.clock.step(until)) {
       this.events++
-      // Only a start waits for promises.
-      if (this.#starting > 0) await settled()
-      check()
+      await settled()
+      check?.()
     }
-  }
-
-  /** Lets promises settle after every event: durable writes need it. */
-  async runSettled(until: number): Promise<void> {
-    this.#starting++
-    await this.runUntil(until, () => {})
-    this.#starting--
   }
 
   #isThere(connection: ConnectionId, { name }: SimHost): boolean {

@@ -24,7 +24,7 @@ class TimelineFixture {
   }
 
   run(ms: number): Promise<void> {
-    return this.sim.runSettled(this.sim.clock.now() + ms)
+    return this.sim.runUntil(this.sim.clock.now() + ms)
   }
 
   async settle<Answer>(request: Promise<Answer> | undefined): Promise<Answer> {

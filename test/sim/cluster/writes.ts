@@ -139,7 +139,7 @@ function injectFault(sim: ClusterSimulation, chance: SimRandom): void {
 export async function runSeed(seed: number): Promise<SeedResult> {
   const chance = new SimRandom(seed)
   const sim = new ClusterSimulation({ size: 3, wallErrorMs: 50 }, chance)
-  const run = (ms: number): Promise<void> => sim.runSettled(sim.clock.now() + ms)
+  const run = (ms: number): Promise<void> => sim.runUntil(sim.clock.now() + ms)
   const startAll = async (): Promise<void> => {
     for (const host of sim.hosts.values()) sim.start(host)
     await run(SETTLE_MS)

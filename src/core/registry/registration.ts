@@ -35,7 +35,7 @@ export function toRegistration(fields: Registration): Registration {
 
 /**
  * Returns the instance with `registration` as its waiting HTTP registration. One with too much
- * metadata is not kept, so the next heartbeat continues it with the listed values.
+ * metadata is not kept, so the next heartbeat makes its client register again.
  */
 export function withHttpRegistration(
   instance: Instance,

@@ -1,12 +1,12 @@
 import { removal } from '../../core/registry/changes.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
-import { leaseKindOf, withInstanceFields, type Instance } from '../../core/registry/instance.ts'
 import {
-  isUsable,
-  registrationOf,
-  toRegistration,
-  withHttpRegistration,
-} from '../../core/registry/registration.ts'
+  leaseKindOf,
+  withInstanceFields,
+  type Instance,
+  type Registration,
+} from '../../core/registry/instance.ts'
+import { isUsable, toRegistration, withHttpRegistration } from '../../core/registry/registration.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
 import type { WriteService } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
@@ -74,13 +74,22 @@ export class HttpRegistrations {
     return isKept ? withHttpRegistration(change.after, undefined) : undefined
   }
 
-  /** Handles a heartbeat for an existing instance. */
-  renew({ action, address }: Grant<WriteService>, existing: Instance): void {
+  /**
+   * Handles a heartbeat for an existing instance. Returns false if only a connection has registered
+   * the address, and the heartbeat has no `spec` to register.
+   */
+  renew(grant: Grant<WriteService>, existing: Instance, spec?: InstanceSpec): boolean {
+    const kind = leaseKindOf(existing)
+    if (kind === 'beating') this.#renewListed(grant, existing)
+    if (kind !== 'connected') return true
+    const registration = existing.httpRegistration ?? (spec && toRegistration(spec))
+    if (registration !== undefined) this.#renewWaiting(grant.action.service, existing, registration)
+    return registration !== undefined
+  }
+
+  #renewListed({ action, address }: Grant<WriteService>, existing: Instance): void {
     const { registry, health, clock } = this.#deps
     const ref = action.service
-    const kind = leaseKindOf(existing)
-    if (kind === 'permanent') return
-    if (kind === 'connected') return this.#renewWaiting(ref, existing)
     if (existing.healthy || existing.down !== undefined) {
       return health.recordHeartbeat(ref, existing, address)
     }
@@ -88,15 +97,10 @@ export class HttpRegistrations {
     registry.commit([{ kind: 'instance_put', ref, after, reason: 'recovered' }])
   }
 
-  /**
-   * Handles a heartbeat for a connection's instance. It proves that a client holds the address over
-   * HTTP. If that client's values are unknown, it gets the listed ones.
-   */
-  #renewWaiting(ref: ServiceRef, listed: Instance): void {
+  #renewWaiting(ref: ServiceRef, listed: Instance, registration: Registration): void {
     const { registry, health, connections } = this.#deps
-    const known = listed.httpRegistration
-    const renewed = known?.healthy ? known : { ...(known ?? registrationOf(listed)), healthy: true }
-    if (known !== undefined) health.recordWaitingHeartbeat(ref, listed.key)
+    const renewed = registration.healthy ? registration : { ...registration, healthy: true }
+    if (listed.httpRegistration !== undefined) health.recordWaitingHeartbeat(ref, listed.key)
     const change = connections.succession.review(ref, { ...listed, httpRegistration: renewed })
     if (change !== undefined) return registry.commit([{ ...change, reason: 'recovered' }])
     const after = withHttpRegistration(listed, renewed)

@@ -296,9 +296,8 @@ export class Naming {
     const existing = unlessImported(
       typeof target === 'string' ? this.#find(grant.action.service, target) : target,
     )
-    if (existing === undefined) return { kind: 'unknown' }
-    this.#deps.http.renew(grant, existing)
-    return heartbeatAccepted(existing)
+    const isKnown = existing !== undefined && this.#deps.http.renew(grant, existing)
+    return isKnown ? heartbeatAccepted(existing) : { kind: 'unknown' }
   }
 
   /**
@@ -311,7 +310,7 @@ export class Naming {
     const key = keyOfSpec(spec)
     const existing = unlessImported(this.#find(ref, key))
     if (existing !== undefined) {
-      this.#deps.http.renew(grant, existing)
+      this.#deps.http.renew(grant, existing, spec)
       return heartbeatAccepted(existing)
     }
     return this.#decide(grant, spec.kind, () => {

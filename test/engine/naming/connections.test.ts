@@ -167,10 +167,12 @@ describe('an operator override', () => {
   })
 })
 
-test('a heartbeat revives a disconnected instance, which then depends on heartbeats', () => {
+test('only a full heartbeat replaces a disconnected instance, which then needs more', () => {
   const built = connected(ONE)
   built.member.connections.close(FIRST)
-  built.member.naming.lightBeat(toWrite(ORDERS), ONE.key)
+  expect(built.member.naming.lightBeat(toWrite(ORDERS), ONE.key)).toEqual({ kind: 'unknown' })
+  expect(healthOf(built)).toBe(false)
+  void built.member.naming.fullBeat(toWrite(ORDERS), instance(1))
   expect(healthOf(built)).toBe(true)
   built.clock.pass(15_500)
   expect(healthOf(built)).toBe(false)

@@ -174,8 +174,8 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'a light beat is acknowledged but not recorded',
     seed: 1,
     file: NAMING,
-    find: "    if (existing === undefined) return { kind: 'unknown' }\n    this.#deps.http.renew(grant, existing)\n",
-    put: "    if (existing === undefined) return { kind: 'unknown' }\n",
+    find: 'existing !== undefined && this.#deps.http.renew(grant, existing)',
+    put: 'existing !== undefined',
   },
   {
     name: 'a heartbeat does not make an unhealthy instance healthy',

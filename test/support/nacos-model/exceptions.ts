@@ -12,7 +12,7 @@ export const EXCEPTIONS = [
   'partial-update',
   'update-ends-with-instance',
   'script-replaces-update',
-  'beat-finds-any-instance',
+  'beat-finds-persistent',
   'http-list-protects',
   'repeat-not-pushed',
   'no-service-without-instance',

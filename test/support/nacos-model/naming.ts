@@ -189,9 +189,7 @@ export class NamingModel {
       this.#listed = this.#listed.map((each) => (each === own ? renewed : each))
       return true
     }
-    const other = this.#has('beat-finds-any-instance') ? this.#find(target) : undefined
-    if (other !== undefined)
-      return !other.ephemeral || this.#register('http', { ...other, healthy: true })
+    if (this.#has('beat-finds-persistent') && this.#find(target)?.ephemeral === false) return true
     return isFull && this.#register('http', { ...target, ...DEFAULT_VALUES, healthy: true })
   }
 

@@ -10,6 +10,7 @@ import { parseInstanceAddress } from '../../../core/nacos/parse-instance.ts'
 import { resultJson } from '../../../core/nacos/result.ts'
 import { NO_METADATA } from '../../../core/registry/instance.ts'
 import { DEFAULT_LEASE_TIMES } from '../../../core/registry/lease-times.ts'
+import type { Instance } from '../../../core/registry/instance.ts'
 import type { Grant } from '../../../engine/auth/authorizer.ts'
 import type { WriteService } from '../../../engine/auth/actions.ts'
 import { endpoint, mapMaybePromise, type HttpResult, type AnyEndpoint } from '../endpoint.ts'
@@ -43,8 +44,7 @@ function handleHeartbeat(
   const service = naming.find(grant)
   const cluster = resolveCluster(service, heartbeat)
   const existing = findInstance(service, heartbeat, cluster)
-  if (existing !== undefined) {
-    naming.lightBeat(grant, existing)
+  if (isRenewed(naming, grant, existing)) {
     return rawJsonReply(encodeBeat(existing, switches.current))
   }
   // The instance may not be loaded yet. Its timeouts start when the load ends.
@@ -74,9 +74,18 @@ export function lightBeatEndpoint({ naming }: HttpDeps): AnyEndpoint {
     handle(address, grant) {
       const service = naming.find(grant)
       const existing = findInstance(service, address, resolveCluster(service, address))
-      if (existing === undefined) return naming.isLoading ? NAMING_V3.success : REGISTER_AGAIN
-      naming.lightBeat(grant, existing)
-      return NAMING_V3.success
+      const isAccepted = isRenewed(naming, grant, existing) || naming.isLoading
+      return isAccepted ? NAMING_V3.success : REGISTER_AGAIN
     },
   })
+}
+
+/** Renews an instance. Returns false if it does not exist, or only a connection holds it. */
+function isRenewed(
+  naming: HttpDeps['naming'],
+  grant: Grant<WriteService>,
+  existing: Instance | undefined,
+): boolean {
+  if (existing === undefined) return false
+  return naming.lightBeat(grant, existing).kind === 'known' || existing.copiedFrom !== undefined
 }

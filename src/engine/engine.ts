@@ -178,6 +178,10 @@ export function createEngine(
     isInMinority: () => cluster?.membership.isStable === false,
     protectsName: (ref) => collisions.protectsName(ref),
     resolve: (change): RegistryChange => connections.succession.resolve(change),
+    handOver: (ref, key): Promise<boolean> | undefined =>
+      connections.needsHandover(ref, [key])
+        ? connections.cluster?.askHolders([[ref, key]])
+        : undefined,
   })
   const isOwnedByPeer = (ref: ServiceRef): boolean => cluster?.membership.isOwner(ref) === false
   const probes = new ProbeDriver(

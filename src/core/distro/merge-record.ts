@@ -2,6 +2,8 @@ import { withCheckResult } from '../health/health-precedence.ts'
 import type { MemberProcess } from '../cluster/ids.ts'
 import type { RegistryChange } from '../registry/changes.ts'
 import { isRepeatedRegistration, isSameMetadata, type Instance } from '../registry/instance.ts'
+import { keepOverride } from '../registry/override.ts'
+import { registrationOf } from '../registry/registration.ts'
 import { readInstanceRecord } from '../registry/records.ts'
 import type { ServiceRef } from '../registry/state.ts'
 import type { WireRecord } from './messages.ts'
@@ -116,7 +118,10 @@ function withSharedMetadata(after: Instance, before: Instance | undefined): Inst
 function withLocalConnection(before: Instance, after: Instance, isConnected: boolean): Instance {
   const { connection, closedConnection, healthy, down } = before
   const isAlive = healthy || down !== undefined || isConnected
-  return { ...after, connection, closedConnection, healthy: isAlive && after.down === undefined }
+  // The peer's registration may be another client's, so only the operator's values carry over.
+  const values = keepOverride(after, { ...registrationOf(before), override: undefined })
+  const health = { healthy: isAlive && after.down === undefined }
+  return { ...after, ...values, ...health, connection, closedConnection }
 }
 
 /**

@@ -43,11 +43,6 @@ import { HolderQueries } from './holder-queries.ts'
  * this much longer before they expire an instance themselves.
  */
 const NON_OWNER_DELAY_MS = 15_000
-/**
- * The owner waits this long if a peer's connection may hold the address too. That peer does not
- * wait, and lists its registration first.
- */
-const SHARED_DELAY_MS = 1_000
 
 const ANTI_ENTROPY_MS = 5_000
 /** After a process stall longer than this, the member must reload its state from its peers. */
@@ -232,7 +227,7 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
   #delayMsOf({ ref, key }: InstanceLease): number {
     if (this.#deps.connections.succession.takeOver(ref, key) !== undefined) return 0
     if (!this.#isAuthority({ ref })) return NON_OWNER_DELAY_MS
-    return this.mayBeShared(ref, key) ? SHARED_DELAY_MS : 0
+    return 0
   }
 
   hasRemoteConnection({ connection }: Instance): boolean {

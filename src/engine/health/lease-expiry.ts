@@ -135,6 +135,11 @@ interface ExpiryContext {
   protectsName(ref: ServiceRef): boolean
   /** Returns the change that lists another client's registration instead, or else `change`. */
   resolve(change: RegistryChange): RegistryChange
+  /**
+   * Lets the peers list their registrations of an address, and resolves when they have. Returns
+   * undefined if there is no need to ask them.
+   */
+  handOver(ref: ServiceRef, key: InstanceKey): Promise<unknown> | undefined
 }
 
 /**
@@ -404,8 +409,7 @@ export class LeaseExpiry {
     const scannedBefore = this.#leases.checkCount
     const startedAt = this.#ports.clock.now()
     const due = this.#leases.takeDue(now, SCANS_PER_TICK, this.#changesPerTick)
-    const changes = due.flatMap((entry) => this.#changeFor(entry))
-    this.#registry.commit(changes.map((change) => this.#context.resolve(change)))
+    this.#expire(due.filter((entry) => !this.#deferToPeers(entry)))
     this.#registry.commit(this.#emptyServices(now))
     this.#recordMetrics(this.#leases.checkCount - scannedBefore)
     this.#adaptTo(this.#ports.clock.now() - startedAt)
@@ -415,6 +419,27 @@ export class LeaseExpiry {
   #adaptTo(tookMs: number): void {
     const fitting = Math.floor(this.#changesPerTick * Math.min(2, TICK_BUDGET_MS / tookMs))
     this.#changesPerTick = Math.min(Math.max(fitting, CHANGES_PER_TICK_MIN), CHANGES_PER_TICK)
+  }
+
+  #expire(due: readonly DueLease[]): void {
+    const changes = due.flatMap((entry) => this.#changeFor(entry))
+    this.#registry.commit(changes.map((change) => this.#context.resolve(change)))
+  }
+
+  /** Returns true if a lease's timeout takes effect only after the peers have been asked. */
+  #deferToPeers({ lease, state }: DueLease): boolean {
+    const { ref, key, renewedAt } = lease
+    const asked = this.#context.handOver(ref, key)
+    if (asked === undefined) return false
+    // Only a lease that is kept can show a heartbeat that arrives meanwhile.
+    if (state === 'expired') this.#leases.postpone(lease, millis(this.#now() + ISOLATED_DELAY_MS))
+    void asked.then(() => {
+      const current = this.#leases.find(ref, key)
+      // A member that has stalled meanwhile lacks its peers' heartbeats.
+      const isDue = current?.renewedAt === renewedAt && this.clusterPolicy?.isReady === true
+      return isDue ? this.#expire([{ lease: current, state }]) : undefined
+    })
+    return true
   }
 
   #changeFor({ lease, state }: DueLease): readonly RegistryChange[] {

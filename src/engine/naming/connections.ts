@@ -270,7 +270,7 @@ export class ClientConnections implements HolderStatus {
   /** Commits changes from a peer, except where they would take an address from a live client. */
   commitFromPeer(changes: readonly RegistryChange[]): void {
     const resolved = changes.flatMap((change) => {
-      const result = this.succession.resolve(change)
+      const result = this.succession.resolve(this.succession.withCurrentValues(change))
       if (result === change || result.kind !== 'instance_put') return result
       const before = this.#registry.find(result.ref, result.after.key)
       if (before === undefined || !isSameInstance(before, result.after)) return result

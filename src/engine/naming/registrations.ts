@@ -57,7 +57,15 @@ export class Registrations {
   }
 
   isWaiting(connection: ConnectionId, ref: ServiceRef, key: InstanceKey): boolean {
-    return this.#waiting.get(connection)?.get(serviceId(ref))?.has(key) === true
+    return this.waitingValuesOf(connection, ref, key) !== undefined
+  }
+
+  waitingValuesOf(
+    connection: ConnectionId,
+    ref: ServiceRef,
+    key: InstanceKey,
+  ): Registration | undefined {
+    return this.#waiting.get(connection)?.get(serviceId(ref))?.get(key)?.values
   }
 
   hasWaiting(connection: ConnectionId): boolean {

@@ -119,6 +119,30 @@ export class Succession {
   }
 
   /**
+   * Corrects a peer's change that lists a connection to this server with values that its client has
+   * since replaced. Returns any other change as it is.
+   */
+  withCurrentValues(change: RegistryChange): RegistryChange {
+    if (change.kind !== 'instance_put') return change
+    const { registry, registrations, holders, builder } = this.#deps
+    const { ref, after: sent } = change
+    const { connection, key, kind, ip, port, cluster } = sent
+    if (connection === undefined || !holders.isActive(connection)) return change
+    const listed = registry.find(ref, key)
+    const own =
+      listed?.connection === connection
+        ? registrationOf(listed)
+        : registrations.waitingValuesOf(connection, ref, key)
+    // Metadata proves nothing, because an operator's change of it is not always an override.
+    const { weight, enabled } = registrationOf(sent)
+    if (own === undefined || (own.weight === weight && own.enabled === enabled)) return change
+    const spec = { kind, ip, port, cluster, ...own }
+    const current = builder.fromRegistration(ref, sent, spec, connection)
+    const after = withHttpRegistration(current, sent.httpRegistration)
+    return { kind: 'instance_put', ref, after, reason: 'updated' }
+  }
+
+  /**
    * Returns the instance `after` of a connection, with the HTTP registration that `before` had,
    * whether that was listed or waiting.
    */

@@ -9,6 +9,7 @@ import {
   type RecordStage,
 } from '../../../src/core/distro/record.ts'
 import { mergeRecord, type LocalRecordState } from '../../../src/core/distro/merge-record.ts'
+import { millis } from '../../../src/kernel/brand.ts'
 import { parseMemberName } from '../../../src/core/cluster/ids.ts'
 import { connectionId, parseWeight } from '../../../src/core/registry/ids.ts'
 import type { Instance } from '../../../src/core/registry/instance.ts'
@@ -22,7 +23,10 @@ const HOUR = 3_600_000
 const REMOVED = 'keeps 2:2, deregistered by member'
 
 const BEATS = instance(1)
-const CHANGED = instance(1, { weight: parseWeight(5) })
+const CHANGED = instance(1, {
+  weight: parseWeight(5),
+  override: { scope: 'instance', by: '', at: millis(0), ends: [], said: { weight: BEATS.weight } },
+})
 /**
  * An instance whose connection is open on this member. The next two have other values, one with a
  * local connection and one with a remote one.

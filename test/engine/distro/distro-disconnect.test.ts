@@ -4,6 +4,7 @@ import { parseMemberName } from '../../../src/core/cluster/ids.ts'
 import { connectionId, parseWeight, type ConnectionId } from '../../../src/core/registry/ids.ts'
 import { encodeInstanceRecord } from '../../../src/core/registry/records.ts'
 import { findService } from '../../../src/core/registry/state.ts'
+import { applyInstancePatch } from '../../../src/engine/naming/patches.ts'
 import { instance, ref } from '../../core/registry/build.ts'
 import { ofKind, OTHER, startClustered } from '../clustered.ts'
 import { toWrite } from '../grants.ts'
@@ -53,7 +54,8 @@ test("a change via a member unaware of the client's new connection keeps it heal
   const holder = { member: OTHER, start: 0, since: at }
   const there = encodeInstanceRecord({ ...one, connection: now })
   deliver({ kind: 'records', records: [{ ...record, at, by: OTHER, holder, value: there }] })
-  const amended = encodeInstanceRecord({ ...one, weight: parseWeight(7) })
+  const patch = { weight: parseWeight(7) }
+  const amended = encodeInstanceRecord(applyInstancePatch(one, patch, { by: '', at: clock.wall() }))
   const late = { ...record, at: at + 50, by: parseMemberName('c'), value: amended }
   deliver({ kind: 'records', records: [late] })
   const stored = findService(member.registry.snapshot, ORDERS)?.instances.get(one.key)

@@ -97,6 +97,11 @@ export class ClusterClient {
     this.#requests = new Requests(this.id, deps)
   }
 
+  /** The weight that the client registers. */
+  get weight(): number {
+    return this.#spec.weight
+  }
+
   /** Starts the client, or registers it again after it has left. */
   up(): void {
     if (this.wants || this.#isLeaving) return

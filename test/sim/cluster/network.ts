@@ -16,6 +16,9 @@ type Take = (from: MemberName, message: Uint8Array) => void
 /** A simulated network that delays, duplicates, reorders and drops messages between members. */
 export class SimNetwork {
   readonly faults: NetworkFaults = { loss: 0, doubles: 0, tail: 0 }
+  /** If set, each link delivers in order, as TCP does. */
+  isOrdered = false
+  readonly #arrivals = new Map<string, number>()
   readonly #clock: SimClock
   readonly #chance: SimRandom
   readonly #cuts = new Map<string, number>()
@@ -92,9 +95,17 @@ export class SimNetwork {
       const arrive = (): void => {
         if (this.#listeners.get(to) === take) take(from, message)
       }
-      this.#clock.at(this.#clock.now() + this.drawDelay(), arrive)
+      this.#clock.at(this.#drawArrival(`${from} ${to}`), arrive)
     }
     return true
+  }
+
+  #drawArrival(link: string): number {
+    const drawn = this.#clock.now() + this.drawDelay()
+    if (!this.isOrdered) return drawn
+    const at = Math.max(drawn, this.#arrivals.get(link) ?? 0)
+    this.#arrivals.set(link, at)
+    return at
   }
 
   #count(message: Uint8Array): void {

@@ -41,7 +41,7 @@ export async function runSeed(
 }
 
 /** Prints all events, and the changes to one instance on each member. */
-function trace(sim: ClusterSimulation, ip: string): void {
+export function trace(sim: ClusterSimulation, ip: string): void {
   const say = (what: string): void => {
     console.log(`${(sim.clock.now() / 1_000).toFixed(2).padStart(8)} ${what}`)
   }
@@ -55,7 +55,8 @@ function trace(sim: ClusterSimulation, ip: string): void {
         const isUp = change.kind === 'instance_put' ? change.after.healthy : 'gone'
         const replica = member.cluster?.distro.records.find(change.ref, key)
         const { at, by, stage, holder } = replica ?? {}
-        const version = `${at} ${by} ${stage} owned by ${holder?.member}`
+        const weight = change.kind === 'instance_put' ? `, weight ${change.after.weight}` : ''
+        const version = `${at} ${by} ${stage} owned by ${holder?.member}${weight}`
         say(`   ${host.name} ${change.reason} ${change.origin ?? 'local'} up ${isUp}: ${version}`)
       }
     })

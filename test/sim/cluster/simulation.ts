@@ -42,6 +42,8 @@ export interface ClusterSettings {
   readonly size: number
   readonly wallErrorMs: number
   readonly keepsHistory?: boolean
+  /** The number of addresses that the clients share. By default, each has its own. */
+  readonly addresses?: number
 }
 
 /** Simulates members, clients and their network in discrete-event time. */
@@ -162,7 +164,12 @@ export class ClusterSimulation {
   }
 
   #addClient(draws: SimRandom, i: number): ClusterClient {
-    return new ClusterClient(draws.pick(KINDS), refOf(i % 4), specOf(i), {
+    const { addresses = CLIENTS } = this.#settings
+    // Nacos takes all HTTP clients of an address for one client.
+    const kind = i < addresses ? draws.pick(KINDS) : 'grpc'
+    const address = i % addresses
+    return new ClusterClient(kind, refOf(address % 4), specOf(address), {
+      ip: specOf(i).ip,
       clock: this.clock,
       network: this.network,
       chance: draws.fork(`client ${i}`),

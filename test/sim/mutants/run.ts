@@ -1,5 +1,6 @@
 import { parseArgs } from 'node:util'
 import { CLUSTER_MUTANTS } from '../cluster/mutants.ts'
+import { SHARED_MUTANTS } from '../cluster/shared-mutants.ts'
 import { WRITE_MUTANTS } from '../cluster/write-mutants.ts'
 import { ETCD_MUTANTS } from '../etcd/mutants.ts'
 import { ROLE_MUTANTS } from '../roles/mutants.ts'
@@ -19,6 +20,11 @@ const CLUSTER: Suite = {
   simulator: 'test/sim/cluster/run.ts',
   // Few seeds update an instance through a member whose connection is stale.
   seeds: [...seedsTo(500), 606],
+}
+const SHARED: Suite = {
+  mutants: SHARED_MUTANTS,
+  simulator: 'test/sim/cluster/shared.ts',
+  seeds: seedsTo(100),
 }
 const ETCD: Suite = {
   mutants: ETCD_MUTANTS,
@@ -79,10 +85,10 @@ function seedsTo(last: number): readonly number[] {
 }
 
 /**
- * Selects the suite: `--cluster` (replication), `--etcd` (the etcd store), `--writes`
- * (linearizability) or `--roles` (database roles). `--name lease --name heartbeat` runs the mutants
- * whose name contains one of the strings. `--quick` prints one JSON line per result, for the tests;
- * the run without a mutant has the name ''.
+ * Selects the suite: `--cluster` (replication), `--shared` (shared addresses), `--etcd` (the etcd
+ * store), `--writes` (linearizability) or `--roles` (database roles). `--name lease --name beat`
+ * runs the mutants whose name contains one of the strings. `--quick` prints one JSON line per
+ * result, for the tests; the run without a mutant has the name ''.
  */
 async function main(args: readonly string[]): Promise<number> {
   const { values } = parseArgs({
@@ -92,6 +98,7 @@ async function main(args: readonly string[]): Promise<number> {
       cluster: { type: 'boolean' },
       etcd: { type: 'boolean' },
       writes: { type: 'boolean' },
+      shared: { type: 'boolean' },
       roles: { type: 'boolean' },
       name: { type: 'string', multiple: true, default: [''] },
     },
@@ -114,9 +121,12 @@ async function main(args: readonly string[]): Promise<number> {
   return found === mutants.length && alone.kind === 'missed' ? 0 : 1
 }
 
-function suiteOf(flags: Partial<Record<'cluster' | 'etcd' | 'writes' | 'roles', boolean>>): Suite {
+function suiteOf(
+  flags: Partial<Record<'cluster' | 'etcd' | 'writes' | 'shared' | 'roles', boolean>>,
+): Suite {
   if (flags.roles === true) return ROLES
   if (flags.cluster === true) return CLUSTER
+  if (flags.shared === true) return SHARED
   if (flags.writes === true) return WRITES
   return flags.etcd === true ? ETCD : ONE
 }

@@ -3,7 +3,7 @@ import { isMainThread } from 'node:worker_threads'
 
 import { parseWeight } from '../../src/core/registry/ids.ts'
 import { findService, type ServiceRef, type Snapshot } from '../../src/core/registry/state.ts'
-import { Registry } from '../../src/engine/registry.ts'
+import { Registry } from '../../src/engine/registry/registry.ts'
 
 /**
  * Preloaded into Cairn with `--import`. Commits changes directly to the registry, to show the

@@ -1,6 +1,6 @@
 import { millis } from '../kernel/brand.ts'
 import type { EngineClock } from './ports.ts'
-import { TimeSlicer } from './time-slicer.ts'
+import { TimeSlicer } from './time/time-slicer.ts'
 
 /**
  * The outcome of a push to a client: `taken` if the client acknowledged it, and `lost` if not.

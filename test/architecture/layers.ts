@@ -46,9 +46,14 @@ function dns(...folders: readonly string[]): Layer {
 }
 
 /** Returns a layer that may import the top-level files of `engine` and the given modules. */
-function engine(...modules: readonly string[]): Layer {
+function engineBase(...modules: readonly string[]): Layer {
   const below = modules.map((layer) => `src/engine/${layer}/`)
-  return { imports: [KERNEL, 'src/core/', 'src/engine/*', ...below] }
+  return { imports: [KERNEL, 'src/core/', 'src/engine/ports.ts', 'src/engine/*', ...below] }
+}
+
+/** Like `engineBase`, for a module that works on the registry and the store. */
+function engine(...modules: readonly string[]): Layer {
+  return engineBase('time', 'store', 'registry', ...modules)
 }
 
 const HTTP = 'src/adapters/http/'
@@ -146,19 +151,25 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
       'src/core/registry/route-summary.ts',
     ],
   },
-  'src/engine/': engine(),
+  'src/engine/ports.ts': { imports: [KERNEL, 'src/core/'] },
+  'src/engine/time/': { imports: [KERNEL, 'src/core/', 'src/engine/ports.ts'] },
+  'src/engine/': engineBase('time'),
+  'src/engine/store/': engineBase('time'),
+  'src/engine/registry/': engineBase('time', 'store'),
+  'src/engine/cluster/': engine(),
   'src/engine/auth/': engine(),
-  'src/engine/config/': engine('auth'),
+  'src/engine/namespaces/': engine('auth'),
+  'src/engine/config/': engine('auth', 'namespaces'),
   'src/engine/push/': engine('auth', 'config'),
   'src/engine/health/': engine('auth'),
-  'src/engine/naming/': engine('auth', 'push', 'health'),
-  'src/engine/bridge/': engine('auth', 'config', 'health', 'naming'),
-  'src/engine/distro/': engine('auth', 'health', 'naming', 'bridge'),
-  'src/engine/roles/': engine('auth', 'health', 'distro'),
-  'src/engine/notify/': engine('auth', 'distro'),
+  'src/engine/naming/': engine('auth', 'namespaces', 'push', 'health'),
+  'src/engine/bridge/': engine('auth', 'namespaces', 'config', 'health', 'naming'),
+  'src/engine/distro/': engine('auth', 'health', 'naming', 'bridge', 'cluster'),
+  'src/engine/roles/': engine('auth', 'health', 'cluster'),
+  'src/engine/notify/': engine('auth', 'cluster'),
   'src/engine/views/': {
-    ...engine('auth', 'push', 'health', 'naming', 'config', 'distro', 'notify'),
-    types: [API, 'src/engine/bridge/', 'src/engine/roles/'],
+    ...engine('auth', 'push', 'health', 'naming', 'namespaces', 'config', 'cluster', 'notify'),
+    types: [API, 'src/engine/bridge/', 'src/engine/distro/', 'src/engine/roles/'],
   },
   'src/engine/engine.ts': { imports: [KERNEL, 'src/core/', 'src/engine/'] },
   'src/adapters/threads/': ADAPTER,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { encodeInstanceRecord, instanceRecordKey } from '../../src/core/registry/records.ts'
-import { Registry } from '../../src/engine/registry.ts'
+import { Registry } from '../../src/engine/registry/registry.ts'
 import type { Distro } from '../../src/engine/distro/distro.ts'
 import { restoreInstances } from '../../src/engine/distro/restore-ephemeral.ts'
 import { instance, ref } from '../core/registry/build.ts'

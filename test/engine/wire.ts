@@ -1,5 +1,5 @@
 import { parseMemberName, type MemberName } from '../../src/core/cluster/ids.ts'
-import { ClusterQueries } from '../../src/engine/distro/cluster-queries.ts'
+import { ClusterQueries } from '../../src/engine/cluster/cluster-queries.ts'
 import type { Peers } from '../../src/engine/ports.ts'
 import { clockDriver } from '../contracts/clock-driver.ts'
 import { SimClock } from '../sim/clock.ts'

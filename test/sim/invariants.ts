@@ -1,5 +1,5 @@
 import type { NamespaceInfo } from '../../src/core/registry/namespaces.ts'
-import type { CountedInstanceState } from '../../src/engine/registry-counts.ts'
+import type { CountedInstanceState } from '../../src/engine/registry/registry-counts.ts'
 import type { Instance } from '../../src/core/registry/instance.ts'
 import type { RegistryService, Snapshot } from '../../src/core/registry/state.ts'
 import {

@@ -3,7 +3,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { expect, test } from 'vitest'
-import { stalledRequestError } from '../../src/engine/stall-detector.ts'
+import { stalledRequestError } from '../../src/engine/time/stall-detector.ts'
 import { sendRequest } from './send-request.ts'
 
 test('a request is repeated after a stall, but not after another error', async () => {

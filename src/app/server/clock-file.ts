@@ -1,7 +1,7 @@
 import { readFileSync, statSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { parseRecordJson } from '../../kernel/json.ts'
-import { GuardedClock, type GuardedClockState } from '../../engine/guarded-clock.ts'
+import { GuardedClock, type GuardedClockState } from '../../engine/time/guarded-clock.ts'
 import type { EngineClock, Telemetry } from '../../engine/ports.ts'
 import { millis } from '../../kernel/brand.ts'
 

@@ -6,7 +6,7 @@ import {
   type ListedMember,
   type NacosMemberState,
 } from '../../core/nacos/encode-members.ts'
-import type { Membership } from '../../engine/distro/membership.ts'
+import type { Membership } from '../../engine/cluster/membership.ts'
 import type { EngineClock, MemberAddress } from '../../engine/ports.ts'
 import { millis } from '../../kernel/brand.ts'
 import { formatAddress } from '../../kernel/address.ts'

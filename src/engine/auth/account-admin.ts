@@ -44,7 +44,7 @@ import type { AdminAction, ChangePassword } from './actions.ts'
 import type { Accounts } from './accounts.ts'
 import type { Audit } from './audit.ts'
 import { LoginRecords } from './login-records.ts'
-import type { StoreClient, MaybePromise } from '../store-client.ts'
+import type { StoreClient, MaybePromise } from '../store/store-client.ts'
 import type { EngineClock, Passwords } from '../ports.ts'
 
 const ACCOUNTS_MAX = 10_000

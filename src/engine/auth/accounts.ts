@@ -16,7 +16,7 @@ import type { Millis } from '../../kernel/brand.ts'
 import type { EntryChange } from '../../core/store/write.ts'
 import type { Grant } from './authorizer.ts'
 import type { AdminAction } from './actions.ts'
-import type { EntryConsumer } from '../store-client.ts'
+import type { EntryConsumer } from '../store/store-client.ts'
 
 const NO_ADMINISTRATORS: Administrators = { names: new Set() }
 

@@ -21,7 +21,7 @@ import { internalGrant, type Grant } from './authorizer.ts'
 import type { AdminAction } from './actions.ts'
 import type { Accounts } from './accounts.ts'
 import type { Audit } from './audit.ts'
-import { INTERNAL_WRITE, type StoreClient, type MaybePromise } from '../store-client.ts'
+import { INTERNAL_WRITE, type StoreClient, type MaybePromise } from '../store/store-client.ts'
 import type { Telemetry } from '../ports.ts'
 
 /** Inputs to the startup decision on whether authentication may be disabled. */

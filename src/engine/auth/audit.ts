@@ -7,7 +7,7 @@ import {
 } from '../../core/auth/audit-records.ts'
 import type { EntryChange } from '../../core/store/write.ts'
 import { millis } from '../../kernel/brand.ts'
-import type { Decision, StoreClient, EntryConsumer, MaybePromise } from '../store-client.ts'
+import type { Decision, StoreClient, EntryConsumer, MaybePromise } from '../store/store-client.ts'
 import type { EngineClock, Telemetry } from '../ports.ts'
 import type { Grant } from './authorizer.ts'
 import type { AdminAction, Action } from './actions.ts'

@@ -15,7 +15,7 @@ import { ignore, type CairnError } from '../../kernel/errors.ts'
 import { millis, type Millis } from '../../kernel/brand.ts'
 import { clientNetworkOf } from '../../kernel/ip.ts'
 import type { AccessLog } from './access-log.ts'
-import type { MaybePromise } from '../store-client.ts'
+import type { MaybePromise } from '../store/store-client.ts'
 import { TokenBucket } from './token-bucket.ts'
 import type { EngineClock } from '../ports.ts'
 import { checkLoaded, type LoadChecks } from './check-loaded.ts'
@@ -29,7 +29,7 @@ import {
 } from './authenticator.ts'
 import { AccessDeniedError, DelayedDenials } from './delayed-denials.ts'
 import type { DeniedHeartbeats } from './denied-heartbeats.ts'
-import { stalledRequestError, type StallDetector } from '../stall-detector.ts'
+import { stalledRequestError, type StallDetector } from '../time/stall-detector.ts'
 import {
   summarizeAction,
   allows,

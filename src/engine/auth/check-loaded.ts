@@ -1,4 +1,4 @@
-import type { RegistryLoad } from '../registry-load.ts'
+import type { RegistryLoad } from '../registry/registry-load.ts'
 import { WRITE_ACTIONS, type Action } from './actions.ts'
 
 export type LoadChecks = Pick<RegistryLoad, 'isLoading' | 'checkService' | 'checkFinished'>

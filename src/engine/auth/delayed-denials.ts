@@ -1,7 +1,7 @@
 import { CairnError, type ErrorCode } from '../../kernel/errors.ts'
 import type { Millis } from '../../kernel/brand.ts'
 import type { EngineClock } from '../ports.ts'
-import { TimeSlicer } from '../time-slicer.ts'
+import { TimeSlicer } from '../time/time-slicer.ts'
 
 /** Maximum number of delayed denials rechecked per event-loop iteration. */
 const RECHECKS_MAX = 100

@@ -9,7 +9,7 @@ import type { Grant } from './authorizer.ts'
 import type { AdminAction } from './actions.ts'
 import type { Accounts } from './accounts.ts'
 import type { Audit } from './audit.ts'
-import { INTERNAL_WRITE, type StoreClient, type MaybePromise } from '../store-client.ts'
+import { INTERNAL_WRITE, type StoreClient, type MaybePromise } from '../store/store-client.ts'
 import type { EngineClock, Passwords } from '../ports.ts'
 
 const NO_CHANGE = { changes: [], outcome: undefined } as const

@@ -8,7 +8,7 @@ import {
 } from '../../core/bridge/exported-instances.ts'
 import type { RemoteInstance } from '../../core/bridge/remote-instance.ts'
 import { findService, type ServiceRef } from '../../core/registry/state.ts'
-import type { Registry } from '../registry.ts'
+import type { Registry } from '../registry/registry.ts'
 import type { EngineClock, RemoteConnection } from '../ports.ts'
 import type { DubboConfigs } from './dubbo-configs.ts'
 import { isRejected } from './errors.ts'

@@ -2,7 +2,7 @@ import type { AppliedChange } from '../../core/registry/changes.ts'
 import type { BridgeName, InstanceKey } from '../../core/registry/ids.ts'
 import type { Instance } from '../../core/registry/instance.ts'
 import { serviceId, type ServiceRef } from '../../core/registry/state.ts'
-import type { Registry } from '../registry.ts'
+import type { Registry } from '../registry/registry.ts'
 
 /** The keys of the instances that a bridge has imported into one service. */
 export interface ServiceImports {

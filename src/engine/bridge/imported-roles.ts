@@ -4,7 +4,7 @@ import { usesRoles } from '../../core/registry/routing.ts'
 import { findService, serviceId, type ServiceRef } from '../../core/registry/state.ts'
 import { verdictOf } from '../../core/routing/source-verdict.ts'
 import type { ZonePublisher } from '../ports.ts'
-import type { Registry } from '../registry.ts'
+import type { Registry } from '../registry/registry.ts'
 
 /** How long DNS may answer from imported roles after a confirmation. */
 const CONFIRMED_MS = 3_000

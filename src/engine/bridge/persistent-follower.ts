@@ -7,7 +7,7 @@ import { errorMessage } from '../../kernel/errors.ts'
 import { internalGrant, type Grant } from '../auth/authorizer.ts'
 import type { WriteService } from '../auth/actions.ts'
 import type { Naming } from '../naming/naming.ts'
-import type { Registry } from '../registry.ts'
+import type { Registry } from '../registry/registry.ts'
 
 export interface PersistentFollowerDeps {
   readonly registry: Registry

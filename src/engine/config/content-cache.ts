@@ -1,4 +1,4 @@
-import type { MaybePromise } from '../store-client.ts'
+import type { MaybePromise } from '../store/store-client.ts'
 
 /** Worst-case memory per character. V8 uses two bytes unless a string is entirely Latin-1. */
 const BYTES_PER_CHARACTER = 2

@@ -16,7 +16,7 @@ import {
 } from '../../core/store/write.ts'
 import { CairnError, errorMessage } from '../../kernel/errors.ts'
 import { millis, type Millis } from '../../kernel/brand.ts'
-import { INTERNAL_WRITE, type StoreClient } from '../store-client.ts'
+import { INTERNAL_WRITE, type StoreClient } from '../store/store-client.ts'
 import type { EngineClock, ExpiryClock, Telemetry } from '../ports.ts'
 
 export interface ConfigHistoryLimits {

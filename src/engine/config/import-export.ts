@@ -14,7 +14,7 @@ import { CairnError, ignore, invalid } from '../../kernel/errors.ts'
 import { mayReadConfig, type Grant } from '../auth/authorizer.ts'
 import type { CopyConfigs, BrowseConfigs, WriteConfigs } from '../auth/actions.ts'
 import type { ConfigStore, ServedConfig } from './store.ts'
-import type { Namespaces } from './namespaces.ts'
+import type { Namespaces } from '../namespaces/namespaces.ts'
 
 /** Number of configs published concurrently, so that the store can batch the writes. */
 const BATCH_SIZE = 32

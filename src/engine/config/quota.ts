@@ -1,7 +1,7 @@
 import type { Config, ConfigRef } from '../../core/config/state.ts'
 import type { NamespaceId } from '../../core/registry/ids.ts'
 import { CairnError } from '../../kernel/errors.ts'
-import type { Namespaces } from './namespaces.ts'
+import type { Namespaces } from '../namespaces/namespaces.ts'
 
 export interface QuotaLimits {
   readonly configsMax: number

@@ -7,8 +7,8 @@ import {
 import { matchesGlob, type Glob } from '../../kernel/glob.ts'
 import type { Config } from '../../core/config/state.ts'
 import { CairnError } from '../../kernel/errors.ts'
-import type { MaybePromise } from '../store-client.ts'
-import type { ScanQueue } from '../scan-queue.ts'
+import type { MaybePromise } from '../store/store-client.ts'
+import type { ScanQueue } from '../time/scan-queue.ts'
 
 /**
  * Bytes of content searched per event-loop iteration. This usually takes under 1 ms, and 50 ms at

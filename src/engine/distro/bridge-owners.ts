@@ -5,8 +5,8 @@ import { ignore } from '../../kernel/errors.ts'
 import type { BridgeOwnership, BridgeAnnouncement } from '../bridge/bridges.ts'
 import type { EngineClock } from '../ports.ts'
 import type { Distro } from './distro.ts'
-import type { ClusterQueries } from './cluster-queries.ts'
-import type { Membership } from './membership.ts'
+import type { ClusterQueries } from '../cluster/cluster-queries.ts'
+import type { Membership } from '../cluster/membership.ts'
 
 const TOPIC = 'bridges'
 /** How often members exchange bridge state. They also exchange it after each change. */

@@ -1,8 +1,8 @@
 import type { RegistryChange } from '../../core/registry/changes.ts'
 import type { Instance } from '../../core/registry/instance.ts'
 import { serviceId, findService, groupedName, type ServiceRef } from '../../core/registry/state.ts'
-import type { Registry } from '../registry.ts'
-import type { Membership } from './membership.ts'
+import type { Registry } from '../registry/registry.ts'
+import type { Membership } from '../cluster/membership.ts'
 import type { Telemetry } from '../ports.ts'
 import {
   checkInstanceQuota,

@@ -33,9 +33,9 @@ import { STALE_RECORD_MS } from './stale-records.ts'
 import { ExpiryDecisions } from './expiry-decisions.ts'
 import type { ClusterExpiryPolicy } from '../health/lease-expiry.ts'
 import type { NamingCluster } from '../naming/cluster-port.ts'
-import type { StallDetector } from '../stall-detector.ts'
+import type { StallDetector } from '../time/stall-detector.ts'
 import type { InstanceLocation } from '../naming/registrations.ts'
-import type { ClusterQueries } from './cluster-queries.ts'
+import type { ClusterQueries } from '../cluster/cluster-queries.ts'
 import { HolderQueries } from './holder-queries.ts'
 
 /**

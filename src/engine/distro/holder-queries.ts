@@ -1,7 +1,7 @@
 import { asRecordId, recordIdOf } from '../../core/distro/ids.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { InstanceLocation } from '../naming/registrations.ts'
-import type { ClusterQueries } from './cluster-queries.ts'
+import type { ClusterQueries } from '../cluster/cluster-queries.ts'
 import type { DistroDeps } from './record-ages.ts'
 import type { DistroRecords } from './records.ts'
 

@@ -4,13 +4,13 @@ import type { ReplicaRecord } from '../../core/distro/replicas.ts'
 import type { MemberProcess } from '../../core/cluster/ids.ts'
 import { DEAD_MS } from '../../core/cluster/members.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
-import type { Registry } from '../registry.ts'
+import type { Registry } from '../registry/registry.ts'
 import type { LeaseExpiry } from '../health/lease-expiry.ts'
 import type { ClientConnections } from '../naming/connections.ts'
 import type { NamingLimits } from '../naming/quota.ts'
 import type { EnginePorts } from '../ports.ts'
-import type { FeatureGate } from './feature-gate.ts'
-import type { Membership } from './membership.ts'
+import type { FeatureGate } from '../cluster/feature-gate.ts'
+import type { Membership } from '../cluster/membership.ts'
 
 /** Dependencies shared by all Distro components. */
 export interface DistroDeps extends Pick<EnginePorts, 'clock' | 'telemetry' | 'copy'> {

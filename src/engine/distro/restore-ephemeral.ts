@@ -11,11 +11,11 @@ import {
 } from '../../core/registry/records.ts'
 import type { Instance } from '../../core/registry/instance.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
-import type { Registry } from '../registry.ts'
+import type { Registry } from '../registry/registry.ts'
 import type { Distro } from './distro.ts'
 import type { EngineClock, EphemeralStore } from '../ports.ts'
-import { withCurrentHealth } from '../registry-entries.ts'
-import { yieldToEventLoop } from '../time-slicer.ts'
+import { withCurrentHealth } from '../registry/registry-entries.ts'
+import { yieldToEventLoop } from '../time/time-slicer.ts'
 import { withoutSourceRole } from '../../core/routing/source-verdict.ts'
 
 /** Number of changes that a cluster member commits per event-loop tick. */

@@ -12,7 +12,7 @@ import type { MemberName } from '../../core/cluster/ids.ts'
 import { STALE_RECORD_MS } from './stale-records.ts'
 import type { SnapshotLoadResult } from './sync-state.ts'
 import type { DistroRecords } from './records.ts'
-import type { Membership } from './membership.ts'
+import type { Membership } from '../cluster/membership.ts'
 import type { EngineClock, Peers } from '../ports.ts'
 import { millis } from '../../kernel/brand.ts'
 

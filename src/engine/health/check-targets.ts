@@ -19,7 +19,7 @@ import {
   type ServiceRef,
   type ServiceSettings,
 } from '../../core/registry/state.ts'
-import type { Registry } from '../registry.ts'
+import type { Registry } from '../registry/registry.ts'
 
 /** An instance under active health checking, with its check state. */
 export interface ProbeTarget extends ScheduledProbe {

@@ -9,7 +9,7 @@ import {
   type PrimaryProgress,
   type ReplicaState,
 } from '../../core/roles/lag.ts'
-import type { Registry } from '../registry.ts'
+import type { Registry } from '../registry/registry.ts'
 import type { CheckTargets, ProbeTarget } from './check-targets.ts'
 
 /**

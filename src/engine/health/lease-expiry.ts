@@ -28,7 +28,7 @@ import {
   type Instance,
 } from '../../core/registry/instance.ts'
 import { serviceId, findService, type ServiceRef } from '../../core/registry/state.ts'
-import type { Registry } from '../registry.ts'
+import type { Registry } from '../registry/registry.ts'
 import { IsolationDetector } from './isolation-detector.ts'
 import type { EnginePorts } from '../ports.ts'
 import type { SwitchStore } from './switches.ts'

@@ -8,7 +8,7 @@ import {
 import type { Grant } from '../auth/authorizer.ts'
 import type { Audit } from '../auth/audit.ts'
 import type { AdminAction } from '../auth/actions.ts'
-import type { StoreClient, EntryConsumer, MaybePromise } from '../store-client.ts'
+import type { StoreClient, EntryConsumer, MaybePromise } from '../store/store-client.ts'
 import type { Telemetry } from '../ports.ts'
 
 const PREFIX = 'switch/'

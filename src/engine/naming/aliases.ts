@@ -3,7 +3,7 @@ import { PUBLIC_NAMESPACE } from '../../core/registry/ids.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { WriteService } from '../auth/actions.ts'
-import type { DnsAliases } from '../namespace-aliases.ts'
+import type { DnsAliases } from '../namespaces/namespace-aliases.ts'
 
 /**
  * Prevents a new service from taking over a DNS alias by using the alias as its namespace or group

@@ -8,12 +8,12 @@ import type { NamespaceId } from '../../core/registry/ids.ts'
 import { createServiceFinder, type RegistryService } from '../../core/registry/state.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { AdminAction, ReadService, ReadServices } from '../auth/actions.ts'
-import type { Registry } from '../registry.ts'
+import type { Registry } from '../registry/registry.ts'
 import type { ClientConnections } from './connections.ts'
 import type { EngineClock } from '../ports.ts'
 import { Publishers } from './publisher-index.ts'
 import type { ServiceSubscriptions } from '../push/subscriptions.ts'
-import { ScanQueue } from '../scan-queue.ts'
+import { ScanQueue } from '../time/scan-queue.ts'
 
 /** Filters for a service search. An empty string matches every name. */
 export interface ServiceCriteria {

@@ -9,7 +9,7 @@ import { CHANGES_PER_WRITE_MAX } from '../../core/store/write.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { WriteService } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
-import { registryEntriesOf } from '../registry-entries.ts'
+import { registryEntriesOf } from '../registry/registry-entries.ts'
 import type { NamingDeps } from './naming.ts'
 
 /** Each added or removed entry also needs a marker in the write (see `guardWrite`). */

@@ -15,7 +15,7 @@ import {
   findService,
   type ServiceRef,
 } from '../../core/registry/state.ts'
-import type { Registry } from '../registry.ts'
+import type { Registry } from '../registry/registry.ts'
 import type { EnginePorts } from '../ports.ts'
 import { InstanceTimers } from './instance-timers.ts'
 

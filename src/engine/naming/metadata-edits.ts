@@ -7,7 +7,7 @@ import type { Metadata } from '../../core/registry/instance.ts'
 import { CairnError, invalid } from '../../kernel/errors.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { WriteService } from '../auth/actions.ts'
-import type { MaybePromise } from '../store-client.ts'
+import type { MaybePromise } from '../store/store-client.ts'
 import type { Naming } from './naming.ts'
 import { metadataConflictError } from './write-errors.ts'
 

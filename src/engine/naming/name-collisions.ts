@@ -19,9 +19,9 @@ import { partitionPoint } from '../../kernel/binary-search.ts'
 import { CairnError, ignore } from '../../kernel/errors.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { WriteService } from '../auth/actions.ts'
-import type { Registry } from '../registry.ts'
+import type { Registry } from '../registry/registry.ts'
 import { checkAliases } from './aliases.ts'
-import type { NamespaceAliases } from '../namespace-aliases.ts'
+import type { NamespaceAliases } from '../namespaces/namespace-aliases.ts'
 
 /** The namespaces that an administrator has explicitly created. */
 interface DeclaredNamespaces {

@@ -40,12 +40,12 @@ import { isUsable } from '../../core/registry/registration.ts'
 import { applyChanges, type ApplyResult } from '../../core/registry/apply-changes.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { ReadService, ReadServices, WriteService } from '../auth/actions.ts'
-import type { Registry } from '../registry.ts'
+import type { Registry } from '../registry/registry.ts'
 import type { Millis } from '../../kernel/brand.ts'
 import type { ClientConnections } from './connections.ts'
 import type { HttpRegistrations } from './http-registrations.ts'
 import type { Drains } from './drains.ts'
-import { authorOf, type StoreClient, type MaybePromise } from '../store-client.ts'
+import { authorOf, type StoreClient, type MaybePromise } from '../store/store-client.ts'
 import type { LeaseExpiry } from '../health/lease-expiry.ts'
 import {
   keyOfSpec,
@@ -66,7 +66,7 @@ import {
   tooManyChangesError,
   type ImportStatus,
 } from './write-errors.ts'
-import { registryEntriesOf } from '../registry-entries.ts'
+import { registryEntriesOf } from '../registry/registry-entries.ts'
 import { withKeptMetadata } from '../../core/definitions/kept-metadata.ts'
 
 /** The result of a heartbeat, as returned to the client. */

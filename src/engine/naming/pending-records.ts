@@ -9,8 +9,8 @@ import { CHANGES_PER_WRITE_MAX, type EntryChange } from '../../core/store/write.
 import { millis } from '../../kernel/brand.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { EngineClock } from '../ports.ts'
-import type { Registry } from '../registry.ts'
-import { INTERNAL_WRITE, type StoreClient } from '../store-client.ts'
+import type { Registry } from '../registry/registry.ts'
+import { INTERNAL_WRITE, type StoreClient } from '../store/store-client.ts'
 
 /** How long first check results are collected before they are stored together. */
 const BATCH_MS = millis(50)

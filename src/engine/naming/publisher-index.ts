@@ -2,7 +2,7 @@ import type { AppliedChange } from '../../core/registry/changes.ts'
 import { clientIdOf, belongsToClient, type PublishedInstance } from '../../core/registry/clients.ts'
 import type { Instance } from '../../core/registry/instance.ts'
 import { findService, type ServiceRef } from '../../core/registry/state.ts'
-import type { Registry } from '../registry.ts'
+import type { Registry } from '../registry/registry.ts'
 
 /**
  * Incremental index of the services in which each client has registered instances, so that a client

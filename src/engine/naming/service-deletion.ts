@@ -3,9 +3,9 @@ import { isClosed } from '../../core/registry/instance.ts'
 import { findService } from '../../core/registry/state.ts'
 import type { WriteService } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
-import { registryEntriesOf } from '../registry-entries.ts'
-import type { Registry } from '../registry.ts'
-import type { MaybePromise, StoreClient } from '../store-client.ts'
+import { registryEntriesOf } from '../registry/registry-entries.ts'
+import type { Registry } from '../registry/registry.ts'
+import type { MaybePromise, StoreClient } from '../store/store-client.ts'
 import type { NamingCluster } from './cluster-port.ts'
 
 interface DeletionDeps {

@@ -9,7 +9,7 @@ import {
 } from '../../core/registry/registration.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
 import type { LeaseExpiry } from '../health/lease-expiry.ts'
-import type { Registry } from '../registry.ts'
+import type { Registry } from '../registry/registry.ts'
 import type { InstanceBuilder } from './instance-builder.ts'
 import type { Registrations } from './registrations.ts'
 import { unlessImported } from './write-errors.ts'

@@ -7,7 +7,7 @@ import {
   type DeliveryStatus,
 } from '../../core/notify/delivery-log.ts'
 import { CairnError } from '../../kernel/errors.ts'
-import type { ClusterQueries } from '../distro/cluster-queries.ts'
+import type { ClusterQueries } from '../cluster/cluster-queries.ts'
 import type { EngineClock } from '../ports.ts'
 
 /** Cluster query topic for coordinating webhook deliveries. */

@@ -17,9 +17,9 @@ import { findService, serviceId, type ServiceRef } from '../../core/registry/sta
 import { isUp, type ServiceStatuses } from '../../core/routing/name-status.ts'
 import type { NameStatus } from '../../core/routing/status-reasons.ts'
 import { evictOldest } from '../../kernel/evict-oldest.ts'
-import type { Registry } from '../registry.ts'
+import type { Registry } from '../registry/registry.ts'
 import type { EngineClock, EphemeralStore } from '../ports.ts'
-import { TimeSlicer } from '../time-slicer.ts'
+import { TimeSlicer } from '../time/time-slicer.ts'
 
 /** Maximum number of services checked or reported per event-loop iteration. */
 const SLICE = 200

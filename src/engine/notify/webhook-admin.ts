@@ -16,8 +16,8 @@ import { CairnError } from '../../kernel/errors.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { Audit } from '../auth/audit.ts'
 import type { AdminAction } from '../auth/actions.ts'
-import type { ClusterQueries } from '../distro/cluster-queries.ts'
-import type { EntryConsumer, MaybePromise } from '../store-client.ts'
+import type { ClusterQueries } from '../cluster/cluster-queries.ts'
+import type { EntryConsumer, MaybePromise } from '../store/store-client.ts'
 import type { EngineClock, Webhooks } from '../ports.ts'
 import {
   mergeWebhookStats,

@@ -24,7 +24,7 @@ import {
 } from '../../core/notify/delivery-log.ts'
 import { md5 } from '../../kernel/hash.ts'
 import { evictOldest } from '../../kernel/evict-oldest.ts'
-import type { ClusterQueries } from '../distro/cluster-queries.ts'
+import type { ClusterQueries } from '../cluster/cluster-queries.ts'
 import type { EngineClock, EphemeralStore, Telemetry, Webhooks } from '../ports.ts'
 import type { WebhookStats, WebhookFailure } from './webhook-stats.ts'
 import { OutboxStore } from './outbox-store.ts'

@@ -1,6 +1,6 @@
 import { millis } from '../../kernel/brand.ts'
 import type { EngineClock } from '../ports.ts'
-import { TimeSlicer } from '../time-slicer.ts'
+import { TimeSlicer } from '../time/time-slicer.ts'
 
 /** Iteration steps per event-loop tick, which take about 1 ms. */
 const STEPS_PER_SLICE = 5_000

@@ -1,7 +1,7 @@
 import { configKey, serviceKey } from '../../core/nacos/grpc/fuzzy.ts'
 import { findService, servicesOf, type RegistryService } from '../../core/registry/state.ts'
 import type { ReadConfigs, ReadServices } from '../auth/actions.ts'
-import type { Registry } from '../registry.ts'
+import type { Registry } from '../registry/registry.ts'
 import type { ConfigStore } from '../config/store.ts'
 import type { Deliveries } from '../push-delivery.ts'
 import { FuzzyWatches, type WatchableName } from './fuzzy-watches.ts'

@@ -14,7 +14,7 @@ import {
 import { millis } from '../../kernel/brand.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { ReadService } from '../auth/actions.ts'
-import type { Registry } from '../registry.ts'
+import type { Registry } from '../registry/registry.ts'
 import type { Deliveries, Delivery, PushCallback } from '../push-delivery.ts'
 import type { EngineClock } from '../ports.ts'
 

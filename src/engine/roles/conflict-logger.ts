@@ -3,7 +3,7 @@ import { findConflicts } from '../../core/registry/roles.ts'
 import { serviceId } from '../../core/registry/state.ts'
 import { addressOf } from '../../core/roles/primary-record.ts'
 import type { Telemetry } from '../ports.ts'
-import type { Registry } from '../registry.ts'
+import type { Registry } from '../registry/registry.ts'
 import { serviceFields } from './primary-records.ts'
 
 /** Logs the start and end of role conflicts. A conflict continues while the roles are unknown. */

@@ -32,16 +32,16 @@ import type { EntryChange } from '../../core/store/write.ts'
 import type { WriteService } from '../auth/actions.ts'
 import type { Audit } from '../auth/audit.ts'
 import type { Grant } from '../auth/authorizer.ts'
-import type { FeatureGate } from '../distro/feature-gate.ts'
+import type { FeatureGate } from '../cluster/feature-gate.ts'
 import type { EnginePorts, LogFields } from '../ports.ts'
-import type { Registry } from '../registry.ts'
+import type { Registry } from '../registry/registry.ts'
 import {
   authorOf,
   INTERNAL_WRITE,
   type EntryConsumer,
   type MaybePromise,
   type StoreClient,
-} from '../store-client.ts'
+} from '../store/store-client.ts'
 
 export interface AppliedRecord {
   readonly record: PrimaryRecord

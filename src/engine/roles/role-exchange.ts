@@ -9,9 +9,9 @@ import {
   type RoleView,
   type SharedResult,
 } from '../../core/roles/role-messages.ts'
-import type { ClusterQueries } from '../distro/cluster-queries.ts'
+import type { ClusterQueries } from '../cluster/cluster-queries.ts'
 import type { EnginePorts } from '../ports.ts'
-import { INTERNAL_WRITE, type StoreClient } from '../store-client.ts'
+import { INTERNAL_WRITE, type StoreClient } from '../store/store-client.ts'
 import type { PrimaryRecords } from './primary-records.ts'
 
 const TOPIC = 'roles'

@@ -5,7 +5,7 @@ import type { AdminAction } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { BridgeStatus } from '../bridge/bridge.ts'
 import type { Bridges } from '../bridge/bridges.ts'
-import type { ClusterQueries } from '../distro/cluster-queries.ts'
+import type { ClusterQueries } from '../cluster/cluster-queries.ts'
 
 /** Topic of the cluster query for the status of the bridges that a member runs. */
 const TOPIC = 'bridge-status'

@@ -1,4 +1,4 @@
-import type { ClusterReplies } from '../distro/cluster-queries.ts'
+import type { ClusterReplies } from '../cluster/cluster-queries.ts'
 
 /** Maximum number of clients listed per member, so that its reply fits in one message. */
 const CLIENTS_MAX = 5_000

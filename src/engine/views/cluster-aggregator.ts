@@ -1,5 +1,5 @@
 import type { MemberName } from '../../core/cluster/ids.ts'
-import type { ClusterQueries, ClusterReplies } from '../distro/cluster-queries.ts'
+import type { ClusterQueries, ClusterReplies } from '../cluster/cluster-queries.ts'
 import type { EngineClock } from '../ports.ts'
 
 /** How long peer replies are cached, in ms. Many console tabs poll for the same data. */

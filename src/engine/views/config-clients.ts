@@ -6,10 +6,10 @@ import { asString, objectsIn } from '../../kernel/json.ts'
 import { coversConfig, type Grant } from '../auth/authorizer.ts'
 import type { BrowseConfigs, ReadConfig } from '../auth/actions.ts'
 import type { ConfigListeners, ListenedConfig } from '../config/listeners.ts'
-import type { ClusterQueries } from '../distro/cluster-queries.ts'
+import type { ClusterQueries } from '../cluster/cluster-queries.ts'
 import type { ClientConnections } from '../naming/connections.ts'
 import type { EngineClock } from '../ports.ts'
-import { ScanQueue } from '../scan-queue.ts'
+import { ScanQueue } from '../time/scan-queue.ts'
 import { mergeClientLists, LISTED_MAX, type ClientList } from './client-lists.ts'
 
 /** A client that listens for changes to a config. */

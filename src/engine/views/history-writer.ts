@@ -26,9 +26,9 @@ import {
   type Snapshot,
 } from '../../core/registry/state.ts'
 import { millis } from '../../kernel/brand.ts'
-import type { Registry } from '../registry.ts'
+import type { Registry } from '../registry/registry.ts'
 import type { EngineClock, HistoryStore } from '../ports.ts'
-import { TimeSlicer } from '../time-slicer.ts'
+import { TimeSlicer } from '../time/time-slicer.ts'
 
 type Names = Pick<RecordHeader, 'namespace' | 'group' | 'name'>
 

@@ -32,8 +32,8 @@ import { isOutage, SAME_LOSS_MS, type Vacancy } from '../../core/routing/vacancy
 import { millis } from '../../kernel/brand.ts'
 import type { CheckLateness } from '../health/check-lateness.ts'
 import type { EngineClock } from '../ports.ts'
-import type { Registry } from '../registry.ts'
-import { TimeSlicer } from '../time-slicer.ts'
+import type { Registry } from '../registry/registry.ts'
+import { TimeSlicer } from '../time/time-slicer.ts'
 import { Vacancies, type VacanciesDeps } from './vacancies.ts'
 
 const TICK_MS = millis(1_000)

@@ -3,7 +3,7 @@ import { objectsIn } from '../../kernel/json.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { ReadService } from '../auth/actions.ts'
-import type { ClusterQueries } from '../distro/cluster-queries.ts'
+import type { ClusterQueries } from '../cluster/cluster-queries.ts'
 import type { ServiceSubscriptions } from '../push/subscriptions.ts'
 import { mergeClientLists, LISTED_MAX, type ClientList } from './client-lists.ts'
 

@@ -9,7 +9,7 @@ import {
   type Snapshot,
 } from '../../core/registry/state.ts'
 import type { ServiceStatuses, Severity } from '../../core/routing/name-status.ts'
-import type { Registry } from '../registry.ts'
+import type { Registry } from '../registry/registry.ts'
 import type { NameStatuses } from './name-statuses.ts'
 import { countStates } from './service-counts.ts'
 

@@ -5,10 +5,10 @@ import { findService, serviceId, type ServiceRef } from '../../core/registry/sta
 import { isVacant } from '../../core/routing/name-status.ts'
 import { decodeVacancies, encodeVacancies, vacancyKey } from '../../core/routing/status-record.ts'
 import { isOutage, mergeVacancies, worseLoss, type Vacancy } from '../../core/routing/vacancy.ts'
-import type { ClusterQueries } from '../distro/cluster-queries.ts'
+import type { ClusterQueries } from '../cluster/cluster-queries.ts'
 import type { EngineClock, EphemeralStore, ZonePublisher } from '../ports.ts'
 import type { ServiceSubscriptions } from '../push/subscriptions.ts'
-import type { Registry } from '../registry.ts'
+import type { Registry } from '../registry/registry.ts'
 
 /** How long a vacancy is remembered. An expiry is remembered for as long as its service exists. */
 const RETENTION_MS = 3_600_000

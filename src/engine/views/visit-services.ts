@@ -3,7 +3,7 @@ import {
   type Namespace,
   type RegistryService,
 } from '../../core/registry/state.ts'
-import type { ScanQueue } from '../scan-queue.ts'
+import type { ScanQueue } from '../time/scan-queue.ts'
 import type { VisibilityFilter } from './visibility.ts'
 
 /** Number of instances visited per event-loop tick, at most a millisecond of work. */

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { SystemClock } from '../../../src/adapters/clock/system-clock.ts'
-import { INTERNAL_WRITE, StoreClient } from '../../../src/engine/store-client.ts'
+import { INTERNAL_WRITE, StoreClient } from '../../../src/engine/store/store-client.ts'
 import { CairnError } from '../../../src/kernel/errors.ts'
 import { SeededRng } from '../../../src/kernel/rng.ts'
 import { newTempDir } from '../../contracts/temp-dir.ts'

@@ -22,7 +22,7 @@ import type { ResponsibleCounts } from '../../../src/core/nacos/encode-operator.
 import type { ListedMember } from '../../../src/core/nacos/encode-members.ts'
 import type { ServerStatus } from '../../../src/core/nacos/status.ts'
 import { createEngine, type Engine } from '../../../src/engine/engine.ts'
-import { StallDetector } from '../../../src/engine/stall-detector.ts'
+import { StallDetector } from '../../../src/engine/time/stall-detector.ts'
 import { DnsSeries, type DnsStep } from '../../../src/engine/views/dns-series.ts'
 import type { HostStats } from '../../../src/engine/views/host-stats.ts'
 import { millis } from '../../../src/kernel/brand.ts'

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { Audit } from '../../../src/engine/auth/audit.ts'
 import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
-import { StoreClient } from '../../../src/engine/store-client.ts'
+import { StoreClient } from '../../../src/engine/store/store-client.ts'
 import { SeededRng } from '../../../src/kernel/rng.ts'
 import { clockDriver } from '../../contracts/clock-driver.ts'
 import { SimRandom } from '../../sim/random.ts'

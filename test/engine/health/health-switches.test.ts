@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
 import { DEFAULT_SWITCHES } from '../../../src/core/nacos/switches.ts'
-import { StoreClient } from '../../../src/engine/store-client.ts'
+import { StoreClient } from '../../../src/engine/store/store-client.ts'
 import { SwitchStore } from '../../../src/engine/health/switches.ts'
 import { SeededRng } from '../../../src/kernel/rng.ts'
 import { instance, ref } from '../../core/registry/build.ts'

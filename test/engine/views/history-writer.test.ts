@@ -10,7 +10,7 @@ import { withInstanceFields, type Instance } from '../../../src/core/registry/in
 import { findService, type ServiceRef } from '../../../src/core/registry/state.ts'
 import { isReturnedByDns, instanceStatusOf } from '../../../src/core/routing/instance-status.ts'
 import { chooseCandidates } from '../../../src/core/routing/candidates.ts'
-import { Registry } from '../../../src/engine/registry.ts'
+import { Registry } from '../../../src/engine/registry/registry.ts'
 import { classifyChange } from '../../../src/engine/views/recent-change.ts'
 import { HistoryWriter } from '../../../src/engine/views/history-writer.ts'
 import { millis } from '../../../src/kernel/brand.ts'

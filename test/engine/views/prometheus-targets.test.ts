@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { DEFAULT_SETTINGS } from '../../../src/core/registry/state.ts'
 import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
-import { Registry } from '../../../src/engine/registry.ts'
+import { Registry } from '../../../src/engine/registry/registry.ts'
 import {
   PrometheusTargets,
   type ScrapeTargetsQuery,

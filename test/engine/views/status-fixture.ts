@@ -1,7 +1,7 @@
 import type { MemberName } from '../../../src/core/cluster/ids.ts'
 import type { Instance } from '../../../src/core/registry/instance.ts'
 import type { ServiceRef } from '../../../src/core/registry/state.ts'
-import { Registry } from '../../../src/engine/registry.ts'
+import { Registry } from '../../../src/engine/registry/registry.ts'
 import { NameStatuses } from '../../../src/engine/views/name-statuses.ts'
 import { ref } from '../../core/registry/build.ts'
 import { SimClock } from '../../sim/clock.ts'

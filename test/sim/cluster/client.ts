@@ -10,7 +10,7 @@ import {
 import { findService, type ServiceRef } from '../../../src/core/registry/state.ts'
 import type { InstanceSpec } from '../../../src/engine/naming/instance-builder.ts'
 import type { Engine } from '../../../src/engine/engine.ts'
-import type { MaybePromise } from '../../../src/engine/store-client.ts'
+import type { MaybePromise } from '../../../src/engine/store/store-client.ts'
 import { toWrite } from '../../engine/grants.ts'
 import type { SimRandom } from '../random.ts'
 import type { SimHost } from './host.ts'

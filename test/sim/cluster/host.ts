@@ -10,7 +10,7 @@ import type { EngineClock, DurableStore, PeerFeatures, Peers } from '../../../sr
 import { HEALTH, DEFAULT_NAMING_LIMITS, DEFAULT_CONFIG_LIMITS } from '../../engine/build.ts'
 import { MemoryHistory } from '../../engine/memory-history.ts'
 import type { SimRandom } from '../random.ts'
-import type { MaybePromise } from '../../../src/engine/store-client.ts'
+import type { MaybePromise } from '../../../src/engine/store/store-client.ts'
 import type { SimClock } from '../clock.ts'
 import type { SimEvent } from '../event-queue.ts'
 import { SimEphemeralStore } from '../ephemeral-store.ts'

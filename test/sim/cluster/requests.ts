@@ -1,5 +1,5 @@
 import type { MemberName } from '../../../src/core/cluster/ids.ts'
-import type { MaybePromise } from '../../../src/engine/store-client.ts'
+import type { MaybePromise } from '../../../src/engine/store/store-client.ts'
 import type { SimRandom } from '../random.ts'
 import type { SimClock } from '../clock.ts'
 import type { SimHost } from './host.ts'

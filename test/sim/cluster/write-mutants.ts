@@ -1,7 +1,7 @@
 import type { Mutant } from '../mutants/list.ts'
 
-const DURABLE = 'src/engine/store-client.ts'
-const BARRIER = 'src/engine/read-barrier.ts'
+const DURABLE = 'src/engine/store/store-client.ts'
+const BARRIER = 'src/engine/store/read-barrier.ts'
 
 /** Bugs that the linearizability checker must find in the histories of `writes.ts`. */
 export const WRITE_MUTANTS: readonly Mutant[] = [

@@ -1,4 +1,4 @@
-import type { StallDetector } from '../../../engine/stall-detector.ts'
+import type { StallDetector } from '../../../engine/time/stall-detector.ts'
 
 /**
  * Detects connections that may have waited in the kernel's accept backlog while the server process

@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
-import type { StallDetector } from '../../../engine/stall-detector.ts'
+import type { StallDetector } from '../../../engine/time/stall-detector.ts'
 import type { FairScheduler } from '../../../kernel/fair-scheduler.ts'
 import { AcceptBacklog } from './accept-backlog.ts'
 import { urlPathOf } from '../messages/request.ts'

@@ -8,7 +8,7 @@ import {
 } from '../../../core/nacos/parse-batch.ts'
 import type { Instance, Metadata } from '../../../core/registry/instance.ts'
 import type { RegistryService } from '../../../core/registry/state.ts'
-import type { MaybePromise } from '../../../engine/store-client.ts'
+import type { MaybePromise } from '../../../engine/store/store-client.ts'
 import { endpoint, mapMaybePromise, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { writesService } from '../auth-actions.ts'

@@ -8,7 +8,7 @@ import {
   PUSHED_CACHE_MS,
 } from '../../../core/nacos/push-packet.ts'
 import type { RegistryService } from '../../../core/registry/state.ts'
-import type { ListClock } from '../../../engine/list-clock.ts'
+import type { ListClock } from '../../../engine/time/list-clock.ts'
 
 /** Maximum payload of a UDP datagram over IPv4, in bytes. */
 const DATAGRAM_MAX = 65_507

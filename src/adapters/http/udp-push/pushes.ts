@@ -5,7 +5,7 @@ import { groupedName, type RegistryService } from '../../../core/registry/state.
 import type { Grant } from '../../../engine/auth/authorizer.ts'
 import type { ReadService } from '../../../engine/auth/actions.ts'
 import type { PushCallback } from '../../../engine/push-delivery.ts'
-import type { ListClock } from '../../../engine/list-clock.ts'
+import type { ListClock } from '../../../engine/time/list-clock.ts'
 import type { EngineClock } from '../../../engine/ports.ts'
 import type {
   SubscriptionHandle,

@@ -2,7 +2,7 @@ import { Counter, type Registry } from 'prom-client'
 import type { Snapshot } from '../../../core/registry/state.ts'
 import type { Engine } from '../../../engine/engine.ts'
 import type { Counter as Counted } from '../../../engine/ports.ts'
-import type { RegistryCounts } from '../../../engine/registry-counts.ts'
+import type { RegistryCounts } from '../../../engine/registry/registry-counts.ts'
 import { createCollectors, type MetricRow } from './collectors.ts'
 
 /**

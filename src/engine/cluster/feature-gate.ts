@@ -1,0 +1,121 @@
+import type { FeatureLevel } from '../../core/registry/features.ts'
+import { newFeaturesOf } from '../../core/registry/new-features.ts'
+import type { MemberName } from '../../core/cluster/ids.ts'
+import type { AppliedChange } from '../../core/registry/changes.ts'
+import type { EntryChange } from '../../core/store/write.ts'
+import { millis } from '../../kernel/brand.ts'
+import { CairnError } from '../../kernel/errors.ts'
+import type { EngineClock, PeerFeatures } from '../ports.ts'
+import { INTERNAL_WRITE, type EntryConsumer, type StoreClient } from '../store/store-client.ts'
+
+/** How often the levels of connected members are compared with the stored ones. */
+const RECORD_MS = millis(1_000)
+
+interface FeatureGateDeps {
+  readonly clock: Pick<EngineClock, 'every'>
+  readonly durable: Pick<StoreClient, 'write'>
+  readonly features: PeerFeatures
+}
+
+/**
+ * Rejects writes that an older member would ignore, so that all members return the same answers.
+ * Each member stores the feature levels of the members that it is connected to. The level of a
+ * member that is down is therefore still known after the others have restarted.
+ */
+export class FeatureGate implements EntryConsumer<EntryChange>, Disposable {
+  readonly prefix = 'features/'
+  readonly #deps: FeatureGateDeps
+  /** The stored levels, by store key. */
+  readonly #stored = new Map<string, number>()
+  #timer: Disposable | undefined
+  #isWriting = false
+
+  constructor(deps: FeatureGateDeps) {
+    this.#deps = deps
+  }
+
+  /**
+   * Starts storing levels. Call it after authentication is initialized, which treats a store with
+   * any entry as an upgraded one that may stay open.
+   */
+  start(): void {
+    this.#timer = this.#deps.clock.every(RECORD_MS, () => void this.#record())
+  }
+
+  [Symbol.dispose](): void {
+    this.#timer?.[Symbol.dispose]()
+  }
+
+  read(entry: EntryChange): EntryChange {
+    return entry
+  }
+
+  apply(entries: readonly EntryChange[]): void {
+    for (const { key, value } of entries) {
+      if (value === undefined) this.#stored.delete(key)
+      else this.#stored.set(key, Number(value) || 0)
+    }
+  }
+
+  /** Throws `conflict`, naming the member, if a change needs a version that a member may lack. */
+  check(changes: readonly AppliedChange[]): void {
+    for (const change of changes) {
+      for (const { description, level } of newFeaturesOf(change)) {
+        this.checkOperation(`set ${description}`, level)
+      }
+    }
+  }
+
+  /** Returns true if every member is known to have reached the level. */
+  supports(level: FeatureLevel): boolean {
+    return this.#obstacles(level).length === 0
+  }
+
+  /** Throws `conflict`, naming the operation and the member, if a member may be below the level. */
+  checkOperation(operation: string, level: FeatureLevel): void {
+    const obstacles = this.#obstacles(level)
+    if (obstacles.length === 0) return
+    throw new CairnError('conflict', `cannot ${operation}: ${obstacles.join('; ')}`)
+  }
+
+  #obstacles(needed: FeatureLevel): readonly string[] {
+    return this.#deps.features.others.flatMap((name) => this.#obstacle(name, needed) ?? [])
+  }
+
+  #obstacle(name: MemberName, needed: FeatureLevel): string | undefined {
+    const { features } = this.#deps
+    const stored = features.isConnected(name) ? undefined : this.#stored.get(this.prefix + name)
+    const levels = [features.featureLevelOf(name), stored].filter((level) => level !== undefined)
+    if (levels.length === 0) {
+      return `member ${name} is unreachable and may run an older version (start or remove it)`
+    }
+    if (Math.min(...levels) >= needed) return undefined
+    return `member ${name} runs an older version of Cairn (upgrade it first)`
+  }
+
+  #outdatedEntries(): readonly EntryChange[] {
+    const { features } = this.#deps
+    return features.others.flatMap((name) => {
+      const key = this.prefix + name
+      const level = features.isConnected(name) ? features.featureLevelOf(name) : undefined
+      return level === undefined || level === this.#stored.get(key)
+        ? []
+        : { key, value: `${level}` }
+    })
+  }
+
+  async #record(): Promise<void> {
+    if (this.#isWriting || this.#outdatedEntries().length === 0) return
+    this.#isWriting = true
+    try {
+      await this.#deps.durable.write(INTERNAL_WRITE, () => {
+        return { changes: this.#outdatedEntries(), outcome: undefined }
+      })
+    } catch (error) {
+      // Without a quorum, the next interval retries.
+      if (!(error instanceof CairnError)) throw error
+    } finally {
+      this.#isWriting = false
+    }
+  }
+}

@@ -1,0 +1,170 @@
+import type { EntryChange } from '../../core/store/write.ts'
+import { parseNamespaceId, randomNamespaceId, type NamespaceId } from '../../core/registry/ids.ts'
+import {
+  encodeNamespace,
+  NO_RULES,
+  PUBLIC_INFO,
+  readNamespace,
+  type ConfigRules,
+  type NamespaceInfo,
+  type NamespaceUpdate,
+  type NewNamespace,
+} from '../../core/registry/namespaces.ts'
+import { LEVELS, type FeatureLevel } from '../../core/registry/features.ts'
+import { CairnError } from '../../kernel/errors.ts'
+import type { Rng } from '../../kernel/rng.ts'
+import type { Grant } from '../auth/authorizer.ts'
+import type { Audit } from '../auth/audit.ts'
+import type { AdminAction, ReadOwnAccount, ListNamespaces } from '../auth/actions.ts'
+import type { NamespaceAliases } from './namespace-aliases.ts'
+import type { EntryConsumer, MaybePromise } from '../store/store-client.ts'
+
+const PREFIX = 'namespace/'
+const NOT_FOUND = { changes: [], outcome: 'not_found' } as const
+
+interface NamespaceEntry {
+  readonly id: NamespaceId
+  /** The namespace's details, or undefined if it was deleted. */
+  readonly info: NamespaceInfo | undefined
+}
+
+/** Manages the explicitly created namespaces, kept in creation order. */
+export class Namespaces implements EntryConsumer<NamespaceEntry> {
+  readonly prefix: string = PREFIX
+  readonly #namespaces = new Map<NamespaceId, NamespaceInfo>([[PUBLIC_INFO.id, PUBLIC_INFO]])
+  readonly #audit: Pick<Audit, 'write'>
+  readonly #rng: Rng
+  readonly #max: number
+  readonly aliases: NamespaceAliases
+  /** Undefined in standalone mode. */
+  featureGate: { checkOperation(operation: string, level: FeatureLevel): void } | undefined
+
+  constructor(audit: Pick<Audit, 'write'>, rng: Rng, max: number, aliases: NamespaceAliases) {
+    this.aliases = aliases
+    this.#audit = audit
+    this.#rng = rng
+    this.#max = max
+  }
+
+  /** Returns the namespaces in which the caller has any permission. */
+  list(grant: Grant<ListNamespaces | ReadOwnAccount>): readonly NamespaceInfo[] {
+    return [...this.#namespaces.values()].filter(({ id }) => grant.mayEnter(id))
+  }
+
+  find(grant: Grant<ListNamespaces | ReadOwnAccount>, id: NamespaceId): NamespaceInfo | undefined {
+    return grant.mayEnter(id) ? this.#namespaces.get(id) : undefined
+  }
+
+  /** Returns true if the namespace exists. The caller is responsible for authorization. */
+  has(id: NamespaceId): boolean {
+    return this.#namespaces.has(id)
+  }
+
+  /** Returns the display name, or else the ID. The caller is responsible for authorization. */
+  nameOf(id: string): string {
+    const namespaces: ReadonlyMap<string, NamespaceInfo> = this.#namespaces
+    return namespaces.get(id)?.name || id
+  }
+
+  /** Creates a namespace, with a random id if none is given. */
+  create(grant: Grant<AdminAction>, input: NewNamespace): MaybePromise<'created' | 'exists'> {
+    const info = { ...input, id: input.id ?? randomNamespaceId(this.#rng), rules: NO_RULES }
+    return this.#audit.write(grant, 'namespace_created', info.id, () => {
+      if (this.#namespaces.has(info.id)) return { changes: [], outcome: 'exists' }
+      if (this.#namespaces.size >= this.#max) throw limitError(this.#max)
+      this.aliases.checkId(info.id)
+      return { changes: [toEntry(info)], outcome: 'created' }
+    })
+  }
+
+  update(
+    grant: Grant<AdminAction>,
+    update: NamespaceUpdate,
+    check?: (before: NamespaceInfo | undefined) => void,
+  ): MaybePromise<'updated' | 'not_found'> {
+    return this.#audit.write(grant, 'namespace_changed', update.id, () => {
+      const existing = this.#namespaces.get(update.id)
+      check?.(existing)
+      if (existing === undefined || existing.id === PUBLIC_INFO.id) return NOT_FOUND
+      return { changes: [toEntry({ ...existing, ...update })], outcome: 'updated' }
+    })
+  }
+
+  /** Returns a namespace's config rules. The caller is responsible for authorization. */
+  rulesOf(id: NamespaceId): ConfigRules {
+    return this.#namespaces.get(id)?.rules ?? NO_RULES
+  }
+
+  /** Updates the given config rules of a namespace and leaves the rest unchanged. */
+  setRules(
+    grant: Grant<AdminAction>,
+    id: NamespaceId,
+    rules: Partial<ConfigRules>,
+  ): MaybePromise<'updated' | 'not_found'> {
+    return this.#audit.write(grant, 'namespace_rules_changed', id, () => {
+      const existing = this.#namespaces.get(id)
+      if (existing === undefined) return NOT_FOUND
+      const info = { ...existing, rules: { ...existing.rules, ...rules } }
+      return { changes: [toEntry(info)], outcome: 'updated' }
+    })
+  }
+
+  /**
+   * Sets a namespace's DNS alias, or removes it if `alias` is undefined. A namespace that exists
+   * only through its services gets a record. `check` receives the alias that is being replaced.
+   */
+  setAlias(
+    grant: Grant<AdminAction>,
+    id: NamespaceId,
+    alias: string | undefined,
+    check: (before: string | undefined) => void,
+  ): MaybePromise<'updated' | 'unchanged' | 'not_found'> {
+    return this.#audit.write(grant, 'namespace_alias_changed', id, () => {
+      const existing = this.#namespaces.get(id)
+      if (existing === undefined && !this.aliases.hasServices(id)) return NOT_FOUND
+      check(existing?.dnsAlias)
+      if (alias === existing?.dnsAlias) return { changes: [], outcome: 'unchanged' }
+      if (alias !== undefined) {
+        this.aliases.checkAlias(id, alias, this.#namespaces.keys())
+        this.featureGate?.checkOperation('set a DNS alias', LEVELS.V0_4)
+      }
+      if (existing === undefined && this.#namespaces.size >= this.#max) throw limitError(this.#max)
+      const info = existing ?? { id, name: id, description: '', rules: NO_RULES }
+      return { changes: [toEntry({ ...info, dnsAlias: alias })], outcome: 'updated' }
+    })
+  }
+
+  /** Deletes the namespace record. Services and configs in the namespace are kept. */
+  remove(grant: Grant<AdminAction>, id: NamespaceId): MaybePromise<'removed' | 'not_found'> {
+    return this.#audit.write(grant, 'namespace_removed', id, () => {
+      const existing = this.#namespaces.get(id)
+      if (existing === undefined || id === PUBLIC_INFO.id) return NOT_FOUND
+      this.aliases.checkRemoval(existing)
+      return { changes: [{ key: PREFIX + id, value: undefined }], outcome: 'removed' }
+    })
+  }
+
+  read({ key, value }: EntryChange): NamespaceEntry {
+    const id = parseNamespaceId(key.slice(PREFIX.length))
+    return { id, info: value === undefined ? undefined : readNamespace(id, value) }
+  }
+
+  apply(changes: readonly NamespaceEntry[]): void {
+    for (const { id, info } of changes) {
+      if (info === undefined) this.#namespaces.delete(id)
+      else this.#namespaces.set(id, info)
+    }
+    this.aliases.update(this.#namespaces.values())
+  }
+}
+
+function toEntry(info: NamespaceInfo): EntryChange {
+  return { key: PREFIX + info.id, value: encodeNamespace(info) }
+}
+
+function limitError(max: number): CairnError {
+  return new CairnError(
+    'too_large',
+    `the limit of ${max} namespaces has been reached (naming.namespaces_max)`,
+  )
+}

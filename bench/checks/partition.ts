@@ -8,7 +8,7 @@ const HOSTS = 1_000
 const WATCHED_SECONDS = 40
 
 /**
- * Runs the server and 1,000 hosts in two network namespaces, then blackholes 80% of the hosts as a
+ * Runs the server and 1,000 hosts in two network namespaces, then blackholes all hosts as a
  * broken switch would. Must run in its own network namespace.
  */
 export async function runPartition(): Promise<void> {
@@ -41,10 +41,10 @@ async function watchCut(remotePrefix: readonly [string, ...string[]], pid: strin
   await sleep(10_000)
   console.log(`before: ${await fixture.healthyInDns('crowd')} healthy in DNS`)
 
-  const nets = [2, 3, 4, 5, 6, 7, 8, 9].map((net) => `10.9.${net}.0/24`)
+  const nets = [0, 1, 2, 3, 4, 5, 6, 7, 8, 9].map((net) => `10.9.${net}.0/24`)
   for (const net of nets) runRemotely(`ip route add blackhole ${net} table local`)
   const alarm = async (): Promise<boolean> => (await fixture.metric('cairn_checks_cut_off')) === 1
-  console.log(`cut off from 80 %: alarm after ${(await until(alarm)).toFixed(1)} s`)
+  console.log(`cut off from all: alarm after ${(await until(alarm)).toFixed(1)} s`)
   const seen = new Set<string>()
   for (let i = 0; i < WATCHED_SECONDS; i++) {
     seen.add(await fixture.healthyInDns('crowd'))

@@ -166,7 +166,7 @@ groups:
             Health checks from
             {{ range $i, $s := printf "cairn_checks_cut_off{job=%q} == 1" $labels.job | query | sortByLabel "instance" }}
             {{- if $i }}, {{ end }}{{ $s | label "instance" }}{{ end }}
-            time out on many hosts. A part of the network may be lost.
+            time out on all hosts. The network may be lost.
           runbook_url: docs/operations/alerts.md#cairncheckscutoff
       - alert: CairnClientsCutOff
         expr: cairn_clients_cut_off == 1 unless on (job, instance) cairn:cut_off

@@ -262,6 +262,8 @@ export interface ChecksResponse {
     readonly result: string
     /** An error code such as `refused`, or '' if the check passed. */
     readonly error: string
+    /** What each member found, if the first got no response. `result` is the best of these. */
+    readonly members?: readonly { readonly member: string; readonly result: string }[] | undefined
     /** The role that the database reported to this check. */
     readonly role?: 'primary' | 'replica' | undefined
     readonly certificateExpiresAt?: string | undefined

@@ -251,6 +251,7 @@ export function createEngine(
   )
   const distro = cluster?.distro
   connections.cluster = distro
+  if (cluster !== undefined) probes.joinCluster(cluster.queries)
   if (featureGate !== undefined) durable.addConsumer(featureGate)
   builder.featureGate = namespaces.featureGate = featureGate
   const changeLogger = new ChangeLogger(telemetry, clock, settings.loggedChangesMax ?? 0)

@@ -1,7 +1,6 @@
 // The faults of Cairn that are known and not yet fixed. Their findings are marked, and still count.
 import type { Finding } from './judges.ts'
 import type { Fault, FaultKind } from './schedule.ts'
-import { WEB_SERVICES } from './site.ts'
 
 interface KnownBug {
   readonly name: string
@@ -26,13 +25,6 @@ const KNOWN_BUGS: readonly KnownBug[] = [
     after: ['clock', 'pause', 'freeze', 'starve'],
     matches: ({ message, start, end }) =>
       message.includes('http client had ended') && end - start < 30_000,
-  },
-  {
-    name: 'a member that reaches no checked host decides alone, and ignores failed checks',
-    judges: ['missing', 'dead', 'silent'],
-    after: ['hosts-off', 'hosts-cut'],
-    matches: ({ subject, start }, { end }) =>
-      WEB_SERVICES.includes(subject) && start < end + 10_000,
   },
   {
     name: 'a member with a full disk serves frozen data',

@@ -125,7 +125,7 @@ const SERVICES: readonly AlertCase[] = [
     firing: onMembers('cairn_checks_cut_off', 1, 0, 1),
     quiet: onMembers('cairn_checks_cut_off', 0, 0, '0 0 0 1'),
     labels: CRITICAL,
-    summary: 'Health checks from a, c time out on many hosts. A part of the network may be lost.',
+    summary: 'Health checks from a, c time out on all hosts. The network may be lost.',
   },
   simple(
     'CairnClientsCutOff',

@@ -1,3 +1,4 @@
+import { readFailure } from '../registry/check-failures.ts'
 import type { Instance } from '../registry/instance.ts'
 import type { CheckThresholds, ProbeResult } from './check.ts'
 
@@ -30,4 +31,16 @@ export function healthChangeOf(
   if (failed >= fall) return down === undefined ? 'down' : undefined
   const mayRestore = down === 'checks' || (kind === 'persistent' && !healthy)
   return passed >= rise && mayRestore ? 'up' : undefined
+}
+
+/**
+ * Returns true if an instance that checks marked unhealthy now fails for another reason. A host
+ * that is down alternates between `timeout` and `unreachable`, which does not count as a change.
+ */
+export function hasNewFailure(
+  { down, failure }: Instance,
+  { outcome, error }: ProbeResult,
+): boolean {
+  if (down !== 'checks' || outcome === 'passed' || readFailure(error) === failure) return false
+  return outcome !== 'silent' || (failure !== 'timeout' && failure !== 'unreachable')
 }

@@ -27,6 +27,7 @@ export interface StatusContext {
   /** The instances that have left since `before` without being withdrawn first. */
   readonly departed?: readonly Instance[] | undefined
   readonly areChecksLate?: boolean
+  readonly areChecksCutOff?: boolean
   /** Returns true if a host can appear in a DNS record. */
   readonly isPublishable: (host: string) => boolean
 }
@@ -44,7 +45,8 @@ const ALL_OK: ServiceStatuses = [OK]
 export function deriveStatuses(service: RegistryService, context: StatusContext): ServiceStatuses {
   const routing = serviceRoutingOf(service)
   const { list } = service.instances
-  const isPlain = routing === DEFAULT_ROUTING && list.length > 0 && context.areChecksLate !== true
+  const isChecked = context.areChecksLate !== true && context.areChecksCutOff !== true
+  const isPlain = routing === DEFAULT_ROUTING && list.length > 0 && isChecked
   if (isPlain && list.every((instance) => isOrdinary(instance, context))) return ALL_OK
   const extra = Array.from(routing.names, ([extraName, route]) => {
     return { extraName, ...judgeName(service, route, extraName, context) }
@@ -104,6 +106,7 @@ function judgeName(
   if (answering !== undefined) {
     const reasons = findDegradations(service, plan, answering, extraName === undefined)
     if (context.areChecksLate === true) reasons.push('checks_late')
+    if (context.areChecksCutOff === true) reasons.unshift('checks_cut_off')
     return reasons.length === 0 ? OK : { status: 'degraded', reasons }
   }
   if (isDubboConsumers(service.ref)) return { status: 'stopped', reasons: ['dubbo_consumers'] }

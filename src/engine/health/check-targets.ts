@@ -6,7 +6,6 @@ import {
   type ProbeResult,
 } from '../../core/health/check.ts'
 import type { ScheduledProbe } from '../../core/health/probe-schedule.ts'
-import type { HostReachability } from '../../core/health/host-reachability.ts'
 import type { CheckStreak } from '../../core/health/check-streak.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
@@ -33,6 +32,8 @@ export interface ProbeTarget extends ScheduledProbe {
   started: number
   /** When the latest check started. */
   startedAt: number
+  /** When the latest check started whose result has been counted. */
+  countedAt: number
   /** Whether the latest check that ran took at least half of its timeout. */
   wasSlow: boolean
   /** Number of consecutive checks that the prober skipped because of overload. */
@@ -43,8 +44,6 @@ export interface ProbeTarget extends ScheduledProbe {
   unresponsiveSince: number | undefined
   /** The instance's current health in the registry. */
   isHealthy: boolean
-  /** Whether this member, rather than a peer, checks the instance. */
-  isOwned: boolean
   /**
    * Whether the instance has ever responded to a check. Timeouts of an instance that never
    * responded are no evidence that this server has lost its network.
@@ -52,7 +51,7 @@ export interface ProbeTarget extends ScheduledProbe {
   wasReached: boolean
 }
 
-type TargetStatus = Pick<ProbeTarget, 'isHealthy' | 'isOwned' | 'wasReached'>
+type TargetStatus = Pick<ProbeTarget, 'isHealthy' | 'wasReached'>
 
 /** Why a target is updated: a restart, changed service settings, or anything else. */
 type SyncCause = 'restored' | 'settings' | 'other'
@@ -70,7 +69,6 @@ export type UnverifiedPredicate = (ref: ServiceRef, imported: Instance) => boole
  */
 export class CheckTargets {
   readonly #registry: Registry
-  readonly #reach: HostReachability
   readonly #isEnabled: boolean
   readonly #isUnverified: UnverifiedPredicate
   readonly #onAdded: (target: ProbeTarget, isChanged: boolean) => void
@@ -84,7 +82,6 @@ export class CheckTargets {
    */
   constructor(
     registry: Registry,
-    reach: HostReachability,
     {
       isEnabled,
       isUnverified,
@@ -92,7 +89,6 @@ export class CheckTargets {
     onAdded: (target: ProbeTarget, isChanged: boolean) => void,
   ) {
     this.#registry = registry
-    this.#reach = reach
     this.#isEnabled = isEnabled
     this.#isUnverified = isUnverified
     this.#onAdded = onAdded
@@ -103,6 +99,10 @@ export class CheckTargets {
 
   get size(): number {
     return this.#targets.size
+  }
+
+  all(): IteratorObject<ProbeTarget> {
+    return this.#targets.values()
   }
 
   find(ref: ServiceRef, key: InstanceKey): ProbeTarget | undefined {
@@ -141,20 +141,14 @@ export class CheckTargets {
     this.#syncService(ref, 'other')
   }
 
-  /**
-   * Sets whether this member, rather than a peer, checks the target. Only its own targets count
-   * when this member judges whether it has lost its network.
-   */
-  setOwned(target: ProbeTarget, isOwned: boolean): void {
-    if (!isOwned) this.#certificates.delete(target)
-    // A peer that checks the target has either reached it or will mark it unhealthy.
-    if (!target.isCancelled)
-      this.#set(target, { isOwned, wasReached: target.wasReached || !isOwned })
-  }
-
-  /** Records that the target has responded to a check. */
-  setReached(target: ProbeTarget): void {
-    this.#set(target, { wasReached: true })
+  /** Discards this member's findings about a target that a peer checks. */
+  leaveToPeer(target: ProbeTarget, now: number): void {
+    this.#certificates.delete(target)
+    target.streak.passed = target.streak.failed = target.started = 0
+    target.unresponsiveSince = undefined
+    target.countedAt = now
+    // The peer has either reached the target or will mark it unhealthy.
+    target.wasReached = true
   }
 
   #onChange(change: AppliedChange): void {
@@ -195,12 +189,12 @@ export class CheckTargets {
     }
     const existing = this.find(ref, key)
     if (existing !== undefined && isSameCheck(existing.check, check)) {
-      this.#set(existing, { isHealthy })
+      existing.isHealthy = isHealthy
     } else {
       const wasReached = existing?.wasReached ?? cause === 'restored'
       this.#remove(ref, key)
       const isImported = instance.copiedFrom !== undefined
-      const status = { isHealthy, isOwned: true, wasReached }
+      const status = { isHealthy, wasReached }
       const target = this.#add({ ref, key, check, isImported }, status)
       this.#onAdded(target, existing !== undefined || cause === 'settings')
     }
@@ -212,6 +206,8 @@ export class CheckTargets {
   ): ProbeTarget {
     const target: ProbeTarget = {
       ...fields,
+      ...status,
+      countedAt: Number.NEGATIVE_INFINITY,
       unresponsiveSince: undefined,
       streak: { passed: 0, failed: 0 },
       log: new CheckLog(),
@@ -220,14 +216,10 @@ export class CheckTargets {
       wasSlow: false,
       skipped: 0,
       overruled: 0,
-      isHealthy: false,
-      isOwned: false,
-      wasReached: false,
       dueAt: 0,
       isCancelled: false,
     }
     this.#targets.set(idOf(fields.ref, fields.key), target)
-    this.#set(target, status)
     return target
   }
 
@@ -236,28 +228,15 @@ export class CheckTargets {
     const id = idOf(ref, key)
     const target = this.#targets.get(id)
     if (target === undefined) return
-    this.#set(target, { isHealthy: false })
     target.isCancelled = true
     this.#targets.delete(id)
     this.#certificates.delete(target)
-  }
-
-  #set(target: ProbeTarget, status: Partial<TargetStatus>): void {
-    const wasCounted = isCounted(target)
-    Object.assign(target, status)
-    if (isCounted(target) === wasCounted) return
-    if (wasCounted) this.#reach.removeInstance(target.check.ip)
-    else this.#reach.addInstance(target.check.ip)
   }
 }
 
 function hasSameChecks(before: ServiceSettings | undefined, after: ServiceSettings): boolean {
   if (before?.clusters !== after.clusters || before.check !== after.check) return false
   return usesRoles(before) === usesRoles(after)
-}
-
-function isCounted({ isHealthy, isOwned, wasReached }: TargetStatus): boolean {
-  return isHealthy && isOwned && wasReached
 }
 
 function idOf(ref: ServiceRef, key: InstanceKey): string {

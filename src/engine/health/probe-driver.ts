@@ -14,8 +14,8 @@ import {
   takeoverPollMs,
   ProbeSchedule,
 } from '../../core/health/probe-schedule.ts'
-import { ISOLATION_MAX_MS, HostReachability } from '../../core/health/host-reachability.ts'
-import { updateStreak, healthChangeOf } from '../../core/health/check-streak.ts'
+import { hasResponded, weighOpinions } from '../../core/health/opinions.ts'
+import { updateStreak, hasNewFailure, healthChangeOf } from '../../core/health/check-streak.ts'
 import type { InstancePut } from '../../core/registry/changes.ts'
 import { readFailure } from '../../core/registry/check-failures.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
@@ -26,10 +26,12 @@ import { addressOf } from '../../core/roles/primary-record.ts'
 import { CheckLateness } from './check-lateness.ts'
 import { CheckCounts, type CheckDelayHistogram } from './check-metrics.ts'
 import { CheckTargets, type UnverifiedPredicate, type ProbeTarget } from './check-targets.ts'
+import { CutOffDetector } from './cut-off-detector.ts'
 import { LagTracker } from './lag-tracker.ts'
 import type { Registry } from '../registry/registry.ts'
 import type { ProbeAttempt, EnginePorts } from '../ports.ts'
 import { ProberStartup } from './prober-startup.ts'
+import { NO_OPINION, SecondOpinions, type OpinionQueries } from './second-opinions.ts'
 import { SingleCheck, untriedResult } from './single-check.ts'
 import type { SwitchStore } from './switches.ts'
 
@@ -64,6 +66,7 @@ interface RunningCheck {
   readonly startedAt: Millis
   readonly at: Millis
   readonly freeSlot: () => void
+  readonly isRepeat: boolean
   endsAt: number
 }
 
@@ -71,6 +74,8 @@ interface WaitingCheck {
   readonly target: ProbeTarget
   readonly path: CheckPath
   readonly since: Millis
+  /** True if the check runs out of turn, and its result does not count on this member. */
+  readonly isRepeat: boolean
 }
 
 interface ProbeDriverDeps extends Pick<
@@ -134,13 +139,14 @@ export interface ProbeStats {
 /** Schedules active health checks of instances and commits the resulting health changes. */
 export class ProbeDriver implements Disposable {
   readonly lateness: CheckLateness
+  readonly cutOff: CutOffDetector
   readonly #deps: ProbeDriverDeps
   readonly #options: ProbeOptions
-  readonly #keepWhenIsolated: boolean
   readonly #schedule: ProbeSchedule<ProbeTarget>
   readonly #queue = new CheckQueue<WaitingCheck>()
   readonly #listeners: ((event: CheckEvent) => void)[] = []
-  readonly #reach = new HostReachability()
+  /** The targets with a repeated check in the queue. */
+  readonly #repeats = new Set<ProbeTarget>()
   readonly #counts = new CheckCounts()
   readonly #targets: CheckTargets
   readonly #lag: LagTracker
@@ -153,6 +159,7 @@ export class ProbeDriver implements Disposable {
   #allowedAt = 0
   #wakeAt = Number.POSITIVE_INFINITY
   #timer: Disposable | undefined
+  #opinions: SecondOpinions | undefined
   /**
    * Identifies imported instances that their remote registry no longer confirms, so that they are
    * checked locally. If undefined, imported instances keep the health that the remote registry
@@ -161,10 +168,7 @@ export class ProbeDriver implements Disposable {
   imports: { isUnverified: UnverifiedPredicate } | undefined
   roles: RoleChecks | undefined
 
-  /**
-   * If `keepWhenIsolated` is set, check timeouts do not mark instances unhealthy while this cluster
-   * member appears to have lost its network.
-   */
+  /** With `keepWhenIsolated`, a cluster keeps its results while no checked host responds. */
   constructor(
     deps: ProbeDriverDeps,
     health: { readonly checks: ProbeOptions; keepWhenIsolated: boolean },
@@ -172,7 +176,6 @@ export class ProbeDriver implements Disposable {
     const { checks: options, keepWhenIsolated } = health
     this.#deps = deps
     this.#options = options
-    this.#keepWhenIsolated = keepWhenIsolated && deps.peers !== undefined
     const { registry, clock, rng } = deps
     this.#schedule = new ProbeSchedule(clock.now())
     this.lateness = new CheckLateness(deps, () =>
@@ -181,14 +184,29 @@ export class ProbeDriver implements Disposable {
     const isUnverified: UnverifiedPredicate = (ref, imported) =>
       this.imports?.isUnverified(ref, imported) === true
     const targetOptions = { isEnabled: options.isEnabled, isUnverified }
-    this.#targets = new CheckTargets(registry, this.#reach, targetOptions, (target, isChanged) => {
+    this.#targets = new CheckTargets(registry, targetOptions, (target, isChanged) => {
       const isPending = registry.find(target.ref, target.key)?.pending === true
       const delayMs = isPending ? 0 : firstCheckDelay(target.check, isChanged, rng)
       this.#schedule.addAt(target, clock.now() + delayMs)
     })
     this.#lag = new LagTracker(registry, this.#targets)
     this.#startup = new ProberStartup(deps)
+    this.cutOff = new CutOffDetector({
+      ...deps,
+      targets: this.#targets,
+      mayKeep: keepWhenIsolated && deps.peers !== undefined,
+      checkEverywhere: (targets) => {
+        for (const target of targets) this.#repeat(target)
+        this.#opinions?.request(targets)
+      },
+    })
     registry.onCommit(() => this.#arm())
+  }
+
+  /** Starts to exchange second opinions with the other members. */
+  joinCluster(queries: OpinionQueries): void {
+    const deps = { ...this.#deps, queries, targets: this.#targets, cutOff: this.cutOff }
+    this.#opinions = new SecondOpinions({ ...deps, repeat: (target) => this.#repeat(target) })
   }
 
   /**
@@ -203,7 +221,7 @@ export class ProbeDriver implements Disposable {
     return {
       targets: this.#targets.size,
       running: this.#running.size,
-      isIsolated: this.#reach.isIsolated,
+      isIsolated: this.cutOff.isCutOff,
       results: this.#counts.results(),
       delays: this.#counts.delays,
       lateServices: this.lateness.counts,
@@ -286,6 +304,8 @@ export class ProbeDriver implements Disposable {
   [Symbol.dispose](): void {
     for (const run of this.#tests) run.abort()
     this.lateness[Symbol.dispose]()
+    this.cutOff[Symbol.dispose]()
+    this.#opinions?.[Symbol.dispose]()
     this.#timer?.[Symbol.dispose]()
     for (const { attempt } of this.#running.values()) attempt.abort()
     this.#running.clear()
@@ -323,17 +343,40 @@ export class ProbeDriver implements Disposable {
     for (const target of this.#schedule.takeDue(now)) {
       if (!this.#isStartable(target, now)) continue
       const path = pathOf(target)
-      this.#queue.add(path, { target, path, since: now })
+      this.#queue.add(path, { target, path, since: now, isRepeat: false })
     }
+  }
+
+  #repeat(target: ProbeTarget): void {
+    if (this.#repeats.has(target)) return
+    this.#repeats.add(target)
+    const path = { ...pathOf(target), isHanging: !target.isHealthy }
+    this.#queue.add(path, { target, path, since: this.#deps.clock.now(), isRepeat: true })
+    this.#arm()
+  }
+
+  #startRepeat({ target, path, since }: WaitingCheck, now: Millis): void {
+    this.#repeats.delete(target)
+    if (this.#running.has(target) || target.isCancelled) return
+    const { healthCheckEnabled } = this.#deps.switches.current
+    const isAwaited = now - since < checkTimeoutMs(target.check)
+    if (isAwaited && healthCheckEnabled && this.#startup.isReadyFor(target.check)) {
+      this.#allowance--
+      // Every member checks a database, so each of its results counts.
+      this.#probe(target, now, path, !path.reportsRole)
+    } else this.#opinions?.reply(target, NO_OPINION)
   }
 
   /** Starts waiting checks, up to the rate and concurrency limits. */
   #startWaiting(now: Millis): void {
     this.#refill(now)
     const freeSlots = (): number => (this.#allowance < 1 ? 0 : this.#freeSlots)
-    for (const { target, path, since } of this.#queue.admit(freeSlots)) {
+    for (const waiting of this.#queue.admit(freeSlots)) {
+      const { target, path, since, isRepeat } = waiting
+      if (isRepeat) this.#startRepeat(waiting, now)
       // The target or its owner may have changed while the check waited.
-      if (since < now && !this.#isStartable(target, now)) continue
+      const mayHaveChanged = since < now || this.#running.has(target)
+      if (isRepeat || (mayHaveChanged && !this.#isStartable(target, now))) continue
       this.#allowance--
       this.#counts.recordDelay(now - target.dueAt)
       this.#scheduleNext(target, now)
@@ -366,9 +409,8 @@ export class ProbeDriver implements Disposable {
     // Only this member can tell which imported instances are unverified.
     const isOwned =
       target.isImported || this.#isShared(target) || !this.#deps.isOwnedByPeer(target.ref)
-    this.#targets.setOwned(target, isOwned)
     if (isOwned) return true
-    target.streak.passed = target.streak.failed = target.started = 0
+    this.#targets.leaveToPeer(target, now)
     this.#schedule.addAt(target, now + takeoverPollMs(target.check))
     return false
   }
@@ -408,12 +450,13 @@ export class ProbeDriver implements Disposable {
     this.#schedule.addAt(target, (isOnTime ? target.dueAt : startedAt) + delayMs)
   }
 
-  #probe(target: ProbeTarget, startedAt: Millis, path: CheckPath): void {
+  #probe(target: ProbeTarget, startedAt: Millis, path: CheckPath, isRepeat = false): void {
     const { clock, prober } = this.#deps
     const attempt = prober.probe(target.check, (result) => this.#onResult(run, result))
     const endsAt = startedAt + checkTimeoutMs(target.check)
     const freeSlot = this.#queue.occupy(path)
-    const run: RunningCheck = { target, attempt, startedAt, at: clock.wall(), freeSlot, endsAt }
+    const at = clock.wall()
+    const run: RunningCheck = { target, attempt, startedAt, at, freeSlot, isRepeat, endsAt }
     target.startedAt = startedAt
     this.#running.set(target, run)
   }
@@ -430,40 +473,74 @@ export class ProbeDriver implements Disposable {
     }
   }
 
-  #onResult({ target, startedAt, at }: RunningCheck, found: ProbeResult): void {
+  #onResult({ target, startedAt, at, isRepeat }: RunningCheck, found: ProbeResult): void {
     this.#release(target)
     const now = this.#deps.clock.now()
     const result = this.#lag.judge(target, found, startedAt, now)
     this.#counts.add(target.check.checker.type, result)
-    if (target.isCancelled) return
-    target.log.add({ ...result, at, tookMs: Math.round(now - startedAt) })
+    if (hasResponded(result)) {
+      target.wasReached = true
+      this.cutOff.recordResponse(now)
+    }
+    this.#opinions?.reply(target, result)
+    if (target.isCancelled || isRepeat) return
+    const logged = { ...result, at, tookMs: Math.round(now - startedAt) }
+    const peers = result.outcome === 'silent' && !target.check.reportsRole && this.#opinions
+    if (!peers) target.log.add(logged)
     this.#targets.recordCertificate(target, result)
     const { ref, key, check } = target
     if (result.outcome !== 'untried') target.wasSlow = now - startedAt >= checkTimeoutMs(check) / 2
     target.skipped = OVERLOAD_ERRORS.has(result.error) ? target.skipped + 1 : 0
     if (target.skipped >= SKIPS_MAX) this.lateness.report(ref)
     for (const listener of this.#listeners) listener({ ref, key, check, result, startedAt, at })
-    this.#recordReachability(target, result, now)
-    if (!this.#isShared(target)) target.overruled = 0
-    const verdict = this.#isShared(target) ? this.#consultPeers(target, result) : result
-    if (!this.#mayBeIsolated(target, verdict, now)) this.#updateHealth(target, verdict)
+    if (check.reportsRole === true) {
+      if (!this.#isShared(target)) target.overruled = 0
+      const verdict = this.#isShared(target) ? this.#consultPeers(target, result) : result
+      this.#updateHealth(target, verdict)
+    } else if (peers) {
+      peers.ask(target, result, (opinions) => {
+        const verdict = weighOpinions(result, opinions)
+        if (startedAt >= target.countedAt) target.log.add({ ...logged, ...verdict, opinions })
+        this.#count(target, result, verdict, startedAt)
+      })
+    } else this.#count(target, result, result, startedAt)
+  }
+
+  /** Counts the members' verdict on a check, unless that of a later check came first. */
+  #count(target: ProbeTarget, own: ProbeResult, verdict: ProbeResult, startedAt: Millis): void {
+    if (target.isCancelled || verdict.outcome === 'untried' || startedAt < target.countedAt) return
+    target.countedAt = startedAt
+    this.#trackOverruling(target, own, verdict.outcome === 'passed')
+    const isSilent = !hasResponded(verdict)
+    if (isSilent) target.unresponsiveSince ??= this.#deps.clock.now()
+    else target.unresponsiveSince = undefined
+    target.wasReached ||= !isSilent
+    if (isSilent && this.cutOff.excuses(startedAt)) return
+    const update = (): void => {
+      if (!target.isCancelled && target.countedAt === startedAt) this.#updateHealth(target, verdict)
+    }
+    const isLast = target.isHealthy && target.streak.failed + 1 >= thresholdsOf(target.check).fall
+    if (isSilent && isLast) this.cutOff.confirmSilence(target, update)
+    else update()
+  }
+
+  #trackOverruling(target: ProbeTarget, own: ProbeResult, hasPassed: boolean): void {
+    target.overruled = hasPassed && own.outcome !== 'passed' ? target.overruled + 1 : 0
+    if (target.overruled !== OVERRULED_MAX) return
+    const names = { namespace: target.ref.namespace, service: groupedName(target.ref) }
+    const fields = { ...names, instance: addressOf(target.check), error: own.error }
+    this.#deps.telemetry.event('warn', 'check_overruled', fields)
   }
 
   /** Returns the result that counts for an instance that every member checks. */
   #consultPeers(target: ProbeTarget, own: ProbeResult): ProbeResult {
-    const { ref, key, check } = target
+    const { ref, key } = target
     // A check that could not run must not count this member's previous result again.
     const verdict =
       own.outcome === 'untried'
         ? this.roles?.peerVerdictOn(ref, key)
         : this.roles?.verdictOn(ref, key)
-    const isOverruled = verdict?.hasFailed === false && own.outcome !== 'passed'
-    target.overruled = isOverruled ? target.overruled + 1 : 0
-    if (target.overruled === OVERRULED_MAX) {
-      const names = { namespace: ref.namespace, service: groupedName(ref) }
-      const fields = { ...names, instance: addressOf(check), error: own.error }
-      this.#deps.telemetry.event('warn', 'check_overruled', fields)
-    }
+    this.#trackOverruling(target, own, verdict?.hasFailed === false)
     if (verdict === undefined) return own
     return verdict.hasFailed ? { outcome: 'failed', error: verdict.error ?? '' } : PASSED
   }
@@ -482,38 +559,6 @@ export class ProbeDriver implements Disposable {
     }
   }
 
-  /**
-   * Returns true if a timeout may be due to this member's own isolation. Such timeouts are ignored
-   * for a few minutes.
-   */
-  #mayBeIsolated(target: ProbeTarget, { outcome }: ProbeResult, now: Millis): boolean {
-    if (outcome === 'untried') return false
-    if (outcome !== 'silent') {
-      target.unresponsiveSince = undefined
-      return false
-    }
-    target.unresponsiveSince ??= now
-    const isShort = now - target.unresponsiveSince <= ISOLATION_MAX_MS
-    return isShort && this.#keepWhenIsolated && this.#reach.isIsolated
-  }
-
-  /**
-   * Records a check result as evidence of whether this server has lost its network. Timeouts of
-   * instances that are already unhealthy or never responded are ignored.
-   */
-  #recordReachability(target: ProbeTarget, { outcome }: ProbeResult, now: Millis): void {
-    const { isHealthy, wasReached, check } = target
-    const isTimeout = outcome === 'silent'
-    if (outcome === 'untried' || (isTimeout && !(isHealthy && wasReached))) return
-    if (!isTimeout) this.#targets.setReached(target)
-    const transition = this.#reach.recordResult(check.ip, isTimeout, now)
-    if (transition === undefined) return
-    const { telemetry } = this.#deps
-    const fields = this.#reach.counts
-    if (transition === 'cut_off') telemetry.event('error', 'checks_cut_off', fields)
-    else telemetry.event('info', 'checks_cut_off_ended', fields)
-  }
-
   #commitResult(ref: ServiceRef, before: Instance, hasPassed: boolean, failure?: string): void {
     this.#deps.registry.commit([this.#deps.health.changeForCheck(ref, before, hasPassed, failure)])
   }
@@ -526,13 +571,4 @@ function pathOf({ ref, check, isHealthy, wasSlow }: ProbeTarget): CheckPath {
     reportsRole: check.reportsRole === true,
     isHanging: wasSlow && !isHealthy,
   }
-}
-
-/**
- * Returns true if an instance that checks marked unhealthy now fails for another reason. A host
- * that is down alternates between `timeout` and `unreachable`, which does not count as a change.
- */
-function hasNewFailure({ down, failure }: Instance, { outcome, error }: ProbeResult): boolean {
-  if (down !== 'checks' || outcome === 'passed' || readFailure(error) === failure) return false
-  return outcome !== 'silent' || (failure !== 'timeout' && failure !== 'unreachable')
 }

@@ -1,8 +1,9 @@
 import type { CheckResult } from '../../core/health/check-log.ts'
 import { checkTimeoutMs, type HealthCheck, type ProbeResult } from '../../core/health/check.ts'
-import { millis, type Millis } from '../../kernel/brand.ts'
+import type { Millis } from '../../kernel/brand.ts'
 import type { EnginePorts } from '../ports.ts'
 import { PREPARE_MAX_MS } from './prober-startup.ts'
+import { afterRunning } from './running-timer.ts'
 
 /** Time after the timeout in which the prober can still report a result of its own. */
 const GRACE_MS = 50
@@ -57,15 +58,9 @@ export class SingleCheck {
     this.#abortAfter(checkTimeoutMs(check) + GRACE_MS)
   }
 
-  /** Sets the deadline. After a stall, responses are still unread, so it is extended once. */
   #abortAfter(ms: number): void {
-    const { clock } = this.#deps
-    const dueAt = clock.now() + ms
     this.#timer?.[Symbol.dispose]()
-    this.#timer = clock.after(millis(ms), () => {
-      const lateMs = Math.min(ms, clock.now() - dueAt)
-      this.#timer = clock.after(millis(Math.max(0, lateMs)), () => this.abort())
-    })
+    this.#timer = afterRunning(this.#deps.clock, ms, () => this.abort())
   }
 
   #finish(result: CheckResult): void {

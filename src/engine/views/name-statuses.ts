@@ -31,6 +31,7 @@ import {
 import { isOutage, SAME_LOSS_MS, type Vacancy } from '../../core/routing/vacancy.ts'
 import { millis } from '../../kernel/brand.ts'
 import type { CheckLateness } from '../health/check-lateness.ts'
+import type { CutOffDetector } from '../health/cut-off-detector.ts'
 import type { EngineClock } from '../ports.ts'
 import type { Registry } from '../registry/registry.ts'
 import { TimeSlicer } from '../time/time-slicer.ts'
@@ -67,6 +68,7 @@ interface Deps extends VacanciesDeps {
   readonly clock: EngineClock
   /** Knows only the services that this member checks. */
   readonly lateness: Pick<CheckLateness, 'isLate' | 'onChange'>
+  readonly cutOff: Pick<CutOffDetector, 'isKept' | 'onChange'>
 }
 
 /**
@@ -108,6 +110,7 @@ export class NameStatuses implements Disposable {
     deps.registry.onCommit((changes) => this.#onCommit(changes))
     deps.registry.onRoles(({ ref }) => this.#mark(ref))
     deps.lateness.onChange((ref) => this.#mark(ref))
+    deps.cutOff.onChange((ref) => this.#mark(ref))
   }
 
   get #isSettled(): boolean {
@@ -255,13 +258,14 @@ export class NameStatuses implements Disposable {
   }
 
   #derive(ref: ServiceRef, before: StatusContext['before']): ServiceStatuses {
-    const { registry, clock, lateness } = this.#deps
+    const { registry, clock, lateness, cutOff } = this.#deps
     return deriveStatuses(findService(registry.snapshot, ref) ?? emptyService(ref), {
       now: clock.wall(),
       vacancy: this.#vacancies.find(ref),
       before,
       departed: this.#departed.get(serviceId(ref)),
       areChecksLate: lateness.isLate(ref),
+      areChecksCutOff: cutOff.isKept(ref),
       isPublishable: isPublishableHost,
     })
   }

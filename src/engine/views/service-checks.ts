@@ -2,7 +2,7 @@ import { causeOfInstance } from '../../core/routing/cause.ts'
 import type { InstanceCause } from '../../core/routing/reasons.ts'
 import { rolesOf, type InstanceRole } from '../../core/registry/roles.ts'
 import type { CheckResult } from '../../core/health/check-log.ts'
-import type { ProbeResult } from '../../core/health/check.ts'
+import { readFinding, readOpinions } from '../../core/health/opinions.ts'
 import { readEvidence } from '../../core/health/evidence.ts'
 import { parseInstanceKey, type InstanceKey } from '../../core/registry/ids.ts'
 import type { Instance } from '../../core/registry/instance.ts'
@@ -19,7 +19,6 @@ import type { Registry } from '../registry/registry.ts'
 import type { RoleDriver } from '../roles/role-driver.ts'
 
 const TOPIC = 'check-results'
-const OUTCOMES: readonly ProbeResult['outcome'][] = ['passed', 'failed', 'silent', 'untried']
 
 type Results = Omit<InstanceCheckStatus, 'check'>
 
@@ -132,13 +131,13 @@ function parseReply(text: string): ReadonlyMap<string, Results> {
 }
 
 function readResult(json: Readonly<Record<string, unknown>>): CheckResult {
-  const { at, tookMs, outcome, error, role, denial, isManaged, certificateExpiresAt } = json
+  const { at, tookMs, opinions, role, denial, isManaged, certificateExpiresAt } = json
   const evidence = readEvidence(json['evidence'])
   return {
     at: millis(Number(at) || 0),
     tookMs: Number(tookMs) || 0,
-    outcome: OUTCOMES.find((name) => name === outcome) ?? 'untried',
-    error: asString(error),
+    ...readFinding(json),
+    ...(opinions === undefined ? {} : { opinions: readOpinions(opinions) }),
     ...(role === 'primary' || role === 'replica' ? { role } : {}),
     ...(denial === 'login' || denial === 'connections' ? { denial } : {}),
     ...(isManaged === true ? { isManaged } : {}),

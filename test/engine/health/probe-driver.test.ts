@@ -214,15 +214,14 @@ describe('when this server may be partitioned', () => {
     for (const { ip, port } of HOSTS.slice(0, count)) prober.targets.set(`${ip}:${port}`, found)
   }
 
-  test.each([30, 40, 50])(
-    'timeouts of %i of 50 hosts are reported soon and mark them unhealthy',
+  test.each([30, 49, 50])(
+    'timeouts of %i of 50 hosts mark them unhealthy, and are a cut only if none responds',
     async (lost) => {
       const built = await withHosts()
       const { clock, member } = built
       strike(built, lost, LOST)
-      clock.pass(10_000)
-      expect(member.probes.read().isIsolated).toBe(true)
-      clock.pass(12_000)
+      clock.pass(22_000)
+      expect(member.probes.read().isIsolated).toBe(lost === 50)
       expect(healthy(built)).toBe(50 - lost)
       strike(built, lost, HEALTHY_TARGET)
       clock.pass(22_000)

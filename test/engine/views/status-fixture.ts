@@ -44,6 +44,7 @@ export class StatusFixture {
             this.queried.delete(name),
       },
       subscriptions: { hasClients: ({ name }) => this.subscribed.has(name) },
+      cutOff: { isKept: () => false, onChange: () => {} },
       lateness: {
         isLate: ({ name }) => this.late.has(name),
         onChange: (listener) => void (this.onLateness = listener),

@@ -250,6 +250,7 @@ function resultToJson(result: CheckResult): CheckResultJson {
     at: isoDate(at),
     ms: tookMs,
     result: outcome,
+    members: result.opinions?.map((each) => ({ member: each.member, result: each.outcome })),
     error,
     role,
     certificateExpiresAt: expiry === undefined ? undefined : isoDate(expiry),

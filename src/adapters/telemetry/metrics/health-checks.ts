@@ -18,7 +18,7 @@ export function declareCheckMetrics({
   gauge('cairn_checks_running', 'Health checks in progress.', ({ running }) => running)
   gauge(
     'cairn_checks_cut_off',
-    '1 while health checks time out on so many hosts that this server may be isolated.',
+    '1 while no checked host responds to any member, so Cairn may be isolated.',
     ({ isIsolated }) => Number(isIsolated),
   )
   counter(

@@ -72,21 +72,34 @@ export async function updateCheck(
   return `set ${subject} to ${formatCheck(asObject(response.check))}${password}${previous}`
 }
 
-/** Returns a line for each cause that keeps the checks of pending instances from running. */
-export async function describeUntried(url: string, service: Form): Promise<readonly string[]> {
-  const { instances } = asObject<ServiceChecksResponse>(
+/**
+ * Returns lines that name the members that check a service, what they found about silent
+ * instances, and the causes that keep the checks of pending instances from running.
+ */
+export async function describeChecking(url: string, service: Form): Promise<readonly string[]> {
+  const { instances, owner } = asObject<ServiceChecksResponse>(
     await getCairnApi(url, 'service/checks', service).catch(() => undefined),
   )
-  const untried = asObjects<RawInstance>(instances).flatMap(({ ip, pending, checks }) => {
+  const checked = asObjects<RawInstance>(instances).filter(({ checks }) => {
+    return asObjects(asObject<ChecksResponse>(checks).results).length > 0
+  })
+  const hasOwner = typeof owner === 'string' && checked.length > 0
+  const lines = [...(hasOwner ? [`Checked by member ${owner}`] : []), ...findingLines(checked)]
+  return lines.map((line) => sanitizeForTerminal(line))
+}
+
+function findingLines(instances: readonly RawInstance[]): readonly string[] {
+  const findings = instances.flatMap(({ ip, pending, checks }) => {
     const [last] = asObjects<RawResult>(asObject<ChecksResponse>(checks).results)
     const isUntried = pending === true && last?.result === 'untried'
-    return isUntried ? [{ host: asString(ip), cause: describeResult(last) }] : []
+    const cause = isUntried ? describeResult(last) : describeMembers(last ?? {})
+    return cause === '' ? [] : [{ host: asString(ip), cause }]
   })
   return Array.from(
-    Map.groupBy(untried, ({ cause }) => cause),
+    Map.groupBy(findings, ({ cause }) => cause),
     ([cause, [first, ...others]]) => {
       const more = others.length === 0 ? '' : ` and ${others.length} more`
-      return sanitizeForTerminal(`Check of ${first?.host}${more} ${cause}`)
+      return `Check of ${first?.host}${more} ${cause}`
     },
   )
 }
@@ -171,7 +184,17 @@ function healthOf({ healthy, pending, downBy }: RawInstance): string {
   return downBy === 'operator' ? 'marked unhealthy' : 'unhealthy'
 }
 
-function describeResult({ result, error, ms, certificateExpiresAt }: RawResult): string {
+/** Returns a text such as `got no response on a, passed on b`, or '' if no peer was asked. */
+function describeMembers({ members }: Partial<RawResult>): string {
+  const byResult = Map.groupBy(asObjects(members), ({ result }) => asString(result))
+  return Array.from(byResult, ([result, all]) => {
+    const names = all.map(({ member }) => asString(member)).toSorted()
+    return `${result === 'silent' ? 'got no response' : result} on ${names.join(' and ')}`
+  }).join(', ')
+}
+
+function describeResult({ result, error, ms, members, certificateExpiresAt }: RawResult): string {
+  if (result === 'passed' && members !== undefined) return describeMembers({ members })
   const expiry = asString(certificateExpiresAt).slice(0, 10)
   const certificate = expiry === '' ? '' : `; certificate expires ${expiry}`
   if (result === 'passed') return `passed in ${Number(ms)} ms${certificate}`

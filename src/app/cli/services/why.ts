@@ -11,7 +11,7 @@ import type { Form } from '../../remote/api-client.ts'
 import { formatJson, formatRows, type Headings, type OutputRow } from '../format-output.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { addressWarning } from './address-warning.ts'
-import { describeUntried } from './checks.ts'
+import { describeChecking } from './checks.ts'
 import { requestExplanation } from './lookups.ts'
 import { invalidMetadataLines, routeLines } from './route-text.ts'
 import { describeStatus } from './status-text.ts'
@@ -48,7 +48,7 @@ export async function runWhy(
       ...routeLines(explanation.rcode === 'SERVFAIL' ? undefined : explanation.route),
       ...invalidMetadataLines(explanation.invalidMetadata),
       ...addressWarningLines(explanation),
-      ...(isTable ? await untriedLines(url, explanation) : []),
+      ...(isTable ? await checkLines(url, explanation) : []),
       ...statusLines(explanation),
     ]
     const lines = [headline(explanation), ...(isTable ? details : [])]
@@ -79,12 +79,12 @@ function addressWarningLines({ instances }: RawExplanation): readonly string[] {
   return [...hosts].flatMap((host) => addressWarning(host) ?? []).map((text) => `Warning: ${text}`)
 }
 
-/** Says why pending instances are not checked, which only the checking member knows. */
-async function untriedLines(url: string, explanation: RawExplanation): Promise<readonly string[]> {
+/** Says which members check the instances, and why pending instances are not checked. */
+async function checkLines(url: string, explanation: RawExplanation): Promise<readonly string[]> {
   const instances = asObjects<ExplainedInstance>(explanation.instances)
-  if (!instances.some(({ reason }) => reason === 'pending')) return []
+  if (instances.length === 0) return []
   const { name, namespace } = asObject<DnsExplainResponse['service']>(explanation.service)
-  return describeUntried(url, { namespaceId: asString(namespace), serviceName: asString(name) })
+  return describeChecking(url, { namespaceId: asString(namespace), serviceName: asString(name) })
 }
 
 function statusLines({ status }: RawExplanation): readonly string[] {

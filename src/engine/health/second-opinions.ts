@@ -1,0 +1,164 @@
+import { millis } from '../../kernel/brand.ts'
+import { asObject, asObjects, asString, asStrings, parseJson } from '../../kernel/json.ts'
+import type { MemberName } from '../../core/cluster/ids.ts'
+import { checkTimeoutMs } from '../../core/health/check.ts'
+import { readFinding, type Finding, type Opinion } from '../../core/health/opinions.ts'
+import { instanceRecordKey, readInstanceKey } from '../../core/registry/records.ts'
+import type { EnginePorts } from '../ports.ts'
+import type { CheckTargets, ProbeTarget } from './check-targets.ts'
+import type { CutOffDetector } from './cut-off-detector.ts'
+import { afterRunning, ROUND_TRIP_MS } from './running-timer.ts'
+
+const TOPIC = 'second-opinions'
+/** How long requests and findings are collected before they are sent together. */
+const BATCH_MS = millis(10)
+/** Maximum number of requests, and of findings, in one message. */
+const BATCH_MAX = 100
+export const NO_OPINION: Finding = { outcome: 'untried', error: 'busy' }
+
+/** The part of `ClusterQueries` that carries one-way messages. */
+export interface OpinionQueries {
+  readonly self: MemberName
+  readonly others: readonly MemberName[]
+  handle(topic: string, handler: (text: string, from: MemberName) => undefined): void
+  notify(to: MemberName, topic: string, text: string): void
+}
+
+interface Deps extends Pick<EnginePorts, 'clock'> {
+  readonly queries: OpinionQueries
+  readonly targets: Pick<CheckTargets, 'find'>
+  readonly cutOff: Pick<CutOffDetector, 'report' | 'mergeReport'>
+  /** Runs a check for a peer, and passes its finding to `reply`. */
+  readonly repeat: (target: ProbeTarget) => void
+}
+
+/** A check without a response, which waits for the opinions of the peers. */
+interface Question {
+  readonly opinions: Map<MemberName, Opinion>
+  readonly timer: Disposable
+  readonly onDone: (opinions: readonly Opinion[]) => void
+}
+
+/** What a peer will be sent. Instances are identified by their record keys. */
+interface Outbox {
+  readonly requests: string[]
+  readonly findings: (Finding & { readonly path: string })[]
+}
+
+/**
+ * Lets the other members repeat checks, and repeats theirs. Requests and findings are one-way
+ * messages, so a slow check delays no other. A request names only the instance: each member uses
+ * its own copy of the check's settings. A finding answers all open questions about its instance.
+ */
+export class SecondOpinions implements Disposable {
+  readonly #deps: Deps
+  readonly #questions = new Map<ProbeTarget, Set<Question>>()
+  /** The members that wait for this member's next finding. */
+  readonly #askers = new WeakMap<ProbeTarget, Set<MemberName>>()
+  readonly #outboxes = new Map<MemberName, Outbox>()
+  #timer: Disposable | undefined
+  #isDisposed = false
+
+  constructor(deps: Deps) {
+    this.#deps = deps
+    deps.queries.handle(TOPIC, (text, from) => this.#receive(text, from))
+  }
+
+  /**
+   * Asks the peers to repeat a check. Calls `onDone` with the opinions, this member's first, once a
+   * peer's check has passed, all peers have replied, or the check's timeout has passed again.
+   */
+  ask(target: ProbeTarget, { outcome, error }: Finding, onDone: Question['onDone']): void {
+    const { clock, queries } = this.#deps
+    const waitMs = queries.others.length === 0 ? 0 : checkTimeoutMs(target.check) + ROUND_TRIP_MS
+    const question: Question = {
+      opinions: new Map([[queries.self, { member: queries.self, outcome, error }]]),
+      timer: afterRunning(clock, waitMs, () => this.#close(target, question)),
+      onDone,
+    }
+    this.#questions.getOrInsertComputed(target, () => new Set()).add(question)
+    this.request([target])
+  }
+
+  /** Sends all peers this member's `NetworkReport`, and asks them to check the targets. */
+  request(targets: readonly ProbeTarget[]): void {
+    const paths = targets.map(({ ref, key }) => instanceRecordKey(ref, key))
+    for (const peer of this.#deps.queries.others) this.#outboxOf(peer).requests.push(...paths)
+  }
+
+  /** Sends a finding to the members that have asked for it, if any. */
+  reply(target: ProbeTarget, { outcome, error }: Finding): void {
+    const askers = this.#askers.get(target)
+    if (askers === undefined) return
+    this.#askers.delete(target)
+    const path = instanceRecordKey(target.ref, target.key)
+    for (const peer of askers) this.#outboxOf(peer).findings.push({ path, outcome, error })
+  }
+
+  [Symbol.dispose](): void {
+    this.#isDisposed = true
+    this.#timer?.[Symbol.dispose]()
+    for (const { timer } of this.#questions.values().flatMap((all) => all)) timer[Symbol.dispose]()
+  }
+
+  #receive(text: string, from: MemberName): undefined {
+    if (this.#isDisposed) return
+    const { requests, findings, silentMs, isKeeping } = asObject(parseJson(text))
+    this.#deps.cutOff.mergeReport({
+      silentMs: typeof silentMs === 'number' ? silentMs : Infinity,
+      isKeeping: isKeeping === true,
+    })
+    for (const finding of asObjects(findings)) {
+      const target = this.#find(asString(finding['path']))
+      if (target !== undefined) this.#addOpinion(target, from, readFinding(finding))
+    }
+    for (const path of asStrings(requests)) {
+      const target = this.#find(path)
+      if (target === undefined) this.#outboxOf(from).findings.push({ path, ...NO_OPINION })
+      else {
+        this.#askers.getOrInsertComputed(target, () => new Set()).add(from)
+        this.#deps.repeat(target)
+      }
+    }
+  }
+
+  #find(path: string): ProbeTarget | undefined {
+    const { ref, key } = readInstanceKey(path)
+    return this.#deps.targets.find(ref, key)
+  }
+
+  #addOpinion(target: ProbeTarget, member: MemberName, finding: Finding): void {
+    for (const question of this.#questions.get(target) ?? []) {
+      question.opinions.set(member, { member, ...finding })
+      const isComplete = question.opinions.size > this.#deps.queries.others.length
+      if (isComplete || finding.outcome === 'passed') this.#close(target, question)
+    }
+  }
+
+  #close(target: ProbeTarget, question: Question): void {
+    const open = this.#questions.get(target)
+    open?.delete(question)
+    if (open?.size === 0) this.#questions.delete(target)
+    question.timer[Symbol.dispose]()
+    question.onDone([...question.opinions.values()].filter(({ outcome }) => outcome !== 'untried'))
+  }
+
+  #outboxOf(peer: MemberName): Outbox {
+    this.#timer ??= this.#deps.clock.after(BATCH_MS, () => this.#flush())
+    return this.#outboxes.getOrInsertComputed(peer, () => ({ requests: [], findings: [] }))
+  }
+
+  #flush(): void {
+    const { queries, cutOff } = this.#deps
+    const outboxes = [...this.#outboxes]
+    this.#outboxes.clear()
+    this.#timer = undefined
+    for (const [peer, outbox] of outboxes) {
+      do {
+        const requests = outbox.requests.splice(0, BATCH_MAX)
+        const findings = outbox.findings.splice(0, BATCH_MAX)
+        queries.notify(peer, TOPIC, JSON.stringify({ ...cutOff.report, requests, findings }))
+      } while (outbox.requests.length + outbox.findings.length > 0)
+    }
+  }
+}

@@ -46,6 +46,8 @@ jobs:
         include:
           - { program: test/sim/run.ts, seeds: 5000 }
           - { program: test/sim/cluster/run.ts, seeds: 300 }
+          - { program: test/sim/cluster/shared.ts, seeds: 1000 }
+          - { program: test/sim/cluster/writes.ts, seeds: 300 }
           - { program: test/sim/etcd/run.ts, seeds: 1000 }
           - { program: test/sim/roles/run.ts, seeds: 1000 }
     env:

@@ -45,7 +45,7 @@ function handleHeartbeat(
   const cluster = resolveCluster(service, heartbeat)
   const existing = findInstance(service, heartbeat, cluster)
   if (isRenewed(naming, grant, existing)) {
-    return rawJsonReply(encodeBeat(existing, switches.current))
+    return rawJsonReply(encodeBeat(existing?.httpRegistration ?? existing, switches.current))
   }
   // The instance may not be loaded yet. Its timeouts start when the load ends.
   if (naming.isLoading) return rawJsonReply(encodeBeat(NOT_LOADED, switches.current))

@@ -1,4 +1,7 @@
 import { expect, test } from 'vitest'
+import { connectionId } from '../../../../src/core/registry/ids.ts'
+import { instance, ref } from '../../../core/registry/build.ts'
+import { toWrite } from '../../../engine/grants.ts'
 import { HttpFixture } from '../fixture.ts'
 
 const INSTANCE = '/nacos/v1/ns/instance'
@@ -272,6 +275,17 @@ test('a beat response has the interval from the metadata', async () => {
   await using fixture = new HttpFixture()
   await fixture.request(`POST ${INSTANCE}?${WHO}&metadata=preserved.heart.beat.interval=1000`)
   expect(await fixture.json(`PUT ${BEAT}?${WHO}`)).toMatchObject({ clientBeatInterval: 1_000 })
+})
+
+test('a client keeps its own interval while a gRPC client shares its address', async () => {
+  await using fixture = new HttpFixture()
+  const { connections } = fixture.member
+  const [id, shared] = [connectionId('c1'), instance(1)]
+  const who = `serviceName=x&ip=${shared.ip}&port=${shared.port}`
+  await fixture.request(`POST ${INSTANCE}?${who}&metadata=preserved.heart.beat.interval=1000`)
+  connections.open(id, { id, ip: shared.ip, port: 1, agent: '', app: '' })
+  await connections.register(toWrite(ref('x')), id, [shared])
+  expect(await fixture.json(`PUT ${BEAT}?${who}`)).toMatchObject({ clientBeatInterval: 1_000 })
 })
 
 test.each([

@@ -233,16 +233,17 @@ export function createEngine(
     namespaces,
     naming: (): Naming => naming,
   })
+  const { features } = ports
+  const featureGate = features && new FeatureGate({ clock, durable, features })
   const connections = new ClientConnections({
     ...ports,
     registry,
     builder,
     health,
     stalls,
+    featureGate,
     limits: settings.limits,
   })
-  const { features } = ports
-  const featureGate = features && new FeatureGate({ clock, durable, features })
   const isCheckedByAll = (ref: ServiceRef): boolean => roles.isShared(ref)
   const cluster = joinCluster(
     ports,

@@ -10,7 +10,7 @@ import {
 } from '../../src/core/distro/messages.ts'
 import { parseMemberName, type MemberName } from '../../src/core/cluster/ids.ts'
 import { createEngine, type Engine } from '../../src/engine/engine.ts'
-import type { EphemeralStore, Peers } from '../../src/engine/ports.ts'
+import type { EphemeralStore, PeerFeatures, Peers } from '../../src/engine/ports.ts'
 import type { NamingLimits } from '../../src/engine/naming/quota.ts'
 import { SeededRng } from '../../src/kernel/rng.ts'
 import { clockDriver } from '../contracts/clock-driver.ts'
@@ -42,6 +42,7 @@ interface Options {
   readonly sendMs?: number
   readonly limits?: NamingLimits
   readonly copy?: EphemeralStore
+  readonly features?: PeerFeatures
 }
 
 /** Starts a cluster member whose peer `b` is simulated by the test. Each send takes `sendMs`. */
@@ -50,6 +51,7 @@ export async function startClustered({
   sendMs = 0,
   limits = DEFAULT_NAMING_LIMITS,
   copy,
+  features,
 }: Options = {}): Promise<ClusteredFixture> {
   const clock = new SimClock()
   const sent: Uint8Array[] = []
@@ -75,7 +77,7 @@ export async function startClustered({
       return { [Symbol.dispose]: () => undefined }
     },
   }
-  const { member, prober } = memberAmong(peers, clock, limits, copy)
+  const { member, prober } = memberAmong(peers, clock, limits, copy, features)
   await clockDriver(clock)(member.start())
   return {
     member,
@@ -93,6 +95,7 @@ export function memberAmong(
   clock: SimClock,
   limits: NamingLimits = DEFAULT_NAMING_LIMITS,
   copy: EphemeralStore = new MemoryEphemeralStore(),
+  features?: PeerFeatures,
 ): Pick<ClusteredFixture, 'member' | 'prober'> {
   const trace = new Digest()
   const prober = new SimProber(clock)
@@ -103,6 +106,7 @@ export function memberAmong(
     telemetry: new SimTelemetry(trace, clock),
     store: new MemoryStore(),
     copy,
+    ...(features && { features }),
     rng: new SeededRng(1),
     prober,
     passwords: new SimPasswords(),

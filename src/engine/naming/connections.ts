@@ -2,6 +2,7 @@ import { ReconnectWave } from '../../core/distro/reconnect-wave.ts'
 import { IDLE_MS, type HeartbeatSource } from '../../core/health/heartbeat-sources.ts'
 import { removal, type RegistryChange, type AppliedChange } from '../../core/registry/changes.ts'
 import type { NamingClient } from '../../core/registry/clients.ts'
+import { LEVELS, type FeatureLevel } from '../../core/registry/features.ts'
 import type { ConnectionId, InstanceKey } from '../../core/registry/ids.ts'
 import {
   withInstanceFields,
@@ -31,6 +32,7 @@ interface ConnectionsDeps {
   readonly builder: InstanceBuilder
   readonly health: Pick<LeaseExpiry, 'waitingAgeOf'>
   readonly stalls: Pick<StallDetector, 'lastStall' | 'onStall'>
+  readonly featureGate: { supports(level: FeatureLevel): boolean } | undefined
   readonly limits: Pick<NamingLimits, 'memoryMax'>
   readonly clock: Pick<EngineClock, 'now' | 'wall'>
   readonly telemetry: Pick<Telemetry, 'count' | 'event'>
@@ -413,6 +415,11 @@ export class ClientConnections implements HolderStatus {
     }
     disconnect(now)
     if (later.length === 0) return
+    // A member of 0.4.0 cannot be asked, and lists its registration only at its client's next
+    // request. Until then, the protect threshold must be able to return the instance.
+    if (this.#deps.featureGate?.supports(LEVELS.V0_5) === false) {
+      return disconnect(later.map((end) => ({ ...end, isFinal: false })))
+    }
     void this.cluster
       ?.askHolders(later.map(({ location }) => location))
       .then(() => disconnect(later))

@@ -1,9 +1,11 @@
 import { expect, test } from 'vitest'
 import { CLOSED, GONE, OPEN } from '../../../src/core/distro/record.ts'
 import { parseMemberName } from '../../../src/core/cluster/ids.ts'
+import { LEVELS } from '../../../src/core/registry/features.ts'
 import { connectionId, parseWeight, type ConnectionId } from '../../../src/core/registry/ids.ts'
 import { encodeInstanceRecord } from '../../../src/core/registry/records.ts'
 import { findService } from '../../../src/core/registry/state.ts'
+import { listedInstances } from '../../../src/core/routing/listed-instances.ts'
 import { applyInstancePatch } from '../../../src/engine/naming/patches.ts'
 import { instance, ref } from '../../core/registry/build.ts'
 import { ofKind, OTHER, startClustered } from '../clustered.ts'
@@ -12,8 +14,8 @@ import { toWrite } from '../grants.ts'
 const ORDERS = ref('orders')
 
 /** Registers an instance over the connection. The returned `record` is the one sent to the peer. */
-async function startWith(id: ConnectionId) {
-  const clustered = await startClustered()
+async function startWith(id: ConnectionId, options?: Parameters<typeof startClustered>[0]) {
+  const clustered = await startClustered(options)
   const { member, clock, sent } = clustered
   const sample = instance(1, { connection: id })
   member.connections.open(id, { id, ip: sample.ip, port: 1, agent: '', app: '' })
@@ -98,5 +100,27 @@ test("a removal caused by the client's earlier connection is ignored", async () 
   const answer = ofKind(sent, 'records').at(-1)?.records[0]
   expect(answer).toMatchObject({ stage: OPEN, by: 'a' })
   expect(answer?.at).toBeGreaterThan(at)
+  member[Symbol.dispose]()
+})
+
+test.each([
+  ['is unlisted if the peer denies holding it', LEVELS.V0_5, []],
+  ['stays listed as unhealthy if the peer is too old to ask', LEVELS.V0_4, [{ healthy: false }]],
+])('the shared address of a crashed client %s', async (_, level, expected) => {
+  const id = connectionId('c1')
+  const features = { others: [OTHER], isConnected: () => true, featureLevelOf: () => level }
+  const { member, deliver, answer, one, record } = await startWith(id, { features })
+  answer('holders', 'false')
+  const head = { kind: 'report', origin: OTHER, start: 1, sequence: 1, latest: 0 } as const
+  deliver({ ...head, members: [], heartbeats: [], decisions: [] })
+  const at = record.at + 50
+  const holder = { member: OTHER, start: 1, since: at }
+  const value = encodeInstanceRecord({ ...one, connection: connectionId('c2') })
+  deliver({ kind: 'records', records: [{ ...record, at, by: OTHER, holder, value }] })
+  await member.connections.register(toWrite(ORDERS), id, [one])
+  member.connections.close(id)
+  await new Promise(setImmediate)
+  const service = findService(member.registry.snapshot, ORDERS)
+  expect(service && listedInstances(service)).toMatchObject(expected)
   member[Symbol.dispose]()
 })

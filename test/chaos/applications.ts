@@ -31,6 +31,7 @@ interface Application {
   keepAlive(): Promise<Reply>
   idle(): Promise<void>
   deregister(): Promise<Reply>
+  isExpectedToMove?(): boolean
   close(): void
 }
 
@@ -76,6 +77,7 @@ async function live(run: Run, random: SimRandom, place: Place, lifeMs: number): 
   registration.stop = run.now()
   const crashes = place.client !== 'persistent' && random.coin(0.3)
   if (crashes) registration.end = { time: run.now() }
+  if (crashes && application.isExpectedToMove?.()) registration.wasExpectedToMove = true
   while (!run.isOver && registration.end === undefined) {
     const { status, member } = await application.deregister()
     if (status === 200) registration.end = { time: run.now(), member }
@@ -117,6 +119,7 @@ function overGrpc(run: Run, random: SimRandom, { service, address }: Place): App
   let isRegistered = false
   return {
     async keepAlive() {
+      if (session.followRedirect()) isRegistered = false
       const reply = await (isRegistered
         ? session.send('HealthCheckRequest')
         : send('registerInstance'))
@@ -126,6 +129,7 @@ function overGrpc(run: Run, random: SimRandom, { service, address }: Place): App
     },
     idle: () => session.idle(HEARTBEAT_MS),
     deregister: () => send('deregisterInstance'),
+    isExpectedToMove: () => session.isExpectedToMove,
     close: () => session.close(),
   }
 }

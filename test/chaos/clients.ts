@@ -7,6 +7,8 @@ import type { Run } from './history.ts'
 import { MEMBERS, type MemberName } from './site.ts'
 
 const TIMEOUT_MS = 3_000
+/** From "How long instances stay" in docs/reference/cluster.md. */
+const [DELAY_MS, MOVE_MS] = [1_000, 120_000]
 
 export interface Reply {
   readonly member: MemberName
@@ -52,18 +54,36 @@ export class GrpcSession {
   readonly #run: Run
   readonly #random: SimRandom
   #member: MemberName = 'a'
+  #recommended: MemberName | undefined
   #connection: GrpcClient | undefined
+  #delayedAt = -Infinity
 
   constructor(run: Run, random: SimRandom) {
     this.#run = run
     this.#random = random
   }
 
+  /** True if a member has redirected or delayed this client, and so expects it to reconnect. */
+  get isExpectedToMove(): boolean {
+    return this.#findRedirect() !== undefined || this.#run.now() - this.#delayedAt < MOVE_MS
+  }
+
+  /** Closes the connection and returns true if its member has redirected this client. */
+  followRedirect(): boolean {
+    const redirect = this.#findRedirect()
+    if (redirect === undefined) return false
+    this.#recommended = this.#run.members.find((name) => MEMBERS[name] === redirect['serverIp'])
+    this.close()
+    return true
+  }
+
   async send(type: string, body: object = {}): Promise<Reply> {
     const connection = this.#connection ?? (await this.#connect())
     const member = this.#member
     if (connection === undefined) return { member, status: 'unsent', text: '' }
+    const sentAt = this.#run.now()
     const json = await requestInTime(connection, type, body)
+    if (this.#run.now() - sentAt >= DELAY_MS) this.#delayedAt = this.#run.now()
     if (json?.['resultCode'] === 200) return { member, status: 200, text: '' }
     this.close()
     const status = json === undefined ? 'unanswered' : Number(json['errorCode'])
@@ -80,8 +100,13 @@ export class GrpcSession {
     this.#connection = undefined
   }
 
+  #findRedirect(): Record<string, unknown> | undefined {
+    return this.#connection?.pushes.find(({ type }) => type === 'ConnectResetRequest')?.json
+  }
+
   async #connect(): Promise<GrpcClient | undefined> {
-    this.#member = this.#random.pick(this.#run.members)
+    this.#member = this.#recommended ?? this.#random.pick(this.#run.members)
+    this.#recommended = undefined
     const connection = new GrpcClient(9_848, 'http', MEMBERS[this.#member])
     this.#connection = connection
     const json = await requestInTime(connection, 'ServerCheckRequest', {})

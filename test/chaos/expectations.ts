@@ -166,7 +166,7 @@ function whileDead(
 }
 
 function afterEnd(
-  { service, address, client, end }: Registration,
+  { service, address, client, end, wasExpectedToMove }: Registration,
   state: 'absent' | 'removed',
   disturbances: Disturbances,
 ): Expectation | undefined {
@@ -174,7 +174,7 @@ function afterEnd(
   const common = { service, address, state, start: end.time, end: Infinity }
   const isTroubled = disturbances.isAnyAffected(end.time - MEMBER_TROUBLE_MS, end.time + 1)
   // A connection that a member has lost earlier may hold the instance too.
-  const mayLinger = client === 'grpc' && isTroubled
+  const mayLinger = client === 'grpc' && (isTroubled || wasExpectedToMove === true)
   if (client === 'persistent' || (end.member !== undefined && !mayLinger)) {
     const reason = `its ${client} client had deregistered it through ${end.member}`
     return { ...common, graceMs: PROPAGATION_MS, isTimeout: client !== 'persistent', reason }

@@ -25,6 +25,8 @@ export interface Registration {
   stop?: number
   /** When the client had sent its last request. `member` has acknowledged a deregistration. */
   end?: { readonly time: number; readonly member?: MemberName }
+  /** Set if a gRPC client crashed after its member had redirected it or delayed its request. */
+  wasExpectedToMove?: true
 }
 
 export interface Answer extends Period {

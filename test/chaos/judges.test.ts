@@ -126,6 +126,19 @@ test.each<[string, readonly string[], Partial<History>]>([
     },
   ],
   [
+    'a crashed gRPC client stays without a cause',
+    ['dead'],
+    { registrations: [client('grpc', [0, 9], 'crash')], answers: answers([9, 20], [ADDRESS]) },
+  ],
+  [
+    'a gRPC client stays for 40 s after it was redirected and crashed',
+    [],
+    {
+      registrations: [{ ...client('grpc', [0, 9], 'crash'), wasExpectedToMove: true }],
+      answers: answers([9, 49], [ADDRESS]),
+    },
+  ],
+  [
     'a gRPC client stays for five minutes after it crashed beside a member',
     [],
     {

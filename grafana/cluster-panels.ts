@@ -1,10 +1,10 @@
 /** The panels that the overview and the cluster dashboard share. */
-import type { ClusterProblem } from '../src/core/cluster/problems.ts'
+import type { ProblemCode } from '../src/core/cluster/problem-codes.ts'
 import { bars, stat, table, timeline, type Labels, type Panel } from './panels.ts'
 import { labelled, trusted, ZERO } from './promql.ts'
 
 /** The problems that need no words of their own appear as their codes. */
-const PROBLEMS: Partial<Record<ClusterProblem['code'], readonly [string]>> = {
+const PROBLEMS: Partial<Record<ProblemCode, readonly [string]>> = {
   no_quorum: ['No quorum: writes fail'],
   data_lost: ['etcd has lost its data'],
   etcd_full: ['etcd is full: writes fail'],
@@ -25,6 +25,22 @@ const PROBLEMS: Partial<Record<ClusterProblem['code'], readonly [string]>> = {
   floating_address_unheld: ['Floating address is unheld'],
   floating_address_shared: ['Floating address is held twice'],
   keepalived_down: ['keepalived is down'],
+  peer_lost: ['Two members have lost contact'],
+  two_members: ['A third member is missing'],
+  disk_full: ['The disk is full'],
+  disk_low: ['The disk is nearly full'],
+  crash_loop: ['Cairn keeps crashing'],
+  forwarding_down: ['No upstream server responds'],
+  upstream_down: ['An upstream server is silent'],
+  zone_broken: ['A zone file has errors'],
+  checks_cut_off: ['Health checks reach no host'],
+  clients_cut_off: ['Most clients are unreachable'],
+  backup_overdue: ['A backup is missing'],
+  join_unfinished: ['A join has failed'],
+  metrics_key_refused: ['A metrics key is refused'],
+  bridge_disconnected: ['A bridge is disconnected'],
+  bridge_incomplete: ['A bridge is incomplete'],
+  webhook_failing: ['A webhook is failing'],
 }
 
 const SEVERITIES: Labels = {
@@ -50,14 +66,16 @@ export const TOLERANCE: Panel = stat({
 })
 
 function problems(matchers: string): string {
-  return `max by (problem, member) ${trusted(`cairn_cluster_problems{$S${matchers}} > 0`)}`
+  return `max by (problem, member) (${trusted(`cairn_cluster_problems{$S${matchers}} > 0`)}
+    or label_join(cairn_server_problems{$S${matchers}} > 0, "member", "", "instance"))`
 }
 
-const FAILING = ',problem=~"no_quorum|data_lost|etcd_full|floating_address_unheld"'
+const FAILING =
+  ',problem=~"no_quorum|data_lost|etcd_full|floating_address_unheld|disk_full|forwarding_down"'
 
 export const CLUSTER_PROBLEMS: Panel = table({
-  title: 'Cluster problems',
-  description: 'Run cairn cluster status for the command that fixes each problem.',
+  title: 'Server and cluster problems',
+  description: 'Run cairn status for the command that fixes each problem.',
   query: `sort_desc(2 * max by (problem) (${problems(FAILING)}) or on (problem) ${problems('')}
     or on () ${labelled(ZERO, 'problem', 'None')})`,
   columns: {

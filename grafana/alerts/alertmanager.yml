@@ -3,11 +3,17 @@
 route:
   receiver: ticket
   # Services that fail together, and members that report the same fault, share one notification.
-  group_by: [job, alertname, namespace]
+  group_by: [job, alertname]
   group_wait: 30s
   group_interval: 1m
   repeat_interval: 24h
   routes:
+    # Checks, heartbeats and connections notice a dead host up to two scrapes apart.
+    - matchers: ['alertname =~ "CairnServiceDown|CairnExtraNameDown"']
+      receiver: page
+      group_by: [job]
+      group_wait: 35s
+      repeat_interval: 4h
     - matchers: [severity = critical]
       receiver: page
       group_wait: 15s
@@ -31,11 +37,11 @@ inhibit_rules:
   - source_matchers: [alertname = CairnMemberDead]
     target_matchers: ['alertname =~ "Cairn(PeerMessagesDropped|ClusterChangeUnfinished)"']
     equal: [job]
-  - source_matchers: ['alertname =~ "CairnMemberCannotWrite|CairnDiskFull"']
+  - source_matchers: ['alertname =~ "CairnMemberCannotWrite|CairnDiskFull|CairnCrashLoop"']
     target_matchers: ['alertname =~ "Cairn(HttpErrors|BackupFailed|RaftLag)"']
     equal: [job, instance]
   - source_matchers: [alertname = CairnChecksCutOff]
-    target_matchers: ['alertname =~ "Cairn(ClientsCutOff|ManyUnhealthy|ChecksLate)"']
+    target_matchers: ['alertname =~ "Cairn(ClientsCutOff|ManyUnhealthy|HostDown|ChecksLate)"']
     equal: [job]
   - source_matchers: [alertname = CairnRegistrationsRefused]
     target_matchers: ['alertname =~ "Cairn(DnsTableFull|DnsPublishLate)"']
@@ -45,4 +51,7 @@ inhibit_rules:
     equal: [job, namespace]
   - source_matchers: ['alertname =~ "CairnServiceDown|CairnContestedPrimary"']
     target_matchers: ['alertname =~ "Cairn(SupersededPrimary|PrimaryUnconfirmed)"']
+    equal: [job, namespace, group, service]
+  - source_matchers: ['alertname =~ "CairnServiceDown|CairnPrimaryUnconfirmed"']
+    target_matchers: [alertname = CairnMonitorRejected]
     equal: [job, namespace, group, service]

@@ -40,12 +40,21 @@ groups:
         expr: |
           max without (alertstate, severity) (ALERTS{job="cairn", alertstate="firing"})
             and on (job) max by (job) (up{job="cairn"}) == 0
+      # A server that keeps crashing may report nothing, so its starts count too.
+      - record: cairn:crash_loop
+        expr: |
+          max by (job, instance) (
+            max_over_time(cairn_server_problems{problem="crash_loop"}[5m]) > 0
+              or changes(process_start_time_seconds{job="cairn"}[15m]) >= 5
+          )
+      - record: cairn:disk_full
+        expr: max by (job, instance) (cairn_storage_full == 1 or cairn_server_problems{problem="disk_full"} > 0)
       # The share of SERVFAIL among each member's responses.
       - record: cairn:dns_servfail:ratio
         expr: |
           sum by (job, instance) (rate(cairn_dns_responses_total{rcode="SERVFAIL"}[2m]))
             / sum by (job, instance) (rate(cairn_dns_responses_total[2m]))
-            unless on (job, instance) cairn:cut_off
+            unless on (job, instance) (cairn:cut_off or cairn:crash_loop)
 
       # Services
       - alert: CairnServiceDown
@@ -55,12 +64,29 @@ groups:
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: >-
-            {{ $labels.service }} in
+          summary: &name_down >-
+            {{ with $labels.extra_name }}The name {{ . }} of {{ end }}{{ $labels.service }} in
             {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
             {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} is down
             {{- with printf "topk(1, count by (reason) (cairn_name_status{job=%q,namespace=%q,group=%q,service=%q,extra_name=%q,status='down'}))"
-            $labels.job $labels.namespace $labels.group $labels.service $labels.extra_name | query }}: {{ . | first | label "reason" }}{{ end }}.
+            $labels.job $labels.namespace $labels.group $labels.service $labels.extra_name | query }}:
+            {{- $reason := . | first | label "reason" }}
+            {{- if eq $reason "all_unhealthy" }} all instances are unhealthy
+            {{- else if eq $reason "never_healthy" }} no instance has passed its first check
+            {{- else if eq $reason "expired" }} the last instance stopped sending heartbeats
+            {{- else if eq $reason "in_demand" }} all instances are gone, but clients still use the name
+            {{- else if eq $reason "no_primary" }} no server is confirmed as the primary
+            {{- else if eq $reason "no_replica" }} no healthy server is confirmed as a replica
+            {{- else if eq $reason "contested" }} several servers claim to be the primary
+            {{- else if eq $reason "only_superseded" }} only a superseded primary runs
+            {{- else if eq $reason "roles_unknown" }} this member does not know the database roles
+            {{- else if eq $reason "down_at_source" }} a bridge's source returns no healthy instance for the name
+            {{- else if eq $reason "no_match" }} the route matches no instance
+            {{- else if eq $reason "no_address" }} no healthy instance has a valid address or host name
+            {{- else }} {{ $reason }}{{ end }}{{ end }}.
+            {{- range printf "count by (subject) (cairn_service_problems{job=%q,namespace=%q,group=%q,service=%q,problem='host_down'})"
+            $labels.job $labels.namespace $labels.group $labels.service | query | sortByLabel "subject" }}
+            Host {{ . | label "subject" }} has no healthy instance left.{{ end }}
           runbook_url: docs/operations/alerts.md#cairnservicedown
       - alert: CairnExtraNameDown
         expr: |
@@ -71,12 +97,7 @@ groups:
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: >-
-            The name {{ $labels.extra_name }} of {{ $labels.service }} in
-            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
-            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} is down
-            {{- with printf "topk(1, count by (reason) (cairn_name_status{job=%q,namespace=%q,group=%q,service=%q,extra_name=%q,status='down'}))"
-            $labels.job $labels.namespace $labels.group $labels.service $labels.extra_name | query }}: {{ . | first | label "reason" }}{{ end }}.
+          summary: *name_down
           runbook_url: docs/operations/alerts.md#cairnextranamedown
       - alert: CairnUnnamedServicesDown
         expr: ceil(quantile without (instance, health) (0.5, cairn_services_omitted{health="down"})) > 0
@@ -128,6 +149,27 @@ groups:
             {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }}
             rejects the login of its health check or has no free connection. A failover would go unseen.
           runbook_url: docs/operations/alerts.md#cairnprimaryunconfirmed
+      - alert: CairnMonitorRejected
+        expr: max by (job, namespace, group, service, subject) (cairn_service_problems{problem="monitor_rejected"})
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            The health check of {{ $labels.service }} in
+            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
+            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }}
+            cannot log in to {{ $labels.subject }}. A failover to that server would fail.
+          runbook_url: docs/operations/alerts.md#cairnmonitorrejected
+      - alert: CairnHostDown
+        # If a name is down, the alert of that name has the host in its summary.
+        expr: |
+          count by (job, subject) (max without (instance) (cairn_service_problems{problem="host_down"}))
+            unless on (job, subject) (cairn_service_problems and on (job, namespace, group, service) cairn_name_status{status="down"})
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Host {{ $labels.subject }} has no healthy instance left. Other hosts still serve its services.'
+          runbook_url: docs/operations/alerts.md#cairnhostdown
       - alert: CairnServiceDrained
         expr: |
           sum without (instance, status, reason) (cairn_name_status{extra_name="", reason="drained"})
@@ -232,8 +274,30 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: 'Prometheus cannot scrape {{ or $labels.instance "any server" }} in job {{ $labels.job }}.'
+          summary: >-
+            Prometheus cannot scrape {{ or $labels.instance "any server" }} in job {{ $labels.job }}.
+            Either Cairn is down and answers no DNS queries, or it refuses Prometheus' key.
           runbook_url: docs/operations/alerts.md#cairndown
+      - alert: CairnCrashLoop
+        expr: cairn:crash_loop
+        labels: { severity: critical }
+        annotations:
+          summary: 'Cairn keeps crashing or restarting on {{ $labels.instance }}. Its clients get no answer during each restart.'
+          runbook_url: docs/operations/alerts.md#cairncrashloop
+      - alert: CairnStartSlow
+        expr: max by (job, member) (cairn_cluster_problems{problem="member_starting"}) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Member {{ $labels.member }} has been starting for ten minutes.'
+          runbook_url: docs/operations/alerts.md#cairnstartslow
+      - alert: CairnJoinUnfinished
+        expr: max by (job, instance) (cairn_server_problems{problem="join_unfinished"}) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has failed to join a cluster, and still answers from its own data.'
+          runbook_url: docs/operations/alerts.md#cairnjoinunfinished
       - alert: CairnMemberDead
         # It does not start while the quorum is lost, and losing the quorum does not resolve it.
         expr: |
@@ -250,7 +314,8 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: >-
-            {{ $labels.job }} has lost its quorum and rejects writes to configs and persistent instances. Unreachable:
+            {{ $labels.job }} has lost its quorum and rejects writes to configs and persistent instances.
+            Database names can return SERVFAIL. Unreachable:
             {{ range $i, $s := printf "count by (member) (cairn_cluster_problems{job=%q,problem=~'no_quorum|member_down',member!=''})" $labels.job | query | sortByLabel "member" }}
             {{- if $i }}, {{ end }}{{ $s | label "member" }}{{ end }}.
           runbook_url: docs/operations/alerts.md#cairnnomajority
@@ -288,7 +353,7 @@ groups:
           )
             unless on (job) cairn:no_quorum
             unless on (job, member) cairn:member_down
-            unless on (job, member) label_replace(cairn_storage_full == 1, "member", "$1", "instance", "(.+)")
+            unless on (job, member) label_replace(cairn:disk_full, "member", "$1", "instance", "(.+)")
         for: 1m
         labels: { severity: '{{ if ge $value 1.0 }}warning{{ else }}critical{{ end }}' }
         annotations:
@@ -338,11 +403,18 @@ groups:
           summary: 'The zone {{ $labels.subject }} differs between the members in job {{ $labels.job }}.'
           runbook_url: docs/operations/alerts.md#cairnzonediffers
       - alert: CairnClusterChangeUnfinished
-        expr: max by (job, problem) (cairn_cluster_problems{problem=~"versions_differ|etcd_learner|ca_key_missing|ca_replacement_unfinished"}) > 0
+        expr: max by (job, problem) (cairn_cluster_problems{problem=~"versions_differ|two_members|etcd_learner|ca_key_missing|ca_replacement_unfinished"}) > 0
         for: 6h
         labels: { severity: warning }
         annotations:
-          summary: 'A change of the cluster is unfinished in job {{ $labels.job }}: {{ $labels.problem }}.'
+          summary: >-
+            A change of the cluster is unfinished in job {{ $labels.job }}:
+            {{- if eq $labels.problem "versions_differ" }} the members run different versions
+            {{- else if eq $labels.problem "two_members" }} two members tolerate no failure
+            {{- else if eq $labels.problem "etcd_learner" }} a new member does not vote yet
+            {{- else if eq $labels.problem "ca_key_missing" }} a member lacks the CA key
+            {{- else if eq $labels.problem "ca_replacement_unfinished" }} the old CA is still trusted
+            {{- else }} {{ $labels.problem }}{{ end }}.
           runbook_url: docs/operations/alerts.md#cairnclusterchangeunfinished
       - alert: CairnFloatingAddressAtRisk
         expr: |
@@ -352,7 +424,9 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'The floating address of {{ $labels.job }} is at risk: {{ $labels.problem }} on {{ $labels.member }}.'
+          summary: >-
+            The floating address of {{ $labels.job }} is at risk: {{ $labels.member }}
+            {{ if eq $labels.problem "keepalived_down" }}does not run keepalived{{ else }}is one of several holders{{ end }}.
           runbook_url: docs/operations/alerts.md#cairnfloatingaddressatrisk
       - alert: CairnPeerCertificateEnds
         # Cairn judges the expiry, because a short-lived certificate is always close to it.
@@ -401,8 +475,22 @@ groups:
           runbook_url: docs/operations/alerts.md#cairnpeermessagesdropped
 
       # DNS
+      - alert: CairnForwardingDown
+        expr: max by (job, subject) (cairn_server_problems{problem="forwarding_down"} unless on (job, instance) cairn:cut_off) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'The upstream DNS server {{ $labels.subject }} does not respond, and no other is left. Forwarded names get stale answers or fail.'
+          runbook_url: docs/operations/alerts.md#cairnforwardingdown
+      - alert: CairnUpstreamDown
+        expr: max by (job, subject) (cairn_server_problems{problem="upstream_down"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The upstream DNS server {{ $labels.subject }} does not respond. The others still do.'
+          runbook_url: docs/operations/alerts.md#cairnupstreamdown
       - alert: CairnDnsServfail
-        expr: max by (job) (cairn:dns_servfail:ratio) > 0.01 unless on (job) cairn:no_quorum
+        expr: max by (job) (cairn:dns_servfail:ratio) > 0.01 unless on (job) (cairn:no_quorum or cairn_server_problems{problem="forwarding_down"} > 0)
         for: 5m
         labels: { severity: critical }
         annotations:
@@ -476,13 +564,20 @@ groups:
           runbook_url: docs/operations/alerts.md#cairnregistrationsrefused
       - alert: CairnDiskFull
         expr: |
-          max by (job, instance) (cairn_storage_full) == 1
+          cairn:disk_full
             or sum by (job, instance) (increase(cairn_storage_writes_total{result="full"}[5m])) > 0
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: 'The disk on {{ $labels.instance }} is full, so writes fail.'
+          summary: 'The disk on {{ $labels.instance }} is full, so that server cannot store changes.'
           runbook_url: docs/operations/alerts.md#cairndiskfull
+      - alert: CairnDiskLow
+        expr: max by (job, instance) (cairn_server_problems{problem="disk_low"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The disk on {{ $labels.instance }} is nearly full.'
+          runbook_url: docs/operations/alerts.md#cairndisklow
       - alert: CairnDnsTableFull
         expr: |
           cairn_dns_table_bytes{state="used"}
@@ -512,7 +607,9 @@ groups:
           summary: '{{ $labels.instance }} skipped {{ $value }} stored entries that it cannot read.'
           runbook_url: docs/operations/alerts.md#cairnentriesunreadable
       - alert: CairnBackupFailed
-        expr: increase(cairn_backups_total{result="failed"}[1d]) > 0
+        expr: |
+          increase(cairn_backups_total{result="failed"}[1d]) > 0
+            or on (job, instance) max by (job, instance) (cairn_server_problems{problem="backup_overdue"}) > 0
         labels: { severity: warning }
         annotations:
           summary: 'A scheduled backup failed on {{ $labels.instance }}.'
@@ -537,7 +634,14 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} keeps denying requests for lack of credentials or permission (reason: {{ $labels.reason }}).'
+          summary: >-
+            {{ $labels.instance }} keeps denying requests that have
+            {{- if eq $labels.reason "none" }} no credentials
+            {{- else if eq $labels.reason "wrong_password" }} a wrong password
+            {{- else if eq $labels.reason "invalid" }} an invalid token or key
+            {{- else if eq $labels.reason "expired" }} an expired token
+            {{- else if eq $labels.reason "no_right" }} no permission
+            {{- else }} {{ $labels.reason }}{{ end }}.
           runbook_url: docs/operations/alerts.md#cairnclientsrefused
       - alert: CairnKeysEnd
         expr: max by (job) (cairn_keys_ending) > 0

@@ -18,7 +18,10 @@ export interface FloatingAddressJson {
   readonly holders: readonly string[]
 }
 export interface ClusterHealthJson {
-  /** `failing` means that durable writes fail on all members. */
+  /**
+   * The state of the members and etcd. `failing` means that durable writes fail on all members.
+   * Other problems, such as a failing webhook, leave it `healthy`.
+   */
   readonly status: 'healthy' | 'degraded' | 'failing'
   /** One sentence, such as "Healthy: tolerates the loss of 1 member". */
   readonly verdict: string
@@ -33,9 +36,18 @@ export interface ClusterProblemJson {
   /** `error` means that some requests fail now. */
   readonly severity: 'error' | 'warning'
   readonly members: readonly string[]
-  /** The affected settings, zones, certificates or versions. */
+  /** The affected settings, zones, certificates, versions, addresses, bridges or webhooks. */
   readonly subjects: readonly string[]
+  readonly area: 'cluster' | 'server' | 'service'
+  /** Up to 100 affected services, those that are down first. */
+  readonly services?:
+    | readonly { readonly namespace: string; readonly group: string; readonly name: string }[]
+    | undefined
   readonly message: string
+  /** The figure or error text in `message`. */
+  readonly detail?: string | undefined
+  /** What users notice. */
+  readonly effect: string
   /** When and where to run `command`. */
   readonly advice: string
   readonly command: string

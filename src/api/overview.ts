@@ -1,4 +1,5 @@
 import type { DenialReason } from '../core/auth/denial-reason.ts'
+import type { ClusterProblemJson } from './cluster.ts'
 import type { CanaryPartJson, NameStatusJson } from './services.ts'
 
 export interface OverviewResponse {
@@ -18,6 +19,8 @@ export interface OverviewResponse {
   /** `count`, split by the code of the problem. */
   readonly counts: Readonly<Partial<Record<ProblemJson['code'], number>>>
   readonly needs: readonly ProblemJson[]
+  /** What is wrong besides the status of names. Only administrators get all problems. */
+  readonly problems: readonly ClusterProblemJson[]
   /** The services with a running canary, up to the limit. Absent if there are none. */
   readonly canaries?:
     | readonly {

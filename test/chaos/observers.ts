@@ -1,7 +1,7 @@
 // Asks every member for names, lists, the counter and its status, as consumers and operators do.
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { ClusterResponse } from '../../src/api/cluster.ts'
 import type { OverviewResponse } from '../../src/api/overview.ts'
+import type { ProblemCode } from '../../src/core/cluster/problem-codes.ts'
 import { DnsClient, rcodeOf } from '../support/dns-client.ts'
 import { applicationServices } from './applications.ts'
 import { HttpClient } from './clients.ts'
@@ -15,6 +15,14 @@ const DNS_TIMEOUT_MS = 1_000
 /** With many clients, each round asks for the next few of their services. */
 const APPLICATIONS_PER_ROUND = 6
 const STALL_MS = 1_000
+const OUTAGES: ReadonlySet<string> = new Set<ProblemCode>(['no_quorum', 'data_lost', 'etcd_full'])
+/** Lasting problems that name a member without admitting that its answers may be wrong. */
+const HARMLESS: ReadonlySet<string> = new Set<ProblemCode>([
+  'crash_loop',
+  'disk_low',
+  'forwarding_down',
+  'upstream_down',
+])
 
 export async function observe(run: Run): Promise<void> {
   const observers = run.members.map((member) => new Observer(run, member))
@@ -106,25 +114,26 @@ class Observer {
       this.#run.history.counterReads.push({ member, time, value })
   }
 
-  /** Reads the sources of the console, of `cairn cluster status` and of the alerts' metrics. */
+  /** Reads the names and problems that `cairn status`, the console and the metrics show. */
   async #readStatus(): Promise<void> {
-    const [ready, overview, cluster] = await Promise.all([
+    const [ready, overview] = await Promise.all([
       this.#http.send(this.#member, 'GET /readyz'),
       this.#get<OverviewResponse>('/cairn/v1/overview'),
-      this.#get<ClusterResponse>('/cairn/v1/cluster'),
     ])
-    const everyone = this.#run.members
     const problems: Status['problems'] = [
-      ...(overview?.needs ?? []).map(({ code, name, member }) => ({
-        code,
-        subjects: code === 'no_majority' ? [this.#member] : [member ?? name ?? ''],
-      })),
-      ...(cluster?.health.problems ?? []).map(({ code, members }) => ({
-        code,
-        subjects: cluster?.health.status === 'failing' ? everyone : members,
-      })),
+      ...(overview?.needs ?? [])
+        .filter(({ namespace }) => namespace !== null)
+        .map(({ code, name }) => ({ code, subjects: [name ?? ''] })),
+      ...(overview?.problems ?? [])
+        .filter(({ code }) => !HARMLESS.has(code))
+        .map(({ code, members, services = [] }) => ({
+          code,
+          subjects: OUTAGES.has(code)
+            ? this.#run.members
+            : [...members, ...services.map(({ name }) => name)],
+        })),
     ]
-    const isReady = ready.status === 200 && overview !== undefined && cluster !== undefined
+    const isReady = ready.status === 200 && overview !== undefined
     const time = this.#run.now()
     this.#run.history.statuses.push({ member: this.#member, time, isReady, problems })
   }

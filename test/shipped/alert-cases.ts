@@ -20,6 +20,7 @@ const PAY = 'namespace="7f3c",group="shop",service="pay"'
 const PROD = 'cairn_namespace_info{namespace="7f3c",namespace_name="Production"} 1'
 const CRITICAL = 'severity="critical"'
 const A = 'instance="a"'
+const FAILED_HOST = `cairn_service_problems{${PAY},problem="host_down",subject="10.0.0.7"}`
 const DAY = 86_400
 
 /** Returns a series for each of the members a, b and c that has a value. */
@@ -59,11 +60,13 @@ const SERVICES: readonly AlertCase[] = [
     firing: [
       ...onMembers(`cairn_service_down{${PAY}}`, 1, 1, 0),
       `cairn_name_status{${PAY},status="down",reason="no_primary"} 1`,
+      `${FAILED_HOST} 1`,
       PROD,
     ],
     quiet: onMembers(`cairn_service_down{${PAY}}`, 1, 0, '0 0 0 1'),
     labels: `${CRITICAL},${PAY}`,
-    summary: 'pay in Production is down: no_primary.',
+    summary:
+      'pay in Production is down: no server is confirmed as the primary. Host 10.0.0.7 has no healthy instance left.',
   },
   {
     alert: 'CairnExtraNameDown',
@@ -166,9 +169,14 @@ const SERVICES: readonly AlertCase[] = [
 ]
 
 const CLUSTER: readonly AlertCase[] = [
-  simple('CairnDown', ['up', 0, '1 0 1 0'], 'Prometheus cannot scrape a in job cairn.', {
-    labels: `${CRITICAL},${A}`,
-  }),
+  simple(
+    'CairnDown',
+    ['up', 0, '1 0 1 0'],
+    "Prometheus cannot scrape a in job cairn. Either Cairn is down and answers no DNS queries, or it refuses Prometheus' key.",
+    {
+      labels: `${CRITICAL},${A}`,
+    },
+  ),
   {
     alert: 'CairnMemberDead',
     firing: [...membersUp(2, 0), ...onMembers(problem('member_down', 'member="c"'), 1, 1)],
@@ -186,7 +194,7 @@ const CLUSTER: readonly AlertCase[] = [
     quiet: onMembers('cairn_store_reachable', '1 0 1 0', '1 0 1 0', '1 0 1 0'),
     labels: CRITICAL,
     summary:
-      'cairn has lost its quorum and rejects writes to configs and persistent instances. Unreachable: b, c.',
+      'cairn has lost its quorum and rejects writes to configs and persistent instances. Database names can return SERVFAIL. Unreachable: b, c.',
   },
   {
     alert: 'CairnMemberCannotWrite',
@@ -222,7 +230,7 @@ const CLUSTER: readonly AlertCase[] = [
   simple(
     'CairnFloatingAddressAtRisk',
     [problem('keepalived_down', 'member="c"'), 1, '0 0 1x5'],
-    'The floating address of cairn is at risk: keepalived_down on c.',
+    'The floating address of cairn is at risk: c does not run keepalived.',
     { labels: 'problem="keepalived_down",member="c"', minute: 6 },
   ),
   simple(
@@ -268,7 +276,7 @@ const CLUSTER: readonly AlertCase[] = [
   simple(
     'CairnClusterChangeUnfinished',
     [problem('versions_differ'), 1, '0 0 1x360'],
-    'A change of the cluster is unfinished in job cairn: versions_differ.',
+    'A change of the cluster is unfinished in job cairn: the members run different versions.',
     { labels: 'problem="versions_differ"', minute: 361 },
   ),
   simple('CairnRaftLag', ['cairn_raft_lag', 1_500, 900], 'etcd on a is 1500 Raft entries behind.', {
@@ -374,7 +382,7 @@ const SERVER: readonly AlertCase[] = [
     firing: ['cairn_storage_full{file="durable"} 1', 'cairn_storage_full{file="copy"} 1'],
     quiet: ['cairn_storage_full 0', 'cairn_storage_writes_total{result="conflict"} 0+9x9'],
     labels: `${CRITICAL},${A}`,
-    summary: 'The disk on a is full, so writes fail.',
+    summary: 'The disk on a is full, so that server cannot store changes.',
   },
   simple(
     'CairnDnsTableFull',
@@ -423,7 +431,7 @@ const SERVER: readonly AlertCase[] = [
   simple(
     'CairnClientsRefused',
     ['cairn_refused_total{front="http",reason="none"}', '0+1x20', '0 9x20'],
-    'a keeps denying requests for lack of credentials or permission (reason: none).',
+    'a keeps denying requests that have no credentials.',
     { labels: `${A},front="http",reason="none"`, minute: 12 },
   ),
   simple('CairnKeysEnd', ['cairn_keys_ending', 2, 0], '2 API keys expire within 14 days.'),
@@ -463,4 +471,57 @@ const SERVER: readonly AlertCase[] = [
   }),
 ]
 
-export const ALERT_CASES: readonly AlertCase[] = [...SERVICES, ...CLUSTER, ...DNS, ...SERVER]
+export function ownProblem(code: string): string {
+  return `cairn_server_problems{problem="${code}",subject="x"}`
+}
+
+const PROBLEMS: readonly AlertCase[] = [
+  simple(
+    'CairnStartSlow',
+    [problem('member_starting', 'member="a"'), 1, '0 0 1x10'],
+    'Member a has been starting for ten minutes.',
+    { labels: 'member="a"', minute: 11 },
+  ),
+  simple(
+    'CairnHostDown',
+    [FAILED_HOST, 1, '_ _ 1x5'],
+    'Host 10.0.0.7 has no healthy instance left. Other hosts still serve its services.',
+    { labels: 'subject="10.0.0.7"', minute: 6 },
+  ),
+  simple(
+    'CairnMonitorRejected',
+    [`cairn_service_problems{${PAY},problem="monitor_rejected",subject="x"}`, 1, '_ _ 1 1'],
+    'The health check of pay in Production cannot log in to x. A failover to that server would fail.',
+    { labels: `${PAY},subject="x"`, also: [PROD] },
+  ),
+  simple(
+    'CairnCrashLoop',
+    ['process_start_time_seconds', '0+60x6', '0 1 2 3x3'],
+    'Cairn keeps crashing or restarting on a. Its clients get no answer during each restart.',
+    { labels: `${CRITICAL},${A}`, minute: 6 },
+  ),
+  simple(
+    'CairnJoinUnfinished',
+    [ownProblem('join_unfinished'), 1, '0 0 1x15'],
+    'a has failed to join a cluster, and still answers from its own data.',
+    { labels: A, minute: 16 },
+  ),
+  simple(
+    'CairnForwardingDown',
+    [ownProblem('forwarding_down'), 1, '0 0 0 1'],
+    'The upstream DNS server x does not respond, and no other is left. Forwarded names get stale answers or fail.',
+    { labels: `${CRITICAL},subject="x"` },
+  ),
+  simple(
+    'CairnUpstreamDown',
+    [ownProblem('upstream_down'), 1, '0 0 1x5'],
+    'The upstream DNS server x does not respond. The others still do.',
+    { labels: 'subject="x"', minute: 6 },
+  ),
+  simple('CairnDiskLow', [ownProblem('disk_low'), 1, '0 0 1x5'], 'The disk on a is nearly full.', {
+    labels: A,
+    minute: 6,
+  }),
+]
+
+export const ALERT_CASES: readonly AlertCase[] = [SERVICES, CLUSTER, DNS, SERVER, PROBLEMS].flat()

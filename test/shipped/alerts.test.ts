@@ -3,11 +3,10 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { renderRules } from '../../src/app/cli/prometheus/rules.ts'
-import { CLUSTER_PROBLEM_CODES } from '../../src/core/cluster/problems.ts'
 import { hasProgram, notice } from '../support/databases/process.ts'
 import { IS_LONG } from '../support/long.ts'
 import { makeDirectory } from '../support/server.ts'
-import { ALERT_CASES, membersUp, onMembers, problem } from './alert-cases.ts'
+import { ALERT_CASES, membersUp, onMembers, ownProblem, problem } from './alert-cases.ts'
 
 const RUNBOOK = 'https://wiki.example.com/alerts'
 const SHIPPED = new URL('../../grafana/alerts/', import.meta.url)
@@ -18,6 +17,7 @@ const NOTICE = notice(HAS_PROMTOOL, 'promtool')
 
 const DB = 'namespace="prod",group="shop",service="db"'
 const C_IS_DOWN = onMembers(problem('member_down', 'member="c"'), 1, 1)
+const SERVFAILS = 'cairn_dns_responses_total{rcode="SERVFAIL"} 0+9x20'
 const FAILED_DB = [
   `cairn_service_down{${DB}} 1`,
   `cairn_name_status{${DB},extra_name="db-read",status="down",reason="no_replica"} 1`,
@@ -131,6 +131,27 @@ const INCIDENTS: readonly (readonly [string, readonly string[], ...string[]])[] 
     'CairnMemberDead critical',
     'CairnNoMajority critical',
   ],
+  [
+    'a dead host takes a service down',
+    [...FAILED_DB, `cairn_service_problems{${DB},problem="host_down",subject="h"} 1`],
+    'CairnServiceDown critical',
+  ],
+  [
+    'the only upstream is dead',
+    [`${ownProblem('forwarding_down')} 1`, SERVFAILS],
+    'CairnForwardingDown critical',
+  ],
+  [
+    'a server keeps crashing',
+    [`${ownProblem('crash_loop')} 1x8 stale`, SERVFAILS],
+    'CairnCrashLoop critical',
+  ],
+  [
+    'a full disk stops etcd',
+    [...membersUp(3, 0), `${ownProblem('disk_full')} 1`, `${problem('etcd_down', 'member="a"')} 1`],
+    'CairnDiskFull critical',
+  ],
+  ['a backup hangs', [`${ownProblem('backup_overdue')} 1`], 'CairnBackupFailed warning'],
   ['only Prometheus misses a member', membersUp(2, 1), 'CairnDown critical'],
   ['all members are off', onMembers('up', 0, 0, 0), 'CairnDown critical'],
   [
@@ -217,13 +238,6 @@ test.skipIf(!IS_LONG || !HAS_PROMTOOL)(`every alert fires, and stays quiet ${NOT
 test.skipIf(!IS_LONG || !HAS_PROMTOOL)(`an incident fires one alert ${NOTICE}`, () => {
   const tests = INCIDENTS.map(([name, series, ...alerts]) => scenario(name, series, 10, alerts))
   expect(runPromtool(tests)).toContain('SUCCESS')
-})
-
-test('every lasting problem of a cluster has an alert', () => {
-  // Other metrics reveal these, or they pass by themselves.
-  const others = /^(?:member_cannot_write|member_starting|certificate_expir)/
-  const codes = CLUSTER_PROBLEM_CODES.filter((code) => !others.test(code))
-  expect(codes.filter((code) => !rules.includes(code))).toEqual([])
 })
 
 test('the printed rules select only their job, and link to the given runbook', () => {

@@ -108,7 +108,7 @@ export class Member {
     this.programs = ['server', 'etcd']
   }
 
-  /** Waits until the server is ready, and the cluster's status has no problem that names it. */
+  /** Waits until the server is ready, and the cluster has no problem that names it. */
   async waitUntilReady(): Promise<void> {
     const get = async (path: string): Promise<string> => {
       const response = await fetch(this.url + path, { signal: AbortSignal.timeout(5_000) })
@@ -120,7 +120,9 @@ export class Member {
       await get('/readyz')
       const text = await get('/cairn/v1/cluster')
       const { health } = JSON.parse(text) as ClusterResponse
-      const problem = health.problems.find(({ members }) => members.includes(this.name))
+      const problem = health.problems.find(
+        ({ area, members }) => area !== 'server' && members.includes(this.name),
+      )
       if (problem !== undefined) throw new Error(problem.message)
     })
   }

@@ -105,7 +105,7 @@ export interface ClusterView {
   ownerOf(ref: ServiceRef): string
 }
 
-/** A problem with the server itself that an operator must resolve. */
+/** A row of the overview's released field `needs`. New problems belong in `assessCluster`. */
 export interface ServerProblem {
   readonly code: 'no_majority' | 'member_silent' | 'broken_zone' | 'disk_full' | 'open'
   /** The affected member, zone or file. Undefined if the whole server is affected. */
@@ -184,7 +184,8 @@ type UseCase =
   | 'watches'
 
 /** The HTTP server's dependencies on the rest of the server. */
-export interface HttpDeps extends Pick<Engine, UseCase>, Omit<Views, 'notifier' | 'nameStatuses'> {
+export interface HttpDeps
+  extends Pick<Engine, UseCase>, Omit<Views, 'notifier' | 'nameStatuses' | 'serviceFacts'> {
   readonly contents: Pick<Engine['contents'], 'checkDraft'>
   readonly archives: ConfigArchives
   readonly clock: Pick<EngineClock, 'wall' | 'after'>
@@ -231,6 +232,8 @@ export interface HttpDeps extends Pick<Engine, UseCase>, Omit<Views, 'notifier' 
    */
   raft(): Promise<RaftView>
   clusterHealth(grant: Grant<AdminAction>): Promise<ClusterAssessment>
+  /** Like `clusterHealth`, but up to 10 s old while a member is slow to respond. */
+  recentHealth(): Promise<ClusterAssessment>
   readonly hostStats: Pick<HostStatsView, 'list'>
   readonly sharedSettings: {
     /** Returns another member's shared settings and zone files. Requires the operator key. */

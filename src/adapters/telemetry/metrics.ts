@@ -12,6 +12,7 @@ import { declareCheckMetrics, declareServiceMetrics } from './metrics/health-che
 import {
   declareClusterHealthMetrics,
   declareFloatingAddressMetrics,
+  declareServerProblemMetrics,
 } from './metrics/cluster-health.ts'
 import { declareClusterMetrics } from './metrics/cluster.ts'
 import { declareConfigMetrics } from './metrics/config.ts'
@@ -118,7 +119,11 @@ export function createMetrics(sources: MetricSources): Metrics {
     'setting',
   )
   declareRaftMetrics(from(sources.sharedStore))
-  declareClusterHealthMetrics(from(sources.clusterHealth))
+  const { clusterHealth } = sources
+  declareClusterHealthMetrics(
+    from(() => (clusterHealth()?.isStandalone ? undefined : clusterHealth())),
+  )
+  declareServerProblemMetrics(from(clusterHealth))
   declareFloatingAddressMetrics(from(sources.floatingAddress))
   declareClusterMetrics(from(() => engine()?.cluster))
   declareStorageMetrics(registry, storage, engine)
@@ -153,6 +158,7 @@ function declareNamingMetrics(registry: Registry, sources: MetricSources): Metri
     scrape = engine && {
       engine,
       mayName,
+      problems: sources.clusterHealth()?.health.problems ?? [],
       selection: engine.serviceHealth.select(sources.servicesMax, mayName),
     }
     return { contentType: registry.contentType, body: await registry.metrics() }

@@ -29,6 +29,7 @@ import {
   SERVICE_VERBS,
 } from './services/usage.ts'
 import { CANARY_USAGE, parseCanaryCommand } from './services/canary-usage.ts'
+import { parseStatusCommand, STATUS_USAGE } from './status/usage.ts'
 import { parseUnitCommand, UNIT_USAGE } from './unit/usage.ts'
 
 /**
@@ -96,6 +97,10 @@ const BRIDGE = defineCommand(
 
 const DEPLOY = defineCommand(DEPLOY_USAGE, parseDeployCommand, async (args, context) =>
   (await import('./deploy/run.ts')).runDeploy(args, context),
+)
+
+const STATUS = defineCommand(STATUS_USAGE, parseStatusCommand, async (args, context) =>
+  (await import('./status/run.ts')).runStatus(args, context),
 )
 
 const DOCTOR = defineCommand(DOCTOR_USAGE, parseDoctorCommand, async (args, context) =>
@@ -199,6 +204,7 @@ export const COMMAND_SPECS: ReadonlyMap<string, CommandSpec> = new Map<string, C
   ...ACCESS,
   ['notify', NOTIFY],
   ['prometheus', PROMETHEUS],
+  ['status', STATUS],
   ['doctor', DOCTOR],
   ['health', HEALTH],
   ['completion', COMPLETION],

@@ -43,7 +43,7 @@ const NAMED_PAGES: Readonly<Record<(typeof NAMED_SECTIONS)[number], string>> = {
 
 /** The headings of the general help, each with its commands. A test checks that none is missing. */
 const COMMAND_GROUPS: Readonly<Record<string, string>> = {
-  'Look and diagnose': 'services why checks history doctor health',
+  'Look and diagnose': 'status services why checks history doctor health',
   'Change services': 'apply export register deregister drain override policy canary unit',
   'Databases, configs and Nacos': 'primary reinstate config namespace import bridge',
   'Run servers': 'server settings cluster deploy backup restore prometheus notify',

@@ -27,6 +27,8 @@ const STALL_TIMEOUT_MS = 5_000
 const STARTUP_DELAY_MS = millis(10_000)
 /** A daily backup that starts more than this after its due time is logged as late. */
 const LATE_THRESHOLD_MS = 60_000
+/** How long a backup may take before it counts as missing. */
+const GRACE_MS = 3_600_000
 
 /** Creates the running server's daily backups and streams backups to clients on request. */
 export class BackupManager {
@@ -39,6 +41,8 @@ export class BackupManager {
   /** The backup stream that a client is currently downloading, if any. */
   #stream: Readable | undefined
   #lastReadAt = 0
+  #hasLastFailed = false
+  readonly #startedAt: number
 
   constructor(
     settings: Pick<Settings, 'backup' | 'server'>,
@@ -47,6 +51,7 @@ export class BackupManager {
     clock: Pick<EngineClock, 'now' | 'wall' | 'after'>,
   ) {
     this.#clock = clock
+    this.#startedAt = clock.now()
     this.#settings = settings
     this.#store = store
     this.#log = log
@@ -72,6 +77,16 @@ export class BackupManager {
 
   read(): BackupStats {
     return this.#stats
+  }
+
+  /** Whether the last scheduled backup has failed, or has not ended in time. */
+  get isOverdue(): boolean {
+    const { time } = this.#settings.backup
+    if (time === 'off') return false
+    if (this.#hasLastFailed) return true
+    if (this.#clock.now() - this.#startedAt < GRACE_MS) return false
+    const due = lastDue(time, new Date(this.#clock.wall() - GRACE_MS))
+    return this.#stats.lastSeconds * 1_000 < due.getTime() - GRACE_MS
   }
 
   /** Lists the automatic backups in the backup directory. */
@@ -146,9 +161,11 @@ export class BackupManager {
       const { file, bytes } = await addBackup(this.#store, folder, now)
       const lastSeconds = Math.floor(now.getTime() / 1_000)
       this.#stats = { made: made + 1, failed, lastSeconds, lastBytes: bytes }
+      this.#hasLastFailed = false
       this.#log.event('info', 'backup_made', { file, bytes })
     } catch (error) {
       this.#stats = { ...this.#stats, failed: failed + 1 }
+      this.#hasLastFailed = true
       const message = errorMessage(error)
       this.#log.event('error', 'backup_failed', { folder: folder.path, message })
     }

@@ -4,10 +4,11 @@ import type { CertificateExpiries } from '../../adapters/tls/pem-files.ts'
 import { parseMemberReport, type MemberReport } from '../../core/cluster/facts.ts'
 import { findHolders } from '../../core/cluster/floating-address.ts'
 import { assessCluster, type ClusterAssessment } from '../../core/cluster/health.ts'
+import { livenessAfter } from '../../core/cluster/members.ts'
 import type { CertificateValidity } from '../../core/cluster/raft-status.ts'
 import { splitAddress } from '../../core/nacos/encode-members.ts'
-import type { Engine } from '../../engine/engine.ts'
-import type { EngineClock } from '../../engine/ports.ts'
+import { findUpstreamFaults, type ServerFault } from '../../core/cluster/server-faults.ts'
+import { listPeersLastSeen } from '../../engine/views/peer-last-seen.ts'
 import { ClusterAggregator } from '../../engine/views/cluster-aggregator.ts'
 import { millis } from '../../kernel/brand.ts'
 import { CairnError } from '../../kernel/errors.ts'
@@ -17,17 +18,17 @@ import type { Settings } from '../settings/settings.ts'
 import type { FloatingAddress } from './floating-address.ts'
 import type { RaftStatusReader } from './raft-status.ts'
 import type { SharedSettingsSource } from './shared-settings.ts'
-import type { Storage } from './storage.ts'
+import { readForwarding } from './dns/forward-status.ts'
+import { readLocalFaults, type FaultSources } from './local-faults.ts'
 
 /** The interval at which the health in the metrics is refreshed, so that no scrape has to wait. */
 const REFRESH_MS = millis(10_000)
+/** How long a reader waits for fresh facts before it takes the previous ones. */
+const PATIENCE_MS = millis(250)
 
-interface ClusterHealthDeps {
-  readonly settings: Settings
-  readonly engine: Pick<Engine, 'cluster'>
-  readonly clock: EngineClock
+interface ClusterHealthDeps extends FaultSources {
+  readonly dns: Parameters<typeof readForwarding>[1]
   readonly raft: Pick<RaftStatusReader, 'read'>
-  readonly storage: Pick<Storage, 'shared'>
   readonly sharedSettings: Pick<SharedSettingsSource, 'digests'>
   readonly certificates: () => CertificateExpiries
   readonly floating: Pick<FloatingAddress, 'report'> | undefined
@@ -39,6 +40,8 @@ export class ClusterHealthMonitor {
   readonly #view: Pick<ClusterView, 'members'>
   readonly #reports: ClusterAggregator<MemberReport>
   #latest: ClusterAssessment | undefined
+  #refreshing: Promise<unknown> | undefined
+  #upstreamFaults: readonly ServerFault[] = []
 
   constructor(deps: ClusterHealthDeps, view: Pick<ClusterView, 'members'>) {
     this.#deps = deps
@@ -52,32 +55,69 @@ export class ClusterHealthMonitor {
     )
   }
 
-  /** The result of the last `read`. Undefined on a standalone server. */
+  /** The result of the last `read`. */
   get latest(): ClusterAssessment | undefined {
-    return this.#deps.storage.shared === undefined ? undefined : this.#latest
+    return this.#latest
   }
 
   /** Refreshes `latest` periodically. */
   start(): Disposable {
-    const { storage, clock } = this.#deps
-    const refresh = (): void => {
-      if (storage.shared !== undefined) this.read().catch(ignoreCoded)
-    }
-    refresh()
-    return clock.every(REFRESH_MS, refresh)
+    void this.#refresh()
+    return this.#deps.clock.every(REFRESH_MS, () => void this.#refresh())
+  }
+
+  /** Like `read`, but returns the previous result instead of waiting for a silent member. */
+  async readRecent(): Promise<ClusterAssessment> {
+    await this.#waitBriefly(this.#refresh())
+    return this.#latest ?? this.read()
   }
 
   async read(): Promise<ClusterAssessment> {
-    const { raft: reader, clock, settings } = this.#deps
-    const [raft, { said }] = await Promise.all([reader.read(), this.#reports.collect()])
+    const { raft: reader, clock, settings, engine, storage } = this.#deps
+    const [raft, { said }, services] = await Promise.all([
+      reader.read(),
+      this.#waitBriefly(this.#readUpstreams().catch(ignoreCoded)).then(() =>
+        this.#reports.collect(),
+      ),
+      engine.serviceFacts.read(),
+    ])
     const servers = this.#view.members().map(({ name: listed, address, state, version }) => {
       const name = listed || settings.server.name
       const host = splitAddress(address)[0].replace(/^\[|\]$/g, '')
       return { name, host, state, version, report: said.find((report) => report.name === name) }
     })
-    const health = assessCluster({ now: clock.wall(), raft, servers })
-    this.#latest = { raft, health, floatingAddresses: findHolders(servers) }
+    const isStandalone = storage.shared === undefined
+    const health = assessCluster({ now: clock.wall(), raft, servers, services, isStandalone })
+    const self = settings.server.name
+    this.#latest = { self, isStandalone, raft, health, floatingAddresses: findHolders(servers) }
     return this.#latest
+  }
+
+  #refresh(): Promise<unknown> {
+    this.#refreshing ??= this.read()
+      .catch(ignoreCoded)
+      .finally(() => (this.#refreshing = undefined))
+    return this.#refreshing
+  }
+
+  async #waitBriefly(work: Promise<unknown>): Promise<void> {
+    const timeout = Promise.withResolvers<void>()
+    const timer = this.#deps.clock.after(PATIENCE_MS, () => timeout.resolve())
+    await Promise.race([work, timeout.promise])
+    timer[Symbol.dispose]()
+  }
+
+  async #readUpstreams(): Promise<void> {
+    const { settings, dns } = this.#deps
+    this.#upstreamFaults = findUpstreamFaults(await readForwarding(settings, dns))
+  }
+
+  #lostPeers(): readonly string[] {
+    const { cluster } = this.#deps.engine
+    if (cluster === undefined) return []
+    return listPeersLastSeen(cluster.queries.self, cluster.membership.members)
+      .filter(({ silentMs }) => livenessAfter(silentMs) === 'dead')
+      .map(({ name }) => name)
   }
 
   #report(): MemberReport {
@@ -91,6 +131,8 @@ export class ClusterHealthMonitor {
       certificates: this.#certificates(),
       ca: readCaState(settings),
       floating: this.#deps.floating?.report(),
+      faults: [...readLocalFaults(this.#deps), ...this.#upstreamFaults],
+      lostPeers: this.#lostPeers(),
       ...sharedSettings.digests(),
     }
   }

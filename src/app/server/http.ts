@@ -97,8 +97,8 @@ export interface HttpListenersOptions {
   readonly explainer: Explainer
   readonly history: DnsTimeSeries
   readonly zones: () => readonly ZoneInfo[]
-  readonly storage: Pick<Storage, 'read' | 'shared'>
-  readonly backups: Pick<BackupManager, 'stream' | 'list' | 'open'>
+  readonly storage: Pick<Storage, 'read' | 'shared' | 'crashes'>
+  readonly backups: Pick<BackupManager, 'stream' | 'list' | 'open' | 'isOverdue'>
   /** The peer network, or undefined in standalone mode. */
   readonly peers: PeerNetwork | undefined
   readonly certificates: () => CertificateExpiries
@@ -318,6 +318,7 @@ export class HttpListeners {
       cluster: this.cluster,
       raft: () => this.#options.raft.read(),
       clusterHealth: () => this.health.read(),
+      recentHealth: () => this.health.readRecent(),
       hostStats: this.#machines,
       sharedSettings: this.#options.sharedSettings,
       grpcClients: () => this.#options.callers(),

@@ -15,12 +15,14 @@ import { CairnError, systemErrorCode } from '../../kernel/errors.ts'
 import { hasOperatorKey, saveOperatorKey } from './operator-key.ts'
 import type { Settings } from '../settings/settings.ts'
 import { openClockFile, readClockState } from './clock-file.ts'
+import { openCrashFile } from './crash-file.ts'
 import type { SharedStore, StoreFile } from './etcd-store.ts'
 
 /** The file name of a standalone server's durable store, from which backups are made. */
 export const DURABLE_DB_FILE = 'durable.db'
 const EPHEMERAL_DB_FILE = 'copy.db'
 const CLOCK = 'clock.json'
+const CRASHES = 'crashes.json'
 
 /** The file name of a cluster member's local replica of the shared etcd store. */
 export const REPLICA_DB_FILE = 'replica.db'
@@ -45,6 +47,8 @@ export interface Storage {
   readonly isNew: boolean
   /** The time since the saved instances were last known to be current. Infinite if any are lost. */
   readonly downtimeMs: number
+  /** The wall-clock times of the latest restarts after a crash. */
+  readonly crashes: readonly number[]
   /** Returns the statistics of each database file. */
   read(): readonly (readonly [file: string, SqliteStats])[]
   stop(): Promise<void>
@@ -105,14 +109,17 @@ export async function openStorage(settings: Settings, log: Pick<Log, 'event'>): 
     const clockFile = openClockFile(join(dataDir, CLOCK), clockState, new SystemClock(), log)
     const expiryClock = clockFile.clock
     const history = openHistory(settings, log, expiryClock, background)
+    const crashFile = openCrashFile(join(dataDir, CRASHES), Date.now())
+    const { crashes } = crashFile
     const stop = async (): Promise<void> => {
+      crashFile[Symbol.dispose]()
       const files = [durable, copy, clockFile, ...(history === undefined ? [] : [history])]
       await Promise.all(files.map((file) => file[Symbol.asyncDispose]()))
     }
     const read = (): ReturnType<Storage['read']> => [durable.read(), ['copy', copy.usage()]]
     const { store, shared } = durable
     const downtimeMs = isIntact && clockState ? Math.abs(Date.now() - clockState.time) : Infinity
-    return { store, shared, copy, history, expiryClock, isNew, downtimeMs, read, stop }
+    return { store, shared, copy, history, expiryClock, isNew, downtimeMs, crashes, read, stop }
   } catch (error) {
     for (const result of await Promise.allSettled(opening)) {
       if (result.status === 'fulfilled') await result.value[Symbol.asyncDispose]()

@@ -1,5 +1,5 @@
 import type { ClusterFacts, MemberReport } from './facts.ts'
-import { listNames, type ClusterProblem } from './problems.ts'
+import { listNames, type Problem } from './problems.ts'
 import type { CertificateValidity } from './raft-status.ts'
 
 const DAY_MS = 86_400_000
@@ -19,7 +19,7 @@ interface Expiry {
 }
 
 /** Returns one problem for the members whose certificates of one kind expire on the same day. */
-export function findCertificateProblems(facts: ClusterFacts): readonly ClusterProblem[] {
+export function findCertificateProblems(facts: ClusterFacts): readonly Problem[] {
   const groups = Map.groupBy(findExpiries(facts), ({ subject, days }) => `${subject} ${days}`)
   return [...groups.values()].flatMap(([first, ...rest]) => {
     if (first === undefined) return []
@@ -42,7 +42,7 @@ export function findCertificateProblems(facts: ClusterFacts): readonly ClusterPr
 }
 
 /** Returns the problems that keep members from issuing certificates. */
-export function findCaProblems({ servers }: ClusterFacts): readonly ClusterProblem[] {
+export function findCaProblems({ servers }: ClusterFacts): readonly Problem[] {
   const namesWith = (state: MemberReport['ca']): readonly string[] =>
     servers.filter(({ report }) => report?.ca === state).map(({ name }) => name)
   const [replacing, keyless] = [namesWith('replacing'), namesWith('missing_key')]
@@ -111,7 +111,7 @@ function* findExpiries({ now, raft, servers }: ClusterFacts): Iterable<Expiry> {
 function remedyFor(
   { member, subject, days }: Expiry,
   { raft, servers }: ClusterFacts,
-): Pick<ClusterProblem, 'advice' | 'command'> {
+): Pick<Problem, 'advice' | 'command'> {
   const host = raft.members.find(({ name }) => name === member)?.host
   if (subject === ETCD && host !== undefined && !servers.some((server) => server.host === host)) {
     return {

@@ -1,5 +1,7 @@
 /** The input of `assessCluster`. */
 import { asObject, asString, asStrings } from '../../kernel/json.ts'
+import type { ServiceRef } from '../registry/state.ts'
+import { parseServerFaults, type ServerFault } from './server-faults.ts'
 import type { Digests } from './differences.ts'
 import type { CertificateValidity, RaftView } from './raft-status.ts'
 
@@ -23,6 +25,10 @@ export interface MemberReport {
   readonly mayDiffer: readonly string[]
   /** Undefined if the member has no floating address. */
   readonly floating?: FloatingReport | undefined
+  /** Empty if the member is older than 0.5.0, like `lostPeers`. */
+  readonly faults: readonly ServerFault[]
+  /** The members from which this member receives no messages. */
+  readonly lostPeers: readonly string[]
 }
 
 export interface FloatingReport {
@@ -41,7 +47,27 @@ export interface ServerFacts {
   readonly report: MemberReport | undefined
 }
 
+/** A host without a healthy instance, and the services that have a failed instance on it. */
+export interface FailedHost {
+  readonly host: string
+  readonly down: readonly ServiceRef[]
+  readonly degraded: readonly ServiceRef[]
+}
+
+export interface ServiceFacts {
+  readonly failedHosts: readonly FailedHost[]
+  /** The database servers, other than primaries, that reject the login of their health check. */
+  readonly rejectedMonitors: readonly {
+    readonly ref: ServiceRef
+    readonly addresses: readonly string[]
+  }[]
+  /** The databases whose role names return SERVFAIL on this member. */
+  readonly withoutRoles: readonly ServiceRef[]
+}
+
 export interface ClusterFacts {
+  readonly isStandalone?: boolean
+  readonly services?: ServiceFacts
   /** Wall-clock ms. */
   readonly now: number
   readonly raft: RaftView
@@ -69,6 +95,8 @@ export function parseMemberReport(value: unknown): MemberReport {
     zones: parseDigests(json.zones),
     mayDiffer: asStrings(json.mayDiffer),
     floating: parseFloatingReport(json.floating),
+    faults: parseServerFaults(json.faults),
+    lostPeers: asStrings(json.lostPeers),
   }
 }
 

@@ -1,6 +1,6 @@
 /** Decides which member should hold the floating address, and finds the problems with it. */
 import type { ServerFacts } from './facts.ts'
-import { listNames, type ClusterProblem } from './problems.ts'
+import { listNames, type Problem } from './problems.ts'
 
 export interface MemberCondition {
   readonly isStopping: boolean
@@ -41,7 +41,7 @@ export function findHolders(servers: readonly ServerFacts[]): readonly FloatingA
   })
 }
 
-export function* findFloatingProblems(servers: readonly ServerFacts[]): Iterable<ClusterProblem> {
+export function* findFloatingProblems(servers: readonly ServerFacts[]): Iterable<Problem> {
   // A running member that did not report may be the holder.
   const isComplete = servers.every(({ report, state }) => report !== undefined || state === 'DOWN')
   for (const { address, holders } of findHolders(servers)) {
@@ -63,7 +63,7 @@ export function* findFloatingProblems(servers: readonly ServerFacts[]): Iterable
   }
 }
 
-function describeUnheld(address: string): ClusterProblem {
+function describeUnheld(address: string): Problem {
   return {
     code: 'floating_address_unheld',
     severity: 'error',
@@ -75,7 +75,7 @@ function describeUnheld(address: string): ClusterProblem {
   }
 }
 
-function describeShared(address: string, holders: readonly string[]): ClusterProblem {
+function describeShared(address: string, holders: readonly string[]): Problem {
   return {
     code: 'floating_address_shared',
     severity: 'warning',

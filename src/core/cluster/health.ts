@@ -1,24 +1,33 @@
-/** Derives the cluster's verdict and problems. Commands, the API and metrics only display them. */
+/**
+ * Lists what is wrong with a server or a cluster. Commands, the console and metrics only display
+ * this list.
+ */
 import { findCaProblems, findCertificateProblems } from './certificate-problems.ts'
 import { findDifferences } from './differences.ts'
 import type { ClusterFacts, MemberReport, ServerFacts } from './facts.ts'
 import { findFloatingProblems, type FloatingAddressHolders } from './floating-address.ts'
-import { listNames, type ClusterProblem } from './problems.ts'
+import { areaOf, PROBLEM_EFFECTS } from './problem-codes.ts'
+import { listNames, type ListedProblem, type Problem } from './problems.ts'
+import { findServerProblems } from './server-problems.ts'
+import { findServiceProblems, LISTED_SERVICES_MAX } from './service-problems.ts'
 import type { RaftMember, RaftView } from './raft-status.ts'
 
 export interface ClusterHealth {
-  /** `failing` means that durable writes fail on all members. */
+  /** `failing` means that durable writes fail on all members. See `isDegrading`. */
   readonly status: 'healthy' | 'degraded' | 'failing'
   /** One sentence, such as "Healthy: tolerates the loss of 1 member". */
   readonly verdict: string
   /** The number of further members that may fail before writes or all servers stop. */
   readonly toleratedFailures: number
   /** The problems, the most severe first. */
-  readonly problems: readonly ClusterProblem[]
+  readonly problems: readonly ListedProblem[]
 }
 
 /** The health with the state of etcd from which it was derived. */
 export interface ClusterAssessment {
+  /** The name of the server that made the assessment. */
+  readonly self: string
+  readonly isStandalone: boolean
   readonly raft: RaftView
   readonly health: ClusterHealth
   readonly floatingAddresses: readonly FloatingAddressHolders[]
@@ -33,8 +42,12 @@ export function assessCluster(facts: ClusterFacts): ClusterHealth {
   const sorted = { ...facts, servers }
   const outage = findOutage(sorted)
   const problems = [
-    ...(outage === undefined ? findCutOffMembers(servers) : [outage]),
-    ...findStoppedServers(servers),
+    ...(outage === undefined ? [] : [outage]),
+    // These precede the problems of etcd and the members, which they may cause.
+    ...findServerProblems(servers),
+    ...(outage === undefined ? findCutOffMembers(servers) : []),
+    ...findStoppedServers(servers, outage === undefined),
+    ...findLostPeers(servers),
     ...findEtcdProblems(sorted),
     ...findFloatingProblems(servers),
     ...findCertificateProblems(sorted),
@@ -42,17 +55,77 @@ export function assessCluster(facts: ClusterFacts): ClusterHealth {
     ...findVersionProblems(servers),
     ...findDifferenceProblems(servers, 'settings'),
     ...findDifferenceProblems(servers, 'zones'),
-  ].toSorted((a, b) => Number(b.severity === 'error') - Number(a.severity === 'error'))
+    ...(outage === undefined ? findTwoMembers(facts.raft) : []),
+    ...(facts.services === undefined ? [] : findServiceProblems(facts.services)),
+  ]
+    .toSorted((a, b) => Number(b.severity === 'error') - Number(a.severity === 'error'))
+    .map(withEffect)
   if (outage !== undefined) {
-    const verdict = 'Failing: writes are rejected; DNS, reads and heartbeats still work'
+    const names = outage.code === 'no_quorum' ? 'can fail' : 'cannot follow a failover'
+    const verdict = `Failing: writes are rejected, and database names ${names}`
     return { status: 'failing', verdict, toleratedFailures: 0, problems }
   }
   const toleratedFailures = countToleratedFailures(sorted)
   const members = toleratedFailures === 1 ? '1 member' : `${toleratedFailures} members`
   const tolerance = `tolerates ${toleratedFailures === 0 ? 'no failure' : `the loss of ${members}`}`
-  return problems.length === 0
-    ? { status: 'healthy', verdict: `Healthy: ${tolerance}`, toleratedFailures, problems }
-    : { status: 'degraded', verdict: `Degraded: ${tolerance}`, toleratedFailures, problems }
+  const layout = facts.isStandalone === true ? 'a standalone server, not in a cluster' : tolerance
+  const status = problems.some(isDegrading) ? 'degraded' : 'healthy'
+  return { status, verdict: `${summarize(problems)}: ${layout}`, toleratedFailures, problems }
+}
+
+function withEffect(problem: Problem): ListedProblem {
+  return { ...problem, area: areaOf(problem.code), effect: PROBLEM_EFFECTS[problem.code] }
+}
+
+/**
+ * Returns true if a problem changes `status`. Scripts wait for `healthy` between joins and
+ * restarts, so neither a second member nor a failing webhook may keep them waiting.
+ */
+function isDegrading({ code, area }: ListedProblem): boolean {
+  if (code === 'two_members' || code === 'peer_lost') return false
+  return area === 'cluster' || code === 'disk_full'
+}
+
+function summarize(problems: readonly ListedProblem[]): string {
+  if (problems.some(isDegrading)) return 'Degraded'
+  if (problems.some(({ code }) => code === 'two_members' || code === 'join_unfinished')) {
+    return 'Not safe'
+  }
+  return problems.some(({ area }) => area !== 'service') ? 'Needs attention' : 'Healthy'
+}
+
+function* findTwoMembers({ members }: RaftView): Iterable<Problem> {
+  if (members.length !== 2 || members.some(({ isLearner }) => isLearner)) return
+  yield {
+    code: 'two_members',
+    severity: 'warning',
+    members: [],
+    subjects: [],
+    message: 'The cluster needs a third member to tolerate a failure.',
+    advice: 'Create a token on a member, and run the printed command on the new host',
+    command: 'cairn cluster token NAME',
+  }
+}
+
+function* findLostPeers(servers: readonly ServerFacts[]): Iterable<Problem> {
+  const running = servers.filter(({ state }) => state === 'UP')
+  for (const { name, report } of running) {
+    const lost = running.filter((peer) => {
+      const isListed = peer.name < name && peer.report?.lostPeers.includes(name) === true
+      return !isListed && report?.lostPeers.includes(peer.name) === true
+    })
+    if (lost.length === 0) continue
+    const subjects = lost.map((peer) => peer.name)
+    yield {
+      code: 'peer_lost',
+      severity: 'warning',
+      members: [name],
+      subjects,
+      message: `Member ${name} has lost contact with ${listNames(subjects)}.`,
+      advice: `Check the firewalls between them, and find the cause on ${name}`,
+      command: 'journalctl -u cairn -g peer_',
+    }
+  }
 }
 
 function countToleratedFailures({ raft, servers }: ClusterFacts): number {
@@ -73,7 +146,7 @@ function namesWhere(
 }
 
 /** Returns the reason why writes fail on all members, if there is one. */
-function findOutage(facts: ClusterFacts): ClusterProblem | undefined {
+function findOutage(facts: ClusterFacts): Problem | undefined {
   const { raft, servers } = facts
   const holders = namesWhere(servers, ({ isDataLost }) => isDataLost)
   if (holders.length > 0) {
@@ -109,15 +182,13 @@ function findOutage(facts: ClusterFacts): ClusterProblem | undefined {
     severity: 'error',
     members: raft.members.filter(({ role }) => role === 'unreachable').map(etcdNameOf),
     subjects: [],
+    services: facts.services?.withoutRoles.slice(0, LISTED_SERVICES_MAX),
     message: 'The cluster has no leader. Writes fail until a majority of the members is reachable.',
     ...remedyForNoQuorum(facts),
   }
 }
 
-function remedyForNoQuorum({
-  now,
-  servers,
-}: ClusterFacts): Pick<ClusterProblem, 'advice' | 'command'> {
+function remedyForNoQuorum({ now, servers }: ClusterFacts): Pick<Problem, 'advice' | 'command'> {
   const [expired] = namesWhere(servers, ({ certificates }) => {
     return (certificates['cluster.cert']?.endsAt ?? now) < now
   })
@@ -130,7 +201,7 @@ function remedyForNoQuorum({
   return { advice, command: 'cairn cluster rescue' }
 }
 
-function findCutOffMembers(servers: readonly ServerFacts[]): readonly ClusterProblem[] {
+function findCutOffMembers(servers: readonly ServerFacts[]): readonly Problem[] {
   const running = servers.filter(({ state }) => state === 'UP')
   return namesWhere(running, ({ canWrite }) => !canWrite).map((name) => ({
     code: 'member_cannot_write',
@@ -143,11 +214,16 @@ function findCutOffMembers(servers: readonly ServerFacts[]): readonly ClusterPro
   }))
 }
 
-function findStoppedServers(servers: readonly ServerFacts[]): readonly ClusterProblem[] {
-  return servers.filter(({ state }) => state !== 'UP').map(describeStoppedServer)
+function findStoppedServers(
+  servers: readonly ServerFacts[],
+  canRemove: boolean,
+): readonly Problem[] {
+  return servers
+    .filter(({ state }) => state !== 'UP')
+    .map((server) => describeStoppedServer(server, canRemove))
 }
 
-function describeStoppedServer({ name, state }: ServerFacts): ClusterProblem {
+function describeStoppedServer({ name, state }: ServerFacts, canRemove: boolean): Problem {
   const problem = { severity: 'error', members: [name], subjects: [] } as const
   if (state === 'STARTING') {
     const message = `Member ${name} is starting.`
@@ -159,7 +235,9 @@ function describeStoppedServer({ name, state }: ServerFacts): ClusterProblem {
     ...problem,
     code: 'member_down',
     message: `Member ${name} is unreachable.`,
-    advice: `If it is lost, run \`cairn cluster remove ${name}\`. Otherwise, on ${name}`,
+    advice: canRemove
+      ? `If it is lost, run \`cairn cluster remove ${name}\`. Otherwise, on ${name}`
+      : `Start the host, or run on ${name}`,
     command: 'systemctl start cairn',
   }
 }
@@ -168,7 +246,7 @@ function etcdNameOf({ name, host }: RaftMember): string {
   return name || host
 }
 
-function* findEtcdProblems(facts: ClusterFacts): Iterable<ClusterProblem> {
+function* findEtcdProblems(facts: ClusterFacts): Iterable<Problem> {
   const { raft, servers } = facts
   // A server whose own certificate has expired can write, but cannot ask any etcd for its status.
   const isUnknown =
@@ -209,7 +287,7 @@ function* findEtcdProblems(facts: ClusterFacts): Iterable<ClusterProblem> {
 function findEtcdMemberProblem(
   member: RaftMember,
   { raft, servers }: ClusterFacts,
-): ClusterProblem | undefined {
+): Problem | undefined {
   const name = etcdNameOf(member)
   const problem = { severity: 'warning', members: [name], subjects: [] } as const
   const local = servers.filter(({ host }) => host === member.host)
@@ -238,7 +316,7 @@ function findEtcdMemberProblem(
   }
 }
 
-function findVersionProblems(servers: readonly ServerFacts[]): readonly ClusterProblem[] {
+function findVersionProblems(servers: readonly ServerFacts[]): readonly Problem[] {
   const known = servers.filter(({ version, state }) => version !== '' && state === 'UP')
   const groups = [...Map.groupBy(known, ({ version }) => version)]
   if (groups.length < 2) return []
@@ -250,7 +328,7 @@ function findVersionProblems(servers: readonly ServerFacts[]): readonly ClusterP
       members: known.map(({ name }) => name),
       subjects: groups.map(([version]) => version),
       message: `The members run different versions: ${list.join('; ')}.`,
-      advice: 'New features work only when all members have them. Finish the upgrade',
+      advice: 'Finish the upgrade',
       command: `cairn deploy --cluster ${known.map(({ host }) => host).join(' ')}`,
     },
   ]
@@ -259,7 +337,7 @@ function findVersionProblems(servers: readonly ServerFacts[]): readonly ClusterP
 function findDifferenceProblems(
   servers: readonly ServerFacts[],
   kind: 'settings' | 'zones',
-): readonly ClusterProblem[] {
+): readonly Problem[] {
   const members = servers.flatMap(({ name, report }) =>
     report === undefined ? [] : [{ name, digests: report[kind], mayDiffer: report.mayDiffer }],
   )

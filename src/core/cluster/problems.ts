@@ -1,39 +1,28 @@
-/** The stable identifiers of the kinds of problem, as in the API and the label of a metric. */
-export const CLUSTER_PROBLEM_CODES = [
-  'no_quorum',
-  'data_lost',
-  'etcd_full',
-  'member_cannot_write',
-  'member_starting',
-  'member_down',
-  'etcd_down',
-  'etcd_learner',
-  'etcd_nearly_full',
-  'compaction_refused',
-  'certificate_expiring',
-  'certificate_expired',
-  'ca_key_missing',
-  'ca_replacement_unfinished',
-  'versions_differ',
-  'setting_differs',
-  'zone_differs',
-  'floating_address_unheld',
-  'floating_address_shared',
-  'keepalived_down',
-] as const
+import type { ServiceRef } from '../registry/state.ts'
+import type { ProblemArea, ProblemCode } from './problem-codes.ts'
 
-export interface ClusterProblem {
-  readonly code: (typeof CLUSTER_PROBLEM_CODES)[number]
+export interface Problem {
+  readonly code: ProblemCode
   /** `error` means that some requests fail now. */
   readonly severity: 'error' | 'warning'
   /** The names of the affected members. */
   readonly members: readonly string[]
-  /** The affected settings, zones, certificates or versions. */
+  /** The affected settings, zones, certificates, versions, addresses, bridges or webhooks. */
   readonly subjects: readonly string[]
+  /** The affected services, those that are down first. */
+  readonly services?: readonly ServiceRef[] | undefined
+  /** The figure or error text in `message`, for translations. */
+  readonly detail?: string | undefined
   readonly message: string
   /** When and where to run `command`, without a final colon. */
   readonly advice: string
   readonly command: string
+}
+
+/** A problem with the properties of its kind. */
+export interface ListedProblem extends Problem {
+  readonly area: ProblemArea
+  readonly effect: string
 }
 
 const LISTED_MAX = 10

@@ -1,5 +1,6 @@
 import type { Author, ConfigRef } from '../../core/config/state.ts'
 import { ANONYMOUS, OPERATOR_ACCOUNT, type AccountName } from '../../core/auth/ids.ts'
+import { parseApiKey } from '../../core/auth/api-keys.ts'
 import type { RequiredPermission } from '../../core/auth/permissions.ts'
 import {
   isPermitted,
@@ -265,12 +266,15 @@ const DENIAL_REFILL_MS = 2_000
 const DENIED_CLIENTS_MAX = 20_000
 const NO_DELAY = millis(0)
 const DENIAL_DELAY = millis(1_000)
+/** The longest usual interval between two scrapes of the metrics. */
+const SCRAPE_INTERVAL_MAX_MS = 120_000
 
 /** Makes all authorization decisions and issues grants. */
 export class Authorizer {
   readonly #deps: AuthorizerDeps
   readonly #denialCounts = new Map<string, number>(REASONS.map((reason) => [reason, 0]))
   readonly #denialBucket = new TokenBucket(DENIAL_BURST, DENIAL_REFILL_MS, DENIED_CLIENTS_MAX)
+  #metricsKeyRefusedAt = -Infinity
 
   /** Denied requests whose error response is being delayed. */
   readonly delayedDenials: DelayedDenials
@@ -287,6 +291,11 @@ export class Authorizer {
       const [front = '', reason = ''] = key.split(' ')
       return [front, reason, count]
     })
+  }
+
+  /** Whether the metrics were recently requested with a revoked or unknown key. */
+  get isRefusingMetricsKey(): boolean {
+    return this.#deps.clock.now() - this.#metricsKeyRefusedAt < SCRAPE_INTERVAL_MAX_MS
   }
 
   /** Returns true if the account itself may read the metrics, which then show it every name. */
@@ -323,6 +332,7 @@ export class Authorizer {
     // Anonymous permissions need no password check. Its result identifies later requests.
     if (
       action.action !== 'know_oneself' &&
+      !(action.action === 'metrics' && hasApiKey(credentials)) &&
       allows(this.#permissionsOf(ANONYMOUS), action, ANONYMOUS)
     ) {
       const client = credentials.client ?? { account: ANONYMOUS }
@@ -391,7 +401,16 @@ export class Authorizer {
     const { account, fault, isSessionEnded } = identity
     const effective = isSessionEnded === undefined ? origin : { ...origin, isSessionEnded }
     bindAccount(effective.credentials.client, account)
-    if (allows(this.#permissionsOf(account), action, account)) {
+    // As `anonymous`, a scraper would get no names, and so report their outages as resolved.
+    const isBadMetricsKey =
+      action.action === 'metrics' &&
+      fault !== undefined &&
+      !this.#permissionsOf(ANONYMOUS).isAdmin &&
+      hasApiKey(origin.credentials)
+    if (isBadMetricsKey) this.#metricsKeyRefusedAt = this.#deps.clock.now()
+    const isAllowedNow = (): boolean =>
+      !isBadMetricsKey && allows(this.#permissionsOf(account), action, account)
+    if (isAllowedNow()) {
       this.#recordAnonymousAccess(action, effective, account)
       return rejectStaleWrite(new AccessGrant(action, effective, account, this.#permissionsOf))
     }
@@ -400,7 +419,6 @@ export class Authorizer {
     const reason = fault ?? 'no_right'
     this.#deps.deniedLog.record({ ...record, why: reason }, this.#deps.clock.wall())
     this.#deps.deniedHeartbeats.record(action, reason)
-    const isAllowedNow = (): boolean => allows(this.#permissionsOf(account), action, account)
     throw this.#deny(credentials, fault, isAllowedNow)
   }
 
@@ -465,6 +483,10 @@ function bindAccount(client: ConnectionIdentity | undefined, account: AccountNam
 interface RequestSource {
   readonly address: string
   readonly credentials: Pick<Credentials, 'program'>
+}
+
+function hasApiKey({ token, password }: Credentials): boolean {
+  return parseApiKey(token || password) !== undefined
 }
 
 function hasPermissions({ isAdmin, permissions }: EffectivePermissions): boolean {

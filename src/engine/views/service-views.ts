@@ -79,7 +79,7 @@ interface Deps {
   readonly zones: Pick<ZonePublisher, 'hasNames'>
   readonly subscriptions: ServiceSubscriptions
   readonly nameStatuses: Pick<NameStatuses, 'statusesOf' | 'vanished'>
-  readonly clock: Pick<EngineClock, 'after'>
+  readonly clock: Pick<EngineClock, 'after' | 'wall'>
 }
 
 /**
@@ -89,10 +89,17 @@ interface Deps {
 export class ServiceViews {
   readonly #deps: Deps
   readonly #scans: ScanQueue
+  /** The wall-clock time at which each service last lost an instance. */
+  readonly #removedAt = new WeakMap<ServiceRef, number>()
 
   constructor(deps: Deps) {
     this.#deps = deps
     this.#scans = new ScanQueue(deps.clock)
+    deps.registry.onCommit((changes) => {
+      for (const { kind, ref } of changes) {
+        if (kind === 'instance_removed') this.#removedAt.set(ref, deps.clock.wall())
+      }
+    })
   }
 
   list(grant: Grant<BrowseServices>, query: ServiceListQuery): Promise<ServiceList> {
@@ -141,13 +148,16 @@ export class ServiceViews {
     const dns = zones.hasNames(ref) ? this.nameOf(ref) : hashLabel(ref)
     const statuses = nameStatuses.statusesOf(ref)
     const canary = runningCanaryOf(service.settings)
+    const counts = countStates(service)
+    const changedAt = Math.max(counts.changedAt ?? 0, this.#removedAt.get(ref) ?? 0) || undefined
     return {
       ref,
       dns,
       clients: subscriptions.countOf(ref),
       canary,
       statuses,
-      ...countStates(service),
+      ...counts,
+      changedAt,
     }
   }
 

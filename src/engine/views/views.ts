@@ -27,6 +27,7 @@ import { NamespaceListView } from './namespace-list.ts'
 import { ServiceChecksView } from './service-checks.ts'
 import { ServiceClientsView } from './service-clients.ts'
 import { ServiceDetails } from './service-details.ts'
+import { ServiceFactsView } from './service-facts.ts'
 import { ServiceHealthView } from './service-health.ts'
 import { ServiceViews } from './service-views.ts'
 import { PrometheusTargets } from './prometheus-targets.ts'
@@ -41,6 +42,7 @@ export interface Views {
   readonly hostViews: HostViews
   readonly nameStatuses: NameStatuses
   readonly serviceHealth: ServiceHealthView
+  readonly serviceFacts: ServiceFactsView
   readonly overviews: Overviews
   readonly targets: PrometheusTargets
   readonly configClients: ConfigClientsView
@@ -121,6 +123,7 @@ export function createViews(
     serviceDetails: new ServiceDetails({ ...deps, serviceViews, failOpen }),
     hostViews: new HostViews(deps),
     serviceHealth: new ServiceHealthView(deps),
+    serviceFacts: new ServiceFactsView(deps),
     targets: new PrometheusTargets(deps),
     overviews: new Overviews({ ...deps, failOpen }),
     configClients: new ConfigClientsView(deps),

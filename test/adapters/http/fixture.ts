@@ -33,7 +33,7 @@ import { ZoneTable } from '../../../src/core/dns/compile/zone-table.ts'
 import { explainUserInput } from '../../../src/core/dns/explain/explain-input.ts'
 import { Explainer } from '../../../src/core/dns/explain/explainer.ts'
 import { createTable } from '../../../src/core/dns/table/memory.ts'
-import { assessCluster } from '../../../src/core/cluster/health.ts'
+import { assessCluster, type ClusterAssessment } from '../../../src/core/cluster/health.ts'
 import { standaloneRaftView } from '../../../src/core/cluster/raft-status.ts'
 import type { ServiceRef, Snapshot } from '../../../src/core/registry/state.ts'
 import type { DurableStore, ZonePublisher } from '../../../src/engine/ports.ts'
@@ -296,13 +296,8 @@ export class HttpFixture implements AsyncDisposable {
         return new DnsSeries(parts).read(grant, minutes)
       },
       dns: () => ({ zone: 'nacos', address: '127.0.0.1', port: 5300 }),
-      clusterHealth: async () => {
-        const raft = standaloneRaftView('test')
-        const servers = this.members.map(({ name, address: host, state, version }) => {
-          return { name, host, state, version, report: undefined }
-        })
-        return { raft, health: assessCluster({ now: 0, raft, servers }), floatingAddresses: [] }
-      },
+      clusterHealth: () => this.#assess(this.members),
+      recentHealth: () => this.#assess([]),
       raft: () => Promise.resolve(standaloneRaftView('test')),
       cluster: { members: () => this.members, ownerOf: () => '10.0.0.2:8848' },
       hosts: undefined,
@@ -325,6 +320,16 @@ export class HttpFixture implements AsyncDisposable {
         this.faults.push(error)
       },
     }
+  }
+
+  async #assess(members: readonly ListedMember[]): Promise<ClusterAssessment> {
+    const raft = standaloneRaftView('test')
+    const servers = members.map(({ name, address: host, state, version }) => {
+      return { name, host, state, version, report: undefined }
+    })
+    const services = await this.member.serviceFacts.read()
+    const health = assessCluster({ now: 0, raft, servers, services })
+    return { self: 'test', isStandalone: true, raft, health, floatingAddresses: [] }
   }
 }
 

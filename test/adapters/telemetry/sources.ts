@@ -106,7 +106,13 @@ export function someSources(changes: Partial<MetricSources> = {}): MetricSources
     backups: () => ({ made: 2, failed: 1, lastSeconds: 1_800_000_000, lastBytes: 5_000 }),
     clusterHealth: () => {
       const raft = standaloneRaftView('a')
-      return { raft, health: assessCluster({ now: 0, raft, servers: [] }), floatingAddresses: [] }
+      return {
+        self: 'a',
+        isStandalone: false,
+        raft,
+        health: assessCluster({ now: 0, raft, servers: [] }),
+        floatingAddresses: [],
+      }
     },
     floatingAddress: () => ({ address: '10.0.0.53', isHeld: true, hasKeepalived: true }),
     sharedStore: () => ({

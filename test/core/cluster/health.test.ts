@@ -58,7 +58,6 @@ const ownCertificate = (endsAt: number, startsAt = -999 * DAY): Change => ({
 
 test.each([
   ['a', 'Healthy: tolerates no failure'],
-  ['ab', 'Healthy: tolerates no failure'],
   ['abc', 'Healthy: tolerates the loss of 1 member'],
   ['abcd', 'Healthy: tolerates the loss of 1 member'],
   ['abcde', 'Healthy: tolerates the loss of 2 members'],
@@ -247,4 +246,43 @@ test('a member that is refused for its expired certificate is told to rejoin, no
   const commands = problems.map(({ command }) => command)
   expect(commands).toContain('cairn cluster remove c && cairn cluster token c')
   expect(commands).not.toContain('cairn cluster rescue')
+})
+
+test('two members are not safe, but do not stop a script that waits between joins', () => {
+  expect(assess({}, 'ab')).toMatchObject({
+    status: 'healthy',
+    verdict: 'Not safe: tolerates no failure',
+    problems: [{ code: 'two_members' }],
+  })
+})
+
+test('without a quorum, the status warns of database names and advises no removal', () => {
+  const { verdict, problems } = assess({ a: LEADERLESS, b: OFF, c: OFF })
+  expect(verdict).toContain('database names can fail')
+  expect(problems.map(({ advice }) => advice).join()).not.toContain('cluster remove')
+})
+
+test('a full disk precedes the failure of etcd that it causes', () => {
+  const report = parseMemberReport({ faults: [{ code: 'disk_full' }, { code: 'from_the_future' }] })
+  expect(assess({ c: { ...NO_ETCD, report } }).problems).toMatchObject([
+    { code: 'disk_full', members: ['c'] },
+    { code: 'etcd_down' },
+  ])
+})
+
+test('a fault that all members report is one problem', () => {
+  const report = parseMemberReport({ faults: [{ code: 'forwarding_down', subject: '10.0.0.2' }] })
+  expect(assess(everyone({ report }))).toMatchObject({
+    status: 'healthy',
+    verdict: 'Needs attention: tolerates the loss of 1 member',
+    problems: [{ members: ['a', 'b', 'c'], subjects: ['10.0.0.2'] }],
+  })
+})
+
+test('two members without contact are one problem', () => {
+  const { problems } = assess({
+    b: { report: { lostPeers: ['c'] } },
+    c: { report: { lostPeers: ['b'] } },
+  })
+  expect(problems).toMatchObject([{ message: 'Member b has lost contact with c.' }])
 })

@@ -10,6 +10,7 @@ import type { ClusterResponse } from '../../../src/api/cluster.ts'
 import { showClusterStatus } from '../../../src/app/cli/cluster/status.ts'
 import { checkServer } from '../../../src/app/cli/doctor/server-checks.ts'
 import { ignore } from '../../../src/kernel/errors.ts'
+import { FakeUpstream } from '../../adapters/dns/forward/fake-upstream.ts'
 import { makeClusterCertificates } from '../../support/cluster-certificates.ts'
 import { EtcdProcess, hasEtcd, startEtcds } from '../../support/etcd-process.ts'
 import { freeHttpPort, freePort } from '../../support/free-port.ts'
@@ -153,9 +154,10 @@ test.skipIf(!CAN_RUN)(
       ]
       return stack.use(await TestServer.start({ flags }, folder))
     }
+    const upstream = stack.use(await FakeUpstream.start())
     const create = (name: string) => {
       const folder = makeDirectory()
-      const forward = name === 'c' ? '' : 'forward = ["127.0.0.99"]'
+      const forward = name === 'c' ? '' : `forward = ["${upstream.address}"]`
       writeFileSync(join(folder, 'cairn.toml'), `[dns]\ncookie_secret = "${SECRET}"\n${forward}\n`)
       mkdirSync(join(folder, 'zones'))
       writeFileSync(join(folder, 'zones/a.test.zone'), ZONE)
@@ -178,7 +180,7 @@ test.skipIf(!CAN_RUN)(
     await expectNamed([a, b, c], forwarder)
     // Authentication is disabled, so this caller is an administrator.
     expect((await sendRequest(`${c.url}/cairn/v1/cluster/shared-settings?name=a`)).status).toBe(403)
-    expect(await sync()).toContain('dns.forward = ["127.0.0.99:53"]')
+    expect(await sync()).toContain(`dns.forward = ["${upstream.address}"]`)
     c.signal('SIGHUP')
     await c.logged('setting_needs_restart')
     expect(await problemsOf(c)).toEqual(['setting_differs'])

@@ -38,6 +38,8 @@ function doctor({ args = [], env = [], on = machine, url = on.server.url }: Opti
   const problems = findings
     .filter(({ status }) => status === 'fail' || status === 'warn')
     .filter(({ message }) => !message.startsWith('authentication is disabled'))
+    // The upstream starts after the server, and tests block it. The next probe can take 30 s.
+    .filter(({ message }) => !message.startsWith(`The upstream DNS server ${UPSTREAM}`))
     .map(({ status, check, message, advice }) => `${status} ${check}: ${message}. ${advice}`)
   return { code: Number(code), findings, problems }
 }

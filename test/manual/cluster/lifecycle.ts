@@ -138,7 +138,10 @@ class Trial implements AsyncDisposable {
   async expectHealthy(tolerated: number): Promise<void> {
     const verdict = tolerated === 0 ? 'no failure' : `the loss of ${tolerated} member`
     for (const host of this.members) {
-      await this.#waitFor(host, `cairn cluster status | grep -q '^Healthy: tolerates ${verdict}'`)
+      await this.#waitFor(
+        host,
+        `cairn cluster status | grep -v ^Degraded | grep -q ': tolerates ${verdict}'`,
+      )
     }
   }
 

@@ -118,8 +118,7 @@ check('pending alerts', await seriesOf(prometheus, 'ALERTS'), 0)
 await Promise.all([...checkout.map((each) => each.close()), postgres.kill(), replica.promote()])
 await observe('a service without instances, a database without a primary and a contest', [
   'page CairnContestedPrimary: sessions in Staging has a contested primary. DNS returns none of the rivals until you decide with cairn primary.',
-  'page CairnServiceDown: checkout in Shop is down: in_demand.',
-  'page CairnServiceDown: ledger-db in Billing is down: no_primary.',
+  'page CairnServiceDown: checkout in Shop is down: all instances are gone, but clients still use the name. + CairnServiceDown: ledger-db in Billing is down: no server is confirmed as the primary.',
 ])
 
 await Promise.all([workload.launch(Shop, 'checkout'), postgres.start(), replica.follow(redis)])
@@ -133,7 +132,7 @@ await observe('the member is back', [], RECOVERY_MS)
 
 await Promise.all([second?.stop(), third?.stop()])
 await observe('a lost quorum', [
-  'page CairnNoMajority: east has lost its quorum and rejects writes to configs and persistent instances. Unreachable: ns2, ns3.',
+  'page CairnNoMajority: east has lost its quorum and rejects writes to configs and persistent instances. Database names can return SERVFAIL. Unreachable: ns2, ns3.',
 ])
 second?.start()
 third?.start()

@@ -1,13 +1,19 @@
 import { formCluster, loopbackMembers, type Member } from '../../support/members.ts'
-import { eventually, runCairn } from '../../support/server.ts'
+import { eventually, runCairn, type CairnRunResult } from '../../support/server.ts'
 
-/** Three members with authentication. An administrator sends commands and requests to the first. */
+/** Servers with authentication. An administrator sends commands and requests to the first. */
 export class AuthenticatedCluster {
-  readonly members: readonly Member[] = loopbackMembers(['ns1', 'ns2', 'ns3'])
+  readonly members: readonly Member[]
   #key = ''
 
-  static async start(): Promise<AuthenticatedCluster> {
-    const cluster = new AuthenticatedCluster()
+  private constructor(members: readonly Member[]) {
+    this.members = members
+  }
+
+  static async start(
+    members: readonly Member[] = loopbackMembers(['ns1', 'ns2', 'ns3']),
+  ): Promise<AuthenticatedCluster> {
+    const cluster = new AuthenticatedCluster(members)
     await formCluster(cluster.members)
     await cluster.run('user', 'add', 'root', '--admin', '--without-password')
     cluster.#key = (await cluster.run('user', 'key', 'root')).trim()
@@ -17,12 +23,17 @@ export class AuthenticatedCluster {
 
   /** Runs a `cairn` command and returns its output. Throws if the command fails. */
   async run(...args: readonly string[]): Promise<string> {
-    const env = { CAIRN_KEY: this.#key, CAIRN_SERVER: this.members[0]?.url ?? '' }
-    const { code, stdout, stderr } = await runCairn(args, { env })
+    const { code, stdout, stderr } = await this.tryRun(...args)
     // A server that a busy host has stalled asks for a retry.
     if (stderr.includes('send it again')) return await this.run(...args)
     if (code !== 0) throw new Error(`cairn ${args.join(' ')}: ${stdout}${stderr}`)
     return stdout
+  }
+
+  tryRun(...args: readonly string[]): Promise<CairnRunResult> {
+    return runCairn(args, {
+      env: { CAIRN_KEY: this.#key, CAIRN_SERVER: this.members[0]?.url ?? '' },
+    })
   }
 
   async call(method: string, path: string, params: Record<string, string> = {}): Promise<string> {

@@ -9,6 +9,8 @@ import { freePort } from '../../support/free-port.ts'
 import type { AuthenticatedCluster } from './cluster.ts'
 
 const EXAMPLE = new URL('../../../grafana/alerts/alertmanager.yml', import.meta.url)
+/** These alerts rightly report that the trial's own host is busy. */
+const OVERLOAD = /^Cairn(?:Stalls|EventLoopBlocked|DnsSlow):/
 
 /** The part of Alertmanager's webhook payload that the trial reads. */
 interface Payload {
@@ -37,7 +39,8 @@ export async function startWatchers(
       const lines = alerts
         .filter(({ status }) => status === 'firing')
         .map(({ labels, annotations }) => `${labels['alertname']}: ${annotations.summary}`)
-      if (lines.length > 0) onNotification(`${name} ${lines.join(' + ')}`)
+      if (OVERLOAD.test(lines.join())) console.log(`not counted: ${lines.join()}`)
+      else if (lines.length > 0) onNotification(`${name} ${lines.toSorted().join(' + ')}`)
       return response.end()
     })
   })

@@ -109,14 +109,13 @@ export class WorkerForwarding {
   }
 
   get state(): ForwardState {
-    const now = performance.now()
     return {
       routes: this.forwardedNames.routes.all.map(({ suffix, upstreams }) => {
         return { suffix: formatName(suffix), servers: upstreams.map(formatUpstream) }
       }),
       servers: this.#upstreams.all.map((upstream) => ({
         server: formatUpstream(upstream),
-        isDown: upstream.isDown(now),
+        isDown: upstream.isSilent,
         isLooping: upstream.isLooping,
         tookMs: upstream.measuredRttMs,
         answers: upstream.answers,

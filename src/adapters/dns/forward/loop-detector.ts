@@ -44,23 +44,21 @@ export class LoopDetector {
     for (const { suffix, upstreams } of routes.all) {
       for (const upstream of upstreams) this.#probe(suffix, upstream)
     }
-    this.#timer = setTimeout(() => this.#scheduleNext(routes), PROBE_RETRY_MS)
+    const dueAt = this.#deps.now() + PROBE_INTERVAL_MS
+    this.#timer = setInterval(() => {
+      // Without client queries, only a probe can show that a silent upstream is back.
+      const hasSilent = routes.all.some(({ upstreams }) =>
+        upstreams.some(({ isSilent }) => isSilent),
+      )
+      if (this.#shouldRetry || hasSilent || this.#deps.now() >= dueAt) this.watch(routes)
+    }, PROBE_RETRY_MS)
     this.#timer.unref()
   }
 
   close(): void {
-    clearTimeout(this.#timer)
+    clearInterval(this.#timer)
     for (const driver of this.#drivers) driver.close()
     this.#drivers.clear()
-  }
-
-  #scheduleNext(routes: ForwardRoutes): void {
-    if (this.#shouldRetry) {
-      this.watch(routes)
-      return
-    }
-    this.#timer = setTimeout(() => this.watch(routes), PROBE_INTERVAL_MS)
-    this.#timer.unref()
   }
 
   #probe(suffix: Uint8Array, upstream: Upstream): void {

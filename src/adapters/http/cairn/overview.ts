@@ -1,4 +1,5 @@
 import type { OverviewResponse, ProblemJson } from '../../../api/overview.ts'
+import type { ServiceRef } from '../../../core/registry/state.ts'
 import type { DegradedService } from '../../../engine/views/overviews.ts'
 import { endpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { ServerProblem, HttpDeps } from '../dependencies.ts'
@@ -42,7 +43,16 @@ export function overviewEndpoint(deps: HttpDeps): AnyEndpoint {
     parse: ({ params }) => parseListLimit(params),
     access: listsNamespaces,
     async handle(limit, grant) {
-      const { troubled, canaries: running, ...totals } = await deps.overviews.get(grant)
+      const [{ troubled, canaries: running, ...totals }, { health }] = await Promise.all([
+        deps.overviews.get(grant),
+        deps.recentHealth(),
+      ])
+      const mayRead = (ref: ServiceRef): boolean =>
+        grant.may({ verb: 'read', subject: 'naming', ...ref })
+      const problems = health.problems.filter(
+        ({ area, services = [] }) =>
+          grant.isAdmin || (area === 'service' && services.every(mayRead)),
+      )
       const concerns = deps.problems().filter(({ code }) => grant.isAdmin || PUBLIC_CODES.has(code))
       const needs = [
         ...concerns.map(serverProblemToJson),
@@ -54,7 +64,14 @@ export function overviewEndpoint(deps: HttpDeps): AnyEndpoint {
       const counts: Partial<Record<ProblemCode, number>> = {}
       for (const { code } of [...concerns, ...troubled]) counts[code] = (counts[code] ?? 0) + 1
       const canaries = running.length === 0 ? undefined : running.slice(0, limit)
-      return jsonReply({ ...totals, count, counts, needs, canaries } satisfies OverviewResponse)
+      return jsonReply({
+        ...totals,
+        count,
+        counts,
+        needs,
+        problems,
+        canaries,
+      } satisfies OverviewResponse)
     },
   })
 }

@@ -1,6 +1,7 @@
 import type { FloatingReport } from '../../../core/cluster/facts.ts'
 import type { ClusterAssessment } from '../../../core/cluster/health.ts'
-import { CLUSTER_PROBLEM_CODES, type ClusterProblem } from '../../../core/cluster/problems.ts'
+import { areaOf, PROBLEM_EFFECTS, type ProblemArea } from '../../../core/cluster/problem-codes.ts'
+import type { Problem } from '../../../core/cluster/problems.ts'
 import type { EtcdStatus, RaftView } from '../../../core/cluster/raft-status.ts'
 import type { MetricCollectors, MetricRow } from './collectors.ts'
 
@@ -11,9 +12,9 @@ const SUBJECTS_MAX = 10
 export function declareClusterHealthMetrics({ gauge }: MetricCollectors<ClusterAssessment>): void {
   gauge(
     'cairn_cluster_problems',
-    '1 for each problem that cairn cluster status lists, and 0 for the other kinds.',
+    '1 for each problem of the cluster that cairn status lists, and 0 for the other kinds.',
     ({ health }) =>
-      CLUSTER_PROBLEM_CODES.flatMap((code): readonly MetricRow[] => {
+      codesOf('cluster').flatMap((code): readonly MetricRow[] => {
         const found = health.problems.filter((problem) => problem.code === code)
         return found.length === 0 ? [[code, '', '', 0]] : found.flatMap(rowsOf)
       }),
@@ -40,6 +41,28 @@ export function declareClusterHealthMetrics({ gauge }: MetricCollectors<ClusterA
   )
 }
 
+export function declareServerProblemMetrics({ gauge }: MetricCollectors<ClusterAssessment>): void {
+  gauge(
+    'cairn_server_problems',
+    '1 for each problem of this server that cairn status lists, and 0 for the other kinds.',
+    ({ health, self }) =>
+      codesOf('server').flatMap((code): readonly MetricRow[] => {
+        const own = health.problems.filter(
+          (each) => each.code === code && each.members.includes(self),
+        )
+        return own.length === 0
+          ? [[code, '', 0]]
+          : own.map(({ subjects: [subject = ''] }) => [code, subject, 1])
+      }),
+    'problem',
+    'subject',
+  )
+}
+
+function codesOf(area: ProblemArea): readonly string[] {
+  return Object.keys(PROBLEM_EFFECTS).filter((code) => areaOf(code) === area)
+}
+
 export function declareFloatingAddressMetrics({ gauge }: MetricCollectors<FloatingReport>): void {
   gauge(
     'cairn_floating_address_held',
@@ -48,7 +71,7 @@ export function declareFloatingAddressMetrics({ gauge }: MetricCollectors<Floati
   )
 }
 
-function rowsOf({ code, members, subjects }: ClusterProblem): readonly MetricRow[] {
+function rowsOf({ code, members, subjects }: Problem): readonly MetricRow[] {
   return orBlank(members).flatMap((member) =>
     orBlank(subjects.slice(0, SUBJECTS_MAX)).map((subject): MetricRow => [
       code,

@@ -24,7 +24,7 @@ const NO_VERDICT = 'This server is older than 0.4.0, so it does not report probl
 
 /**
  * Runs `cairn cluster status`. Returns 1 if the cluster has no leader or etcd is full, and with
- * `--strict` if it has any problem.
+ * `--strict` if it is degraded.
  */
 export async function showClusterStatus(
   { output, strict, wait }: Extract<ClusterArgs, { readonly verb: 'status' }>,
@@ -86,9 +86,20 @@ function findUnsettled(members: readonly Unvalidated<MemberJson>[]): string | un
 }
 
 function formatHealth({ verdict, problems }: Unvalidated<ClusterHealthJson>): string {
-  const paragraphs = asObjects<ClusterProblemJson>(problems).map(({ message, advice, command }) => {
-    return `- ${asString(message)}\n  ${asString(advice)}:\n    ${asString(command)}`
-  })
+  const paragraphs = asObjects<ClusterProblemJson>(problems).map(
+    ({ message, effect, advice, command }) => {
+      const lines = [
+        `- ${asString(message)}`,
+        asString(effect),
+        `${asString(advice)}:`,
+        `  ${asString(command)}`,
+      ]
+      return lines
+        .filter((line) => line !== '')
+        .map(sanitizeForTerminal)
+        .join('\n  ')
+    },
+  )
   return [asString(verdict), ...paragraphs].join('\n\n')
 }
 

@@ -68,7 +68,7 @@ export const CLUSTER_USAGE: CommandUsage = {
   remove NAME
             remove a member, dead or alive, or revoke its token
   status    show the cluster's health, its problems and the state of each member
-              --strict               exit with 1 if there is any problem
+              --strict               exit with 1 if degraded or failing
               --wait                 first wait until the cluster has settled after a restart
               -o table|json|yaml
   sync MEMBER

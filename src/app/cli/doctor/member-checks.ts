@@ -5,7 +5,7 @@ import { checkExpiry } from './port-checks.ts'
 
 export const SEE_STATUS = 'Run cairn cluster status, and start the stopped members.'
 
-/** Turns the problems that the server reports for the cluster into findings. */
+/** Turns the problems that the server reports into findings. */
 export function checkCluster({
   health,
   members,
@@ -15,9 +15,18 @@ export function checkCluster({
   const findings = asObjects<ClusterHealthJson['problems'][number]>(problems).map((problem) => {
     const check = asString(problem.code).startsWith('certificate') ? 'certificate' : 'members'
     const advice = `${asString(problem.advice)}: ${asString(problem.command)}`
+    // These do not keep this host from using the server, so they fail no check.
+    if (problem.area === 'server' || problem.area === 'service') {
+      return warn(
+        problem.area === 'server' ? 'server' : 'status',
+        asString(problem.message),
+        advice,
+      )
+    }
     return (problem.severity === 'error' ? fail : warn)(check, asString(problem.message), advice)
   })
-  return findings.length > 0 ? findings : [ok('members', asString(verdict))]
+  const isClusterWell = findings.every(({ check }) => check === 'server' || check === 'status')
+  return isClusterWell ? [ok('members', asString(verdict)), ...findings] : findings
 }
 
 /** Checks the members of a server before 0.4.0, which reports no problems itself. */

@@ -27,14 +27,14 @@ export function ProblemList({ health, members, leader }: ClusterResponse) {
         .filter(({ code }) => !IN_ALERT.has(code))
         .map((problem) => {
           const tone = problem.severity === 'error' ? 'bad' : 'warn'
-          const [message, advice] = texts.describe(problem)
+          const [message, effect, advice] = texts.describe(problem)
           const [name = ''] = problem.members
           const isReplaceable = problem.code === 'member_down' && survivor !== undefined
           return (
             <div key={problem.message} class={`note problem ${tone}`}>
               <Icon name={tone} size={18} />
               <div>
-                <b>{message}</b> {isReplaceable ? texts.restart(name) : advice}{' '}
+                <b>{message}</b> {effect} {isReplaceable ? texts.restart(name) : advice}{' '}
                 <Copyable text={problem.command} isShown />
                 {isReplaceable && (
                   <>

@@ -98,8 +98,13 @@ export class Upstream {
     return Math.min(TIMEOUT_MAX_MS, Math.max(TIMEOUT_MIN_MS, timeout))
   }
 
+  /** Whether the latest queries all went unanswered. Only a response ends this state. */
+  get isSilent(): boolean {
+    return this.#timeoutStreak >= DOWN_AFTER
+  }
+
   isDown(now: number): boolean {
-    return this.#timeoutStreak >= DOWN_AFTER && now < this.#downUntil
+    return this.isSilent && now < this.#downUntil
   }
 
   recordResponse(roundTripMs: number): void {

@@ -45,6 +45,7 @@ test('problems that need attention are listed, most severe first', async () => {
   ]
   const place = { namespace: null, group: null, name: null, instance: null }
   expect(await fixture.json('GET /cairn/v1/overview')).toEqual({
+    problems: [],
     services: 4,
     well: 1,
     empty: 0,
@@ -178,6 +179,7 @@ test('a service whose last instance expired is reported, even after its removal'
   const counts = { no_instance: 1 }
   const shown = { well: 1, empty: 0, configs: 0, instances: 1, count: 1, counts, needs: [need] }
   expect(await fixture.json('GET /cairn/v1/overview')).toEqual({
+    problems: [],
     services: 2,
     removed: 0,
     namespaces: 2,
@@ -185,6 +187,7 @@ test('a service whose last instance expired is reported, even after its removal'
   })
   fixture.clock.pass(61_000)
   expect(await fixture.json('GET /cairn/v1/overview')).toEqual({
+    problems: [],
     services: 1,
     removed: 1,
     namespaces: 1,
@@ -265,4 +268,56 @@ test('the search for services covers only the namespaces that the caller can rea
   }
   await accountAdmin.setAdmin(ADMIN, ANONYMOUS, false)
   expect(await find('username=ann&password=secret34')).toEqual(['shop/gone'])
+})
+
+test('a host is named while several services have failed on it and none is healthy', async () => {
+  await using fixture = await withProblems()
+  const problems = async (query = ''): Promise<unknown> =>
+    (await fixture.json(`GET /cairn/v1/overview${query}`))['problems']
+  const register = `POST ${INSTANCE}?namespaceId=shop&serviceName=mail&ip=10.0.0.2&port=80`
+  await fixture.text(register)
+  await fixture.text(register.replace('shop', 'prod'))
+  expect(await problems()).toEqual([])
+  fixture.clock.pass(31_000)
+  const named = [
+    {
+      code: 'host_down',
+      severity: 'error',
+      subjects: ['10.0.0.2'],
+      // An operator has marked the instance of `half` on this host unhealthy.
+      services: [{ name: 'mail' }, { name: 'mail' }],
+    },
+  ]
+  expect(await problems()).toMatchObject(named)
+  await fixture.text(register.replace('mail', 'alive'))
+  expect(await problems()).toEqual([])
+
+  fixture.clock.pass(31_000)
+  const { accountAdmin } = fixture.member
+  for (const [name, isAdmin] of [
+    ['ann', false],
+    ['ops', true],
+  ] as const) {
+    const roles = [parseRoleName('reader@shop')]
+    await accountAdmin.create(ADMIN, {
+      name: parseAccountName(name),
+      password: 'secret34',
+      roles,
+      isAdmin,
+    })
+  }
+  await accountAdmin.setAdmin(ADMIN, ANONYMOUS, false)
+  expect(await problems('?username=ops&password=secret34')).toHaveLength(1)
+  expect(await problems('?username=ann&password=secret34')).toEqual([])
+})
+
+test('the removal of an instance is the last change of its service', async () => {
+  await using fixture = await withProblems()
+  fixture.clock.pass(1_000)
+  await fixture.text(
+    `DELETE ${INSTANCE}?namespaceId=prod&serviceName=half&ip=10.0.0.2&port=80&ephemeral=false`,
+  )
+  expect(await fixture.json('GET /cairn/v1/services?namespaceId=prod&search=half')).toMatchObject({
+    services: [{ changedAt: '2026-11-20T00:00:02.000Z' }],
+  })
 })

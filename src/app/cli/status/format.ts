@@ -1,0 +1,140 @@
+import { styleText } from 'node:util'
+import type { ClusterProblemJson } from '../../../api/cluster.ts'
+import { listNames } from '../../../core/cluster/problems.ts'
+import { formatServiceArguments } from '../../../core/cluster/service-problems.ts'
+import { describeStatusReasons } from '../../../core/routing/status-reasons.ts'
+import { asObjects, asString, type Unvalidated } from '../../../kernel/json.ts'
+import { sanitizeForTerminal } from '../format-output.ts'
+import type { StatusReport, TroubledName } from './report.ts'
+
+export interface Screen {
+  /** The number of columns, which is infinite in a pipe. */
+  readonly width: number
+  readonly hasColor: boolean
+  /** Wall-clock ms. */
+  readonly now: number
+}
+
+/** These limits keep the report on one screen. Further problems get one line each. */
+const [EXPLAINED_MAX, NAMES_MAX] = [3, 8]
+const LABEL_WIDTH = 9
+const INDENT = ' '.repeat(LABEL_WIDTH)
+const COLORS = { ok: 'green', warning: 'yellow', error: 'red' } as const
+const HEADLINES = {
+  ok: 'No problem found.',
+  warning: 'Something needs attention.',
+  error: 'Users are affected.',
+} as const
+
+export function formatStatus(report: StatusReport, screen: Screen): string {
+  const { status, verdict, services, problems, isOpen } = report
+  const field = (label: string, text: string): string =>
+    label.padEnd(LABEL_WIDTH) + wrap(text, LABEL_WIDTH, screen)
+  const paragraphs = [
+    [
+      paint(status, HEADLINES[status], screen),
+      field('Names', describeServices(services)),
+      field('Cairn', verdict),
+      ...(isOpen ? [field('Access', 'Authentication is disabled. See cairn help auth.')] : []),
+    ],
+    ...problems.slice(0, EXPLAINED_MAX).map((problem) => explainProblem(problem, screen)),
+    problems.slice(EXPLAINED_MAX).map((problem) => formatMessage(problem, screen)),
+    problems.length > EXPLAINED_MAX ? ['For all next steps: cairn cluster status'] : [],
+    formatNames(report, screen),
+  ]
+  return paragraphs
+    .filter((lines) => lines.length > 0)
+    .map((lines) => `${lines.join('\n')}\n`)
+    .join('\n')
+}
+
+function describeServices({ total, ...troubled }: StatusReport['services']): string {
+  if (total === 0) return 'No services are registered'
+  const parts = Object.entries(troubled).flatMap(([status, n]) => (n > 0 ? `${n} ${status}` : []))
+  const states = parts.join(', ') || 'none down or degraded'
+  return `${total} ${total === 1 ? 'service' : 'services'}: ${states}`
+}
+
+function formatMessage(
+  { severity, message }: Unvalidated<ClusterProblemJson>,
+  screen: Screen,
+): string {
+  const level = severity === 'error' ? 'error' : 'warning'
+  return (
+    paint(level, level.toUpperCase().padEnd(LABEL_WIDTH), screen) +
+    wrap(asString(message), LABEL_WIDTH, screen)
+  )
+}
+
+function explainProblem(
+  problem: Unvalidated<ClusterProblemJson>,
+  screen: Screen,
+): readonly string[] {
+  const names = asObjects(problem.services).map(({ name }) => asString(name))
+  const affected = names.length === 0 ? '' : ` Affected: ${listNames(names)}.`
+  return [
+    formatMessage(problem, screen),
+    ...[asString(problem.effect) + affected, `${asString(problem.advice)}:`]
+      .filter((text) => text !== '')
+      .map((text) => INDENT + wrap(text, LABEL_WIDTH, screen)),
+    // A command stays on one line, so that it can be copied.
+    `${INDENT}  ${sanitizeForTerminal(asString(problem.command))}`,
+  ]
+}
+
+function formatNames({ names, services }: StatusReport, screen: Screen): readonly string[] {
+  const [first] = names
+  if (first === undefined) return []
+  const shown = names.slice(0, NAMES_MAX)
+  const longest = Math.max('SERVICE'.length, ...shown.map((name) => labelOf(name).length))
+  const width = Math.min(longest, Math.max(16, Math.floor(screen.width * 0.4)))
+  const heading = `${'SERVICE'.padEnd(width)}  STATUS    FOR     `
+  const rows = shown.map((name) => {
+    const label = labelOf(name)
+    return [
+      label.length > width ? `${label.slice(0, width - 1)}…` : label.padEnd(width),
+      paint(name.status === 'down' ? 'error' : 'warning', name.status.padEnd(8), screen),
+      formatAge(screen.now - Date.parse(name.since ?? '')).padEnd(6),
+      wrap(describeStatusReasons(name.reasons), heading.length, screen),
+    ].join('  ')
+  })
+  const more = services.down + services.degraded + services.stopped - shown.length
+  return [
+    `${heading}REASON`,
+    ...rows,
+    ...(more > 0 ? [`For ${more} more: cairn services`] : []),
+    sanitizeForTerminal(`For the instances: cairn why ${formatServiceArguments(first)}`),
+  ]
+}
+
+function labelOf({ name, group, namespace, namespaceName, extraName }: TroubledName): string {
+  const parts = [
+    extraName === undefined ? name : `${extraName} of ${name}`,
+    group === 'DEFAULT_GROUP' ? '' : ` (${group})`,
+    namespace === 'public' ? '' : ` in ${namespaceName}`,
+  ]
+  return sanitizeForTerminal(parts.join(''))
+}
+
+function formatAge(ms: number): string {
+  if (Number.isNaN(ms)) return '-'
+  const seconds = Math.max(0, Math.floor(ms / 1_000))
+  if (seconds < 60) return `${seconds} s`
+  if (seconds < 3_600) return `${Math.floor(seconds / 60)} min`
+  const hours = Math.floor(seconds / 3_600)
+  return hours < 48 ? `${hours} h` : `${Math.floor(hours / 24)} d`
+}
+
+/** Breaks a text that starts in column `indent` at spaces, and indents the further lines. */
+function wrap(text: string, indent: number, { width }: Screen): string {
+  const lines: string[] = []
+  for (const word of sanitizeForTerminal(text).split(' ')) {
+    const fits = indent + (lines.at(-1)?.length ?? Infinity) + word.length < width
+    lines.push(fits ? `${lines.pop()} ${word}` : word)
+  }
+  return lines.join(`\n${' '.repeat(indent)}`)
+}
+
+function paint(level: StatusReport['status'], text: string, { hasColor }: Screen): string {
+  return hasColor ? styleText(COLORS[level], text, { validateStream: false }) : text
+}

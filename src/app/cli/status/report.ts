@@ -1,0 +1,87 @@
+import type { Me, VisibleNamespace } from '../../../api/administration.ts'
+import type {
+  ClusterHealthJson,
+  ClusterProblemJson,
+  ClusterResponse,
+} from '../../../api/cluster.ts'
+import type { OverviewResponse, ProblemJson } from '../../../api/overview.ts'
+import { asObject, asObjects, asString, asStrings, type Unvalidated } from '../../../kernel/json.ts'
+import { getCairnApi } from '../../remote/api-client.ts'
+
+/** A service whose worst name is not `ok`. */
+export interface TroubledName {
+  readonly name: string
+  readonly group: string
+  readonly namespace: string
+  readonly namespaceName: string
+  readonly extraName: string | undefined
+  readonly status: string
+  readonly reasons: readonly string[]
+  readonly since: string | null
+}
+
+/** What `cairn status` shows, and prints as JSON. */
+export interface StatusReport {
+  readonly status: 'ok' | 'warning' | 'error'
+  /** The verdict on the server or the cluster. */
+  readonly verdict: string
+  readonly services: Readonly<Record<'total' | 'down' | 'degraded' | 'stopped', number>>
+  readonly problems: readonly Unvalidated<ClusterProblemJson>[]
+  /** Most severe first, up to `NAMES_MAX`. */
+  readonly names: readonly TroubledName[]
+  /** True if other hosts can use the server without authentication. */
+  readonly isOpen: boolean
+}
+
+const NAMES_MAX = '500'
+const HIDDEN = 'Only an administrator can see its problems'
+const CANNOT_WRITE = 'Failing: writes are rejected, and database names can fail'
+
+export async function fetchStatusReport(url: string): Promise<StatusReport> {
+  const me = asObject<Me>(await getCairnApi(url, 'me'))
+  const [overview, cluster] = await Promise.all([
+    getCairnApi(url, 'overview', { limit: NAMES_MAX }).then(asObject<OverviewResponse>),
+    me.isAdmin === true ? getCairnApi(url, 'cluster') : undefined,
+  ])
+  const health = asObject<ClusterHealthJson>(asObject<ClusterResponse>(cluster).health)
+  const problems = asObjects<ClusterProblemJson>(health.problems ?? overview.problems)
+  const count = (...codes: readonly ProblemJson['code'][]): number =>
+    codes.reduce((sum, code) => sum + Number(asObject(overview.counts)[code] ?? 0), 0)
+  const services = {
+    total: Number(overview.services) + Number(overview.removed ?? 0),
+    down: count('no_instance', 'no_healthy'),
+    degraded: count('degraded', 'unhealthy'),
+    stopped: count('all_drained', 'starting'),
+  }
+  const names = asObjects<ProblemJson>(overview.needs)
+    .filter(({ namespace }) => namespace !== null)
+    .map((need) => readName(need, me))
+  const cannotWrite = me.canSave === false
+  const isError =
+    cannotWrite || services.down > 0 || problems.some(({ severity }) => severity === 'error')
+  const verdict = asString(health.verdict) || (cannotWrite ? CANNOT_WRITE : HIDDEN)
+  const isOld = overview.problems === undefined
+  return {
+    status: isError ? 'error' : problems.length + names.length > 0 ? 'warning' : 'ok',
+    verdict: isOld ? `${verdict}. Servers before 0.5.0 report only some problems.` : verdict,
+    services,
+    problems,
+    names,
+    isOpen: count('open') > 0,
+  }
+}
+
+function readName(need: Unvalidated<ProblemJson>, me: Unvalidated<Me>): TroubledName {
+  const namespace = asString(need.namespace)
+  const declared = asObjects<VisibleNamespace>(me.namespaces).find(({ id }) => id === namespace)
+  return {
+    name: asString(need.name),
+    group: asString(need.group),
+    namespace,
+    namespaceName: asString(declared?.name) || namespace,
+    extraName: asString(need.extraName) || undefined,
+    status: asString(need.status),
+    reasons: asStrings(need.reasons),
+    since: asString(need.since) || null,
+  }
+}

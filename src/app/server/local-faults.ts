@@ -1,0 +1,69 @@
+import { existsSync, statfsSync } from 'node:fs'
+import { resolve } from 'node:path'
+import {
+  findCrashFaults,
+  findDiskFaults,
+  serverFault,
+  type ServerFault,
+} from '../../core/cluster/server-faults.ts'
+import type { ZoneState } from '../../core/dns/zone/diagnostics.ts'
+import type { BridgeStatus } from '../../engine/bridge/bridge.ts'
+import type { Engine } from '../../engine/engine.ts'
+import type { EngineClock } from '../../engine/ports.ts'
+import { memberPaths } from '../cluster/member-paths.ts'
+import type { Settings } from '../settings/settings.ts'
+import type { BackupManager } from './backups.ts'
+import type { Storage } from './storage.ts'
+
+export interface FaultSources {
+  readonly settings: Settings
+  readonly engine: Engine
+  readonly clock: EngineClock
+  readonly storage: Pick<Storage, 'shared' | 'read' | 'crashes'>
+  readonly backups: Pick<BackupManager, 'isOverdue'>
+  readonly zones: () => readonly ZoneState[]
+}
+
+/** Lists this server's faults, except those of upstream servers, which the DNS workers know. */
+export function* readLocalFaults(sources: FaultSources): Iterable<ServerFault> {
+  const { settings, engine, clock, storage, backups, zones } = sources
+  const path = resolve(settings.server.dataDir)
+  const hasFailedWrite = storage.read().some(([, { counts }]) => counts.isFull)
+  yield* findDiskFaults({ path, hasFailedWrite, ...readDiskSpace(path) })
+  yield* findCrashFaults(storage.crashes, clock.wall())
+  if (engine.probes.read().isIsolated) yield serverFault('checks_cut_off')
+  if (engine.health.isIsolated) yield serverFault('clients_cut_off')
+  if (engine.access.isRefusingMetricsKey) yield serverFault('metrics_key_refused')
+  if (backups.isOverdue) yield serverFault('backup_overdue')
+  const { joinKey } = memberPaths(path)
+  if (storage.shared === undefined && existsSync(joinKey))
+    yield serverFault('join_unfinished', joinKey)
+  for (const { zone, errors } of zones()) if (errors > 0) yield serverFault('zone_broken', zone)
+  for (const bridge of engine.bridges.read()) yield* findBridgeFaults(bridge)
+  for (const { name, fault, waiting } of engine.notifier?.stats ?? []) {
+    // An empty queue means that another member has delivered the notifications.
+    if (fault !== undefined && waiting > 0) yield serverFault('webhook_failing', name, fault.text)
+  }
+}
+
+/** Returns zeros if the file system does not tell. */
+function readDiskSpace(path: string): { freeBytes: number; totalBytes: number } {
+  try {
+    const { bavail, blocks, bsize } = statfsSync(path)
+    return { freeBytes: bavail * bsize, totalBytes: blocks * bsize }
+  } catch {
+    return { freeBytes: 0, totalBytes: 0 }
+  }
+}
+
+function findBridgeFaults(bridge: BridgeStatus): readonly ServerFault[] {
+  const { name, connections, unreachableSince, namesError, leftOut } = bridge
+  const closed = connections.filter(({ isOpen }) => !isOpen)
+  if (unreachableSince !== undefined && closed.length === connections.length) {
+    const reason = closed[0]?.reason ?? namesError ?? 'no response'
+    return [serverFault('bridge_disconnected', name, reason)]
+  }
+  const [[serviceError], [configError]] = [bridge.serviceErrors(), bridge.configErrors()]
+  const hasError = (namesError ?? serviceError ?? configError) !== undefined
+  return hasError || closed.length + leftOut > 0 ? [serverFault('bridge_incomplete', name)] : []
+}

@@ -1,0 +1,198 @@
+import type { ProblemCode } from '../../../core/cluster/problem-codes.ts'
+
+/** What is wrong, what users notice, and the advice that precedes the problem's command. */
+export type ProblemDescription = readonly [message: string, effect: string, advice: string]
+
+/** A name in braces stands for that field of the problem. */
+export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
+  no_quorum: [
+    '集群失去多数派，多数节点恢复前无法写入。',
+    '数据库域名可能返回 SERVFAIL；其他域名、读取和心跳不受影响。',
+    '请启动已停止的节点。确认无法恢复后，才在剩余节点上运行：',
+  ],
+  data_lost: [
+    'etcd 丢失了集群数据，{members} 上仍有副本。',
+    '无法保存变更，数据库域名无法跟随故障转移。',
+    '请在其中一个节点上以 root 恢复：',
+  ],
+  etcd_full: [
+    'etcd 已用完配额，拒绝写入。',
+    '无法保存变更，数据库域名无法跟随故障转移。',
+    '请按 docs/operations/cluster-recovery.md 的“etcd is full”一节清理，最后运行：',
+  ],
+  member_cannot_write: [
+    '节点 {members} 无法使用 etcd，拒绝写入。',
+    '其客户端无法保存变更，且可能得到过时的结果。',
+    '请在该节点上查找原因：',
+  ],
+  member_starting: [
+    '节点 {members} 正在启动。',
+    '客户端暂时需要使用其他节点。',
+    '可在该节点上查看进度：',
+  ],
+  member_down: [
+    '节点 {members} 失联。',
+    '优先访问该节点的客户端需要等待其他节点响应。',
+    '请启动该主机，或在该节点上运行：',
+  ],
+  peer_lost: [
+    '节点 {members} 与 {subjects} 失去联系。',
+    '只要还有节点能连通双方，用户就不受影响。',
+    '请检查节点之间的防火墙，并查看日志：',
+  ],
+  two_members: [
+    '集群需要第三个节点才能承受故障。',
+    '任一节点停止后，写入和数据库域名都会失败。',
+    '请创建令牌，并在新主机上运行输出的命令：',
+  ],
+  etcd_down: [
+    '{members} 的 etcd 失联。',
+    '用户暂不受影响，但集群可承受的故障数减少。',
+    '如数据已丢失，请移除后重新加入；否则在该节点上运行：',
+  ],
+  etcd_learner: [
+    '{members} 的 etcd 尚未参与投票。',
+    '该节点还不能帮助集群承受故障。',
+    '如持续如此，请在该节点上查找原因：',
+  ],
+  etcd_nearly_full: [
+    '{members} 的 etcd 即将用完配额。',
+    'etcd 写满后将无法写入。',
+    '请按 docs/operations/cluster-recovery.md 的“etcd is full”一节压缩，然后运行：',
+  ],
+  compaction_refused: [
+    'etcd 增长很快且拒绝压缩，可能被写满。',
+    'etcd 写满后将无法写入。',
+    '请为 cluster.etcd_user 授予压缩权限：',
+  ],
+  certificate_expiring: [
+    '{members} 的证书（{subjects}）即将到期。',
+    '到期后将无法建立新连接。',
+    '请更新证书：',
+  ],
+  certificate_expired: [
+    '{members} 的证书（{subjects}）已过期。',
+    '需要该证书的新连接会失败。',
+    '请更新证书：',
+  ],
+  ca_key_missing: [
+    '{members} 缺少 CA 私钥，无法更新证书。',
+    '证书到期后该节点将失联。',
+    '如首台主机已丢失，请更换 CA；否则在该主机上运行：',
+  ],
+  ca_replacement_unfinished: [
+    '{members} 仍信任旧 CA。',
+    '旧 CA 签发的证书仍然有效。',
+    '所有节点都信任新 CA 后，请在这些节点上运行：',
+  ],
+  versions_differ: [
+    '各节点的版本不同：{subjects}。',
+    '所有节点升级后才能使用新功能。',
+    '请完成升级：',
+  ],
+  setting_differs: [
+    '{members} 的设置 {subjects} 与其他节点不同。',
+    '客户端从不同节点可能得到不同的结果。',
+    '如果命令中的节点是正确的，请在这些节点上以 root 运行：',
+  ],
+  zone_differs: [
+    '{members} 的区域 {subjects} 与其他节点不同。',
+    '客户端从不同节点可能得到不同的结果。',
+    '如果命令中的节点是正确的，请在这些节点上以 root 运行：',
+  ],
+  floating_address_unheld: [
+    '没有在线节点持有浮动地址 {subjects}。',
+    '发往该地址的 DNS 查询会失败。',
+    '请在每个节点上查找原因：',
+  ],
+  floating_address_shared: [
+    '{members} 同时持有浮动地址 {subjects}。',
+    '到该地址的连接可能中断。',
+    '请放行节点之间的 VRRP。使用 firewalld 时：',
+  ],
+  keepalived_down: [
+    '{members} 未运行 keepalived，无法接管 {subjects}。',
+    '只剩该节点时，浮动地址将不可用。',
+    '请安装 keepalived，并在该节点上运行：',
+  ],
+  disk_full: [
+    '{members} 的磁盘已满。',
+    '该服务器无法保存变更，但仍响应 DNS 查询和心跳。',
+    '请清理磁盘空间，但不要删除数据文件。查看磁盘：',
+  ],
+  disk_low: [
+    '{members} 的磁盘只剩 {detail}。',
+    '磁盘写满后将无法保存变更。',
+    '请清理磁盘空间，但不要删除数据文件。查看磁盘：',
+  ],
+  crash_loop: [
+    '{members} 上的 Cairn 最近崩溃了 {detail} 次。',
+    '每次重启期间，发往该服务器的查询和请求都会失败。',
+    '请在该节点上查找原因：',
+  ],
+  forwarding_down: [
+    '上游 DNS 服务器 {subjects} 不响应 {members}，且没有其他上游可用。',
+    '转发的域名只能得到过期的缓存结果或 SERVFAIL。',
+    '请修复该服务器，或修改相应的设置：',
+  ],
+  upstream_down: [
+    '上游 DNS 服务器 {subjects} 不响应 {members}。',
+    '转发的域名仍可通过其他上游解析。',
+    '请修复该服务器，或修改相应的设置：',
+  ],
+  zone_broken: [
+    '{members} 上 {subjects} 的区域文件有错误。',
+    'DNS 继续使用上一个有效版本，没有则返回 SERVFAIL。',
+    '请列出并修正错误：',
+  ],
+  checks_cut_off: [
+    '{members} 的健康检查收不到被检查主机的响应。',
+    'DNS 可能返回已故障的实例。',
+    '请检查该节点的网络：',
+  ],
+  clients_cut_off: [
+    '{members} 的多数客户端停止了心跳且无法连通。',
+    '这些实例已标记为不健康，移除最多推迟十分钟。',
+    '请检查该节点的网络：',
+  ],
+  backup_overdue: [
+    '{members} 缺少最近一次定时备份。',
+    '恢复时将丢失上次备份之后的所有变更。',
+    '请在该节点上查找原因：',
+  ],
+  join_unfinished: [
+    '{members} 加入集群失败，仍在单机运行。',
+    '该服务器使用自己的数据应答，而不是集群的数据。',
+    '请重新运行 cairn cluster join。如需保持单机，请运行：',
+  ],
+  metrics_key_refused: [
+    '有请求使用已吊销或未知的密钥读取 {members} 的指标。',
+    '采集端得不到指标，无法对新的故障告警。',
+    '请为 Prometheus 生成带新密钥的任务：',
+  ],
+  bridge_disconnected: [
+    '桥接 {subjects} 连接中断：{detail}',
+    '两个注册中心之间无法同步变更。',
+    '请在 {members} 上查找原因：',
+  ],
+  bridge_incomplete: [
+    '桥接 {subjects} 同步不完整。',
+    '部分服务或配置缺失或已过时。',
+    '请在 {members} 上列出错误：',
+  ],
+  webhook_failing: [
+    'Webhook {subjects} 发送失败：{detail}',
+    '通知将排队等待，直到 Webhook 恢复。',
+    '请修复接收端，然后运行：',
+  ],
+  host_down: [
+    '主机 {subjects} 已没有健康实例，影响 {detail} 个服务。',
+    '在其他主机上没有健康实例的服务已故障。',
+    '请检查该主机及其网络。查看实例的故障经过：',
+  ],
+  monitor_rejected: [
+    '{services} 的健康检查无法登录 {subjects}。',
+    '故障转移到该服务器后，主库域名将没有地址。',
+    '请在该数据库上修正检查账号。查看错误：',
+  ],
+} satisfies Record<ProblemCode, ProblemDescription>

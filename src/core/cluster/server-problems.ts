@@ -1,0 +1,113 @@
+import type { ServerFacts } from './facts.ts'
+import type { ServerProblemCode } from './problem-codes.ts'
+import { listNames, type Problem } from './problems.ts'
+import { CRASH_WINDOW_MS, type ServerFault } from './server-faults.ts'
+
+/** Words a fault. `on` lists the servers that have the fault. */
+type Describe = (
+  fault: ServerFault & { readonly on: string },
+) => Pick<Problem, 'severity' | 'message' | 'advice' | 'command'>
+
+const DESCRIPTIONS: Readonly<Record<ServerProblemCode, Describe>> = {
+  disk_full: ({ on, subject }) => ({
+    severity: 'error',
+    message: `The disk of ${on} is full.`,
+    advice: `Free some space on ${on}, but keep the data files. To find the disk`,
+    command: `df -h ${subject}`,
+  }),
+  disk_low: ({ on, subject, detail }) => ({
+    severity: 'warning',
+    message: `The disk of ${on} has only ${detail} free.`,
+    advice: `Free some space on ${on}, but keep the data files. To find the disk`,
+    command: `df -h ${subject}`,
+  }),
+  crash_loop: ({ on, detail }) => ({
+    severity: 'error',
+    message: `Cairn has crashed ${detail} times in ${CRASH_WINDOW_MS / 60_000} minutes on ${on}.`,
+    advice: `Find the cause on ${on}, such as a lack of memory`,
+    command: 'journalctl -u cairn -p warning',
+  }),
+  forwarding_down: ({ on, subject }) => ({
+    severity: 'error',
+    message: `The upstream DNS server ${subject} does not respond to ${on}; no other is left.`,
+    advice: `Repair that server, or change the setting that names it. On ${on}`,
+    command: 'cairn settings | grep -E "forward|resolv"',
+  }),
+  upstream_down: ({ on, subject }) => ({
+    severity: 'warning',
+    message: `The upstream DNS server ${subject} does not respond to ${on}.`,
+    advice: `Repair that server, or change the setting that names it. On ${on}`,
+    command: 'cairn settings | grep -E "forward|resolv"',
+  }),
+  zone_broken: ({ on, subject }) => ({
+    severity: 'warning',
+    message: `The zone file of ${subject} on ${on} has errors.`,
+    advice: `List the errors on ${on}, and correct them`,
+    command: 'cairn server --check-config',
+  }),
+  checks_cut_off: ({ on }) => ({
+    severity: 'error',
+    message: `Health checks from ${on} get no response from the checked hosts.`,
+    advice: `Check the network of ${on}`,
+    command: 'ip route; ip neighbour',
+  }),
+  clients_cut_off: ({ on }) => ({
+    severity: 'warning',
+    message: `Most clients of ${on} have stopped sending heartbeats and are unreachable.`,
+    advice: `Check the network of ${on}`,
+    command: 'ip route; ip neighbour',
+  }),
+  backup_overdue: ({ on }) => ({
+    severity: 'warning',
+    message: `The last scheduled backup on ${on} is missing.`,
+    advice: `Find the cause on ${on}`,
+    command: 'journalctl -u cairn -g backup_',
+  }),
+  join_unfinished: ({ on, subject }) => ({
+    severity: 'warning',
+    message: `${on} has failed to join a cluster, and still runs alone.`,
+    advice: `Repeat \`cairn cluster join\`. If ${on} should stay alone, run`,
+    command: `rm ${subject}`,
+  }),
+  metrics_key_refused: ({ on }) => ({
+    severity: 'warning',
+    message: `Metrics are requested from ${on} with a revoked or unknown key.`,
+    advice: 'Give Prometheus a job with a new key',
+    command: 'cairn prometheus job',
+  }),
+  bridge_disconnected: ({ on, subject, detail }) => ({
+    severity: 'error',
+    message: `Bridge ${subject} is disconnected: ${detail}`,
+    advice: `Find the cause on ${on}`,
+    command: 'cairn bridge check',
+  }),
+  bridge_incomplete: ({ on, subject }) => ({
+    severity: 'warning',
+    message: `Bridge ${subject} is not fully synchronized.`,
+    advice: `List the errors on ${on}`,
+    command: 'cairn bridge status',
+  }),
+  webhook_failing: ({ subject, detail }) => ({
+    severity: 'warning',
+    message: `Webhook ${subject} is failing: ${detail}`,
+    advice: 'Repair the receiver, and then run',
+    command: `cairn notify test ${subject}`,
+  }),
+}
+
+/** Returns one problem for all servers that report the same fault. */
+export function findServerProblems(servers: readonly ServerFacts[]): readonly Problem[] {
+  const groups = new Map<string, { readonly fault: ServerFault; readonly members: string[] }>()
+  for (const { name, report } of servers) {
+    for (const fault of report?.faults ?? []) {
+      groups.getOrInsert(JSON.stringify(fault), { fault, members: [] }).members.push(name)
+    }
+  }
+  return Array.from(groups.values(), ({ fault, members }) => ({
+    code: fault.code,
+    members,
+    subjects: fault.subject === '' ? [] : [fault.subject],
+    detail: fault.detail || undefined,
+    ...DESCRIPTIONS[fault.code]({ ...fault, on: listNames(members) }),
+  }))
+}

@@ -1,21 +1,12 @@
 import type { MemberName, MemberProcess } from './ids.ts'
+import { SUSPECT_MS, DEAD_MS, SIGHTING_AGE_MAX_MS } from './timing.ts'
 
-/** Interval at which each member broadcasts a liveness report. */
-export const REPORT_INTERVAL_MS = 2_000
-/** Time without contact after which a member is suspect (`SUSPECT_MS`) or dead (`DEAD_MS`). */
-const SUSPECT_MS = 5_000
-export const DEAD_MS = 10_000
 /**
  * Size of the deduplication window for report sequence numbers. Reports older than the window are
  * dropped.
  */
 const WINDOW = 16
 const ENDED_MAX = 8
-/**
- * Liveness reports omit peer processes that have not been seen for this long. The records of such a
- * process carry their own age.
- */
-const SIGHTING_AGE_MAX_MS = 60_000
 
 export type MemberLiveness = 'alive' | 'suspect' | 'dead'
 

@@ -1,13 +1,6 @@
 import { DISCONNECTED_TIMES } from '../health/lease.ts'
 import type { Instance, LeaseTimes } from '../registry/instance.ts'
-
-/**
- * Maximum delay until a heartbeat received by another member is reported to this one, allowing for
- * one lost report.
- */
-const REPORT_DELAY_MS = 8_000
-/** Tolerated difference between two members' measurements of the time since a heartbeat. */
-export const HEARTBEAT_SKEW_MS = 3_000
+import { REPORT_DELAY_MS } from '../cluster/timing.ts'
 
 /**
  * Returns the time to add to an instance's heartbeat timeouts in a cluster. A client may send its

@@ -16,12 +16,9 @@ import {
   isNewerVersion,
   sharesLiveness,
   OPEN,
-  TOMBSTONE_TTL_MS,
 } from './record.ts'
 import type { ReplicaRecord } from './replicas.ts'
-
-/** Live updates from peers are rejected if the record would expire within this time. */
-const MARGIN_MS = 5_000
+import { TOMBSTONE_TTL_MS, EXPIRY_MARGIN_MS } from '../cluster/timing.ts'
 
 /** This member's current state for the instance that an incoming record describes. */
 export interface LocalRecordState extends Pick<ReplicaRecord, 'name' | 'ref' | 'key'> {
@@ -80,12 +77,12 @@ export function mergeRecord(
   if (stage === GONE) {
     // The removal refers to an old connection. The client has since reconnected elsewhere.
     if (isElsewhere) return { send: 'version' }
-    if (context.isLive && ageMs > TOMBSTONE_TTL_MS - MARGIN_MS) return {}
+    if (context.isLive && ageMs > TOMBSTONE_TTL_MS - EXPIRY_MARGIN_MS) return {}
     const change = { ...fromPeer, kind: 'instance_removed', key, reason: 'deregistered' } as const
     return { record: { ...record, ended: Number(sent.value) }, change: { ...change, ageMs } }
   }
   const after = readInstanceRecord(key, sent.value)
-  const isOld = context.isLive && ageMs > heartbeatTimeoutMs(after, true) - MARGIN_MS
+  const isOld = context.isLive && ageMs > heartbeatTimeoutMs(after, true) - EXPIRY_MARGIN_MS
   if (before !== undefined && (isElsewhere || (isOld && context.isConnected(ref, before)))) {
     const kept = withLocalConnection(before, after, context.isConnected(ref, before))
     return { change: { kind: 'instance_put', ref, after: kept, reason: 'updated', origin: 'here' } }

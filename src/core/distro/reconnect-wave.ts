@@ -1,12 +1,9 @@
 import { DISCONNECTED_TIMES } from '../health/lease.ts'
+import { WAVE_QUIET_MS, WAVE_EXTENSION_MAX_MS } from '../cluster/timing.ts'
 
 const TIMEOUT_MS = DISCONNECTED_TIMES.removeMs
-/** A wave ends this long after its last registration. The Python client registers every 30 s. */
-const QUIET_MS = 45_000
-/** The most time that waves add to an instance's timeout, which makes five minutes in all. */
-const EXTENSION_MAX_MS = 240_000
 /** The longest time that an instance waits for its client to register again. */
-export const RECONNECT_MAX_MS: number = TIMEOUT_MS + EXTENSION_MAX_MS
+export const RECONNECT_MAX_MS: number = TIMEOUT_MS + WAVE_EXTENSION_MAX_MS
 /** How long to wait for a cluster to settle: the longest timeout, and a minute for a start. */
 export const SETTLE_MAX_MS: number = RECONNECT_MAX_MS + 60_000
 
@@ -21,7 +18,7 @@ export class ReconnectWave {
 
   /** Records that a client has registered an instance whose connection the cluster had ended. */
   recordReturn(now: number): void {
-    if (now - this.#lastAt > QUIET_MS) this.#startedAt = now
+    if (now - this.#lastAt > WAVE_QUIET_MS) this.#startedAt = now
     this.#lastAt = now
   }
 
@@ -32,7 +29,7 @@ export class ReconnectWave {
   countedMs(idleMs: number, now: number, lostMs: number = idleMs): number {
     // An instance that was already overdue stays so. A starting member has those on its disk.
     if (now - idleMs + TIMEOUT_MS < this.#startedAt) return idleMs
-    const heldMs = TIMEOUT_MS - QUIET_MS + now - this.#lastAt
-    return Math.min(idleMs, Math.max(heldMs, lostMs - EXTENSION_MAX_MS))
+    const heldMs = TIMEOUT_MS - WAVE_QUIET_MS + now - this.#lastAt
+    return Math.min(idleMs, Math.max(heldMs, lostMs - WAVE_EXTENSION_MAX_MS))
   }
 }

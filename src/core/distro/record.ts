@@ -11,9 +11,6 @@ export const CLOSED = 1
 /** Stage of a deregistered instance (a tombstone). */
 export const GONE = 2
 
-/** How long tombstones are kept. */
-export const TOMBSTONE_TTL_MS = 3_600_000
-
 export type RecordStage = typeof OPEN | typeof CLOSED | typeof GONE
 
 export function parseStage(value: number): RecordStage {

@@ -1,5 +1,4 @@
 import {
-  DEAD_MS,
   FailureDetector,
   type MemberView,
   type Sighting,
@@ -10,21 +9,14 @@ import type { MemberName, MemberProcess } from '../../core/cluster/ids.ts'
 import { ownerOf } from '../../core/cluster/owner-of.ts'
 import { groupedName, type ServiceRef } from '../../core/registry/state.ts'
 import type { EngineClock, Peers, Telemetry } from '../ports.ts'
+import {
+  DEAD_MS,
+  STABLE_MS,
+  CUT_OFF_MS,
+  CUT_OFF_MAX_MS,
+  CHECKED_MS,
+} from '../../core/cluster/timing.ts'
 
-/**
- * How long a member must stay in contact with a majority of the cluster before it may expire
- * instances on behalf of other members.
- */
-const STABLE_MS = 10_000
-/** A member that hears no majority for this long may also be cut off from its clients. */
-const CUT_OFF_MS = 4_000
-/** By this time, the connections that a cut has broken have timed out. */
-const CUT_OFF_MAX_MS = 60_000
-/**
- * Time needed to health-check each instance three times. A member that takes over a service has
- * reliable results only after this time.
- */
-const CHECKED_MS = 25_000
 /** Number of this member's recent status reports whose send times are kept. */
 const REPORTS_MAX = 64
 

@@ -3,9 +3,10 @@ import type { UnreachableProcess } from '../../core/cluster/members.ts'
 import type { EntryChange } from '../../core/store/write.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { EntryConsumer, WriteFencing } from '../store/store-client.ts'
-import { REQUEST_WAIT_MAX_MS, type StallDetector } from '../time/stall-detector.ts'
+import { type StallDetector } from '../time/stall-detector.ts'
 import type { EngineClock } from '../ports.ts'
 import type { Membership } from './membership.ts'
+import { REQUEST_WAIT_MAX_MS } from '../../core/cluster/timing.ts'
 
 /**
  * A fencing marker records how long a member has been unreachable. It is rewritten when that

@@ -13,7 +13,6 @@ import { GONE, OPEN } from '../../core/distro/record.ts'
 import type { ReplicaRecord } from '../../core/distro/replicas.ts'
 import { DISCONNECTED_TIMES, type InstanceLease } from '../../core/health/lease.ts'
 import type { MemberName } from '../../core/cluster/ids.ts'
-import { DEAD_MS, REPORT_INTERVAL_MS } from '../../core/cluster/members.ts'
 import { REQUESTED_REASONS, type AppliedChange } from '../../core/registry/changes.ts'
 import { splitInstanceKey, type InstanceKey } from '../../core/registry/ids.ts'
 import { LEVELS } from '../../core/registry/features.ts'
@@ -29,7 +28,6 @@ import { isSyncRequest, SyncRequestThrottle, type SyncRequest } from './request-
 import type { DistroDeps } from './record-ages.ts'
 import { DistroRecords } from './records.ts'
 import { StatusReporter } from './status-reporter.ts'
-import { STALE_RECORD_MS } from './stale-records.ts'
 import { ExpiryDecisions } from './expiry-decisions.ts'
 import type { ClusterExpiryPolicy } from '../health/lease-expiry.ts'
 import type { NamingCluster } from '../naming/cluster-port.ts'
@@ -37,33 +35,18 @@ import type { StallDetector } from '../time/stall-detector.ts'
 import type { InstanceLocation } from '../naming/registrations.ts'
 import type { ClusterQueries } from '../cluster/cluster-queries.ts'
 import { HolderQueries } from './holder-queries.ts'
-
-/**
- * The member that owns a service normally decides when its instances expire. Other members wait
- * this much longer before they expire an instance themselves.
- */
-const NON_OWNER_DELAY_MS = 15_000
-
-const ANTI_ENTROPY_MS = 5_000
-/** After a process stall longer than this, the member must reload its state from its peers. */
-const STALL_MS = 3_000
-/**
- * Peers' status reports are ignored for this long after a process stall, because they were queued
- * during the stall and their senders may have died since.
- */
-const STALE_MS = 1_000
-/** A client may still answer for this long after a stall that has made it choose another member. */
-const LEAVING_MS = 5_000
-/**
- * After a long partition, old instances are removed unless a peer confirms them. Instances with a
- * heartbeat within this time are exempt.
- */
-const RECENT_HEARTBEAT_MS = 60_000
-/**
- * A heartbeat that arrives this soon after a deregistration is assumed to have been sent before it,
- * and does not recreate the instance.
- */
-const DEREGISTER_GRACE_MS = 60_000
+import {
+  REPORT_INTERVAL_MS,
+  DEAD_MS,
+  RELOAD_STALL_MS,
+  QUEUED_REPORTS_MS,
+  LEAVING_MS,
+  ANTI_ENTROPY_MS,
+  STALE_RECORD_MS,
+  RECENT_HEARTBEAT_MS,
+  DEREGISTER_GRACE_MS,
+  NON_OWNER_DELAY_MS,
+} from '../../core/cluster/timing.ts'
 
 export interface DistroDriverDeps extends DistroDeps {
   readonly peers: ClusterQueries
@@ -242,7 +225,7 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
   /** Handles a process stall, after which the local state may be stale. */
   #onStall(stallMs: number): void {
     this.#recoveredAt = Math.max(this.#recoveredAt, this.#deps.clock.now())
-    if (stallMs <= STALL_MS) return
+    if (stallMs <= RELOAD_STALL_MS) return
     this.#recoveredAt = Infinity
     this.#resumedAt = this.#deps.clock.now()
     this.#syncState.invalidate()
@@ -447,7 +430,7 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     const { membership, peers } = this.#deps
     const { origin, start, sequence, heartbeats, decisions } = report
     // A report that was queued during a stall is older than it appears.
-    const isStale = this.#deps.clock.now() - this.#resumedAt < STALE_MS
+    const isStale = this.#deps.clock.now() - this.#resumedAt < QUEUED_REPORTS_MS
     if (origin === peers.self || isStale || !membership.acceptReport(origin, start, sequence))
       return
     this.records.catchUp(report.latest)

@@ -6,14 +6,12 @@ import { withInstanceFields, type Instance } from '../../core/registry/instance.
 import type { SyncState } from './sync-state.ts'
 import type { DistroDeps } from './record-ages.ts'
 import type { DistroRecords } from './records.ts'
-import { HEARTBEAT_SKEW_MS, heartbeatTimeoutMs } from '../../core/distro/heartbeat-grace.ts'
-
-/**
- * How long this member keeps including an "instance is unhealthy" decision in its periodic status
- * reports to peers.
- */
-const UNHEALTHY_REPEAT_MS = 20_000
-const REMOVED_REPEAT_MS = 10_000
+import { heartbeatTimeoutMs } from '../../core/distro/heartbeat-grace.ts'
+import {
+  HEARTBEAT_SKEW_MS,
+  UNHEALTHY_REPEAT_MS,
+  REMOVED_REPEAT_MS,
+} from '../../core/cluster/timing.ts'
 
 interface PendingDecision extends ExpiryDecision {
   readonly replica: ReplicaRecord

@@ -2,7 +2,6 @@ import { GONE, isHeldBy, OPEN, type ConnectionOwner } from '../../core/distro/re
 import { RECONNECT_MAX_MS, ReconnectWave } from '../../core/distro/reconnect-wave.ts'
 import type { ReplicaRecord } from '../../core/distro/replicas.ts'
 import type { MemberProcess } from '../../core/cluster/ids.ts'
-import { DEAD_MS } from '../../core/cluster/members.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
 import type { Registry } from '../registry/registry.ts'
 import type { LeaseExpiry } from '../health/lease-expiry.ts'
@@ -11,6 +10,7 @@ import type { NamingLimits } from '../naming/quota.ts'
 import type { EnginePorts } from '../ports.ts'
 import type { FeatureGate } from '../cluster/feature-gate.ts'
 import type { Membership } from '../cluster/membership.ts'
+import { DEAD_MS } from '../../core/cluster/timing.ts'
 
 /** Dependencies shared by all Distro components. */
 export interface DistroDeps extends Pick<EnginePorts, 'clock' | 'telemetry' | 'copy'> {

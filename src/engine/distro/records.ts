@@ -10,7 +10,6 @@ import {
   GONE,
   isSameVersion,
   OPEN,
-  TOMBSTONE_TTL_MS,
   type ConnectionOwner,
   type RecordStage,
 } from '../../core/distro/record.ts'
@@ -28,11 +27,12 @@ import { withInstanceFields, type Instance } from '../../core/registry/instance.
 import { findService, type ServiceRef } from '../../core/registry/state.ts'
 import { CairnError, errorMessage } from '../../kernel/errors.ts'
 import { mergeRecord, type MergeContext } from '../../core/distro/merge-record.ts'
-import { HEARTBEAT_SKEW_MS, heartbeatTimeoutMs } from '../../core/distro/heartbeat-grace.ts'
+import { heartbeatTimeoutMs } from '../../core/distro/heartbeat-grace.ts'
 import { RecordAges, type DistroDeps } from './record-ages.ts'
 import { StaleRecords, type ReplicationSource } from './stale-records.ts'
 import { recordVersionKey, readReplicas, encodeRecordVersion } from './stored-versions.ts'
 import { ClusterQuota } from './cluster-quota.ts'
+import { TOMBSTONE_TTL_MS, HEARTBEAT_SKEW_MS } from '../../core/cluster/timing.ts'
 
 /** Maximum number of tombstones kept. */
 const TOMBSTONES_MAX = 100_000

@@ -9,25 +9,18 @@ import {
 import { isSameVersion } from '../../core/distro/record.ts'
 import { recordPosition, RECORD_POSITIONS } from '../../core/distro/replicas.ts'
 import type { MemberName } from '../../core/cluster/ids.ts'
-import { STALE_RECORD_MS } from './stale-records.ts'
 import type { SnapshotLoadResult } from './sync-state.ts'
 import type { DistroRecords } from './records.ts'
 import type { Membership } from '../cluster/membership.ts'
 import type { EngineClock, Peers } from '../ports.ts'
 import { millis } from '../../kernel/brand.ts'
+import {
+  LOAD_RETRY_MS,
+  LOAD_GRACE_MS,
+  LOAD_TIMEOUT_MS,
+  STALE_RECORD_MS,
+} from '../../core/cluster/timing.ts'
 
-/** Interval at which unanswered page requests are repeated. */
-const RETRY_MS = 1_000
-/**
- * How long to wait for slow peers once enough records have been loaded. Loading has enough when one
- * fully synced peer, or every peer believed alive, has sent all its records.
- */
-const GRACE_MS = 1_000
-/**
- * Time after which loading ends with the records received so far, if no fully synced peer has
- * replied, or if a peer has stopped between two pages.
- */
-const LOAD_TIMEOUT_MS = 10_000
 /**
  * Number of times that stalls make an unfinished load begin again. After that, it continues, so
  * that an overloaded member still becomes ready.
@@ -112,7 +105,7 @@ export class SnapshotLoader {
       this.#cursors.clear()
       this.#senders.clear()
     }
-    this.#timer = this.#deps.clock.every(millis(RETRY_MS), () => this.#requestPages())
+    this.#timer = this.#deps.clock.every(millis(LOAD_RETRY_MS), () => this.#requestPages())
     this.#requestPages()
   }
 
@@ -204,7 +197,7 @@ export class SnapshotLoader {
     const hasSentAll = (name: MemberName): boolean => this.#cursors.get(name) === RECORD_POSITIONS
     const isComplete = this.#deps.peers.others.every(hasSentAll)
     const isEnough = this.#completeAt !== undefined || this.#awaited.every(hasSentAll)
-    const enoughAt = isEnough ? (this.#completeAt ?? this.#startedAt) + GRACE_MS : Infinity
+    const enoughAt = isEnough ? (this.#completeAt ?? this.#startedAt) + LOAD_GRACE_MS : Infinity
     if (!isComplete && now < Math.min(enoughAt, this.#startedAt + LOAD_TIMEOUT_MS)) return
     if (this.#isBetweenPages && now < this.#progressAt + LOAD_TIMEOUT_MS) return
     this.stop()

@@ -1,20 +1,13 @@
 import type { RecordId } from '../../core/distro/ids.ts'
 import type { WireRecord } from '../../core/distro/messages.ts'
-import { GONE, TOMBSTONE_TTL_MS } from '../../core/distro/record.ts'
+import { GONE } from '../../core/distro/record.ts'
 import type { RegistryChange } from '../../core/registry/changes.ts'
 import type { Replicas } from '../../core/distro/replicas.ts'
 import type { RecordAges, DistroDeps } from './record-ages.ts'
+import { STALE_RECORD_MS, ALIVE_INTERVAL_MS, EXPIRED_AGE_MS } from '../../core/cluster/timing.ts'
 
-/**
- * A record older than this is not trusted after a downtime or partition. Its instance may have been
- * deregistered meanwhile, and peers may already have dropped the tombstone.
- */
-export const STALE_RECORD_MS: number = TOMBSTONE_TTL_MS / 2
-/** Time without a heartbeat after which peers may legitimately have expired an instance. */
-const EXPIRED_AGE_MS = 60_000
 /** Disk key under which a member periodically records that it is running. */
 export const LAST_ALIVE_KEY = 'alive'
-const ALIVE_INTERVAL_MS = 60_000
 
 /**
  * The origin of received records. `news` is a live update, `whole` a snapshot from a fully synced

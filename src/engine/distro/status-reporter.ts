@@ -4,12 +4,8 @@ import type { InstanceKey } from '../../core/registry/ids.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
 import type { DistroDeps } from './record-ages.ts'
 import type { DistroRecords } from './records.ts'
+import { HEARTBEAT_REPEAT_MS } from '../../core/cluster/timing.ts'
 
-/**
- * How long an instance's heartbeat keeps being included in the status reports sent to peers. It is
- * sent repeatedly because reports may be lost.
- */
-const REPEAT_MS = 6_000
 /**
  * Maximum numbers of heartbeats and of expiry decisions per status report. They limit a report to
  * about 200 KB, or 650 KB with long member names.
@@ -66,7 +62,7 @@ export class StatusReporter {
     const heartbeats: ReportedHeartbeat[] = []
     for (const [name, at] of this.#heartbeats) {
       const ageMs = now - at
-      if (ageMs > REPEAT_MS) this.#heartbeats.delete(name)
+      if (ageMs > HEARTBEAT_REPEAT_MS) this.#heartbeats.delete(name)
       else heartbeats.push({ name, ageMs })
     }
     return heartbeats

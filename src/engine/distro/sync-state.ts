@@ -1,10 +1,5 @@
 import type { DistroDeps } from './record-ages.ts'
-
-/**
- * Time after which this member assumes that it has all Distro records, if no peer could supply a
- * complete set.
- */
-const WARMUP_MS = 60_000
+import { WARMUP_MS } from '../../core/cluster/timing.ts'
 
 /** The outcome of loading records from peers. */
 export interface SnapshotLoadResult {

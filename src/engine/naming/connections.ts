@@ -26,6 +26,7 @@ import type { NamingLimits } from './quota.ts'
 import { Registrations, type InstanceLocation } from './registrations.ts'
 import { Succession, type HolderStatus } from './succession.ts'
 import { unlessImported } from './write-errors.ts'
+import { DEPARTED_MS } from '../../core/cluster/timing.ts'
 
 interface ConnectionsDeps {
   readonly registry: Registry
@@ -72,11 +73,6 @@ const DISCONNECT_REASONS: ReadonlySet<string> = new Set(['disconnected', 'unhear
 
 /** Limits the work for a busy connection that has many waiting registrations. */
 const REVIEW_MS = 1_000
-/**
- * How long the instances of a departed connection stay healthy. The Java client registers again
- * within 3 s, and the Python client within 30 s.
- */
-const DEPARTED_MS = 40_000
 /** No further departed connection is closed in one call once this many services are affected. */
 const DEPARTED_SERVICES_MAX = 2_000
 

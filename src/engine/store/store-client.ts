@@ -15,16 +15,13 @@ import {
   type KeyRange,
   type StoreWrite,
 } from '../../core/store/write.ts'
-import {
-  stalledRequestError,
-  REQUEST_WAIT_MAX_MS,
-  expiredRequestError,
-} from '../time/stall-detector.ts'
+import { stalledRequestError, expiredRequestError } from '../time/stall-detector.ts'
 import type { EngineClock, DurableStore, Telemetry } from '../ports.ts'
 import { GroupCommit, type CommitOutcome } from './group-commit.ts'
 import { ReadBarrier } from './read-barrier.ts'
 import { UnreadableEntries } from './unreadable-entries.ts'
 import { WriteQueues } from './write-queues.ts'
+import { REQUEST_WAIT_MAX_MS } from '../../core/cluster/timing.ts'
 
 /**
  * The store entries that an operation has decided to write, and the result to return once they are

@@ -1,13 +1,9 @@
 import { CairnError } from '../../kernel/errors.ts'
 import { millis, type Millis } from '../../kernel/brand.ts'
 import type { EngineClock } from '../ports.ts'
+import { REQUEST_WAIT_MAX_MS } from '../../core/cluster/timing.ts'
 
 const TICK_MS = millis(250)
-/**
- * Requests that may have waited longer than this are rejected, because Nacos clients time out after
- * 3 s.
- */
-export const REQUEST_WAIT_MAX_MS = 2_500
 /**
  * After a process stall, TCP may keep retransmitting old requests for about as long as the stall
  * lasted. That period is estimated as the stall's length, capped at `RESENT_MAX_MS`, plus

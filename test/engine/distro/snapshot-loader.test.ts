@@ -10,7 +10,6 @@ import { RECORD_POSITIONS } from '../../../src/core/distro/replicas.ts'
 import { parseWeight } from '../../../src/core/registry/ids.ts'
 import { encodeInstanceRecord, instanceRecordKey } from '../../../src/core/registry/records.ts'
 import { SnapshotLoader } from '../../../src/engine/distro/snapshot-loader.ts'
-import { STALE_RECORD_MS } from '../../../src/engine/distro/stale-records.ts'
 import type { SnapshotLoadResult } from '../../../src/engine/distro/sync-state.ts'
 import type { Peers } from '../../../src/engine/ports.ts'
 import { clockDriver } from '../../contracts/clock-driver.ts'
@@ -18,6 +17,7 @@ import { instance, ref } from '../../core/registry/build.ts'
 import { SimClock } from '../../sim/clock.ts'
 import { memberAmong, ofKind, OTHER, startClustered, type ClusteredFixture } from '../clustered.ts'
 import { MemoryEphemeralStore } from '../memory-ephemeral-store.ts'
+import { STALE_RECORD_MS } from '../../../src/core/cluster/timing.ts'
 
 const { key } = instance(1)
 

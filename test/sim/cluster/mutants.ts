@@ -32,7 +32,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: 'a member ignores its own long pause',
     seed: 11,
     file: DRIVER,
-    find: 'if (stallMs <= STALL_MS) return',
+    find: 'if (stallMs <= RELOAD_STALL_MS) return',
     put: 'if (stallMs >= 0) return',
   },
   {

@@ -65,6 +65,7 @@ import { createViews, type Views, type ViewSettings } from './views/views.ts'
 import { BackgroundIterator } from './push/background-iterator.ts'
 import { PendingRecords } from './naming/pending-records.ts'
 import { ListClock } from './time/list-clock.ts'
+import { MemberStateMachine } from './cluster/member-state-machine.ts'
 
 export interface EngineSettings extends ViewSettings {
   readonly limits: NamingLimits
@@ -145,6 +146,7 @@ export interface Engine extends Disposable, Views {
 
 /** The components that coordinate with other members. */
 interface Cluster {
+  readonly state: MemberStateMachine
   readonly membership: Membership
   readonly distro: Distro
   readonly owned: OwnedCounts
@@ -175,7 +177,7 @@ export function createEngine(
   const switches = new SwitchStore(durable, audit, telemetry)
   const health = new LeaseExpiry(ports, registry, switches, settings.health, {
     sources: () => [...connections.heartbeatSources(), ...(cluster?.membership.contacts ?? [])],
-    isInMinority: () => cluster?.membership.isStable === false,
+    lacksMajority: () => cluster?.state.may('speak_for_cluster') === false,
     protectsName: (ref) => collisions.protectsName(ref),
     resolve: (change): RegistryChange => connections.succession.resolve(change),
     handOver: (ref, key): Promise<boolean> | undefined =>
@@ -490,13 +492,14 @@ function joinCluster(
 ): Cluster | undefined {
   const { peers, clock, telemetry } = ports
   if (peers === undefined) return undefined
-  const membership = new Membership({ peers, clock, telemetry })
+  const state = new MemberStateMachine({ clock, telemetry, stalls: deps.stalls })
+  const membership = new Membership({ peers, clock, telemetry, state })
   const self = { member: peers.self, start: Math.floor(clock.wall()) }
   deps.durable.setFencing(new StallFencing({ ...deps, membership, clock, self }))
   const queries = new ClusterQueries(peers, ports)
-  const distro = new Distro({ ...deps, ...ports, peers: queries, membership, limits, self })
+  const distro = new Distro({ ...deps, ...ports, peers: queries, membership, state, limits, self })
   const owned = new OwnedCounts({ ...deps, membership, clock })
   deps.bridges.join(new BridgeOwners({ clock, membership, distro, queries }))
   const handover = new CheckHandover({ ...deps, clock, self, membership, queries })
-  return { membership, distro, owned, queries, handover }
+  return { state, membership, distro, owned, queries, handover }
 }

@@ -227,8 +227,7 @@ export class DnsSubsystem {
    */
   trackCompleteness({ cluster, stalls }: Engine, clock: EngineClock): Disposable {
     const check = (): void => {
-      stalls.lastStall()
-      const inCluster = cluster?.membership.isStable === false ? 'no' : 'untilPause'
+      const inCluster = cluster?.state.may('speak_for_cluster') === false ? 'no' : 'untilPause'
       this.#setComplete(cluster === undefined ? 'always' : inCluster)
     }
     stalls.onStall(check)

@@ -348,7 +348,7 @@ function createFloatingAddress(
     log,
     condition: () => ({
       isReady: subsystems.http?.isReady === true,
-      hasMajority: subsystems.engine?.cluster?.membership.isStable !== false,
+      hasMajority: subsystems.engine?.cluster?.state.may('speak_for_cluster') !== false,
       reachesEtcd: storage.shared?.store.stats().isReachable === true,
     }),
   })

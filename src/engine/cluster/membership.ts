@@ -9,13 +9,8 @@ import type { MemberName, MemberProcess } from '../../core/cluster/ids.ts'
 import { ownerOf } from '../../core/cluster/owner-of.ts'
 import { groupedName, type ServiceRef } from '../../core/registry/state.ts'
 import type { EngineClock, Peers, Telemetry } from '../ports.ts'
-import {
-  DEAD_MS,
-  STABLE_MS,
-  CUT_OFF_MS,
-  CUT_OFF_MAX_MS,
-  CHECKED_MS,
-} from '../../core/cluster/timing.ts'
+import { DEAD_MS } from '../../core/cluster/timing.ts'
+import type { MemberStateMachine } from './member-state-machine.ts'
 
 /** Number of this member's recent status reports whose send times are kept. */
 const REPORTS_MAX = 64
@@ -24,6 +19,7 @@ export interface MembershipPorts {
   readonly clock: EngineClock
   readonly peers: Peers
   readonly telemetry: Telemetry
+  readonly state: MemberStateMachine
 }
 
 /** Tracks which members are alive and which member owns each service. */
@@ -34,16 +30,6 @@ export class Membership {
   #owners: readonly MemberName[]
   /** The `start` of each member's process that has announced its stop. */
   readonly #leaving = new Map<MemberName, number>()
-  /**
-   * Since when a majority has been continuously reachable. Undefined if it is not reachable now.
-   */
-  #majoritySince: number | undefined
-  /** When a majority was last reachable. */
-  #majorityAt: number
-  /** When the set of owners last changed. */
-  #ownersSince: number
-  /** Since when this member has run without a stall or a return from a minority. */
-  #undisturbedSince: number
   /** When each member that owns no services now has left the owners. */
   readonly #leftAt = new Map<MemberName, number>()
   /**
@@ -60,7 +46,6 @@ export class Membership {
     this.#members = new FailureDetector(self)
     this.#members.setPeers(others, ports.clock.now())
     this.#living = this.#owners = [self, ...others]
-    this.#ownersSince = this.#undisturbedSince = this.#majorityAt = ports.clock.now()
   }
 
   /** All members, including unreachable ones. */
@@ -100,34 +85,10 @@ export class Membership {
     return this.ownerOf(ref) === this.#ports.peers.self
   }
 
-  /** Whether this member has lost contact with the majority within the last minute. */
-  get isNewlyCutOff(): boolean {
+  /** The milliseconds since this member last heard a majority, itself included. */
+  get majoritySilentMs(): number {
     const silences = this.members.map(({ silentMs }) => silentMs).toSorted((a, b) => a - b)
-    const silentMs = silences[Math.floor(silences.length / 2)] ?? 0
-    return silentMs > CUT_OFF_MS && silentMs < CUT_OFF_MAX_MS
-  }
-
-  /**
-   * Whether a majority of members has been reachable long enough to blame missing heartbeats on
-   * clients rather than on a partition.
-   */
-  get isStable(): boolean {
-    const since = this.#majoritySince
-    return since !== undefined && this.#ports.clock.now() - since >= STABLE_MS
-  }
-
-  /**
-   * Whether this member has had time to health-check all instances that it owns. It gains services
-   * only when another owner leaves, and loses them again when that owner returns.
-   */
-  get hasChecked(): boolean {
-    const since = Math.max(this.#undisturbedSince, ...this.#leftAt.values())
-    return this.#ports.clock.now() - since >= CHECKED_MS
-  }
-
-  /** Whether the owners have changed so recently that the members may disagree about them. */
-  get hasNewOwners(): boolean {
-    return this.#ports.clock.now() - this.#ownersSince < CHECKED_MS
+    return silences[Math.floor(silences.length / 2)] ?? 0
   }
 
   /** Records a status report from a member. Returns false if it is a duplicate or outdated. */
@@ -189,28 +150,9 @@ export class Membership {
     return this.#members.isLost(member, start, this.#ports.clock.now())
   }
 
-  /**
-   * Returns true if this member has reached neither a majority nor member `name` for `afterMs`. If
-   * a message from `name` has just arrived, true means that a long partition has ended.
-   */
-  wasPartitionedFrom(name: MemberName, afterMs: number): boolean {
-    if (this.#ports.clock.now() - this.#majorityAt <= afterMs) return false
-    return this.members.some((member) => member.name === name && member.silentMs > afterMs)
-  }
-
-  /** Marks the end of a partition, so that it triggers only one resync. */
-  endPartition(): void {
-    this.#majorityAt = this.#ports.clock.now()
-  }
-
-  /**
-   * Restarts the waiting periods behind `isStable` and `hasChecked` after a stall or partition, so
-   * that this member does not make cluster-wide health decisions from stale data.
-   */
-  resetStability(): void {
-    const now = this.#ports.clock.now()
-    this.#majoritySince = undefined
-    this.#undisturbedSince = now
+  /** Returns the milliseconds since this member last heard a peer. */
+  silentMsOf(name: MemberName): number {
+    return this.members.find((member) => member.name === name)?.silentMs ?? 0
   }
 
   /** Registers a callback for when a member dies or comes back. */
@@ -225,11 +167,10 @@ export class Membership {
     this.#members.setPeers(others, now)
     const living = this.members.filter(({ silentMs }) => silentMs < DEAD_MS).map(({ name }) => name)
     const hasMajority = 2 * living.length > others.length + 1
-    this.#majoritySince = hasMajority ? (this.#majoritySince ?? now) : undefined
-    if (hasMajority) this.#majorityAt = now
+    this.#ports.state.apply({ kind: 'peers_counted', hasMajority })
     if (living.join() === this.#living.join()) return
-    // The checks of a member in a minority may have failed only because it was cut off.
-    if (2 * this.#living.length <= others.length + 1) this.#undisturbedSince = now
+    const wasMinority = 2 * this.#living.length <= others.length + 1
+    if (wasMinority) this.#ports.state.apply({ kind: 'minority_changed' })
     this.#notifyChanges(living)
     this.#living = living
     this.#assignOwners()
@@ -239,10 +180,10 @@ export class Membership {
     const staying = this.#living.filter((name) => !this.#leaving.has(name))
     const owners = staying.length > 0 ? staying : this.#living
     if (owners.join() === this.#owners.join()) return
-    this.#ownersSince = this.#ports.clock.now()
-    for (const name of this.#owners) this.#leftAt.set(name, this.#ownersSince)
+    for (const name of this.#owners) this.#leftAt.set(name, this.#ports.clock.now())
     for (const name of owners) this.#leftAt.delete(name)
     this.#owners = owners
+    this.#ports.state.apply({ kind: 'owners_changed', leftAt: Math.max(...this.#leftAt.values()) })
   }
 
   #notifyChanges(living: readonly MemberName[]): void {

@@ -102,9 +102,9 @@ export class CheckResultSync {
    * not checked them.
    */
   *fullReport(): Iterable<CheckResultMessage> {
-    const { membership } = this.#deps
-    if (!membership.hasChecked) return
-    const { hasNewOwners } = membership
+    const { membership, state } = this.#deps
+    if (!state.may('list_check_results')) return
+    const hasNewOwners = !state.may('trust_owners')
     const parts = countMessages(this.#down.keys())
     const found = Array.from({ length: parts }, (): ReportedCheck[] => [])
     for (const [path, target] of this.#down) {

@@ -21,9 +21,7 @@ import type { ServiceRef } from '../../core/registry/state.ts'
 import { SyncBatcher } from './sync-batcher.ts'
 import { AntiEntropy } from './anti-entropy.ts'
 import { CheckResultSync } from './check-result-sync.ts'
-import { SyncState, type SnapshotLoadResult } from './sync-state.ts'
 import { SnapshotLoader } from './snapshot-loader.ts'
-import { minGraceMs } from '../../core/distro/heartbeat-grace.ts'
 import { isSyncRequest, SyncRequestThrottle, type SyncRequest } from './request-throttle.ts'
 import type { DistroDeps } from './record-ages.ts'
 import { DistroRecords } from './records.ts'
@@ -38,15 +36,18 @@ import { HolderQueries } from './holder-queries.ts'
 import {
   REPORT_INTERVAL_MS,
   DEAD_MS,
-  RELOAD_STALL_MS,
-  QUEUED_REPORTS_MS,
-  LEAVING_MS,
   ANTI_ENTROPY_MS,
   STALE_RECORD_MS,
   RECENT_HEARTBEAT_MS,
   DEREGISTER_GRACE_MS,
-  NON_OWNER_DELAY_MS,
 } from '../../core/cluster/timing.ts'
+import type { ClusterExpiryFacts } from '../../core/distro/expiry.ts'
+import {
+  knowsLiveness,
+  mayHaveDrivenAway,
+  needsReload,
+  type LoadResult,
+} from '../../core/cluster/member-state.ts'
 
 export interface DistroDriverDeps extends DistroDeps {
   readonly peers: ClusterQueries
@@ -71,11 +72,6 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
   readonly #batcher: SyncBatcher
   readonly #reporter: StatusReporter
   #lateMs = 0
-  readonly #syncState: SyncState
-  #resumedAt = Number.NEGATIVE_INFINITY
-  /** When this member could serve clients again after a stall or a cut. Infinity until then. */
-  #recoveredAt = Number.NEGATIVE_INFINITY
-  #isLoaded = false
   #onLoaded: (() => void) | undefined
 
   constructor(deps: DistroDriverDeps) {
@@ -89,8 +85,7 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     this.#reporter = new StatusReporter(deps, this.records)
     const send = (to: MemberName, message: DistroMessage): void => this.#send(to, message)
     this.antiEntropy = new AntiEntropy(this.records, send)
-    this.#syncState = new SyncState(deps)
-    this.#decisions = new ExpiryDecisions(deps, this.records, this.#syncState)
+    this.#decisions = new ExpiryDecisions(deps, this.records)
     this.#checkResults = new CheckResultSync(deps, this.records)
     this.#holders = new HolderQueries(deps, deps.peers, this.records, () => this.#flush())
     this.#loader = new SnapshotLoader({
@@ -112,9 +107,13 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
 
   /** Starts replication. Resolves when the initial load from peers has finished. */
   start(): Promise<void> {
-    const { clock, peers } = this.#deps
+    const { clock, peers, stalls } = this.#deps
     const every = (ms: number, run: () => void): void => {
-      this.#timers.push(clock.every(millis(ms), run))
+      const onTimer = (): void => {
+        stalls.detect()
+        run()
+      }
+      this.#timers.push(clock.every(millis(ms), onTimer))
     }
     const onConnect = (name: MemberName): void => this.#loader.onConnect(name)
     this.#timers.push(peers.listen((from, bytes) => this.#onMessage(from, bytes), onConnect))
@@ -136,16 +135,7 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
   }
 
   get isReady(): boolean {
-    this.#deps.stalls.lastStall()
-    return this.#isLoaded
-  }
-
-  /**
-   * Whether this member has loaded all records and has observed heartbeats long enough to tell
-   * which instances are alive.
-   */
-  get isSynced(): boolean {
-    return this.isReady && this.#syncState.hasLiveness
+    return this.#deps.state.may('serve')
   }
 
   /** Whether this member is ready, and no instance waits for its client to register again. */
@@ -193,24 +183,26 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     return this.#holders.ask(locations)
   }
 
-  hasStalledSince(lastSeenAt: number): boolean {
-    this.#deps.stalls.lastStall()
-    return lastSeenAt < this.#recoveredAt + LEAVING_MS
+  mayHaveDrivenAway(lastSeenAt: number): boolean {
+    return mayHaveDrivenAway(this.#deps.state.current, lastSeenAt)
   }
 
   recordHeartbeat(ref: ServiceRef, key: InstanceKey): void {
     this.#reporter.recordHeartbeat(ref, key)
   }
 
-  graceMsOf(lease: InstanceLease, now: number): number {
-    return heartbeatGraceMs(lease, now, this.#syncState, this.records, () => this.#delayMsOf(lease))
-  }
-
-  /** Returns how long this member leaves an overdue heartbeat to other members. */
-  #delayMsOf({ ref, key }: InstanceLease): number {
-    if (this.#deps.connections.succession.takeOver(ref, key) !== undefined) return 0
-    if (!this.#isAuthority({ ref })) return NON_OWNER_DELAY_MS
-    return 0
+  expiryFactsOf(lease: InstanceLease, now: number): ClusterExpiryFacts {
+    const { ref, key, times, renewedAt, lastHeartbeatAt = renewedAt } = lease
+    const { countsFrom } = this.#deps.state
+    if (times !== DISCONNECTED_TIMES) {
+      const hasSuccessor = this.#deps.connections.succession.takeOver(ref, key) !== undefined
+      return { countsFrom, waitsForOwner: !hasSuccessor && !this.#isAuthority(lease) }
+    }
+    const { replicas, ages } = this.records
+    const replica = replicas.get(asRecordId((lease.recordId ??= recordIdOf(ref, key))))
+    if (replica?.stage !== OPEN) return { countsFrom }
+    const idleMs = now - Math.max(countsFrom, lastHeartbeatAt)
+    return { countsFrom, connection: ages.silenceOf(replica, idleMs) }
   }
 
   hasRemoteConnection({ connection }: Instance): boolean {
@@ -224,11 +216,7 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
 
   /** Handles a process stall, after which the local state may be stale. */
   #onStall(stallMs: number): void {
-    this.#recoveredAt = Math.max(this.#recoveredAt, this.#deps.clock.now())
-    if (stallMs <= RELOAD_STALL_MS) return
-    this.#recoveredAt = Infinity
-    this.#resumedAt = this.#deps.clock.now()
-    this.#syncState.invalidate()
+    if (!needsReload(stallMs)) return
     // Peers got the heartbeats meanwhile. If none reports them, the timeouts restart.
     this.#deps.health.countStall(stallMs)
     if (stallMs > STALE_RECORD_MS) this.records.stale.markOld(0)
@@ -240,23 +228,19 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
    * just become reachable again.
    */
   #resync(reconnected?: MemberName): void {
-    this.#isLoaded = false
     this.#reporter.clear()
     this.#decisions.clear()
     const { membership, peers } = this.#deps
-    membership.resetStability()
     const isAwaited = (name: MemberName): boolean =>
       name === reconnected || membership.living.includes(name)
     this.#loader.start(peers.others.filter(isAwaited))
   }
 
-  #finishLoading(result: SnapshotLoadResult): void {
+  #finishLoading(result: LoadResult): void {
     // The only member of a cluster has no peer that could confirm its old records.
     const isPeerComplete = result.isComplete && this.#deps.peers.others.length > 0
-    this.records.stale.removeUnconfirmed(isPeerComplete, this.#syncState.isComplete)
-    this.#syncState.onLoaded(result)
-    this.#isLoaded = true
-    if (this.#recoveredAt === Infinity) this.#recoveredAt = this.#deps.clock.now()
+    this.records.stale.removeUnconfirmed(isPeerComplete, this.#deps.state.may('vouch_for_records'))
+    this.#deps.state.apply({ kind: 'loaded', ...result, leaseNow: this.#deps.health.now })
     this.#deps.membership.refresh()
     const records = this.records.replicas.size
     const fields = { isFull: result.isComplete, records }
@@ -314,14 +298,14 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
    * full cluster restart.
    */
   #onExpiredRecord(replica: ReplicaRecord): void {
-    const { membership, health } = this.#deps
-    const isStable = membership.isStable && !health.isIsolated
-    if (isStable) this.#decisions.announce(replica, true)
+    const { state, health } = this.#deps
+    if (state.may('speak_for_cluster') && !health.isIsolated)
+      this.#decisions.announce(replica, true)
   }
 
   #isAuthority({ ref }: Pick<ReplicaRecord, 'ref'>): boolean {
-    const { membership } = this.#deps
-    return membership.isStable && membership.isOwner(ref)
+    const { state, membership } = this.#deps
+    return state.may('speak_for_cluster') && membership.isOwner(ref)
   }
 
   #queue(name: RecordId): void {
@@ -343,23 +327,20 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
   }
 
   #tick(): void {
-    this.#deps.stalls.lastStall()
-    if (!this.#isLoaded) return
-    this.#deps.membership.refresh()
-    if (this.#deps.membership.isNewlyCutOff) {
-      this.#recoveredAt = Math.max(this.#recoveredAt, this.#deps.clock.now())
-    }
+    const { state, membership } = this.#deps
+    if (!this.isReady) return
+    membership.refresh()
+    state.apply({ kind: 'silence_measured', silentMs: membership.majoritySilentMs })
     // A member that has just returned has missed results, and may have found false failures.
-    if (this.#deps.membership.hasNewOwners) this.#sendCheckReport()
+    if (!state.may('trust_owners')) this.#sendCheckReport()
     this.#deps.connections.closeDeparted()
     this.records.pruneTombstones()
-    if (this.#syncState.isComplete) this.records.stale.recordAlive()
+    if (state.may('vouch_for_records')) this.records.stale.recordAlive()
     this.#decisions.promoteLocal((replica) => this.#isAuthority(replica))
   }
 
   #report(): void {
-    this.#deps.stalls.lastStall()
-    const decisions = this.#isLoaded ? this.#decisions.current() : []
+    const decisions = this.isReady ? this.#decisions.current() : []
     for (const report of this.#reporter.next(decisions))
       this.#broadcast(encodeDistroMessage(report))
   }
@@ -376,11 +357,12 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
   }
 
   #onMessage(from: MemberName, bytes: Uint8Array): void {
-    this.#deps.stalls.lastStall()
-    if (this.#deps.membership.wasPartitionedFrom(from, STALE_RECORD_MS)) {
+    const { stalls, state, membership } = this.#deps
+    stalls.detect()
+    if (!state.may('trust_tombstones') && membership.silentMsOf(from) > STALE_RECORD_MS) {
       // The partition lasted so long that peers may have dropped their tombstones.
       this.records.stale.markOld(RECENT_HEARTBEAT_MS)
-      this.#deps.membership.endPartition()
+      state.apply({ kind: 'long_partition_ended' })
       this.#resync(from)
     }
     let message: DistroMessage | undefined
@@ -399,21 +381,18 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     else if (message.kind === 'report') this.#onReport(from, message, bytes)
     else if (message.kind === 'records') {
       // Other updates received while loading are covered by the load or repaired afterwards.
-      if (this.#isLoaded || this.#loader.takesUpdatesFrom(from)) this.#accept(message.records)
-    } else if (this.#isLoaded && this.#checkResults.apply(message)) {
+      if (this.isReady || this.#loader.takesUpdatesFrom(from)) this.#accept(message.records)
+    } else if (this.isReady && this.#checkResults.apply(message)) {
       this.#relay(from, message.origin, bytes)
     }
   }
 
   #handleRequest(from: MemberName, message: SyncRequest): void {
     if (message.kind === 'load') {
-      const { membership, self } = this.#deps
-      const { isComplete: isSynced } = this.#syncState
-      const sender = {
-        start: self.start,
-        isSynced,
-        hasHeartbeats: this.isSynced && membership.isStable,
-      }
+      const { state, health, self } = this.#deps
+      const hasHeartbeats =
+        knowsLiveness(state.current, health.now) && state.may('speak_for_cluster')
+      const sender = { start: self.start, isSynced: state.may('vouch_for_records'), hasHeartbeats }
       this.#send(from, SnapshotLoader.buildPage(this.records, message, sender))
     } else if (this.isReady) this.antiEntropy.onMessage(from, message)
   }
@@ -430,11 +409,11 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     const { membership, peers } = this.#deps
     const { origin, start, sequence, heartbeats, decisions } = report
     // A report that was queued during a stall is older than it appears.
-    const isStale = this.#deps.clock.now() - this.#resumedAt < QUEUED_REPORTS_MS
+    const isStale = !this.#deps.state.may('trust_reports')
     if (origin === peers.self || isStale || !membership.acceptReport(origin, start, sequence))
       return
     this.records.catchUp(report.latest)
-    if (!this.#isLoaded) {
+    if (!this.isReady) {
       if (!this.#loader.takesUpdatesFrom(from)) return
       this.#relay(from, origin, bytes)
       // The next pages reflect these heartbeats, but the earlier pages do not.
@@ -480,24 +459,4 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
   #send(to: MemberName, message: DistroMessage): void {
     this.#deps.peers.send(to, encodeDistroMessage(message))
   }
-}
-
-/**
- * Returns the grace period, in milliseconds, that this member adds to an instance's heartbeat
- * timeout.
- */
-function heartbeatGraceMs(
-  lease: InstanceLease,
-  now: number,
-  { countsFrom }: Pick<SyncState, 'countsFrom'>,
-  records: DistroRecords,
-  delayMs: () => number,
-): number {
-  const { ref, key, times, renewedAt, lastHeartbeatAt = renewedAt } = lease
-  const grace = Math.max(0, countsFrom - renewedAt)
-  if (times !== DISCONNECTED_TIMES) return grace + minGraceMs(times) + delayMs()
-  const replica = records.replicas.get(asRecordId((lease.recordId ??= recordIdOf(ref, key))))
-  if (replica?.stage !== OPEN) return grace
-  const ageMs = records.ages.ageOf(replica, now - countsFrom, now - lastHeartbeatAt)
-  return Math.max(grace, now - renewedAt - ageMs)
 }

@@ -3,7 +3,6 @@ import type { ExpiryDecision } from '../../core/distro/messages.ts'
 import { GONE, isNewerVersion } from '../../core/distro/record.ts'
 import type { ReplicaRecord } from '../../core/distro/replicas.ts'
 import { withInstanceFields, type Instance } from '../../core/registry/instance.ts'
-import type { SyncState } from './sync-state.ts'
 import type { DistroDeps } from './record-ages.ts'
 import type { DistroRecords } from './records.ts'
 import { heartbeatTimeoutMs } from '../../core/distro/heartbeat-grace.ts'
@@ -26,7 +25,6 @@ interface PendingDecision extends ExpiryDecision {
 export class ExpiryDecisions {
   readonly #deps: DistroDeps
   readonly #records: DistroRecords
-  readonly #syncState: SyncState
   readonly #pending = new Map<RecordId, PendingDecision>()
   /**
    * Instances that this member marked unhealthy without notifying its peers, because it did not own
@@ -34,8 +32,7 @@ export class ExpiryDecisions {
    */
   readonly #localOnly = new Set<ReplicaRecord>()
 
-  constructor(deps: DistroDeps, records: DistroRecords, syncState: SyncState) {
-    this.#syncState = syncState
+  constructor(deps: DistroDeps, records: DistroRecords) {
     this.#deps = deps
     this.#records = records
   }
@@ -103,7 +100,7 @@ export class ExpiryDecisions {
     if (isNewerVersion(current, decision)) return false
     const instance = this.#records.instanceOf(current)
     if (current.stage === GONE || instance === undefined) return true
-    const countedMs = this.#deps.health.now - this.#syncState.countsFrom
+    const countedMs = this.#deps.health.now - this.#deps.state.countsFrom
     const idleMs = this.#records.ages.ageOf(current, countedMs)
     if (idleMs < heartbeatTimeoutMs(instance, decision.isGone) - HEARTBEAT_SKEW_MS) return false
     this.#apply(current, instance, decision.isGone)

@@ -11,6 +11,8 @@ import type { EnginePorts } from '../ports.ts'
 import type { FeatureGate } from '../cluster/feature-gate.ts'
 import type { Membership } from '../cluster/membership.ts'
 import { DEAD_MS } from '../../core/cluster/timing.ts'
+import type { MemberStateMachine } from '../cluster/member-state-machine.ts'
+import type { ConnectionSilence } from '../../core/distro/expiry.ts'
 
 /** Dependencies shared by all Distro components. */
 export interface DistroDeps extends Pick<EnginePorts, 'clock' | 'telemetry' | 'copy'> {
@@ -18,6 +20,7 @@ export interface DistroDeps extends Pick<EnginePorts, 'clock' | 'telemetry' | 'c
   readonly health: LeaseExpiry
   readonly connections: ClientConnections
   readonly membership: Membership
+  readonly state: MemberStateMachine
   readonly featureGate: Pick<FeatureGate, 'supports'> | undefined
   readonly limits: NamingLimits
   /** The identity of this member's current process. */
@@ -41,16 +44,23 @@ export class RecordAges {
    * Returns the milliseconds since the instance was last seen alive, or since removal for a
    * tombstone. An instance's time is limited to `maxMs`, and excludes the time for which the
    * cluster may have kept its client from registering again. Peers receive this age, so older
-   * releases accept the instance too. Pass `leaseIdleMs` if the instance's lease is at hand.
+   * releases accept the instance too.
    */
-  ageOf(replica: ReplicaRecord, maxMs: number = Infinity, leaseIdleMs?: number): number {
+  ageOf(replica: ReplicaRecord, maxMs: number = Infinity): number {
     const { clock, health } = this.#deps
     if (replica.stage === GONE) return clock.now() - replica.lastSeenAt
-    const idleMs = leaseIdleMs ?? health.timeSinceHeartbeat(replica.ref, replica.key) ?? 0
+    const idleMs = health.timeSinceHeartbeat(replica.ref, replica.key) ?? 0
+    return this.silenceOf(replica, Math.min(idleMs, maxMs)).countedMs
+  }
+
+  /** Returns the silence of an instance whose lease was last renewed `idleMs` ago. */
+  silenceOf(replica: ReplicaRecord, idleMs: number): ConnectionSilence {
     const holderMs = this.holderAgeOf(replica)
-    const ageMs = Math.max(0, Math.min(idleMs, holderMs, maxMs))
-    if (replica.stage !== OPEN || replica.holder === undefined) return ageMs
-    return this.#wave.countedMs(ageMs, clock.now(), holderMs === Infinity ? ageMs : holderMs)
+    const silentMs = Math.max(0, Math.min(idleMs, holderMs))
+    if (replica.stage !== OPEN || replica.holder === undefined)
+      return { silentMs, countedMs: silentMs }
+    const lostMs = holderMs === Infinity ? silentMs : holderMs
+    return { silentMs, countedMs: this.#wave.countedMs(silentMs, this.#deps.clock.now(), lostMs) }
   }
 
   /**

@@ -9,7 +9,6 @@ import {
 import { isSameVersion } from '../../core/distro/record.ts'
 import { recordPosition, RECORD_POSITIONS } from '../../core/distro/replicas.ts'
 import type { MemberName } from '../../core/cluster/ids.ts'
-import type { SnapshotLoadResult } from './sync-state.ts'
 import type { DistroRecords } from './records.ts'
 import type { Membership } from '../cluster/membership.ts'
 import type { EngineClock, Peers } from '../ports.ts'
@@ -20,6 +19,7 @@ import {
   LOAD_TIMEOUT_MS,
   STALE_RECORD_MS,
 } from '../../core/cluster/timing.ts'
+import type { LoadResult } from '../../core/cluster/member-state.ts'
 
 /**
  * Number of times that stalls make an unfinished load begin again. After that, it continues, so
@@ -38,7 +38,7 @@ export interface SnapshotLoaderDeps {
   readonly records: DistroRecords
   readonly membership: Membership
   readonly send: (to: MemberName, message: DistroMessage) => void
-  readonly done: (result: SnapshotLoadResult) => void
+  readonly done: (result: LoadResult) => void
 }
 
 /** Loads all Distro records from all peers page by page, at startup and after a long stall. */

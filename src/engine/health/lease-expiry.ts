@@ -34,6 +34,7 @@ import type { EnginePorts } from '../ports.ts'
 import type { SwitchStore } from './switches.ts'
 import { WaitingHeartbeats } from './waiting-heartbeats.ts'
 import type { ProbeOptions } from './probe-driver.ts'
+import { expiryOf, type ClusterExpiryFacts, type Expiry } from '../../core/distro/expiry.ts'
 
 /** How often leases are checked for expiry. */
 const TICK_MS = millis(100)
@@ -111,8 +112,7 @@ export interface ClusterExpiryPolicy {
   readonly isReady: boolean
   /** Records a heartbeat received by this member, to be reported to peers. */
   recordHeartbeat(ref: ServiceRef, key: InstanceKey): void
-  /** Returns the grace period, in milliseconds, that this member adds to the lease's timeout. */
-  graceMsOf(lease: InstanceLease, now: Millis): number
+  expiryFactsOf(lease: InstanceLease, now: Millis): ClusterExpiryFacts
   /** Returns true if the instance's connection is not one of this member's. */
   hasRemoteConnection(instance: Instance): boolean
   /** Returns true if a live peer holds an open connection for the instance. */
@@ -126,11 +126,8 @@ interface ExpiryContext {
    * Used to detect that this server has lost its network.
    */
   sources(): Iterable<HeartbeatSource>
-  /**
-   * Returns true if most peers are unreachable, in which case this member leaves expiry to the
-   * majority.
-   */
-  isInMinority(): boolean
+  /** Returns true if this member has no stable majority, and so leaves expiry to the others. */
+  lacksMajority(): boolean
   /** Returns true if removing this empty service would let another service take its DNS name. */
   protectsName(ref: ServiceRef): boolean
   /** Returns the change that lists another client's registration instead, or else `change`. */
@@ -187,10 +184,7 @@ export class LeaseExpiry {
     this.#registry = registry
     this.#options = options
     this.#clock = new LeaseClock(ports.clock.now(), STALL_MS)
-    this.#leases = new Leases(
-      this.#now(),
-      (lease, now) => this.clusterPolicy?.graceMsOf(lease, now) ?? 0,
-    )
+    this.#leases = new Leases(this.#now(), (lease, now) => this.#expiryOf(lease, now).graceMs)
     this.#isolation = new IsolationDetector({
       ...ports,
       mayProbe: options.checks.isEnabled,
@@ -298,6 +292,10 @@ export class LeaseExpiry {
    */
   get now(): Millis {
     return this.#now()
+  }
+
+  #expiryOf(lease: InstanceLease, now: Millis): Expiry {
+    return expiryOf(lease, now, this.clusterPolicy?.expiryFactsOf(lease, now))
   }
 
   /** Returns true if the instance sends heartbeats or has a live connection. */
@@ -471,7 +469,7 @@ export class LeaseExpiry {
     if (hasEnded || !this.#options.keepWhenIsolated) return false
     if (from !== undefined && isLocalSource(from)) return false
     const isShort = this.#now() - (lastHeartbeatAt ?? renewedAt) <= ISOLATION_MAX_MS
-    return (isShort || this.#context.isInMinority()) && this.#isolation.check()
+    return (isShort || this.#context.lacksMajority()) && this.#isolation.check()
   }
 
   /** Collects the hosts that are expected to be in contact with this server. */

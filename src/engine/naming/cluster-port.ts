@@ -28,5 +28,5 @@ export interface NamingCluster {
    */
   askHolders(locations: readonly InstanceLocation[]): Promise<boolean>
   /** Returns true if a stall or a cut may have driven away a client last seen at that time. */
-  hasStalledSince(lastSeenAt: number): boolean
+  mayHaveDrivenAway(lastSeenAt: number): boolean
 }

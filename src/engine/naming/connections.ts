@@ -32,8 +32,8 @@ interface ConnectionsDeps {
   readonly registry: Registry
   readonly builder: InstanceBuilder
   readonly health: Pick<LeaseExpiry, 'waitingAgeOf'>
-  readonly stalls: Pick<StallDetector, 'lastStall' | 'onStall'>
   readonly featureGate: { supports(level: FeatureLevel): boolean } | undefined
+  readonly stalls: Pick<StallDetector, 'detect' | 'onStall'>
   readonly limits: Pick<NamingLimits, 'memoryMax'>
   readonly clock: Pick<EngineClock, 'now' | 'wall'>
   readonly telemetry: Pick<Telemetry, 'count' | 'event'>
@@ -325,7 +325,7 @@ export class ClientConnections implements HolderStatus {
     const client = this.#open.get(connection)
     if (this.cluster === undefined || client === undefined) return false
     if (this.serviceCountOf(connection) === 0) return false
-    return reason === 'moved' || this.cluster.hasStalledSince(client.lastSeenAt)
+    return reason === 'moved' || this.cluster.mayHaveDrivenAway(client.lastSeenAt)
   }
 
   #register(
@@ -424,7 +424,7 @@ export class ClientConnections implements HolderStatus {
   /** Returns true if a client closed its connection for no reason that lies with this server. */
   #hasClientEnded(connection: ConnectionId, reason: DisconnectReason): boolean {
     if (reason !== 'disconnected' || this.#departed.has(connection)) return false
-    this.#deps.stalls.lastStall()
+    this.#deps.stalls.detect()
     return (this.#open.get(connection)?.lastSeenAt ?? Infinity) >= this.#stalledAt
   }
 

@@ -58,6 +58,11 @@ export class StallDetector {
     this.#listeners.push(listener)
   }
 
+  /** Tells the listeners of a stall that has just ended. Call it before handling an event. */
+  detect(): void {
+    this.#check()
+  }
+
   /**
    * Checks for a new process stall and returns the number of stalls since startup, which also
    * identifies the latest stall.
@@ -65,6 +70,12 @@ export class StallDetector {
   lastStall(): number {
     this.#check()
     return this.#last
+  }
+
+  /** The length of a stall that the listeners have yet to learn of. Reading it has no effect. */
+  get unrecordedStallMs(): number | undefined {
+    const now = this.#clock.now()
+    return this.#pausedMs(now) > REQUEST_WAIT_MAX_MS ? now - this.#tickedAt : undefined
   }
 
   /** True while requests sent before the last stall may still arrive. */
@@ -92,9 +103,13 @@ export class StallDetector {
 
   #check(): Millis {
     const now = this.#clock.now()
-    const pausedMs = Math.max(now - this.#readAt, this.#clock.wall() - now - this.#wallOffsetMs)
+    const pausedMs = this.#pausedMs(now)
     if (pausedMs > REQUEST_WAIT_MAX_MS) this.#end(now, pausedMs)
     return now
+  }
+
+  #pausedMs(now: Millis): number {
+    return Math.max(now - this.#readAt, this.#clock.wall() - now - this.#wallOffsetMs)
   }
 
   #end(now: Millis, pausedMs: number): void {

@@ -28,7 +28,7 @@ test('reports of 14,000 simultaneous heartbeat timeouts fit the message size', a
   const { member, clock, sent, deliver } = await startClustered({ name: 'a'.repeat(63) })
   const { registry, cluster } = member
   const lists = { heartbeats: [], decisions: [] }
-  for (let sequence = 1; cluster?.membership.isStable !== true; sequence++) {
+  for (let sequence = 1; cluster?.state.may('speak_for_cluster') !== true; sequence++) {
     deliver({ kind: 'report', origin: OTHER, start: 1, sequence, latest: 0, members: [], ...lists })
     clock.pass(2_000)
   }

@@ -10,7 +10,7 @@ import { RECORD_POSITIONS } from '../../../src/core/distro/replicas.ts'
 import { parseWeight } from '../../../src/core/registry/ids.ts'
 import { encodeInstanceRecord, instanceRecordKey } from '../../../src/core/registry/records.ts'
 import { SnapshotLoader } from '../../../src/engine/distro/snapshot-loader.ts'
-import type { SnapshotLoadResult } from '../../../src/engine/distro/sync-state.ts'
+import type { LoadResult } from '../../../src/core/cluster/member-state.ts'
 import type { Peers } from '../../../src/engine/ports.ts'
 import { clockDriver } from '../../contracts/clock-driver.ts'
 import { instance, ref } from '../../core/registry/build.ts'
@@ -40,6 +40,7 @@ async function startWith(
 /** Stalls `loader`, so that it loads from `peer`. Returns the number of whole records sent. */
 function load(loader: ClusteredFixture, peer: ClusteredFixture, isPeerOlder: boolean): number {
   loader.clock.stall(4_000)
+  loader.member.stalls.detect()
   expect(loader.member.cluster?.distro.isReady).toBe(false)
   let count = 0
   for (let next = 0; next < RECORD_POSITIONS;) {
@@ -105,7 +106,7 @@ async function startLoading() {
   const { member, clock } = await startClustered()
   const { distro, membership } = member.cluster ?? expect.unreachable()
   const requests = new Map<string, DistroMessage>()
-  const results: SnapshotLoadResult[] = []
+  const results: LoadResult[] = []
   const others = [OTHER, parseMemberName('c')]
   const loader = new SnapshotLoader({
     clock,
@@ -211,6 +212,7 @@ test('updates and heartbeats count during a long load, from the first page on', 
   const [loader, peer] = [await startWith(1), await startWith(5_000)]
   const { registry, health, cluster } = loader.member
   loader.clock.stall(4_000)
+  loader.member.stalls.detect()
   expect(cluster?.distro.isReady).toBe(false)
   loader.deliver({ kind: 'records', records: [recordOf(0, 2)] })
   expect(registry.find(ref('s0'), key)?.weight).toBe(1)
@@ -244,7 +246,7 @@ test('a loading member relays reports between peers that cannot reach each other
   clock.pass(2_000)
   const [report = expect.unreachable()] = ofKind(sent.get(third) ?? [], 'report')
   clock.stall(4_000)
-  expect(member.cluster?.distro.isReady).toBe(false)
+  member.stalls.detect()
   const { id } = ofKind(sent.get(OTHER) ?? [], 'load').at(-1) ?? expect.unreachable()
   const page = {
     kind: 'page',

@@ -20,6 +20,7 @@ import { SimPasswords } from '../passwords.ts'
 import { LOST, SimProber, SimTargets, type ProbeBehavior } from '../prober.ts'
 import type { SimStore } from '../store.ts'
 import type { SimNetwork } from './network.ts'
+import { knowsLiveness } from '../../../src/core/cluster/member-state.ts'
 
 /** Idle time after which a connection is probed and then closed, in ms. */
 const IDLE_MS = 20_000
@@ -122,7 +123,8 @@ export class SimHost {
 
   /** Whether the member is fully synchronized with its peers. */
   get isFull(): boolean {
-    return this.isReady && this.member?.cluster?.distro.isSynced === true
+    if (!this.isReady || this.member?.cluster === undefined) return false
+    return knowsLiveness(this.member.cluster.state.current, this.member.health.now)
   }
 
   async start(): Promise<void> {

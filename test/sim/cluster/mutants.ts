@@ -1,13 +1,12 @@
 import type { Mutant } from '../mutants/list.ts'
 
 const DRIVER = 'src/engine/distro/distro.ts'
-const KNOWLEDGE = 'src/engine/distro/sync-state.ts'
+const STATE = 'src/core/cluster/member-state.ts'
 const REPORTS = 'src/engine/distro/status-reporter.ts'
 const RECORDS = 'src/engine/distro/records.ts'
 const VERDICTS = 'src/engine/distro/expiry-decisions.ts'
 const LOADER = 'src/engine/distro/snapshot-loader.ts'
 const COMPARISON = 'src/engine/distro/anti-entropy.ts'
-const MEMBERSHIP = 'src/engine/cluster/membership.ts'
 const MEMBERS = 'src/core/cluster/members.ts'
 const RECORD = 'src/core/distro/record.ts'
 const TAKE = 'src/core/distro/merge-record.ts'
@@ -31,9 +30,9 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
   {
     name: 'a member ignores its own long pause',
     seed: 11,
-    file: DRIVER,
-    find: 'if (stallMs <= RELOAD_STALL_MS) return',
-    put: 'if (stallMs >= 0) return',
+    file: STATE,
+    find: 'return stallMs > RELOAD_STALL_MS',
+    put: 'return false',
   },
   {
     name: 'heartbeats are not reported to peers',
@@ -46,14 +45,14 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: 'a partially synced member claims to be fully synced',
     seed: 9,
     file: DRIVER,
-    find: 'hasHeartbeats: this.isSynced && membership.isStable',
-    put: 'hasHeartbeats: true',
+    find: 'hasHeartbeats }',
+    put: 'hasHeartbeats: true }',
   },
   {
     name: 'cluster downtime counts towards the heartbeat timeout',
     seed: 9,
-    file: KNOWLEDGE,
-    find: 'if (!hasLiveness) this.countsFrom = health.now',
+    file: STATE,
+    find: 'countsFrom: event.hasLiveness ? state.countsFrom : event.leaseNow,',
     put: '',
   },
   {
@@ -116,8 +115,8 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     name: 'every member expires instances without waiting for the owner',
     seed: 110,
     file: DRIVER,
-    find: 'if (!this.#isAuthority({ ref })) return NON_OWNER_DELAY_MS',
-    put: '',
+    find: '!hasSuccessor && !this.#isAuthority(lease)',
+    put: 'false',
   },
   {
     name: 'clients are accepted before the initial sync',
@@ -136,16 +135,16 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
   {
     name: 'an owner expires instances right after a partition',
     seed: 176,
-    file: MEMBERSHIP,
-    find: 'this.#ports.clock.now() - since >= STABLE_MS',
-    put: 'since >= 0',
+    file: STATE,
+    find: 'now - majoritySince >= STABLE_MS',
+    put: 'true',
   },
   {
     name: 'an owner without a majority keeps acting as the owner',
     seed: 210,
-    file: MEMBERSHIP,
-    find: 'hasMajority ? (this.#majoritySince ?? now) : undefined',
-    put: '(this.#majoritySince ?? now) || hasMajority',
+    file: STATE,
+    find: 'if (!event.hasMajority) return { ...state, majoritySince: undefined }',
+    put: '',
   },
   {
     name: 'instances of an exited member are removed immediately',

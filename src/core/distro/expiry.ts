@@ -1,0 +1,61 @@
+import { NON_OWNER_DELAY_MS } from '../cluster/timing.ts'
+import type { ExpiryRule } from '../health/expiry-rule.ts'
+import { isDisconnectedLease, type InstanceLease } from '../health/lease.ts'
+import { minGraceMs } from './heartbeat-grace.ts'
+
+/** What a cluster member knows about an instance besides its lease. */
+export interface ClusterExpiryFacts {
+  /** See `MemberState.countsFrom`. */
+  readonly countsFrom: number
+  /** True if this member leaves missed heartbeats to the service's owner for now. */
+  readonly waitsForOwner?: boolean
+  /** Set if no member has declared the instance's connection closed. */
+  readonly connection?: ConnectionSilence
+}
+
+export interface ConnectionSilence {
+  /** Time since the client, or the member that holds its connection, was last known to be alive. */
+  readonly silentMs: number
+  /** The part of `silentMs` that a `ReconnectWave` lets count. */
+  readonly countedMs: number
+}
+
+export interface Expiry {
+  /** When the instance is removed unless the facts change. */
+  readonly deadline: number
+  /** The time that the rule adds to the lease's own timeouts. */
+  readonly graceMs: number
+  readonly rule: ExpiryRule
+}
+
+/**
+ * Returns when an ephemeral instance is removed, and the rule that sets this deadline. Times are
+ * those of the `LeaseClock`, which already excludes this server's stalls and overload. `cluster` is
+ * undefined on a standalone server.
+ */
+export function expiryOf(
+  { times, renewedAt }: Pick<InstanceLease, 'times' | 'renewedAt'>,
+  now: number,
+  cluster: ClusterExpiryFacts | undefined,
+): Expiry {
+  const after = (graceMs: number, rule: ExpiryRule): Expiry => ({
+    deadline: renewedAt + times.removeMs + graceMs,
+    graceMs,
+    rule,
+  })
+  const ownRule = isDisconnectedLease(times) ? 'connection_ended' : 'no_heartbeat'
+  if (cluster === undefined) return after(0, ownRule)
+  const { countsFrom, waitsForOwner, connection } = cluster
+  const restartMs = Math.max(0, countsFrom - renewedAt)
+  if (ownRule === 'no_heartbeat') {
+    const graceMs = restartMs + minGraceMs(times)
+    if (waitsForOwner === true) return after(graceMs + NON_OWNER_DELAY_MS, 'waits_for_owner')
+    if (restartMs > 0) return after(graceMs, 'count_restarted')
+    return after(graceMs, graceMs > 0 ? 'report_delay' : ownRule)
+  }
+  if (connection === undefined) return after(restartMs, restartMs > 0 ? 'count_restarted' : ownRule)
+  const { silentMs, countedMs } = connection
+  const graceMs = Math.max(restartMs, now - renewedAt - countedMs)
+  if (countedMs < silentMs) return after(graceMs, 'reconnect_wave')
+  return after(graceMs, silentMs >= now - countsFrom ? 'count_restarted' : 'client_moving')
+}

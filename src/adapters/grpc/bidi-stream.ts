@@ -71,10 +71,7 @@ export class BidiStreamHandler {
   }
 
   #onMessage(connection: GrpcConnection, { type, body: text }: GrpcPayload): void {
-    this.#clients.recordActivity(
-      connection,
-      this.#deps.stalls.sentAfter(connection.sentAfter(Infinity)),
-    )
+    this.#clients.recordActivity(connection, connection.sentAfter(Infinity))
     const body = JsonBody.parse(text)
     if (body === undefined) return
     if (type === 'ConnectionSetupRequest') this.#setUp(connection, body)

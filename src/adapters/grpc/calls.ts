@@ -43,7 +43,7 @@ export class UnaryCallHandler {
   }
 
   serve(connection: GrpcConnection, stream: Http2Stream): StreamHandler {
-    const sentAfter = this.#deps.stalls.sentAfter(connection.sentAfter(stream.id))
+    const sentAfter = connection.sentAfter(stream.id)
     let message: GrpcPayload | undefined
     const frames = new GrpcFrameDecoder(
       this.#clients.arriving,

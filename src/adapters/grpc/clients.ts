@@ -148,8 +148,9 @@ export class GrpcClients {
     }
     this.#open.add(connection)
     this.#byClient.set(connection.client, clientCount + 1)
-    // The connection may have been made while this process was stalled.
-    if (stalls.isSettling) connection.pingAfterStall(stalls.lastStall())
+    // The connection may have been made while this process was stalled. A client answers the
+    // ping before its first write, because it waits for the response to its server check.
+    if (stalls.lastStall() > 0) connection.pingAfterStall(stalls.lastStall())
     return connection
   }
 

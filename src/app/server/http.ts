@@ -58,6 +58,7 @@ import { releasedKeyOf, type EffectiveSetting } from '../settings/read.ts'
 import type { Settings } from '../settings/settings.ts'
 import { createProxyProtocolReader } from './proxy-protocol.ts'
 import { formatAddress } from '../../kernel/address.ts'
+import { BACKLOG } from '../../adapters/http/admission/accept-backlog.ts'
 
 const ARCHIVES = {
   pack: packConfigs,
@@ -74,8 +75,6 @@ const ARCHIVES = {
 const WORKER_STALL_MS = 5_000
 /** How long in-flight requests may take to finish when the server stops. */
 const SHUTDOWN_GRACE_MS = 2_000
-/** The TCP accept backlog. It is large because all clients reconnect at once after a restart. */
-const BACKLOG = 4_096
 /**
  * Maximum number of attempts to find a port that is free on all listen addresses, when `http.port`
  * is 0.

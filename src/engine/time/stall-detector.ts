@@ -4,12 +4,6 @@ import type { EngineClock } from '../ports.ts'
 import { REQUEST_WAIT_MAX_MS } from '../../core/cluster/timing.ts'
 
 const TICK_MS = millis(250)
-/**
- * After a process stall, TCP may keep retransmitting old requests for about as long as the stall
- * lasted. That period is estimated as the stall's length, capped at `RESENT_MAX_MS`, plus
- * `RESENT_MIN_MS`.
- */
-const [RESENT_MIN_MS, RESENT_MAX_MS] = [1_000, 120_000]
 
 /** Called with the monotonic ms for which the process was stalled. */
 type StallListener = (stalledMs: number) => void
@@ -19,13 +13,13 @@ type StallListener = (stalledMs: number) => void
  * before or during a stall are rejected as `late`, because by the time they are read, the client
  * may have given up and written to another server. To recognize them, stalls are numbered from 1,
  * and each request is tagged with the number of the last stall that ended before it was sent.
+ * Only the request's connection can prove that number: TCP retransmits for minutes, and a busy
+ * server may read a request arbitrarily late.
  */
 export class StallDetector {
   readonly #clock: Pick<EngineClock, 'now' | 'wall' | 'every'>
   readonly #listeners: StallListener[] = []
   #last = 0
-  /** Until this time, requests sent before the last stall may still arrive. */
-  #settledAt = Number.NEGATIVE_INFINITY
   #tickedAt: number
   /**
    * Time of the timer tick before the last one. All network data that had arrived by this time has
@@ -78,33 +72,17 @@ export class StallDetector {
     return this.#pausedMs(now) > REQUEST_WAIT_MAX_MS ? now - this.#tickedAt : undefined
   }
 
-  /** True while requests sent before the last stall may still arrive. */
-  get isSettling(): boolean {
-    return this.#check() < this.#settledAt
-  }
-
-  /**
-   * Returns the number of the last process stall that certainly ended before a just-received
-   * request was sent. Normally this is the latest stall. While requests from before that stall may
-   * still arrive, it returns `proven`, the number already established for the request's connection.
-   */
-  sentAfter(proven: number): number {
-    const now = this.#check()
-    return now < this.#settledAt ? proven : this.#last
-  }
-
   /**
    * Records a process stall of unknown length that was detected by other means than the local
    * clocks.
    */
   reportStall(): void {
-    this.#end(this.#clock.now(), RESENT_MAX_MS)
+    this.#end(this.#clock.now())
   }
 
   #check(): Millis {
     const now = this.#clock.now()
-    const pausedMs = this.#pausedMs(now)
-    if (pausedMs > REQUEST_WAIT_MAX_MS) this.#end(now, pausedMs)
+    if (this.#pausedMs(now) > REQUEST_WAIT_MAX_MS) this.#end(now)
     return now
   }
 
@@ -112,10 +90,9 @@ export class StallDetector {
     return Math.max(now - this.#readAt, this.#clock.wall() - now - this.#wallOffsetMs)
   }
 
-  #end(now: Millis, pausedMs: number): void {
+  #end(now: Millis): void {
     const stalledMs = now - this.#tickedAt
     this.#last++
-    this.#settledAt = now + Math.min(pausedMs, RESENT_MAX_MS) + RESENT_MIN_MS
     this.#tickedAt = this.#readAt = now
     this.#wallOffsetMs = this.#clock.wall() - now
     for (const listener of this.#listeners) listener(stalledMs)

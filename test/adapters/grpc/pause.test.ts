@@ -23,7 +23,9 @@ test('requests sent before a server stall are rejected, later ones are executed'
     client.request('ConfigPublishRequest', { ...CONFIG, content: 'old' }),
   ]
   // The server has not read the requests yet.
-  fixture.built.clock.stall(20_000)
+  fixture.built.clock.stall(4_000)
+  // It catches up for longer than it has stalled.
+  fixture.built.clock.pass(8_000)
   expect((await Promise.all(requests)).map(codeOf)).toEqual([LATE, LATE, LATE])
   expect([fixture.hosts('a'), fixture.hosts('p')]).toEqual(['10.0.0.1:8080/DEFAULT+', ''])
   const again = await client.request('ConfigPublishRequest', { ...CONFIG, content: 'new' })
@@ -41,6 +43,13 @@ test('a client that was idle during the stall is not rejected', async () => {
   await pinged
   const [connection] = fixture.server.clients
   await fixture.until(() => connection?.sentAfter(Infinity) === 1)
+  expect(codeOf(await client.request('InstanceRequest', register('a', 1)))[1]).toBe(0)
+})
+
+test('a client that connects after a stall is not rejected', async () => {
+  await using fixture = await GrpcFixture.start()
+  fixture.built.clock.stall(20_000)
+  const client = await fixture.connect()
   expect(codeOf(await client.request('InstanceRequest', register('a', 1)))[1]).toBe(0)
 })
 

@@ -3,8 +3,10 @@ import { connect, type Socket } from 'node:net'
 import { expect, test } from 'vitest'
 import { TlsListener } from '../../../src/adapters/http/tls-listener.ts'
 import { HttpFixture } from './fixture.ts'
+import { BACKLOG } from '../../../src/adapters/http/admission/accept-backlog.ts'
 
 const INSTANCE = '/nacos/v1/ns/instance'
+const LIST = `GET ${INSTANCE}/list?serviceName=a`
 const LATE = /^HTTP\/1\.1 503 [^]*onnection: close\r\n[^]*send it again$/
 
 async function listen({ server }: HttpFixture): Promise<() => Socket> {
@@ -29,18 +31,57 @@ function register(ip: string): string {
   return `POST ${INSTANCE}?serviceName=a&port=80&ip=${ip}`
 }
 
-test('after a stall an existing connection can read, but its first write is rejected', async () => {
+test('a write on a connection from before a stall is rejected, however late it is read', async () => {
   await using fixture = new HttpFixture()
   const open = await listen(fixture)
   const old = open()
   expect(await send(old, register('10.0.0.1'), /ok$/)).toMatch(/ 200 /)
   fixture.clock.stall(10_000)
-  expect(await send(old, `GET ${INSTANCE}/list?serviceName=a`, /}$/)).toContain('10.0.0.1')
+  fixture.clock.pass(12_000)
   expect(await send(old, register('10.0.0.2'), /$^/)).toMatch(LATE)
   const fresh = open()
   expect(await send(fresh, register('10.0.0.3'), /ok$/)).toMatch(/ 200 /)
   expect(await fixture.hosts('serviceName=a')).toBe('10.0.0.1:80/DEFAULT+ 10.0.0.3:80/DEFAULT+')
   fresh.destroy()
+})
+
+test('a write that follows a response from after the stall is fresh', async () => {
+  await using fixture = new HttpFixture()
+  const old = (await listen(fixture))()
+  await send(old, register('10.0.0.1'), /ok$/)
+  fixture.clock.stall(10_000)
+  expect(await send(old, LIST, /}$/)).toContain('10.0.0.1')
+  expect(await send(old, register('10.0.0.2'), /ok$/)).toMatch(/ 200 /)
+  old.destroy()
+})
+
+test('a write that was pipelined behind a read during a stall is rejected', async () => {
+  await using fixture = new HttpFixture()
+  const old = (await listen(fixture))()
+  await send(old, LIST, /}$/)
+  fixture.clock.stall(10_000)
+  const requests = `${LIST} HTTP/1.1\r\nHost: x\r\n\r\n${register('10.0.0.1')}`
+  expect(await send(old, requests, /ok$/)).toMatch(/ 200 [^]* 503 [^]*send it again$/)
+})
+
+test('an idle connection from before a stall is closed', async () => {
+  await using fixture = new HttpFixture()
+  const old = (await listen(fixture))()
+  await send(old, LIST, /}$/)
+  fixture.clock.stall(10_000)
+  fixture.member.stalls.detect()
+  await once(old.resume(), 'close')
+  expect(old.readableEnded).toBe(true)
+})
+
+test('connections count as fresh again although new ones never stop arriving', async () => {
+  await using fixture = new HttpFixture()
+  fixture.clock.stall(10_000)
+  let accepted = 0
+  while (fixture.admission.accept() === 0 && ++accepted < 2 * BACKLOG) {
+    await new Promise((done) => void setImmediate(done))
+  }
+  expect(accepted).toBe(BACKLOG + 2)
 })
 
 test('requests in the accept queue during a stall are rejected as possibly abandoned', async () => {

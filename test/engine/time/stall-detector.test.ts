@@ -32,32 +32,17 @@ class Process {
 test('a request sent before or during a pause is stale, whenever it is executed', () => {
   const proc = new Process()
   const { clock, pauses } = proc
-  const connection = pauses.lastStall()
-  const before = pauses.sentAfter(connection)
+  const before = pauses.lastStall()
   expect(proc.isLate(before)).toBe(false)
   clock.stall(4_000)
-  expect(proc.isLate(before)).toBe(true)
-  const after = pauses.sentAfter(connection)
-  expect([proc.isLate(after), proc.stalls]).toEqual([true, [4]])
-  clock.pass(60_000)
-  expect([proc.isLate(before), proc.isLate(after)]).toEqual([true, true])
-})
-
-test('a new connection is trusted at once, an old one after stale requests have drained', () => {
-  const proc = new Process()
-  const { clock, pauses } = proc
-  const connection = pauses.lastStall()
-  clock.stall(4_000)
-  expect(proc.isLate(pauses.sentAfter(pauses.lastStall()))).toBe(false)
-  clock.pass(4_900)
-  expect([pauses.isSettling, proc.isLate(pauses.sentAfter(connection))]).toEqual([true, true])
-  clock.pass(700)
-  expect([pauses.isSettling, proc.isLate(pauses.sentAfter(connection))]).toEqual([false, false])
+  expect([proc.isLate(before), proc.stalls]).toEqual([true, [4]])
+  clock.pass(600_000)
+  expect([proc.isLate(before), proc.isLate(pauses.lastStall())]).toEqual([true, false])
 })
 
 test('repeated short delays do not count as a pause', () => {
   const proc = new Process()
-  const sentAfter = proc.pauses.sentAfter(0)
+  const sentAfter = proc.pauses.lastStall()
   for (let i = 0; i < 20; i++) {
     proc.clock.stall(1_900)
     proc.clock.pass(600)
@@ -67,7 +52,7 @@ test('repeated short delays do not count as a pause', () => {
 
 test('two short pauses count as one if no I/O happened between them', () => {
   const proc = new Process()
-  const sentAfter = proc.pauses.sentAfter(0)
+  const sentAfter = proc.pauses.lastStall()
   proc.clock.stall(1_500)
   // Timers run before I/O.
   proc.clock.step(proc.clock.now())
@@ -77,7 +62,7 @@ test('two short pauses count as one if no I/O happened between them', () => {
 
 test('detects a frozen machine when its wall clock jumps forward', () => {
   const proc = new Process()
-  const sentAfter = proc.pauses.sentAfter(0)
+  const sentAfter = proc.pauses.lastStall()
   proc.clock.stepWall(20_000)
   expect(proc.isLate(sentAfter)).toBe(true)
   // The monotonic clock shows no gap.
@@ -101,7 +86,7 @@ test('a stale request may read but not write', () => {
     deniedHeartbeats: refusedSigns,
     load: new RegistryLoad({ publish: () => undefined }),
   })
-  const sentAfter = stalls.sentAfter(0)
+  const sentAfter = stalls.lastStall()
   clock.stall(10_000)
   const authorize = <W extends Action>(action: W) =>
     access.authorize(action, '', NO_CREDENTIALS, sentAfter)

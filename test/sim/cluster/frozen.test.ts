@@ -15,11 +15,10 @@ const [FIRST, OLD, NEW, NEXT] = [1, 2, 3, 4] as const
 /** Registers with the weight, over a connection opened after the given pause. */
 async function register({ member }: SimHost, weight: number, madeAfter = 0): Promise<string> {
   if (member === undefined) return 'down'
-  const { access, naming, stalls } = member
+  const { access, naming } = member
   const wanted = { action: 'write', service: REF } as const
   try {
-    const sentAfter = stalls.sentAfter(madeAfter)
-    const grant = await access.authorize(wanted, '127.0.0.1', NO_CREDENTIALS, sentAfter)
+    const grant = await access.authorize(wanted, '127.0.0.1', NO_CREDENTIALS, madeAfter)
     await naming.register(grant, { ...SPEC, weight: parseWeight(weight) })
     return 'made'
   } catch (error) {

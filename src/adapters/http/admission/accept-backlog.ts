@@ -1,22 +1,31 @@
 import type { StallDetector } from '../../../engine/time/stall-detector.ts'
 
+/** The TCP accept backlog. It is large because all clients reconnect at once after a restart. */
+export const BACKLOG = 4_096
+
 /**
  * Detects connections that may have waited in the kernel's accept backlog while the server process
  * was stalled. Node accepts one connection per event-loop iteration, so the backlog is known to be
- * empty after the first iteration that accepts none.
+ * empty after the first iteration that accepts none. Under constant load, there may be no such
+ * iteration, but the old connections are gone after as many iterations as the backlog has places.
  */
 export class AcceptBacklog {
   readonly #stalls: StallDetector
-  #mayBeOld = false
+  readonly #onDrained: () => void
+  /** The most connections from before the last stall that a backlog can still hold. */
+  #oldMax = 0
   #accepted = 0
 
-  constructor(stalls: StallDetector) {
+  /** `onDrained` is called when the connections from before a stall have been accepted and read. */
+  constructor(stalls: StallDetector, onDrained: () => void) {
+    this.#onDrained = onDrained
     this.#stalls = stalls
     stalls.onStall(() => {
       // In the iteration in which a stall ends, the kernel may have been polled before the stall.
       this.#accepted = 1
-      if (!this.#mayBeOld) this.#poll()
-      this.#mayBeOld = true
+      if (this.#oldMax === 0) this.#poll()
+      // Linux queues one connection more than it is asked to.
+      this.#oldMax = BACKLOG + 2
     })
   }
 
@@ -28,14 +37,15 @@ export class AcceptBacklog {
   accept(): number {
     const last = this.#stalls.lastStall()
     this.#accepted++
-    return this.#mayBeOld ? last - 1 : last
+    return this.#oldMax > 0 ? last - 1 : last
   }
 
   #poll(): void {
     setImmediate(() => {
-      this.#mayBeOld = this.#accepted > 0
+      this.#oldMax = this.#accepted > 0 ? this.#oldMax - 1 : 0
       this.#accepted = 0
-      if (this.#mayBeOld) this.#poll()
+      if (this.#oldMax > 0) this.#poll()
+      else this.#onDrained()
     })
   }
 }

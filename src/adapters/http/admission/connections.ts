@@ -42,11 +42,17 @@ export interface HttpConnection {
   hasHeartbeat: boolean
   /** Number of pipelined requests waiting for an earlier response. */
   waiting: number
+  /** True once the client has sent a request without waiting for the previous response. */
+  isPipelined: boolean
+  /** The response to the latest request, until it has been sent. */
+  response: ServerResponse | undefined
+  /** The latest stall that is known to have ended before the end of `response`. */
+  respondsAfter: number
   /**
-   * Identifies the latest server event-loop stall that is known to have ended before this
-   * connection was opened. Used to detect stale requests.
+   * The latest stall that is known to have ended before the client sends its next request, because
+   * the connection was opened or its last response was sent after that stall.
    */
-  readonly madeAfter: number
+  freshAfter: number
   /**
    * Identifies the latest server event-loop stall that is known to have ended before the client
    * sent the current request. Used to reject writes that waited in a buffer during a later stall.
@@ -65,6 +71,7 @@ export class HttpConnections {
   readonly #heartbeating = new ConnectionsByClient<HttpConnection>()
   readonly #others = new ConnectionsByClient<HttpConnection>()
   #uses = 0
+  #lastStall = 0
 
   constructor(limits: HttpConnectionLimits) {
     this.#limits = limits
@@ -91,9 +98,20 @@ export class HttpConnections {
     if (reached !== undefined) this.#closeIdle(reached === 'client' ? client : undefined)
     // Counts as busy because its first request is on the way.
     const usedAt = ++this.#uses + BUSY_OFFSET
-    const times = { usedAt, madeAfter, sentAfter: madeAfter }
-    const identity = { client, leaseKey: leaseQueueKey(client), socket }
-    const connection = { ...identity, inFlight: 0, hasHeartbeat: false, waiting: 0, ...times }
+    const connection: HttpConnection = {
+      client,
+      leaseKey: leaseQueueKey(client),
+      socket,
+      usedAt,
+      inFlight: 0,
+      hasHeartbeat: false,
+      waiting: 0,
+      isPipelined: false,
+      response: undefined,
+      respondsAfter: madeAfter,
+      freshAfter: madeAfter,
+      sentAfter: madeAfter,
+    }
     this.#bySocket.set(socket, connection)
     this.#others.add(connection)
     socket.once('close', () => this.#remove(connection))
@@ -102,13 +120,32 @@ export class HttpConnections {
 
   /** Marks the connection as busy until the response has ended. */
   markBusy(connection: HttpConnection, response: ServerResponse): void {
-    connection.inFlight++
+    if (connection.inFlight++ > 0) connection.isPipelined = true
+    connection.response = response
+    connection.respondsAfter = this.#lastStall
     this.#touch(connection)
     // A response emits `close` only once.
     response.on('close', () => {
       connection.inFlight--
       this.#touch(connection)
+      connection.response = undefined
+      if (!connection.isPipelined) connection.freshAfter = connection.respondsAfter
     })
+  }
+
+  /** Records the end of the stall with that number. Unfinished responses will be sent after it. */
+  onStall(stall: number): void {
+    this.#lastStall = stall
+    for (const connection of this.#bySocket.values()) {
+      if (connection.response?.writableEnded === false) connection.respondsAfter = stall
+    }
+  }
+
+  /** Closes the idle connections whose next write would be refused, so that no pool keeps them. */
+  closeFenced(): void {
+    for (const { usedAt, freshAfter, socket } of this.#bySocket.values()) {
+      if (usedAt < BUSY_OFFSET && freshAfter < this.#lastStall) socket.destroy()
+    }
   }
 
   /**

@@ -73,7 +73,8 @@ export class HttpAdmission {
     this.limits = limits
     this.#scheduler = scheduler
     this.#stalls = stalls
-    this.#backlog = new AcceptBacklog(stalls)
+    this.#backlog = new AcceptBacklog(stalls, () => this.#connections.closeFenced())
+    stalls.onStall(() => this.#connections.onStall(stalls.lastStall()))
     this.#onHeartbeatLoss = onHeartbeatLoss
     this.#connections = new HttpConnections(limits)
     this.#pipeline = new Pipeline(limits.pipelinedMax)
@@ -111,8 +112,9 @@ export class HttpAdmission {
     const connection = this.#connections.find(socket)
     // Tests send requests without a real connection.
     if (connection === undefined) return socket.destroyed ? undefined : start()
+    this.#stalls.detect()
     this.#connections.markBusy(connection, response)
-    const sentAfter = this.#stalls.sentAfter(connection.madeAfter)
+    const sentAfter = connection.freshAfter
     const begin = (): void => {
       connection.sentAfter = sentAfter
       start()

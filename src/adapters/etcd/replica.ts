@@ -23,7 +23,7 @@ export interface StoreReplica extends Pick<DurableStore, 'watch'> {
   readonly archiveNext: string | undefined
   /**
    * Applies `changes` to the replica and advances its position to `to`. Subscribers are notified
-   * once the changes are written.
+   * once reads see the changes.
    */
   apply(changes: readonly CommittedChange[], to: StorePosition): Promise<void>
   /**
@@ -34,7 +34,7 @@ export interface StoreReplica extends Pick<DurableStore, 'watch'> {
   finishLoad(position: StorePosition): Promise<void>
   /**
    * Stores one page of the entries under `archive/` (config contents). The page covers the keys
-   * from `from` up to, but excluding, `page.next`.
+   * from `from` up to, but excluding, `page.next`. `archiveNext` stays as it is if the disk is full.
    */
   fillArchive(from: string, page: StorePage): Promise<void>
   read(range: KeyRange): Promise<StorePage>

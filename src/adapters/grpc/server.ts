@@ -87,10 +87,15 @@ export class GrpcServer {
    * has addresses of other members, moves the clients gradually and resolves when all have left.
    */
   async drain(peers: readonly string[]): Promise<void> {
-    const { connections, clock } = this.#deps
     this.#close()
     this.#clients.keepInstances()
-    if (peers.length === 0) return this.#clients.redirect(this.#clients, '')
+    if (peers.length === 0) this.#clients.redirect(this.#clients, '')
+    else await this.moveClients(peers)
+  }
+
+  /** Moves the connected clients gradually to the members at the addresses in `peers`. */
+  async moveClients(peers: readonly string[]): Promise<void> {
+    const { connections, clock } = this.#deps
     const requestsOf = ({ id, watches }: GrpcConnection): number =>
       connections.serviceCountOf(id) + watches
     await drainGradually(this.#clients, peers, requestsOf, clock)

@@ -9,13 +9,15 @@ export interface PeerInfo {
   readonly http: number
   /** The member's `FEATURE_LEVEL`. Older members do not send it. */
   readonly features?: number | undefined
+  /** True if the member cannot follow the durable store, and so must be sent no clients. */
+  readonly isOutdated?: boolean
 }
 
 const VERSION_MAX = 50
 const COMMIT = /^[\da-f]{7,64}$/
 
-export function encodePeerInfo({ version, http, commit, features }: PeerInfo): Buffer {
-  return Buffer.from(JSON.stringify({ version, http, commit, features }))
+export function encodePeerInfo(info: PeerInfo): Buffer {
+  return Buffer.from(JSON.stringify(info))
 }
 
 /**
@@ -23,7 +25,9 @@ export function encodePeerInfo({ version, http, commit, features }: PeerInfo): B
  * are ignored.
  */
 export function decodePeerInfo(bytes: Buffer): PeerInfo | undefined {
-  const { version, http, commit, features } = asObject(parseJson(bytes.toString('utf8')))
+  const { version, http, commit, features, isOutdated } = asObject(
+    parseJson(bytes.toString('utf8')),
+  )
   const isPort = typeof http === 'number' && Number.isInteger(http) && http >= 0 && http <= 65_535
   if (typeof version !== 'string' || version.length > VERSION_MAX || !isPort) return undefined
   return {
@@ -31,5 +35,6 @@ export function decodePeerInfo(bytes: Buffer): PeerInfo | undefined {
     http,
     ...(typeof commit === 'string' && COMMIT.test(commit) ? { commit } : {}),
     ...(typeof features === 'number' ? { features } : {}),
+    ...(isOutdated === true ? { isOutdated } : {}),
   }
 }

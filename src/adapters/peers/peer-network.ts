@@ -110,8 +110,8 @@ export class PeerNetwork implements Peers, PeerFeatures, Disposable {
   }
 
   /** Updates this member's info and sends it to all peers. */
-  announce(info: PeerInfo): void {
-    this.#info = info
+  announce(change: Partial<PeerInfo>): void {
+    const info = (this.#info = { ...this.#info, ...change })
     for (const peer of this.#peers.values()) peer.sendInfo(info)
   }
 

@@ -7,14 +7,16 @@ import type {
   StoreEvent,
   StorePage,
 } from '../../core/store/events.ts'
-import { ARCHIVE_PREFIX, type KeyRange } from '../../core/store/write.ts'
+import { ARCHIVE_PREFIX, changesLength, type KeyRange } from '../../core/store/write.ts'
 import type { SqliteStats } from './stats.ts'
 import { SqliteChangeFeed } from './change-feed.ts'
 import { StorageThread, type DiskFullListener } from './storage-thread.ts'
 import type { OnLoss, ReplicaStep } from './worker-messages.ts'
 
-/** Delay before retrying a write when the disk is full. Later changes wait meanwhile. */
+/** Delay before retrying a write when the disk is full. */
 const DISK_FULL_RETRY_MS = 1_000
+/** Once this many characters of changes are only in memory, later changes wait for the disk. */
+const UNSAVED_LENGTH_MAX = 32 * 2 ** 20
 
 /** A committed change of the replicated store, with the ID of its write. */
 interface CommittedChange {
@@ -24,13 +26,16 @@ interface CommittedChange {
 
 /**
  * This cluster member's local SQLite copy of the data in etcd. Subscribers are notified of a change
- * only after it is written to the local file.
+ * after it is written to the local file, or kept in memory because the disk is full.
  */
 export class SqliteReplica implements AsyncDisposable {
   readonly #thread: StorageThread
   readonly #feed: SqliteChangeFeed
   #position: StorePosition | undefined
   #archiveNext: string | undefined
+  #unsavedLength = 0
+  #isRetrying = false
+  #isBlocked = false
 
   private constructor(
     thread: StorageThread,
@@ -70,13 +75,22 @@ export class SqliteReplica implements AsyncDisposable {
     return this.#archiveNext
   }
 
+  /** Whether changes wait for space on the disk, so that the replica is known to be outdated. */
+  get isBlocked(): boolean {
+    return this.#isBlocked
+  }
+
   /**
    * Writes `commits` to the local file, advances the replica's position to `to`, and then notifies
    * subscribers.
    */
   async apply(commits: readonly CommittedChange[], to: StorePosition): Promise<void> {
     const rows = commits.map(({ change: { revision: at, changes } }) => ({ revision: at, changes }))
-    await this.#write({ kind: 'changes', made: rows, revision: to.revision })
+    if (this.#unsavedLength > UNSAVED_LENGTH_MAX) await this.#write({ kind: 'save' })
+    if (!(await this.#tryWrite({ kind: 'changes', made: rows, revision: to.revision }))) {
+      for (const { changes } of rows) this.#unsavedLength += changesLength(changes)
+      void this.#retryUnsaved()
+    }
     this.#position = to
     for (const { id, change } of commits) this.#feed.publish(id, change)
   }
@@ -99,11 +113,11 @@ export class SqliteReplica implements AsyncDisposable {
 
   /**
    * Stores one page of the archive (the entries that are read on demand), covering the keys from
-   * `from` up to but excluding `next`.
+   * `from` up to but excluding `next`. If the disk is full, only pauses, so that changes go on.
    */
   async fillArchive(from: string, { entries, next }: StorePage): Promise<void> {
-    await this.#write({ kind: 'archive', from, entries, next })
-    this.#archiveNext = next
+    if (await this.#tryWrite({ kind: 'archive', from, entries, next })) this.#archiveNext = next
+    else await pause()
   }
 
   read(range: KeyRange): Promise<StorePage> {
@@ -127,12 +141,35 @@ export class SqliteReplica implements AsyncDisposable {
     await this.#thread.close()
   }
 
+  /** Repeats a step until the disk takes it. */
   async #write(step: ReplicaStep): Promise<void> {
-    for (;;) {
-      const { promise, resolve } = Promise.withResolvers<boolean>()
-      this.#thread.replicate(step, ([written]) => resolve(written !== 'full'))
-      if (await promise) return
-      await setTimeout(DISK_FULL_RETRY_MS, undefined, { ref: false })
+    while (!(await this.#tryWrite(step))) {
+      this.#isBlocked = true
+      await pause()
     }
+    this.#isBlocked = false
   }
+
+  /** Repairs the file when there is space again, even if no further change arrives. */
+  async #retryUnsaved(): Promise<void> {
+    if (this.#isRetrying) return
+    this.#isRetrying = true
+    do await pause()
+    while (!(await this.#tryWrite({ kind: 'save' })))
+    this.#isRetrying = false
+  }
+
+  /** Resolves to false if the disk is full. */
+  #tryWrite(step: ReplicaStep): Promise<boolean> {
+    return new Promise((resolve) => {
+      this.#thread.replicate(step, ([written]) => {
+        if (written !== 'full' && step.kind !== 'load') this.#unsavedLength = 0
+        resolve(written !== 'full')
+      })
+    })
+  }
+}
+
+function pause(): Promise<void> {
+  return setTimeout(DISK_FULL_RETRY_MS, undefined, { ref: false })
 }

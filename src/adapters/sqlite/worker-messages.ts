@@ -54,8 +54,10 @@ export interface ReplicatedChange {
  * An update to the local SQLite copy of etcd's data. `changes` applies commits up to `revision`.
  * `load` buffers one page of a full snapshot, and `loaded` replaces the local data with the
  * buffered snapshot. `archive` replaces one key range of the entries that are read on demand.
+ * `save` writes the changes that a full disk has refused.
  */
 export type ReplicaStep =
+  | { readonly kind: 'save' }
   | {
       readonly kind: 'changes'
       readonly made: readonly ReplicatedChange[]

@@ -22,6 +22,8 @@ interface PrefetchedPage extends KeyRange {
   readonly page: SqlitePage
 }
 
+type PageReader = Pick<EntriesFile, 'page'>
+
 /**
  * Main function of the SQLite worker thread: opens the database file and handles requests from the
  * main thread. An uncaught error in a request ends the process.
@@ -32,6 +34,7 @@ function run(port: MessagePort, { path, durability }: StorageWorkerData): void {
     onLoss: (message) => reply({ kind: 'loss', message }),
   })
   const replica = durability === 'replica' ? new ReplicaFile(file) : undefined
+  const reader = replica ?? file
   const { id, revision } = file
   reply({ kind: 'opened', id, revision, archiveNext: replica?.archiveNext })
   let prefetched: PrefetchedPage | undefined
@@ -39,22 +42,22 @@ function run(port: MessagePort, { path, durability }: StorageWorkerData): void {
     const response =
       request.kind === 'replicate'
         ? replicate(replica, request.step)
-        : handleRequest(file, request, prefetched)
+        : handleRequest(file, reader, request, prefetched)
     reply(response)
     // Any other request discards the prefetched page, which a write could make stale.
-    prefetched = request.kind === 'page' ? readAhead(file, request.range, response) : undefined
+    prefetched = request.kind === 'page' ? readAhead(reader, request.range, response) : undefined
     if (request.kind === 'write' || request.kind === 'replicate') file.checkpoint()
     if (request.kind === 'close') port.close()
   })
 }
 
 function readAhead(
-  file: EntriesFile,
+  reader: PageReader,
   { to }: KeyRange,
   response: StorageReply,
 ): PrefetchedPage | undefined {
   const from = response.kind === 'page' ? response.page.next : undefined
-  return from === undefined ? undefined : { from, to, page: file.page({ from, to }) }
+  return from === undefined ? undefined : { from, to, page: reader.page({ from, to }) }
 }
 
 function replicate(replica: ReplicaFile | undefined, step: ReplicaStep): StorageReply {
@@ -65,6 +68,7 @@ function replicate(replica: ReplicaFile | undefined, step: ReplicaStep): Storage
 
 function handleRequest(
   file: EntriesFile,
+  reader: PageReader,
   request: Exclude<StorageRequest, { kind: 'replicate' }>,
   prefetched: PrefetchedPage | undefined,
 ): StorageReply {
@@ -77,10 +81,10 @@ function handleRequest(
     case 'page': {
       const { from, to } = request.range
       const isPrefetched = prefetched?.from === from && prefetched.to === to
-      return { kind: 'page', page: isPrefetched ? prefetched.page : file.page(request.range) }
+      return { kind: 'page', page: isPrefetched ? prefetched.page : reader.page(request.range) }
     }
     case 'read':
-      return { kind: 'read', found: readOnDemand(file, request.range) }
+      return { kind: 'read', found: readOnDemand(reader, request.range) }
     case 'close':
       file.close()
       return { kind: 'closed' }
@@ -93,9 +97,9 @@ function handleRequest(
  * Reads one page of entries requested at run time. Returns a damaged entry as an error result
  * instead of throwing, because throwing would end the process.
  */
-function readOnDemand(file: EntriesFile, range: KeyRange): SqliteReadResult {
+function readOnDemand(reader: PageReader, range: KeyRange): SqliteReadResult {
   try {
-    return file.page(range)
+    return reader.page(range)
   } catch (error) {
     if (error instanceof CairnError) return { damaged: error.message }
     throw error

@@ -17,6 +17,9 @@ import { managedMember } from '../cluster/member-paths.ts'
 import { peerNameOf } from './cluster-credentials.ts'
 import type { Settings } from '../settings/settings.ts'
 import type { SharedStore } from './etcd-store.ts'
+import { moveClientsWhileOutdated } from './outdated-member.ts'
+import type { GrpcSubsystem } from './grpc.ts'
+import type { ClusterView } from '../../adapters/http/dependencies.ts'
 
 export interface ClusterSubsystemOptions {
   readonly settings: Settings
@@ -41,7 +44,7 @@ export class ClusterSubsystem implements Disposable {
   readonly peers: PeerNetwork
   readonly #options: ClusterSubsystemOptions
   #listening: BoundAddresses | undefined
-  #follower: Disposable | undefined
+  readonly #tasks = new DisposableStack()
   #isReady = false
 
   private constructor(options: ClusterSubsystemOptions) {
@@ -84,13 +87,20 @@ export class ClusterSubsystem implements Disposable {
   }
 
   /**
-   * Sends this member's version and HTTP port to its peers. Call it once the HTTP server is ready
+   * Sends this member's HTTP port to its peers. Call it once the HTTP server is ready
    * for clients.
    */
   announce({ port }: BoundAddresses): void {
-    const { version, commit } = this.#options.build
     this.#isReady = true
-    this.peers.announce({ version, commit, http: port, features: FEATURE_LEVEL })
+    this.peers.announce({ http: port })
+  }
+
+  /** Starts to move the clients away whenever the replica cannot follow the cluster. */
+  watchReplica(view: ClusterView, grpc: GrpcSubsystem): void {
+    const replica = this.#options.shared?.replica
+    if (replica === undefined) return
+    const { peers } = this
+    this.#tasks.use(moveClientsWhileOutdated({ ...this.#options, replica, peers, view, grpc }))
   }
 
   /** Applies the shared store's member list and TLS certificates to the peer network. */
@@ -105,7 +115,7 @@ export class ClusterSubsystem implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.#follower?.[Symbol.dispose]()
+    this.#tasks.dispose()
     this.peers[Symbol.dispose]()
   }
 
@@ -115,7 +125,7 @@ export class ClusterSubsystem implements Disposable {
     if (shared === undefined || managedMember(settings) === undefined) return
     const { ClusterFollower } = await import('./cluster-follower.ts')
     const { peers } = this
-    this.#follower = new ClusterFollower({
+    const follower = new ClusterFollower({
       ...this.#options,
       shared,
       peers,
@@ -138,6 +148,7 @@ export class ClusterSubsystem implements Disposable {
         process.kill(process.pid, 'SIGTERM')
       },
     })
+    this.#tasks.use(follower)
   }
 }
 

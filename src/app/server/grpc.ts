@@ -124,6 +124,11 @@ export class GrpcSubsystem implements GrpcClientAdmin {
     return this.#server.drain(peers)
   }
 
+  /** Moves the connected clients to the members at these addresses, but accepts new ones. */
+  moveClients(peers: readonly string[]): Promise<void> {
+    return this.#server.moveClients(peers)
+  }
+
   /** Reloads the TLS certificate. */
   reload(): void {
     this.#tls?.reload()

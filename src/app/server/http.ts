@@ -172,6 +172,7 @@ export class HttpListeners {
 
   /** Whether this server serves clients, and no instance waits for its client to register again. */
   get isSettled(): boolean {
+    if (this.#options.storage.shared?.replica.isBlocked === true) return false
     return this.#state === 'ready' && this.#options.engine.cluster?.distro.isSettled !== false
   }
 
@@ -420,6 +421,7 @@ export class HttpListeners {
         : ['a DNS thread is not responding']),
       ...(this.#options.engine.naming.isLoading ? ['the saved instances are being loaded'] : []),
       ...(this.#options.engine.cluster?.distro.isReady === false ? [CATCHING_UP] : []),
+      ...(this.#options.storage.shared?.replica.isBlocked === true ? [OUTDATED] : []),
       ...(this.#options.table.isFull ? [tableFullError().message] : []),
     ]
     // A full disk is only a warning, because DNS, lookups, heartbeats and ephemeral registrations
@@ -432,6 +434,7 @@ export class HttpListeners {
   }
 }
 
+const OUTDATED = 'this member cannot follow the cluster until its disk has space'
 const CATCHING_UP = 'this member is loading data from the cluster'
 
 function requestSettings(settings: Settings): Pick<HttpDeps, 'hosts' | 'proxies' | 'contextPath'> {

@@ -150,6 +150,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     if (!isStopping) http.setReady()
   })
   cluster?.announce(http.listening)
+  cluster?.watchReplica(http.cluster, grpc)
   grpc.balance(http.cluster, () => http.isSettled)
   const completenessCheck = dns.trackCompleteness(engine, clock)
   const historyTrim = scheduleHistoryTrim(engine.history, clock)

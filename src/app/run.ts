@@ -165,12 +165,23 @@ async function serve(command: Extract<Command, { kind: 'serve' }>, build: Build)
     isResponsive: () => server?.isResponsive() ?? true,
   })
   try {
+    const survey = settings.cluster.etcd.length > 0 && (await import('./server/peer-survey.ts'))
+    const isAlone = survey && (await survey.surveyPeers(settings)).isAlone
     // The storage threads start and read while the main thread loads the remaining modules.
     const opening = openStorage(settings, log)
     const [{ startServer }, storage] = await Promise.all([import('./server/server.ts'), opening])
     isStorageOpen = true
     const onFatalError = (error: unknown): void => exitWithError(log, error)
-    server = await startServer({ settings, rows, build, log, storage, systemd, onFatalError })
+    server = await startServer({
+      settings,
+      rows,
+      build,
+      log,
+      storage,
+      systemd,
+      isAlone,
+      onFatalError,
+    })
   } catch (error) {
     const { text, exitCode } = describeStartFailure(error, settings)
     printError(text)

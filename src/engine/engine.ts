@@ -1,5 +1,5 @@
 import { DEFAULT_POLICY, type AnswerPolicy } from '../core/routing/answer-policy.ts'
-import { groupedName, type ServiceRef } from '../core/registry/state.ts'
+import type { ServiceRef } from '../core/registry/state.ts'
 import type { Millis } from '../kernel/brand.ts'
 import { Authorizer } from './auth/authorizer.ts'
 import { ClusterAccessLog } from './auth/cluster-access-log.ts'
@@ -172,6 +172,9 @@ export function createEngine(
   const durable = new StoreClient(ports)
   const audit = new Audit({ ...ports, durable })
   durable.addConsumer(audit)
+  const { features } = ports
+  const featureGate = features && new FeatureGate({ clock, durable, features })
+  if (featureGate !== undefined) durable.addConsumer(featureGate)
 
   // Health. The callbacks refer to components that are created further down.
   const switches = new SwitchStore(durable, audit, telemetry)
@@ -195,15 +198,11 @@ export function createEngine(
   // Namespaces and instance validation
   const aliases = new NamespaceAliases(registry, settings.aliases)
   const namespaces = new Namespaces(audit, rng, settings.limits.namespacesMax, aliases)
-  const collisions = new NameCollisions(registry, namespaces, aliases)
-  collisions.onRefusal = (ref, holder) => {
-    const fields = { namespace: ref.namespace, service: groupedName(ref) }
-    telemetry.event('warn', 'name_in_use', { ...fields, holder: groupedName(holder) })
-  }
+  const collisions = new NameCollisions(registry, namespaces, aliases, telemetry)
   const builder = new InstanceBuilder(
     registry,
     drains,
-    { clock, expiryClock, telemetry },
+    { clock, expiryClock, telemetry, featureGate },
     settings.limits,
     collisions,
   )
@@ -235,8 +234,6 @@ export function createEngine(
     namespaces,
     naming: (): Naming => naming,
   })
-  const { features } = ports
-  const featureGate = features && new FeatureGate({ clock, durable, features })
   const connections = new ClientConnections({
     ...ports,
     registry,
@@ -255,8 +252,6 @@ export function createEngine(
   const distro = cluster?.distro
   connections.cluster = distro
   if (cluster !== undefined) probes.joinCluster(cluster.queries)
-  if (featureGate !== undefined) durable.addConsumer(featureGate)
-  builder.featureGate = namespaces.featureGate = featureGate
   const changeLogger = new ChangeLogger(telemetry, clock, settings.loggedChangesMax ?? 0)
   registry.onCommit((changes) => changeLogger.log(changes))
   const pendingRecords = new PendingRecords({ registry, durable, clock, isOwnedByPeer })
@@ -299,7 +294,6 @@ export function createEngine(
       audit,
       stalls,
       failedLogins,
-      featureGate,
       queries: cluster?.queries,
       load: registry.load,
     },
@@ -428,7 +422,6 @@ interface AuthDeps {
   readonly audit: Audit
   readonly stalls: StallDetector
   readonly failedLogins: FailedLogins
-  readonly featureGate: FeatureGate | undefined
   readonly queries: ClusterQueries | undefined
   readonly load: Registry['load']
 }

@@ -42,6 +42,7 @@ export class MemberStore implements AsyncDisposable {
     const client = new EtcdClient(access)
     const clock = new SystemClock()
     const store = await EtcdStore.open({ client, replica, clock, member, telemetry, ...more })
+    await store.catchUp()
     return new MemberStore(store, replica, events)
   }
 

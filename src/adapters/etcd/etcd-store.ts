@@ -123,18 +123,18 @@ export class EtcdStore implements DurableStore, Disposable {
     })
   }
 
-  /**
-   * Opens the store and resolves once the local replica has caught up with etcd. If a replica
-   * exists from an earlier run, resolves after `CATCH_UP_TIMEOUT_MS` at the latest, even if etcd is
-   * unreachable.
-   */
+  /** Opens the store. Without a replica from an earlier run, waits until etcd's data is copied. */
   static async open(options: EtcdStoreOptions): Promise<EtcdStore> {
     const store = new EtcdStore(options)
-    const { promise: timeout, resolve } = Promise.withResolvers<void>()
-    using _timer = options.clock.after(CATCH_UP_TIMEOUT_MS, resolve)
-    const { caughtUp } = store.#replicator
-    await (options.replica.position === undefined ? caughtUp : Promise.race([caughtUp, timeout]))
+    if (options.replica.position === undefined) await store.#replicator.caughtUp
     return store
+  }
+
+  /** Resolves once the replica has caught up with etcd, or after `CATCH_UP_TIMEOUT_MS`. */
+  async catchUp(): Promise<void> {
+    const { promise: timeout, resolve } = Promise.withResolvers<void>()
+    using _timer = this.#clock.after(CATCH_UP_TIMEOUT_MS, resolve)
+    await Promise.race([this.#replicator.caughtUp, timeout])
   }
 
   watch(

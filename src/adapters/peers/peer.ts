@@ -1,17 +1,13 @@
-import { connect, type TLSSocket } from 'node:tls'
+import type { TLSSocket } from 'node:tls'
 import type { MemberName } from '../../core/cluster/ids.ts'
 import type { PeerCounts } from '../../core/cluster/peer-stats.ts'
 import type { EngineClock, MemberAddress, Telemetry } from '../../engine/ports.ts'
 import { millis } from '../../kernel/brand.ts'
 import type { Rng } from '../../kernel/rng.ts'
 import type { PeerInfo } from './member-info.ts'
-import {
-  certificateMemberName,
-  PEER_PROTOCOL,
-  peerTlsOptions,
-  type PeerIdentity,
-} from './identity.ts'
+import type { PeerIdentity } from './identity.ts'
 import { PeerConnection, type PeerCloseCause } from './connection.ts'
+import { dialMember } from './dial.ts'
 
 const DIAL_TIMEOUT_MS = millis(3_000)
 /** Initial and maximum reconnect delay. The delay doubles after each failure, with ±50% jitter. */
@@ -153,18 +149,8 @@ export class ClusterPeer {
   }
 
   #dial(): void {
-    const { host, port, name } = this.#address
-    const socket = connect({
-      host,
-      port,
-      ...peerTlsOptions(this.#deps.identity()),
-      ALPNProtocols: [PEER_PROTOCOL],
-      // Verify the member name in the certificate, not the host address.
-      checkServerIdentity: (_host, certificate) =>
-        certificateMemberName(certificate) === name
-          ? undefined
-          : new Error(`the certificate does not belong to member ${name}`),
-    })
+    const { host, port } = this.#address
+    const socket = dialMember(this.#address, this.#deps.identity())
     const timeout = this.#deps.clock.after(DIAL_TIMEOUT_MS, () =>
       socket.destroy(new Error('timeout')),
     )

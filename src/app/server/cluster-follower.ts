@@ -2,7 +2,6 @@ import { existsSync } from 'node:fs'
 import { EtcdClient } from '../../adapters/etcd/client.ts'
 import { MEMBER_PROMOTE } from '../../adapters/etcd/proto/cluster.ts'
 import type { PeerNetwork } from '../../adapters/peers/peer-network.ts'
-import { LEVELS } from '../../core/registry/features.ts'
 import type { EngineClock, Telemetry } from '../../engine/ports.ts'
 import { millis, type Millis } from '../../kernel/brand.ts'
 import { CairnError, errorMessage } from '../../kernel/errors.ts'
@@ -27,7 +26,7 @@ const CA_KEY_POLL_MS = millis(5_000)
 
 export interface ClusterFollowerDeps extends Pick<
   ClusterRequestsDeps,
-  'isReady' | 'checkVersions' | 'sharedSettings'
+  'isReady' | 'sharedSettings'
 > {
   readonly settings: MemberSettings
   readonly shared: SharedStore
@@ -67,12 +66,11 @@ export class ClusterFollower implements Disposable {
     })
     peers.answerRequests((request, caller) => requests.answer(request, caller))
     const keeper = new CertificateKeeper(settings, telemetry)
-    const isUpgraded = ({ name }: ClusterMember): boolean =>
-      peers.isConnected(name) && (peers.featureLevelOf(name) ?? 0) >= LEVELS.V0_4
+    const isConnected = ({ name }: ClusterMember): boolean => peers.isConnected(name)
     this.#repeat(POLL_MS, () => this.#followList())
     this.#repeat(POLL_MS, () => keeper.renew().then(() => this.#followFiles()))
     this.#repeat(POLL_MS, () => keeper.switchCa(members()).then(() => this.#followFiles()))
-    this.#repeat(CA_KEY_POLL_MS, () => keeper.fetchCaKey(members().filter(isUpgraded)))
+    this.#repeat(CA_KEY_POLL_MS, () => keeper.fetchCaKey(members().filter(isConnected)))
   }
 
   [Symbol.dispose](): void {

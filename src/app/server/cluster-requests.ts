@@ -29,8 +29,6 @@ export interface ClusterRequestsDeps {
   readonly telemetry: Pick<Telemetry, 'event'>
   members(): readonly ClusterMember[]
   isReady(): boolean
-  /** Throws if a member may be too old to follow the member list. */
-  checkVersions(): void
   /** Returns the settings and zone files that all members must share. */
   sharedSettings(): Promise<string>
 }
@@ -113,7 +111,6 @@ export class ClusterRequests {
     const token = verifyToken(authority, before.tokens, claim, clock.wall())
     requireSettledCa(paths)
     const isRetry = token.usedBy !== ''
-    if (!isRetry) this.#deps.checkVersions()
     const settings = await this.#deps.sharedSettings()
     const tokens = before.tokens.map((other) => {
       return other === token ? { ...token, usedBy: keyHash } : other

@@ -1,12 +1,10 @@
 import type { PeerIdentity } from '../../adapters/peers/identity.ts'
 import { PeerNetwork } from '../../adapters/peers/peer-network.ts'
-import { FEATURE_LEVEL, LEVELS } from '../../core/registry/features.ts'
+import { FEATURE_LEVEL } from '../../core/registry/features.ts'
 import { parseMemberName } from '../../core/cluster/ids.ts'
 import type { PeerStats } from '../../core/cluster/peer-stats.ts'
-import type { FeatureGate } from '../../engine/cluster/feature-gate.ts'
 import type { EngineClock, Telemetry } from '../../engine/ports.ts'
 import { assert } from '../../kernel/assert.ts'
-import { CairnError } from '../../kernel/errors.ts'
 import type { Rng } from '../../kernel/rng.ts'
 import type { BoundAddresses } from './banner.ts'
 import type { Build } from '../build.ts'
@@ -20,6 +18,7 @@ import type { SharedStore } from './etcd-store.ts'
 import { moveClientsWhileOutdated } from './outdated-member.ts'
 import type { GrpcSubsystem } from './grpc.ts'
 import type { ClusterView } from '../../adapters/http/dependencies.ts'
+import { requireUpgradePath } from './peer-survey.ts'
 
 export interface ClusterSubsystemOptions {
   readonly settings: Settings
@@ -32,7 +31,6 @@ export interface ClusterSubsystemOptions {
 
 /** The parts of the server that admitting a member needs, and that are created after the peers. */
 interface ClusterHooks {
-  readonly featureGate: FeatureGate | undefined
   readonly sharedSettings: () => Promise<string>
 }
 
@@ -103,6 +101,15 @@ export class ClusterSubsystem implements Disposable {
     this.#tasks.use(moveClientsWhileOutdated({ ...this.#options, replica, peers, view, grpc }))
   }
 
+  /** Repeats the check of `surveyPeers` for the members that have connected since. */
+  checkVersions(): void {
+    const { peers } = this
+    const connected = peers.others.filter((name) => peers.isConnected(name))
+    requireUpgradePath(
+      connected.map((name) => ({ name, version: peers.infoOf(name)?.version ?? '' })),
+    )
+  }
+
   /** Applies the shared store's member list and TLS certificates to the peer network. */
   reload(): void {
     const { members = [] } = this.#options.shared?.cluster() ?? {}
@@ -120,7 +127,7 @@ export class ClusterSubsystem implements Disposable {
   }
 
   /** Starts following the member list, unless the user runs etcd and lists the members. */
-  async #follow({ featureGate, sharedSettings }: ClusterHooks): Promise<void> {
+  async #follow({ sharedSettings }: ClusterHooks): Promise<void> {
     const { settings, shared, telemetry } = this.#options
     if (shared === undefined || managedMember(settings) === undefined) return
     const { ClusterFollower } = await import('./cluster-follower.ts')
@@ -131,13 +138,6 @@ export class ClusterSubsystem implements Disposable {
       peers,
       sharedSettings,
       isReady: () => this.#isReady,
-      checkVersions: () => {
-        if (featureGate?.supports(LEVELS.V0_4) !== false) return
-        const silent = peers.others.find((name) => !peers.isConnected(name))
-        if (silent === undefined) return featureGate.checkOperation('add a member', LEVELS.V0_4)
-        // A member that has just joined connects within seconds.
-        throw new CairnError('unavailable', `${silent} is unreachable and may run an older version`)
-      },
       apply: () => {
         shared.reload()
         this.reload()

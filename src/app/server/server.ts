@@ -53,6 +53,8 @@ export interface ServerOptions {
   /** The opened data files, which the server closes when it stops. */
   readonly storage: Storage
   readonly systemd: Systemd | undefined
+  /** True if this is a cluster member, and none of the others has responded. */
+  readonly isAlone: boolean
   /** Called when an invariant is violated. The process must then exit. */
   readonly onFatalError: (error: unknown) => void
 }
@@ -123,19 +125,21 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   let loading: Promise<void>
   try {
     await cluster?.start({
-      featureGate: engine.featureGate,
       sharedSettings: () => subsystems.sharedSettings.pack(),
     })
     dns.preload()
     loading = loadRegistry(subsystems, options, secrets, storage)
     // Load the stored data first, so that even the first DNS query is answered from it. The rest of
     // a large registry loads while the server runs.
-    await Promise.race([loading, engine.registry.load.whenLarge])
+    const usable = Promise.race([loading, engine.registry.load.whenLarge])
+    // Zones and forwarded names must not wait for dead peers, which cannot answer them either.
+    await Promise.all([usable, options.isAlone ? dns.start() : undefined])
+    cluster?.checkVersions()
     await initAuth(engine, settings, storage)
     engine.featureGate?.start()
     await http.start()
     memberPublisher = publishMembersToDns(http.cluster, (all) => dns.publishMembers(all), clock)
-    await dns.start()
+    if (!options.isAlone) await dns.start()
     await floating?.start({ addresses: dns.workers.listening, port: dns.workers.port })
     await grpc.start(http.listening)
     await backups.start()
@@ -213,6 +217,7 @@ async function loadRegistry(
   load.begin()
   void load.whenLarge.then(() => log.event('info', 'registry_loading', {}))
   const start = async (): Promise<void> => {
+    await shared?.store.catchUp()
     await engine.start()
     // Configure the webhooks before any client can cause an event.
     engine.notifier?.setStatic(loadWebhooks(settings, log, secrets))

@@ -53,11 +53,6 @@ function parseName(param: string, raw: string, max: number): string {
   throw invalid(`Param '${param}' is illegal: it must consist of ${rule}.`)
 }
 
-/** Returns true if the name is all ASCII. Release 0.2 cannot read a record with any other name. */
-export function isAsciiName(name: AccountName | RoleName): boolean {
-  return /^\p{ASCII}*$/u.test(name)
-}
-
 /** A Latin letter next to a Cyrillic or Greek one. These scripts share many letter shapes. */
 const MIXED_SCRIPTS =
   /\p{sc=Latn}\p{M}*[\p{sc=Cyrl}\p{sc=Grek}]|[\p{sc=Cyrl}\p{sc=Grek}]\p{M}*\p{sc=Latn}/u

@@ -1,7 +1,6 @@
 import {
   ANONYMOUS,
   checkDistinctName,
-  isAsciiName,
   securityStamp,
   type AccountName,
   type RoleName,
@@ -37,7 +36,6 @@ import {
   type ApiKey,
 } from '../../core/auth/state.ts'
 import type { EntryChange } from '../../core/store/write.ts'
-import { LEVELS, type FeatureLevel } from '../../core/registry/features.ts'
 import { CairnError, invalid } from '../../kernel/errors.ts'
 import type { Grant } from './authorizer.ts'
 import type { AdminAction, ChangePassword } from './actions.ts'
@@ -78,10 +76,6 @@ export interface AccountAdminDeps {
   readonly passwords: Pick<Passwords, 'hash' | 'random'>
   readonly audit: Pick<Audit, 'write'>
   readonly clock: Pick<EngineClock, 'wall'>
-  /** Rejects operations that an older member does not support. Undefined if standalone. */
-  readonly featureGate?:
-    | { checkOperation(operation: string, level: FeatureLevel): void }
-    | undefined
 }
 
 const STAMP_BYTES = 8
@@ -111,25 +105,17 @@ export class AccountAdmin {
     return newPassword((bytes) => this.#deps.passwords.random(bytes))
   }
 
-  async create(grant: Grant<AdminAction>, input: NewAccount): Promise<Done | 'exists'> {
-    this.#checkReadable(input.name, ...input.roles)
-    return await this.#create(grant, input)
-  }
-
-  /**
-   * Creates an administrator, or promotes the account of that name. This runs at startup, before
-   * the versions of other members are known.
-   */
+  /** Creates an administrator, or promotes the account of that name. */
   async createFirstAdmin(
     grant: Grant<AdminAction>,
     name: AccountName,
     password: string,
   ): Promise<void> {
-    const outcome = await this.#create(grant, { name, password, roles: [], isAdmin: true })
-    if (outcome === 'exists') await this.#setAdmin(grant, name, true)
+    const outcome = await this.create(grant, { name, password, roles: [], isAdmin: true })
+    if (outcome === 'exists') await this.setAdmin(grant, name, true)
   }
 
-  async #create(grant: Grant<AdminAction>, input: NewAccount): Promise<Done | 'exists'> {
+  async create(grant: Grant<AdminAction>, input: NewAccount): Promise<Done | 'exists'> {
     const { password, hash: importedHash, isAdmin, ...fields } = input
     for (const role of fields.roles) checkRole(role)
     const hash = importedHash ?? (password === undefined ? undefined : await this.#hash(password))
@@ -188,15 +174,6 @@ export class AccountAdmin {
     name: AccountName,
     isAdmin: boolean,
   ): MaybePromise<Done | 'not_found' | 'last_administrator'> {
-    if (isAdmin) this.#checkReadable(name)
-    return this.#setAdmin(grant, name, isAdmin)
-  }
-
-  #setAdmin(
-    grant: Grant<AdminAction>,
-    name: AccountName,
-    isAdmin: boolean,
-  ): MaybePromise<Done | 'not_found' | 'last_administrator'> {
     const operation = isAdmin ? 'administrator_added' : 'administrator_removed'
     return this.#deps.audit.write(grant, operation, name, () => {
       if (name !== ANONYMOUS && !this.#exists(name)) return NOT_FOUND
@@ -215,7 +192,6 @@ export class AccountAdmin {
     role: RoleName,
   ): MaybePromise<Done | 'not_found' | 'exists'> {
     checkRole(role)
-    this.#checkReadable(role)
     const subject = `${name} ${role}`
     return this.#deps.audit.write(grant, 'role_given', subject, () => {
       const account = this.#find(name)
@@ -287,7 +263,6 @@ export class AccountAdmin {
     permission: Permission,
   ): MaybePromise<Done | 'exists'> {
     checkRole(name)
-    this.#checkReadable(name)
     const subject = `${name} ${resourceOf(permission)}`
     return this.#deps.audit.write(grant, 'right_given', subject, () => {
       const role = this.#deps.accounts.role(name)
@@ -343,13 +318,6 @@ export class AccountAdmin {
       if (changed === undefined) return NOT_FOUND
       return { changes: [accountEntry(changed)], outcome: DONE }
     })
-  }
-
-  /** Throws `conflict` if an older member could not read a record that holds one of the names. */
-  #checkReadable(...names: readonly (AccountName | RoleName)[]): void {
-    const name = names.find((candidate) => !isAsciiName(candidate))
-    if (name === undefined) return
-    this.#deps.featureGate?.checkOperation(`use the non-ASCII name ${name}`, LEVELS.V0_3)
   }
 
   async #hash(password: string): Promise<string> {

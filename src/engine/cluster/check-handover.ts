@@ -1,9 +1,7 @@
-import { LEVELS } from '../../core/registry/features.ts'
 import type { MemberProcess } from '../../core/cluster/ids.ts'
 import { millis } from '../../kernel/brand.ts'
 import type { EngineClock } from '../ports.ts'
 import type { ClusterQueries } from './cluster-queries.ts'
-import type { FeatureGate } from './feature-gate.ts'
 import type { Membership } from './membership.ts'
 
 const TOPIC = 'leaving'
@@ -15,7 +13,6 @@ interface CheckHandoverDeps {
   readonly self: MemberProcess
   readonly membership: Pick<Membership, 'markLeaving'>
   readonly queries: Pick<ClusterQueries, 'others' | 'handle' | 'notify' | 'query'>
-  readonly featureGate: Pick<FeatureGate, 'supports'> | undefined
 }
 
 /** Passes a stopping member's services to the others, which then need not wait for its silence. */
@@ -33,9 +30,8 @@ export class CheckHandover implements Disposable {
 
   /** Gives up this member's services. Resolves when the peers know, or after a second. */
   async begin(): Promise<void> {
-    const { clock, self, membership, queries, featureGate } = this.#deps
-    // An older member would neither take over nor accept the results of the new owner.
-    if (this.#timer !== undefined || featureGate?.supports(LEVELS.V0_4) === false) return
+    const { clock, self, membership, queries } = this.#deps
+    if (this.#timer !== undefined) return
     membership.markLeaving(self)
     this.#timer = clock.every(REPEAT_MS, () => {
       for (const peer of queries.others) queries.notify(peer, TOPIC, `${self.start}`)

@@ -10,7 +10,6 @@ import {
   type NamespaceUpdate,
   type NewNamespace,
 } from '../../core/registry/namespaces.ts'
-import { LEVELS, type FeatureLevel } from '../../core/registry/features.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { Rng } from '../../kernel/rng.ts'
 import type { Grant } from '../auth/authorizer.ts'
@@ -36,8 +35,6 @@ export class Namespaces implements EntryConsumer<NamespaceEntry> {
   readonly #rng: Rng
   readonly #max: number
   readonly aliases: NamespaceAliases
-  /** Undefined in standalone mode. */
-  featureGate: { checkOperation(operation: string, level: FeatureLevel): void } | undefined
 
   constructor(audit: Pick<Audit, 'write'>, rng: Rng, max: number, aliases: NamespaceAliases) {
     this.aliases = aliases
@@ -124,10 +121,7 @@ export class Namespaces implements EntryConsumer<NamespaceEntry> {
       if (existing === undefined && !this.aliases.hasServices(id)) return NOT_FOUND
       check(existing?.dnsAlias)
       if (alias === existing?.dnsAlias) return { changes: [], outcome: 'unchanged' }
-      if (alias !== undefined) {
-        this.aliases.checkAlias(id, alias, this.#namespaces.keys())
-        this.featureGate?.checkOperation('set a DNS alias', LEVELS.V0_4)
-      }
+      if (alias !== undefined) this.aliases.checkAlias(id, alias, this.#namespaces.keys())
       if (existing === undefined && this.#namespaces.size >= this.#max) throw limitError(this.#max)
       const info = existing ?? { id, name: id, description: '', rules: NO_RULES }
       return { changes: [toEntry({ ...info, dnsAlias: alias })], outcome: 'updated' }

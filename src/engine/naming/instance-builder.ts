@@ -40,6 +40,8 @@ interface PriorState {
 }
 
 interface BuilderPorts {
+  /** Rejects changes that an older cluster member would ignore. Undefined if there are no peers. */
+  readonly featureGate: { check(changes: ApplyResult['applied']): void } | undefined
   readonly clock: Pick<EngineClock, 'wall'>
   readonly expiryClock: ExpiryClock
   readonly telemetry: Pick<Telemetry, 'count'>
@@ -99,13 +101,12 @@ export class InstanceBuilder {
   readonly #telemetry: Pick<Telemetry, 'count'>
   readonly #limits: NamingLimits
   readonly #collisions: NameCollisions
-  /** Rejects changes that an older cluster member would ignore. Undefined if there are no peers. */
-  featureGate: { check(changes: ApplyResult['applied']): void } | undefined
+  readonly #featureGate: BuilderPorts['featureGate']
 
   constructor(
     registry: Registry,
     drains: Drains,
-    { clock, expiryClock, telemetry }: BuilderPorts,
+    { clock, expiryClock, telemetry, featureGate }: BuilderPorts,
     limits: NamingLimits,
     collisions: NameCollisions,
   ) {
@@ -116,6 +117,7 @@ export class InstanceBuilder {
     this.#telemetry = telemetry
     this.#limits = limits
     this.#collisions = collisions
+    this.#featureGate = featureGate
   }
 
   /** Builds the instance for a client's registration, tied to `connection` if one is given. */
@@ -197,7 +199,7 @@ export class InstanceBuilder {
    * cluster member would ignore them.
    */
   check(ref: ServiceRef, step: ApplyResult): void {
-    this.featureGate?.check(step.applied)
+    this.#featureGate?.check(step.applied)
     const isGrowing = step.applied.some(
       (change) => 'before' in change && change.before === undefined,
     )

@@ -14,14 +14,16 @@ import {
   serviceId,
   type ServiceRef,
   type ServiceSettings,
+  groupedName,
 } from '../../core/registry/state.ts'
 import { partitionPoint } from '../../kernel/binary-search.ts'
-import { CairnError, ignore } from '../../kernel/errors.ts'
+import { CairnError } from '../../kernel/errors.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { WriteService } from '../auth/actions.ts'
 import type { Registry } from '../registry/registry.ts'
 import { checkAliases } from './aliases.ts'
 import type { NamespaceAliases } from '../namespaces/namespace-aliases.ts'
+import type { Telemetry } from '../ports.ts'
 
 /** The namespaces that an administrator has explicitly created. */
 interface DeclaredNamespaces {
@@ -53,10 +55,15 @@ export class NameCollisions {
   readonly #declarers: Variants = new Map()
   /** The keys under which each service is listed in `#declarers`, by service ID. */
   readonly #declared = new Map<string, readonly string[]>()
-  /** Called when a service does not get its DNS name, because that is an extra name of `holder`. */
-  onRefusal: (ref: ServiceRef, holder: ServiceRef) => void = ignore
+  readonly #telemetry: Pick<Telemetry, 'event'>
 
-  constructor(registry: Registry, namespaces: DeclaredNamespaces, aliases: NamespaceAliases) {
+  constructor(
+    registry: Registry,
+    namespaces: DeclaredNamespaces,
+    aliases: NamespaceAliases,
+    telemetry: Pick<Telemetry, 'event'>,
+  ) {
+    this.#telemetry = telemetry
     this.#registry = registry
     this.#namespaces = namespaces
     this.#aliases = aliases
@@ -244,7 +251,10 @@ export class NameCollisions {
       .get(id)
       ?.some((other) => compareCaseVariants(other, ref) === 0)
     const holder = doesYield && wasYielding !== true ? this.#declarers.get(id)?.[0] : undefined
-    if (holder !== undefined) this.onRefusal(ref, holder)
+    if (holder !== undefined) {
+      const fields = { namespace: ref.namespace, service: groupedName(ref) }
+      this.#telemetry.event('warn', 'name_in_use', { ...fields, holder: groupedName(holder) })
+    }
     setIncluded(this.#yielding, id, ref, doesYield)
     setIncluded(this.#owners, id, ref, !isFirst && service !== undefined && !doesYield)
   }

@@ -65,7 +65,6 @@ async function listen(
     telemetry: { event: (_level, name) => void events.push(name) },
     members: () => MEMBERS,
     isReady: () => true,
-    checkVersions: () => undefined,
     sharedSettings: async () => '',
   })
   const deps = { isMemberAddress: () => true, onPeer: () => false, onRejected: () => undefined }

@@ -72,7 +72,7 @@ test.each(TYPES)('a %s check is stored readably for every release, and gated', (
   const stored = asObject(JSON.parse(JSON.stringify(storedChecker(checker))))
   expect(['NONE', 'TCP', 'HTTP', 'MYSQL']).toContain(stored['type'])
   expect(loadChecker(stored)).toEqual(checker)
-  expect(levelOf({ check: checker })).toBe(Math.max(LEVELS.V0_3, LEVELS[row.since]))
+  expect(levelOf({ check: checker })).toBe(LEVELS[row.since])
 })
 
 test.each(TYPES.filter(([type, { options }]) => type !== 'mysql' && options.includes('password')))(

@@ -1,12 +1,8 @@
 import { expect, test } from 'vitest'
-import { parseAccountName, parseRoleName } from '../../../src/core/auth/ids.ts'
-import { parseRight } from '../../../src/core/auth/permissions.ts'
 import { parseMemberName } from '../../../src/core/cluster/ids.ts'
 import { parseCheck } from '../../../src/core/registry/checkers/check-json.ts'
 import { FEATURE_LEVEL, LEVELS } from '../../../src/core/registry/features.ts'
-import { DEFAULT_CLUSTER, parseNamespaceId } from '../../../src/core/registry/ids.ts'
-import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
-import { millis } from '../../../src/kernel/brand.ts'
+import { DEFAULT_CLUSTER } from '../../../src/core/registry/ids.ts'
 import { instance, ref } from '../../core/registry/build.ts'
 import { build, type EngineFixture } from '../build.ts'
 import { toWrite } from '../grants.ts'
@@ -44,33 +40,13 @@ async function setCheck({ member }: EngineFixture, check: object, isOwn = true):
 
 test('settings that an older member ignores are rejected', async () => {
   const built = await start({ level: 0, isUp: true })
-  for (const key of ['route', 'name.a', 'split', 'fail_open', 'cname', 'ipv6']) {
+  for (const key of ['route', 'split', 'fail_open', 'cname', 'ipv6']) {
     await expect(setMetadata(built, { [`dns.${key}`]: 'true' })).rejects.toThrow(OLDER)
   }
   await expect(setCheck(built, { type: 'redis' })).rejects.toThrow(OLDER)
   await expect(setCheck(built, { type: 'tcp', rise: 1 })).rejects.toThrow(OLDER)
   await expect(setCheck(built, { type: 'http', status: '2xx' })).rejects.toThrow(OLDER)
-  await expect(setCheck(built, { type: 'tcp' }, false)).rejects.toThrow(OLDER)
-  const standby = instance(2, { metadata: new Map([['dns.standby', 'true']]) })
-  expect(() => built.member.naming.register(DB, standby)).toThrow(OLDER)
-  const times = { at: millis(0), until: millis(1), ends: [] }
-  const rule = { key: standby.key, by: '', ...times, set: { metadata: [...standby.metadata] } }
-  expect(() =>
-    built.member.naming.updateSettings(DB, (before) => ({ ...before, overrides: [rule] })),
-  ).toThrow(OLDER)
   expect(await setCheck(built, { type: 'http', port: 81 })).toMatchObject({ isChanged: true })
-})
-
-test('a DNS alias waits until every member resolves it', async () => {
-  const peer: Peer = { level: LEVELS.V0_3, isUp: true }
-  const { namespaces } = (await start(peer)).member
-  const admin = internalGrant({ action: 'admin' })
-  const id = parseNamespaceId('7f3c')
-  await namespaces.create(admin, { id, name: 'Production', description: '' })
-  const setAlias = async () => await namespaces.setAlias(admin, id, 'prod', () => undefined)
-  await expect(setAlias()).rejects.toThrow(OLDER)
-  peer.level = LEVELS.V0_4
-  expect(await setAlias()).toBe('updated')
 })
 
 test('a member of 0.3.0 blocks only the features of later releases', async () => {
@@ -117,26 +93,4 @@ test.each([
   first.member[Symbol.dispose]()
   const second = await start({ level: undefined, isUp: false }, first.store)
   expect(await setMetadata(second, { 'dns.route': 'a=b' }).catch(String)).toContain(text)
-})
-
-test('user and role names outside ASCII are rejected while a member is older', async () => {
-  const peer: Peer = { level: FEATURE_LEVEL, isUp: true }
-  const { accountAdmin: admin } = (await start(peer)).member
-  const grant = internalGrant({ action: 'admin' })
-  const [bob, zhang, dev] = [
-    parseAccountName('bob'),
-    parseAccountName('张三'),
-    parseRoleName('开发'),
-  ]
-  const account = { password: undefined, roles: [], isAdmin: false }
-  await admin.create(grant, { ...account, name: zhang })
-  peer.level = 0
-  const li = { ...account, name: parseAccountName('李四') }
-  await expect(admin.create(grant, li)).rejects.toThrow(OLDER)
-  await expect(admin.create(grant, { ...account, name: bob, roles: [dev] })).rejects.toThrow(OLDER)
-  expect(await admin.create(grant, { ...account, name: bob })).toBe('done')
-  expect(() => admin.assignRole(grant, bob, dev)).toThrow(OLDER)
-  expect(() => admin.addPermission(grant, dev, parseRight('*', 'r'))).toThrow(OLDER)
-  expect(() => admin.setAdmin(grant, zhang, true)).toThrow(OLDER)
-  expect(await admin.remove(grant, zhang)).toBe('done')
 })

@@ -53,7 +53,8 @@ export class EtcdSimulation {
       member: name,
       telemetry,
     })
-    void opening.then((store) => {
+    void opening.then(async (store) => {
+      await store.catchUp()
       if (member.link === link) member.store = store
       else store[Symbol.dispose]()
     })

@@ -41,8 +41,8 @@ export async function applyFloatingAddress(
   jobs: readonly DeployJob[],
   log: DeployLog,
 ): Promise<void> {
-  for (const [index, job] of jobs.entries()) {
-    const obstacle = await awaitPeers(job, jobs[index - 1], log)
+  for (const job of jobs) {
+    const obstacle = await awaitPeers(job, log)
     if (obstacle !== undefined) {
       throw new CairnError('unavailable', `${job.host} was skipped because ${obstacle}`)
     }

@@ -1,4 +1,5 @@
 import { asObjects, parseJson, asString } from '../../../kernel/json.ts'
+import { findUpgradeObstacle } from '../../../core/cluster/upgrade-path.ts'
 
 /** A cluster member as listed by `cairn cluster status`. */
 export interface MemberSummary {
@@ -9,6 +10,7 @@ export interface MemberSummary {
    * state is not known yet.
    */
   readonly server: string
+  readonly version: string
   readonly isLeader: boolean
   /** True if the member is still joining. */
   readonly isLearner: boolean
@@ -21,15 +23,18 @@ export interface MemberSummary {
  * cluster.
  */
 export function parseMembers(text: string): readonly MemberSummary[] {
-  return asObjects(parseJson(text)).map(({ name, address, server, role, isSettled: settled }) => ({
-    name: asString(name),
-    address: asString(address),
-    server: asString(server),
-    isLeader: asString(role) === 'leader',
-    // A member whose etcd has never started has no name.
-    isLearner: asString(role) === 'learner' || asString(name) === '',
-    isUnsettled: settled === 'false',
-  }))
+  return asObjects(parseJson(text)).map(
+    ({ name, address, server, version, role, isSettled: settled }) => ({
+      name: asString(name),
+      address: asString(address),
+      server: asString(server),
+      version: asString(version),
+      isLeader: asString(role) === 'leader',
+      // A member whose etcd has never started has no name.
+      isLearner: asString(role) === 'learner' || asString(name) === '',
+      isUnsettled: settled === 'false',
+    }),
+  )
 }
 
 /**
@@ -54,6 +59,16 @@ export function isSettled(
   addresses: readonly string[],
 ): boolean {
   return members.every(({ isUnsettled, address }) => !isUnsettled || addresses.includes(address))
+}
+
+/** Returns why the host with `addresses` must not get this release while the others keep running. */
+export function upgradeObstacle(
+  members: readonly MemberSummary[],
+  addresses: readonly string[],
+): string | undefined {
+  return findUpgradeObstacle(
+    members.filter(({ server, address }) => server !== 'DOWN' && !addresses.includes(address)),
+  )
 }
 
 /**

@@ -31,13 +31,11 @@ export async function rollOut(
   log: DeployLog,
 ): Promise<readonly DeployOutcome[]> {
   const outcomes = new Map<string, DeployOutcome>()
-  let previous: DeployJob | undefined
   const run = async (job: DeployJob): Promise<void> => {
     const isStopped = [...outcomes.values()].some(
       ({ result }) => !['done', 'same'].includes(result),
     )
-    outcomes.set(job.host, await activate(job, isStopped, previous, log))
-    if (job.facts.isMember) previous = job
+    outcomes.set(job.host, await activate(job, isStopped, log))
   }
   const { install = [], others = [] } = Object.groupBy(jobs, ({ action }) =>
     action === 'install' ? 'install' : 'others',
@@ -60,7 +58,6 @@ async function inOrder(jobs: readonly DeployJob[]): Promise<readonly DeployJob[]
 async function activate(
   job: DeployJob,
   isStopped: boolean,
-  previous: DeployJob | undefined,
   log: DeployLog,
 ): Promise<DeployOutcome> {
   const { host, machine, facts, action, version } = job
@@ -73,7 +70,7 @@ async function activate(
   if (action === 'nothing') return finish('same', before)
   if (isStopped) return finish('left', before)
   try {
-    const obstacle = facts.isMember ? await awaitPeers(job, previous, log) : undefined
+    const obstacle = facts.isMember ? await awaitPeers(job, log) : undefined
     if (obstacle !== undefined) {
       logLine(`this host was skipped because ${obstacle}`)
       return finish('left', before)
@@ -89,13 +86,10 @@ async function activate(
 
 /**
  * Waits until the other members are up, so that two are never down at once, and then until the
- * cluster has settled. Returns the reason not to restart the host, if one remains. `previous` is
- * the member that was restarted last. It is asked too, because a server before 0.4.0 cannot tell
- * whether the cluster has settled.
+ * cluster has settled. Returns the reason not to restart the host, if one remains.
  */
 export async function awaitPeers(
   { host, machine, facts }: DeployJob,
-  previous: DeployJob | undefined,
   log: DeployLog,
 ): Promise<string | undefined> {
   const startedAt = performance.now()
@@ -109,8 +103,7 @@ export async function awaitPeers(
       continue
     }
     upAt = now
-    const views = [members, (await previous?.machine.members()) ?? []]
-    if (views.every((view) => isSettled(view, facts.addresses))) return undefined
+    if (isSettled(members, facts.addresses)) return undefined
     if (now - startedAt > SETTLE_MAX_MS) return 'the cluster has not settled'
     if (!hasLogged) log(`${host}: waiting until the cluster has settled\n`)
     hasLogged = true

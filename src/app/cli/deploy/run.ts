@@ -29,6 +29,7 @@ import {
   type DeployOutcome,
 } from './report.ts'
 import type { DeployArgs } from './usage.ts'
+import { upgradeObstacle } from './members.ts'
 
 /** Maximum number of concurrent uploads. */
 const UPLOAD_CONCURRENCY = 3
@@ -147,6 +148,10 @@ async function inspectHosts(
       // Read the clock now, because prompts and waiting for the lock may have taken minutes.
       const now = Date.now() / 1_000
       for (const what of preflightProblems(facts, { ...goal, now })) errors.push({ host, what })
+      if (facts.isMember && actionFor(facts, goal) === 'update') {
+        const what = upgradeObstacle(await machine.members(), facts.addresses)
+        if (what !== undefined) errors.push({ host, what })
+      }
       const version = (goal.isBack ? facts.before : undefined) ?? goal.version
       jobs.set(machine, { host, machine, facts, version, action: actionFor(facts, goal) })
     } catch (error) {

@@ -11,6 +11,7 @@ const MEMBERS: readonly MemberSummary[] = ['a', 'b', 'c'].map((name, at) => {
     isLeader: name === 'a',
     isLearner: false,
     isUnsettled: false,
+    version: '',
   }
 })
 

@@ -1,6 +1,11 @@
 import { expect, test } from 'vitest'
 import { awaitPeers, type DeployJob } from '../../../../src/app/cli/deploy/rollout.ts'
-import { leaderLast, downPeers, parseMembers } from '../../../../src/app/cli/deploy/members.ts'
+import {
+  leaderLast,
+  downPeers,
+  parseMembers,
+  upgradeObstacle,
+} from '../../../../src/app/cli/deploy/members.ts'
 
 const STATUS = JSON.stringify([
   { name: 'a', address: '10.0.0.1', server: 'UP', role: 'leader' },
@@ -19,16 +24,34 @@ test('a member waits for the others, and a witness has no server', () => {
   expect(downPeers(members, ['127.0.0.1', '10.0.0.2'])).toEqual([])
 })
 
-test('an older member is restarted only when the upgraded one says that all have settled', async () => {
+test('a member is restarted only when the others have settled', async () => {
   const row = { name: 'a', address: '10.0.0.1', server: 'UP' }
   const replies = ['false', 'true']
-  const upgraded = job('10.0.0.1', () => JSON.stringify([{ ...row, isSettled: replies.shift() }]))
-  const older = job('10.0.0.2', () => JSON.stringify([row]))
+  const next = job('10.0.0.2', () => JSON.stringify([{ ...row, isSettled: replies.shift() }]))
   const lines: string[] = []
-  expect(await awaitPeers(older, upgraded, (line) => void lines.push(line))).toBeUndefined()
+  expect(await awaitPeers(next, (line) => void lines.push(line))).toBeUndefined()
   expect(replies).toEqual([])
   expect(lines).toEqual(['10.0.0.2: waiting until the cluster has settled\n'])
 })
+
+test.each([
+  ['0.3.0', 'UP', true],
+  ['0.3.0', 'DOWN', false],
+  ['0.4.0', 'UP', false],
+  ['0.10.0', 'UP', false],
+  ['1.0.0', 'UP', false],
+  ['', '', false],
+])(
+  'another member of version "%s" that is "%s" blocks an upgrade: %s',
+  (version, server, blocks) => {
+    const members = parseMembers(
+      JSON.stringify([{ name: 'b', address: '10.0.0.2', server, version }]),
+    )
+    const obstacle = expect.stringMatching(/^member b runs 0.3.0.* to 0.4.0 first/)
+    expect(upgradeObstacle(members, ['10.0.0.1'])).toEqual(blocks ? obstacle : undefined)
+    expect(upgradeObstacle(members, ['10.0.0.2'])).toBeUndefined()
+  },
+)
 
 test('the leader comes last', () => {
   const [a, b] = [{ addresses: ['10.0.0.1'] }, { addresses: ['10.0.0.2'] }]

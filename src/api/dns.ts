@@ -1,6 +1,7 @@
 import type { InvalidMetadataJson, NameStatusJson, OverrideJson, RouteJson } from './services.ts'
 import type { DenialReason } from '../core/auth/denial-reason.ts'
 import type { InstanceCause, InstanceReason, NoCnameCause } from '../core/routing/reasons.ts'
+import type { ExpiryRule } from '../core/health/expiry-rule.ts'
 
 export interface DnsExplainResponse {
   readonly name: string
@@ -124,6 +125,13 @@ export interface ExplainedInstance {
   readonly weight: number
   readonly since: string
   readonly override?: Partial<OverrideJson> | undefined
+  /**
+   * When an ephemeral instance whose client seems to be gone is removed, and the rule that decides
+   * it. `removedAt` is null while the rule suspends the removal.
+   */
+  readonly expiry?:
+    | { readonly removedAt: string | null; readonly rule: ExpiryRule; readonly text: string }
+    | undefined
   /** The name of the bridge that imported the instance. */
   readonly copiedFrom?: string | undefined
 }

@@ -66,6 +66,7 @@ import { BackgroundIterator } from './push/background-iterator.ts'
 import { PendingRecords } from './naming/pending-records.ts'
 import { ListClock } from './time/list-clock.ts'
 import { MemberStateMachine } from './cluster/member-state-machine.ts'
+import type { ConnectionSilence } from '../core/distro/expiry.ts'
 
 export interface EngineSettings extends ViewSettings {
   readonly limits: NamingLimits
@@ -181,6 +182,7 @@ export function createEngine(
   const health = new LeaseExpiry(ports, registry, switches, settings.health, {
     sources: () => [...connections.heartbeatSources(), ...(cluster?.membership.contacts ?? [])],
     lacksMajority: () => cluster?.state.may('speak_for_cluster') === false,
+    departureOf: (id): ConnectionSilence | undefined => connections.departureOf(id),
     protectsName: (ref) => collisions.protectsName(ref),
     resolve: (change): RegistryChange => connections.succession.resolve(change),
     handOver: (ref, key): Promise<boolean> | undefined =>

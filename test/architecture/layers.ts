@@ -148,6 +148,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
       'src/core/routing/reasons.ts',
       'src/core/routing/status-reasons.ts',
       'src/core/history/change-types.ts',
+      'src/core/health/expiry-rule.ts',
       'src/core/registry/route-summary.ts',
     ],
   },

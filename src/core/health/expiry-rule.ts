@@ -10,3 +10,17 @@ export type ExpiryRule =
   | 'loading'
   | 'isolated'
   | 'expiry_disabled'
+
+export const EXPIRY_RULE_TEXT: Readonly<Record<ExpiryRule, string>> = {
+  no_heartbeat: 'its heartbeats have stopped',
+  connection_ended: 'its connection has ended',
+  report_delay: 'its heartbeats have stopped, and another member may still report one',
+  waits_for_owner: "its heartbeats have stopped, and the service's owner may remove it 15 s sooner",
+  count_restarted: 'its timeout began anew, because no member knew its last heartbeat',
+  client_moving: 'its client has lost a member, and may still register on another',
+  reconnect_wave:
+    'its client has lost a member, and other such clients are still registering again',
+  loading: 'this member is loading data from the cluster',
+  isolated: 'this server seems to have lost its network',
+  expiry_disabled: 'an operator has turned expiry off',
+}

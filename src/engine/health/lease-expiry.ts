@@ -19,7 +19,7 @@ import type {
   InstancePut,
   PutReason,
 } from '../../core/registry/changes.ts'
-import { connectionAddress, type InstanceKey } from '../../core/registry/ids.ts'
+import { connectionAddress, type InstanceKey, type ConnectionId } from '../../core/registry/ids.ts'
 import {
   withInstanceFields,
   isClosed,
@@ -34,7 +34,13 @@ import type { EnginePorts } from '../ports.ts'
 import type { SwitchStore } from './switches.ts'
 import { WaitingHeartbeats } from './waiting-heartbeats.ts'
 import type { ProbeOptions } from './probe-driver.ts'
-import { expiryOf, type ClusterExpiryFacts, type Expiry } from '../../core/distro/expiry.ts'
+import {
+  expiryOf,
+  type ClusterExpiryFacts,
+  type Expiry,
+  type ConnectionSilence,
+} from '../../core/distro/expiry.ts'
+import type { ExpiryRule } from '../../core/health/expiry-rule.ts'
 
 /** How often leases are checked for expiry. */
 const TICK_MS = millis(100)
@@ -101,6 +107,8 @@ interface LeaseStatus {
    * When the instance will be removed for missed heartbeats. Undefined if no removal is pending.
    */
   readonly removedAt: Millis | undefined
+  /** The rule that sets or suspends the removal. Undefined while the client is known to live. */
+  readonly rule: ExpiryRule | undefined
 }
 
 /**
@@ -128,6 +136,8 @@ interface ExpiryContext {
   sources(): Iterable<HeartbeatSource>
   /** Returns true if this member has no stable majority, and so leaves expiry to the others. */
   lacksMajority(): boolean
+  /** Returns the silence of a connection that this member has sent or driven away, if it has. */
+  departureOf(connection: ConnectionId): ConnectionSilence | undefined
   /** Returns true if removing this empty service would let another service take its DNS name. */
   protectsName(ref: ServiceRef): boolean
   /** Returns the change that lists another client's registration instead, or else `change`. */
@@ -261,16 +271,38 @@ export class LeaseExpiry {
    * Returns an instance's last contact and scheduled removal. Returns undefined if it is persistent
    * or has a live connection to this member.
    */
-  leaseStatusOf(ref: ServiceRef, { key, healthy, down }: Instance): LeaseStatus | undefined {
-    const lease = this.#leases.find(ref, key)
-    if (lease === undefined) return undefined
+  leaseStatusOf(ref: ServiceRef, instance: Instance): LeaseStatus | undefined {
+    const now = this.#now()
+    const lease = this.#leases.find(ref, instance.key)
+    if (lease === undefined) return this.#departureStatusOf(instance)
+    // The owner may have marked the instance unhealthy while this member's lease is still active.
+    const isSilent =
+      !instance.healthy && instance.down === undefined && instance.connection === undefined
+    const lastSeenAt = lease.lastHeartbeatAt ?? lease.renewedAt
+    const isAlive = !isSilent && this.#isAlive(ref, instance)
+    const expiry = isAlive ? undefined : this.#expiryOf(lease, now)
+    return this.#statusOf(lastSeenAt, expiry, this.isIsolated && this.#isKeptInIsolation(lease))
+  }
+
+  /** Returns the status of a departed connection's instance, which has no lease yet. */
+  #departureStatusOf({ connection: id }: Instance): LeaseStatus | undefined {
+    const connection = id === undefined ? undefined : this.#context.departureOf(id)
+    if (connection === undefined) return undefined
+    const now = this.#now()
+    const lease = { times: DISCONNECTED_TIMES, renewedAt: millis(now - connection.silentMs) }
+    const expiry = expiryOf(lease, now, { countsFrom: -Infinity, connection })
+    return this.#statusOf(lease.renewedAt, expiry, false)
+  }
+
+  #statusOf(seenAt: Millis, expiry: Expiry | undefined, isIsolated: boolean): LeaseStatus {
     const toWall = (at: number): Millis => millis(this.#ports.clock.wall() - this.#now() + at)
-    const { renewedAt, lastHeartbeatAt = renewedAt, times, isActive } = lease
-    // A heartbeat would restore health, unless an operator or checks marked the instance down.
-    const isExpiring = !healthy && (down === undefined || !isActive || isDisconnectedLease(times))
+    const kept = { lastSeenAt: toWall(seenAt), removedAt: undefined, rule: undefined }
+    if (expiry === undefined) return kept
     const mayExpire = this.#options.expireInstances && this.#switches.current.healthCheckEnabled
-    const removedAt = isExpiring && mayExpire ? toWall(renewedAt + times.removeMs) : undefined
-    return { lastSeenAt: toWall(lastHeartbeatAt), removedAt }
+    if (!mayExpire) return { ...kept, rule: 'expiry_disabled' }
+    if (this.clusterPolicy?.isReady === false) return { ...kept, rule: 'loading' }
+    if (isIsolated) return { ...kept, rule: 'isolated' }
+    return { ...kept, removedAt: toWall(expiry.deadline), rule: expiry.rule }
   }
 
   /**
@@ -464,12 +496,16 @@ export class LeaseExpiry {
    * Returns true if the heartbeats may be missing because this server has lost its network. Returns
    * undefined while the network is being probed.
    */
-  #mayBeIsolated({ renewedAt, lastHeartbeatAt, from, times }: InstanceLease): boolean | undefined {
+  #mayBeIsolated(lease: InstanceLease): boolean | undefined {
+    return this.#isKeptInIsolation(lease) && this.#isolation.check()
+  }
+
+  #isKeptInIsolation({ renewedAt, lastHeartbeatAt, from, times }: InstanceLease): boolean {
     const hasEnded = isDisconnectedLease(times) && lastHeartbeatAt === undefined
     if (hasEnded || !this.#options.keepWhenIsolated) return false
     if (from !== undefined && isLocalSource(from)) return false
     const isShort = this.#now() - (lastHeartbeatAt ?? renewedAt) <= ISOLATION_MAX_MS
-    return (isShort || this.#context.lacksMajority()) && this.#isolation.check()
+    return isShort || this.#context.lacksMajority()
   }
 
   /** Collects the hosts that are expected to be in contact with this server. */

@@ -27,6 +27,7 @@ import { Registrations, type InstanceLocation } from './registrations.ts'
 import { Succession, type HolderStatus } from './succession.ts'
 import { unlessImported } from './write-errors.ts'
 import { DEPARTED_MS } from '../../core/cluster/timing.ts'
+import type { ConnectionSilence } from '../../core/distro/expiry.ts'
 
 interface ConnectionsDeps {
   readonly registry: Registry
@@ -155,6 +156,14 @@ export class ClientConnections implements HolderStatus {
     const client = this.#open.get(connection)
     if (client === undefined || this.#departed.has(connection)) return false
     return this.#clock.now() - client.lastSeenAt < IDLE_MS
+  }
+
+  /** Returns for how long a departed connection has been closed. Undefined for any other. */
+  departureOf(connection: ConnectionId): ConnectionSilence | undefined {
+    const [departure, now] = [this.#departed.get(connection), this.#clock.now()]
+    if (departure === undefined) return undefined
+    const silentMs = now - departure.since
+    return { silentMs, countedMs: this.#wave.countedMs(silentMs, now) }
   }
 
   /** Returns true if a connection has a registration that is not listed. */

@@ -29,6 +29,7 @@ import type { NameStatuses } from './name-statuses.ts'
 import { listInvalidMetadata, type RoutingView } from './service-routing.ts'
 import type { ServiceListRow, ServiceViews } from './service-views.ts'
 import { allRolesOf, serviceRoutingOf } from '../../core/routing/imported-routes.ts'
+import type { ExpiryRule } from '../../core/health/expiry-rule.ts'
 
 /** Number of instances described per event-loop tick. */
 const SLICE = 1_000
@@ -83,6 +84,10 @@ export interface ServiceView extends RoutingView {
   readonly isFailOpen: boolean
   /** The service's instances, those with problems first. */
   readonly instances: readonly InstanceView[]
+}
+
+interface InstanceExpiry extends Pick<InstanceView, 'instance' | 'removedAt'> {
+  readonly rule: ExpiryRule
 }
 
 interface Deps {
@@ -214,6 +219,17 @@ export class ServiceDetails {
       }
       const { dns } = serviceViews.describe(stored)
       return { dns, names, total: list.length, instances, shares }
+    })
+  }
+
+  /** Returns the instances whose clients seem to be gone. Returns none without read permission. */
+  expiries(grant: Pick<Grant<Action>, 'may'>, ref: ServiceRef): readonly InstanceExpiry[] {
+    const { registry, health } = this.#deps
+    const service = findService(registry.snapshot, ref)
+    if (!service || !grant.may({ verb: 'read', subject: 'naming', ...ref })) return []
+    return service.instances.list.flatMap((instance) => {
+      const { removedAt, rule } = health.leaseStatusOf(service.ref, instance) ?? {}
+      return rule === undefined ? [] : { instance, removedAt, rule }
     })
   }
 

@@ -220,3 +220,24 @@ test('an unchanged instance on a new connection is replicated, but is no visible
   cluster.member.connections.close(NEW)
   expect([cluster.isHealthy(1), seen]).toEqual([false, ['instance_put']])
 })
+
+test.each(['lost its member', 'was moved'])(
+  'an instance whose client %s leaves at the announced time',
+  async (cause) => {
+    using cluster = await startWithPeer()
+    const { member, clock } = cluster
+    const expiries = () => member.serviceDetails.expiries(toWrite(ORDERS), ORDERS)
+    if (cause === 'was moved') cluster.registerHere(OLD, 1)
+    else cluster.registerOnPeer(1)
+    cluster.pass(100)
+    expect(expiries()).toEqual([])
+    if (cause === 'was moved') member.connections.close(OLD, 'moved')
+    else cluster.restartPeer()
+    cluster.pass(20)
+    expect(expiries()).toMatchObject([{ rule: 'client_moving', removedAt: clock.wall() + 40_000 }])
+    cluster.pass(38)
+    expect(cluster.isHealthy(1)).toBeDefined()
+    cluster.pass(4)
+    expect(cluster.isHealthy(1)).toBeUndefined()
+  },
+)

@@ -25,8 +25,9 @@ import { readsOwnAccount } from '../auth-actions.ts'
 import { parseListLimit } from './limit-param.ts'
 import { overrideToJson } from './override.ts'
 import { mayHaveDeniedHeartbeats, withDenialReasons } from './denied-heartbeats.ts'
-import { jsonReply } from './json-replies.ts'
+import { jsonReply, isoDateOrNull } from './json-replies.ts'
 import { nameStatusToJson } from './service-list.ts'
+import { EXPIRY_RULE_TEXT } from '../../../core/health/expiry-rule.ts'
 
 /** Default number of instances listed in a DNS explanation. */
 const LIMIT_DEFAULT = 100
@@ -84,9 +85,11 @@ export function explainEndpoint(deps: HttpDeps): AnyEndpoint {
     charge(client, 1 + instances.length + rowCost + hintCost)
     const detailsFor = createDetailsLookup(deps, grant, explanation)
     const clusterNameOf = createClusterNameLookup(deps, grant, explanation)
-    const rows = instances
-      .slice(0, limit)
-      .map((row) => encodeInstance(row, detailsFor(row.instance), clusterNameOf(row.instance)))
+    const expiryOf = createExpiryLookup(deps, grant, explanation)
+    const rows = instances.slice(0, limit).map((row) => {
+      const details = { ...detailsFor(row.instance), expiry: expiryOf(row.instance) }
+      return encodeInstance(row, details, clusterNameOf(row.instance))
+    })
     const head = {
       ...explanationToJson(question, explanation, instances),
       ...routingToJson(deps, grant, explanation),
@@ -276,9 +279,24 @@ function createClusterNameLookup(
     nameByKey.get(`${addressKey(host, port)} ${cluster}`) ?? namesByLabel.get(cluster)?.[0]
 }
 
+function createExpiryLookup(
+  { serviceDetails }: Pick<HttpDeps, 'serviceDetails'>,
+  grant: Grant<ReadOwnAccount>,
+  { service }: VisibleExplanation,
+): (row: Pick<InstanceRowReader, 'host' | 'port' | 'cluster'>) => ExplainedInstance['expiry'] {
+  const expiries = service === undefined ? [] : serviceDetails.expiries(grant, refOf(service))
+  const byKey = new Map(
+    expiries.map(({ instance: { ip, port, cluster }, removedAt, rule }) => [
+      `${addressKey(ip, port)} ${encodeLabel(cluster, 'cluster')}`,
+      { removedAt: isoDateOrNull(removedAt), rule, text: EXPIRY_RULE_TEXT[rule] },
+    ]),
+  )
+  return ({ host, port, cluster }) => byKey.get(`${addressKey(host, port)} ${cluster}`)
+}
+
 type InstanceDetails = Pick<
   ExplainedInstance,
-  'override' | 'copiedFrom' | 'cause' | 'role' | 'error'
+  'override' | 'copiedFrom' | 'cause' | 'role' | 'error' | 'expiry'
 >
 
 const NO_DETAILS: InstanceDetails = {}

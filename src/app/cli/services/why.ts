@@ -47,6 +47,7 @@ export async function runWhy(
       ...(address === undefined ? [] : [addressLine(address)]),
       ...routeLines(explanation.rcode === 'SERVFAIL' ? undefined : explanation.route),
       ...invalidMetadataLines(explanation.invalidMetadata),
+      ...expiryLines(explanation),
       ...addressWarningLines(explanation),
       ...(isTable ? await checkLines(url, explanation) : []),
       ...statusLines(explanation),
@@ -72,6 +73,16 @@ async function explainAddress(
   if (!isService || args.flags.has('type') || /\._(?:tcp|udp)\./i.test(name)) return undefined
   if (Number(srv.in) + Number(srv.out) > LARGE_SERVICE) await sleep(RATE_LIMIT_MS)
   return fetchExplanation(args, url, { name, type: 'A' })
+}
+
+/** Says when each instance whose client seems to be gone is removed, and by which rule. */
+function expiryLines({ instances }: RawExplanation): readonly string[] {
+  return asObjects<ExplainedInstance>(instances).flatMap(({ host, port, expiry }) => {
+    if (expiry === undefined) return []
+    const { removedAt, text } = asObject<ExplainedInstance['expiry']>(expiry)
+    const fate = removedAt === null ? 'stays for now' : `will be removed at ${asString(removedAt)}`
+    return `Expiry: ${formatAddress(asString(host), Number(port))} ${fate}: ${asString(text)}`
+  })
 }
 
 function addressWarningLines({ instances }: RawExplanation): readonly string[] {

@@ -220,7 +220,8 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     // Peers got the heartbeats meanwhile. If none reports them, the timeouts restart.
     this.#deps.health.countStall(stallMs)
     if (stallMs > STALE_RECORD_MS) this.records.stale.markOld(0)
-    this.#resync()
+    // A load that began before `start` could hear no peer, and would end as if none responded.
+    if (this.#onLoaded !== undefined) this.#resync()
   }
 
   /**

@@ -3,8 +3,10 @@ import { RECORD_POSITIONS } from '../../../src/core/distro/replicas.ts'
 import { parseLeaseTimes } from '../../../src/core/registry/lease-times.ts'
 import { findService } from '../../../src/core/registry/state.ts'
 import { instance, ref } from '../../core/registry/build.ts'
-import { ofKind, OTHER, startClustered } from '../clustered.ts'
+import { ofKind, startClustered, memberAmong, OTHER } from '../clustered.ts'
 import { toWrite } from '../grants.ts'
+import { SimClock } from '../../sim/clock.ts'
+import { parseMemberName } from '../../../src/core/cluster/ids.ts'
 
 const ORDERS = ref('orders')
 const SLOW = new Map([
@@ -44,4 +46,13 @@ test('a member whose only peer is down does not wait for it after a pause', asyn
   clock.pass(2_000)
   expect(member.cluster?.distro.isReady).toBe(true)
   member[Symbol.dispose]()
+})
+
+test('a stall while the saved data loads does not make a member ready without its peers', () => {
+  const clock = new SimClock()
+  const peers = { self: parseMemberName('a'), others: [OTHER], members: [], send: () => true }
+  using member = memberAmong({ ...peers, listen: () => new DisposableStack() }, clock).member
+  clock.stall(4_000)
+  clock.pass(15_000)
+  expect(member.cluster?.distro.isReady).toBe(false)
 })

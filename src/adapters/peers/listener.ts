@@ -29,8 +29,7 @@ const HANDSHAKES_MAX = 100
 export interface PeerListenerDeps {
   isMemberAddress(address: string): boolean
   /**
-   * Takes over an authenticated connection. Returns false if `name` is not another member of the
-   * cluster.
+   * Takes over an authenticated connection. Returns false if `name` is not a member.
    */
   onPeer(name: MemberName, socket: TLSSocket): boolean
   onRejected(cause: PeerRejectionReason, address: string): void

@@ -9,6 +9,8 @@ export interface PeerInfo {
   readonly http: number
   /** The member's `FEATURE_LEVEL`. Older members do not send it. */
   readonly features?: number | undefined
+  /** A random number that identifies the member's process. Release 0.4.0 does not send it. */
+  readonly process?: number
   /** True if the member cannot follow the durable store, and so must be sent no clients. */
   readonly isOutdated?: boolean
 }
@@ -25,7 +27,7 @@ export function encodePeerInfo(info: PeerInfo): Buffer {
  * are ignored.
  */
 export function decodePeerInfo(bytes: Buffer): PeerInfo | undefined {
-  const { version, http, commit, features, isOutdated } = asObject(
+  const { version, http, commit, features, process, isOutdated } = asObject(
     parseJson(bytes.toString('utf8')),
   )
   const isPort = typeof http === 'number' && Number.isInteger(http) && http >= 0 && http <= 65_535
@@ -35,6 +37,7 @@ export function decodePeerInfo(bytes: Buffer): PeerInfo | undefined {
     http,
     ...(typeof commit === 'string' && COMMIT.test(commit) ? { commit } : {}),
     ...(typeof features === 'number' ? { features } : {}),
+    ...(typeof process === 'number' ? { process } : {}),
     ...(isOutdated === true ? { isOutdated } : {}),
   }
 }

@@ -1,3 +1,4 @@
+import type { TLSSocket } from 'node:tls'
 import { MESSAGE_BYTES_MAX } from '../../core/distro/messages.ts'
 import type { MemberName } from '../../core/cluster/ids.ts'
 import type { PeerStats, PeerRejectionReason } from '../../core/cluster/peer-stats.ts'
@@ -16,6 +17,8 @@ import { PeerListener } from './listener.ts'
 import { peerCertificateExpiry, type PeerIdentity } from './identity.ts'
 import { ClusterPeer } from './peer.ts'
 import type { RequestHandler } from './requests.ts'
+import { DuplicateMembers } from './duplicates.ts'
+import { dialMember, exchangeInfo } from './dial.ts'
 
 export interface PeerNetworkOptions {
   readonly self: MemberName
@@ -33,6 +36,7 @@ const TICK_MS = millis(1_000)
 /** Maintains mutual TLS connections to all other members and exchanges messages with them. */
 export class PeerNetwork implements Peers, PeerFeatures, Disposable {
   readonly self: MemberName
+  readonly duplicates: DuplicateMembers
   readonly #options: PeerNetworkOptions
   readonly #peers = new Map<MemberName, ClusterPeer>()
   readonly #listener: PeerListener
@@ -47,6 +51,7 @@ export class PeerNetwork implements Peers, PeerFeatures, Disposable {
   constructor(options: PeerNetworkOptions) {
     this.#options = options
     this.self = options.self
+    this.duplicates = new DuplicateMembers(options.telemetry)
     this.#identity = options.identity
     this.#info = options.info
     this.#listener = new PeerListener(
@@ -55,7 +60,8 @@ export class PeerNetwork implements Peers, PeerFeatures, Disposable {
         onPeer: (name, socket) => {
           const peer = this.#peers.get(name)
           peer?.adopt(socket)
-          return peer !== undefined
+          if (name === this.self) void this.#answerOwnName(socket)
+          return peer !== undefined || name === this.self
         },
         onRejected: (cause, address) => this.#recordRejection(cause, address),
       },
@@ -96,6 +102,13 @@ export class PeerNetwork implements Peers, PeerFeatures, Disposable {
    */
   async open(host: string, port: number): Promise<number> {
     return await this.#listener.listen(host, port)
+  }
+
+  /** Finds out which process with this member's certificate answers at the member's own address. */
+  async identifyHolder(own: MemberAddress): Promise<'self' | 'other' | 'unknown'> {
+    const info = await exchangeInfo(dialMember(own, this.#identity), this.#info)
+    if (info === undefined) return 'unknown'
+    return info.process === this.#info.process ? 'self' : 'other'
   }
 
   /** Sets the handler of single requests. Without one, they are refused. */
@@ -159,6 +172,14 @@ export class PeerNetwork implements Peers, PeerFeatures, Disposable {
     for (const peer of this.#peers.values()) peer.stop()
   }
 
+  /** Answers `identifyHolder`, whose caller is this process or a duplicate. */
+  async #answerOwnName(socket: TLSSocket): Promise<void> {
+    const { localAddress = '', remoteAddress = '' } = socket
+    const info = await exchangeInfo(socket, this.#info)
+    if (info === undefined || info.process === this.#info.process) return
+    this.duplicates.report(this.self, [localAddress, remoteAddress])
+  }
+
   #setMembers(members: readonly MemberAddress[]): void {
     const desired = new Map(members.map((member) => [member.name, member]))
     desired.delete(this.self)
@@ -175,6 +196,7 @@ export class PeerNetwork implements Peers, PeerFeatures, Disposable {
     if (existing === undefined) {
       const peer = new ClusterPeer(address, {
         ...this.#options,
+        duplicates: this.duplicates,
         identity: () => this.#identity,
         info: () => this.#info,
         onMessage: (from, message) => this.#onMessage?.(from, message),
@@ -197,6 +219,7 @@ export class PeerNetwork implements Peers, PeerFeatures, Disposable {
   #tick(): void {
     this.#isRejectionLogged = false
     this.#listener.tick()
+    this.duplicates.tick()
     for (const peer of this.#peers.values()) peer.tick()
   }
 

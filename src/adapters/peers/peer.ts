@@ -8,6 +8,7 @@ import type { PeerInfo } from './member-info.ts'
 import type { PeerIdentity } from './identity.ts'
 import { PeerConnection, type PeerCloseCause } from './connection.ts'
 import { dialMember } from './dial.ts'
+import type { DuplicateMembers, MemberProcessAddress } from './duplicates.ts'
 
 const DIAL_TIMEOUT_MS = millis(3_000)
 /** Initial and maximum reconnect delay. The delay doubles after each failure, with ±50% jitter. */
@@ -27,6 +28,7 @@ export interface PeerDeps {
   /** Returns the local member's current info. */
   info(): PeerInfo
   onMessage(from: MemberName, message: Uint8Array): void
+  readonly duplicates: Pick<DuplicateMembers, 'onData'>
   /** Called when a connection to a member is established. */
   onConnect(member: MemberName): void
 }
@@ -106,14 +108,20 @@ export class ClusterPeer {
 
   /** Takes over a connection whose certificate has been verified. */
   adopt(socket: TLSSocket): void {
+    let sender: MemberProcessAddress | undefined
     const connection: PeerConnection = new PeerConnection(socket, this.#deps.info(), {
       onUp: () => this.#onUp(connection),
       onMessage: (message) => {
+        if (sender !== undefined) this.#deps.duplicates.onData(this.#address.name, sender)
         this.counts.received++
         this.counts.receivedBytes += message.length
         this.#deps.onMessage(this.#address.name, message)
       },
-      onInfo: (info) => (this.info = info),
+      onInfo: (info) => {
+        this.info = info
+        if (info.process !== undefined)
+          sender = { process: info.process, address: connection.address }
+      },
       onDown: (cause) => this.#onDown(connection, cause),
     })
     this.#connections.push(connection)

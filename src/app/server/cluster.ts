@@ -19,6 +19,11 @@ import { moveClientsWhileOutdated } from './outdated-member.ts'
 import type { GrpcSubsystem } from './grpc.ts'
 import type { ClusterView } from '../../adapters/http/dependencies.ts'
 import { requireUpgradePath } from './peer-survey.ts'
+import { millis } from '../../kernel/brand.ts'
+import { invalid } from '../../kernel/errors.ts'
+
+/** How often a member that gets no answer at its own address tries again. */
+const OWN_ADDRESS_RETRY_MS = millis(5_000)
 
 export interface ClusterSubsystemOptions {
   readonly settings: Settings
@@ -50,7 +55,13 @@ export class ClusterSubsystem implements Disposable {
     const { members } = options.shared?.cluster() ?? settings.cluster
     const self = parseMemberName(settings.server.name)
     const identity = peerIdentity(options)
-    const card = { version: build.version, commit: build.commit, http: 0, features: FEATURE_LEVEL }
+    const card = {
+      version: build.version,
+      commit: build.commit,
+      http: 0,
+      features: FEATURE_LEVEL,
+      process: rng.f64(),
+    }
     this.#options = options
     this.peers = new PeerNetwork({ self, members, identity, info: card, clock, rng, telemetry })
   }
@@ -80,6 +91,7 @@ export class ClusterSubsystem implements Disposable {
       }
     }
     this.#listening = { addresses, port: peer.port }
+    await this.#requireOwnAddress()
     this.peers.start()
     await this.#follow(hooks)
   }
@@ -96,7 +108,7 @@ export class ClusterSubsystem implements Disposable {
   /** Starts to move the clients away whenever the replica cannot follow the cluster. */
   watchReplica(view: ClusterView, grpc: GrpcSubsystem): void {
     const replica = this.#options.shared?.replica
-    if (replica === undefined) return
+    if (replica === undefined || this.#tasks.disposed) return
     const { peers } = this
     this.#tasks.use(moveClientsWhileOutdated({ ...this.#options, replica, peers, view, grpc }))
   }
@@ -124,6 +136,35 @@ export class ClusterSubsystem implements Disposable {
   [Symbol.dispose](): void {
     this.#tasks.dispose()
     this.peers[Symbol.dispose]()
+  }
+
+  /**
+   * Throws if another process with this member's certificate answers at the member's address. If
+   * none answers, as behind NAT, this process runs, and stops if another one answers later.
+   */
+  async #requireOwnAddress(): Promise<void> {
+    const { settings, shared, clock, telemetry } = this.#options
+    const own = (shared?.cluster() ?? settings.cluster).members.find(
+      ({ name }) => name === this.peers.self,
+    )
+    if (own === undefined) return
+    const message =
+      `member ${own.name} already runs at its address ${own.host}, so this host has a copy of its disk: ` +
+      'stop Cairn, its etcd and its keepalived here, or join with a token for a new name'
+    const holder = await this.peers.identifyHolder(own)
+    if (holder === 'other') throw invalid(message)
+    if (holder === 'self') return
+    const retry = async (): Promise<void> => {
+      const found = await this.peers.identifyHolder(own)
+      if (found === 'unknown' || this.#tasks.disposed) return
+      timer[Symbol.dispose]()
+      if (found === 'self') return
+      telemetry.event('error', 'cluster_member_cloned', { message })
+      // The peers must not hear that the member is leaving.
+      this[Symbol.dispose]()
+      process.kill(process.pid, 'SIGTERM')
+    }
+    const timer = this.#tasks.use(clock.every(OWN_ADDRESS_RETRY_MS, () => void retry()))
   }
 
   /** Starts following the member list, unless the user runs etcd and lists the members. */

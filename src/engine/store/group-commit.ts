@@ -12,9 +12,11 @@ const WAIT_MAX_MS = millis(20)
 
 export type CommitOutcome = { readonly revision: Revision } | 'conflict'
 
-interface Writer {
+export interface Writer {
   /** True if the write must not be sent again, because its client may have given up. */
   readonly isStale: boolean
+  /** After this time, the client may have given up although this server has not stalled. */
+  readonly until: number
 }
 
 interface QueuedWrite {
@@ -86,6 +88,7 @@ export class GroupCommit {
     if (first === undefined) return
     const write = second === undefined ? first.write : group.toWrite(newWriteId(this.#deps.rng))
     const writer = {
+      until: Math.min(...members.map((member) => member.writer.until)),
       get isStale(): boolean {
         return members.some((member) => member.writer.isStale)
       },

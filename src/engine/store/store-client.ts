@@ -3,7 +3,7 @@ import { CairnError } from '../../kernel/errors.ts'
 import { millis } from '../../kernel/brand.ts'
 import type { Rng } from '../../kernel/rng.ts'
 import { guardWrite } from '../../core/store/write-guard.ts'
-import { ABSENT, newWriteId, type Revision } from '../../core/store/ids.ts'
+import { ABSENT, newWriteId, revision as toRevision, type Revision } from '../../core/store/ids.ts'
 import type { StoreEntry, StoreEvent, StorePage } from '../../core/store/events.ts'
 import {
   isArchived,
@@ -17,7 +17,7 @@ import {
 } from '../../core/store/write.ts'
 import { stalledRequestError, expiredRequestError } from '../time/stall-detector.ts'
 import type { EngineClock, DurableStore, Telemetry } from '../ports.ts'
-import { GroupCommit, type CommitOutcome } from './group-commit.ts'
+import { GroupCommit, type CommitOutcome, type Writer } from './group-commit.ts'
 import { ReadBarrier } from './read-barrier.ts'
 import { UnreadableEntries } from './unreadable-entries.ts'
 import { WriteQueues } from './write-queues.ts'
@@ -94,6 +94,12 @@ const WRITE_TIMEOUT_MS = millis(5_000)
 const RETRY_DELAY_MS = millis(100)
 /** Maximum attempts of a conflicting write before the client gets `conflict`. */
 const ATTEMPTS_MAX = 20
+
+/**
+ * Withdraws a write. Its own preconditions are not enough: a later request that found nothing to
+ * change, such as a deletion of the entry that the write creates, leaves them true.
+ */
+const NEVER_MET: WritePrecondition = { key: 'withdrawn', revision: toRevision(1) }
 
 interface Waiter {
   readonly isDone: () => boolean
@@ -249,7 +255,7 @@ export class StoreClient implements Disposable {
       if (clock.now() > until) throw expiredRequestError()
       return action()
     }
-    const write: Write = (decide) => this.#decide(context, () => inTime(decide))
+    const write: Write = (decide) => this.#decide(context, until, () => inTime(decide))
     if (this.#barrier === undefined) return this.#afterOverdue(context, () => run(write))
     return this.#barrier.wait().then(() => inTime(() => run(write)))
   }
@@ -284,13 +290,14 @@ export class StoreClient implements Disposable {
 
   #decide<Outcome>(
     context: WriteContext,
+    until: number,
     decideNow: () => Decision<Outcome>,
   ): MaybePromise<Outcome> {
     const first = decideNow()
     const [change] = first.changes
     if (change === undefined) return first.outcome
     return this.#queues.run(change.key, changesLength(first.changes), (hasWaited) =>
-      this.#write(hasWaited ? decideNow() : first, decideNow, context),
+      this.#write(hasWaited ? decideNow() : first, decideNow, context, until),
     )
   }
 
@@ -328,14 +335,21 @@ export class StoreClient implements Disposable {
     first: Decision<Outcome>,
     decide: () => Decision<Outcome>,
     context: WriteContext,
+    until: number,
   ): Promise<Outcome> {
+    const writer = {
+      until,
+      get isStale(): boolean {
+        return context.isStale
+      },
+    }
     const keys = first.changes.map(({ key }) => key).filter((key) => !isArchived(key))
     for (const key of keys) this.#contexts.set(key, context)
     let decision = first
     try {
       for (let tries = 1; decision.changes.length > 0; tries++) {
         const write = this.#writeOf(decision.changes)
-        const written = await (this.#groups?.commit(write, context) ?? this.#commit(write, context))
+        const written = await (this.#groups?.commit(write, writer) ?? this.#commit(write, writer))
         if (written !== 'conflict') {
           if (await this.#until(() => this.#applied >= written.revision)) return decision.outcome
           throw new CairnError(
@@ -345,6 +359,7 @@ export class StoreClient implements Disposable {
         }
         if (tries === ATTEMPTS_MAX)
           throw new CairnError('conflict', 'the write conflicts with concurrent changes: try again')
+        if (this.#deps.clock.now() > until) throw expiredRequestError()
         // Wait for the conflicting change to arrive.
         await this.#until(() => !write.expect.every((precondition) => this.#holds(precondition)))
         if (context.address !== '' && this.#isFenced(write)) throw stalledRequestError()
@@ -386,20 +401,22 @@ export class StoreClient implements Disposable {
   /**
    * Commits a write, retrying after a timeout. An attempt that timed out may still have succeeded,
    * so later errors are retried too, until the store reports success or a conflict or time runs
-   * out.
+   * out. An overdue write is withdrawn, which ends as a conflict unless it has been stored.
    */
-  async #commit(write: StoreWrite, context: WriteContext): Promise<CommitOutcome> {
+  async #commit(write: StoreWrite, writer: Writer): Promise<CommitOutcome> {
     const { store, clock } = this.#deps
     const until = clock.now() + WRITE_TIMEOUT_MS
     let timeout: CairnError | undefined
     for (;;) {
       try {
-        return await store.commit(write)
+        if (clock.now() <= writer.until) return await store.commit(write)
+        if (timeout === undefined) return 'conflict'
+        return await store.commit({ ...write, expect: [NEVER_MET] })
       } catch (error) {
         if (!(error instanceof CairnError)) throw error
         if (error.code === 'timeout') timeout = error
         if (timeout === undefined) throw error
-        if (clock.now() >= until || context.isStale) throw timeout
+        if (clock.now() >= until || writer.isStale) throw timeout
         await new Promise<void>((resolve) => clock.after(RETRY_DELAY_MS, resolve))
       }
     }

@@ -7,7 +7,7 @@ import { SeededRng } from '../../../src/kernel/rng.ts'
 import { clockDriver } from '../../contracts/clock-driver.ts'
 import { SimClock } from '../../sim/clock.ts'
 
-const FRESH = { isStale: false }
+const FRESH = { isStale: false, until: Infinity }
 const STORED = { revision: revision(7) }
 
 function put(key: string, expected: Readonly<Record<string, number>> = {}, value = ''): StoreWrite {
@@ -95,7 +95,10 @@ test('a commit without a response delays later writes only briefly', async () =>
 })
 
 test('a write is not sent after a stall, neither from the queue nor after a conflict', async () => {
-  const [queued, grouped] = [{ isStale: false }, { isStale: false }]
+  const [queued, grouped] = [
+    { isStale: false, until: Infinity },
+    { isStale: false, until: Infinity },
+  ]
   const { groups, sent } = start((keys) => {
     grouped.isStale = true
     return keys === 'c' ? STORED : 'conflict'

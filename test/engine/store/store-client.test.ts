@@ -305,6 +305,25 @@ describe('a write whose client may have timed out', () => {
 })
 
 describe('a write that reaches the store late', () => {
+  test.each([
+    [false, 'late'],
+    [true, '1'],
+  ])('is withdrawn once its client may have given up (stored: %s)', async (isStored, expected) => {
+    const { clock, live, store, join } = bound(new Counters())
+    // Simulates an etcd that elects a leader for 4 s, as after a restart of all members.
+    const electing = (link: DurableStore): DurableStore => ({
+      ...link,
+      commit: async (write) => {
+        if (clock.now() > 4_000) return link.commit(write)
+        if (isStored) await link.commit(write)
+        throw new CairnError('timeout', 'the response is lost')
+      },
+    })
+    const counter = await join(electing, true)
+    expect(await live(counter.count()).catch((error: CairnError) => error.code)).toBe(expected)
+    expect(store.entries.has(A)).toBe(isStored)
+  })
+
   test('does not recreate an entry that was removed meanwhile', async () => {
     const { clock, live, store, join } = bound(new Counters())
     const two = await join()

@@ -6,10 +6,14 @@ import { DnsClient } from '../../support/dns-client.ts'
 import { EPHEMERAL, NacosApi } from '../../support/nacos-api.ts'
 import { sendRequest } from '../../support/send-request.ts'
 import { eventually, TestServer } from '../../support/server.ts'
+import { GrpcClient } from '../../adapters/grpc/client.ts'
+import { Cluster } from '../../support/test-cluster.ts'
+import { hasEtcd } from '../../support/etcd-process.ts'
 
 const MOUNT = 'mkdir -p data && mount -t tmpfs -o size=16m none data'
 const inOwnMounts = (command: string): readonly string[] => ['unshare', '-m', 'sh', '-c', command]
 const canMount = spawnSync('unshare', ['-m', 'mount', '-t', 'tmpfs', 'none', '/mnt']).status === 0
+const CONFIGS = '/nacos/v1/cs/configs'
 const INSTANCE = '/nacos/v1/ns/instance'
 
 /** Returns the path of a filler file in the data directory, inside the server's mount namespace. */
@@ -80,5 +84,51 @@ test.skipIf(!canMount)(
     await server.logged('history_works')
     const past = await page('/cairn/v1/service/history?serviceName=kept&limit=1')
     expect(past).toContain('10.2.0.1:80')
+  },
+)
+
+async function publish({ url }: TestServer, dataId: string, content: string): Promise<void> {
+  const body = new URLSearchParams({ dataId, group: 'G', content })
+  await eventually(async () => {
+    expect(await (await sendRequest(url + CONFIGS, { method: 'POST', body })).text()).toBe('true')
+  })
+}
+
+test.skipIf(!canMount || !hasEtcd)(
+  'a member with a full disk follows the cluster, or else is not ready and moves its clients',
+  async () => {
+    const wrapper = [...inOwnMounts(`${MOUNT.replace('16m', '128m')} && exec "$@"`), 'sh']
+    await using cluster = await Cluster.start(['a', 'b', 'c'], { wrapper })
+    const [other, , full] = cluster.servers
+    if (other === undefined || full === undefined) throw new Error('three members')
+    const [writer, reader] = [new NacosApi(other.url), new NacosApi(full.url)]
+    const shows = (path: string, text: string) =>
+      eventually(async () => expect(await reader.call('GET', path)).toContain(text))
+    await writer.register('web', '10.0.0.1', 80, '&ephemeral=false')
+    await eventually(async () => expect(await reader.listed('web')).toEqual(['10.0.0.1']))
+    fill(fillerOf(full))
+
+    await writer.register('web', '10.0.0.2', 80, '&ephemeral=false')
+    await writer.call('DELETE', `${INSTANCE}?serviceName=web&ip=10.0.0.1&port=80&ephemeral=false`)
+    await publish(full, 'app', 'in memory')
+    using dns = new DnsClient(full.dns)
+    await eventually(async () => expect(await dns.addresses('web.nacos')).toEqual(['10.0.0.2']))
+    await shows('/cairn/v1/backup', 'in memory')
+    await shows('/readyz?verbose', 'cannot write to replica.db')
+    await eventually(async () => expect(await reader.call('GET', '/readyz')).toBe('ok'))
+
+    using client = new GrpcClient(full.grpc)
+    client.setUp({ abilityTable: {} })
+    await client.next()
+    for (let i = 0; i < 48; i++) await publish(other, `big${i}`, `${i}`.padEnd(800_000, 'x'))
+    await full.logged('member_outdated')
+    await publish(other, 'app', 'after the repair')
+    expect((await sendRequest(`${full.url}/readyz`)).status).toBe(503)
+    await eventually(async () => expect((await client.next()).type).toBe('ConnectResetRequest'))
+
+    rmSync(fillerOf(full))
+    await shows(`${CONFIGS}?dataId=app&group=G`, 'after the repair')
+    await shows('/cairn/v1/backup', 'in memory')
+    await eventually(async () => expect(await reader.call('GET', '/readyz')).toBe('ok'))
   },
 )

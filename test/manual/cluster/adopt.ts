@@ -10,10 +10,16 @@ import { expectAnswer, formWithMemberFiles, HOSTS, logStep, NAMES, register } fr
 using machines = new Machines()
 const [old, current] = [machines.install(process.argv[2]), machines.install()]
 
-function upgrade(name: string): void {
-  machines.do(name, `systemctl stop cairn; rm -rf /usr/lib/cairn; cp -r ${current}/usr/lib /usr`)
-  machines.do(name, 'systemctl start cairn; cairn health --wait 60')
-  logStep(`${name} is upgraded`)
+/** Upgrades all members together, after showing that the first does not run beside the others. */
+function upgrade([first = '', ...others]: readonly string[]): void {
+  const install = `systemctl stop cairn; rm -rf /usr/lib/cairn; cp -r ${current}/usr/lib /usr`
+  machines.do(first, install)
+  const { stderr } = machines.run(first, 'timeout 60 cairn server')
+  assert.match(stderr, /runs 0\.3\.0.* upgrade every member to 0\.4\.0 first/)
+  for (const name of others) machines.do(name, install)
+  for (const name of [first, ...others]) machines.do(name, 'systemctl start cairn')
+  for (const name of [first, ...others]) machines.do(name, 'cairn health --wait 60')
+  logStep('all members are upgraded')
 }
 
 for (const isLostBefore of [false, true]) {
@@ -21,14 +27,7 @@ for (const isLostBefore of [false, true]) {
   formWithMemberFiles(machines)
   register(machines, 'a', 'before', '10.9.0.1')
   if (isLostBefore) machines.destroy('a')
-  else {
-    upgrade('a')
-    const [, join = ''] = machines.do('a', 'cairn cluster token d').split('\n')
-    machines.add('d', '10.0.0.4', current)
-    assert.match(machines.run('d', join).stderr, /member b runs an older version/)
-    machines.destroy('d')
-  }
-  for (const name of ['b', 'c']) upgrade(name)
+  upgrade(isLostBefore ? ['b', 'c'] : NAMES)
   if (isLostBefore) {
     assert.match(machines.run('b', 'cairn cluster token d').stderr, /cairn cluster replace-ca/)
     runBlock(

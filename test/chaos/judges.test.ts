@@ -191,7 +191,7 @@ test('a report has the seed, the preceding faults and the offending history', ()
   const operations = [put([95, 98], '1', 'unknown'), put([99, 99], '2', 'applied'), read(110, '1')]
   const history = historyOf({ operations, faults: [CUT] })
   expect(formatReport(history, judge(history))).toMatch(
-    /UNDONE \(NEW\).*fault at 90.00 s: cut a for 110 s.*put 1: unknown.*read 1.*Seed 7: 1 new/s,
+    /UNDONE.*fault at 90.00 s: cut a for 110 s.*put 1: unknown.*read 1.*Seed 7: 1 finding/s,
   )
 })
 

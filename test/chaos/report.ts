@@ -1,7 +1,6 @@
 import { isRead } from '../support/linearizability.ts'
 import type { History } from './history.ts'
 import { formatPeriod, formatTime, type Finding } from './judges.ts'
-import { findKnownBug } from './known.ts'
 import type { Fault } from './schedule.ts'
 
 /** TCP retransmits for up to two minutes, so a fault can have effects for that long. */
@@ -11,7 +10,6 @@ const [DETAILED_MAX, LISTED_MAX] = [1, 5]
 
 interface ExplainedFinding extends Finding {
   readonly before: readonly Fault[]
-  readonly known: string | undefined
 }
 
 export function log(time: number, text: string): void {
@@ -24,31 +22,30 @@ export function describeFault({ kind, members, start, end, ...details }: Fault):
   return `${[kind, ...members].join(' ')} for ${seconds} s${values.join('')}`
 }
 
-/** Groups the findings that have the same judge, the same known bug and the same last fault. */
+/** Groups the findings that have the same judge and the same last fault. */
 export function formatReport(history: History, findings: readonly Finding[]): string {
   const faults = history.faults.toSorted((a, b) => a.start - b.start)
   const explained = findings.map((finding): ExplainedFinding => {
     const before = faults.filter(({ start, end }) => {
       return start <= Math.max(finding.start, finding.end) && end > finding.start - AFTERMATH_MS
     })
-    return { ...finding, before, known: findKnownBug(finding, before) }
+    return { ...finding, before }
   })
-  const groups = Map.groupBy(explained, ({ judge, known, start }) => {
-    return `${judge} ${known} ${faults.findLastIndex((fault) => fault.start <= start)}`
+  const groups = Map.groupBy(explained, ({ judge, start }) => {
+    return `${judge} ${faults.findLastIndex((fault) => fault.start <= start)}`
   })
   const sections = [...groups.values()].flatMap(formatGroup)
-  const known = explained.filter((finding) => finding.known !== undefined).length
-  const verdict = `${findings.length - known} new and ${known} known findings`
+  const verdict = `${findings.length} findings`
   return [...sections, '', summarize(history), `Seed ${history.schedule.seed}: ${verdict}`].join(
     '\n',
   )
 }
 
 function formatGroup(group: readonly ExplainedFinding[]): readonly string[] {
-  const { judge = '', known, before = [] } = group[0] ?? {}
+  const { judge = '', before = [] } = group[0] ?? {}
   return [
     '',
-    `${judge.toUpperCase()} (${known === undefined ? 'NEW' : `known: ${known}`})`,
+    judge.toUpperCase(),
     ...before.map((fault) => `  fault at ${formatTime(fault.start)}: ${describeFault(fault)}`),
     ...group.slice(0, LISTED_MAX).flatMap((each, i) => formatFinding(each, i < DETAILED_MAX)),
     ...(group.length > LISTED_MAX ? [`  and ${group.length - LISTED_MAX} more`] : []),

@@ -90,7 +90,9 @@ export function mergeRecord(
   const isOurs = isHeldBy(holder, context.self)
   if (stage === OPEN && isOurs && !context.isConnected(ref, after))
     return correctClosedConnection(record, after, local, context)
-  if (isOld) return { rejected: record }
+  // However old an HTTP registration is, its listing ends that of the connection.
+  const isSuccessor = before?.httpRegistration !== undefined && after.connection === undefined
+  if (isOld && !isSuccessor) return { rejected: record }
   const merged = withCheckResult(withSharedMetadata(after, before), before)
   if (before !== undefined && isRepeatedRegistration(before, merged))
     return { record, isHeartbeat: true }

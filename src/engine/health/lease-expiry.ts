@@ -403,7 +403,8 @@ export class LeaseExpiry {
     const at = millis(this.#now() - ageMs)
     if (kind === 'beating' && !NON_HEARTBEAT_REASONS.has(reason)) {
       this.#leases.renew(ref, after.key, after.times, at)
-      if (origin !== 'member' && reason !== 'restored')
+      // A registration that has waited comes with the age of a heartbeat that the peers know.
+      if (origin !== 'member' && reason !== 'restored' && ageMs === 0)
         this.clusterPolicy?.recordHeartbeat(ref, after.key)
     }
     if (kind !== 'connected' || NON_HEARTBEAT_REASONS.has(reason)) return

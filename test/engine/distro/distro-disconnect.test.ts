@@ -4,6 +4,7 @@ import { parseMemberName } from '../../../src/core/cluster/ids.ts'
 import { LEVELS } from '../../../src/core/registry/features.ts'
 import { connectionId, parseWeight, type ConnectionId } from '../../../src/core/registry/ids.ts'
 import { encodeInstanceRecord } from '../../../src/core/registry/records.ts'
+import { toRegistration } from '../../../src/core/registry/registration.ts'
 import { findService } from '../../../src/core/registry/state.ts'
 import { listedInstances } from '../../../src/core/routing/listed-instances.ts'
 import { applyInstancePatch } from '../../../src/engine/naming/patches.ts'
@@ -122,5 +123,34 @@ test.each([
   await new Promise(setImmediate)
   const service = findService(member.registry.snapshot, ORDERS)
   expect(service && listedInstances(service)).toMatchObject(expected)
+  member[Symbol.dispose]()
+})
+
+test('listing a waiting HTTP registration is not reported as its heartbeat', async () => {
+  const id = connectionId('c1')
+  const { member, clock, sent, one } = await startWith(id)
+  await member.naming.register(toWrite(ORDERS), instance(1))
+  await member.connections.register(toWrite(ORDERS), id, [one])
+  clock.pass(20_000)
+  sent.length = 0
+  await member.connections.deregister(toWrite(ORDERS), id, one.key)
+  clock.pass(4_000)
+  expect(member.registry.find(ORDERS, one.key)).toMatchObject({ connection: undefined })
+  expect(ofKind(sent, 'report').flatMap(({ heartbeats }) => heartbeats)).toEqual([])
+  member[Symbol.dispose]()
+})
+
+test("a peer's connection ends although its HTTP successor is about to expire", async () => {
+  const id = connectionId('c1')
+  const { member, deliver, one, record } = await startWith(id)
+  member.connections.close(id)
+  const at = record.at + 50
+  const shared = { ...one, connection: connectionId('c2'), httpRegistration: toRegistration(one) }
+  const held = { ...record, at, by: OTHER, holder: { member: OTHER, start: 0, since: at } }
+  deliver({ kind: 'records', records: [{ ...held, value: encodeInstanceRecord(shared) }] })
+  const value = encodeInstanceRecord(instance(1, { healthy: false }))
+  const overdue = { ...held, at: at + 50, holder: undefined, ageMs: 28_000, value }
+  deliver({ kind: 'records', records: [overdue] })
+  expect(member.registry.find(ORDERS, one.key)?.healthy).toBe(false)
   member[Symbol.dispose]()
 })

@@ -15,6 +15,7 @@ import { toWrite } from '../../engine/grants.ts'
 import type { SimRandom } from '../random.ts'
 import type { SimHost } from './host.ts'
 import { Requests, type SimResponse, type SimRequestDeps } from './requests.ts'
+import { IDLE_MS } from '../../../src/core/health/heartbeat-sources.ts'
 
 /**
  * HTTP clients send a heartbeat every 5 s: light, full, or to a random member. gRPC clients hold
@@ -54,6 +55,10 @@ export class ClusterClient {
   goneBy: MemberName | undefined
   /** Whether a heartbeat reached a member that had missed the deregistration. */
   hasStrayed = false
+  /** When a gRPC client last registered again after its connection had ended. */
+  returnedAt: number | undefined
+  /** When a connection of this address last ended without its member seeing that. */
+  #closeLostAt = Number.NEGATIVE_INFINITY
   diedAt: number | undefined
   /** The member where a gRPC client was registered when it died. */
   diedOn: MemberName | undefined
@@ -284,6 +289,7 @@ export class ClusterClient {
       this.registeredAt = undefined
       this.life++
     }
+    if (this.brokeAt !== undefined) this.returnedAt = this.#now()
     this.brokeAt = undefined
     this.registeredAt ??= this.#now()
     this.ackedAt = this.#now()
@@ -302,7 +308,9 @@ export class ClusterClient {
       }
       this.#isLeaving = false
       // The old connection owns the instance until its member detects that it is dead.
-      const isHeld = this.brokeAt !== undefined && by === this.#left
+      const isHeld =
+        (this.brokeAt !== undefined && by === this.#left) ||
+        this.#now() - this.#closeLostAt < IDLE_MS
       this.goneAt = this.#now() + (isHeld ? 90_000 : 0)
       this.goneBy = by
     }
@@ -386,7 +394,9 @@ export class ClusterClient {
     this.brokeAt ??= this.#now()
     this.#left = to
     const host = hosts.get(to)
-    if (isSilent || network.isCut(this.id, to) || host === undefined) return
+    const isCloseLost = isSilent || network.isCut(this.id, to)
+    if (isCloseLost) this.#closeLostAt = this.#now()
+    if (isCloseLost || host === undefined) return
     this.#later(10, () => host.whenAwake(boot, () => host.close(id)))
   }
 

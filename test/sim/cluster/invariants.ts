@@ -30,6 +30,8 @@ const BOUND = {
   unhealthy: { http: 12, 'http-full': 12, 'http-random': 12, grpc: 45, 'grpc-slow': 60 },
   /** How long a dead client may stay listed. */
   ghost: 120,
+  /** The same for a gRPC client while others register again, and how long each of them counts. */
+  wave: { ghost: 320, quiet: 45 },
 } as const
 
 export interface CheckCounts {
@@ -357,7 +359,10 @@ export class ClusterInvariants {
     if (ghost.isGone && ++ghost.back > this.#lag && dead > (client.isGrpc ? 95 : 35)) {
       this.#fail('returns', `${text}, but reappeared on ${host.name}`)
     }
-    if (Math.min(dead, ghost.seconds) > BOUND.ghost)
+    const isReturning = ({ returnedAt }: ClusterClient): boolean =>
+      now - (seconds(returnedAt) ?? -Infinity) <= BOUND.wave.quiet + this.#lag
+    const isInWave = client.isGrpc && this.#sim.clients.some(isReturning)
+    if (Math.min(dead, ghost.seconds) > (isInWave ? BOUND.wave : BOUND).ghost)
       this.#fail('ghost', `${text}, but is still listed on ${host.name}`)
   }
 

@@ -64,7 +64,12 @@ export class UnaryCallHandler {
           stream.sendError(INVALID_ARGUMENT, 'the gRPC request contains no message')
         else {
           const { type, headers, clientIp, body, isGarbled = false } = message
-          this.#queue(connection, stream, { type, headers, clientIp, body, isGarbled, sentAfter })
+          const request = { type, headers, clientIp, body, isGarbled, sentAfter }
+          this.#queue(
+            connection,
+            stream,
+            DURABLE_REQUESTS.has(type) ? this.#watch(request, stream) : request,
+          )
         }
       },
       close: () => {
@@ -80,6 +85,10 @@ export class UnaryCallHandler {
     const now = this.#deps.clock.now()
     for (const stream of this.#arriving.takeExpired(now)) this.#cancel(stream, 'arriving')
     for (const stream of this.#unread.takeExpired(now)) this.#cancel(stream, 'stuck')
+  }
+
+  #watch(request: UnaryRequest, stream: Http2Stream): UnaryRequest {
+    return { ...request, isAbandoned: this.#deps.stalls.watchRequest(() => stream.isClosed) }
   }
 
   #cancel(stream: Http2Stream, cause: 'arriving' | 'stuck'): void {
@@ -179,6 +188,13 @@ export class UnaryCallHandler {
     this.#clients.enforceLimits()
   }
 }
+
+/** The requests that wait for the store. The grants of others may outlive their streams. */
+const DURABLE_REQUESTS: ReadonlySet<string> = new Set([
+  'ConfigPublishRequest',
+  'ConfigRemoveRequest',
+  'PersistentInstanceRequest',
+])
 
 /** The prefix of every successful response body. */
 const SUCCESS_PREFIX = '{"resultCode":200,"errorCode":0'

@@ -17,6 +17,8 @@ export interface UnaryRequest extends GrpcPayload {
    * sent this request. Used to reject requests that waited in a buffer during a later stall.
    */
   readonly sentAfter: number
+  /** Returns true if the client has given the request up. */
+  readonly isAbandoned?: (() => boolean) | undefined
 }
 
 export interface Response {
@@ -91,7 +93,7 @@ export class GrpcDispatcher {
 
   #serve(
     endpoint: AnyGrpcEndpoint,
-    { body: text, headers, clientIp, sentAfter, isGarbled }: UnaryRequest,
+    { body: text, headers, clientIp, sentAfter, isAbandoned, isGarbled }: UnaryRequest,
     connection: GrpcConnection,
   ): Response | Promise<Response> {
     const respond = (body: string): Response => ({ type: endpoint.response, body })
@@ -107,7 +109,7 @@ export class GrpcDispatcher {
       const isReported = clientIp !== '' && clientIp.length <= ADDRESS_LENGTH
       const address = isReported ? clientIp : connection.address
       const connectionTag = connection.setup?.tag ?? ''
-      const request = { body, headers, address, connectionTag, sentAfter }
+      const request = { body, headers, address, connectionTag, sentAfter, isAbandoned }
       const result = endpoint.serve(request, this.#deps.access, connection)
       return result instanceof Promise ? result.then(respond, fail) : respond(result)
     } catch (thrown) {

@@ -37,6 +37,8 @@ export interface GrpcRequest {
    * sent this request. Used to reject requests that waited in a buffer during a later stall.
    */
   readonly sentAfter: number
+  /** Returns true if the client has given the request up. */
+  readonly isAbandoned?: (() => boolean) | undefined
 }
 
 /** Defines one gRPC request type: how it is parsed, the action to authorize, and its handler. */
@@ -73,7 +75,13 @@ export function grpcEndpoint<Input, W extends Action>(
         connection.isAdmitted ||= action.action !== 'open'
         return spec.handle(input, grant, connection)
       }
-      const grant = access.authorize(action, connection.address, credentials, request.sentAfter)
+      const grant = access.authorize(
+        action,
+        connection.address,
+        credentials,
+        request.sentAfter,
+        request.isAbandoned,
+      )
       return grant instanceof Promise ? grant.then(handle) : handle(grant)
     },
   }

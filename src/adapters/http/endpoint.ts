@@ -90,7 +90,13 @@ export function endpoint<Input, W extends Action>(spec: HttpEndpoint<Input, W>):
       const credentials =
         spec.credentials?.(request) ?? credentialsOf(request, spec.isAboutAccounts)
       const authorize = (): Grant<W> | Promise<Grant<W>> =>
-        access.authorize(spec.access(input), request.address, credentials, request.sentAfter)
+        access.authorize(
+          spec.access(input),
+          request.address,
+          credentials,
+          request.sentAfter,
+          request.isAbandoned,
+        )
       const isImmediate = spec.delayDenial === undefined && spec.refusal === undefined
       const grant = isImmediate
         ? authorize()

@@ -140,7 +140,7 @@ class RecordingRequest extends ApiRequest {
   #isJson = false
 
   constructor(body: string) {
-    super(emptyExchange(), Infinity)
+    super(emptyExchange())
     this.#body = body
   }
 

@@ -140,7 +140,7 @@ export class HttpRouter {
       }
     }
     try {
-      const apiRequest = new ApiRequest(exchange, admission.sentAfter(request))
+      const apiRequest = new ApiRequest(exchange, admission.ageOf(request))
       const reply = route.endpoint.serve(apiRequest, access)
       if (reply instanceof Promise) reply.then(finish, fail)
       else if (isShort(reply)) this.#batcher.add(() => finish(reply))
@@ -236,7 +236,7 @@ function tokenCheckHook({ access, clock, proxies }: RouterDeps): onRequestHookHa
     if (!hasLongBody(request.raw)) return done()
     const exchange = fastifyExchange(request, reply, proxies)
     try {
-      access.checkToken(exchange.address, credentialsOf(new ApiRequest(exchange, Infinity)))
+      access.checkToken(exchange.address, credentialsOf(new ApiRequest(exchange)))
       done()
     } catch (error) {
       const pauseMs = access.denialDelay(exchange.address)

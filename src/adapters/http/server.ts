@@ -54,7 +54,7 @@ export function createHttpServer(deps: HttpDeps): HttpServer {
   const routes = new HttpRouter(server, deps)
   installFastPath(server, routes, deps)
   installBodyBudget(server, deps.admission, (request, reply) => {
-    const apiRequest = new ApiRequest(fastifyExchange(request, reply, deps.proxies), Infinity)
+    const apiRequest = new ApiRequest(fastifyExchange(request, reply, deps.proxies))
     return deps.access.isStranger(apiRequest.address, credentialsOf(apiRequest))
   })
   addHooks(server, routes, deps)

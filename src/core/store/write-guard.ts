@@ -30,15 +30,22 @@ export function guardWrite(
   const removed = present.filter(({ value }) => value === undefined)
   return {
     keys: [...present.map(({ key }) => key), ...markersOf(added)],
-    markers: markersOf(removed).map((key) => ({ key, value: '' })),
+    markers: deletionMarkers(removed),
   }
+}
+
+/** Returns the updates that make delayed creations of the deleted keys fail. */
+export function deletionMarkers(
+  deleted: readonly Pick<EntryChange, 'key'>[],
+): readonly EntryChange[] {
+  return markersOf(deleted).map((key) => ({ key, value: '' }))
 }
 
 /**
  * Returns the marker keys (`removed/XX`) that track deletions of the changed keys. Each key hashes
  * to one of 256 markers, which bounds the number of markers.
  */
-function markersOf(changes: readonly EntryChange[]): readonly string[] {
+function markersOf(changes: readonly Pick<EntryChange, 'key'>[]): readonly string[] {
   if (changes.length === 0) return []
   return [...new Set(changes.map(({ key }) => `removed/${md5(key).slice(0, 2)}`))]
 }

@@ -51,8 +51,9 @@ export class Audit implements EntryConsumer<AuditRecord | undefined> {
     decide: () => Decision<Outcome>,
   ): MaybePromise<Outcome> {
     const outcome = this.#deps.durable.write(grant, () => {
-      const { changes, outcome } = decide()
-      if (changes.length === 0) return { changes, outcome }
+      const decision = decide()
+      const { changes, outcome } = decision
+      if (changes.length === 0) return decision
       return { changes: [...changes, this.#entryOf(grant, operation, subject)], outcome }
     })
     return this.log(grant, operation, subject, outcome)

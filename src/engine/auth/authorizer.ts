@@ -57,6 +57,8 @@ interface RequestOrigin {
    * was sent. If the number is higher now, the request is stale.
    */
   readonly sentAfter: number
+  /** See `StallDetector.watchRequest`. */
+  readonly isAbandoned?: (() => boolean) | undefined
   /** Detects process stalls. Undefined if the request can never be stale. */
   readonly stalls: StallDetector | undefined
   /** Returns true if the request's browser session has ended. Absent if there is no session. */
@@ -173,10 +175,10 @@ class AccessGrant<W extends Action> {
     return isPermittedOnAny(this.#permissions, required)
   }
 
-  /** Whether this process may have stalled since the request was sent. */
+  /** Whether this process may have stalled since the request was sent, or its client has given up. */
   get isStale(): boolean {
-    const { sentAfter, stalls } = this.#origin
-    return stalls !== undefined && sentAfter < stalls.lastStall()
+    const { sentAfter, stalls, isAbandoned } = this.#origin
+    return stalls !== undefined && (sentAfter < stalls.lastStall() || isAbandoned?.() === true)
   }
 
   get #permissions(): EffectivePermissions {
@@ -323,10 +325,11 @@ export class Authorizer {
     address: string,
     credentials: Credentials = NO_CREDENTIALS,
     sentAfter: number = Infinity,
+    isAbandoned?: () => boolean,
   ): MaybePromise<Grant<W>> {
     const { stalls, load } = this.#deps
     checkLoaded(action, load)
-    const origin = { address, credentials, sentAfter, stalls }
+    const origin = { address, credentials, sentAfter, isAbandoned, stalls }
     const identity = this.#deps.logins.identify(credentials, clientNetworkOf(address))
     if (!(identity instanceof Promise)) return this.#decide(action, origin, identity)
     // Anonymous permissions need no password check. Its result identifies later requests.

@@ -456,8 +456,8 @@ export class ConfigStore {
       checkMirroredWrite(existing, this.sources, bridge)
       const step =
         existing && removeRelease(existing, channel, this.#newVersion(author, existing, last))
-      if (step === undefined) return { changes: [], outcome: 'not_found' }
-      return { changes: configWrites(step), outcome: 'removed' }
+      if (step !== undefined) return { changes: configWrites(step), outcome: 'removed' }
+      return { changes: [], outcome: 'not_found', absentKey: headEntry(ref, undefined).key }
     }
     const removed = this.#deps.durable.afterSync(grant, (write) => {
       const before = this.#configs.has(path) ? this.#latestNumber(ref) : 0

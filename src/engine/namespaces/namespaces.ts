@@ -132,7 +132,8 @@ export class Namespaces implements EntryConsumer<NamespaceEntry> {
   remove(grant: Grant<AdminAction>, id: NamespaceId): MaybePromise<'removed' | 'not_found'> {
     return this.#audit.write(grant, 'namespace_removed', id, () => {
       const existing = this.#namespaces.get(id)
-      if (existing === undefined || id === PUBLIC_INFO.id) return NOT_FOUND
+      if (existing === undefined || id === PUBLIC_INFO.id)
+        return { ...NOT_FOUND, absentKey: PREFIX + id }
       this.aliases.checkRemoval(existing)
       return { changes: [{ key: PREFIX + id, value: undefined }], outcome: 'removed' }
     })

@@ -45,7 +45,12 @@ import type { Millis } from '../../kernel/brand.ts'
 import type { ClientConnections } from './connections.ts'
 import type { HttpRegistrations } from './http-registrations.ts'
 import type { Drains } from './drains.ts'
-import { authorOf, type StoreClient, type MaybePromise } from '../store/store-client.ts'
+import {
+  authorOf,
+  type StoreClient,
+  type MaybePromise,
+  type Decision,
+} from '../store/store-client.ts'
 import type { LeaseExpiry } from '../health/lease-expiry.ts'
 import {
   keyOfSpec,
@@ -68,6 +73,7 @@ import {
 } from './write-errors.ts'
 import { registryEntriesOf } from '../registry/registry-entries.ts'
 import { withKeptMetadata } from '../../core/definitions/kept-metadata.ts'
+import { instanceRecordKey } from '../../core/registry/records.ts'
 
 /** The result of a heartbeat, as returned to the client. */
 type HeartbeatOutcome =
@@ -214,7 +220,7 @@ export class Naming {
         if (before === undefined) {
           // The registration may not have been replicated to this member yet.
           if (splitInstanceKey(key).kind === 'ephemeral') cluster?.rebroadcast(ref, key)
-          return { outcome: false }
+          return { outcome: false, absentKey: instanceRecordKey(ref, key) }
         }
         const kept = http.keptByConnection(ref, before)
         if (kept === before) return { outcome: false }
@@ -537,9 +543,9 @@ export class Naming {
     const check = (step: ApplyResult): void => this.#deps.builder.check(grant.action.service, step)
     if (kind === 'persistent') {
       return this.#deps.durable.write(grant, () => {
-        const { changes = [], entries = [], outcome } = decide()
+        const { changes = [], entries = [], ...rest } = decide()
         if (changes.length > 0) check(applyChanges(this.#deps.registry.snapshot, changes))
-        return { changes: [...registryEntriesOf(changes, this.#deps.durable), ...entries], outcome }
+        return { changes: [...registryEntriesOf(changes, this.#deps.durable), ...entries], ...rest }
       })
     }
     this.#deps.cluster?.checkReady()
@@ -568,11 +574,10 @@ export interface CheckRequest {
   readonly isDryRun: boolean
 }
 
-interface NamingDecision<Outcome> {
+interface NamingDecision<Outcome> extends Omit<Decision<Outcome>, 'changes'> {
   readonly changes?: readonly RegistryChange[]
   /** Further entries to store with a durable change. An ephemeral change ignores them. */
   readonly entries?: readonly EntryChange[]
-  readonly outcome: Outcome
 }
 
 function put<Outcome>(

@@ -2,7 +2,7 @@ import { ANONYMOUS, type AccountName } from '../../core/auth/ids.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import { millis } from '../../kernel/brand.ts'
 import type { Rng } from '../../kernel/rng.ts'
-import { guardWrite } from '../../core/store/write-guard.ts'
+import { guardWrite, deletionMarkers } from '../../core/store/write-guard.ts'
 import { ABSENT, newWriteId, revision as toRevision, type Revision } from '../../core/store/ids.ts'
 import type { StoreEntry, StoreEvent, StorePage } from '../../core/store/events.ts'
 import {
@@ -30,6 +30,11 @@ import { REQUEST_WAIT_MAX_MS } from '../../core/cluster/timing.ts'
 export interface Decision<Outcome> {
   readonly changes: readonly EntryChange[]
   readonly outcome: Outcome
+  /**
+   * The key that a deletion has found absent, if there are no changes. A cluster records that
+   * deletion too, so that a creation which another member has already sent to etcd cannot follow.
+   */
+  readonly absentKey?: string | undefined
 }
 
 /** The request on whose behalf a write is made. */
@@ -97,7 +102,7 @@ const ATTEMPTS_MAX = 20
 
 /**
  * Withdraws a write. Its own preconditions are not enough: a later request that found nothing to
- * change, such as a deletion of the entry that the write creates, leaves them true.
+ * change, because it asked for the value from before the write, leaves them true.
  */
 const NEVER_MET: WritePrecondition = { key: 'withdrawn', revision: toRevision(1) }
 
@@ -255,7 +260,14 @@ export class StoreClient implements Disposable {
       if (clock.now() > until) throw expiredRequestError()
       return action()
     }
-    const write: Write = (decide) => this.#decide(context, until, () => inTime(decide))
+    const write: Write = (decide) =>
+      this.#decide(context, until, () => {
+        const decision = inTime(decide)
+        const { absentKey: key, outcome } = decision
+        return mayGiveUp && key !== undefined
+          ? { changes: deletionMarkers([{ key }]), outcome }
+          : decision
+      })
     if (this.#barrier === undefined) return this.#afterOverdue(context, () => run(write))
     return this.#barrier.wait().then(() => inTime(() => run(write)))
   }

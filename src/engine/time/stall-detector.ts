@@ -73,6 +73,15 @@ export class StallDetector {
   }
 
   /**
+   * Returns a test for whether the client of a request that has just been read has given it up. A
+   * client that leaves at once has not: it merely does not wait for the response.
+   */
+  watchRequest(hasLeft: () => boolean): () => boolean {
+    const dueAt = this.#readAt + REQUEST_WAIT_MAX_MS
+    return () => hasLeft() && this.#clock.now() > dueAt
+  }
+
+  /**
    * Records a process stall of unknown length that was detected by other means than the local
    * clocks.
    */

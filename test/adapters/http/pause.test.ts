@@ -1,9 +1,11 @@
 import { once } from 'node:events'
+import type { IncomingMessage } from 'node:http'
 import { connect, type Socket } from 'node:net'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { TlsListener } from '../../../src/adapters/http/tls-listener.ts'
 import { HttpFixture } from './fixture.ts'
 import { BACKLOG } from '../../../src/adapters/http/admission/accept-backlog.ts'
+import { FairScheduler } from '../../../src/kernel/fair-scheduler.ts'
 
 const INSTANCE = '/nacos/v1/ns/instance'
 const LIST = `GET ${INSTANCE}/list?serviceName=a`
@@ -62,6 +64,25 @@ test('a write that was pipelined behind a read during a stall is rejected', asyn
   fixture.clock.stall(10_000)
   const requests = `${LIST} HTTP/1.1\r\nHost: x\r\n\r\n${register('10.0.0.1')}`
   expect(await send(old, requests, /ok$/)).toMatch(/ 200 [^]* 503 [^]*send it again$/)
+})
+
+test('a write is given up once its client has left and 2.5 s have passed', async () => {
+  await using fixture = new HttpFixture()
+  const open = await listen(fixture)
+  const begin = async () => {
+    const socket = open()
+    socket.write(`POST ${INSTANCE} HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n`)
+    const [request] = (await once(fixture.server.server, 'request')) as [IncomingMessage]
+    return { socket, request, ...fixture.admission.ageOf(request) }
+  }
+  using _queue = vi.spyOn(FairScheduler.prototype, 'run').mockImplementation(() => undefined)
+  const [patient, gone] = [await begin(), await begin()]
+  gone.socket.destroy()
+  await once(gone.request.socket, 'close')
+  expect(gone.isAbandoned?.()).toBe(false)
+  fixture.clock.pass(2_600)
+  expect([patient.isAbandoned?.(), gone.isAbandoned?.()]).toEqual([false, true])
+  patient.socket.destroy()
 })
 
 test('an idle connection from before a stall is closed', async () => {

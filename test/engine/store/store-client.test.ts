@@ -324,6 +324,21 @@ describe('a write that reaches the store late', () => {
     expect(store.entries.has(A)).toBe(isStored)
   })
 
+  test('does not create an entry after a deletion that found nothing', async () => {
+    const { live, store, join } = bound(new Counters())
+    const two = await join(undefined, true)
+    const counter = await join((link) => ({
+      ...link,
+      commit: async (write) => {
+        await two.durable.write(two.wish, () => ({ changes: [], outcome: '', absentKey: A }))
+        counter.wish.isStale = true
+        return link.commit(write)
+      },
+    }))
+    await expect(live(counter.count())).rejects.toMatchObject({ code: 'late' })
+    expect(store.entries.has(A)).toBe(false)
+  })
+
   test('does not recreate an entry that was removed meanwhile', async () => {
     const { clock, live, store, join } = bound(new Counters())
     const two = await join()

@@ -53,11 +53,6 @@ export interface HttpConnection {
    * the connection was opened or its last response was sent after that stall.
    */
   freshAfter: number
-  /**
-   * Identifies the latest server event-loop stall that is known to have ended before the client
-   * sent the current request. Used to reject writes that waited in a buffer during a later stall.
-   */
-  sentAfter: number
 }
 
 /**
@@ -110,7 +105,6 @@ export class HttpConnections {
       response: undefined,
       respondsAfter: madeAfter,
       freshAfter: madeAfter,
-      sentAfter: madeAfter,
     }
     this.#bySocket.set(socket, connection)
     this.#others.add(connection)

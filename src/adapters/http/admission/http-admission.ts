@@ -3,7 +3,7 @@ import type { Socket } from 'node:net'
 import type { StallDetector } from '../../../engine/time/stall-detector.ts'
 import type { FairScheduler } from '../../../kernel/fair-scheduler.ts'
 import { AcceptBacklog } from './accept-backlog.ts'
-import { urlPathOf } from '../messages/request.ts'
+import { urlPathOf, type RequestAge, NEVER_STALE} from '../messages/request.ts'
 import { ResponseBudget } from './response-budget.ts'
 import { HttpConnections, type HttpConnection, type HttpConnectionLimits } from './connections.ts'
 import { hasBody } from '../messages/forms.ts'
@@ -59,6 +59,8 @@ export class HttpAdmission {
   readonly #responses: ResponseBudget
   readonly #rejections = new Map<RejectionCause, number>(CAUSES.map((cause) => [cause, 0]))
   readonly #onHeartbeatLoss: () => void
+  /** By request, because a write can outlive its connection. */
+  readonly #ages = new WeakMap<IncomingMessage, RequestAge>()
   #bodyBytes = 0
   /** Buffered request body bytes of clients without any permissions. Included in `#bodyBytes`. */
   #unprivilegedBytes = 0
@@ -114,25 +116,21 @@ export class HttpAdmission {
     if (connection === undefined) return socket.destroyed ? undefined : start()
     this.#stalls.detect()
     this.#connections.markBusy(connection, response)
-    const sentAfter = connection.freshAfter
-    const begin = (): void => {
-      connection.sentAfter = sentAfter
-      start()
-    }
-    if (response.socket === null) this.#queue(connection, request, response, begin)
-    else if (hasBody(request)) begin()
-    else this.#scheduler.run(schedulerKey(connection, request), unlessClosed(response, begin))
+    if (!READ_METHODS.has(request.method ?? ''))
+      this.#ages.set(request, this.#watch(connection, response))
+    if (response.socket === null) this.#queue(connection, request, response, start)
+    else if (hasBody(request)) start()
+    else this.#scheduler.run(schedulerKey(connection, request), unlessClosed(response, start))
   }
 
-  /**
-   * Identifies the latest server event-loop stall that is known to have ended before the client
-   * sent this request. Used to reject writes that waited in a buffer during a later stall. Returns
-   * Infinity for GET and HEAD requests, which are never rejected as stale.
-   */
-  sentAfter({ method = '', socket }: IncomingMessage): number {
-    // Read-only requests are never rejected as stale.
-    if (READ_METHODS.has(method)) return Infinity
-    return this.#connections.find(socket)?.sentAfter ?? Infinity
+  /** Returns what decides whether a request is stale. GET and HEAD requests never are. */
+  ageOf(request: IncomingMessage): RequestAge {
+    return this.#ages.get(request) ?? NEVER_STALE
+  }
+
+  #watch({ freshAfter, socket }: HttpConnection, response: ServerResponse): RequestAge {
+    const hasLeft = (): boolean => !socket.readable && !response.writableEnded
+    return { sentAfter: freshAfter, isAbandoned: this.#stalls.watchRequest(hasLeft) }
   }
 
   /**

@@ -64,6 +64,10 @@ function queryOf(url: string): string {
 
 const NO_PARAMS: RequestParams = new Map()
 
+/** What decides whether a write is too old to be carried out. */
+export type RequestAge = Pick<ApiRequest, 'sentAfter' | 'isAbandoned'>
+export const NEVER_STALE: RequestAge = { sentAfter: Infinity, isAbandoned: undefined }
+
 /** An HTTP request as endpoint parsers see it: path, parameters, headers and body. */
 export class ApiRequest {
   readonly #exchange: HttpExchange
@@ -72,9 +76,12 @@ export class ApiRequest {
    * this request. The value is the stall's sequence number, not a time.
    */
   readonly sentAfter: number
+  /** Returns true if the client has given the request up. */
+  readonly isAbandoned: (() => boolean) | undefined
   #params: RequestParams
 
-  constructor(exchange: HttpExchange, sentAfter: number) {
+  constructor(exchange: HttpExchange, { sentAfter, isAbandoned }: RequestAge = NEVER_STALE) {
+    this.isAbandoned = isAbandoned
     this.#exchange = exchange
     this.sentAfter = sentAfter
     this.#params = paramsOf(exchange)

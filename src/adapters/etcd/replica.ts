@@ -34,7 +34,8 @@ export interface StoreReplica extends Pick<DurableStore, 'watch'> {
   finishLoad(position: StorePosition): Promise<void>
   /**
    * Stores one page of the entries under `archive/` (config contents). The page covers the keys
-   * from `from` up to, but excluding, `page.next`. `archiveNext` stays as it is if the disk is full.
+   * from `from` up to, but excluding, `page.next`. `archiveNext` stays as it is if the disk is
+   * full.
    */
   fillArchive(from: string, page: StorePage): Promise<void>
   read(range: KeyRange): Promise<StorePage>

@@ -35,7 +35,9 @@ export class DuplicateMembers {
     return Array.from(this.#found, ([member, { addresses }]) => ({ member, addresses }))
   }
 
-  /** Records that a process has sent data. Two processes that keep taking turns are both running. */
+  /**
+   * Records that a process has sent data. Two processes that keep taking turns are both running.
+   */
   onData(member: MemberName, sender: MemberProcessAddress): void {
     const known = this.#processes.get(member)
     if (known?.last.process === sender.process) return

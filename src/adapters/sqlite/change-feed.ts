@@ -9,8 +9,9 @@ import type {
 } from '../../core/store/events.ts'
 import { RecentStoreChanges } from '../../core/store/recent-changes.ts'
 import type { KeyRange } from '../../core/store/write.ts'
-import { sqlitePageEntries, SqliteFeedSubscriber } from './feed-subscriber.ts'
+import { SqliteFeedSubscriber } from './feed-subscriber.ts'
 import type { StorageThread } from './storage-thread.ts'
+import { sqlitePageEntries } from './worker-messages.ts'
 
 type EventCallback = (event: StoreEvent) => void | Promise<void>
 

@@ -1,15 +1,13 @@
-import { revision } from '../../core/store/ids.ts'
 import type {
   StoreChangeEvent,
   StorePosition,
   SyncScope,
-  StoreEntry,
   StoreEvent,
 } from '../../core/store/events.ts'
 import { syncRanges } from '../../core/store/events.ts'
 import type { KeyRange } from '../../core/store/write.ts'
 import type { StorageThread } from './storage-thread.ts'
-import type { SqliteReadResult, SqlitePage } from './worker-messages.ts'
+import { type SqliteReadResult, type SqlitePage, sqlitePageEntries } from './worker-messages.ts'
 
 /**
  * Delivers the contents of a SQLite store to one subscriber. The subscriber first catches up, by
@@ -94,12 +92,4 @@ export class SqliteFeedSubscriber {
     }
     this.#load(remaining, position)
   }
-}
-
-export function sqlitePageEntries({ keys, values, revisions }: SqlitePage): readonly StoreEntry[] {
-  return keys.map((key, i) => ({
-    key,
-    value: values[i] ?? '',
-    revision: revision(revisions[i] ?? 0),
-  }))
 }

@@ -7,8 +7,7 @@ import {
   type KeyRange,
 } from '../../core/store/write.ts'
 import type { ReplicaTransaction, EntriesFile } from './entries-file.ts'
-import type { ReplicaStep, SqlitePage } from './worker-messages.ts'
-import { sqlitePageEntries } from './feed-subscriber.ts'
+import { type ReplicaStep, type SqlitePage, sqlitePageEntries } from './worker-messages.ts'
 
 interface RevisedChange extends EntryChange {
   readonly revision: number

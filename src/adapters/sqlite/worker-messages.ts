@@ -2,6 +2,7 @@ import type { ErrorCode } from '../../kernel/errors.ts'
 import type { StoreEntry } from '../../core/store/events.ts'
 import type { EntryChange, KeyRange } from '../../core/store/write.ts'
 import type { WriteColumns } from './write-encoding.ts'
+import { revision } from '../../core/store/ids.ts'
 
 /**
  * The role of a SQLite file, which determines its durability. `truth` is the primary database;
@@ -113,3 +114,11 @@ export type StorageReply =
   | { readonly kind: 'read'; readonly found: SqliteReadResult }
   | { readonly kind: 'closed' }
   | { readonly kind: 'loss'; readonly message: string }
+
+export function sqlitePageEntries({ keys, values, revisions }: SqlitePage): readonly StoreEntry[] {
+  return keys.map((key, i) => ({
+    key,
+    value: values[i] ?? '',
+    revision: revision(revisions[i] ?? 0),
+  }))
+}

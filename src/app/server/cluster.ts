@@ -149,7 +149,7 @@ export class ClusterSubsystem implements Disposable {
     )
     if (own === undefined) return
     const message =
-      `member ${own.name} already runs at its address ${own.host}, so this host has a copy of its disk: ` +
+      `member ${own.name} already runs at its address ${own.host}, so this is a clone: ` +
       'stop Cairn, its etcd and its keepalived here, or join with a token for a new name'
     const holder = await this.peers.identifyHolder(own)
     if (holder === 'other') throw invalid(message)

@@ -175,7 +175,9 @@ class AccessGrant<W extends Action> {
     return isPermittedOnAny(this.#permissions, required)
   }
 
-  /** Whether this process may have stalled since the request was sent, or its client has given up. */
+  /**
+   * Whether this process may have stalled since the request was sent, or its client has given up.
+   */
   get isStale(): boolean {
     const { sentAfter, stalls, isAbandoned } = this.#origin
     return stalls !== undefined && (sentAfter < stalls.lastStall() || isAbandoned?.() === true)

@@ -61,7 +61,9 @@ export function isSettled(
   return members.every(({ isUnsettled, address }) => !isUnsettled || addresses.includes(address))
 }
 
-/** Returns why the host with `addresses` must not get this release while the others keep running. */
+/**
+ * Returns why the host with `addresses` must not get this release while the others keep running.
+ */
 export function upgradeObstacle(
   members: readonly MemberSummary[],
   addresses: readonly string[],

@@ -32,7 +32,8 @@ export interface Decision<Outcome> {
   readonly outcome: Outcome
   /**
    * The key that a deletion has found absent, if there are no changes. A cluster records that
-   * deletion too, so that a creation which another member has already sent to etcd cannot follow.
+   * deletion too, so that a creation which another member has already sent to etcd either fails or
+   * is deleted.
    */
   readonly absentKey?: string | undefined
 }
@@ -263,9 +264,9 @@ export class StoreClient implements Disposable {
     const write: Write = (decide) =>
       this.#decide(context, until, () => {
         const decision = inTime(decide)
-        const { absentKey: key, outcome } = decision
+        const { absentKey: key } = decision
         return mayGiveUp && key !== undefined
-          ? { changes: deletionMarkers([{ key }]), outcome }
+          ? { ...decision, changes: deletionMarkers([{ key }]) }
           : decision
       })
     if (this.#barrier === undefined) return this.#afterOverdue(context, () => run(write))
@@ -360,7 +361,7 @@ export class StoreClient implements Disposable {
     let decision = first
     try {
       for (let tries = 1; decision.changes.length > 0; tries++) {
-        const write = this.#writeOf(decision.changes)
+        const write = this.#writeOf(decision)
         const written = await (this.#groups?.commit(write, writer) ?? this.#commit(write, writer))
         if (written !== 'conflict') {
           if (await this.#until(() => this.#applied >= written.revision)) return decision.outcome
@@ -371,6 +372,7 @@ export class StoreClient implements Disposable {
         }
         if (tries === ATTEMPTS_MAX)
           throw new CairnError('conflict', 'the write conflicts with concurrent changes: try again')
+        if (context.isStale) throw stalledRequestError()
         if (this.#deps.clock.now() > until) throw expiredRequestError()
         // Wait for the conflicting change to arrive.
         await this.#until(() => !write.expect.every((precondition) => this.#holds(precondition)))
@@ -383,10 +385,11 @@ export class StoreClient implements Disposable {
     }
   }
 
-  #writeOf(changes: readonly EntryChange[]): StoreWrite {
+  #writeOf({ changes, absentKey }: Decision<unknown>): StoreWrite {
     const guarded = guardWrite(changes, (key) => this.#revisions.has(key))
-    const keys =
-      this.#fencing === undefined ? guarded.keys : [...guarded.keys, this.#fencing.ownKey]
+    const keys = [...guarded.keys, absentKey, this.#fencing?.ownKey].filter(
+      (key) => key !== undefined,
+    )
     const expect = keys.map((key) => ({ key, revision: this.#revisionOf(key) }))
     const all = [...changes, ...guarded.markers, ...(this.#fencing?.next() ?? [])]
     return { id: newWriteId(this.#deps.rng), expect, changes: all }
@@ -413,7 +416,7 @@ export class StoreClient implements Disposable {
   /**
    * Commits a write, retrying after a timeout. An attempt that timed out may still have succeeded,
    * so later errors are retried too, until the store reports success or a conflict or time runs
-   * out. An overdue write is withdrawn, which ends as a conflict unless it has been stored.
+   * out. A stale or overdue write is withdrawn, which ends as a conflict unless it has been stored.
    */
   async #commit(write: StoreWrite, writer: Writer): Promise<CommitOutcome> {
     const { store, clock } = this.#deps
@@ -421,14 +424,14 @@ export class StoreClient implements Disposable {
     let timeout: CairnError | undefined
     for (;;) {
       try {
-        if (clock.now() <= writer.until) return await store.commit(write)
+        if (clock.now() <= writer.until && !writer.isStale) return await store.commit(write)
         if (timeout === undefined) return 'conflict'
         return await store.commit({ ...write, expect: [NEVER_MET] })
       } catch (error) {
         if (!(error instanceof CairnError)) throw error
         if (error.code === 'timeout') timeout = error
         if (timeout === undefined) throw error
-        if (clock.now() >= until || writer.isStale) throw timeout
+        if (clock.now() >= until) throw timeout
         await new Promise<void>((resolve) => clock.after(RETRY_DELAY_MS, resolve))
       }
     }

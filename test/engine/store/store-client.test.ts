@@ -261,19 +261,18 @@ describe('a write for a request from before a pause', () => {
     expect([counter.decided, store.entries.get(A)?.value]).toEqual([1, '1'])
   })
 
-  test('is not retried, and its outcome stays unknown', async () => {
+  test('is withdrawn instead of retried', async () => {
     const { live, store, join } = bound(new Counters())
-    let tries = 0
     const counter = await join((link) => ({
       ...link,
-      commit: async () => {
-        tries++
+      commit: async (write) => {
+        if (counter.wish.isStale) return link.commit(write)
         counter.wish.isStale = true
         throw new CairnError('timeout', 'the response is lost')
       },
     }))
-    await expect(live(counter.count())).rejects.toMatchObject({ code: 'timeout' })
-    expect([tries, store.revision]).toEqual([1, 0])
+    await expect(live(counter.count())).rejects.toMatchObject({ code: 'late' })
+    expect(store.entries.has(A)).toBe(false)
   })
 })
 
@@ -337,6 +336,28 @@ describe('a write that reaches the store late', () => {
     }))
     await expect(live(counter.count())).rejects.toMatchObject({ code: 'late' })
     expect(store.entries.has(A)).toBe(false)
+  })
+
+  test('is deleted if it overtakes a deletion that found nothing', async () => {
+    const { live, store, join } = bound(new Counters())
+    const creator = await join()
+    const overtaken = (link: DurableStore): DurableStore => ({
+      ...link,
+      commit: async (write) => {
+        if (creator.decided === 0) await creator.count()
+        return link.commit(write)
+      },
+    })
+    const { durable, known, wish } = await join(overtaken, true)
+    const deletion = durable.write(wish, () =>
+      known.has(A)
+        ? { changes: [{ key: A, value: undefined }], outcome: 'removed' }
+        : { changes: [], outcome: 'absent', absentKey: A },
+    )
+    expect([await live(Promise.resolve(deletion)), store.entries.has(A)]).toEqual([
+      'removed',
+      false,
+    ])
   })
 
   test('does not recreate an entry that was removed meanwhile', async () => {

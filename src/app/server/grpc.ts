@@ -117,10 +117,8 @@ export class GrpcSubsystem implements GrpcClientAdmin {
   }
 
   /** Rejects new clients, and moves the connected ones to other servers. */
-  drain(view: Pick<ClusterView, 'members'>): Promise<void> {
+  drain(peers: readonly string[]): Promise<void> {
     this.#balance?.[Symbol.dispose]()
-    const [, ...others] = view.members()
-    const peers = others.filter(({ state }) => state === 'UP').map(({ address }) => address)
     return this.#server.drain(peers)
   }
 

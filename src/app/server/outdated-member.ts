@@ -31,11 +31,19 @@ export function moveClientsWhileOutdated(deps: OutdatedMemberDeps): Disposable {
       if (isOutdated) telemetry.event('error', 'member_outdated', {})
     }
     if (!isOutdated || moving !== undefined) return
-    const current = new Set<string>(peers.others.filter((name) => !peers.infoOf(name)?.isOutdated))
-    const targets = view.members().filter(({ name, state }) => state === 'UP' && current.has(name))
+    const targets = clientTargets(view, peers)
     if (targets.length === 0) return
-    moving = grpc
-      .moveClients(targets.map(({ address }) => address))
-      .finally(() => (moving = undefined))
+    moving = grpc.moveClients(targets).finally(() => (moving = undefined))
   })
+}
+
+/** Returns the addresses of the other members to which clients may be sent. */
+export function clientTargets(
+  view: OutdatedMemberDeps['view'],
+  peers: OutdatedMemberDeps['peers'] | undefined,
+): readonly string[] {
+  const current = new Set<string>(peers?.others.filter((name) => !peers.infoOf(name)?.isOutdated))
+  return view
+    .members()
+    .flatMap(({ name, state, address }) => (state === 'UP' && current.has(name) ? address : []))
 }

@@ -40,6 +40,7 @@ import { LastGoodFiles } from '../settings/secret-file.ts'
 import type { EffectiveSetting } from '../settings/read.ts'
 import type { Settings } from '../settings/settings.ts'
 import { CryptoRng } from '../../adapters/dns/forward/crypto-rng.ts'
+import { clientTargets } from './outdated-member.ts'
 
 /** Time without a report after which a DNS worker counts as hung for the watchdog. */
 const WORKER_HUNG_MS = 10_000
@@ -188,7 +189,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       for (const task of [historyTrim, completenessCheck, healthRefresh]) task[Symbol.dispose]()
       await Promise.all([
         setTimeout(settings.server.drainMs),
-        grpc.drain(http.cluster),
+        grpc.drain(clientTargets(http.cluster, cluster?.peers)),
         engine.bridges.handOver(),
         engine.cluster?.handover.begin(),
         floating?.release(),

@@ -1,7 +1,7 @@
 // Tests that hosts do not notice the failure of a member. Booted Debian machines run three members,
 // a PostgreSQL pair, two nginx hosts and two hosts that resolve through glibc.
 // Usage: `availability.ts NEW.deb NEW-CLI.deb OLD.deb BASE [SCENARIO...]`, where OLD.deb is release
-// 0.3.0. README.md lists the requirements.
+// 0.4.0. README.md lists the requirements.
 import assert from 'node:assert/strict'
 import { mkdtempDisposableSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs'
 import { loadavg, tmpdir } from 'node:os'

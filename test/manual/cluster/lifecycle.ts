@@ -1,6 +1,6 @@
 // Forms, repairs, grows, shrinks and upgrades a cluster on booted Debian machines, while clients
 // query and write. Fails if a running member loses a query or an acknowledged write.
-// Usage: `lifecycle.ts NEW.deb OLD.deb BASE [SCENARIO...]`, where OLD.deb is release 0.3.0 and BASE
+// Usage: `lifecycle.ts NEW.deb OLD.deb BASE [SCENARIO...]`, where OLD.deb is release 0.4.0 and BASE
 // is a debootstrap tree as in `booted.ts`, with libatomic1 and etcd-server. Requires root,
 // systemd-container and dig.
 import assert from 'node:assert/strict'

@@ -36,6 +36,8 @@ const PROBLEMS: Partial<Record<ProblemCode, readonly [string]>> = {
   checks_cut_off: ['Health checks reach no host'],
   clients_cut_off: ['Most clients are unreachable'],
   backup_overdue: ['A backup is missing'],
+  member_duplicated: ['A member runs twice'],
+  member_outdated: ['A member is outdated'],
   join_unfinished: ['A join has failed'],
   metrics_key_refused: ['A metrics key is refused'],
   bridge_disconnected: ['A bridge is disconnected'],

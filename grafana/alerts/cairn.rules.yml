@@ -291,6 +291,14 @@ groups:
         annotations:
           summary: 'Member {{ $labels.member }} has been starting for ten minutes.'
           runbook_url: docs/operations/alerts.md#cairnstartslow
+      - alert: CairnMemberDuplicated
+        expr: max by (job) (cairn_server_problems{problem="member_duplicated"}) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Two processes run as one member, probably from a cloned disk.'
+          runbook_url: docs/operations/alerts.md#cairnmemberduplicated
+
       - alert: CairnJoinUnfinished
         expr: max by (job, instance) (cairn_server_problems{problem="join_unfinished"}) > 0
         for: 15m

@@ -1,4 +1,8 @@
 export interface ClusterResponse {
+  /**
+   * The members' states other than the usual one: `loading`, `partial`, `minority` or `regaining`.
+   */
+  readonly states: readonly { readonly member: string; readonly state: string }[]
   /** The etcd leader, or null if there is no quorum and durable writes fail. */
   readonly leader: string | null
   /** True if etcd is out of space, so durable writes fail. */

@@ -501,6 +501,12 @@ const PROBLEMS: readonly AlertCase[] = [
     { labels: `${CRITICAL},${A}`, minute: 6 },
   ),
   simple(
+    'CairnMemberDuplicated',
+    [ownProblem('member_duplicated'), 1, '0 0 1x15'],
+    'Two processes run as one member, probably from a cloned disk.',
+    { minute: 2 },
+  ),
+  simple(
     'CairnJoinUnfinished',
     [ownProblem('join_unfinished'), 1, '0 0 1x15'],
     'a has failed to join a cluster, and still answers from its own data.',

@@ -12,6 +12,7 @@ const rules = read('grafana/alerts/cairn.rules.yml').toLowerCase()
 /** What an alert's expression must contain, if it reads the problem's fact without its code. */
 const EXPRESSIONS: Readonly<Record<string, string>> = {
   member_cannot_write: 'cairn:cut_off',
+  member_outdated: 'disk_full',
   peer_lost: 'cairn_peer_connections',
   certificate_expiring: 'certificate_expir(ing|ed)',
   certificate_expired: 'certificate_expir(ing|ed)',

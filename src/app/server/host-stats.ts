@@ -31,7 +31,17 @@ export function createHostStats({
     const { connections: clients, cpu, load } = readOperatorCounts(engine)
     const revision = engine.durable.appliedRevision
     const machine = readLocalStats(settings, certificates())
-    return { ...machine, answersPerSecond, clients, cpu, load, revision, isSettled: isSettled() }
+    const states = cluster?.state.unusual ?? []
+    return {
+      ...machine,
+      states,
+      answersPerSecond,
+      clients,
+      cpu,
+      load,
+      revision,
+      isSettled: isSettled(),
+    }
   }
   return new HostStatsView({ cluster, clock, sample: look })
 }

@@ -14,6 +14,7 @@ import { memberPaths } from '../cluster/member-paths.ts'
 import type { Settings } from '../settings/settings.ts'
 import type { BackupManager } from './backups.ts'
 import type { Storage } from './storage.ts'
+import type { PeerNetwork } from '../../adapters/peers/peer-network.ts'
 
 export interface FaultSources {
   readonly settings: Settings
@@ -21,6 +22,7 @@ export interface FaultSources {
   readonly clock: EngineClock
   readonly storage: Pick<Storage, 'shared' | 'read' | 'crashes'>
   readonly backups: Pick<BackupManager, 'isOverdue'>
+  readonly peers: Pick<PeerNetwork, 'duplicates'> | undefined
   readonly zones: () => readonly ZoneState[]
 }
 
@@ -30,6 +32,9 @@ export function* readLocalFaults(sources: FaultSources): Iterable<ServerFault> {
   const path = resolve(settings.server.dataDir)
   const hasFailedWrite = storage.read().some(([, { counts }]) => counts.isFull)
   yield* findDiskFaults({ path, hasFailedWrite, ...readDiskSpace(path) })
+  if (storage.shared?.replica.isBlocked === true) yield serverFault('member_outdated', path)
+  for (const { member, addresses } of sources.peers?.duplicates.list() ?? [])
+    yield serverFault('member_duplicated', member, addresses)
   yield* findCrashFaults(storage.crashes, clock.wall())
   if (engine.probes.read().isIsolated) yield serverFault('checks_cut_off')
   if (engine.health.isIsolated) yield serverFault('clients_cut_off')

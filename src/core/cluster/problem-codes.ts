@@ -40,6 +40,8 @@ const SERVER_EFFECTS = {
   checks_cut_off: 'DNS may return instances that have failed.',
   clients_cut_off: 'Their instances are unhealthy, and are removed up to ten minutes late.',
   backup_overdue: 'A restore would lose all changes since the last backup.',
+  member_duplicated: 'Registrations can reach the members late, and answers can differ.',
+  member_outdated: 'The member answers DNS from outdated data, and is not ready.',
   join_unfinished: "The server answers from its own data, not from the cluster's.",
   metrics_key_refused: 'The scraper gets no metrics, so it cannot alert on new outages.',
   bridge_disconnected: 'Changes do not pass between the two registries.',

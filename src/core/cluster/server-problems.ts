@@ -63,6 +63,18 @@ const DESCRIPTIONS: Readonly<Record<ServerProblemCode, Describe>> = {
     advice: `Find the cause on ${on}`,
     command: 'journalctl -u cairn -g backup_',
   }),
+  member_duplicated: ({ subject, detail }) => ({
+    severity: 'error',
+    message: `Two processes have run as member ${subject} in the last five minutes: ${detail}.`,
+    advice: `On the host with the copy of the disk of ${subject}, run`,
+    command: 'systemctl disable --now cairn cairn-etcd cairn-keepalived',
+  }),
+  member_outdated: ({ on, subject }) => ({
+    severity: 'error',
+    message: `${on} cannot follow the cluster without disk space.`,
+    advice: `Free some space on ${on}, or stop Cairn there. To find the disk`,
+    command: `df -h ${subject}`,
+  }),
   join_unfinished: ({ on, subject }) => ({
     severity: 'warning',
     message: `${on} has failed to join a cluster, and still runs alone.`,

@@ -35,7 +35,7 @@ export class MemberStateMachine {
   constructor(deps: MemberStateDeps) {
     this.#deps = deps
     this.#state = initialState(deps.clock.now())
-    this.#logged = this.names
+    this.#logged = this.#names
     deps.stalls.onStall((stallMs) => this.apply({ kind: 'stalled', stallMs }))
   }
 
@@ -51,7 +51,15 @@ export class MemberStateMachine {
     return this.#state.countsFrom
   }
 
-  get names(): StateNames {
+  /** The phase and the contact, except those of a member in good order. */
+  get unusual(): readonly (MemberPhase | MemberContact)[] {
+    const { phase, contact } = this.#names
+    return phase === 'loading'
+      ? [phase]
+      : [phase, contact].filter((name) => name !== 'complete' && name !== 'stable')
+  }
+
+  get #names(): StateNames {
     const [state, now] = [this.current, this.#deps.clock.now()]
     return { phase: phaseOf(state, now), contact: contactOf(state, now), cause: state.loadCause }
   }
@@ -65,7 +73,7 @@ export class MemberStateMachine {
     // The peers are counted right after a load, and the contact is known only then.
     if (event.kind === 'loaded') return
     const before = this.#logged
-    const { phase, contact, cause } = (this.#logged = this.names)
+    const { phase, contact, cause } = (this.#logged = this.#names)
     if (phase === before.phase && contact === before.contact && cause === before.cause) return
     this.#deps.telemetry.event('info', 'member_state_changed', {
       phase,

@@ -1,5 +1,5 @@
 import type { ResponsibleCounts } from '../../core/nacos/encode-operator.ts'
-import { isObject, asObject } from '../../kernel/json.ts'
+import { isObject, asObject, asStrings } from '../../kernel/json.ts'
 import { millis } from '../../kernel/brand.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { AdminAction } from '../auth/actions.ts'
@@ -45,6 +45,8 @@ export interface HostStats {
    * register again. Members before 0.4.0 do not report it, and count as settled.
    */
   readonly isSettled: boolean
+  /** The member's phase and contact, except the usual ones. Release 0.4.0 reports none. */
+  readonly states?: readonly string[]
   /**
    * Counts of the services and instances that the member owns. Null while counting or in standalone
    * mode.
@@ -69,6 +71,7 @@ export type HostSample = Pick<
   | 'load'
   | 'revision'
   | 'isSettled'
+  | 'states'
 >
 
 interface Deps {
@@ -143,6 +146,7 @@ function parseHostStats(text: string): HostStats {
     load: numberOf('load'),
     revision: numberOf('revision'),
     isSettled: json['isSettled'] !== false,
+    ...('states' in json && { states: asStrings(json['states']) }),
     owned: isObject(owned)
       ? { services: Number(owned['services']), instances: Number(owned['instances']) }
       : null,

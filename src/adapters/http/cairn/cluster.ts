@@ -32,6 +32,9 @@ export function clusterEndpoint(deps: HttpDeps): AnyEndpoint {
         ...clusterToJson(raft, deps.cluster.members(), machines),
         health,
         floatingAddresses,
+        states: machines.flatMap(({ name: member, states = [] }) =>
+          states.map((state) => ({ member, state })),
+        ),
       } satisfies ClusterResponse)
     },
   })
@@ -41,7 +44,7 @@ function clusterToJson(
   view: RaftView,
   servers: readonly ListedMember[],
   machines: readonly HostStats[],
-): Omit<ClusterResponse, 'health' | 'floatingAddresses'> {
+): Omit<ClusterResponse, 'health' | 'floatingAddresses' | 'states'> {
   const { members, leader, isFull } = view
   const [self] = servers
   const serverOf = ({ host }: RaftMember): ListedMember | undefined =>

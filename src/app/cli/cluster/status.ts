@@ -20,6 +20,12 @@ import { routeUrl } from '../../remote/server-url.ts'
 
 const MIB = 2 ** 20
 const POLL_INTERVAL_MS = 1_000
+const STATE_TEXT: Readonly<Record<string, string>> = {
+  loading: '(not ready until it has copied the instances from its peers)',
+  partial: '(may lack ephemeral instances for up to a minute)',
+  minority: '(hears no majority, so unknown names get SERVFAIL)',
+  regaining: '(has heard a majority for less than 10 s)',
+}
 const NO_VERDICT = 'This server is older than 0.4.0, so it does not report problems.'
 
 /**
@@ -40,7 +46,8 @@ export async function showClusterStatus(
   const outage = outageOf(response)
   const summary = response.health === undefined ? (outage ?? NO_VERDICT) : formatHealth(health)
   const isFailure = outage !== undefined || (strict && health.status !== 'healthy')
-  if (output === 'table') write(`${[summary, ...formatHolders(response)].join('\n\n')}\n\n`)
+  if (output === 'table')
+    write(`${[summary, ...formatHolders(response), ...formatStates(response)].join('\n\n')}\n\n`)
   else if (strict && isFailure) writeStderr(`${summary}\n`)
   write(formatRows(output === 'table' ? members.map(statusRow) : members.map(rawRow), output))
   return isFailure ? 1 : 0
@@ -108,6 +115,14 @@ function formatHolders({ floatingAddresses }: Unvalidated<ClusterResponse>): rea
     const names = asStrings(holders).join(', ') || 'no reachable member'
     return `Floating address ${asString(address)}: held by ${names}`
   })
+}
+
+function formatStates({ states }: Unvalidated<ClusterResponse>): readonly string[] {
+  const lines = asObjects<ClusterResponse['states'][number]>(states).map(({ member, state }) => {
+    const name = asString(state)
+    return sanitizeForTerminal(`State of ${asString(member)}: ${name} ${STATE_TEXT[name] ?? ''}`)
+  })
+  return lines.length === 0 ? [] : [lines.join('\n')]
 }
 
 function outageOf(response: Unvalidated<ClusterResponse>): string | undefined {

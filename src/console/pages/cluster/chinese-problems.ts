@@ -160,6 +160,16 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     '恢复时将丢失上次备份之后的所有变更。',
     '请在该节点上查找原因：',
   ],
+  member_duplicated: [
+    '最近五分钟内有两个进程以成员 {subjects} 的身份运行。',
+    '注册可能延迟到达各成员，应答可能不一致。',
+    '请在使用磁盘副本的主机上运行：',
+  ],
+  member_outdated: [
+    '{members} 的磁盘没有空间，无法跟随集群。',
+    '该成员使用过期数据应答 DNS，且未就绪。',
+    '请释放空间，或停止该主机上的 Cairn。查找磁盘：',
+  ],
   join_unfinished: [
     '{members} 加入集群失败，仍在单机运行。',
     '该服务器使用自己的数据应答，而不是集群的数据。',

@@ -34,6 +34,18 @@ test('the status shows the commit of each member that reports one', async () => 
   })
 })
 
+test('the status names the state of a member unless it is the usual one', async () => {
+  const list = async () => [stats('m1', true), { ...stats('m2', false), states: ['loading'] }]
+  await using fixture = new HttpFixture({ hostStats: { list } })
+  const url = await fixture.server.listen({ host: '127.0.0.1', port: 0 })
+  let printed = ''
+  await showClusterStatus(
+    { verb: 'status', strict: false, wait: false, output: 'table' },
+    { url, write: (text) => (printed += text), writeStderr: () => undefined },
+  )
+  expect(printed.match(/^State of \w+: \w+/gm)).toEqual(['State of m2: loading'])
+})
+
 test('--wait returns when every member is up and has settled, and says what it waits for', async () => {
   const waits: string[] = []
   const list = async () => [stats('m1', true), stats('m2', waits.length > 1), stats('m3', true)]

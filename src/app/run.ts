@@ -134,16 +134,22 @@ async function check(command: Extract<Command, { kind: 'check' }>): Promise<void
   else process.stdout.write(text.replace(/\n$/, `, ${summary}\n`))
 }
 
-async function serve(command: Extract<Command, { kind: 'serve' }>, build: Build): Promise<void> {
-  restoreThreadHeapLimits()
-  const { settings, rows } = command
+/** Creates the server's log, and writes the warnings about its settings. */
+function openLog({ settings, warnings }: Extract<Command, { kind: 'serve' }>): Log {
   const { level, format } = settings.log
   const isText = format === 'text' || (format === 'auto' && process.stderr.isTTY)
   const log = createLog({ level, isJournal: isJournal(), isText })
-  for (const { where, what: message, isSuspicious } of command.warnings) {
+  for (const { where, what: message, isSuspicious } of warnings) {
     if (isSuspicious === true) log.event('warn', 'setting_suspicious', { where, message })
     else log.event('warn', 'setting_retired', { where, message })
   }
+  return log
+}
+
+async function serve(command: Extract<Command, { kind: 'serve' }>, build: Build): Promise<void> {
+  restoreThreadHeapLimits()
+  const { settings, rows } = command
+  const log = openLog(command)
   process.on('uncaughtException', (error) => exitWithError(log, error))
   process.on('unhandledRejection', (error) => exitWithError(log, error))
   const stopping = Promise.withResolvers<NodeJS.Signals>()

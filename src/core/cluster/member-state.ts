@@ -11,6 +11,7 @@ import {
   STALE_RECORD_MS,
   WARMUP_MS,
 } from './timing.ts'
+import { unreachable } from '../../kernel/assert.ts'
 
 /**
  * What the member knows of the cluster's ephemeral instances.
@@ -124,6 +125,8 @@ export function nextState(state: MemberState, event: MemberEvent, now: number): 
     }
     case 'owners_changed':
       return { ...state, ownersSince: now, gainedServicesAt: event.leftAt }
+    default:
+      return unreachable(event)
   }
 }
 

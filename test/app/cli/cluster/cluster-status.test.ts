@@ -35,8 +35,8 @@ test('the status shows the commit of each member that reports one', async () => 
 })
 
 test('the status names the state of a member unless it is the usual one', async () => {
-  const list = async () => [stats('m1', true), { ...stats('m2', false), states: ['loading'] }]
-  await using fixture = new HttpFixture({ hostStats: { list } })
+  const hosts = [stats('m1', true), { ...stats('m2', false), states: ['loading'] }]
+  await using fixture = new HttpFixture({ hostStats: { list: async () => hosts } })
   const url = await fixture.server.listen({ host: '127.0.0.1', port: 0 })
   let printed = ''
   await showClusterStatus(

@@ -78,34 +78,13 @@ const REPLICATION: Row = {
   height: 7,
   cells: [
     [
-      8,
+      24,
       graph({
         title: 'Ephemeral instances',
         description:
           'All members should have the same number, apart from changes in the last second.',
         empty: 'Standalone',
         queries: { '{{instance}}': 'cairn_distro_records{$S,state="known"}' },
-      }),
-    ],
-    [
-      8,
-      graph({
-        title: 'Replication delay',
-        description: 'The time until a registration reaches a member. Clock skew distorts it.',
-        unit: 's',
-        empty: 'Standalone',
-        queries: { '{{instance}}': 'cairn_distro_late_seconds{$S}' },
-      }),
-    ],
-    [
-      8,
-      graph({
-        title: 'Share of the services',
-        description: 'The services whose heartbeats and health checks each member tracks.',
-        unit: 'percentunit',
-        isStacked: true,
-        empty: 'Standalone',
-        queries: { '{{instance}}': 'cairn_owned_services_ratio{$S}' },
       }),
     ],
   ],
@@ -117,7 +96,7 @@ const ETCD: Row = {
   height: 7,
   cells: [
     [
-      6,
+      8,
       graph({
         title: 'Size of etcd',
         description: 'etcd rejects writes when the file of any member reaches its quota.',
@@ -127,16 +106,7 @@ const ETCD: Row = {
       }),
     ],
     [
-      6,
-      graph({
-        title: 'Raft term',
-        description: 'Each increase is an election, so the leader failed or was slow.',
-        empty: 'Standalone',
-        queries: { term: 'max(cairn_raft_term{$S}) > 0' },
-      }),
-    ],
-    [
-      6,
+      8,
       graph({
         title: 'Lag of the replicas',
         description:
@@ -148,7 +118,7 @@ const ETCD: Row = {
       }),
     ],
     [
-      6,
+      8,
       graph({
         title: 'Traffic between members',
         description: 'Bytes sent to each other member, without TLS overhead.',

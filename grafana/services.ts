@@ -80,7 +80,7 @@ const INSTANCES: Row = {
   height: 8,
   cells: [
     [
-      8,
+      12,
       table({
         title: 'Healthy instances by service',
         description: 'The services with the fewest healthy instances come first.',
@@ -93,16 +93,7 @@ const INSTANCES: Row = {
       }),
     ],
     [
-      8,
-      graph({
-        title: 'Instances by state',
-        description: 'The instances of the selected services. "draining" includes drained ones.',
-        queries: { '{{state}}': total(`cairn_service_instances{$S${SELECTED}}`, 'state') },
-        colors: INSTANCE_COLORS,
-      }),
-    ],
-    [
-      8,
+      12,
       graph({
         title: 'Unhealthy instances',
         description: 'The ten selected services with the most unhealthy instances.',

@@ -89,6 +89,8 @@ export interface TopNamesResponse {
 /** A cluster-wide time series in 10 s steps, oldest first. Steps without data are null. */
 export interface SeriesResponse {
   readonly from: string
+  /** Present if a member started at this time, so that the earlier steps lack its queries. */
+  readonly completeFrom?: string | undefined
   readonly stepSeconds: number
   readonly answers: readonly (number | null)[]
   readonly failed: readonly (number | null)[]

@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from 'vitest'
-import { describeServiceStates, headlineOf } from '../../src/console/pages/overview/headline.ts'
+import { headlineOf } from '../../src/console/pages/overview/headline.ts'
 import { overviewTexts } from '../../src/console/pages/overview/texts.ts'
 import { describeEdits } from '../../src/console/components/edit-texts.ts'
 import { instanceTexts } from '../../src/console/components/feed-texts.ts'
@@ -17,7 +17,6 @@ const LOST = {
   since: new Date(2026, 0, 5, 9, 41).toISOString(),
 } as const
 const DEAD = { ...LOST, code: 'no_healthy', instance: null, count: 1, of: 1 } as const
-const HALF = { ...DEAD, code: 'unhealthy', level: 'warn', of: 2 } as const
 
 afterEach(() => setLanguage('en'))
 
@@ -66,14 +65,15 @@ test('a problem of an extra name does not call the whole service down', () => {
   expect(overviewTexts().problems.no_healthy.summary(extra)).toBe('{name} 的域名 db-read 故障')
 })
 
-test('the headline counts a service without instances as most severe', () => {
+test('the headline counts the services with the worst status', () => {
   setLanguage('en')
-  expect(headlineOf([])).toBe('Everything is healthy')
-  expect(headlineOf([LOST])).toBe('One service is down')
-  expect(headlineOf([LOST, DEAD, HALF])).toBe('2 services are down')
-  expect(headlineOf([HALF])).toBe('One service has unhealthy instances')
-  setLanguage('zh')
-  expect(headlineOf([LOST, DEAD, HALF])).toBe('有 2 个服务故障')
+  const counts = { no_healthy: 600, no_instance: 2, unhealthy: 1 }
+  expect(headlineOf({ counts: { open: 1 }, problems: [] })).toEqual([
+    'Everything is healthy',
+    'good',
+  ])
+  expect(headlineOf({ counts, problems: [] })).toEqual(['602 services are down', 'bad'])
+  expect(headlineOf({ counts: { unhealthy: 1 }, problems: [] })[0]).toBe('One service is degraded')
 })
 
 test('the removal text mentions missed heartbeats, and the address if there is only one', () => {
@@ -85,31 +85,33 @@ test('the removal text mentions missed heartbeats, and the address if there is o
   expect(instanceTexts().removed(1, '10.0.0.7:8080')).toBe('10.0.0.7:8080 心跳超时，已移除')
 })
 
-test('the headline counts problems beyond the limit of the list', () => {
-  expect(headlineOf([DEAD], { no_healthy: 600, no_instance: 2 })).toBe('602 services are down')
-})
-
-test('the headline names an unreachable member', () => {
-  const silent = { ...DEAD, code: 'member_silent', name: '10.0.0.3:8848', member: 'c' } as const
-  expect(headlineOf([silent, HALF])).toBe('Member c is unreachable')
-})
-
-test('the states of the services add up to their number', () => {
-  expect(describeServiceStates({ services: 5, well: 5, empty: 0, removed: 0 })).toBe('')
-  expect(describeServiceStates({ services: 16, well: 5, empty: 8, removed: 1 })).toMatch(
-    /^5 resolve normally, 3 need attention,? and 8 have no instances\. 1 more was removed/,
-  )
+test('the headline names a problem of the server in both languages', () => {
+  const texts = { message: 'The disk of c is full.', effect: '', advice: '', command: '' }
+  const problems = [
+    {
+      code: 'disk_full',
+      area: 'server',
+      severity: 'error',
+      members: ['c'],
+      subjects: [],
+      ...texts,
+    },
+  ] as const
+  expect(headlineOf({ counts: {}, problems })).toEqual(['The disk of c is full', 'bad'])
+  setLanguage('zh')
+  expect(headlineOf({ counts: {}, problems })[0]).toBe('c 的磁盘已满')
 })
 
 test('an update is described by its fields', () => {
   const edits = [
     { field: 'weight', from: '2', to: '5' },
     { field: 'metadata.dns.split', from: '', to: 'version=v2:5' },
+    { field: 'check.timeoutMs', from: '', to: '2000' },
     { field: 'clusters.HZ.check.password', from: '', to: '' },
     { field: 'more', from: '', to: '3' },
   ]
   expect(describeEdits(edits)).toBe(
-    'weight 2 → 5, metadata dns.split none → version=v2:5, ' +
+    'weight 2 → 5, traffic split none → version=v2:5, check timeout none → 2 s, ' +
       'health check password in cluster HZ changed, 3 more',
   )
   setLanguage('zh')

@@ -3,6 +3,12 @@ import type { ChangeJson } from '../../api/history.ts'
 import { apiGet, ApiRequestError, buildApiUrl, type ApiParams } from './client.ts'
 import { onLiveEvent } from './live.ts'
 import { Staleness } from './staleness.ts'
+import { usePolling } from './use-polling.ts'
+
+/** When a query is repeated: after the changes that pass a test, at an interval in ms, or never. */
+type Refresh = ((change: ChangeJson) => boolean) | number | 'once'
+
+const POLL_MS = 2_000
 
 /** Minimum delay before a refetch, so that a burst of changes causes one request. */
 const DEBOUNCE_MS = 400
@@ -61,25 +67,19 @@ interface QueryRef {
 }
 
 /**
- * Fetches a path, and refetches when a change passes `isRelevant` or events may have been missed.
+ * Fetches a path, and refetches as `refresh` says, or when events may have been missed.
  * Sends no request if the path is undefined.
  */
 export function useQuery<Data>(
   path: string | undefined,
   params: ApiParams = {},
-  isRelevant: (change: ChangeJson) => boolean = () => false,
+  refresh: Refresh = POLL_MS,
 ): QueryState<Data> {
+  const isRelevant = typeof refresh === 'function' ? refresh : () => false
   const url = path === undefined ? undefined : buildApiUrl(path, params)
   const [cached, setCached] = useState<CachedResponse<Data>>()
   const [refusal, setRefusal] = useState<ApiRequestError>()
-  const latest = useRef<QueryRef>({
-    isRelevant,
-    count: 0,
-    shown: 0,
-    tookMs: 0,
-    tookMsBefore: 0,
-    staleness: new Staleness(),
-  })
+  const latest = useRef(createQueryRef())
   latest.current.isRelevant = isRelevant
 
   const refetch = (): void => {
@@ -125,6 +125,9 @@ export function useQuery<Data>(
     }
   }, [url])
 
+  // The server counts and logs each denial.
+  usePolling(refetch, typeof refresh === 'number' && refusal?.status !== 403 ? refresh : undefined)
+
   const put = (next: Data): void => {
     latest.current.shown = latest.current.count
     latest.current.staleness.onResponse(performance.now())
@@ -132,6 +135,11 @@ export function useQuery<Data>(
   }
   const isEarlier = cached !== undefined && cached.url !== url
   return { value: cached?.value, refusal, isEarlier, refetch, setValue: put }
+}
+
+function createQueryRef(): QueryRef {
+  const staleness = new Staleness()
+  return { isRelevant: () => false, count: 0, shown: 0, tookMs: 0, tookMsBefore: 0, staleness }
 }
 
 /** Refetches after relevant live events. Returns a function that unsubscribes. */

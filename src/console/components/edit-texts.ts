@@ -5,7 +5,7 @@ import { statusTexts } from './status-texts.ts'
 type FieldEdit = NonNullable<ChangeJson['edits']>[number]
 
 interface EditTexts {
-  /** Labels for the first part of a field's name. */
+  /** Labels for a field's name, or for its first part. */
   readonly fields: ReadonlyMap<string, string>
   readonly cluster: (name: string, field: string) => string
   readonly statuses: ReadonlyMap<string, string>
@@ -20,6 +20,12 @@ const editTexts = defineTexts<EditTexts>(
     fields: new Map([
       ['protectThreshold', 'protection threshold'],
       ['check', 'health check'],
+      ['check.timeoutMs', 'check timeout'],
+      ['check.intervalMs', 'check interval'],
+      ['check.maxLagMs', 'maximum replica lag'],
+      ['metadata.dns.split', 'traffic split'],
+      ['metadata.dns.route', 'route'],
+      ['metadata.dns.ttl', 'TTL'],
       ['roles', 'database roles'],
       ['gray', 'gray release'],
     ]),
@@ -36,6 +42,12 @@ const editTexts = defineTexts<EditTexts>(
       ['metadata', '元数据'],
       ['protectThreshold', '保护阈值'],
       ['check', '健康检查'],
+      ['check.timeoutMs', '检查超时'],
+      ['check.intervalMs', '检查间隔'],
+      ['check.maxLagMs', '从库最大延迟'],
+      ['metadata.dns.split', '流量分配'],
+      ['metadata.dns.route', '路由'],
+      ['metadata.dns.ttl', 'TTL'],
       ['role', '角色'],
       ['status', '状态'],
       ['roles', '主从角色'],
@@ -66,9 +78,14 @@ export function describeEdits(edits: readonly FieldEdit[]): string {
     if (field === 'more') return texts.more(to)
     if (from === '' && to === '') return texts.changed(labelOf(field))
     if (/^status\b/.test(field)) return `${labelOf(field)} ${statusOf(from)} → ${statusOf(to)}`
-    return `${labelOf(field)} ${from || texts.none} → ${to || texts.none}`
+    return `${labelOf(field)} ${formatValue(field, from)} → ${formatValue(field, to)}`
   }
   return edits.map(describe).join(texts.separator)
+}
+
+function formatValue(field: string, value: string): string {
+  if (value === '') return editTexts().none
+  return /\bcheck\.\w+Ms$/.test(field) ? `${Number(value) / 1_000} s` : value
 }
 
 /** Translates a name's status as the server records it, such as `down (no_primary)`. */
@@ -83,5 +100,5 @@ function labelOf(field: string): string {
   const [, cluster, inner = ''] = /^clusters\.(.+?)\.((?:check|metadata)\b.*)$/s.exec(field) ?? []
   if (cluster !== undefined) return texts.cluster(cluster, labelOf(inner))
   const [first = '', ...rest] = field.split('.')
-  return `${texts.fields.get(first) ?? first} ${rest.join('.')}`.trim()
+  return texts.fields.get(field) ?? `${texts.fields.get(first) ?? first} ${rest.join('.')}`.trim()
 }

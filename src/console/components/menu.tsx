@@ -22,7 +22,11 @@ export function Menu({ label, letter, children }: Props) {
     const anchor = button.current?.getBoundingClientRect()
     const { style } = list.current ?? {}
     if (anchor === undefined || style === undefined) return
-    style.top = `${anchor.bottom + GAP_PX}px`
+    // The menu has no size before it opens, so it opens towards the larger space.
+    const { clientHeight } = document.documentElement
+    const isAbove = anchor.top > clientHeight - anchor.bottom
+    style.top = isAbove ? 'auto' : `${anchor.bottom + GAP_PX}px`
+    style.bottom = isAbove ? `${clientHeight - anchor.top + GAP_PX}px` : 'auto'
     style.right = `${document.documentElement.clientWidth - anchor.right}px`
   }
   return (

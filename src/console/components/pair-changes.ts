@@ -32,6 +32,9 @@ export function pairChanges(changes: readonly ChangeJson[]): readonly ChangeRow[
 function pairOf(earlier: ChangeJson, later: ChangeRow): ChangeRow | undefined {
   if (later.also !== undefined || later.count !== 1) return undefined
   if (later.by !== earlier.by || !isNear(earlier, later)) return undefined
+  // Keeping an instance offline after restarts updates it without changing a field.
+  if (earlier.what === 'off' && later.what === 'changed' && later.edits === undefined)
+    return { ...earlier, at: later.at }
   if (earlier.what === 'draining' && later.what === 'off') {
     return { ...earlier, at: later.at, also: 'off' }
   }

@@ -65,7 +65,7 @@ function useDnsLookup(text: string): Record<'answered' | 'unanswered', readonly 
   const texts = shellTexts()
   const isName = DNS_NAME.test(text)
   const path = isName ? 'cairn/v1/dns/explain' : undefined
-  const query = useQuery<DnsExplainResponse>(path, { name: text, forward: false, limit: 0 })
+  const query = useQuery<DnsExplainResponse>(path, { name: text, forward: false, limit: 0 }, 'once')
   const { value, isEarlier } = query
   if (!isName || value === undefined) return { answered: [], unanswered: [] }
   const addresses = value.answer.slice(0, ANSWERS_MAX).map(({ data }) => data)
@@ -83,11 +83,15 @@ function useDnsLookup(text: string): Record<'answered' | 'unanswered', readonly 
 function useServices(text: string): readonly SearchHit[] {
   const texts = shellTexts()
   const path = text === '' ? undefined : 'cairn/v1/services'
-  const { value, isEarlier } = useQuery<ServiceListResponse>(path, {
-    namespaceId: namespaceId.value,
-    search: text,
-    limit: SERVICES_MAX,
-  })
+  const { value, isEarlier } = useQuery<ServiceListResponse>(
+    path,
+    {
+      namespaceId: namespaceId.value,
+      search: text,
+      limit: SERVICES_MAX,
+    },
+    'once',
+  )
   const { count, services } = value ?? { count: 0, services: [] }
   const hits = services.map(({ group, name, dns }) => {
     const href = linkTo(['services', group, name])
@@ -107,6 +111,7 @@ function useOtherServices(text: string): readonly SearchHit[] {
   const { value, isEarlier } = useQuery<ServiceSearchResponse>(
     isEnabled ? 'cairn/v1/services/search' : undefined,
     { search: text, exceptNamespaceId: namespaceId.value || 'public', limit: OTHER_SERVICES_MAX },
+    'once',
   )
   return (value?.services ?? []).map(({ namespace: id, group, name }) => {
     const href = linkTo(['services', group, name], { namespace: id })
@@ -124,6 +129,7 @@ function useConfigs(text: string): readonly SearchHit[] {
       search: text,
       limit: CONFIGS_MAX,
     },
+    'once',
   )
   return (value?.configs ?? []).map(({ group, name }) => {
     return { href: linkTo(['configs', group, name]), icon: 'file', name, what: group, isEarlier }

@@ -40,6 +40,8 @@ type Steps = readonly (DnsStep | null)[]
 export interface DnsSeriesResult {
   /** Wall-clock time at which the first step began. */
   readonly from: number
+  /** Wall-clock time before which a restarted member lacks steps. Undefined if none does. */
+  readonly completeFrom?: number | undefined
   readonly stepSeconds: number
   /** DNS responses per second in each step. */
   readonly answers: readonly (number | null)[]
@@ -93,8 +95,13 @@ export class DnsSeries {
     })
     const total = steps.reduce(addSteps, null) ?? EMPTY_STEP
     const sinceLast = clock.now() - history.lastAt
+    const timeBefore = (count: number): number =>
+      clock.wall() - sinceLast - count * STEP_SECONDS * 1_000
+    const lengths = said.map(({ length }) => Math.min(length, stepCount))
+    const shortest = Math.min(...lengths)
     return {
-      from: clock.wall() - sinceLast - stepCount * STEP_SECONDS * 1_000,
+      from: timeBefore(stepCount),
+      completeFrom: shortest + 1 < Math.max(...lengths) ? timeBefore(shortest) : undefined,
       stepSeconds: STEP_SECONDS,
       answers: steps.map((step) => step && step.answers / STEP_SECONDS),
       failed: steps.map((step) => step && step.failed / STEP_SECONDS),

@@ -8,10 +8,12 @@ import type { Namespaces } from '../namespaces/namespaces.ts'
 import type { ConfigStore } from '../config/store.ts'
 import type { EngineClock } from '../ports.ts'
 import { ScanQueue } from '../time/scan-queue.ts'
+import type { NameStatuses } from './name-statuses.ts'
 import { createVisibilityFilter } from './visibility.ts'
 
 interface Deps {
   readonly registry: Registry
+  readonly nameStatuses: Pick<NameStatuses, 'vanished'>
   readonly namespaces: Namespaces
   readonly configs: ConfigStore
   readonly clock: Pick<EngineClock, 'after'>
@@ -71,14 +73,19 @@ export class NamespaceListView {
     return (await this.#scans.filter(grant.client, configs.refs(), isVisible)).length
   }
 
+  /** Like the service list, counts a service that has left the registry while it is down. */
   async #countServices(grant: Grant<ReadOwnAccount>, id: NamespaceId): Promise<number> {
     const names = this.#deps.registry.snapshot.namespaces.get(id)?.names
     const isVisible = createVisibilityFilter(grant, id)
-    if (names === undefined || isVisible === undefined) return names?.size ?? 0
+    let vanished = 0
+    for (const ref of this.#deps.nameStatuses.vanished().values()) {
+      if (ref.namespace === id && isVisible?.(ref) !== false) vanished++
+    }
+    if (names === undefined || isVisible === undefined) return (names?.size ?? 0) + vanished
     const all = names.slice(0, names.size)
     const visible = await this.#scans.filter(grant.client, all, (name) =>
       isVisible(splitGroupedName(name)),
     )
-    return visible.length
+    return visible.length + vanished
   }
 }

@@ -5,7 +5,7 @@ import { HAS_CHROMIUM, TestBrowser } from '../../support/browser.ts'
 import { OtherUser } from './config-page.ts'
 import { auditLanguages } from './page-audit.ts'
 import { makeDirectory, TestServer } from '../../support/server.ts'
-import { GONE, alivePeers, MEMBERS, showMembers } from './three-members.ts'
+import { GONE, alivePeers, healthWith, MEMBERS, showMembers } from './three-members.ts'
 
 const browser = new TestBrowser()
 
@@ -34,33 +34,39 @@ test.skipIf(!HAS_CHROMIUM)(
       expect(await connectivity.nth(1).innerText()).toMatch(/^a\s+b\s+0\.4 s ago\s+c\s+0\.4 s ago/)
       const cut = { name: 'a', state: 'dead', silentMs: 180_000 }
       const deaf = { ...b, hears: [...alivePeers('c').hears, cut] }
-      answer = { leader: 'a', isFull: false, members: [a, deaf, c] }
+      answer = {
+        leader: 'a',
+        isFull: false,
+        members: [a, deaf, c],
+        health: healthWith('peer_lost', 'Member b has lost contact with a.'),
+      }
       await page.getByRole('heading', { name: 'Member b has lost contact with a' }).waitFor()
       expect(await connectivity.nth(1).innerText()).toMatch(
         /^b\s+a\s+no contact for 3 min\s+c\s+0\.4 s ago/,
       )
-      const problem = { code: 'zone_differs', severity: 'warning', members: ['c'], subjects: [] }
-      const texts = { message: 'A zone differs.', advice: 'Run', command: 'cairn cluster sync a' }
-      const health = {
-        status: 'degraded',
-        toleratedFailures: 1,
-        problems: [{ ...problem, ...texts }],
-      }
-      answer = { leader: 'a', isFull: false, members: MEMBERS, health }
-      await page.getByRole('heading', { name: 'The cluster needs attention' }).waitFor()
       await page.getByText('cairn cluster sync a').waitFor()
       const little = { ...c, freeBytes: 2 ** 20 }
-      answer = { leader: 'a', isFull: false, members: [a, b, little] }
+      answer = {
+        leader: 'a',
+        isFull: false,
+        members: [a, b, little],
+        health: healthWith('disk_low', 'Low disk space on c.'),
+      }
       await page.getByRole('heading', { name: 'Low disk space on c' }).waitFor()
       const cards = page.getByRole('article', { name: /^Member/ })
-      expect(await cards.first().innerText()).toMatch(/Member c.*Free disk space\s+1 MiB/s)
-      const needsThird = page.getByText('The cluster needs a third member')
+      expect(await cards.last().innerText()).toMatch(/Member c.*Free disk space\s+1 MiB/s)
+      const needsThird = page.getByRole('heading', { name: 'The cluster needs a third member' })
       expect(await needsThird.count()).toBe(0)
       const pair = [
         { ...a, mayStop: false },
         { ...b, mayStop: false },
       ]
-      answer = { leader: 'a', isFull: false, members: pair }
+      answer = {
+        leader: 'a',
+        isFull: false,
+        members: pair,
+        health: healthWith('two_members', 'The cluster needs a third member.'),
+      }
       await needsThird.waitFor()
       expect(await page.locator('.problem li').allInnerTexts()).toEqual([
         expect.stringContaining('cairn cluster token NAME'),
@@ -72,9 +78,14 @@ test.skipIf(!HAS_CHROMIUM)(
         { name: 'b', address: '10.0.0.2', ...GONE },
         { name: 'c', address: '10.0.0.3', ...GONE },
       ]
-      answer = { leader: null, isFull: false, members }
+      answer = {
+        leader: null,
+        isFull: false,
+        members,
+        health: healthWith('no_quorum', 'No quorum. Writes fail.'),
+      }
       await page.getByRole('heading', { name: 'No quorum' }).waitFor()
-      await page.getByText('Start b or c.').waitFor()
+      await page.getByText('Users wait.').waitFor()
       await page.getByText('Do not restart any member until all members are up.').waitFor()
     })
   },
@@ -96,7 +107,8 @@ test.skipIf(!HAS_CHROMIUM)(
       })
       await page.reload()
       await page.goto(`${server.url}/#/configs`)
-      await page.getByRole('button', { name: 'Listeners on this member' }).waitFor()
+      await page.getByRole('link', { name: 'orders.yaml' }).waitFor()
+      expect(await page.getByRole('columnheader', { name: 'Listeners' }).count()).toBe(0)
       const remove = async (): Promise<void> => {
         await page.getByRole('button', { name: 'More actions for orders.yaml' }).click()
         await page.getByRole('button', { name: 'Delete', exact: true }).click()

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { HAS_CHROMIUM, TestBrowser } from '../../support/browser.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
 import { TestServer } from '../../support/server.ts'
-import { GONE, MEMBERS, showMembers } from './three-members.ts'
+import { GONE, healthWith, MEMBERS, showMembers } from './three-members.ts'
 
 const browser = new TestBrowser()
 
@@ -35,10 +35,10 @@ test.skipIf(!HAS_CHROMIUM)(
         leader: 'a',
         isFull: false,
         members: [{ ...a, answersPerSecond: 6_204 }, b, c],
+        health: healthWith('member_down', 'Member c is unreachable.'),
       }))
       await page.reload()
       await page.getByText('Excludes unreachable members b and c.').waitFor()
-      await page.getByText('All 3 members are up.').waitFor()
       expect(await fact('Response time')).toMatch(/31 µs\s+p99/)
       expect(await fact('Failed queries')).toMatch(/3\s+in the last 10 minutes/)
       expect(await fact('DNS update delay')).toMatch(/0\.9 ms/)

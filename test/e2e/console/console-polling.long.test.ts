@@ -141,3 +141,17 @@ test.skipIf(!HAS_CHROMIUM)(
     })
   },
 )
+
+test.skipIf(!HAS_CHROMIUM)(
+  'access control shows a user who was added elsewhere (skipped without Chromium)',
+  async () => {
+    await using server = await TestServer.start()
+    const api = new NacosApi(server.url)
+    await api.call('POST', '/cairn/v1/users?username=first&password=')
+    await browser.visit(`${server.url}/#/people`, async (page) => {
+      await page.getByRole('link', { name: 'first', exact: true }).waitFor()
+      await api.call('POST', '/cairn/v1/users?username=second&password=')
+      await page.getByRole('link', { name: 'second', exact: true }).waitFor()
+    })
+  },
+)

@@ -25,10 +25,7 @@ test.skipIf(!HAS_CHROMIUM)(
   'the overview and the search name the namespace of each row (skipped without Chromium)',
   async () => {
     await browser.visit(server().url, async (page) => {
-      await page
-        .getByText('7 services with 16 instances in 2 namespaces (3 services in public).')
-        .waitFor()
-      await page.getByText('4 resolve normally and 3 need attention.').waitFor()
+      await page.getByText('All namespaces: 7 services with 16 instances.').waitFor()
       await page.getByRole('link', { name: 'Services 3' }).waitFor()
       await page.getByRole('heading', { name: 'Recent changes in public' }).waitFor()
       const problem = page.getByRole('listitem').filter({ hasText: DATABASE_SERVICE })

@@ -77,7 +77,7 @@ test.skipIf(!HAS_CHROMIUM || !hasOpenssl || !hasEtcd)(
       await problems.getByText('Bridge old is disconnected').waitFor()
       await problems.getByText('Webhook team is failing').waitFor()
       await page.getByText('The cluster tolerates no further failure.').waitFor()
-      await problems.getByRole('link', { name: 'c', exact: true }).click()
+      await problems.getByRole('link', { name: /^Details ?: c$/ }).click()
       await page.getByRole('button', { name: 'cairn cluster remove c', exact: true }).waitFor()
       await page.getByRole('button', { name: 'cairn cluster token c', exact: true }).waitFor()
       await page

@@ -69,3 +69,10 @@ export async function showMembers(page: Page, answer: () => object): Promise<voi
     })
   })
 }
+
+/** Returns the health of a cluster with one problem, which member c has. */
+export function healthWith(code: string, message: string): object {
+  const texts = { message, effect: 'Users wait.', advice: 'Run', command: 'cairn cluster sync a' }
+  const problem = { code, area: 'cluster', severity: 'warning', members: ['c'], subjects: [] }
+  return { status: 'degraded', toleratedFailures: 0, problems: [{ ...problem, ...texts }] }
+}

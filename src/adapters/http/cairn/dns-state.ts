@@ -77,6 +77,7 @@ function seriesEndpoint(deps: HttpDeps): AnyEndpoint {
 
 function seriesToJson({
   from,
+  completeFrom,
   took,
   delay,
   total,
@@ -85,6 +86,7 @@ function seriesToJson({
 }: DnsSeriesResult): SeriesResponse {
   return {
     from: isoDate(from),
+    completeFrom: completeFrom === undefined ? undefined : isoDate(completeFrom),
     ...stats,
     tookMs: took.map(toRoundedMs),
     delayMs: delay.map(toRoundedMs),

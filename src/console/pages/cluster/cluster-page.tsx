@@ -2,9 +2,7 @@ import type { ClusterResponse, MemberJson } from '../../../api/cluster.ts'
 import { me } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { usePolling } from '../../api/use-polling.ts'
-import { Copyable } from '../../components/copyable.tsx'
 import { PageHeader } from '../../components/page-header.tsx'
-import { Icon } from '../../components/icon.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
 import { StandaloneView } from './standalone.tsx'
 import { BackupPanel } from './backups.tsx'
@@ -12,12 +10,11 @@ import { MembershipCommands } from './membership-commands.tsx'
 import { MemberEvents } from './member-events.tsx'
 import { ConnectivityPanel } from './connectivity.tsx'
 import { ClusterMemberCard } from './member-card.tsx'
-import { memberLabel, memberStateOf, sortMembersBySeverity, memberWarningOf } from './members.ts'
-import { problemTexts } from './problem-texts.ts'
+import { memberLabel, memberStateOf, sortMembersBySeverity } from './members.ts'
+import { headlineOfProblem, problemTexts } from './problem-texts.ts'
 import { ProblemList } from './problems.tsx'
 import { clusterTexts } from './texts.ts'
 import { UpgradeOrder } from './upgrade-order.tsx'
-import { deadPeersOf } from './connectivity-order.ts'
 
 /** Poll interval for the cluster state, because replication lag changes without an event. */
 const POLL_MS = 5_000
@@ -45,16 +42,19 @@ function Members() {
     <QueryResult query={query}>
       {(cluster) =>
         cluster.members.length < 2 ? (
-          <StandaloneView members={cluster.members} />
+          <StandaloneView {...cluster} />
         ) : (
           <>
             <ClusterHeader {...cluster} />
             <div class="stack">
-              <RecoveryAlert {...cluster} />
               <ProblemList {...cluster} />
               <div class="grid3">
                 {sortMembersBySeverity(cluster.members).map((member) => (
-                  <ClusterMemberCard key={`${member.name} ${member.address}`} member={member} />
+                  <ClusterMemberCard
+                    key={`${member.name} ${member.address}`}
+                    member={member}
+                    problems={cluster.health.problems}
+                  />
                 ))}
               </div>
               <div class="columns halves">
@@ -82,32 +82,17 @@ function ClusterHeader(cluster: ClusterResponse) {
     <PageHeader
       title={headlineOf(cluster)}
       note={
-        health.status === 'failing'
-          ? clusterTexts().stillWorks
-          : `${problemTexts().tolerates(health.toleratedFailures)} ${describeStoppable(members)}`
+        health.status !== 'failing' &&
+        `${problemTexts().tolerates(health.toleratedFailures)} ${describeStoppable(members)}`
       }
     />
   )
 }
 
 /** Returns a headline that describes the cluster's most severe problem. */
-function headlineOf({ leader, isFull, members, health }: ClusterResponse): string {
-  const texts = clusterTexts()
-  if (leader === null) return texts.noMajority
-  if (isFull) return texts.isFull
-  const unreachable = members.filter((member) => memberStateOf(member) === 'silent')
-  if (unreachable.length > 0) return texts.unreachable(unreachable.map(memberLabel))
-  const degraded = members.filter((member) => memberStateOf(member) !== 'up')
-  if (degraded.length > 0) return texts.degraded(degraded.map(memberLabel))
-  const partitioned = members.find((member) => deadPeersOf(member).length > 0)
-  if (partitioned !== undefined)
-    return texts.noContact(memberLabel(partitioned), deadPeersOf(partitioned))
-  for (const warning of ['disk', 'certificate'] as const) {
-    const affected = members.filter((member) => memberWarningOf(member) === warning)
-    if (affected.length > 0) return texts.warnings[warning](affected.map(memberLabel))
-  }
-  if (health.status !== 'healthy') return problemTexts().needsAttention
-  return texts.allHealthy(members.length)
+function headlineOf({ members, health }: ClusterResponse): string {
+  const worst = health.problems.find(({ area }) => area !== 'service')
+  return worst === undefined ? clusterTexts().allHealthy(members.length) : headlineOfProblem(worst)
 }
 
 /** Says which members may stop. Returns '' if any of them may. */
@@ -117,26 +102,4 @@ function describeStoppable(members: readonly MemberJson[]): string {
   const stoppable = up.filter((member) => member.mayStop)
   if (stoppable.length === 0) return texts.noneMayStop
   return stoppable.length === up.length ? '' : texts.mayStop(stoppable.map(memberLabel))
-}
-
-/** Shows recovery instructions while durable writes fail. */
-function RecoveryAlert({ leader, isFull, members }: ClusterResponse) {
-  const texts = clusterTexts()
-  if (leader !== null && !isFull) return null
-  const unreachable = members.filter(({ role }) => role === 'unreachable').map(memberLabel)
-  return (
-    <div class="note bad" role="alert">
-      <Icon name="bad" size={18} />
-      {leader === null ? (
-        <span>
-          <b>{texts.start(unreachable)}</b> {texts.noDataLost} {texts.ifUnrecoverable}{' '}
-          <Copyable text="cairn cluster rescue" isShown />
-        </span>
-      ) : (
-        <span>
-          <b>{texts.freeSpace}</b> {texts.freeSpaceHelp}
-        </span>
-      )}
-    </div>
-  )
 }

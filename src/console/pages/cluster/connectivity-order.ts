@@ -27,8 +27,3 @@ function rankOf(peers: MemberJson['hears']): number {
     ? UNKNOWN_RANK
     : Math.min(...peers.map(({ state }) => RANKS[state]), RANKS.alive)
 }
-
-/** Returns the names of the peers that a member considers dead. */
-export function deadPeersOf({ hears: peers }: MemberJson): readonly string[] {
-  return (peers ?? []).filter(({ state }) => state === 'dead').map(({ name }) => name)
-}

@@ -1,14 +1,19 @@
 import type { ComponentChildren } from 'preact'
-import type { MemberJson } from '../../../api/cluster.ts'
+import type { ClusterProblemJson, MemberJson } from '../../../api/cluster.ts'
 import { StatusBadge } from '../../components/state.tsx'
 import { Day, Time } from '../../components/time.tsx'
 import { MemberStatusBadge } from './member-state.tsx'
-import { memberLabel, memberWarningOf } from './members.ts'
+import { memberLabel } from './members.ts'
 import { number } from '../../i18n.ts'
 import { formatByteSize } from './format-bytes.ts'
 import { clusterTexts } from './texts.ts'
 
-export function ClusterMemberCard({ member }: { member: MemberJson }) {
+interface CardProps {
+  readonly member: MemberJson
+  readonly problems: readonly ClusterProblemJson[]
+}
+
+export function ClusterMemberCard({ member, problems }: CardProps) {
   const texts = clusterTexts()
   const { server, version, role, etcd } = member
   const tag = role === null || role === 'unreachable' ? undefined : texts.roles[role]
@@ -21,7 +26,7 @@ export function ClusterMemberCard({ member }: { member: MemberJson }) {
           <MemberStatusBadge member={member} />
         </span>
       </header>
-      <MemberDetails {...member} />
+      <MemberDetails member={member} problems={problems} />
       <footer>
         {[server === null ? texts.witness : version && `Cairn ${version}`, etcd && `etcd ${etcd}`]
           .filter(Boolean)
@@ -31,11 +36,12 @@ export function ClusterMemberCard({ member }: { member: MemberJson }) {
   )
 }
 
-function MemberDetails(member: MemberJson) {
+function MemberDetails({ member, problems }: CardProps) {
   const texts = clusterTexts()
   const { address, services, instances, answersPerSecond, lag } = member
   const { diskBytes, freeBytes, certificateEndsAt: endsAt, startedAt } = member
-  const warning = memberWarningOf(member)
+  const hasProblem = (prefix: string): boolean =>
+    problems.some(({ code, members }) => code.startsWith(prefix) && members.includes(member.name))
   return (
     <dl>
       {address !== '' && <Detail name={texts.address} value={address} variant="mono" />}
@@ -54,14 +60,14 @@ function MemberDetails(member: MemberJson) {
         <Detail
           name={texts.free}
           value={formatByteSize(freeBytes)}
-          isWarning={warning === 'disk'}
+          isWarning={hasProblem('disk_')}
         />
       )}
       {endsAt !== null && (
         <Detail
           name={texts.certificate}
           value={<Day at={endsAt} />}
-          isWarning={warning === 'certificate'}
+          isWarning={hasProblem('certificate_')}
         />
       )}
       {startedAt !== null && (

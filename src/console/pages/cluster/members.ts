@@ -30,36 +30,13 @@ function isLeader({ role }: MemberJson): boolean {
   return role === 'leader'
 }
 
-const DAY_MS = 24 * 3_600_000
-/** Warn this long before a certificate expires, the same threshold as the alert rule. */
-const EXPIRY_WARNING_MS = 14 * DAY_MS
-/**
- * Free disk space below which the console warns. It leaves room for more than an hour of logs on a
- * busy server.
- */
-const LOW_DISK_BYTES = 2 ** 30
+const RANKS = { silent: 0, half: 1, starting: 2, up: 3 } as const
 
-/**
- * Returns `disk` if the member is low on disk space, `certificate` if a certificate expires soon,
- * and undefined otherwise.
- */
-export function memberWarningOf({
-  freeBytes,
-  certificateEndsAt,
-}: MemberJson): 'disk' | 'certificate' | undefined {
-  if (freeBytes !== null && freeBytes < LOW_DISK_BYTES) return 'disk'
-  const endsIn = certificateEndsAt === null ? Infinity : Date.parse(certificateEndsAt) - Date.now()
-  return endsIn < EXPIRY_WARNING_MS ? 'certificate' : undefined
-}
-
-const RANKS = { silent: 0, half: 1, starting: 2, up: 4 } as const
-
-/** Sorts members with the most severe state first, otherwise keeping their order. */
+/** Sorts members with the most severe state first, and otherwise by name. */
 export function sortMembersBySeverity(members: readonly MemberJson[]): readonly MemberJson[] {
-  return members.toSorted((a, b) => rankOf(a) - rankOf(b))
-}
-
-function rankOf(member: MemberJson): number {
-  const worst = memberWarningOf(member) === undefined ? RANKS.up : RANKS.up - 1
-  return Math.min(RANKS[memberStateOf(member)], worst)
+  return members.toSorted(
+    (a, b) =>
+      RANKS[memberStateOf(a)] - RANKS[memberStateOf(b)] ||
+      memberLabel(a).localeCompare(memberLabel(b)),
+  )
 }

@@ -27,7 +27,6 @@ function inChinese(problem: ClusterProblemJson): ProblemDescription {
 
 export const problemTexts = defineTexts(
   {
-    needsAttention: 'The cluster needs attention',
     describe: inEnglish,
     tolerates: (count: number): string =>
       count === 0
@@ -35,7 +34,6 @@ export const problemTexts = defineTexts(
         : `The cluster tolerates the loss of ${plural(count, 'member', 'members')}.`,
     restart: (name: string) => `If the host still works, run as root on ${name}:`,
     replace: (name: string) => `If the host is lost, replace ${name}. Run each command as root:`,
-    needsThird: 'The cluster needs a third member to tolerate a failure.',
     addThird: 'Run each command as root. NAME may be the name of a removed member.',
     removeStep: (on: string) => `On ${on}, remove the member:`,
     tokenStep: (on: string) => `On ${on}, create a token for the new host:`,
@@ -47,12 +45,17 @@ export const problemTexts = defineTexts(
       count === 0 ? '集群无法再承受节点故障。' : `集群可承受 ${count} 个节点故障。`,
     restart: (name) => `如果主机仍可用，请在 ${name} 上以 root 运行：`,
     replace: (name) => `如果主机已无法恢复，请替换 ${name}。以下命令均以 root 运行：`,
-    needsThird: '集群需要第三个节点才能承受故障。',
     addThird: '以下命令均以 root 运行。NAME 可以沿用已移除节点的名称。',
     removeStep: (on) => `在 ${on} 上移除该节点：`,
     tokenStep: (on) => `在 ${on} 上为新主机创建令牌：`,
     joinStep: '在新主机上安装 Cairn 和 etcd（可沿用原地址），然后用该令牌加入：',
-    needsAttention: '集群需要处理',
     describe: inChinese,
   },
 )
+
+/** Returns the first clause of a problem's message. */
+export function headlineOfProblem(problem: ClusterProblemJson): string {
+  return problemTexts()
+    .describe(problem)[0]
+    .replace(/(?:[.:;](?: |$)|[。：]).*/su, '')
+}

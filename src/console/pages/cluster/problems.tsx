@@ -5,17 +5,11 @@ import { replaceCommands } from '../../components/shell-words.ts'
 import { memberLabel, memberStateOf } from './members.ts'
 import { problemTexts } from './problem-texts.ts'
 
-/** The problems that `RecoveryAlert` explains. */
-const IN_ALERT: ReadonlySet<string> = new Set(['no_quorum', 'etcd_full'])
-
 type Step = readonly [text: string, command: string]
 
 const isUp = (member: MemberJson): boolean => memberStateOf(member) === 'up'
 
-/**
- * Lists the problems that `cairn cluster status` shows, each with the command that fixes it. A
- * cluster of two also gets the steps that add a third member.
- */
+/** Lists the problems of the servers and the cluster, each with the commands that fix it. */
 export function ProblemList({ health, members, leader }: ClusterResponse) {
   const texts = problemTexts()
   // Members can be removed only while there is a majority.
@@ -24,18 +18,30 @@ export function ProblemList({ health, members, leader }: ClusterResponse) {
   return (
     <>
       {health.problems
-        .filter(({ code }) => !IN_ALERT.has(code))
+        .filter(({ area }) => area !== 'service')
         .map((problem) => {
           const tone = problem.severity === 'error' ? 'bad' : 'warn'
           const [message, effect, advice] = texts.describe(problem)
           const [name = ''] = problem.members
           const isReplaceable = problem.code === 'member_down' && survivor !== undefined
+          const needsThird = problem.code === 'two_members' && survivor !== undefined
           return (
             <div key={problem.message} class={`note problem ${tone}`}>
               <Icon name={tone} size={18} />
               <div>
-                <b>{message}</b> {effect} {isReplaceable ? texts.restart(name) : advice}{' '}
-                <Copyable text={problem.command} isShown />
+                <b>{message}</b> {effect}{' '}
+                {needsThird ? (
+                  <>
+                    {texts.addThird}
+                    {/* The removal, the first step of a replacement, leads to this state. */}
+                    <Steps steps={replaceStepsOf('NAME', survivor).slice(1)} />
+                  </>
+                ) : (
+                  <>
+                    {isReplaceable ? texts.restart(name) : advice}{' '}
+                    <Copyable text={problem.command} isShown />
+                  </>
+                )}
                 {isReplaceable && (
                   <>
                     <p>{texts.replace(name)}</p>
@@ -46,16 +52,6 @@ export function ProblemList({ health, members, leader }: ClusterResponse) {
             </div>
           )
         })}
-      {survivor !== undefined && members.length === 2 && members.every(isUp) && (
-        <div class="note problem warn">
-          <Icon name="warn" size={18} />
-          <div>
-            <b>{texts.needsThird}</b> {texts.addThird}
-            {/* The removal, the first step of a replacement, leads to this state. */}
-            <Steps steps={replaceStepsOf('NAME', survivor).slice(1)} />
-          </div>
-        </div>
-      )}
     </>
   )
 }

@@ -4,10 +4,11 @@ import { Copyable } from '../../components/copyable.tsx'
 import { Panel } from '../../components/panel.tsx'
 import { BackupPanel } from './backups.tsx'
 import { ClusterMemberCard } from './member-card.tsx'
+import { ProblemList } from './problems.tsx'
 import { clusterTexts } from './texts.ts'
 
 /** Shows a standalone server and the steps to turn it into a cluster. */
-export function StandaloneView({ members }: Pick<ClusterResponse, 'members'>) {
+export function StandaloneView(cluster: ClusterResponse) {
   const texts = clusterTexts()
   const host = me.value?.server.replace(/:\d+$/, '') ?? ''
   const ownHost = /^(?:127\.|localhost|\[::1\])/.test(host) || host === '' ? '10.0.0.1' : host
@@ -26,8 +27,9 @@ export function StandaloneView({ members }: Pick<ClusterResponse, 'members'>) {
         </div>
       </div>
       <div class="stack">
-        {members.map((member) => (
-          <ClusterMemberCard key={member.name} member={member} />
+        <ProblemList {...cluster} />
+        {cluster.members.map((member) => (
+          <ClusterMemberCard key={member.name} member={member} problems={cluster.health.problems} />
         ))}
         <Panel title={texts.createCluster}>
           <ol class="steps">

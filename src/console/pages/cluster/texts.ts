@@ -5,37 +5,15 @@ function either(names: readonly string[]): string {
   return new Intl.ListFormat(locale(), { type: 'disjunction' }).format(names)
 }
 
-/** Joins names as `a, b and c`. */
-function all(names: readonly string[]): string {
-  return new Intl.ListFormat(locale()).format(names)
-}
-
 export const clusterTexts = defineTexts(
   {
     title: 'Cluster',
     onlyAdmins: 'Only administrators can view cluster members.',
     allHealthy: (count: number) =>
       count === 2 ? 'Both members are healthy' : `All ${number(count)} members are healthy`,
-    degraded: (names: readonly string[]) =>
-      names.length === 1
-        ? `Member ${all(names)} is degraded`
-        : `Members ${all(names)} are degraded`,
-    unreachable: (names: readonly string[]) =>
-      names.length === 1
-        ? `Member ${all(names)} is unreachable`
-        : `Members ${all(names)} are unreachable`,
-    noMajority: 'No quorum: a majority of members is unreachable',
-    isFull: 'etcd is out of space',
-    stillWorks:
-      'DNS, heartbeats and ephemeral instance registration still work. Configs cannot be changed.',
     mayStop: (names: readonly string[]) => `Only ${either(names)} can be stopped safely.`,
     noneMayStop:
       'Do not stop another member: the cluster would lose quorum and could not save changes.',
-    start: (names: readonly string[]) => `Start ${either(names)}.`,
-    noDataLost: 'No data has been lost.',
-    ifUnrecoverable: 'If the data on the unreachable members is unrecoverable, run:',
-    freeSpace: 'Free up space in etcd.',
-    freeSpaceHelp: 'See "etcd is full" in docs/operations/cluster-recovery.md.',
     member: (name: string) => `Member ${name}`,
     roles: {
       leader: 'leader',
@@ -57,12 +35,6 @@ export const clusterTexts = defineTexts(
     free: 'Free disk space',
     certificate: 'Certificate expires',
     runningSince: 'Running since',
-    warnings: {
-      disk: (names: readonly string[]) => `Low disk space on ${all(names)}`,
-      certificate: (names: readonly string[]) => `A certificate on ${all(names)} expires soon`,
-    },
-    noContact: (name: string, others: readonly string[]) =>
-      `Member ${name} has lost contact with ${all(others)}`,
     witness: 'Witness (etcd only)',
     update: 'Upgrade or restart order',
     oneByOne: 'one member at a time',
@@ -92,18 +64,8 @@ export const clusterTexts = defineTexts(
     title: '集群管理',
     onlyAdmins: '只有管理员可以查看节点。',
     allHealthy: (count) => `${number(count)} 个节点全部正常`,
-    degraded: (names) => `节点 ${all(names)} 异常`,
-    unreachable: (names) => `节点 ${all(names)} 失联`,
-    noMajority: '多数节点失联',
-    isFull: 'etcd 的存储空间已满',
-    stillWorks: 'DNS 解析、心跳和临时实例注册不受影响，暂时无法修改配置。',
     mayStop: (names) => `目前只有 ${either(names)} 可以安全停机。`,
     noneMayStop: '请勿再停止其他节点，否则集群将失去多数派，无法保存变更。',
-    start: (names) => `请启动 ${either(names)}。`,
-    noDataLost: '数据没有丢失。',
-    ifUnrecoverable: '如果这些节点的数据无法恢复，请运行：',
-    freeSpace: '请清理 etcd 空间。',
-    freeSpaceHelp: '操作步骤见 docs/operations/cluster-recovery.md 的“etcd is full”一节。',
     member: (name) => `节点 ${name}`,
     roles: { leader: 'Leader', follower: 'Follower', candidate: '选举中', learner: '同步中' },
     states: { up: '在线', starting: '启动中', silent: '失联' },
@@ -118,11 +80,6 @@ export const clusterTexts = defineTexts(
     free: '磁盘剩余',
     certificate: '证书有效期至',
     runningSince: '启动时间',
-    warnings: {
-      disk: (names) => `${all(names)} 的磁盘空间不足`,
-      certificate: (names) => `${all(names)} 的证书即将到期`,
-    },
-    noContact: (name, others) => `节点 ${name} 与 ${all(others)} 失去联系`,
     witness: '见证节点（仅 etcd）',
     update: '升级或重启顺序',
     oneByOne: '逐个进行',

@@ -180,8 +180,8 @@ function VersionComparison({
   const latest = formalVersionOf(editor.versions, editor.now.md5)
   const numberOf = (text: string): number => Number(text === NOW ? latest : text)
   const path = `${CONFIG_API}/version`
-  const before = useQuery<ConfigText>(path, { ...configId, number: numberOf(from) })
-  const after = useQuery<ConfigText>(path, { ...configId, number: numberOf(to) })
+  const before = useQuery<ConfigText>(path, { ...configId, number: numberOf(from) }, 'once')
+  const after = useQuery<ConfigText>(path, { ...configId, number: numberOf(to) }, 'once')
   const back = linkTo(['configs', configId.groupName, configId.dataId, 'history'])
   const number = numberOf(from)
   return (

@@ -44,7 +44,7 @@ function NamespaceComparison({ from: { id, mayWriteConfigs }, names }: Compariso
   const name = namespaceLabel(id)
   const isRenamed = names !== undefined && hasRenames(names)
   const texts = importTexts()
-  const sourceQuery = useQuery<ConfigListResponse>('cairn/v1/configs', { namespaceId: id })
+  const sourceQuery = useQuery<ConfigListResponse>('cairn/v1/configs', { namespaceId: id }, 'once')
   const { path, query } = currentRoute.value
   const reversed = { namespace: id, from: namespaceId.value || 'public', chosen: '' }
   const href = linkTo(path, { ...Object.fromEntries(query), ...reversed })

@@ -121,7 +121,6 @@ function ConfigList({ count, configs, refetch }: ConfigListResponse & { refetch:
   const [cloned, setCloned] = useState<ConfigRow>()
   const selected = selectedConfigsIn(namespaceId.value)
   const isSelected = (row: ConfigRow): boolean => selected.has(configRowKey(row))
-  const clients = isClustered.value ? texts.localClients : texts.clients
   if (rows.length === 0) return <EmptyState />
   return (
     <>
@@ -144,7 +143,10 @@ function ConfigList({ count, configs, refetch }: ConfigListResponse & { refetch:
             [texts.type, 'narrow'],
             sortableHeading(column, 'size', texts.size, 'num narrow'),
             sortableHeading(column, 'changed', texts.lastChange),
-            sortableHeading(column, 'clients', clients, 'num narrow'),
+            // A member knows only its own listeners. The config's page lists all.
+            ...(isClustered.value
+              ? []
+              : [sortableHeading(column, 'clients', texts.clients, 'num narrow')]),
             [texts.remove, 'hidden'],
           ]}
           items={rows}
@@ -210,7 +212,9 @@ function Row({
           <span class="faint narrow">· {texts.version(version)}</span>
         )}
       </td>
-      <td class={`num narrow ${clients === 0 ? 'faint' : ''}`}>{number(clients)}</td>
+      {!isClustered.value && (
+        <td class={`num narrow ${clients === 0 ? 'faint' : ''}`}>{number(clients)}</td>
+      )}
       <td class="num">
         {mayWriteConfigs.value && (
           <Menu label={texts.menu(name)}>

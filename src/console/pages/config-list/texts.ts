@@ -36,7 +36,6 @@ export const configsTexts = defineTexts(
     size: 'Size',
     lastChange: 'Last change',
     clients: 'Listeners',
-    localClients: 'Listeners on this member',
     bytes: (bytes: number) =>
       bytes < 1_024 ? `${number(bytes)} B` : `${number(bytes / 1_024, 1)} KB`,
     version: (count: number) => `version ${count}`,
@@ -109,7 +108,6 @@ export const configsTexts = defineTexts(
     size: '大小',
     lastChange: '最近变更',
     clients: '监听者',
-    localClients: '本节点监听者',
     bytes: (bytes) => (bytes < 1_024 ? `${number(bytes)} B` : `${number(bytes / 1_024, 1)} KB`),
     version: (count) => `版本 ${count}`,
     by: (name) => `由 ${name} 发布`,

@@ -121,7 +121,8 @@ function ScopeNote({
 function ExampleNames() {
   const texts = dnsTexts()
   const params = { namespaceId: namespaceId.value, limit: EXAMPLE_COUNT }
-  const services = useQuery<ServiceListResponse>('cairn/v1/services', params).value?.services ?? []
+  const services =
+    useQuery<ServiceListResponse>('cairn/v1/services', params, 'once').value?.services ?? []
   if (services.length === 0) return null
   return (
     <p class="quiet offers">

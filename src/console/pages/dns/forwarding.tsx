@@ -1,6 +1,5 @@
 import type { ForwardingResponse } from '../../../api/dns.ts'
 import { useQuery } from '../../api/use-query.ts'
-import { usePolling } from '../../api/use-polling.ts'
 import { Panel } from '../../components/panel.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
 import { StatusBadge } from '../../components/state.tsx'
@@ -16,8 +15,7 @@ const ICONS = { well: 'well', unused: 'off', silent: 'bad', looping: 'bad' } as 
 /** Lists the upstream DNS servers and their health. */
 export function ForwardingPanel() {
   const texts = forwardingTexts()
-  const query = useQuery<ForwardingResponse>('cairn/v1/dns/forwarding')
-  usePolling(query.refetch, POLL_MS)
+  const query = useQuery<ForwardingResponse>('cairn/v1/dns/forwarding', {}, POLL_MS)
   const { hits = 0, misses = 0 } = query.value?.cache ?? {}
   return (
     <Panel title={texts.title} end={hits + misses > 0 && texts.cached(hits / (hits + misses))}>

@@ -22,6 +22,7 @@ export function useServiceMatch(text: string): ServiceMatch {
   const { value, refusal } = useQuery<ServiceListResponse>(
     isDnsName ? undefined : 'cairn/v1/services',
     { namespaceId: namespaceId.value, search, limit: CANDIDATES_MAX },
+    'once',
   )
   const services = (value?.services ?? [])
     .filter(({ group, name }) => name === text || `${group}@@${name}` === text)

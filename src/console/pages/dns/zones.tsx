@@ -1,7 +1,6 @@
 import type { ZonesResponse } from '../../../api/dns.ts'
 import { me } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
-import { usePolling } from '../../api/use-polling.ts'
 import { Panel } from '../../components/panel.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
 import { StatusBadge } from '../../components/state.tsx'
@@ -17,8 +16,7 @@ const POLL_MS = 5_000
  */
 export function ZonesPanel() {
   const texts = zoneTexts()
-  const query = useQuery<ZonesResponse>('cairn/v1/dns/zones')
-  usePolling(query.refetch, POLL_MS)
+  const query = useQuery<ZonesResponse>('cairn/v1/dns/zones', {}, POLL_MS)
   const { zone = '', namespaces = [] } = me.value ?? {}
   const services = namespaces.reduce((sum, entry) => sum + entry.services, 0)
   return (

@@ -1,7 +1,6 @@
 import type { BridgeJson } from '../../../api/bridges.ts'
 import type { WebhooksResponse } from '../../../api/webhooks.ts'
 import { me } from '../../api/me.ts'
-import { usePolling } from '../../api/use-polling.ts'
 import { useQuery, type QueryState } from '../../api/use-query.ts'
 
 const POLL_MS = 10_000
@@ -9,15 +8,13 @@ const POLL_MS = 10_000
 /** Polls the status of all bridges. Sends no request unless the user is an administrator. */
 export function useBridges(): QueryState<readonly BridgeJson[]> {
   const path = me.value?.isAdmin === true ? 'cairn/v1/bridges' : undefined
-  const query = useQuery<readonly BridgeJson[]>(path, { queryHolders: true })
-  usePolling(query.refetch, POLL_MS)
+  const query = useQuery<readonly BridgeJson[]>(path, { queryHolders: true }, POLL_MS)
   return query
 }
 
 /** Polls the status of all webhooks. Sends no request unless the user is an administrator. */
 export function useWebhooks(): QueryState<WebhooksResponse> {
   const path = me.value?.isAdmin === true ? 'cairn/v1/webhooks' : undefined
-  const query = useQuery<WebhooksResponse>(path)
-  usePolling(query.refetch, POLL_MS)
+  const query = useQuery<WebhooksResponse>(path, {}, POLL_MS)
   return query
 }

@@ -1,15 +1,10 @@
-import type { ChangeJson } from '../../../api/history.ts'
 import type { SeriesResponse } from '../../../api/overview.ts'
 import { isClustered } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
-import { usePolling } from '../../api/use-polling.ts'
-import { instanceTexts, subjectTexts } from '../../components/feed-texts.ts'
-import { mergeInstanceChanges } from '../../components/change-feed.tsx'
 import { Panel } from '../../components/panel.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
-import { number } from '../../i18n.ts'
+import { clockTime, number } from '../../i18n.ts'
 import { LineChart } from './line-chart.tsx'
-import type { ChartAnnotation } from './chart-annotations.ts'
 import { UnreachableMembers } from './unreachable-members.tsx'
 import { overviewTexts } from './texts.ts'
 
@@ -21,21 +16,15 @@ const STEP_MS = 10_000
  */
 const STEPS_MIN = 60
 
-/**
- * Charts the DNS responses per second of all cluster members over the last hour, with markers for
- * config changes, member events and drains.
- */
+/** Charts the DNS responses per second of all cluster members over the last hour. */
 export function DnsAnswersPanel({
-  changes,
   isHiddenIfIdle,
 }: {
-  changes: readonly ChangeJson[]
   /** Hides the panel until a query has arrived. */
   isHiddenIfIdle: boolean
 }) {
   const texts = overviewTexts()
-  const query = useQuery<SeriesResponse>('cairn/v1/series', { minutes: 60 })
-  usePolling(query.refetch, STEP_MS)
+  const query = useQuery<SeriesResponse>('cairn/v1/series', { minutes: 60 }, STEP_MS)
   const { value } = query
   if (isHiddenIfIdle && (value?.total.answers ?? 0) === 0) return null
   return (
@@ -48,8 +37,11 @@ export function DnsAnswersPanel({
           const series = sinceStart(full)
           return (
             <>
-              <LineChart series={series} marks={annotationsOf(changes)} />
+              <LineChart series={series} />
               <Stats {...series} />
+              {series.completeFrom !== undefined && (
+                <p class="foot quiet">{texts.partialUntil(clockTime(series.completeFrom))}</p>
+              )}
               <UnreachableMembers members={series.silentMembers} />
             </>
           )
@@ -73,18 +65,6 @@ function sinceStart(series: SeriesResponse): SeriesResponse {
 
 function minutesOf({ answers, stepSeconds }: SeriesResponse): number {
   return Math.round((answers.length * stepSeconds) / 60)
-}
-
-function annotationsOf(changes: readonly ChangeJson[]): readonly ChartAnnotation[] {
-  return mergeInstanceChanges(changes)
-    .filter(
-      ({ subject, what }) => subject === 'config' || subject === 'member' || what === 'draining',
-    )
-    .map(({ at, subject, name, what, count, instance }) => {
-      const isInstance = subject === 'instance' && name !== ''
-      const text = isInstance ? instanceTexts()[what](count, instance) : subjectTexts()[what]
-      return { at: Date.parse(at), text: `${name} ${text}` }
-    })
 }
 
 function Stats(series: SeriesResponse) {

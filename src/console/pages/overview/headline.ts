@@ -1,42 +1,33 @@
 import type { OverviewResponse } from '../../../api/overview.ts'
-import { countProblems, totalOf, type Problem, type ProblemCounts } from './problems.ts'
+import { headlineOfProblem } from '../cluster/problem-texts.ts'
 import { overviewTexts } from './texts.ts'
 
-/** Returns the overview's one-sentence status. `problems` must be sorted most severe first. */
-export function headlineOf(
-  problems: readonly Problem[],
-  counts: ProblemCounts = countProblems(problems),
-): string {
-  const texts = overviewTexts()
-  const [worst] = problems
-  if (worst === undefined) return texts.allHealthy
-  const { no_instance: emptied = 0, no_healthy: down = 0, unhealthy = 0 } = counts
-  if (worst.code === 'no_majority') return texts.problems.no_majority.summary(worst)
-  if (emptied + down > 0) return texts.noHealthy(emptied + down)
-  if (worst.code === 'unhealthy') return texts.unhealthy(unhealthy)
-  if (worst.code === 'member_silent' && counts.member_silent === 1) {
-    const name = worst.member ?? worst.name ?? ''
-    return texts.problems.member_silent.summary(worst).replace('{name}', () => name)
+type Findings = Pick<OverviewResponse, 'counts' | 'problems'>
+
+/** Returns the number of listed services with each status, including those beyond the limit. */
+export function countByStatus({
+  counts,
+}: Pick<Findings, 'counts'>): Readonly<Record<'down' | 'degraded' | 'stopped', number>> {
+  return {
+    down: (counts.no_instance ?? 0) + (counts.no_healthy ?? 0),
+    degraded: (counts.degraded ?? 0) + (counts.unhealthy ?? 0),
+    stopped: (counts.all_drained ?? 0) + (counts.starting ?? 0),
   }
-  return texts.issueCount(totalOf(counts))
 }
 
-/** Returns a sentence that splits the number of services by state, or '' if all are healthy. */
-export function describeServiceStates({
-  services,
-  well,
-  empty,
-  removed,
-}: Pick<OverviewResponse, 'services' | 'well' | 'empty' | 'removed'>): string {
+/** Returns the overview's one-sentence status: the worst problem, or else the worst names. */
+export function headlineOf(
+  overview: Findings,
+): readonly [text: string, level: 'bad' | 'warn' | 'good'] {
   const texts = overviewTexts()
-  const degraded = services - well - empty
-  const parts = [
-    well > 0 && texts.healthyCount(well),
-    degraded > 0 && texts.degradedCount(degraded),
-    empty > 0 && texts.emptyCount(empty),
-  ].filter((part) => part !== false)
-  return [
-    ...(well === services ? [] : [texts.sentence(parts)]),
-    ...(removed > 0 ? [texts.removedCount(removed)] : []),
-  ].join(' ')
+  const [worst] = overview.problems
+  const { down, degraded, stopped } = countByStatus(overview)
+  if (worst?.severity === 'error' && worst.area !== 'service')
+    return [headlineOfProblem(worst), 'bad']
+  // This count is all that a user who is no administrator learns of the cluster.
+  if (overview.counts.no_majority !== undefined) return [texts.writesFail, 'bad']
+  if (down > 0) return [texts.down(down), 'bad']
+  if (degraded > 0) return [texts.degraded(degraded), 'warn']
+  if (worst !== undefined) return [headlineOfProblem(worst), 'warn']
+  return stopped > 0 ? [texts.stopped(stopped), 'warn'] : [texts.allHealthy, 'good']
 }

@@ -1,19 +1,12 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { SeriesResponse } from '../../../api/overview.ts'
 import { clockTime, number } from '../../i18n.ts'
-import {
-  placeAnnotations,
-  type ChartAnnotation,
-  type PlacedAnnotation,
-} from './chart-annotations.ts'
 import { overviewTexts } from './texts.ts'
 
 const HEIGHT = 220
-/** Top margin of the chart in px, reserved for annotation labels. */
-const TOP = 34
+/** Top margin of the chart in px, for the highest label. */
+const TOP = 20
 const BOTTOM = 22
-/** The minimum chart width at which annotation labels are shown. */
-const LABELS_WIDTH_MIN = 500
 const TIME_TICKS = 5
 /** The number of rows in the chart's table for screen readers. */
 const TABLE_ROWS = 12
@@ -22,13 +15,7 @@ const TABLE_ROWS = 12
  * A line chart of DNS responses per second, starting at zero. Gaps are times when the server was
  * down.
  */
-export function LineChart({
-  series,
-  marks,
-}: {
-  series: SeriesResponse
-  marks: readonly ChartAnnotation[]
-}) {
+export function LineChart({ series }: { series: SeriesResponse }) {
   const texts = overviewTexts()
   const box = useRef<HTMLDivElement>(null)
   const [width, setWidth] = useState(0)
@@ -47,7 +34,6 @@ export function LineChart({
   const from = Date.parse(series.from)
   const timeAt = (fraction: number): string =>
     clockTime(new Date(from + fraction * (answers.length - 1) * stepSeconds * 1_000).toISOString())
-  const placed = placeAnnotations(marks, (at) => x((at - from) / stepSeconds / 1_000), width)
   const label = texts.chartLabel(Math.min(peak, ...samples), peak, answers.at(-1) ?? 0)
   return (
     <div class="chart" ref={box}>
@@ -71,7 +57,6 @@ export function LineChart({
           )
         })}
         <AxisLabels step={step} top={top} />
-        <Annotations marks={placed} width={width} />
         {Array.from({ length: TIME_TICKS }, (_, i) => i / (TIME_TICKS - 1)).map((fraction) => (
           <text key={fraction} x={fraction * width} y={HEIGHT - 5} text-anchor={anchorAt(fraction)}>
             {timeAt(fraction)}
@@ -121,27 +106,6 @@ function AxisLabels({ step, top }: Scale) {
             {number(value, 1)}
           </text>
         ))}
-    </>
-  )
-}
-
-function Annotations({ marks, width }: { marks: readonly PlacedAnnotation[]; width: number }) {
-  return (
-    <>
-      {marks.map(({ left, anchor, text }) => (
-        <g key={text + left} class="mark">
-          <path
-            d={`M${left} 18V${HEIGHT - BOTTOM}`}
-            stroke="var(--line-strong)"
-            stroke-dasharray="2 3"
-          />
-          {width > LABELS_WIDTH_MIN && (
-            <text x={left} y={12} text-anchor={anchor}>
-              {text}
-            </text>
-          )}
-        </g>
-      ))}
     </>
   )
 }

@@ -1,7 +1,11 @@
 import { useState } from 'preact/hooks'
 import type { ChangesResponse } from '../../../api/history.ts'
 import type { OverviewResponse } from '../../../api/overview.ts'
-import { isClustered, me, namespace as selected, namespaceName } from '../../api/me.ts'
+import type { ClusterProblemJson } from '../../../api/cluster.ts'
+import { Copyable } from '../../components/copyable.tsx'
+import { problemTexts } from '../cluster/problem-texts.ts'
+import { servicesTexts } from '../service-list/texts.ts'
+import { me, namespace as selected, namespaceName } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { usePolling } from '../../api/use-polling.ts'
 import { linkTo, namespaceId } from '../../shell/router.ts'
@@ -15,20 +19,11 @@ import { QueryResult } from '../../components/query-result.tsx'
 import { shortTime } from '../../components/time.tsx'
 import { DnsAnswersPanel } from './answers-panel.tsx'
 import { TopNamesPanel } from './top-names.tsx'
-import { useBridges, useWebhooks } from '../integrations/status.ts'
 import { CanariesPanel } from './canaries-panel.tsx'
 import { ConnectPanel } from './connect-panel.tsx'
-import { describeServiceStates, headlineOf } from './headline.ts'
-import {
-  clusterProblems,
-  countProblems,
-  integrationProblems,
-  totalOf,
-  type Problem,
-  type ProblemCounts,
-} from './problems.ts'
+import { countByStatus, headlineOf } from './headline.ts'
 import { MembersPanel, useCluster } from './members-panel.tsx'
-import { overviewTexts } from './texts.ts'
+import { isServiceProblem, overviewTexts, type ServiceProblem } from './texts.ts'
 import { fillText } from '../../components/fill-text.ts'
 
 const POLL_MS = 10_000
@@ -51,29 +46,23 @@ export function OverviewPage() {
     () => true,
   )
   const cluster = useCluster()
-  const derived = [
-    ...clusterProblems(cluster?.value?.health.problems ?? []),
-    ...integrationProblems(useBridges().value ?? [], useWebhooks().value?.webhooks ?? []),
-  ]
   const list = changes.value?.changes ?? []
   return (
     <QueryResult query={query}>
-      {(overview) => {
-        // Every page already has a banner for disabled authentication.
-        const problems = [...overview.needs, ...derived]
-          .filter(({ code }) => code !== 'open')
-          .toSorted((a, b) => Number(a.level === 'warn') - Number(b.level === 'warn'))
-        const counts = { ...overview.counts, ...countProblems(derived), open: 0 }
+      {(response) => {
+        // Behind a load balancer, a member of 0.4.0 may respond.
+        const overview = { ...response, problems: response.problems ?? [] }
         const isEmpty = overview.services === 0
         return (
           <>
-            <StatusHeader overview={overview} problems={problems} counts={counts} />
+            <StatusHeader overview={overview} />
             <div class="columns with-side">
               <div class="stack">
-                {problems.length > 0 && <ProblemList problems={problems} total={totalOf(counts)} />}
+                <ProblemList overview={overview} />
                 <CanariesPanel canaries={overview.canaries} />
                 {isEmpty && <ConnectPanel />}
-                <DnsAnswersPanel changes={list} isHiddenIfIdle={isEmpty} />
+                <DnsAnswersPanel isHiddenIfIdle={isEmpty} />
+                <TopNamesPanel />
               </div>
               <div class="stack">
                 <Panel
@@ -92,7 +81,6 @@ export function OverviewPage() {
                   </QueryResult>
                 </Panel>
                 {cluster !== undefined && <MembersPanel query={cluster} />}
-                <TopNamesPanel />
               </div>
             </div>
           </>
@@ -102,18 +90,10 @@ export function OverviewPage() {
   )
 }
 
-function StatusHeader({
-  overview,
-  problems,
-  counts,
-}: {
-  overview: OverviewResponse
-  problems: readonly Problem[]
-  counts: ProblemCounts
-}) {
+function StatusHeader({ overview }: { overview: OverviewResponse }) {
   const texts = overviewTexts()
-  const [worst] = problems
-  if (overview.services === 0 && worst === undefined) {
+  const [headline, variant] = headlineOf(overview)
+  if (overview.services === 0 && variant === 'good') {
     return (
       <div class="mood">
         <span class="badge good">
@@ -126,29 +106,19 @@ function StatusHeader({
       </div>
     )
   }
-  const variant = worst === undefined ? 'good' : worst.level
+  const { services, removed, instances } = overview
+  const summary = servicesTexts().summary(services + removed, instances, countByStatus(overview))
   return (
     <div class="mood">
       <span class={`badge ${variant}`}>
         <Icon name={variant === 'good' ? 'well' : variant} size={22} />
       </span>
       <div>
-        <h1>{headlineOf(problems, counts)}</h1>
-        <p>
-          {describeTotals(overview)} {describeServiceStates(overview)}
-          {areAllUp(counts) && ` ${texts.allUp(me.value?.members ?? 0)}`}
-        </p>
+        <h1>{headline}</h1>
+        <p>{hasServicesElsewhere() ? texts.inAllNamespaces(summary) : summary}</p>
       </div>
     </div>
   )
-}
-
-/** Returns the totals, and the menu's count of the selected namespace if that is not all. */
-function describeTotals({ services, instances, namespaces }: OverviewResponse): string {
-  const texts = overviewTexts()
-  if (!hasServicesElsewhere()) return texts.counts(services, instances)
-  const inSelected = texts.ofSelected(selected.value?.services ?? 0, namespaceName.value)
-  return texts.countsAcross(services, instances, namespaces) + inSelected
 }
 
 function hasServicesElsewhere(): boolean {
@@ -156,28 +126,25 @@ function hasServicesElsewhere(): boolean {
   return all.some((entry) => entry !== selected.value && entry.services > 0)
 }
 
-/**
- * Returns true if all cluster members are known to be up. Always false for non-administrators,
- * because the server does not report member problems to them.
- */
-function areAllUp(counts: ProblemCounts): boolean {
-  const hasUnreachable = counts.member_silent !== undefined || counts.no_majority !== undefined
-  return isClustered.value && me.value?.isAdmin === true && !hasUnreachable
-}
-
-function ProblemList({ problems, total }: { problems: readonly Problem[]; total: number }) {
+/** Lists the server's problems, which are often the cause, and then the troubled services. */
+function ProblemList({ overview }: { overview: OverviewResponse }) {
   const texts = overviewTexts()
   const [isExpanded, setExpanded] = useState(false)
+  const problems = overview.needs.filter(isServiceProblem)
+  if (problems.length + overview.problems.length === 0) return null
+  const total = Object.values(countByStatus(overview)).reduce((sum, count) => sum + count)
   const visible = isExpanded ? problems : problems.slice(0, PROBLEMS_MAX)
   return (
     <section class="panel" aria-live="polite">
       <header>
         <h2>{texts.needsAttention}</h2>
-        <span class="end">{texts.bySeverity(total)}</span>
       </header>
       <ul class="todo">
+        {overview.problems.map((problem) => (
+          <ProblemItem key={problem.message + problem.command} problem={problem} />
+        ))}
         {visible.map((problem) => (
-          <ProblemItem
+          <ServiceItem
             key={`${problem.code}/${problem.namespace}/${problem.group}/${problem.name}`}
             problem={problem}
           />
@@ -195,13 +162,34 @@ function ProblemList({ problems, total }: { problems: readonly Problem[]; total:
   )
 }
 
-function ProblemItem({ problem }: { problem: Problem }) {
+function ProblemItem({ problem }: { problem: ClusterProblemJson }) {
+  const [message, effect, advice] = problemTexts().describe(problem)
+  const level = problem.severity === 'error' ? 'bad' : 'warn'
+  return (
+    <li>
+      <span class={level}>
+        <Icon name={level} />
+      </span>
+      <div>
+        <b>{message}</b>
+      </div>
+      <p>
+        {effect} {advice} <Copyable text={problem.command} isShown />
+      </p>
+      <a class="button small" href={detailsLinkOf(problem)}>
+        {overviewTexts().details}
+        <span class="hidden">: {[...problem.subjects, ...problem.members][0]}</span>
+      </a>
+    </li>
+  )
+}
+
+function ServiceItem({ problem }: { problem: ServiceProblem }) {
   const texts = overviewTexts()
-  const { code, level, namespace, since } = problem
-  const name = problem.member ?? problem.name
+  const { code, level, namespace, group, name, since } = problem
   const { summary, detail } = texts.problems[code]
   const isEmpty = code === 'no_instance'
-  const link = detailsLinkOf(problem)
+  const link = linkTo(['services', group ?? '', name ?? ''], { namespace: namespace ?? '' })
   return (
     <li>
       <span class={level}>
@@ -209,30 +197,36 @@ function ProblemItem({ problem }: { problem: Problem }) {
       </span>
       <div>
         {fillText(summary(problem), {
-          name: <b>{link === undefined ? name : <a href={link}>{name}</a>}</b>,
+          name: (
+            <b>
+              <a href={link}>{name}</a>
+            </b>
+          ),
         })}{' '}
         {namespace !== null && <NamespaceTag id={namespace} />}
       </div>
       <p>
         {since !== null && !isEmpty && texts.since(shortTime(since, true))} {detail(problem)}
       </p>
-      {link !== undefined && (
-        <a class="button small" href={link}>
-          {texts.details}
-          <span class="hidden">: {name}</span>
-        </a>
-      )}
+      <a class="button small" href={link}>
+        {texts.details}
+        <span class="hidden">: {name}</span>
+      </a>
     </li>
   )
 }
 
-/** Returns the link to the page that explains a problem, or undefined if there is no such page. */
-function detailsLinkOf({ code, namespace, group, name }: Problem): string | undefined {
-  if (/^(?:bridge|webhook)_/.test(code)) return linkTo(['integrations'])
-  if (/^(?:member_silent|no_majority|cluster_problem)$/.test(code)) {
-    return me.value?.isAdmin !== true ? undefined : linkTo(['cluster'])
+/** Returns the link to the page that explains a problem. */
+function detailsLinkOf({
+  code,
+  area,
+  subjects,
+  services: [service] = [],
+}: ClusterProblemJson): string {
+  if (code === 'host_down') return linkTo(['hosts', ...subjects])
+  if (area === 'service' && service !== undefined) {
+    return linkTo(['services', service.group, service.name], { namespace: service.namespace })
   }
-  if (code === 'broken_zone') return linkTo(['dns'])
-  if (namespace === null || group === null || name === null) return undefined
-  return linkTo(['services', group, name], { namespace })
+  if (/^(?:bridge|webhook)_/.test(code)) return linkTo(['integrations'])
+  return linkTo([/^(?:zone_broken|upstream_down|forwarding_down)$/.test(code) ? 'dns' : 'cluster'])
 }

@@ -1,16 +1,20 @@
 import { denialTexts } from '../../components/denial-texts.ts'
 import { describeReasons } from '../../components/status-texts.ts'
 import { clockTime, defineTexts, locale, number, plural } from '../../i18n.ts'
-import type { Problem } from './problems.ts'
+import type { ProblemJson as Problem } from '../../../api/overview.ts'
 
-type Code = Problem['code']
+type Code = 'no_instance' | 'no_healthy' | 'degraded' | 'starting' | 'unhealthy' | 'all_drained'
+
+/** A row of the overview that describes a service. */
+export type ServiceProblem = Problem & { readonly code: Code }
+
+export function isServiceProblem(problem: Problem): problem is ServiceProblem {
+  return Object.hasOwn(PROBLEMS_EN, problem.code)
+}
 
 /** The UI strings that describe one kind of problem. */
 interface ProblemTexts {
-  /**
-   * Returns the description of the problem, in which `{name}` stands for the affected service,
-   * member, zone or file.
-   */
+  /** Returns the description of the problem, in which `{name}` stands for the service. */
   readonly summary: (problem: Problem) => string
   readonly detail: (problem: Problem) => string
 }
@@ -54,10 +58,6 @@ const subjectZh = ({ extraName }: Problem): string =>
 const isInDemand = ({ reasons }: Problem): boolean => reasons?.[0] === 'in_demand'
 
 const PROBLEMS_EN: Readonly<Record<Code, ProblemTexts>> = {
-  no_majority: {
-    summary: ({ count, of }) => `${number(count)} of ${number(of)} members are unreachable`,
-    detail: () => 'Changes cannot be saved. DNS queries and heartbeats still work.',
-  },
   no_instance: {
     summary: (problem) => {
       if (isInDemand(problem)) return '{name} has no instances, but clients still use it'
@@ -97,47 +97,9 @@ const PROBLEMS_EN: Readonly<Record<Code, ProblemTexts>> = {
     summary: ({ of }) => `{name} has ${instanceCount(of)}, all drained or offline`,
     detail: () => 'DNS returns no addresses.',
   },
-  member_silent: {
-    summary: () => 'Member {name} is unreachable',
-    detail: ({ name }) => `Its address is ${name}. The other members have taken over.`,
-  },
-  cluster_problem: {
-    summary: () => '{name}',
-    detail: () => 'The Cluster page has the command that repairs this.',
-  },
-  broken_zone: {
-    summary: ({ count }) => `{name} has ${plural(count, 'error', 'errors')}`,
-    detail: () =>
-      'DNS still serves the last valid version of the zone. See the log for the errors.',
-  },
-  disk_full: {
-    summary: () => '{name} cannot be written: the disk is full',
-    detail: () => 'DNS queries and heartbeats still work.',
-  },
-  bridge_disconnected: {
-    summary: () => 'Bridge {name} is disconnected',
-    detail: ({ error = '' }) => error,
-  },
-  bridge_incomplete: {
-    summary: () => 'Bridge {name} is not fully synchronized',
-    detail: ({ error = '' }) => error,
-  },
-  webhook_failing: {
-    summary: () => 'Webhook {name} is failing',
-    detail: ({ count, error }) =>
-      `${plural(count, 'notification', 'notifications')} queued. Last error: ${error}`,
-  },
-  open: {
-    summary: () => 'Authentication is disabled',
-    detail: () => 'Anyone who can reach this server has full access.',
-  },
 }
 
 const PROBLEMS_ZH: Readonly<Record<Code, ProblemTexts>> = {
-  no_majority: {
-    summary: ({ count, of }) => `${number(of)} 个节点中有 ${number(count)} 个失联`,
-    detail: () => '暂时无法保存。DNS 解析和心跳不受影响。',
-  },
   no_instance: {
     summary: (problem) => {
       if (isInDemand(problem)) return '{name} 没有实例，但仍有客户端在使用'
@@ -170,55 +132,21 @@ const PROBLEMS_ZH: Readonly<Record<Code, ProblemTexts>> = {
     summary: ({ of }) => `{name} 全部 ${number(of)} 个实例已摘流或下线`,
     detail: () => 'DNS 不返回任何实例。',
   },
-  member_silent: {
-    summary: () => '节点 {name} 失联',
-    detail: ({ name }) => `地址为 ${name}，已由其他节点接管。`,
-  },
-  cluster_problem: { summary: () => '{name}', detail: () => '修复命令见集群管理页面。' },
-  broken_zone: {
-    summary: ({ count }) => `{name} 有 ${number(count)} 处错误`,
-    detail: () => 'DNS 继续使用上一个版本，错误位置见日志。',
-  },
-  disk_full: {
-    summary: () => '{name} 无法写入：磁盘已满',
-    detail: () => 'DNS 解析和心跳不受影响。',
-  },
-  bridge_disconnected: { summary: () => '桥接 {name} 连接中断', detail: ({ error = '' }) => error },
-  bridge_incomplete: { summary: () => '桥接 {name} 同步不完整', detail: ({ error = '' }) => error },
-  webhook_failing: {
-    summary: () => 'Webhook {name} 发送失败',
-    detail: ({ count, error }) => `${number(count)} 条通知排队中。最近的错误：${error}`,
-  },
-  open: { summary: () => '未开启鉴权', detail: () => '能访问此服务器的任何人都拥有全部修改权限。' },
 }
 
 export const overviewTexts = defineTexts(
   {
     allHealthy: 'Everything is healthy',
-    counts: (services: number, instances: number) =>
-      `${plural(services, 'service', 'services')} with ${instanceCount(instances)}.`,
-    noHealthy: (count: number) =>
+    writesFail: 'The cluster rejects writes',
+    inAllNamespaces: (summary: string) => `All namespaces: ${summary}`,
+    partialUntil: (time: string) => `A member started at ${time}. Its earlier queries are missing.`,
+    degraded: (count: number) =>
+      count === 1 ? 'One service is degraded' : `${number(count)} services are degraded`,
+    stopped: (count: number) =>
+      count === 1 ? 'One service takes no traffic' : `${number(count)} services take no traffic`,
+    down: (count: number) =>
       count === 1 ? 'One service is down' : `${number(count)} services are down`,
-    unhealthy: (count: number) =>
-      count === 1
-        ? 'One service has unhealthy instances'
-        : `${number(count)} services have unhealthy instances`,
-    issueCount: (count: number) => `${plural(count, 'issue needs', 'issues need')} attention`,
-    countsAcross: (services: number, instances: number, namespaces: number) =>
-      `${plural(services, 'service', 'services')} with ${instanceCount(instances)} ` +
-      `in ${plural(namespaces, 'namespace', 'namespaces')}`,
-    ofSelected: (count: number, namespace: string) =>
-      ` (${plural(count, 'service', 'services')} in ${namespace}).`,
-    healthyCount: (count: number) => plural(count, 'resolves normally', 'resolve normally'),
-    degradedCount: (count: number) => plural(count, 'needs attention', 'need attention'),
-    emptyCount: (count: number) => plural(count, 'has no instances', 'have no instances'),
-    sentence: (parts: readonly string[]) => `${all(parts)}.`,
-    removedCount: (count: number) =>
-      `${plural(count, 'more was', 'more were')} removed after losing the last instance.`,
-    allUp: (members: number) =>
-      members === 2 ? 'Both members are up.' : `All ${number(members)} members are up.`,
     needsAttention: 'Needs attention',
-    bySeverity: (count: number) => `${plural(count, 'issue', 'issues')}, most severe first`,
     since: (time: string) => `Since ${time}.`,
     details: 'Details',
     seeAll: 'Show all',
@@ -268,21 +196,13 @@ export const overviewTexts = defineTexts(
   },
   {
     allHealthy: '一切正常',
-    counts: (services, instances) => `${number(services)} 个服务，${number(instances)} 个实例。`,
-    noHealthy: (count) => `有 ${number(count)} 个服务故障`,
-    unhealthy: (count) => `有 ${number(count)} 个服务存在不健康实例`,
-    issueCount: (count) => `有 ${number(count)} 个问题待处理`,
-    countsAcross: (services, instances, namespaces) =>
-      `${number(namespaces)} 个命名空间共 ${number(services)} 个服务，${number(instances)} 个实例`,
-    ofSelected: (count, namespace) => `（${namespace} 中有 ${number(count)} 个服务）。`,
-    healthyCount: (count) => `${number(count)} 个服务解析正常`,
-    degradedCount: (count) => `${number(count)} 个服务异常`,
-    emptyCount: (count) => `${number(count)} 个服务没有实例`,
-    sentence: (parts) => `${parts.join('，')}。`,
-    removedCount: (count) => `另有 ${number(count)} 个服务失去最后一个实例后已被移除。`,
-    allUp: (members) => `${number(members)} 个节点全部在线。`,
+    writesFail: '集群拒绝写入',
+    inAllNamespaces: (summary) => `全部命名空间：${summary}`,
+    partialUntil: (time) => `有节点于 ${time} 启动，不含其此前的查询。`,
+    degraded: (count) => `有 ${number(count)} 个服务降级`,
+    stopped: (count) => `有 ${number(count)} 个服务未接收流量`,
+    down: (count) => `有 ${number(count)} 个服务故障`,
     needsAttention: '待处理问题',
-    bySeverity: (count) => `${number(count)} 项，按严重程度排序`,
     since: (time) => `${time} 起。`,
     details: '查看详情',
     seeAll: '查看全部',

@@ -1,6 +1,5 @@
 import type { TopNamesResponse } from '../../../api/overview.ts'
 import { useQuery } from '../../api/use-query.ts'
-import { usePolling } from '../../api/use-polling.ts'
 import { linkTo } from '../../shell/router.ts'
 import { NamespaceTag } from '../../components/namespace-tag.tsx'
 import { Panel } from '../../components/panel.tsx'
@@ -18,8 +17,7 @@ const POLL_MS = 10_000
 /** Lists the most queried DNS names, with links to their services. */
 export function TopNamesPanel() {
   const texts = overviewTexts()
-  const query = useQuery<TopNamesResponse>('cairn/v1/dns/busiest', { limit: NAMES_MAX })
-  usePolling(query.refetch, POLL_MS)
+  const query = useQuery<TopNamesResponse>('cairn/v1/dns/busiest', { limit: NAMES_MAX }, POLL_MS)
   return (
     <Panel title={texts.topQueries} end={texts.queryRateUnit}>
       <QueryResult query={query}>

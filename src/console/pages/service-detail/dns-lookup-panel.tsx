@@ -17,7 +17,11 @@ export function DnsLookupPanel({ service }: { service: ServiceResponse }) {
   const texts = sideTexts()
   const [type, setType] = useState<string>('A')
   const { dns, instances } = service
-  const query = useQuery<DnsExplainResponse>('cairn/v1/dns/explain', { name: dns, type, limit: 0 })
+  const query = useQuery<DnsExplainResponse>(
+    'cairn/v1/dns/explain',
+    { name: dns, type, limit: 0 },
+    'once',
+  )
   // Refetch when the instances change, because the end of a drain alters the answer without an
   // event.
   const lastInstances = useRef(instances)

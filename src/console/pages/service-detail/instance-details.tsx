@@ -1,7 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import type { ChecksResponse, InstanceJson, ServiceResponse } from '../../../api/services.ts'
 import { STANDBY_KEY } from '../../../core/registry/routing.ts'
-import { usePolling } from '../../api/use-polling.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { QueryResult } from '../../components/query-result.tsx'
 import { Time } from '../../components/time.tsx'
@@ -127,9 +126,7 @@ function LatestChecks({
   instance: InstanceJson
 }) {
   const params = instanceParamsOf(serviceId, instance)
-  const query = useQuery<ChecksResponse>('cairn/v1/instance/checks', params)
-  // Poll, because a check with an unchanged result emits no event.
-  usePolling(query.refetch, POLL_MS)
+  const query = useQuery<ChecksResponse>('cairn/v1/instance/checks', params, POLL_MS)
   return (
     <QueryResult query={query}>
       {({ checker, port, results }) =>

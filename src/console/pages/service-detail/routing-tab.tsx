@@ -29,7 +29,11 @@ export function RoutingTab(props: ServiceTabProps) {
   const { serviceId, service } = props
   const texts = routingTexts()
   const [dialog, setDialog] = useState<'canary' | 'all'>()
-  const query = useQuery<RoutingResponse>(ROUTING_API, { ...serviceId, limit: INSTANCES_MAX })
+  const query = useQuery<RoutingResponse>(
+    ROUTING_API,
+    { ...serviceId, limit: INSTANCES_MAX },
+    'once',
+  )
   // The shares follow from the service, so reload them together.
   const loaded = useRef(service.instances)
   useEffect(() => {

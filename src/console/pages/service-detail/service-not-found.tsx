@@ -15,10 +15,14 @@ import type { ServiceIdParams } from './instance-params.ts'
 /** The page of a service that does not exist, with its removal time and history. */
 export function ServiceNotFound({ serviceId }: { readonly serviceId: ServiceIdParams }) {
   const texts = notFoundTexts()
-  const { value, refusal } = useQuery<ServiceHistoryResponse>('cairn/v1/service/history', {
-    ...serviceId,
-    limit: 1,
-  })
+  const { value, refusal } = useQuery<ServiceHistoryResponse>(
+    'cairn/v1/service/history',
+    {
+      ...serviceId,
+      limit: 1,
+    },
+    ({ name }) => name === serviceId.serviceName,
+  )
   const last = value?.changes[0]
   const isLoaded = value !== undefined || refusal !== undefined
   const time = last !== undefined && <Time at={last.at} withClock />
@@ -42,7 +46,11 @@ function OutageNote({ serviceId }: { readonly serviceId: ServiceIdParams }) {
   const texts = statusTexts()
   const { namespaceId, groupName, serviceName } = serviceId
   const query = { namespaceId, search: `${groupName}@@${serviceName}`, state: 'trouble' }
-  const { value, refetch } = useQuery<ServiceListResponse>('cairn/v1/services', query)
+  const { value, refetch } = useQuery<ServiceListResponse>(
+    'cairn/v1/services',
+    query,
+    ({ name }) => name === serviceId.serviceName,
+  )
   const row = value?.services.find(({ group, name }) => group === groupName && name === serviceName)
   if (row === undefined) return null
   const endOutage = async (): Promise<void> => {

@@ -3,7 +3,6 @@ import { useMemo } from 'preact/hooks'
 import type { ServiceResponse, ServiceClientsResponse } from '../../../api/services.ts'
 import { mayWriteServices } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
-import { usePolling } from '../../api/use-polling.ts'
 import { lazyPage } from '../../shell/lazy-page.tsx'
 import { linkTo, namespaceId } from '../../shell/router.ts'
 import { shellTexts } from '../../shell/texts.ts'
@@ -61,9 +60,11 @@ function ServiceView({ serviceId, tab }: { serviceId: ServiceIdParams; tab: Tab 
     { ...serviceId },
     affectsService(serviceId),
   )
-  const subscribers = useQuery<ServiceClientsResponse>('cairn/v1/service/clients', { ...serviceId })
-  // Poll, because no event reports that a client subscribes or unsubscribes.
-  usePolling(subscribers.refetch, CLIENTS_POLL_MS)
+  const subscribers = useQuery<ServiceClientsResponse>(
+    'cairn/v1/service/clients',
+    { ...serviceId },
+    CLIENTS_POLL_MS,
+  )
   const service = useMemo(
     () => query.value && { ...NEWER_FIELDS, ...query.value, users: subscribers.value },
     [query.value, subscribers.value],

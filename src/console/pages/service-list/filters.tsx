@@ -21,7 +21,7 @@ export function ServiceFilters({ services }: { services: readonly ServiceSummary
     return (
       <>
         {texts[option === '' ? 'all' : option]}
-        <small class={option === 'trouble' && count > 0 ? 'bad' : ''}>{number(count)}</small>
+        <small class={option === 'down' && count > 0 ? 'bad' : ''}>{number(count)}</small>
       </>
     )
   }

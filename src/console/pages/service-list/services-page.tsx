@@ -16,7 +16,6 @@ import { QueryResult } from '../../components/query-result.tsx'
 import { totalInstances, InstanceDots } from '../../components/instance-dots.tsx'
 import { sortableHeading } from '../../components/table.tsx'
 import { describeReasons } from '../../components/status-texts.ts'
-import { Time } from '../../components/time.tsx'
 import { number } from '../../i18n.ts'
 import { ServiceSelectionBar } from './selection-bar.tsx'
 import { CreateService } from './create-service.tsx'
@@ -55,7 +54,7 @@ export function ServicesPage() {
         }
       >
         <div class="actions">
-          <a class="button" href={linkTo(['hosts'])}>
+          <a class="button phone-only" href={linkTo(['hosts'])}>
             {shellTexts().hosts}
           </a>
           {mayWriteServices.value && <CreateService />}
@@ -71,8 +70,12 @@ export function ServicesPage() {
 
 function summaryOf(services: readonly ServiceSummaryJson[]): string {
   const all = services.reduce((sum, row) => sum + totalInstances(row), 0)
-  const healthy = services.reduce((sum, row) => sum + row.well, 0)
-  return servicesTexts().summary(services.length, all, healthy)
+  const count = (status: 'down' | 'degraded'): number =>
+    services.filter((row) => matchesStateFilter(row, status)).length
+  return servicesTexts().summary(services.length, all, {
+    down: count('down'),
+    degraded: count('degraded'),
+  })
 }
 
 function List({ count, services }: ServiceListResponse) {
@@ -97,7 +100,6 @@ function List({ count, services }: ServiceListResponse) {
       selected.has(key) ? selected.difference(new Set([key])) : new Set([...selected, key]),
     )
   }
-  const clients = isClustered.value ? texts.localClients : texts.clients
   if (rows.length === 0) return <EmptyState isEmpty={services.length === 0} />
   return (
     <>
@@ -112,8 +114,10 @@ function List({ count, services }: ServiceListResponse) {
             sortableHeading(column, 'name', texts.service),
             sortableHeading(column, '', texts.health),
             [texts.nameInDns, 'narrow'],
-            sortableHeading(column, 'clients', clients, 'num wide'),
-            sortableHeading(column, 'changed', texts.lastChange, 'narrow'),
+            // A member knows only its own subscribers. The service's page lists all.
+            ...(isClustered.value
+              ? []
+              : [sortableHeading(column, 'clients', texts.clients, 'num wide')]),
           ]}
           items={rows}
           keyOf={keyOf}
@@ -149,7 +153,7 @@ interface RowProps {
 }
 
 function Row({ row, isSelected, onSelect }: RowProps) {
-  const { group, name, dns, clients, changedAt, canary, ...counts } = row
+  const { group, name, dns, clients, canary, ...counts } = row
   return (
     <tr>
       <td class="pick narrow">
@@ -176,8 +180,9 @@ function Row({ row, isSelected, onSelect }: RowProps) {
       <td class="narrow">
         <Copyable text={dns} />
       </td>
-      <td class="num wide">{clients === 0 ? <span class="faint">0</span> : number(clients)}</td>
-      <td class="narrow quiet nowrap">{changedAt !== null && <Time at={changedAt} />}</td>
+      {!isClustered.value && (
+        <td class="num wide">{clients === 0 ? <span class="faint">0</span> : number(clients)}</td>
+      )}
     </tr>
   )
 }

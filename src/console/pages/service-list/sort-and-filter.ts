@@ -1,6 +1,6 @@
 import type { ServiceSummaryJson } from '../../../api/services.ts'
 
-export const STATE_FILTERS = ['trouble', 'draining', 'off', 'empty'] as const
+export const STATE_FILTERS = ['down', 'degraded', 'draining', 'off', 'empty'] as const
 type Filter = (typeof STATE_FILTERS)[number]
 
 export function isStateFilter(text: string): text is Filter {
@@ -14,17 +14,17 @@ export function needsAttention({ status: { status, reasons } }: ServiceSummaryJs
 
 export function matchesStateFilter(row: ServiceSummaryJson, filter: Filter): boolean {
   const { well, unhealthy, draining, off } = row
-  if (filter === 'trouble') return needsAttention(row)
+  if (filter === 'down' || filter === 'degraded') return row.status.status === filter
   if (filter === 'empty') return well + unhealthy + draining + off === 0
   return (filter === 'draining' ? draining : off) > 0
 }
 
 /** The sort column of the service list. '' keeps the server's order, degraded services first. */
-export type ServiceSortColumn = '' | 'name' | 'clients' | 'changed'
+export type ServiceSortColumn = '' | 'name' | 'clients'
 
 export function serviceSortColumn(query: URLSearchParams): ServiceSortColumn {
   const text = query.get('sort')
-  return text === 'name' || text === 'clients' || text === 'changed' ? text : ''
+  return text === 'name' || text === 'clients' ? text : ''
 }
 
 export function sortServiceRows(
@@ -33,8 +33,5 @@ export function sortServiceRows(
 ): readonly ServiceSummaryJson[] {
   if (column === 'name') return rows.toSorted((a, b) => (a.name < b.name ? -1 : 1))
   if (column === 'clients') return rows.toSorted((a, b) => b.clients - a.clients)
-  if (column === 'changed') {
-    return rows.toSorted((a, b) => ((a.changedAt ?? '') < (b.changedAt ?? '') ? 1 : -1))
-  }
   return rows
 }

@@ -64,16 +64,22 @@ export const bulkTexts = defineTexts(
 export const servicesTexts = defineTexts(
   {
     title: 'Services',
-    summary: (services: number, instances: number, healthy: number) => {
-      const some = plural(services, 'service', 'services')
-      const all = `${some} with ${plural(instances, 'instance', 'instances')}`
-      return healthy === instances ? `${all}, all healthy` : `${all}, ${number(healthy)} healthy`
-    },
+    summary: (
+      services: number,
+      instances: number,
+      { down, degraded }: Record<'down' | 'degraded', number>,
+    ) =>
+      `${plural(services, 'service', 'services')} with ` +
+      plural(instances, 'instance', 'instances') +
+      (down + degraded > 0
+        ? `. Services down: ${number(down)}, degraded: ${number(degraded)}`
+        : ''),
     filter: 'Filter services',
     hint: 'Name, IP or metadata (key=value)',
     states: 'State',
     all: 'All',
-    trouble: 'Degraded',
+    down: 'Down',
+    degraded: 'Degraded',
     draining: 'Draining',
     off: 'Offline',
     empty: 'Empty',
@@ -83,8 +89,6 @@ export const servicesTexts = defineTexts(
     health: 'Health',
     nameInDns: 'DNS name',
     clients: 'Subscribers',
-    localClients: 'Subscribers on this member',
-    lastChange: 'Last instance change',
     caption: 'Services, with degraded services listed first',
     noneHealthy: 'No healthy instance',
     pending: (count: number) => `${number(count)} pending`,
@@ -100,15 +104,15 @@ export const servicesTexts = defineTexts(
   },
   {
     title: '服务管理',
-    summary: (services, instances, healthy) => {
-      const health = healthy === instances ? '全部健康' : `其中 ${number(healthy)} 个健康`
-      return `${number(services)} 个服务，${number(instances)} 个实例，${health}`
-    },
+    summary: (services, instances, { down, degraded }) =>
+      `${number(services)} 个服务，${number(instances)} 个实例` +
+      (down + degraded > 0 ? `；${number(down)} 个服务故障，${number(degraded)} 个降级` : ''),
     filter: '筛选服务',
     hint: '服务名、IP 或元数据，例如 version=2.14',
     states: '状态',
     all: '全部',
-    trouble: '异常',
+    down: '故障',
+    degraded: '降级',
     draining: '摘流中',
     off: '已下线',
     empty: '空服务',
@@ -118,8 +122,6 @@ export const servicesTexts = defineTexts(
     health: '健康状态',
     nameInDns: '域名',
     clients: '订阅者',
-    localClients: '本节点订阅者',
-    lastChange: '实例最近变化',
     caption: '服务列表，异常的在前',
     noneHealthy: '没有健康实例',
     pending: (count) => `${number(count)} 个待检查`,

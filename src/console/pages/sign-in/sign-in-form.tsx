@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { ApiRequestError } from '../../api/client.ts'
-import { signIn } from '../../api/me.ts'
+import { me, signIn } from '../../api/me.ts'
 import { userErrorMessage } from '../../shell/error-toast.ts'
 import { PasswordInput } from './password-fields.tsx'
 import { signInTexts } from './texts.ts'
@@ -10,13 +10,16 @@ import { fillText } from '../../components/fill-text.ts'
 /** The username and password form. `children` appear above the fields. */
 export function SignInForm({ children }: { children: ComponentChildren }) {
   const texts = signInTexts()
-  const [name, setName] = useState('')
+  const [name, setName] = useState(me.peek()?.name ?? '')
   const [password, setPassword] = useState('')
   const [isBusy, setBusy] = useState(false)
   const [errorText, setErrorText] = useState('')
   const first = useRef<HTMLInputElement>(null)
   // Browsers apply `autofocus` only once per page load, not after a sign-out.
-  useEffect(() => first.current?.focus(), [])
+  useEffect(() => {
+    first.current?.focus()
+    first.current?.select()
+  }, [])
   const submit = async (): Promise<void> => {
     setBusy(true)
     try {

@@ -29,6 +29,7 @@ const REASONS: Partial<Record<StatusReason, readonly [string]>> = {
   expired: ['All instances expired'],
   in_demand: ['No instance, but still in use'],
   no_primary: ['No primary'],
+  primary_drained: ['The primary is drained'],
   no_replica: ['No replica'],
   contested: ['Several servers claim primary'],
   only_superseded: ['Only a former primary is left'],

@@ -10,6 +10,10 @@ export interface PrimaryServerJson {
   readonly reports: 'primary' | 'replica' | null
   /** The error code of the last check. Null if the check passed or there is no result. */
   readonly error: string | null
+  /** True if the server is drained, disabled or without weight. */
+  readonly isDrained?: boolean | undefined
+  /** The port of Patroni, if the check asks Patroni instead of the database. */
+  readonly patroniPort?: number | undefined
   /** The position among the rivals of a contest. The server that was primary first has 1. */
   readonly order: number | null
   readonly timeline: string | null

@@ -258,7 +258,7 @@ export function createEngine(
   registry.onCommit((changes) => changeLogger.log(changes))
   const pendingRecords = new PendingRecords({ registry, durable, clock, isOwnedByPeer })
   syncRegistryFromStore(durable, registry)
-  const primaries = new PrimaryRecords({ ...ports, registry, durable, audit, featureGate })
+  const primaries = new PrimaryRecords({ ...ports, registry, durable, audit })
   const naming = new Naming({
     primaries,
     clock,
@@ -275,7 +275,17 @@ export function createEngine(
   })
   const overrides = new InstanceOverrides({ registry, clock, expiryClock, builder, naming })
   const roles: RoleDriver = new RoleDriver(
-    { ...ports, registry, durable, records: primaries, featureGate, probes, stalls, cluster },
+    {
+      ...ports,
+      registry,
+      durable,
+      health,
+      records: primaries,
+      featureGate,
+      probes,
+      stalls,
+      cluster,
+    },
     settings.keepPrimaryMs,
   )
   logRoleConflicts(registry, telemetry)

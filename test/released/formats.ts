@@ -67,10 +67,11 @@ export const ROUND_TRIPS: Readonly<Record<string, (encoded: string) => string | 
     return result && history.encodeHistoryResult(result)
   },
   roles: (value) => {
-    const { views, results, ...header } = roles.decodeRoleMessage(value, 0)
+    const { results, ...fields } = roles.decodeRoleMessage(value, 0)
+    // Only 0.3.0 needs the owner's views, so members neither read nor send them any more.
+    const header = { ...fields, views: (JSON.parse(value) as { views?: unknown }).views }
     return roles.encodeRoleMessage(
       header,
-      Array.from(views, ([service, view]) => roles.encodeRoleView(service, view, 0)),
       results.map(({ service, key, isHealthy, seen }) =>
         roles.encodeSharedResult({ service, key, isHealthy, seen }),
       ),

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
-import type { ProbeResult } from '../../core/health/check.ts'
+import type { Ancestry, ProbeResult } from '../../core/health/check.ts'
 import { readEvidence, type Evidence } from '../../core/health/evidence.ts'
 import type { ProbeAttempt } from '../../engine/ports.ts'
 import { connectTo, type Endpoint, type ResultCallback } from './endpoint.ts'
@@ -15,7 +15,7 @@ const OPTIONAL_MS = 500
 /** What a check has read from a database. */
 export type Findings = Pick<
   ProbeResult,
-  'role' | 'isManaged' | 'detachedUptimeMs' | 'replication'
+  'role' | 'isManaged' | 'detachedUptimeMs' | 'replication' | keyof Ancestry
 > & {
   /** The unvalidated fields of `Evidence`. */
   readonly evidence?: { readonly [Field in keyof Evidence]: unknown }

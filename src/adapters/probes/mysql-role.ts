@@ -1,7 +1,9 @@
 import { NO_QUORUM, PASSED, type ProbeResult } from '../../core/health/check.ts'
+import { readLineage } from '../../core/health/evidence.ts'
 import type { Checker } from '../../core/registry/checkers/checker.ts'
 import type { ProbeConnection } from './connection.ts'
 import { parseGtidPosition, parseGtidSet, singleStream } from './log-positions.ts'
+import { readSourceAddress } from './source-address.ts'
 
 /** Each of these variables makes a server reject writes. Aurora's readers set only the last. */
 const READ_ONLY_VARIABLES = ['read_only', 'super_read_only', 'innodb_read_only']
@@ -33,7 +35,8 @@ const GROUP_MEMBERS =
   'select member_id, member_state from performance_schema.replication_group_members'
 /** SHOW would cut a long set. */
 const GTID_SET = 'select @@global.gtid_executed as gtids'
-const MYSQL_CHANNELS = 'select service_state from performance_schema.replication_connection_status'
+const MYSQL_CHANNELS =
+  'select service_state, source_uuid from performance_schema.replication_connection_status'
 const MARIADB_CHANNELS = 'show all slaves status'
 
 const READ_ONLY: ProbeResult = { outcome: 'failed', error: 'read_only' }
@@ -79,17 +82,27 @@ export function isReadOnly(state: ServerState): boolean {
   return isAnyOn(state, READ_ONLY_VARIABLES)
 }
 
-/** Returns the uptime of a read-only server, unless the server is known to be a real replica. */
-export async function readDetachedUptime(
+/** Returns what a read-only server replicates, and its uptime unless it is known to replicate. */
+export async function readSource(
   session: MysqlSession,
   state: ServerState,
-): Promise<Pick<ProbeResult, 'detachedUptimeMs'>> {
+): Promise<Pick<ProbeResult, 'detachedUptimeMs' | 'isReplicating' | 'source'>> {
   if (state.get('innodb_read_only') === 'ON') return {}
   const status = new Map(toEntries((await session.queryIfAllowed(REPLICA_STATUS)) ?? []))
+  const channels = await readConnectedChannels(session, state.has('gtid_current_pos'))
+  if (status.get('slave_running') === 'ON' || (channels?.length ?? 0) > 0) {
+    const row = channels?.length === 1 ? channels[0] : undefined
+    const address = readSourceAddress(row?.['master_host'], row?.['master_port'])
+    return { isReplicating: true, source: address ?? readLineage(row?.['source_uuid']) }
+  }
   const seconds = Number(status.get('uptime'))
-  if (status.get('slave_running') === 'ON' || !Number.isFinite(seconds)) return {}
-  const isAttached = await isReceiving(session, state.has('gtid_current_pos'))
-  return isAttached === true ? {} : { detachedUptimeMs: seconds * 1_000 }
+  // Galera replicates without a channel.
+  const isVisible =
+    (channels !== undefined || status.has('slave_running')) && state.get('wsrep_on') !== 'ON'
+  return {
+    ...(isVisible && { isReplicating: false }),
+    ...(Number.isFinite(seconds) && { detachedUptimeMs: seconds * 1_000 }),
+  }
 }
 
 /** Records the evidence and the replication state of a server that has passed its check. */
@@ -102,6 +115,7 @@ export async function readProgress(session: MysqlSession, state: ServerState): P
     const evidence = { systemId: state.get('wsrep_cluster_state_uuid'), position: committed }
     return connection.record({
       evidence,
+      lineage: readLineage(evidence.systemId),
       replication: { position: singleStream(Number(committed)) },
     })
   }
@@ -115,22 +129,27 @@ export async function readProgress(session: MysqlSession, state: ServerState): P
   // applied as a replica.
   const sent = isReadOnly(state) ? undefined : state.get('gtid_binlog_pos')?.replaceAll(/\s/g, '')
   const parse = ofMariaDb === undefined ? parseGtidSet : parseGtidPosition
+  const channels = needsLag
+    ? await readConnectedChannels(session, ofMariaDb !== undefined)
+    : undefined
   connection.record({
     evidence: { systemId, position: gtids },
     replication: {
       position: gtids === undefined ? undefined : parse(sent ?? gtids),
-      isConnected: needsLag ? await isReceiving(session, ofMariaDb !== undefined) : undefined,
+      isConnected: channels && channels.length > 0,
     },
   })
 }
 
-/** Returns true if any replication channel is connected, or undefined without the grant. */
-async function isReceiving(
+/** Returns the replication channels that are connected, or undefined without the grant. */
+async function readConnectedChannels(
   session: MysqlSession,
   isMariaDb: boolean,
-): Promise<boolean | undefined> {
+): Promise<readonly Row[] | undefined> {
   const channels = await session.queryIfAllowed(isMariaDb ? MARIADB_CHANNELS : MYSQL_CHANNELS)
-  return channels?.some((row) => row['slave_io_running'] === 'Yes' || row['service_state'] === 'ON')
+  return channels?.filter(
+    (row) => row['slave_io_running'] === 'Yes' || row['service_state'] === 'ON',
+  )
 }
 
 /**

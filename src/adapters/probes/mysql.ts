@@ -11,7 +11,7 @@ import {
   checkRole,
   isReadOnlyQuery,
   isReadOnly,
-  readDetachedUptime,
+  readSource,
   readProgress,
   readState,
   type MysqlSession,
@@ -155,9 +155,9 @@ async function runQueries(session: MysqlSession, needsRole: boolean): Promise<Pr
   if (!needsRole && !needsWritable) return session.query(checker.command).then(() => PASSED)
   const state = await readState(session)
   const result = await checkRole(session, state)
-  // The uptime comes first, so that no result has the role without it.
+  // The source comes first, so that no result has the role without it.
   if (needsRole && result.role === 'replica') {
-    connection.record(await readDetachedUptime(session, state))
+    connection.record(await readSource(session, state))
   }
   if (needsWritable && isReadOnly(state)) return { ...result, ...READ_ONLY }
   if (result.outcome !== 'passed') return result
@@ -196,7 +196,8 @@ function toRow(values: unknown, fields: readonly unknown[] = []): Row {
   const columns: readonly unknown[] = Array.isArray(values) ? values : []
   return Object.fromEntries(
     columns.map((value, index) => {
-      return [asString(asObject(fields[index])['name']).toLowerCase(), asString(value)]
+      const text = typeof value === 'number' ? `${value}` : asString(value)
+      return [asString(asObject(fields[index])['name']).toLowerCase(), text]
     }),
   )
 }

@@ -1,4 +1,5 @@
 import { PASSED, type ProbeResult } from '../../core/health/check.ts'
+import { readLineage } from '../../core/health/evidence.ts'
 import type { Checker } from '../../core/registry/checkers/checker.ts'
 import type { ProbeAttempt } from '../../engine/ports.ts'
 import { asObject, parseJson, type JsonObject } from '../../kernel/json.ts'
@@ -46,7 +47,8 @@ function evaluateNode(connection: ProbeConnection, node: JsonObject, status: num
   connection.record(readProgress(node))
   // A new leader holds the lock before its promotion has finished, so the status is not enough.
   if (REPLICA_ROLES.has(node['role'])) {
-    const isExcluded = asObject(node['tags'])['noloadbalance'] === true
+    // Patroni takes any value that is not empty for true, even the string "false".
+    const isExcluded = Boolean(asObject(node['tags'])['noloadbalance'])
     return { ...(isExcluded ? failure('no_load_balance') : PASSED), role: 'replica' }
   }
   if (!PRIMARY_ROLES.has(node['role'])) return failure('not_running')
@@ -65,6 +67,7 @@ function readProgress(node: JsonObject): Findings {
   const isConnected = state === undefined ? undefined : state === 'streaming'
   return {
     evidence: { timeline, systemId, position: formatLsn(lsn) },
+    lineage: readLineage(systemId),
     replication: { position: replayPosition(lsn, Number(received)), isConnected },
   }
 }

@@ -1,19 +1,25 @@
 import { DatabaseError, type Client } from 'pg'
 import { PASSED, type ProbeResult } from '../../core/health/check.ts'
+import { readLineage } from '../../core/health/evidence.ts'
 import type { Checker } from '../../core/registry/checkers/checker.ts'
 import type { ProbeConnection } from './connection.ts'
 import type { DeniedQueries } from './denied-queries.ts'
 import { parseLsn, replayPosition, singleStream } from './log-positions.ts'
+import { readSourceAddress } from './source-address.ts'
 
 const RECOVERY = 'select pg_is_in_recovery()'
 const RECOVERY_AND_DEFAULT = `${RECOVERY}, current_setting('default_transaction_read_only')`
 const SETTING_SOURCE = "select source from pg_settings where name = 'default_transaction_read_only'"
 /** The checkpoint keeps the former timeline long after a promotion, but the WAL file does not. */
-const WRITE_POSITION = 'select pg_current_wal_lsn(), pg_walfile_name(pg_current_wal_lsn())'
+const WRITE_POSITION =
+  'select pg_current_wal_lsn(), pg_walfile_name(pg_current_wal_lsn()), ' +
+  'exists (select 1 from pg_stat_replication)'
 /** Without a grant, the view hides the receiver's state, but still has a row while it runs. */
 const REPLAY_POSITION =
   'select pg_last_wal_replay_lsn(), pg_last_wal_receive_lsn(), ' +
   "exists (select 1 from pg_stat_wal_receiver where coalesce(status, 'streaming') = 'streaming')"
+/** Both values are null without a grant. */
+const SOURCE = 'select sender_host, sender_port from pg_stat_wal_receiver'
 const IDENTITY =
   'select system_identifier, timeline_id from pg_control_system(), pg_control_checkpoint()'
 /** The sources of a setting that apply to all accounts. A monitor account is often read-only. */
@@ -58,15 +64,21 @@ export async function checkRole(
 }
 
 async function readPrimary(session: PostgresSession): Promise<void> {
-  const [position, file] = await queryIfAllowed(session, WRITE_POSITION)
+  const [position, file, hasReplicas] = await queryIfAllowed(session, WRITE_POSITION)
   session.connection.record({ replication: { position: singleStream(parseLsn(position)) } })
   const [systemId] = await queryIfAllowed(session, IDENTITY)
   const timeline = Number.parseInt(String(file).slice(0, 8), 16)
-  session.connection.record({ evidence: { timeline, systemId, position } })
+  session.connection.record({
+    evidence: { timeline, systemId, position },
+    lineage: readLineage(systemId),
+    hasReplicas: hasReplicas === true,
+  })
 }
 
 async function readReplica(session: PostgresSession): Promise<void> {
   const { connection } = session
+  // A check that ends early must not look like one that may not see replication.
+  connection.record({ isReplicating: false })
   const [replayed, received, isConnected] = await queryIfAllowed(session, REPLAY_POSITION)
   if (typeof isConnected === 'boolean') {
     const position = replayPosition(parseLsn(replayed), parseLsn(received))
@@ -74,7 +86,13 @@ async function readReplica(session: PostgresSession): Promise<void> {
   }
   connection.settle(PASSED)
   const [systemId, timeline] = await queryIfAllowed(session, IDENTITY)
-  connection.record({ evidence: { timeline, systemId, position: replayed } })
+  connection.record({
+    evidence: { timeline, systemId, position: replayed },
+    lineage: readLineage(systemId),
+  })
+  const [host, port] = isConnected === true ? await queryIfAllowed(session, SOURCE) : []
+  const isReplicating = typeof isConnected === 'boolean' ? isConnected : undefined
+  connection.record({ isReplicating, source: readSourceAddress(host, port) })
 }
 
 async function queryRow(client: Client, text: string): Promise<readonly unknown[]> {

@@ -6,6 +6,7 @@ import { DeniedQueries } from './denied-queries.ts'
 import type { Endpoint, ResultCallback } from './endpoint.ts'
 import { singleStream } from './log-positions.ts'
 import { encodeCommand, parseReplies, type Reply } from './redis-replies.ts'
+import { readSourceAddress } from './source-address.ts'
 
 /** Maximum bytes read during a check. ROLE and INFO have about 130 bytes per replica. */
 const RESPONSE_BYTES_MAX = 16_384
@@ -114,14 +115,20 @@ function evaluateReplies(
 function evaluateRole({ connection, checker, needsRole }: RedisCheck, reply: Reply): ProbeResult {
   if (isError(reply)) return needsRole ? errorResult(reply) : PASSED
   if (typeof reply === 'string') return failure('protocol')
-  const [role, written, , link, applied] = reply
+  const [role, offsetOrHost, port, link, applied] = reply
   if (role === 'sentinel') return PASSED
   if (role !== 'master' && role !== 'slave') return failure('protocol')
-  const offset = Number(String(role === 'master' ? written : applied).slice(1))
+  const offset = Number(String(role === 'master' ? offsetOrHost : applied).slice(1))
   const isConnected = role === 'master' ? undefined : link === 'connected'
   if (needsRole) {
     const replication = { position: singleStream(offset), isConnected }
     connection.record({ evidence: { position: offset }, replication })
+    if (role === 'slave') {
+      const source = isConnected
+        ? readSourceAddress(offsetOrHost, String(port).slice(1))
+        : undefined
+      connection.record({ isReplicating: isConnected, source })
+    }
   }
   if (role === 'master') return { ...PASSED, role: 'primary' }
   // With `max_lag`, a lost connection counts only while the service has a primary.

@@ -49,8 +49,23 @@ export interface Replication {
   readonly isConnected?: boolean | undefined
 }
 
-/** The result of one health check. */
-export interface ProbeResult {
+/** Where a database's data comes from. A field is absent if the check cannot tell. */
+export interface Ancestry {
+  /**
+   * An ID that all copies of a database share, and no other database has: PostgreSQL's system
+   * identifier or Galera's cluster UUID.
+   */
+  readonly lineage?: string | undefined
+  /** Whether a replica is connected to a source. */
+  readonly isReplicating?: boolean | undefined
+  /** That source, as `host:port` or as MySQL's server UUID. */
+  readonly source?: string | undefined
+  /** Whether a PostgreSQL primary sends its log to any server. */
+  readonly hasReplicas?: boolean | undefined
+}
+
+/** The result of one health check. It has an `Ancestry` only under a role route. */
+export interface ProbeResult extends Ancestry {
   /**
    * `failed` means reachable but unhealthy, and `silent` means no response. `untried` means that
    * the check could not run, which implies nothing about the instance.

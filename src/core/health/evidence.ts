@@ -28,3 +28,8 @@ export function readEvidence(source: unknown): Evidence | undefined {
   }
   return Object.keys(evidence).length === 0 ? undefined : evidence
 }
+
+/** Returns a lineage from a database, a peer or the store, or undefined if it is invalid. */
+export function readLineage(value: unknown): string | undefined {
+  return readEvidence({ systemId: value })?.systemId
+}

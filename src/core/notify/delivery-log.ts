@@ -87,11 +87,18 @@ const OPPOSITE_EVENTS: Readonly<Partial<Record<NotificationEvent, NotificationEv
   member_back: 'member_lost',
 }
 
+/** The events that members may observe further apart than `SKEW_MS`. */
+const SAME_EVENT_MS: Readonly<Partial<Record<NotificationEvent, number>>> = {
+  // A member that restarted in the meantime counts flaps from zero.
+  instance_flapping: FLAP_QUIET_MS - SKEW_MS,
+  // The key has the term, which recurs only if the service is deleted and created again.
+  primary_changed: 3_600_000,
+}
+
 /** Returns the deduplication key of a notification whose monotonic time is `at`. */
 export function deliveryKeyOf(notification: EventNotification, at: number): DeliveryKey {
   const key = keyOf(notification)
-  // A member that restarted in the meantime counts flaps from zero.
-  const sameMs = notification.event === 'instance_flapping' ? FLAP_QUIET_MS - SKEW_MS : SKEW_MS
+  const sameMs = SAME_EVENT_MS[notification.event] ?? SKEW_MS
   if (notification.isOld !== true) return { key, at, from: at - sameMs }
   const end = OPPOSITE_EVENTS[notification.event]
   return { key, at, from: -Infinity, end: end && keyOf({ ...notification, event: end }) }

@@ -15,12 +15,14 @@ import {
 import {
   distinctRivals,
   splitRecordedAddress,
+  withLineage,
   withPrimary,
   withRivals,
   type Contest,
   type PrimaryRecord,
   type Rival,
 } from './primary-record.ts'
+import { findOrigin, isStranger } from './replication.ts'
 
 /** Maximum number of superseded marks for addresses that are no longer registered. */
 const ABSENT_MARKS_MAX = 32
@@ -35,11 +37,6 @@ export interface LoginRuleInput {
   readonly wall: number
   /** For how long the login rule keeps a primary. */
   readonly keepMs: number
-  /**
-   * False while a member may be too old for the login rule and for stored contests. A contest, a
-   * restore or a lockout that is already in the record counts nevertheless.
-   */
-  readonly isUpgraded: boolean
 }
 
 export interface RoleInput extends LoginRuleInput {
@@ -50,9 +47,11 @@ export interface RoleInput extends LoginRuleInput {
   readonly intervalMs: number
   /** The `contest` of the previous decision. It counts until the store has it or a later term. */
   readonly knownContest: Contest | undefined
+  /** False while a member may run 0.4.0, which would clear the mark of a replica again. */
+  readonly isUpgraded: boolean
 }
 
-export interface TimedRole {
+interface TimedRole {
   readonly role: InstanceRole
   readonly until: number
 }
@@ -62,7 +61,7 @@ export interface RoleDecision {
   readonly roles: ReadonlyMap<InstanceKey, TimedRole>
   /** True if the primary in `roles` has its role only by the login rule. */
   readonly isPrimaryKept: boolean
-  /** The undecided contest, whether it is stored yet or not. */
+  /** The undecided contest, stored or not. A sole rival is a successor that is not stored yet. */
   readonly contest: Contest | undefined
   /** The record to store, or undefined if it stays as it is. */
   readonly write: PrimaryRecord | undefined
@@ -105,6 +104,7 @@ function unstoredContest({ knownContest, record }: RoleInput): Contest | undefin
 /** Returns true if the service has more than one leader lock, so that a lock proves nothing. */
 function areLocksDisputed(input: RoleInput, leaders: readonly Claimant[]): boolean {
   if (input.record.hasRivalLocks === true || claimsOverlap(leaders)) return true
+  if (leaders.some(({ address, seen }) => isStranger(address, seen.lineage, input))) return true
   const rivals = unstoredContest(input)?.rivals ?? []
   return leaders.some(({ address }) => rivals.some((rival) => rival.address === address))
 }
@@ -124,15 +124,11 @@ function withRivalLocks(decision: RoleDecision, stored: PrimaryRecord): RoleDeci
  */
 export function isKeptByLoginRule({ address, seen }: Candidate, input: LoginRuleInput): boolean {
   const { record, now, wall, keepMs } = input
-  if (!isUnderLoginRule(address, input) || seen?.lockout === undefined) return false
+  if (address !== record.primary || seen?.lockout === undefined) return false
   const { since, after } = seen.lockout
   const wasConfirmed =
     after === 'primary' || (after === 'nothing' && record.keptSince !== undefined)
   return wasConfirmed && Math.max(now - since, wall - (record.keptSince ?? wall)) < keepMs
-}
-
-function isUnderLoginRule(address: string, { record, isUpgraded }: LoginRuleInput): boolean {
-  return address === record.primary && (isUpgraded || record.keptSince !== undefined)
 }
 
 /**
@@ -141,7 +137,7 @@ function isUnderLoginRule(address: string, { record, isUpgraded }: LoginRuleInpu
  */
 function withLockoutAsClaim(candidate: Candidate, input: RoleInput): Candidate {
   const { address, seen } = candidate
-  if (!isUnderLoginRule(address, input)) return candidate
+  if (address !== input.record.primary) return candidate
   if (seen?.lockout === undefined || seen.lockout.after === 'replica') return candidate
   const hasFailed = !isKeptByLoginRule(candidate, input)
   return { ...candidate, seen: { ...seen, role: 'primary', hasFailed, since: seen.lockout.since } }
@@ -157,42 +153,115 @@ function withoutRoleFromRestart(candidate: Candidate, input: RoleInput): Candida
   if (seen?.detachedBootAt === undefined || contest === undefined) return candidate
   const hasRestarted = input.now - seen.detachedBootAt <= input.wall - contest.since
   const isRival = contest.rivals.some((rival) => rival.address === address)
-  return hasRestarted && isRival ? { ...candidate, seen: { ...seen, role: undefined } } : candidate
+  if (!hasRestarted || !isRival || hasPrimaryTakenSides(input)) return candidate
+  return { ...candidate, seen: { ...seen, role: undefined } }
+}
+
+/** Returns true if the recorded primary is a claimant with a replica, or a replica of one. */
+function hasPrimaryTakenSides({ candidates, record }: RoleInput): boolean {
+  return candidates.some((each) => {
+    const origin = each.seen?.role === 'replica' ? findOrigin(each, candidates) : undefined
+    return (
+      origin?.seen?.role === 'primary' && [origin.address, each.address].includes(record.primary)
+    )
+  })
+}
+
+/** Returns the successor that the store has not accepted yet, unless it has become a replica. */
+function unstoredClaim(input: RoleInput): Contest | undefined {
+  const contest = unstoredContest(input)
+  const [only, second] = contest?.rivals ?? []
+  return only && !second && !isReplica(only.address, input) ? contest : undefined
+}
+
+/** Returns the contest that has begun. An unstored claim becomes a contest once it is opposed. */
+function standingContest(input: RoleInput, claimants: readonly Claimant[]): Contest | undefined {
+  const contest = unstoredContest(input) ?? input.record.contest
+  if (contest?.rivals.length !== 1) return contest
+  // While the successor still claims the role, another claim may only be an outdated result.
+  const isSilent = claimants.every(({ address }) => address !== contest.rivals[0]?.address)
+  return isSilent && claimants.length > 0 ? unstoredClaim(input) : undefined
 }
 
 /** Decides while a contest or a restore is unresolved. Returns undefined if neither is. */
 function decideContest(input: RoleInput, claimants: readonly Claimant[]): RoleDecision | undefined {
   const { candidates, record, recordSince, wall } = input
-  const standing = unstoredContest(input) ?? record.contest
+  const standing = standingContest(input, claimants)
   const isRestored = record.restored !== undefined
-  const isNew = input.isUpgraded && claimsOverlap(claimants)
+  const isNew = claimsOverlap(claimants)
   if (standing === undefined && !isRestored && !isNew) return undefined
 
-  const outdated = keysCheckedBefore(candidates, recordSince)
-  const waiting = { isPrimaryKept: false, outdated, since: recordSince }
-  const claims = claimants.map(({ address, seen }) => ({ address, evidence: seen.evidence }))
-  const isRecorded = ({ address }: Rival): boolean => address === record.primary
-  if (standing === undefined && isRestored && (outdated.length > 0 || claims.every(isRecorded))) {
-    const isConfirmed = outdated.length === 0 && claimants.some(({ seen }) => !seen.hasFailed)
+  const isRecorded = ({ address }: Pick<Rival, 'address'>): boolean => address === record.primary
+  const isVerifying = standing === undefined && isRestored
+  const challenger = isVerifying ? claimants.findLast((each) => !isRecorded(each)) : undefined
+  const leavers = candidates.filter(({ address, seen }) => {
+    return seen?.role === 'replica' && standing?.rivals.some((rival) => rival.address === address)
+  })
+  // A decision uses only results that are newer than its cause.
+  const causes = [challenger, ...leavers].map((each) => each?.seen?.since ?? recordSince)
+  const since = Math.max(recordSince, ...causes)
+  const outdated = keysCheckedBefore(candidates, since)
+  const waiting = { isPrimaryKept: false, outdated, since }
+  const isUntried = candidates.some((each) => isRecorded(each) && each.seen?.untried !== undefined)
+  if (isVerifying && (outdated.length > 0 || challenger === undefined || isUntried)) {
+    const isUnopposed = outdated.length === 0 && challenger === undefined
+    const isConfirmed = isUnopposed && claimants.some(({ seen }) => !seen.hasFailed)
     const write = writeOf(isConfirmed ? { ...record, restored: undefined } : record, input)
     return { ...waiting, roles: rolesOfOthers(input, []), contest: undefined, write }
   }
 
+  const claims = claimants.map(rivalOf)
   const founders = isRestored ? [{ address: record.primary }] : claims.filter(isRecorded)
   const joined = distinctRivals([...(standing?.rivals ?? founders), ...claims])
-  // Only a replica leaves. A server that fails, restarts or disappears has decided nothing.
-  const rivals = joined.filter(({ address }) => outdated.length > 0 || !isReplica(address, input))
+  const rivals = outdated.length > 0 ? joined : remainingRivals(joined, input)
   const isStored = record.contest !== undefined || isRestored
   if (!isStored && rivals.every(isRecorded)) return undefined
   const isSame = isSameRivals(rivals, record.contest?.rivals ?? [])
   const next = isSame && rivals.length > 1 ? record : withRivals(record, rivals, wall)
-  const contest = next.contest ?? standing
+  // An unstored contest keeps its start, by which restarts are judged.
+  const contest = next.contest
+    ? { ...next.contest, since: standing?.since ?? next.contest.since }
+    : standing
   return {
     ...waiting,
     roles: rolesOfOthers(input, contest?.rivals ?? []),
     contest,
-    write: writeOf(next, input),
+    write: writeOf(next === record || !next.contest ? next : { ...next, contest }, input),
   }
+}
+
+function rivalOf({ address, seen }: Claimant): Rival {
+  return { address, evidence: seen.evidence }
+}
+
+/** Removes the rivals that have given up. One that fails, restarts or disappears has not. */
+function remainingRivals(joined: readonly Rival[], input: RoleInput): readonly Rival[] {
+  const { candidates, record } = input
+  const rivals = joined.filter(
+    ({ address }) => !isReplica(address, input) && !hasRetired(address, input),
+  )
+  const mayBeForeign = rivals.every(({ address, evidence }) => {
+    const seen = candidates.find((each) => each.address === address)?.seen
+    // A rival that is out of sight may have been rebuilt.
+    if (seen?.role === undefined) return record.lineage !== undefined && address !== record.primary
+    return isStranger(address, seen.lineage ?? evidence?.systemId, input)
+  })
+  // A stranger does not win by default, but only by an operator's removal of the primary.
+  const isKept = rivals.length > 0 && mayBeForeign && !record.superseded.includes(record.primary)
+  return isKept ? [{ address: record.primary }, ...rivals] : rivals
+}
+
+/** Returns true if the recorded primary was drained before the contest began, and has stopped. */
+function hasRetired(address: string, { candidates, record }: RoleInput): boolean {
+  const { primary, contest, restored } = record
+  if (address !== primary || contest === undefined || restored !== undefined) return false
+  const results = candidates.filter((each) => each.address === address)
+  return (
+    results.length > 0 &&
+    results.every(
+      ({ drainedAt = Infinity, seen }) => drainedAt < contest.since && seen?.error === 'refused',
+    )
+  )
 }
 
 /**
@@ -231,9 +300,31 @@ function decideSuccession(
     .map(({ key }) => key)
   const isAccepted = isUsable && !isRecorded && outdated.length === 0 && first.seen.expiresAt > now
   const lockout = isUsable && isRecorded ? first.seen.lockout : undefined
-  const promoted = isAccepted ? withPrimary(record, first.address) : undefined
-  const write = writeOf(promoted ?? withLockout(input, lockout?.since), input)
-  return { roles, isPrimaryKept: lockout !== undefined, contest: undefined, write, outdated, since }
+  const decision = { roles, isPrimaryKept: lockout !== undefined, outdated, since }
+  if (isAccepted) return { ...decision, ...acceptClaim(first, input) }
+  const isConfirmed = isUsable && isRecorded && first.seen.startedAt >= recordSince
+  const next = withLineage(
+    withLockout(input, lockout?.since),
+    isConfirmed ? first.seen.lineage : undefined,
+  )
+  return { ...decision, contest: unstoredClaim(input), write: writeOf(next, input) }
+}
+
+/** Makes a sole claimant the primary's successor, or its rival if it is a stranger. */
+function acceptClaim(
+  claimant: Claimant,
+  input: RoleInput,
+): Pick<RoleDecision, 'contest' | 'write'> {
+  const { record, wall } = input
+  const { address, seen } = claimant
+  if (isStranger(address, seen.lineage, input)) {
+    const next = withRivals(record, [{ address: record.primary }, rivalOf(claimant)], wall)
+    return { contest: next.contest, write: writeOf(next, input) }
+  }
+  const next = withLineage(withPrimary(record, address), seen.lineage)
+  const claim = { term: next.term, since: Math.floor(wall), rivals: [rivalOf(claimant)] }
+  // A manager remembers its leader itself.
+  return { contest: seen.isManaged === true ? undefined : claim, write: writeOf(next, input) }
 }
 
 function isUndisputedPrimary(record: PrimaryRecord, address: string): boolean {
@@ -245,11 +336,14 @@ function isUndisputedPrimary(record: PrimaryRecord, address: string): boolean {
 function rolesOfOthers(input: RoleInput, rivals: readonly Rival[]): Map<InstanceKey, TimedRole> {
   const { candidates, record, now, intervalMs } = input
   const roles = new Map<InstanceKey, TimedRole>()
-  for (const { key, address, seen } of candidates) {
+  for (const candidate of candidates) {
+    const { key, address, seen } = candidate
     if (seen?.role === undefined || seen.expiresAt <= now) continue
-    const until = seen.expiresAt
-    if (seen.role === 'replica') roles.set(key, { role: 'replica', until })
-    else if (record.superseded.includes(address)) roles.set(key, { role: 'superseded', until })
+    const [until, isMarked] = [seen.expiresAt, record.superseded.includes(address)]
+    if (seen.role === 'primary' && isMarked) roles.set(key, { role: 'superseded', until })
+    if (seen.role === 'replica' && (!isMarked || mayFollow(candidate, record.primary, input))) {
+      roles.set(key, { role: 'replica', until })
+    }
   }
   const contested = { role: 'contested', until: now + EXPIRY_INTERVALS * intervalMs } as const
   for (const { address } of rivals) {
@@ -303,17 +397,41 @@ function withLockout(input: RoleInput, since: number | undefined): PrimaryRecord
   return { ...record, keptSince: Math.floor(wall - (now - since)) }
 }
 
+/** Returns true unless the checks show that a replica gets no data from the given address. */
+function mayFollow(replica: Candidate, address: string, { candidates }: RoleInput): boolean {
+  return (findOrigin(replica, candidates)?.address ?? address) === address
+}
+
 /**
- * Returns the record without the marks of replicas and the oldest marks of absent addresses.
+ * Returns the superseded marks after they have followed the data. A server loses its mark if it
+ * follows the primary or the primary follows it. A replica of a marked claimant gets a mark.
+ */
+function updateMarks({ primary, superseded }: PrimaryRecord, input: RoleInput): readonly string[] {
+  const { candidates, recordSince, isUpgraded } = input
+  const marks = new Set(superseded)
+  for (const replica of superseded.length > 0 ? candidates : []) {
+    const { address, seen } = replica
+    if (seen?.role !== 'replica' || seen.startedAt < recordSince) continue
+    const isCleared = marks.has(address) && isReplica(address, input)
+    if (isCleared && mayFollow(replica, primary, input)) marks.delete(address)
+    const origin = findOrigin(replica, candidates)
+    if (origin?.seen?.role !== 'primary' || !superseded.includes(origin.address)) continue
+    if (seen.startedAt < origin.seen.since || origin.seen.startedAt < seen.since) continue
+    if (address === primary) marks.delete(origin.address)
+    else if (isUpgraded && origin.address !== primary) marks.add(address)
+  }
+  return [...marks]
+}
+
+/**
+ * Returns the record with updated marks, and without the oldest marks of absent addresses.
  * Returns undefined if that is the stored record.
  */
 function writeOf(record: PrimaryRecord, input: RoleInput): PrimaryRecord | undefined {
   const registered = new Set(input.candidates.map(({ address }) => address))
   const absent = record.superseded.filter((address) => !registered.has(address))
   const dropped = new Set(absent.slice(0, -ABSENT_MARKS_MAX))
-  const superseded = record.superseded.filter(
-    (address) => !dropped.has(address) && !isReplica(address, input),
-  )
-  const isSame = record === input.record && superseded.length === record.superseded.length
+  const superseded = updateMarks(record, input).filter((address) => !dropped.has(address))
+  const isSame = record === input.record && superseded.join() === record.superseded.join()
   return isSame ? undefined : { ...record, superseded }
 }

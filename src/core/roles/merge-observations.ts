@@ -21,7 +21,8 @@ export function mergeObservations(
     const since = Math.min(...claims.map((each) => each.since))
     // Until the members agree that it is a replica, a demoted primary only blocks other claimants.
     const isDoubted = replica !== undefined && replica.startedAt >= since
-    return { ...claim, since, hasFailed: claim.hasFailed || isDoubted }
+    const lineage = claims.find((each) => each.lineage !== undefined)?.lineage
+    return { ...claim, since, lineage, hasFailed: claim.hasFailed || isDoubted }
   }
   if (replica !== undefined && replica.expiresAt > now) return replica
   const tried = latestFirst.find(({ untried }) => untried === undefined)

@@ -1,6 +1,6 @@
 // What a member knows of one instance from checks. All times are monotonic.
 
-import type { ProbeResult } from '../health/check.ts'
+import type { Ancestry, ProbeResult } from '../health/check.ts'
 import type { Evidence } from '../health/evidence.ts'
 import type { InstanceKey } from '../registry/ids.ts'
 
@@ -8,7 +8,7 @@ import type { InstanceKey } from '../registry/ids.ts'
 export const EXPIRY_INTERVALS = 3
 
 /** The latest check result of an instance. */
-export interface Observation {
+export interface Observation extends Ancestry {
   readonly role: ProbeResult['role']
   /** True if the check failed. A claim of a failing instance only blocks other claimants. */
   readonly hasFailed: boolean
@@ -44,6 +44,8 @@ interface Lockout {
 export interface Candidate {
   readonly key: InstanceKey
   readonly address: string
+  /** The wall-clock time at which a drain takes the instance out of DNS. */
+  readonly drainedAt?: number | undefined
   /** Undefined if this member has no result yet. */
   readonly seen: Observation | undefined
 }
@@ -75,6 +77,10 @@ export function observe(
     isManaged,
     detachedBootAt: detachedUptimeMs === undefined ? undefined : now - detachedUptimeMs,
     evidence,
+    lineage: result.lineage,
+    isReplicating: result.isReplicating,
+    source: result.source,
+    hasReplicas: result.hasReplicas,
     lockout: denial && (last?.lockout ?? { since: now, after: resultKindOf(last) }),
     untried: result.outcome === 'untried' ? { last } : undefined,
   }

@@ -1,6 +1,12 @@
 // How an operator's actions change a primary record.
 
-import { distinctRivals, withPrimary, withRivals, type PrimaryRecord } from './primary-record.ts'
+import {
+  distinctRivals,
+  nextTerm,
+  withPrimary,
+  withRivals,
+  type PrimaryRecord,
+} from './primary-record.ts'
 
 /** What this member knows of a service's servers when an operator names the primary. */
 export interface WinnerRequest {
@@ -52,6 +58,18 @@ export function withoutRivals(record: PrimaryRecord, removed: readonly string[])
 }
 
 /**
+ * Returns the record after an operator has removed the primary's address and added others in one
+ * step. Neither an old mark nor another lineage then keeps an added address from succeeding.
+ */
+export function withReplacedPrimary(
+  record: PrimaryRecord,
+  added: readonly string[],
+): PrimaryRecord {
+  const superseded = record.superseded.filter((mark) => !added.includes(mark))
+  return { ...nextTerm(record), superseded, lineage: undefined }
+}
+
+/**
  * Returns the record to restore, given those of the backup and of the data that it replaces. Either
  * may be the later one. If they name different primaries, the result is a contest. A record that
  * only the backup vouches for must first be compared with the servers' claims.
@@ -62,10 +80,11 @@ export function restoredRecord(
   wall: number,
 ): PrimaryRecord {
   if (replaced?.primary === backup.primary && replaced.term >= backup.term) return replaced
-  const { primary, term, superseded } = replaced ?? backup
+  const { primary, term, superseded, lineage } = replaced ?? backup
   const merged: PrimaryRecord = {
     ...backup,
     primary,
+    lineage,
     term: Math.max(term, backup.term),
     superseded: [...new Set([...backup.superseded, ...superseded])],
     hasRivalLocks: backup.hasRivalLocks ?? replaced?.hasRivalLocks,

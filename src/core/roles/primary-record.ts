@@ -7,7 +7,7 @@ import {
   parseRecordJson,
   requireNumber,
 } from '../../kernel/json.ts'
-import { readEvidence, type Evidence } from '../health/evidence.ts'
+import { readEvidence, readLineage, type Evidence } from '../health/evidence.ts'
 import { SERVICE_PREFIX, serviceRecordKey } from '../registry/records.ts'
 import type { ServiceRef } from '../registry/state.ts'
 import { canonicalHost, formatAddress } from '../../kernel/address.ts'
@@ -21,7 +21,7 @@ const RIVALS_MAX = 32
  * The stored primary of a service and its superseded predecessors. It holds addresses instead of
  * instance keys, so registering a database again, in any cluster, does not remove its mark.
  *
- * Release 0.3.0 copies the fields that it does not know into its next record. The fields that name
+ * Older releases copy the fields that they do not know into their next record. The fields that name
  * a term therefore count only in that term.
  */
 export interface PrimaryRecord {
@@ -32,8 +32,10 @@ export interface PrimaryRecord {
   readonly primary: string
   /** Increases by one whenever the primary or the contest changes. */
   readonly term: number
-  /** Former primaries that no check has seen as a replica since, oldest first. */
+  /** Former primaries and their replicas, until they follow the primary. Oldest first. */
   readonly superseded: readonly string[]
+  /** The primary's `Ancestry.lineage` when a check last confirmed the primary. */
+  readonly lineage?: { readonly term: number; readonly id: string } | undefined
   /** While a contest is stored, there is no primary. */
   readonly contest?: Contest | undefined
   /** Set if the record comes from a backup and has not been compared with the servers' claims. */
@@ -53,7 +55,7 @@ export interface Contest {
   readonly term: number
   /** Wall-clock time at which the contest began. */
   readonly since: number
-  /** At least two servers, in the order in which they were primary. */
+  /** In the order in which they were primary. A stored contest has at least two. */
   readonly rivals: readonly Rival[]
 }
 
@@ -113,9 +115,8 @@ export function readPrimaryRecord(value: string): PrimaryRecord {
   const term = requireNumber(json['term'])
   const contest = asObject<Contest>(json['contest'])
   const named = asObject<PrimaryRecord['named']>(json['named'])
-  const rivals = objectsIn(contest.rivals).map(({ address, evidence }) => {
-    return { address: readAddress(address), evidence: readEvidence(evidence) }
-  })
+  const lineage = asObject(json['lineage'])
+  const id = lineage['term'] === term ? readLineage(lineage['id']) : undefined
   return {
     ...json,
     primary: readAddress(json['primary']),
@@ -123,13 +124,30 @@ export function readPrimaryRecord(value: string): PrimaryRecord {
     superseded: asStrings(json['superseded'])
       .map(readAddress)
       .filter((address) => address !== ''),
-    contest:
-      contest.term === term ? { term, since: requireNumber(contest.since), rivals } : undefined,
+    contest: contest.term === term ? readContest(contest) : undefined,
     restored: asObject(json['restored'])['term'] === term ? { term } : undefined,
     named: named.term === term ? { term, by: asString(named.by) } : undefined,
     keptSince: typeof json['keptSince'] === 'number' ? json['keptSince'] : undefined,
     hasRivalLocks: json['hasRivalLocks'] === true || undefined,
+    lineage: id === undefined ? undefined : { term, id },
   }
+}
+
+export function readContest(json: unknown): Contest {
+  const { term, since, rivals } = asObject<Contest>(json)
+  return {
+    term: requireNumber(term),
+    since: requireNumber(since),
+    rivals: objectsIn(rivals).map(({ address, evidence }) => {
+      return { address: readAddress(address), evidence: readEvidence(evidence) }
+    }),
+  }
+}
+
+/** Returns the record with the primary's lineage, or the same record if there is nothing new. */
+export function withLineage(record: PrimaryRecord, id: string | undefined): PrimaryRecord {
+  const isNew = id !== undefined && id !== record.lineage?.id
+  return isNew ? { ...record, lineage: { term: record.term, id } } : record
 }
 
 /** Returns the next record, in which `winner` supersedes the former primary and `losers`. */
@@ -140,7 +158,10 @@ export function withPrimary(
 ): PrimaryRecord {
   const marks = new Set([...record.superseded, record.primary, ...losers])
   const superseded = [...marks].filter((address) => address !== winner && address !== '')
-  return { ...nextTerm(record), primary: winner, superseded }
+  const next = { ...nextTerm(record), primary: winner, superseded }
+  const rival = record.contest?.rivals.find(({ address }) => address === winner)
+  const isRelated = winner === record.primary || rival?.evidence?.systemId === record.lineage?.id
+  return isRelated ? next : { ...next, lineage: undefined }
 }
 
 /**
@@ -175,7 +196,8 @@ export function distinctRivals(rivals: readonly Rival[]): readonly Rival[] {
   return byAddress.values().take(RIVALS_MAX).toArray()
 }
 
-function nextTerm(record: PrimaryRecord): PrimaryRecord {
+export function nextTerm(record: PrimaryRecord): PrimaryRecord {
   const ended = { contest: undefined, restored: undefined, named: undefined, keptSince: undefined }
-  return { ...record, ...ended, term: record.term + 1 }
+  const term = record.term + 1
+  return { ...record, ...ended, term, lineage: record.lineage && { ...record.lineage, term } }
 }

@@ -1,4 +1,4 @@
-// The JSON message with which members exchange roles and check results. Versions may differ.
+// The JSON message with which members exchange check results. Versions may differ.
 
 import {
   asString,
@@ -8,25 +8,11 @@ import {
   requireNumber,
   type JsonObject,
 } from '../../kernel/json.ts'
-import { readEvidence } from '../health/evidence.ts'
+import { readEvidence, readLineage } from '../health/evidence.ts'
 import { readFailure } from '../registry/check-failures.ts'
 import { parseInstanceKey, type InstanceKey } from '../registry/ids.ts'
-import type { InstanceRole } from '../registry/roles.ts'
-import type { TimedRole } from './decide-roles.ts'
 import { BEFORE_LOCKOUT, type Observation } from './observation.ts'
-
-const ROLES: readonly InstanceRole[] = ['primary', 'replica', 'superseded', 'contested']
-
-/** A service's roles as a member decided them. */
-export interface RoleView {
-  /** The term of the primary record on which the decision is based, or 0 without a record. */
-  readonly term: number
-  /** When the whole view expires. It is never later than the expiry of the primary. */
-  readonly until: number
-  readonly roles: ReadonlyMap<InstanceKey, TimedRole>
-  /** True if the primary has its role only by the login rule. */
-  readonly isPrimaryKept: boolean
-}
+import { readContest, type Contest } from './primary-record.ts'
 
 /** A member's latest check result of one instance. */
 export interface SharedResult {
@@ -36,6 +22,8 @@ export interface SharedResult {
   readonly seen: Observation
   /** Whether the instance is healthy on that member. */
   readonly isHealthy: boolean
+  /** The service's contest or successor that the member knows of, and has not stored. */
+  readonly unstored?: Contest | undefined
 }
 
 /** A peer's result, with its times on this member's clock. */
@@ -62,7 +50,6 @@ export interface RoleHeader {
 }
 
 interface RoleMessage extends RoleHeader {
-  readonly views: ReadonlyMap<string, RoleView>
   readonly results: readonly ReceivedResult[]
 }
 
@@ -72,28 +59,13 @@ interface TimeBounds {
   readonly latest: (time: unknown) => number
 }
 
-/** Encodes a view, with times relative to `now`. `service` is the service's ID. */
-export function encodeRoleView(service: string, view: RoleView, now: number): string {
-  const roles = Array.from(view.roles, ([key, { role, until }]) => {
-    return { key, role, ms: Math.floor(until - now) }
-  })
-  const { term, isPrimaryKept: kept } = view
-  return JSON.stringify({ service, term, ms: Math.floor(view.until - now), roles, kept })
-}
-
 /** Encodes a result, with times on the sender's clock. */
 export function encodeSharedResult({ seen, ...fields }: SharedResult): string {
   return JSON.stringify({ ...fields, ...seen })
 }
 
-/** Encodes a message. Release 0.3.0 ignores `results` and `barrierAt`. */
-export function encodeRoleMessage(
-  header: RoleHeader,
-  views: readonly string[],
-  results: readonly string[],
-): string {
-  const lists = `"views":[${views.join(',')}],"results":[${results.join(',')}]`
-  return `${JSON.stringify(header).slice(0, -1)},${lists}}`
+export function encodeRoleMessage(header: RoleHeader, results: readonly string[]): string {
+  return `${JSON.stringify(header).slice(0, -1)},"results":[${results.join(',')}]}`
 }
 
 /**
@@ -108,9 +80,6 @@ export function decodeRoleMessage(text: string, now: number): RoleMessage {
     earliest: (time) => sentAt + requireNumber(time) - senderNow,
     latest: (time) => now + requireNumber(time) - senderNow,
   }
-  const views = objectsIn(json['views']).map((view) => {
-    return [asString(view['service']), readView(view, sentAt)] as const
-  })
   const { barrierAt } = json
   return {
     boot: requireNumber(json['boot']),
@@ -120,14 +89,13 @@ export function decodeRoleMessage(text: string, now: number): RoleMessage {
     recipient: requireNumber(json['recipient']),
     sentAt,
     barrierAt: typeof barrierAt === 'number' ? barrierAt : Number.NEGATIVE_INFINITY,
-    views: new Map(views),
     results: objectsIn(json['results']).map((result) => readResult(result, bounds)),
   }
 }
 
 /** A check counts as started early and a claim as begun late, so that no order is invented. */
 function readResult(json: JsonObject, { earliest, latest }: TimeBounds): ReceivedResult {
-  const { role, error, since, detachedBootAt } = json
+  const { role, error, since, detachedBootAt, isReplicating, unstored } = json
   const lockout = asObject(json['lockout'])
   const after = BEFORE_LOCKOUT.find((kind) => kind === lockout['after'])
   const seen: Observation = {
@@ -140,6 +108,10 @@ function readResult(json: JsonObject, { earliest, latest }: TimeBounds): Receive
     isManaged: json['isManaged'] === true,
     detachedBootAt: detachedBootAt === undefined ? undefined : latest(detachedBootAt),
     evidence: readEvidence(json['evidence']),
+    lineage: readLineage(json['lineage']),
+    isReplicating: typeof isReplicating === 'boolean' ? isReplicating : undefined,
+    source: asString(json['source']) || undefined,
+    hasReplicas: json['hasReplicas'] === true || undefined,
     lockout: after && { after, since: earliest(lockout['since']) },
   }
   return {
@@ -147,17 +119,7 @@ function readResult(json: JsonObject, { earliest, latest }: TimeBounds): Receive
     key: parseInstanceKey(asString(json['key'])),
     seen,
     isHealthy: json['isHealthy'] === true,
+    unstored: unstored === undefined ? undefined : readContest(unstored),
     streak: requireNumber(since),
   }
-}
-
-function readView(json: JsonObject, sentAt: number): RoleView {
-  const roles = new Map<InstanceKey, TimedRole>()
-  for (const entry of objectsIn(json['roles'])) {
-    const role = ROLES.find((name) => name === entry['role'])
-    const until = sentAt + requireNumber(entry['ms'])
-    if (role !== undefined) roles.set(parseInstanceKey(asString(entry['key'])), { role, until })
-  }
-  const until = sentAt + requireNumber(json['ms'])
-  return { term: requireNumber(json['term']), until, roles, isPrimaryKept: json['kept'] === true }
 }

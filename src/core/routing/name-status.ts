@@ -199,6 +199,8 @@ function findOutageReason(
     return active.every(({ since }) => since > graceFrom) ? 'starting' : 'never_healthy'
   }
   if (lacksRoles(service, route)) return 'roles_unknown'
+  const isDrained = selectable.some((each) => roleOf(each) === 'primary' && isWithdrawn(each))
+  if (isDrained && roles.includes('primary')) return 'primary_drained'
   if (active.some((instance) => roleOf(instance) === 'superseded')) return 'only_superseded'
   const routed = routedInstances(list, plan)
   if (routed.some((instance) => isHealthy(statusOf(instance)))) return 'no_address'

@@ -20,6 +20,7 @@ const STATUS_REASON_TEXT = {
   expired: 'the last instance stopped sending heartbeats',
   in_demand: 'all instances are gone, but clients still use the name',
   no_primary: 'no server is confirmed as the primary',
+  primary_drained: 'the primary is drained or disabled',
   no_replica: 'no healthy server is confirmed as a replica',
   contested: 'several servers claim to be the primary',
   only_superseded: 'only a superseded primary runs',

@@ -4,7 +4,6 @@ import { CheckQueue, type CheckPath } from '../../core/health/check-queue.ts'
 import {
   checkTimeoutMs,
   thresholdsOf,
-  PASSED,
   type HealthCheck,
   type ProbeResult,
 } from '../../core/health/check.ts'
@@ -21,7 +20,6 @@ import { readFailure } from '../../core/registry/check-failures.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import type { Instance } from '../../core/registry/instance.ts'
 import { groupedName, serviceId, type ServiceRef } from '../../core/registry/state.ts'
-import type { Observation } from '../../core/roles/observation.ts'
 import { addressOf } from '../../core/roles/primary-record.ts'
 import { CheckLateness } from './check-lateness.ts'
 import { CheckCounts, type CheckDelayHistogram } from './check-metrics.ts'
@@ -96,18 +94,6 @@ interface ProbeDriverDeps extends Pick<
   readonly isOwnedByPeer: (ref: ServiceRef) => boolean
 }
 
-/** What the checks of a service that routes by role need to know. */
-interface RoleChecks {
-  /** Returns true if every member checks the service and decides the health of its instances. */
-  isShared(ref: ServiceRef): boolean
-  /** Returns true if the login rule keeps an instance, so that its failed checks do not count. */
-  isKept(ref: ServiceRef, key: InstanceKey): boolean
-  /** Returns the result, of any member, that counts in place of this member's latest one. */
-  verdictOn(ref: ServiceRef, key: InstanceKey): Observation | undefined
-  /** Returns the result of a peer that counts in place of a check that could not run. */
-  peerVerdictOn(ref: ServiceRef, key: InstanceKey): Observation | undefined
-}
-
 /** An instance's health check settings and recent results. */
 export interface InstanceCheckStatus {
   readonly check: HealthCheck
@@ -166,7 +152,8 @@ export class ProbeDriver implements Disposable {
    * reported.
    */
   imports: { isUnverified: UnverifiedPredicate } | undefined
-  roles: RoleChecks | undefined
+  /** Tells whether a database under a role route passes. `RoleDriver` decides its health. */
+  passesOnAnyMember: (ref: ServiceRef, key: InstanceKey) => boolean = () => false
 
   /** With `keepWhenIsolated`, a cluster keeps its results while no checked host responds. */
   constructor(
@@ -272,14 +259,6 @@ export class ProbeDriver implements Disposable {
   recheck(ref: ServiceRef, key: InstanceKey, since: number): void {
     const target = this.#targets.find(ref, key)
     if (target !== undefined && !this.#running.has(target)) this.checkNow(ref, key, since)
-  }
-
-  /** Ends the failure of an instance's checks, on the evidence of another member. */
-  markUp(ref: ServiceRef, key: InstanceKey): void {
-    const [target, instance] = [this.#targets.find(ref, key), this.#deps.registry.find(ref, key)]
-    if (target === undefined || instance === undefined) return
-    target.streak.failed = 0
-    this.#commitResult(ref, instance, true)
   }
 
   /**
@@ -408,15 +387,13 @@ export class ProbeDriver implements Disposable {
   #claim(target: ProbeTarget, now: Millis): boolean {
     // Only this member can tell which imported instances are unverified.
     const isOwned =
-      target.isImported || this.#isShared(target) || !this.#deps.isOwnedByPeer(target.ref)
+      target.isImported ||
+      target.check.reportsRole === true ||
+      !this.#deps.isOwnedByPeer(target.ref)
     if (isOwned) return true
     this.#targets.leaveToPeer(target, now)
     this.#schedule.addAt(target, now + takeoverPollMs(target.check))
     return false
-  }
-
-  #isShared({ ref, check }: ProbeTarget): boolean {
-    return check.reportsRole === true && this.roles?.isShared(ref) === true
   }
 
   #release(target: ProbeTarget): void {
@@ -494,9 +471,7 @@ export class ProbeDriver implements Disposable {
     if (target.skipped >= SKIPS_MAX) this.lateness.report(ref)
     for (const listener of this.#listeners) listener({ ref, key, check, result, startedAt, at })
     if (check.reportsRole === true) {
-      if (!this.#isShared(target)) target.overruled = 0
-      const verdict = this.#isShared(target) ? this.#consultPeers(target, result) : result
-      this.#updateHealth(target, verdict)
+      this.#trackOverruling(target, result, this.passesOnAnyMember(ref, key))
     } else if (peers) {
       peers.ask(target, result, (opinions) => {
         const verdict = weighOpinions(result, opinions)
@@ -532,26 +507,11 @@ export class ProbeDriver implements Disposable {
     this.#deps.telemetry.event('warn', 'check_overruled', fields)
   }
 
-  /** Returns the result that counts for an instance that every member checks. */
-  #consultPeers(target: ProbeTarget, own: ProbeResult): ProbeResult {
-    const { ref, key } = target
-    // A check that could not run must not count this member's previous result again.
-    const verdict =
-      own.outcome === 'untried'
-        ? this.roles?.peerVerdictOn(ref, key)
-        : this.roles?.verdictOn(ref, key)
-    this.#trackOverruling(target, own, verdict?.hasFailed === false)
-    if (verdict === undefined) return own
-    return verdict.hasFailed ? { outcome: 'failed', error: verdict.error ?? '' } : PASSED
-  }
-
   #updateHealth(target: ProbeTarget, result: ProbeResult): void {
     const { ref, key, check } = target
     updateStreak(target.streak, result)
     const instance = this.#deps.registry.find(ref, key)
-    if (instance === undefined || result.outcome === 'untried') return
-    const mayBeKept = check.reportsRole === true && result.outcome !== 'passed'
-    if (mayBeKept && this.roles?.isKept(ref, key) === true) return
+    if (instance === undefined) return
     const decision = healthChangeOf(target.streak, instance, thresholdsOf(check))
     if (decision === 'up') this.#commitResult(ref, instance, true)
     else if (decision === 'down' || hasNewFailure(instance, result)) {

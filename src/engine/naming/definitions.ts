@@ -4,7 +4,13 @@ import type { RegistryChange } from '../../core/registry/changes.ts'
 import { metadataCharCount } from '../../core/registry/instances.ts'
 import { parseLeaseTimes } from '../../core/registry/lease-times.ts'
 import { overriddenValues, remainingOverride } from '../../core/registry/override.ts'
-import { DEFAULT_SETTINGS, findService, type ServiceSettings } from '../../core/registry/state.ts'
+import {
+  DEFAULT_SETTINGS,
+  findService,
+  type RegistryService,
+  type ServiceSettings,
+} from '../../core/registry/state.ts'
+import { addressOf } from '../../core/roles/primary-record.ts'
 import { CHANGES_PER_WRITE_MAX } from '../../core/store/write.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { WriteService } from '../auth/actions.ts'
@@ -48,6 +54,8 @@ export class Definitions {
         (name) => `another service also has the name ${name}; --prune removes it there`,
       )
       const notes = [...plan.notes, ...shared, ...collisions.describeRivals(grant)]
+      const service = findService(this.#deps.registry.snapshot, grant.action.service)
+      notes.push(...describeOmittedPrimary(service, request, plan))
       return { ...plan, notes, movedNames }
     })
   }
@@ -75,9 +83,12 @@ export class Definitions {
         const removed = changes.flatMap((each) =>
           each.kind === 'instance_removed' ? each.key : [],
         )
-        const contest =
-          request.isByOwnUnit === true ? [] : primaries.entriesForRemoval(grant, removed)
-        const entries = [...registryEntriesOf(changes, durable), ...contest]
+        const added = changes.flatMap((each) => (each.kind === 'instance_put' ? each.after : []))
+        const entries = [...registryEntriesOf(changes, durable)]
+        if (request.isByOwnUnit !== true) {
+          entries.push(...primaries.entriesForRemoval(grant, removed))
+          entries.push(...primaries.entriesForAddition(grant, added, removed))
+        }
         return { changes: entries, outcome: next === undefined }
       })
       if (isDone) return
@@ -115,11 +126,12 @@ export class Definitions {
       batch.push(this.#putInstance(grant, put))
       length += size
     }
-    if (batch.length > 0) yield batch
-    for (let at = 0; at < plan.removals.length; at += BATCH_MAX) {
-      const keys = plan.removals.slice(at, at + BATCH_MAX)
-      yield keys.map((key) => ({ kind: 'instance_removed', ref, key, reason: 'deregistered' }))
+    // Removals share a write with additions, so that a server never has its old and new address.
+    for (const key of plan.removals) {
+      if (batch.length === BATCH_MAX) yield batch.splice(0)
+      batch.push({ kind: 'instance_removed', ref, key, reason: 'deregistered' })
     }
+    if (batch.length > 0) yield batch
     if (plan.pruned === undefined) return
     // Deleting the record keeps any remaining instances.
     if (isDefault(plan.pruned)) yield [{ kind: 'service_removed', ref }]
@@ -171,6 +183,23 @@ function* partsOf(request: DefinitionRequest, plan: Plan): Generator<DefinitionR
     const prunable = removals.slice(at, at + BATCH_MAX)
     yield { ...request, definition: definition && { ...definition, instances: [] }, prunable }
   }
+}
+
+/** Warns if a request may add a second address of the primary, which would contest the first. */
+function describeOmittedPrimary(
+  service: RegistryService | undefined,
+  { definition, isByOwnUnit, isWriteOnly }: DefinitionRequest,
+  { puts, removals }: Plan,
+): readonly string[] {
+  if (isByOwnUnit === true || isWriteOnly === true) return []
+  const primary = service?.instances.list.find(({ key }) => service.roles?.get(key) === 'primary')
+  if (primary === undefined || removals.includes(primary.key)) return []
+  const address = addressOf(primary)
+  const isListed = definition?.instances?.some((each) => addressOf(each) === address) === true
+  if (isListed || puts.every(({ before }) => before !== undefined)) return []
+  return [
+    `the primary ${address} stays; if its address has changed, use --prune to avoid a contest`,
+  ]
 }
 
 function isDefault(settings: ServiceSettings): boolean {

@@ -1,7 +1,6 @@
 import { CairnError } from '../../kernel/errors.ts'
 import { md5 } from '../../kernel/hash.ts'
 import { healthCheckOf } from '../../core/health/check.ts'
-import { LEVELS } from '../../core/registry/features.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import type { Instance } from '../../core/registry/instance.ts'
 import { rolesOf } from '../../core/registry/roles.ts'
@@ -16,6 +15,7 @@ import {
 import {
   nameWinner,
   withoutRivals,
+  withReplacedPrimary,
   type WinnerRefusal,
 } from '../../core/roles/operator-decisions.ts'
 import {
@@ -32,7 +32,6 @@ import type { EntryChange } from '../../core/store/write.ts'
 import type { WriteService } from '../auth/actions.ts'
 import type { Audit } from '../auth/audit.ts'
 import type { Grant } from '../auth/authorizer.ts'
-import type { FeatureGate } from '../cluster/feature-gate.ts'
 import type { EnginePorts, LogFields } from '../ports.ts'
 import type { Registry } from '../registry/registry.ts'
 import {
@@ -61,7 +60,6 @@ interface PrimaryRecordsDeps extends Pick<EnginePorts, 'clock' | 'telemetry'> {
   readonly registry: Pick<Registry, 'snapshot'>
   readonly durable: StoreClient
   readonly audit: Pick<Audit, 'write'>
-  readonly featureGate: Pick<FeatureGate, 'checkOperation'> | undefined
 }
 
 /** This member's replica of the primary records, and all writes to them. */
@@ -148,7 +146,7 @@ export class PrimaryRecords implements EntryConsumer<RecordChange> {
     isForced: boolean,
     check?: (before: PrimaryRecord) => void,
   ): MaybePromise<'named' | 'unchanged' | 'not_found'> {
-    const { audit, registry, featureGate } = this.#deps
+    const { audit, registry } = this.#deps
     const ref = grant.action.service
     const address = addressOf(instance)
     const subject = `${ref.namespace}/${ref.group}/${ref.name} ${address}`
@@ -157,8 +155,6 @@ export class PrimaryRecords implements EntryConsumer<RecordChange> {
       if (service === undefined) return { changes: [], outcome: 'not_found' }
       const record = this.find(ref)?.record ?? NO_RECORD
       check?.(record)
-      // A stored contest must have a way out, and older members understand the resulting record.
-      if (record.contest === undefined) featureGate?.checkOperation('name a primary', LEVELS.V0_4)
       const request = {
         address,
         by: authorOf(grant) ?? '',
@@ -192,6 +188,46 @@ export class PrimaryRecords implements EntryConsumer<RecordChange> {
       .filter((address) => !remaining.has(address))
     const next = withoutRivals(record, removed)
     return next === record ? [] : [{ key: primaryRecordKey(ref), value: JSON.stringify(next) }]
+  }
+
+  /**
+   * Returns the store writes that must accompany new instances of a service file. If the same write
+   * removes the primary's address, they may take its role. A renamed service keeps its record.
+   */
+  entriesForAddition(
+    grant: Grant<WriteService>,
+    instances: readonly Instance[],
+    removed: readonly InstanceKey[],
+  ): readonly EntryChange[] {
+    const ref = grant.action.service
+    const service = findService(this.#deps.registry.snapshot, ref)
+    if (instances.length === 0 || service === undefined || !usesRoles(service.settings)) return []
+    const before = Map.groupBy(service.instances.list, addressOf)
+    const added = instances.map(addressOf).filter((address) => !before.has(address))
+    const record = this.find(ref)?.record
+    if (added.length === 0 || record?.contest !== undefined) return []
+    const isReplaced = before.get(record?.primary ?? '')?.every(({ key }) => removed.includes(key))
+    if (record !== undefined && isReplaced !== true) return []
+    const next = record
+      ? withReplacedPrimary(record, added)
+      : this.#findRecordToInherit(grant, added)
+    return next === undefined ? [] : [{ key: primaryRecordKey(ref), value: JSON.stringify(next) }]
+  }
+
+  /** Returns the record of a service in the same namespace whose primary is among `addresses`. */
+  #findRecordToInherit(
+    grant: Grant<WriteService>,
+    addresses: readonly string[],
+  ): PrimaryRecord | undefined {
+    for (const [key, { record }] of this.#records) {
+      if (!addresses.includes(record.primary)) continue
+      const ref = readServiceKey(serviceKeyOf(key))
+      const settings = findService(this.#deps.registry.snapshot, ref)?.settings
+      if (ref.namespace !== grant.action.service.namespace || settings === undefined) continue
+      if (usesRoles(settings) && grant.may({ verb: 'read', subject: 'naming', ...ref }))
+        return record
+    }
+    return undefined
   }
 
   read({ key, value }: EntryChange, isLive: boolean): RecordChange {

@@ -1,7 +1,14 @@
 import { millis, type Millis } from '../../kernel/brand.ts'
 import type { MemberName } from '../../core/cluster/ids.ts'
-import { ROLE_INTERVAL_MS } from '../../core/health/check.ts'
+import type { CheckStreak } from '../../core/health/check-streak.ts'
+import {
+  ROLE_INTERVAL_MS,
+  thresholdsOf,
+  type HealthCheck,
+  type ProbeResult,
+} from '../../core/health/check.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
+import { readFailure } from '../../core/registry/check-failures.ts'
 import { LEVELS } from '../../core/registry/features.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import type { InstanceRole, RolesChange } from '../../core/registry/roles.ts'
@@ -13,6 +20,7 @@ import {
   type ServiceRef,
   type ServiceRoles,
 } from '../../core/registry/state.ts'
+import { decideHealth } from '../../core/roles/decide-health.ts'
 import {
   decideRoles,
   isKeptByLoginRule,
@@ -20,18 +28,23 @@ import {
   type RoleDecision,
 } from '../../core/roles/decide-roles.ts'
 import { observe, EXPIRY_INTERVALS, type Candidate } from '../../core/roles/observation.ts'
-import { addressOf, NO_RECORD, type Contest } from '../../core/roles/primary-record.ts'
-import type { ReceivedResult, RoleView, SharedResult } from '../../core/roles/role-messages.ts'
+import {
+  addressOf,
+  distinctRivals,
+  NO_RECORD,
+  type Contest,
+} from '../../core/roles/primary-record.ts'
+import type { ReceivedResult, SharedResult } from '../../core/roles/role-messages.ts'
 import type { ClusterQueries } from '../cluster/cluster-queries.ts'
 import type { FeatureGate } from '../cluster/feature-gate.ts'
-import type { Membership } from '../cluster/membership.ts'
+import type { LeaseExpiry } from '../health/lease-expiry.ts'
 import type { CheckEvent, ProbeDriver } from '../health/probe-driver.ts'
 import type { EnginePorts } from '../ports.ts'
 import type { Registry } from '../registry/registry.ts'
 import type { StallDetector } from '../time/stall-detector.ts'
 import type { StoreClient } from '../store/store-client.ts'
 import type { PrimaryRecords } from './primary-records.ts'
-import { isNewer, REACH_MS, RoleExchange, type MessageOrigin } from './role-exchange.ts'
+import { REACH_MS, RoleExchange, type MessageOrigin } from './role-exchange.ts'
 import { isSameFinding, ServiceResults } from './service-results.ts'
 
 /** The default time for which the login rule keeps a primary. */
@@ -55,15 +68,14 @@ interface RoleDriverDeps extends Pick<EnginePorts, 'clock' | 'rng' | 'telemetry'
   readonly registry: Registry
   readonly durable: StoreClient
   readonly records: PrimaryRecords
+  readonly health: Pick<LeaseExpiry, 'changeForCheck'>
   readonly featureGate: Pick<FeatureGate, 'supports'> | undefined
   readonly probes: Pick<
     ProbeDriver,
-    'onResult' | 'find' | 'checkNow' | 'recheck' | 'markUp' | 'roles'
+    'onResult' | 'find' | 'checkNow' | 'recheck' | 'passesOnAnyMember'
   >
   readonly stalls: Pick<StallDetector, 'onStall' | 'lastStall'>
-  readonly cluster:
-    | { readonly membership: Membership; readonly queries: ClusterQueries }
-    | undefined
+  readonly cluster: { readonly queries: ClusterQueries } | undefined
 }
 
 /** An uninterrupted period in which this member checks a service. */
@@ -84,16 +96,19 @@ interface CheckedInstances {
   readonly intervalMs: number
 }
 
+/** A service's roles as this member decided them. */
+interface RoleView extends Pick<RoleDecision, 'roles' | 'isPrimaryKept'> {
+  /** When the whole view expires. It is never later than the expiry of the primary. */
+  readonly until: number
+}
+
 interface RoleService {
   readonly ref: ServiceRef
   readonly id: string
-  /** Undefined while only another member checks the service. */
-  tenure: Tenure | undefined
+  tenure: Tenure
   view: RoleView | undefined
-  /** The contest that this member has seen. It outlasts the claims while the store is down. */
+  /** The contest that any member has seen. It outlasts the claims while the store is down. */
   contest: Contest | undefined
-  /** The sender of the last view that a peer supplied. */
-  origin: MessageOrigin | undefined
   /** When the first of the published roles expires. */
   expiresAt: number
   /** When the service must be updated next. */
@@ -103,8 +118,7 @@ interface RoleService {
 /**
  * Maintains the roles of the services that route by role, publishes them to the registry and
  * withdraws them when they expire. Every member checks each service, shares its results and decides
- * from those of all members. While a member is older, only a service's owner checks and decides,
- * and the others use its view. The owner always sends that view, so members may switch at any time.
+ * from those of all members. Nothing else turns checks of these instances into health.
  */
 export class RoleDriver implements Disposable {
   readonly records: PrimaryRecords
@@ -112,9 +126,8 @@ export class RoleDriver implements Disposable {
   readonly #keepMs: number
   readonly #exchange: RoleExchange | undefined
   readonly #services = new Map<string, RoleService>()
-  #owners: Membership['owners'] | undefined
-  /** Whether every member checks the services. */
-  #isShared = false
+  /** Each instance has its own check object, until the check's settings change. */
+  readonly #streaks = new WeakMap<HealthCheck, CheckStreak>()
   #ticker: Disposable | undefined
   #batchTimer: Disposable | undefined
   #orphanTimer: Disposable | undefined
@@ -132,7 +145,6 @@ export class RoleDriver implements Disposable {
       new RoleExchange({
         ...deps,
         queries: deps.cluster.queries,
-        onView: (id, view, origin) => this.#onView(id, view, origin),
         onResult: (result, origin) => this.#onPeerResult(result, origin),
         onContact: () => this.#resendResults(),
       })
@@ -140,12 +152,8 @@ export class RoleDriver implements Disposable {
       for (const change of changes) this.#onChange(change)
     })
     deps.probes.onResult((event) => this.#onResult(event))
-    deps.probes.roles = {
-      isShared: (ref) => this.isShared(ref),
-      isKept: (ref, key) => this.#isKept(ref, key),
-      verdictOn: (ref, key) => this.#resultsOf(ref)?.verdictOn(key, deps.clock.now()),
-      peerVerdictOn: (ref, key) => this.#resultsOf(ref)?.peerVerdictOn(key, deps.clock.now()),
-    }
+    deps.probes.passesOnAnyMember = (ref, key) =>
+      this.#resultsOf(ref)?.verdictOn(key, deps.clock.now())?.hasFailed === false
     deps.stalls.onStall(() => this.#onStall())
   }
 
@@ -167,7 +175,7 @@ export class RoleDriver implements Disposable {
 
   /** Returns true if every member checks a service, and decides its roles and its health. */
   isShared(ref: ServiceRef): boolean {
-    return this.#isShared && this.#services.size > 0 && this.#services.has(serviceId(ref))
+    return this.#services.size > 0 && this.#services.has(serviceId(ref))
   }
 
   /**
@@ -175,7 +183,7 @@ export class RoleDriver implements Disposable {
    * passed checks, preferably this one. Returns undefined unless every member checks the service.
    */
   findBestChecker(ref: ServiceRef): MemberName | undefined {
-    const results = this.isShared(ref) ? this.#resultsOf(ref) : undefined
+    const results = this.#resultsOf(ref)
     const { clock, cluster } = this.#deps
     return cluster && results?.findBestChecker(cluster.queries.self, clock.now())
   }
@@ -199,13 +207,12 @@ export class RoleDriver implements Disposable {
     const id = serviceId(ref)
     const state = this.#services.get(id)
     if (state !== undefined) {
-      if (change.kind === 'instance_removed') state.tenure?.results.delete(change.key)
+      if (change.kind === 'instance_removed') state.tenure.results.delete(change.key)
       state.dueAt = 0
     } else if (change.kind === 'service_put' && usesRoles(change.settings)) {
-      const empty = { tenure: undefined, view: undefined, contest: undefined, origin: undefined }
+      const empty = { tenure: this.#beginTenure(), view: undefined, contest: undefined }
       const added = { ref, id, ...empty, expiresAt: Number.POSITIVE_INFINITY, dueAt: 0 }
       this.#services.set(id, added)
-      this.#trackOwner(added)
       this.#startTicker()
     }
   }
@@ -214,7 +221,7 @@ export class RoleDriver implements Disposable {
     const state = this.#services.get(serviceId(ref))
     if (state === undefined) return
     // A restore may bring back an earlier term, which must not revive a decided contest.
-    if ((this.records.find(ref)?.record.term ?? 0) + 1 !== state.contest?.term) {
+    if (this.#nextTermOf(ref) !== state.contest?.term) {
       state.contest = undefined
     }
     state.dueAt = 0
@@ -225,24 +232,29 @@ export class RoleDriver implements Disposable {
   #onStall(): void {
     this.#exchange?.reset()
     for (const state of this.#services.values()) {
-      state.tenure = state.view = state.origin = undefined
+      state.tenure = this.#beginTenure()
+      state.view = undefined
       state.dueAt = 0
-      this.#trackOwner(state)
     }
   }
 
   #onResult({ ref, key, check, result, startedAt }: CheckEvent): void {
     const state = check.reportsRole === true ? this.#services.get(serviceId(ref)) : undefined
     if (state === undefined) return
-    this.#refreshOwners()
+    this.#deps.stalls.lastStall()
     const { tenure } = state
-    if (tenure === undefined || startedAt < tenure.startedAt) return
+    if (startedAt < tenure.startedAt) return
     const { intervalMs = ROLE_INTERVAL_MS } = check
     const before = tenure.results.own.get(key)
     const after = observe(before, result, { startedAt, now: this.#deps.clock.now(), intervalMs })
     tenure.results.own.set(key, after)
     tenure.unsent.add(key)
-    if ((isSameFinding(before, after) && !tenure.isWaiting) || !this.#isRunning) return
+    if (this.#isRunning && (tenure.isWaiting || !isSameFinding(before, after))) this.#onNews(state)
+    this.#updateHealth(state, key, result)
+  }
+
+  #onNews(state: RoleService): void {
+    const { ref } = state
     if ((findService(this.#deps.registry.snapshot, ref)?.instances.size ?? 0) > IMMEDIATE_MAX) {
       state.dueAt = 0
       return
@@ -253,57 +265,84 @@ export class RoleDriver implements Disposable {
 
   #onPeerResult(result: ReceivedResult, origin: MessageOrigin): void {
     const { service, key, seen } = result
-    const state = this.#isShared ? this.#services.get(service) : undefined
-    if (state?.tenure === undefined || this.#deps.probes.find(state.ref, key) === undefined) return
+    const state = this.#services.get(service)
+    if (state === undefined || this.#deps.probes.find(state.ref, key) === undefined) return
     const { results, isWaiting } = state.tenure
     const isChanged = results.receive(result, origin)
     if (isChanged && !isSameFinding(results.own.get(key), seen)) {
       this.#deps.probes.recheck(state.ref, key, seen.startedAt)
     }
-    if (!isChanged && !isWaiting) return
+    if (!this.#adoptUnstored(state, result) && !isChanged && !isWaiting) return
     state.dueAt = 0
     this.#tickSoon()
+  }
+
+  /** Adds the claims that a peer could not store to this member's. Returns true if any is new. */
+  #adoptUnstored(state: RoleService, { unstored, seen }: ReceivedResult): boolean {
+    if (unstored?.term !== this.#nextTermOf(state.ref)) return false
+    if (seen.expiresAt <= this.#deps.clock.now()) return false
+    const known =
+      state.contest?.term === unstored.term ? state.contest : { ...unstored, rivals: [] }
+    state.contest = { ...known, rivals: distinctRivals([...known.rivals, ...unstored.rivals]) }
+    return state.contest.rivals.length > known.rivals.length
+  }
+
+  #nextTermOf(ref: ServiceRef): number {
+    return (this.records.find(ref)?.record.term ?? 0) + 1
   }
 
   #resendResults(): void {
     for (const { tenure } of this.#services.values()) {
-      for (const key of tenure?.results.own.keys() ?? []) tenure?.unsent.add(key)
+      for (const key of tenure.results.own.keys()) tenure.unsent.add(key)
     }
   }
 
-  #takeUnsent({ ref, id: service, tenure }: RoleService): readonly SharedResult[] {
-    if (tenure === undefined || tenure.unsent.size === 0) return []
-    const keys = this.#isShared ? [...tenure.unsent] : []
+  #takeUnsent({ ref, id: service, tenure, contest }: RoleService): readonly SharedResult[] {
+    if (tenure.unsent.size === 0) return []
+    const keys = [...tenure.unsent]
+    const unstored = contest?.term === this.#nextTermOf(ref) ? contest : undefined
     tenure.unsent.clear()
     return keys.flatMap((key) => {
       const seen = tenure.results.own.get(key)
       if (seen === undefined || seen.untried !== undefined) return []
-      return { service, key, seen, isHealthy: this.#deps.registry.find(ref, key)?.healthy === true }
+      const isHealthy = this.#deps.registry.find(ref, key)?.healthy === true
+      return { service, key, seen, isHealthy, unstored }
     })
   }
 
   #resultsOf(ref: ServiceRef): ServiceResults | undefined {
-    return this.#services.get(serviceId(ref))?.tenure?.results
+    return this.#services.get(serviceId(ref))?.tenure.results
   }
 
-  /** Returns true if the login rule keeps an instance, so that its failed checks do not count. */
-  #isKept(ref: ServiceRef, key: InstanceKey): boolean {
-    const input = this.#ruleInputOf(ref)
-    const seen = this.#resultsOf(ref)?.merge(key, input.now, Number.POSITIVE_INFINITY)
-    const instance = seen?.lockout && this.#deps.registry.find(ref, key)
-    if (instance === undefined) return false
-    return isKeptByLoginRule({ key, address: addressOf(instance), seen }, input)
-  }
-
-  #onView(id: string, view: RoleView, origin: MessageOrigin): void {
-    const state = this.#services.get(id)
-    if (state === undefined || !isNewer(origin, state.origin)) return
-    if (this.#deps.cluster?.membership.ownerOf(state.ref) !== origin.member) return
-    if (state.tenure?.isInformed === true) return
-    state.view = view
-    state.origin = origin
-    state.dueAt = 0
-    this.#tickSoon()
+  /** Decides and commits an instance's health. `own` is a result that has just arrived. */
+  #updateHealth(
+    { ref, tenure: { results } }: RoleService,
+    key: InstanceKey,
+    own?: ProbeResult,
+  ): void {
+    const { clock, registry, probes, health } = this.#deps
+    const instance = registry.find(ref, key)
+    if (instance === undefined || (own === undefined && instance.healthy)) return
+    const check = probes.find(ref, key)?.check
+    if (check === undefined) return
+    const [now, input] = [clock.now(), this.#ruleInputOf(ref)]
+    const seen = results.merge(key, input.now, Number.POSITIVE_INFINITY)
+    const { streak, change } = decideHealth({
+      instance,
+      streak: this.#streaks.get(check) ?? { passed: 0, failed: 0 },
+      thresholds: thresholdsOf(check),
+      own,
+      // A check that could not run must not count this member's previous result again.
+      verdict:
+        own?.outcome === 'untried' ? results.peerVerdictOn(key, now) : results.verdictOn(key, now),
+      isKept: isKeptByLoginRule({ key, address: addressOf(instance), seen }, input),
+      isHealthyOnPeer: results.ofPeers(key, now).some(({ isHealthy }) => isHealthy),
+    })
+    this.#streaks.set(check, streak)
+    if (change === undefined) return
+    const hasPassed = change.outcome === 'passed'
+    const failure = hasPassed ? undefined : readFailure(change.error)
+    registry.commit([health.changeForCheck(ref, instance, hasPassed, failure)])
   }
 
   #tickSoon(): void {
@@ -314,13 +353,12 @@ export class RoleDriver implements Disposable {
   }
 
   #tick(): void {
-    this.#refreshOwners()
+    this.#deps.stalls.lastStall()
     const now = this.#deps.clock.now()
     const states = [...this.#services.values()]
     this.#publish(states.filter(({ dueAt }) => dueAt <= now))
     const results = states.flatMap((state) => this.#takeUnsent(state))
-    const isDeciding = states.some(({ tenure }) => tenure !== undefined)
-    this.#exchange?.flush(results, isDeciding)
+    this.#exchange?.flush(results)
     if (this.#services.size > 0) return
     this.#ticker?.[Symbol.dispose]()
     this.#ticker = undefined
@@ -336,31 +374,10 @@ export class RoleDriver implements Disposable {
     }
   }
 
-  #refreshOwners(): void {
-    this.#deps.stalls.lastStall()
-    const { cluster, featureGate } = this.#deps
-    const owners = cluster?.membership.owners
-    const isShared = cluster !== undefined && featureGate?.supports(LEVELS.V0_4) !== false
-    if (owners === this.#owners && isShared === this.#isShared) return
-    this.#owners = owners
-    this.#isShared = isShared
-    for (const state of this.#services.values()) this.#trackOwner(state)
-    this.#resendResults()
-  }
-
-  #trackOwner(state: RoleService): void {
-    if (!this.#isShared) state.tenure?.results.forgetPeers()
-    if (!this.#isShared && !this.#isOwner(state)) state.tenure = undefined
-    else if (state.tenure === undefined) {
-      const results = new ServiceResults((peer) => this.#exchange?.reachableUntil(peer) ?? 0)
-      const startedAt = this.#deps.clock.now()
-      state.tenure = { startedAt, results, unsent: new Set(), isInformed: false, isWaiting: true }
-      state.dueAt = 0
-    }
-  }
-
-  #isOwner({ ref }: RoleService): boolean {
-    return this.#deps.cluster?.membership.isOwner(ref) !== false
+  #beginTenure(): Tenure {
+    const results = new ServiceResults((peer) => this.#exchange?.reachableUntil(peer) ?? 0)
+    const startedAt = this.#deps.clock.now()
+    return { startedAt, results, unsent: new Set(), isInformed: false, isWaiting: true }
   }
 
   /** Brings a service's view up to date. Returns the change to publish, if there is one. */
@@ -378,14 +395,12 @@ export class RoleDriver implements Disposable {
         { ref, roles: undefined },
       ]
     }
-    if (tenure !== undefined) this.#decide(state, tenure, service)
+    this.#decide(state, tenure, service)
     if (state.view !== undefined && state.view.until <= soon) state.view = undefined
     const { view } = state
-    // This member's replica of the store may know a later primary than the owner did.
-    const isOverruled = (this.records.find(ref)?.record.term ?? 0) > (view?.term ?? 0)
     const roles = view && new Map<InstanceKey, InstanceRole>()
     for (const [key, { role, until }] of view?.roles ?? []) {
-      if (until <= soon || (role === 'primary' && isOverruled)) continue
+      if (until <= soon) continue
       roles?.set(key, role)
       state.expiresAt = Math.min(state.expiresAt, until)
     }
@@ -407,60 +422,36 @@ export class RoleDriver implements Disposable {
     if (!tenure.isInformed) {
       for (const { key } of candidates) this.#deps.probes.checkNow(ref, key, tenure.startedAt)
       state.dueAt = Math.min(state.dueAt, now + REACH_MS / 4)
-      // The owner's view stays until it expires or a result contradicts it.
-      if (state.view === undefined || !contradicts(candidates, state.view)) return
-      this.#setView(state, { ...state.view, until: now })
       return
     }
-    this.#adoptHealth(ref, tenure, candidates)
+    for (const { key } of candidates) this.#updateHealth(state, key)
     const { roles, isPrimaryKept, write, outdated, since } = this.#decisionOf(state, checked)
     tenure.isWaiting = outdated.length > 0
     for (const key of outdated) this.#deps.probes.checkNow(ref, key, since)
     if (write !== undefined) this.records.update(ref, () => this.#recordToStore(state, tenure))
     const syncedAt = Math.min(now, this.#exchange?.syncedAt ?? now)
     const primary = roles.values().find(({ role }) => role === 'primary')
-    const answerUntil = primary?.until ?? (this.#isShared ? syncedAt + NO_PRIMARY_MS : Infinity)
+    const answerUntil = primary?.until ?? (this.#exchange ? syncedAt + NO_PRIMARY_MS : Infinity)
     const until = Math.min(syncedAt + EXPIRY_INTERVALS * intervalMs, answerUntil)
-    const term = this.records.find(ref)?.record.term ?? 0
     // A confirmation of the record causes no update, so a view that has lapsed polls for it.
     if (until <= now + MARGIN_MS) state.dueAt = Math.min(state.dueAt, now + MARGIN_MS)
-    this.#setView(state, { term, until: Math.max(until, now), roles, isPrimaryKept })
-  }
-
-  #setView(state: RoleService, view: RoleView): void {
-    state.view = view
-    if (this.#isOwner(state)) this.#exchange?.send(state.id, view)
+    state.view = { until: Math.max(until, now), roles, isPrimaryKept }
   }
 
   /** Returns true if each instance has a result, and no reachable peer's result is overdue. */
   #hasAllResults({ results, startedAt }: Tenure, candidates: readonly Candidate[]): boolean {
     if (candidates.some(({ seen }) => seen === undefined)) return false
     const now = this.#deps.clock.now()
-    if (!this.#isShared || now >= Math.max(startedAt, this.#startedAt) + REACH_MS) return true
+    if (now >= Math.max(startedAt, this.#startedAt) + REACH_MS) return true
     return (this.#deps.cluster?.queries.others ?? []).every((peer) => {
       const isReachable = (this.#exchange?.reachableUntil(peer) ?? 0) > now
       return !isReachable || candidates.every(({ key }) => results.hasResultOf(peer, key))
     })
   }
 
-  /**
-   * Makes instances healthy that work and are healthy on a peer. A member that was stopped or cut
-   * off would otherwise withhold the primary until its own next check.
-   */
-  #adoptHealth(ref: ServiceRef, { results }: Tenure, candidates: readonly Candidate[]): void {
-    const { clock, registry, probes } = this.#deps
-    const now = clock.now()
-    for (const { key } of candidates) {
-      if (registry.find(ref, key)?.down !== 'checks') continue
-      if (!results.ofPeers(key, now).some(({ isHealthy }) => isHealthy)) continue
-      const isWorking = results.verdictOn(key, now)?.hasFailed === false || this.#isKept(ref, key)
-      if (isWorking) probes.markUp(ref, key)
-    }
-  }
-
-  /** Decides again just before a write, because results and ownership may have changed. */
+  /** Decides again just before a write, because the results may have changed. */
   #recordToStore(state: RoleService, tenure: Tenure): RoleDecision['write'] {
-    this.#refreshOwners()
+    this.#deps.stalls.lastStall()
     const service = findService(this.#deps.registry.snapshot, state.ref)
     if (state.tenure !== tenure || service === undefined) return undefined
     return this.#decisionOf(state, this.#candidatesOf(service, tenure)).write
@@ -474,19 +465,19 @@ export class RoleDriver implements Disposable {
       ...checked,
       recordSince,
       knownContest,
+      isUpgraded: this.#deps.featureGate?.supports(LEVELS.V0_5) ?? true,
     })
     state.contest = decision.contest
     return decision
   }
 
   #ruleInputOf(ref: ServiceRef): LoginRuleInput {
-    const { clock, featureGate } = this.#deps
+    const { clock } = this.#deps
     return {
       record: this.records.find(ref)?.record ?? NO_RECORD,
       now: clock.now() + MARGIN_MS,
       wall: clock.wall() + MARGIN_MS,
       keepMs: this.#keepMs,
-      isUpgraded: featureGate?.supports(LEVELS.V0_4) ?? true,
     }
   }
 
@@ -504,20 +495,10 @@ export class RoleDriver implements Disposable {
       const { intervalMs = ROLE_INTERVAL_MS } = check
       shortestMs = Math.min(shortestMs ?? Infinity, intervalMs)
       const seen = results.merge(key, now, intervalMs)
-      candidates.push({ key, address: addressOf(instance), seen })
+      candidates.push({ key, address: addressOf(instance), drainedAt: instance.drain?.outAt, seen })
     }
     return { candidates, intervalMs: shortestMs ?? ROLE_INTERVAL_MS }
   }
-}
-
-/** Returns true if a result disagrees with a view about which instances claim to be primary. */
-function contradicts(candidates: readonly Candidate[], view: RoleView): boolean {
-  return candidates.some(({ key, seen }) => {
-    const { role = 'replica' } = view.roles.get(key) ?? {}
-    if (seen === undefined || role === 'contested') return false
-    const isKept = role === 'primary' && view.isPrimaryKept && seen.lockout !== undefined
-    return (seen.role === 'primary' || isKept) !== (role !== 'replica')
-  })
 }
 
 function isSameRoles(a: ServiceRoles | undefined, b: ServiceRoles | undefined): boolean {

@@ -3,10 +3,8 @@ import type { MemberName } from '../../core/cluster/ids.ts'
 import {
   decodeRoleMessage,
   encodeRoleMessage,
-  encodeRoleView,
   encodeSharedResult,
   type ReceivedResult,
-  type RoleView,
   type SharedResult,
 } from '../../core/roles/role-messages.ts'
 import type { ClusterQueries } from '../cluster/cluster-queries.ts'
@@ -15,7 +13,7 @@ import { INTERNAL_WRITE, type StoreClient } from '../store/store-client.ts'
 import type { PrimaryRecords } from './primary-records.ts'
 
 const TOPIC = 'roles'
-/** Interval of messages without views, and of read barriers. */
+/** Interval of messages without results, and of read barriers. */
 const BEAT_MS = 250
 /** A peer that has been silent for this long is unreachable, and its results do not count. */
 export const REACH_MS = 1_500
@@ -46,14 +44,13 @@ interface RoleExchangeDeps extends Pick<EnginePorts, 'clock' | 'rng'> {
   readonly queries: Pick<ClusterQueries, 'others' | 'handle' | 'notify'>
   readonly durable: Pick<StoreClient, 'afterSync'>
   readonly records: Pick<PrimaryRecords, 'digest'>
-  readonly onView: (service: string, view: RoleView, origin: MessageOrigin) => void
   readonly onResult: (result: ReceivedResult, origin: MessageOrigin) => void
   /** Called when a peer may have missed results, because it has started or was unreachable. */
   readonly onContact: () => void
 }
 
 /**
- * Exchanges role views and check results with the other members. Each message states its send time
+ * Exchanges check results with the other members. Each message states its send time
  * on the recipient's own clock, derived from the recipient's latest message, so expiry needs no
  * synchronized clocks and no bound on delays.
  */
@@ -62,7 +59,6 @@ export class RoleExchange {
   readonly #clocks = new Map<MemberName, PeerClock>()
   /** For each peer, the last time at which it held the same primary records as this member. */
   readonly #agreedAt = new Map<MemberName, number>()
-  readonly #outbox = new Map<string, RoleView>()
   #boot = 0
   #sequence = 0
   #beatAt = Number.NEGATIVE_INFINITY
@@ -93,23 +89,15 @@ export class RoleExchange {
     return (this.#clocks.get(peer)?.receivedAt ?? this.#openedAt) + REACH_MS
   }
 
-  /** Queues a view for the next `flush`, replacing an earlier view of the service. */
-  send(service: string, view: RoleView): void {
-    this.#outbox.set(service, view)
-  }
-
-  /** Sends the queued views and `results`. `isDeciding` is true if this member decides roles. */
-  flush(results: readonly SharedResult[], isDeciding: boolean): void {
+  /** Sends `results`, and confirms this member's records if that is due. */
+  flush(results: readonly SharedResult[]): void {
     const now = this.#deps.clock.now()
     this.#openedAt = Math.min(this.#openedAt, now)
     const isBeatDue = now - this.#beatAt >= BEAT_MS
     if (isBeatDue) this.#beatAt = now
-    if (isBeatDue && isDeciding) void this.#runBarrier(now)
-    const views = Array.from(this.#outbox, ([service, view]) => encodeRoleView(service, view, now))
-    this.#outbox.clear()
-    for (const batch of batchesOf(views)) this.#broadcast(batch, [], now)
-    for (const batch of batchesOf(results.map(encodeSharedResult))) this.#broadcast([], batch, now)
-    if (isBeatDue && views.length + results.length === 0) this.#broadcast([], [], now)
+    if (isBeatDue) void this.#runBarrier(now)
+    for (const batch of batchesOf(results.map(encodeSharedResult))) this.#broadcast(batch, now)
+    if (isBeatDue && results.length === 0) this.#broadcast([], now)
   }
 
   /** Discards everything that depends on this member's clock having run without a gap. */
@@ -119,10 +107,9 @@ export class RoleExchange {
     this.#openedAt = Number.POSITIVE_INFINITY
     this.#agreedAt.clear()
     this.#clocks.clear()
-    this.#outbox.clear()
   }
 
-  #broadcast(views: readonly string[], results: readonly string[], now: number): void {
+  #broadcast(results: readonly string[], now: number): void {
     const { queries, records, rng } = this.#deps
     this.#boot ||= rng.u32() + 1
     const header = { boot: this.#boot, sequence: ++this.#sequence, now, barrierAt: this.#barrierAt }
@@ -130,7 +117,7 @@ export class RoleExchange {
       const clock = this.#clocks.get(peer)
       const sentAt = clock === undefined ? 0 : clock.sentAt + (now - clock.receivedAt) * (1 - DRIFT)
       const fields = { ...header, digest: records.digest, recipient: clock?.boot ?? 0, sentAt }
-      const text = encodeRoleMessage(fields, clock ? views : [], clock ? results : [])
+      const text = encodeRoleMessage(fields, clock ? results : [])
       queries.notify(peer, TOPIC, text)
     }
   }
@@ -152,7 +139,6 @@ export class RoleExchange {
       this.#peerBarrierAt = Math.max(this.#peerBarrierAt, barrierAt)
     }
     const origin = { member, boot, sequence, sentAt }
-    for (const [service, view] of message.views) this.#deps.onView(service, view, origin)
     for (const result of message.results) this.#deps.onResult(result, origin)
   }
 

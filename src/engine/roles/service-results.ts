@@ -37,10 +37,6 @@ export class ServiceResults {
     this.#peers.delete(key)
   }
 
-  forgetPeers(): void {
-    this.#peers.clear()
-  }
-
   hasResultOf(member: MemberName, key: InstanceKey): boolean {
     return this.#peers.get(key)?.has(member) === true
   }

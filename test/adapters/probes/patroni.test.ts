@@ -32,6 +32,12 @@ test.each<[string, number, object | string, string]>([
     { role: 'replica', tags: { noloadbalance: true } },
     'failed no_load_balance replica',
   ],
+  [
+    'has that tag as a string',
+    503,
+    { role: 'replica', tags: { noloadbalance: 'true' } },
+    'failed no_load_balance replica',
+  ],
   ['is another JSON API', 200, '{"role":"primary","state":"running"}', 'failed protocol'],
   ['is a web page', 200, '<html>', 'failed protocol'],
   ['is behind a login', 401, '{}', 'failed status_401'],

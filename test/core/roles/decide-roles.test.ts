@@ -77,9 +77,6 @@ test.each([RECORD, NO_RECORD])('two confirmed claims are a contest, with record 
     primary: record.primary,
     contest: { since: 50_000, rivals: [{ address: 'db1' }, { address: 'db2' }] },
   })
-  const withOlderMember = decideRoles({ ...INPUT, candidates, record, isUpgraded: false })
-  expect(rolesIn(withOlderMember)).toEqual(['contested', 'contested'])
-  expect(withOlderMember.write).toBeUndefined()
 })
 
 test('an expired claim is not returned or stored, but still blocks another claimant', () => {
@@ -172,11 +169,10 @@ test('a stored contest counts beside an older member, unless that member has end
   expect(readPrimaryRecord(rewritten)).toEqual({ ...RECORD, term: 5 })
 })
 
-test('the login rule waits for all members, and the setting can turn it off', () => {
+test('the setting can turn the login rule off', () => {
   const lockout = { since: 1_000, after: 'primary' } as const
   const input = { ...INPUT, candidates: [withFields(seen(1, undefined, 1_500), { lockout })] }
   expect(rolesIn(decideRoles(input))).toEqual(['primary'])
-  expect(rolesIn(decideRoles({ ...input, isUpgraded: false }))).toEqual([])
   expect(rolesIn(decideRoles({ ...input, keepMs: 0 }))).toEqual([])
 })
 
@@ -243,4 +239,54 @@ test('a contest of two leaders that the store has not accepted yet outlasts one 
   const candidates = [seen(1, undefined, 1_500), leader]
   const { write } = decideRoles({ ...INPUT, candidates, knownContest: { ...CONTEST, term: 5 } })
   expect(write).toMatchObject({ primary: 'db1', contest: { term: 5 }, hasRivalLocks: true })
+})
+
+test('a restored primary is contested only by a check that ran after the other claim', () => {
+  const record = restoredRecord({ ...RECORD, superseded: ['db2'] }, undefined, 0)
+  const claim = seen(2, 'primary', 1_600, 1_500)
+  const untried = withFields(seen(1, undefined, 1_600), { untried: { last: undefined } })
+  expect(decide(record, seen(1, undefined, 1_400), claim)).toMatchObject({
+    write: undefined,
+    outdated: [instance(1).key],
+  })
+  expect(decide(record, untried, claim).write).toBeUndefined()
+})
+
+test.each([
+  [0, 'refused', 'db2'],
+  [0, 'timeout', undefined],
+  [2, 'refused', undefined],
+])(
+  'a contested primary, drained at %i, that fails with %s yields to %s',
+  (drainedAt, error, to) => {
+    const stopped = { ...withFields(seen(1, undefined, 1_500), { error }), drainedAt }
+    const { write } = decide({ ...RECORD, contest: CONTEST }, stopped, seen(2, 'primary', 1_500))
+    expect(write?.primary).toBe(to)
+  },
+)
+
+test('a lineage stops even the holder of a leader lock, but only in its term', () => {
+  const record = { ...RECORD, lineage: { term: 4, id: '1' } }
+  const stranger = withFields(seen(2, 'primary', 1_500), { lineage: '2', isManaged: true })
+  const decideIn = (term: number): RoleDecision =>
+    decide(readPrimaryRecord(JSON.stringify({ ...record, term })), stranger)
+  expect(decideIn(4).write).toMatchObject({ primary: 'db1', contest: { term: 5 } })
+  expect(decideIn(5).write).toMatchObject({ primary: 'db2', lineage: { term: 6, id: '2' } })
+})
+
+test.each([true, false])(
+  'a hidden source is the only claimant if that has replicas: %s',
+  (hasReplicas) => {
+    const follower = withFields(seen(1, 'replica', 1_500), { lineage: '1', isReplicating: true })
+    const claimant = withFields(seen(2, 'primary', 1_500), { lineage: '1', hasReplicas })
+    const { write } = decide({ ...RECORD, superseded: ['db2'] }, follower, claimant)
+    expect(write).toEqual(hasReplicas ? RECORD : undefined)
+  },
+)
+
+test("a peer's unstored successor is not contested by an outdated result", () => {
+  const knownContest = { term: 5, since: 1, rivals: [{ address: 'db2' }] }
+  const candidates = [seen(1, 'primary', 1_000), seen(2, 'primary', 1_500, 1_510)]
+  const decision = decideRoles({ ...INPUT, candidates, knownContest })
+  expect(decision).toMatchObject({ write: undefined, contest: knownContest, roles: new Map() })
 })

@@ -81,7 +81,7 @@ test('a delayed message makes a result older and its claim younger', () => {
   const result = { service: 'db', key: instance(1).key, seen: claim, isHealthy: true }
   const header = { boot: 1, sequence: 1, digest: 0, recipient: 2, barrierAt: -Infinity }
   const times = { now: 10_000, sentAt: 5_000 }
-  const text = encodeRoleMessage({ ...header, ...times }, [], [encodeSharedResult(result)])
+  const text = encodeRoleMessage({ ...header, ...times }, [encodeSharedResult(result)])
   expect(decodeRoleMessage(text, 7_000)).toMatchObject({
     barrierAt: -Infinity,
     results: [{ seen: { role: 'primary', startedAt: 4_900, expiresAt: 7_900, since: 6_000 } }],

@@ -73,6 +73,7 @@ test.each<[string, Readonly<Record<string, string>>, string]>([
   ['dead new', DATABASE, 'down no_primary, down no_primary'],
   ['off+dead replica', DATABASE, 'down no_primary, ok'],
   ['off+primary replica', DATABASE, 'stopped drained, ok'],
+  ['off+primary dead', DATABASE, 'down primary_drained, down primary_drained'],
   ['contested contested replica', DATABASE, 'down contested, ok'],
   ['superseded replica', { 'dns.route': 'role=primary' }, 'down only_superseded'],
   ['primary superseded', { 'dns.route': 'role=primary' }, 'degraded superseded_running'],

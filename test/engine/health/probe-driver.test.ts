@@ -53,20 +53,6 @@ describe('checks of a persistent instance', () => {
     },
   )
 
-  test('must fail 3 more times after a peer has seen the instance recover', async () => {
-    const built = await withOne()
-    const { clock, member, prober } = built
-    prober.targets.set(AT, REFUSED)
-    const failUntilUnhealthy = (): number => {
-      const before = prober.checked.length
-      while (isHealthy(built) === true) clock.pass(50)
-      return prober.checked.length - before
-    }
-    failUntilUnhealthy()
-    member.probes.markUp(ORDERS, ONE.key)
-    expect(failUntilUnhealthy()).toBe(3)
-  })
-
   test('run every 2 to 7 s, including the first', async () => {
     const { clock, prober } = await withOne()
     clock.pass(600_000)

@@ -1,8 +1,7 @@
 import { expect, test, vi } from 'vitest'
-import { parseMemberName } from '../../../src/core/cluster/ids.ts'
+import { parseDefinition } from '../../../src/core/definitions/parse-definition.ts'
 import { PASSED, type ProbeResult } from '../../../src/core/health/check.ts'
 import { parseCheck } from '../../../src/core/registry/checkers/check-json.ts'
-import { LEVELS } from '../../../src/core/registry/features.ts'
 import { parseClusterName } from '../../../src/core/registry/ids.ts'
 import { DEFAULT_SETTINGS, findService, type ServiceRef } from '../../../src/core/registry/state.ts'
 import { instance, ref } from '../../core/registry/build.ts'
@@ -11,6 +10,7 @@ import { build, HEALTH, type EngineFixture } from '../build.ts'
 import { toWrite } from '../grants.ts'
 
 const [DB, OTHER] = [ref('db'), ref('other')]
+const LIMITS = { keysMax: 64, bytesMax: 4_096 }
 const PRIMARY: ProbeResult = { ...PASSED, role: 'primary' }
 const REPLICA: ProbeResult = { ...PASSED, role: 'replica' }
 const REFUSED: ProbeResult = { outcome: 'failed', error: 'refused' }
@@ -172,32 +172,6 @@ test('a Redis replica that restarts without a primary stays out until it connect
   expect(healthOf(built)).toEqual(['replica_disconnected'])
 })
 
-test('stored contests, the login rule and naming wait until every member is upgraded', async () => {
-  let level: number = LEVELS.V0_3
-  const others = [parseMemberName('b')]
-  const built = build({
-    features: { others, isConnected: () => true, featureLevelOf: () => level },
-  })
-  const denied: ProbeResult = { outcome: 'failed', error: 'authentication', denial: 'login' }
-  const name = async (): Promise<unknown> =>
-    built.member.roles.records.name(toWrite(DB), instance(1), false)
-  await addDatabase(built, DB, [1, 2])
-  await rolesAfter(built, 1_100, [PRIMARY, REPLICA])
-  expect(await rolesAfter(built, 1_100, [denied])).toEqual([undefined, 'replica'])
-  expect(await rolesAfter(built, 2_100, [PRIMARY, PRIMARY])).toEqual(['contested', 'contested'])
-  await expect(name()).rejects.toThrow('member b runs an older version')
-  expect(await rolesAfter(built, 1_100, [PRIMARY, REFUSED])).toEqual(['primary', undefined])
-
-  level = LEVELS.V0_4
-  expect(await rolesAfter(built, 1_100, [denied])).toEqual(['primary', undefined])
-  await rolesAfter(built, 2_100, [PRIMARY, PRIMARY])
-  // A member that is rolled back neither ends the contest nor prevents its decision.
-  level = LEVELS.V0_3
-  expect(await rolesAfter(built, 1_100, [PRIMARY, REFUSED])).toEqual(['contested', 'contested'])
-  expect(await name()).toBe('named')
-  expect(await rolesAfter(built, 100)).toEqual(['primary', undefined])
-})
-
 test('the leaders of two Patroni clusters are rivals until one follows the other', async () => {
   const built = build()
   const leader: ProbeResult = { ...PRIMARY, isManaged: true }
@@ -233,4 +207,43 @@ test('a MySQL rival that is read-only because it restarted stays in the contest'
     expect(roles).toEqual(['contested', 'contested', 'replica'])
     expect(await rolesAfter(built, 2_100, [ending])).toEqual(['replica', 'primary', 'replica'])
   }
+})
+
+/** Applies a service file that lists the given instances, and returns the notes. */
+async function apply(
+  { member }: EngineFixture,
+  of: ServiceRef,
+  hosts: readonly number[],
+  isPrune = true,
+): Promise<readonly string[]> {
+  const file = { instances: hosts.map(address), check: { type: 'redis' }, route: 'role=primary' }
+  const { definition } = parseDefinition(file, LIMITS)
+  const request = { definition, owner: 'ops', isPrune, isForce: false, limits: LIMITS }
+  return (await member.definitions.apply(toWrite(of), request)).notes
+}
+
+test('the name follows an address that a service file replaces, and follows back', async () => {
+  const built = build()
+  const results = [
+    { ...PRIMARY, lineage: '1' },
+    { ...PRIMARY, lineage: '2' },
+  ]
+  const sizes = new Set<unknown>()
+  const { registry } = built.member
+  registry.onCommit(() => sizes.add(findService(registry.snapshot, DB)?.instances.size))
+  for (const host of [1, 2, 1]) {
+    expect(await apply(built, DB, [host])).toEqual([])
+    expect(await rolesAfter(built, 1_100, results)).toEqual(['primary'])
+  }
+  expect(sizes).not.toContain(2)
+  expect((await apply(built, DB, [2], false)).join()).toContain('avoid a contest')
+})
+
+test('a renamed service keeps its marks', async () => {
+  const built = build()
+  await apply(built, OTHER, [1, 2])
+  await rolesAfter(built, 1_100, [PRIMARY, REPLICA])
+  await rolesAfter(built, 2_100, [REFUSED, PRIMARY])
+  await apply(built, DB, [1, 2])
+  expect(await rolesAfter(built, 2_100, [PRIMARY, REFUSED])).toEqual(['superseded', undefined])
 })

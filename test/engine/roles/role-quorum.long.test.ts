@@ -160,17 +160,25 @@ test('a member that has lost the store confirms its record through one peer', as
   expect(answersOf(sim)).toEqual([1, 1, 'SERVFAIL'])
 })
 
-test('only the owner checks while a member is older, and the switch fails no lookup', async () => {
+test('a promotion that could not be stored counts while any member remembers it', async () => {
   const sim = await startCluster()
-  const checkers = async (): Promise<readonly string[]> => {
-    for (const { prober } of sim.hosts) prober?.checked.splice(0)
-    expect(await answersDuring(sim, 4_000)).toEqual(['1,1,1'])
-    return sim.hosts.filter(({ prober }) => prober?.checked.length !== 0).map(({ name }) => name)
+  const [old, promoted] = sim.databases
+  sim.store.faults.unavailable = 1
+  sim.setState(old, 'stopped')
+  sim.setState(promoted, 'primary')
+  await sim.pass(4_000)
+  sim.setState(promoted, 'stopped')
+  await sim.pass(4_000)
+  sim.store.faults.unavailable = 0
+  for (const host of sim.hosts) {
+    host.kill(false)
+    void host.start()
+    await sim.pass(5_000)
   }
-  for (const { name } of sim.hosts) sim.mixedUntil.set(name, sim.clock.now() + 8_000)
-  await checkers()
-  expect(await checkers()).toEqual([ownerIn(sim).name])
-  expect(await checkers()).toEqual(['a', 'b', 'c'])
+  expect(sim.readRecord()?.primary).toBe(old.address)
+  sim.setState(old, 'primary')
+  expect(await answersDuring(sim, 4_000)).toEqual(['NODATA,NODATA,NODATA'])
+  expect(sim.readRecord()?.contest?.rivals).toHaveLength(2)
 })
 
 test('a member that was locked out alone does not shorten the login rule', async () => {

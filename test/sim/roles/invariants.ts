@@ -156,14 +156,13 @@ export class RoleInvariants {
 
   /** A member that has missed a new primary answers SERVFAIL, so that resolvers ask another. */
   #checkOutdated({ member }: SimHost, roles: ServiceRoles | undefined): string | undefined {
-    const { clock, mixedUntil } = this.#sim
+    const { clock } = this.#sim
     const { record, terms, restoredAt } = this.#rules
     const { storedAt = Infinity } = terms.at(-1) ?? {}
     const known = member?.roles.records.find(SERVICE)?.record
     const isOutdated = known !== undefined && known.primary !== record.primary
     if (!isOutdated || clock.now() - storedAt <= OUTDATED_MS || restoredAt >= storedAt)
       return undefined
-    if (Math.max(0, ...mixedUntil.values()) > clock.now() - EXPIRY_MS) return undefined
     this.#count('outdated record')
     const isEmpty = roles !== undefined && !new Set(roles.values()).has('primary')
     return isEmpty ? `answers NODATA, although ${record.primary} is stored` : undefined

@@ -5,11 +5,9 @@ const OBSERVATION = 'src/core/roles/observation.ts'
 const RECORD = 'src/core/roles/primary-record.ts'
 const OPERATOR = 'src/core/roles/operator-decisions.ts'
 const RECORDS = 'src/engine/roles/primary-records.ts'
-const MESSAGES = 'src/core/roles/role-messages.ts'
 const DRIVER = 'src/engine/roles/role-driver.ts'
 const EXCHANGE = 'src/engine/roles/role-exchange.ts'
 const RESULTS = 'src/engine/roles/service-results.ts'
-const PROBES = 'src/engine/health/probe-driver.ts'
 
 /** Injected bugs in the handling of database roles that the role simulation must detect. */
 export const ROLE_MUTANTS: readonly Mutant[] = [
@@ -17,15 +15,15 @@ export const ROLE_MUTANTS: readonly Mutant[] = [
     name: 'a contest is forgotten with a claim, so a stale copy wins when the primary restarts',
     seed: 16,
     file: RULES,
-    find: 'const isNew = input.isUpgraded && claimsOverlap(claimants)',
+    find: 'const isNew = claimsOverlap(claimants)',
     put: 'const isNew = false',
   },
   {
     name: 'a failed check ends a stored contest',
     seed: 1,
     file: RULES,
-    find: 'outdated.length > 0 || !isReplica(address, input)',
-    put: 'claims.some((claim) => claim.address === address)',
+    find: 'outdated.length > 0 ? joined : remainingRivals(joined, input)',
+    put: 'claims',
   },
   {
     name: 'a contest is forgotten while the store is down',
@@ -50,7 +48,7 @@ export const ROLE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a restored record is not compared with the claims',
-    seed: 32,
+    seed: 11,
     file: OPERATOR,
     find: 'return { ...next, restored: { term: next.term },',
     put: 'return { ...next,',
@@ -73,8 +71,8 @@ export const ROLE_MUTANTS: readonly Mutant[] = [
     name: 'a kept primary becomes unhealthy',
     seed: 5,
     file: DRIVER,
-    find: '(ref, key) => this.#isKept(ref, key)',
-    put: '() => false',
+    find: 'isKept: isKeptByLoginRule(',
+    put: 'isKept: false && isKeptByLoginRule(',
   },
   {
     name: 'a superseded mark overrules the leader lock',
@@ -122,15 +120,15 @@ export const ROLE_MUTANTS: readonly Mutant[] = [
     name: 'a mark stays after the instance has become a replica',
     seed: 16,
     file: RULES,
-    find: ' && !isReplica(address, input),',
-    put: ',',
+    find: 'marks.has(address) && isReplica(address, input)',
+    put: 'false',
   },
   {
     name: 'a failed check clears a mark',
     seed: 4,
     file: RULES,
-    find: ' && !isReplica(address, input),',
-    put: ' && !input.candidates.some((c) => c.address === address && c.seen?.hasFailed),',
+    find: '!dropped.has(address)',
+    put: '!input.candidates.some((c) => c.address === address && c.seen?.hasFailed)',
   },
   {
     name: 'deregistering an instance clears its mark',
@@ -138,13 +136,6 @@ export const ROLE_MUTANTS: readonly Mutant[] = [
     file: RULES,
     find: 'absent.slice(0, -ABSENT_MARKS_MAX)',
     put: 'absent',
-  },
-  {
-    name: 'a role expires relative to the arrival of its message',
-    seed: 17,
-    file: MESSAGES,
-    find: "Math.min(now, requireNumber(json['sentAt']))",
-    put: 'now',
   },
   {
     name: 'an isolated member trusts its stale record',
@@ -175,13 +166,6 @@ export const ROLE_MUTANTS: readonly Mutant[] = [
     put: '',
   },
   {
-    name: 'only the owner checks, so the name fails with that member',
-    seed: 9,
-    file: DRIVER,
-    find: 'cluster !== undefined && featureGate?.supports(LEVELS.V0_4) !== false',
-    put: 'false',
-  },
-  {
     name: 'a member that cannot reach the primary ignores the results of its peers',
     seed: 9,
     file: RESULTS,
@@ -191,9 +175,9 @@ export const ROLE_MUTANTS: readonly Mutant[] = [
   {
     name: 'a member that cannot reach the primary makes it unhealthy',
     seed: 49,
-    file: PROBES,
-    find: 'this.#isShared(target) ? this.#consultPeers(target, result) : result',
-    put: 'result',
+    file: 'src/core/roles/decide-health.ts',
+    find: 'verdict === undefined ? own : resultOf(verdict)',
+    put: 'own',
   },
   {
     name: 'the results of a silent peer count for ever',
@@ -213,7 +197,7 @@ export const ROLE_MUTANTS: readonly Mutant[] = [
     name: 'a member with a stale record answers NODATA',
     seed: 18,
     file: DRIVER,
-    find: 'this.#isShared ? syncedAt + NO_PRIMARY_MS : Infinity',
+    find: 'this.#exchange ? syncedAt + NO_PRIMARY_MS : Infinity',
     put: 'Infinity',
   },
   {

@@ -13,6 +13,7 @@ import { rolesOf, type InstanceRole } from '../../../core/registry/roles.ts'
 import { usesRoles } from '../../../core/registry/routing.ts'
 import { groupedName, type RegistryService, type ServiceRef } from '../../../core/registry/state.ts'
 import { addressOf, NO_RECORD, type PrimaryRecord } from '../../../core/roles/primary-record.ts'
+import { isWithdrawn } from '../../../core/routing/name-status.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { readsService, writesService } from '../auth-actions.ts'
 import type { HttpDeps } from '../dependencies.ts'
@@ -49,7 +50,18 @@ function showEndpoint({ naming, serviceChecks, roles }: HttpDeps): AnyEndpoint {
         const keys = instances.get(address)?.map(({ key }) => key) ?? []
         const role = keys.map((key) => rolesOf(service)?.get(key)).find(Boolean)
         const results = keys.flatMap((key) => statuses.get(key)?.results ?? [])
-        return serverToJson(record, { address, isRegistered: keys.length > 0, role, results })
+        const check = keys[0] && statuses.get(keys[0])?.check
+        const patroniPort = check?.checker.type === 'PATRONI' ? check.port : undefined
+        const isDrained = instances.get(address)?.every(isWithdrawn) || undefined
+        const isRegistered = keys.length > 0
+        return serverToJson(record, {
+          address,
+          isRegistered,
+          isDrained,
+          patroniPort,
+          role,
+          results,
+        })
       })
       const since = record.contest?.since ?? record.keptSince
       return jsonReply({
@@ -75,7 +87,7 @@ function listAddresses(
   return [...addresses].filter((address) => address !== '').slice(0, SERVERS_MAX)
 }
 
-interface DatabaseServer {
+interface DatabaseServer extends Pick<PrimaryServerJson, 'isDrained' | 'patroniPort'> {
   readonly address: string
   readonly isRegistered: boolean
   readonly role: InstanceRole | undefined
@@ -98,6 +110,8 @@ function serverToJson(
     role: role ?? recorded,
     reports: results[0]?.role ?? null,
     error: results[0]?.error || null,
+    isDrained: server.isDrained,
+    patroniPort: server.patroniPort,
     order: index < 0 ? null : index + 1,
     timeline: evidence?.timeline ?? null,
     systemId: evidence?.systemId ?? null,

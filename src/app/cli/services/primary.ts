@@ -27,6 +27,7 @@ export async function runPrimary(
   else if (args.output === 'yaml') context.write(formatRows(rows, 'yaml'))
   else {
     const [summary = '', ...advice] = describeState(response, commandFor(args))
+    advice.push(...asObjects<PrimaryServerJson>(response.servers).flatMap(describeOmission))
     const isSilent = response.isCurrent === false
     const notes = isSilent ? ['the checking member did not respond, so results are missing'] : []
     const table = formatRows(rows, 'table', HEADINGS)
@@ -50,10 +51,55 @@ async function namePrimary(
     write(formatRows([{ service, primary, changed, superseded }], 'yaml'))
   else {
     const outcome = `${primary} is ${changed ? 'now' : 'already'} the primary of ${service}`
-    const losers = `superseded: ${superseded.join(', ')} (stop them, or rebuild them as replicas)`
-    write(formatLines(superseded.length === 0 ? [outcome] : [outcome, losers]))
+    const state = await getCairnApi(url, 'service/primary', serviceParams(args)).catch(() => {})
+    const servers = asObjects<PrimaryServerJson>(asObject(state)['servers'])
+    write(formatLines([outcome, ...describeNaming(primary, superseded, servers)]))
   }
   return 0
+}
+
+/** Returns what is left to do after a primary was named. `servers` is empty if it is unreadable. */
+function describeNaming(
+  primary: string,
+  superseded: readonly string[],
+  servers: readonly Unvalidated<PrimaryServerJson>[],
+): readonly string[] {
+  const winner = servers.find(({ address }) => address === primary)
+  // An address that is no longer registered may be a former one of the primary itself.
+  const losers = superseded.filter(
+    (mark) => !winner || servers.some(({ address }) => address === mark),
+  )
+  const isUnconfirmed =
+    winner !== undefined && (winner.reports !== 'primary' || winner.error !== null)
+  return [
+    losers.length > 0 &&
+      `superseded: ${losers.join(', ')} (stop them, or rebuild them as replicas)`,
+    isUnconfirmed &&
+      `DNS returns it once a check confirms that. Last check: ${lastCheckOf(winner)}`,
+    ...(winner ? describeOmission({ ...winner, role: 'primary' }) : []),
+  ].filter((line) => line !== false)
+}
+
+/** Explains why DNS omits a server that looks usable. */
+function describeOmission(server: Unvalidated<PrimaryServerJson>): readonly string[] {
+  const address = asString(server.address)
+  if (server.role === 'primary' && server.isDrained === true) {
+    return [`${address} is drained or disabled, so DNS omits it. See cairn drain --undo.`]
+  }
+  if (server.role !== 'superseded' || server.reports !== 'replica') return []
+  return [`${address} stays superseded until it replicates from the primary, or cairn reinstate.`]
+}
+
+function describeMissingPrimary({
+  servers,
+  recordedPrimary,
+}: Unvalidated<PrimaryResponse>): string {
+  const last = asObjects<PrimaryServerJson>(servers).find(
+    (each) => each.address === recordedPrimary,
+  )
+  return last?.patroniPort === undefined
+    ? 'Start the primary, repair its check, or promote a replica. Cairn does not promote.'
+    : 'The check asks Patroni, so PostgreSQL may still run. Start Patroni, and see patronictl list.'
 }
 
 /** Returns the command that names a primary of the same service. */
@@ -107,23 +153,27 @@ function describeState(response: Unvalidated<PrimaryResponse>, command: string):
         `${service} has no primary${primary === '' ? '' : `; the last one was ${primary}${named}`}`,
         hasSuperseded
           ? `Only a superseded server claims the role. If it has the data to keep, run: ${forced}`
-          : 'Start the primary, repair its check, or promote a replica. Cairn does not promote.',
+          : describeMissingPrimary(response),
       ]
     default:
       return [`this member cannot know the roles of ${service}: ask another member`]
   }
 }
 
-function serverRow(server: Unvalidated<PrimaryServerJson>): OutputRow {
-  const { order, reports, isRegistered } = server
-  const error = asString(server.error)
+function lastCheckOf({ reports, error, patroniPort }: Unvalidated<PrimaryServerJson>): string {
   const claim = typeof reports === 'string' ? `reports ${reports}` : ''
-  const result = [claim, describeFailure(error) ?? error].filter((text) => text !== '').join('; ')
+  const failure = describeFailure(asString(error)) ?? asString(error)
+  const port = failure !== '' && typeof patroniPort === 'number' ? ` (port ${patroniPort})` : ''
+  return [claim, failure + port].filter((text) => text !== '').join('; ') || 'no role'
+}
+
+function serverRow(server: Unvalidated<PrimaryServerJson>): OutputRow {
+  const { order, isRegistered } = server
   return {
     address: asString(server.address),
     role: asString(server.role),
     order: typeof order === 'number' ? (order === 1 ? 'first' : 'later') : '',
-    last: isRegistered === false ? 'not registered' : result || 'no role',
+    last: isRegistered === false ? 'not registered' : lastCheckOf(server),
     timeline: asString(server.timeline),
     position: asString(server.position),
     systemId: asString(server.systemId),

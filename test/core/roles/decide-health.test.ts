@@ -1,0 +1,21 @@
+import { expect, test } from 'vitest'
+import { PASSED } from '../../../src/core/health/check.ts'
+import { decideHealth } from '../../../src/core/roles/decide-health.ts'
+import { observe } from '../../../src/core/roles/observation.ts'
+import { instance } from '../registry/build.ts'
+
+test('a database that a peer has seen recover is healthy at once, and its failures count anew', () => {
+  const input = {
+    instance: instance(1, { kind: 'persistent', healthy: false, down: 'checks' }),
+    streak: { passed: 0, failed: 5 },
+    thresholds: { rise: 3, fall: 3 },
+    own: undefined,
+    verdict: observe(undefined, PASSED, { startedAt: 0, now: 0, intervalMs: 1_000 }),
+    isKept: false,
+  }
+  expect(decideHealth({ ...input, isHealthyOnPeer: false })).toEqual({ streak: input.streak })
+  expect(decideHealth({ ...input, isHealthyOnPeer: true })).toEqual({
+    streak: { passed: 0, failed: 0 },
+    change: PASSED,
+  })
+})

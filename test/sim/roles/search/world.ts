@@ -1,0 +1,178 @@
+// The databases of the model together with one Cairn server, reduced to its pure rules.
+
+import type { ProbeResult } from '../../../../src/core/health/check.ts'
+import { decideRoles } from '../../../../src/core/roles/decide-roles.ts'
+import { observe, type Observation } from '../../../../src/core/roles/observation.ts'
+import { restoredRecord } from '../../../../src/core/roles/operator-decisions.ts'
+import {
+  NO_RECORD,
+  type Contest,
+  type PrimaryRecord,
+} from '../../../../src/core/roles/primary-record.ts'
+import { isSameFinding } from '../../../../src/engine/roles/service-results.ts'
+import { instance } from '../../../core/registry/build.ts'
+import { LOST } from '../../prober.ts'
+import * as model from './databases.ts'
+
+export interface Rules {
+  readonly decideRoles: typeof decideRoles
+  readonly observe: typeof observe
+  readonly restoredRecord: typeof restoredRecord
+}
+
+export const RULES: Rules = { decideRoles, observe, restoredRecord }
+
+const INTERVAL_MS = 1_000
+const KEYS = [0, 1, 2].map((n) => instance(n).key)
+const ROUNDS_MAX = 8
+
+export interface World {
+  readonly product: model.Product
+  readonly servers: readonly model.Server[]
+  now: number
+  hasQuorum: boolean
+  /** Whether checks reach the databases. Cairn also misses events in this way while it is down. */
+  hasNetwork: boolean
+  record: PrimaryRecord
+  recordSince: number
+  /** The record before the first event. */
+  readonly backup: PrimaryRecord
+  knownContest: Contest | undefined
+  seen: readonly (Observation | undefined)[]
+  roles: readonly (string | undefined)[]
+  /** The server that the name returned last, and its history then. Only the judge uses them. */
+  named: number
+  namedHistory: number | undefined
+  /** A successor that this process of Cairn saw without a quorum. Only the judge uses it. */
+  unstored: number | undefined
+}
+
+/** Returns a working service, whose primary A is recorded and in a backup. */
+export function createWorld(product: model.Product, count: number, rules: Rules): World {
+  const world: World = {
+    product,
+    servers: model.createServers(count),
+    now: 1,
+    hasQuorum: true,
+    hasNetwork: true,
+    record: NO_RECORD,
+    recordSince: 0,
+    backup: NO_RECORD,
+    knownContest: undefined,
+    seen: [],
+    roles: [],
+    named: 0,
+    namedHistory: 1,
+    unstored: undefined,
+  }
+  settle(world, rules, false)
+  return { ...world, backup: world.record }
+}
+
+export function listEvents(world: World): readonly string[] {
+  return [
+    ...model.listServerEvents(world.product, world.servers),
+    'Cairn restarts',
+    world.hasQuorum ? 'Cairn loses its quorum' : 'Cairn regains its quorum',
+    world.hasNetwork ? 'Cairn loses its network' : 'Cairn regains its network',
+    'Cairn is restored from the start',
+    'Cairn is restored from now',
+  ]
+}
+
+/** Returns the world after an event and the checks that follow, in either order of the servers. */
+export function advance(before: World, event: string, rules: Rules, isReversed = false): World {
+  const world = { ...before, servers: Array.from(before.servers, (server) => ({ ...server })) }
+  const now = ++world.now
+  if (event.endsWith('quorum')) world.hasQuorum = !world.hasQuorum
+  else if (event.endsWith('network')) world.hasNetwork = !world.hasNetwork
+  else if (event.startsWith('Cairn')) {
+    Object.assign(world, { seen: [], roles: [], knownContest: undefined })
+    const backup = event.endsWith('now') ? world.record : world.backup
+    if (event.includes('restored')) store(world, rules.restoredRecord(backup, undefined, now))
+  } else model.applyServerEvent(world.product, world.servers, event, { now, newHistory: now })
+  settle(world, rules, isReversed)
+  return world
+}
+
+export function checkResultOf(
+  { product, servers, hasNetwork, now }: World,
+  i: number,
+): ProbeResult {
+  return hasNetwork ? model.reportOf(product, servers, i, now) : LOST.finding
+}
+
+/** Checks the servers in turn, and decides when the driver would, until nothing changes. */
+function settle(world: World, rules: Rules, isReversed: boolean): void {
+  const order = isReversed ? [...world.servers.keys()].toReversed() : [...world.servers.keys()]
+  const all = (world.seen = world.servers.map((_server, i) => world.seen[i]))
+  for (let round = 0; round < ROUNDS_MAX; round++) {
+    const { record } = world
+    let hasNews = false
+    for (const i of order) {
+      const times = { startedAt: ++world.now, now: ++world.now, intervalMs: INTERVAL_MS }
+      const seen = rules.observe(all[i], checkResultOf(world, i), times)
+      const isNews = !isSameFinding(all[i], seen)
+      hasNews ||= isNews
+      all[i] = seen
+      if ((isNews || i === order.at(-1)) && !all.includes(undefined)) decide(world, rules)
+    }
+    if (!hasNews && record === world.record) return
+  }
+  throw new Error(`the record keeps changing: ${JSON.stringify(world)}`)
+}
+
+function decide(world: World, rules: Rules): void {
+  const { record, recordSince, knownContest, now } = world
+  const keys = KEYS.slice(0, world.servers.length)
+  const { roles, contest, write } = rules.decideRoles({
+    candidates: keys.map((key, i) => ({ key, address: model.addressAt(i), seen: world.seen[i] })),
+    record,
+    recordSince,
+    knownContest,
+    now,
+    wall: now,
+    keepMs: Infinity,
+    intervalMs: INTERVAL_MS,
+    isUpgraded: true,
+  })
+  world.roles = keys.map((key) => roles.get(key)?.role)
+  world.knownContest = contest
+  if (write !== undefined && world.hasQuorum) store(world, write)
+}
+
+function store(world: World, record: PrimaryRecord): void {
+  world.record = record
+  world.recordSince = world.now
+}
+
+/** Returns a text that is equal for worlds that differ only in times, terms and identifiers. */
+export function stateKeyOf(world: World): string {
+  const { servers, record, backup, knownContest } = world
+  const ids = new Map<unknown, number>([[undefined, 0]])
+  const rename = (id?: number | string): number => ids.getOrInsert(id && `${id}`, ids.size)
+  const ofContest = (contest: Contest | undefined): unknown =>
+    contest && [
+      contest.rivals.map(({ address, evidence }) => [address, rename(evidence?.systemId)]),
+      world.product === 'mysql' && servers.map(({ bootAt }) => bootAt >= contest.since),
+    ]
+  const ofRecord = ({
+    primary,
+    superseded,
+    restored,
+    lineage,
+    contest,
+  }: PrimaryRecord): unknown => {
+    return [primary, superseded.toSorted(), !restored, rename(lineage?.id), ofContest(contest)]
+  }
+  return JSON.stringify([
+    servers.map(({ isUp, isWritable, rejectsMonitor, source, history, loss }) => {
+      return [isUp, isWritable, rejectsMonitor, source, rename(history), loss]
+    }),
+    [world.hasQuorum, world.hasNetwork],
+    [world.named, rename(world.namedHistory), world.unstored],
+    [ofRecord(record), rename(backup.lineage?.id)],
+    knownContest?.term === record.term + 1 && ofContest(knownContest),
+    world.seen.map((seen) => seen?.lockout?.after),
+  ])
+}

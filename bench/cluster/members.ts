@@ -100,6 +100,7 @@ export async function startMembers(
   program: string,
   directory: string,
   stack: AsyncDisposableStack,
+  hasChecks = false,
 ): Promise<readonly BenchMember[]> {
   const members = ['a', 'b', 'c'].map((name, index) => {
     return new BenchMember(name, `127.0.0.${11 + index}`, directory)
@@ -109,7 +110,7 @@ export async function startMembers(
   for (const [index, member] of members.entries()) {
     mkdirSync(member.directory)
     const server = `[server]\ndata_dir = "${member.directory}"\nlisten = "${member.host}"\n`
-    writeFileSync(member.settingsFile, `${server}[health]\nchecks = false\n`)
+    writeFileSync(member.settingsFile, `${server}[health]\nchecks = ${hasChecks}\n`)
     const init = ['init', ...members.map(({ name, host }) => `${name}=${host}`)]
     await cairn(member, 'cluster', ...(index ? ['join', `${member.name}.cairn-member.json`] : init))
   }

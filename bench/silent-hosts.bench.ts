@@ -30,8 +30,12 @@ async function declare(member: BenchMember, service: number, port: number): Prom
   )
   const body = new URLSearchParams({ definition: JSON.stringify({ instances }) })
   const path = `/cairn/v1/service/definition?serviceName=s${service}`
-  const response = await member.request(path, { method: 'PUT', body })
-  if (!response.ok) throw new Error(await response.text())
+  await until(async () => {
+    const response = await member.request(path, { method: 'PUT', body })
+    const text = await response.text()
+    if (!response.ok && !text.includes('"late"')) throw new Error(text)
+    return response.ok
+  })
 }
 
 /** Waits until every member's DNS table has at least, or at most, a number of healthy instances. */
@@ -96,6 +100,8 @@ async function main(): Promise<void> {
     `the silent half has left DNS after ${seconds.toFixed(1)} s; usual: ${USUAL_SECONDS} s`,
   )
   await sleep(COUNTED_SECONDS * 1_000)
+  const silent = await read(/^cairn_checks_total.*silent/)
+  console.log(`checks without a response, by member: ${silent.join(', ')}`)
   const others = (await read(failures)).map((total, i) => total - (earlier[i] ?? 0) - count / 2)
   console.log(`other instances that became unhealthy, by member: ${others.join(', ')}`)
   if (seconds > 2 * USUAL_SECONDS || others.some((each) => each !== 0)) process.exitCode = 1

@@ -11,7 +11,7 @@ export const SERVFAIL_HINTS: ReadonlyMap<number, string> = new Map([
   [
     EDE.ROLES_UNKNOWN,
     'the name returns a database primary or replica, and this server does not know the current ' +
-      'roles: it has just started, cannot reach the member that runs the checks (see cairn ' +
+      'roles: it has just started, cannot reach a majority of the members (see cairn ' +
       'cluster status), or has reached dns.table_bytes',
   ],
   [EDE.CACHED_ERROR, 'the upstream servers failed recently; retry in 5 s'],

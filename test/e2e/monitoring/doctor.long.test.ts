@@ -34,12 +34,13 @@ function doctor({ args = [], env = [], on = machine, url = on.server.url }: Opti
   const command = [process.execPath, MAIN, 'doctor', ...args, ...flags, '-o', 'json']
   const output = on.inside('env', ...env, 'sh', '-c', 'timeout 60 "$@"; echo $?', 'sh', ...command)
   const [, json = '', code] = /^([^]*\])\n(\d+)\n$/.exec(output) ?? [undefined, output]
-  const findings: Finding[] = JSON.parse(json)
+  // The upstream starts after the server, and tests block it. The next probe can take 30 s.
+  const findings = (JSON.parse(json) as Finding[]).filter(
+    ({ message }) => !message.startsWith(`The upstream DNS server ${UPSTREAM}`),
+  )
   const problems = findings
     .filter(({ status }) => status === 'fail' || status === 'warn')
     .filter(({ message }) => !message.startsWith('authentication is disabled'))
-    // The upstream starts after the server, and tests block it. The next probe can take 30 s.
-    .filter(({ message }) => !message.startsWith(`The upstream DNS server ${UPSTREAM}`))
     .map(({ status, check, message, advice }) => `${status} ${check}: ${message}. ${advice}`)
   return { code: Number(code), findings, problems }
 }

@@ -1,6 +1,8 @@
 import { planDefinition, type DefinitionRequest, type Plan } from '../../core/definitions/plan.ts'
 import { applyChanges } from '../../core/registry/apply-changes.ts'
 import type { RegistryChange } from '../../core/registry/changes.ts'
+import type { InstanceKey } from '../../core/registry/ids.ts'
+import type { Instance } from '../../core/registry/instance.ts'
 import { metadataCharCount } from '../../core/registry/instances.ts'
 import { parseLeaseTimes } from '../../core/registry/lease-times.ts'
 import { overriddenValues, remainingOverride } from '../../core/registry/override.ts'
@@ -11,7 +13,7 @@ import {
   type ServiceSettings,
 } from '../../core/registry/state.ts'
 import { addressOf } from '../../core/roles/primary-record.ts'
-import { CHANGES_PER_WRITE_MAX } from '../../core/store/write.ts'
+import { CHANGES_PER_WRITE_MAX, type EntryChange } from '../../core/store/write.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { WriteService } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
@@ -23,7 +25,16 @@ const BATCH_MAX = CHANGES_PER_WRITE_MAX / 2
 /** Maximum characters of metadata in a batch of several instances. */
 const BATCH_LENGTH_MAX = 200_000
 
-type Deps = Pick<NamingDeps, 'registry' | 'durable' | 'builder' | 'collisions' | 'primaries'>
+interface Deps extends Pick<NamingDeps, 'registry' | 'durable' | 'builder' | 'collisions'> {
+  readonly primaries: NamingDeps['primaries'] & {
+    /** Returns the store writes with which new instances replace or inherit a primary. */
+    entriesForAddition(
+      grant: Grant<WriteService>,
+      instances: readonly Instance[],
+      removed: readonly InstanceKey[],
+    ): readonly EntryChange[]
+  }
+}
 
 interface CheckedPlan extends Plan {
   /** The names that the service gets, and that its owner has also applied to another service. */

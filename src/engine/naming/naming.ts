@@ -94,12 +94,6 @@ export interface NamingDeps {
   readonly http: HttpRegistrations
   readonly bridges: ImportStatus
   readonly primaries: {
-    /** Returns the store writes with which new instances replace or inherit a primary. */
-    entriesForAddition(
-      grant: Grant<WriteService>,
-      instances: readonly Instance[],
-      removed: readonly InstanceKey[],
-    ): readonly EntryChange[]
     /** Returns the store writes with which removed instances leave a contest for the primary. */
     entriesForRemoval(
       grant: Grant<WriteService>,

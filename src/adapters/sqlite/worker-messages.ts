@@ -46,7 +46,7 @@ export interface SqlitePage {
 }
 
 /** A change committed in the replicated store, with that store's revision. */
-export interface ReplicatedChange {
+interface ReplicatedChange {
   readonly revision: number
   readonly changes: readonly EntryChange[]
 }

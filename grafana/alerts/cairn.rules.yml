@@ -76,6 +76,7 @@ groups:
             {{- else if eq $reason "expired" }} the last instance stopped sending heartbeats
             {{- else if eq $reason "in_demand" }} all instances are gone, but clients still use the name
             {{- else if eq $reason "no_primary" }} no server is confirmed as the primary
+            {{- else if eq $reason "primary_drained" }} the primary is drained or disabled
             {{- else if eq $reason "no_replica" }} no healthy server is confirmed as a replica
             {{- else if eq $reason "contested" }} several servers claim to be the primary
             {{- else if eq $reason "only_superseded" }} only a superseded primary runs

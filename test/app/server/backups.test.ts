@@ -1,13 +1,16 @@
-import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { expect, test } from 'vitest'
+import { lastDue } from '../../../src/adapters/schedule/daily.ts'
 import { SqliteStore } from '../../../src/adapters/sqlite/sqlite-store.ts'
 import { BackupManager } from '../../../src/app/server/backups.ts'
 import { resolveSettings, type Env } from '../../../src/app/settings/read.ts'
 import type { DurableStore } from '../../../src/engine/ports.ts'
 import { newTempDir } from '../../contracts/temp-dir.ts'
 import { SimClock } from '../../sim/clock.ts'
+
+const HOUR_MS = 3_600_000
 
 function settingsIn(dataDir: string, more: Env = {}) {
   const env = { CAIRN_SERVER_DATA_DIR: dataDir, ...more }
@@ -83,4 +86,40 @@ test('a backup missed while the server was down is made after startup', async ()
   clock.pass(60_000)
   second.stop()
   expect(events).toHaveLength(2)
+})
+
+test.each([
+  ['03:17', true],
+  ['off', false],
+])('with backup.time %s, a failure makes the backup overdue: %s', async (time, isOverdue) => {
+  const dir = newTempDir()
+  await using store = await SqliteStore.open(join(dir, 'durable.db'))
+  const settings = settingsIn(dir, { CAIRN_BACKUP_TIME: time })
+  const backups = new BackupManager(settings, store, { event: () => undefined }, new SimClock())
+  writeFileSync(join(dir, 'backups'), '')
+  await backups.create()
+  expect(backups.isOverdue).toBe(isOverdue)
+  rmSync(join(dir, 'backups'))
+  await backups.create()
+  expect(backups.isOverdue).toBe(false)
+})
+
+test('a missing backup is overdue an hour after the start or after its due time', async () => {
+  const dir = newTempDir()
+  await using store = await SqliteStore.open(join(dir, 'durable.db'))
+  const clock = new SimClock()
+  const settings = settingsIn(dir, { CAIRN_BACKUP_TIME: '03:17' })
+  const nextDue = (): number =>
+    lastDue({ hour: 3, minute: 17 }, new Date(clock.wall() + 24 * HOUR_MS)).getTime()
+  clock.pass(nextDue() - clock.wall())
+  const backups = new BackupManager(settings, store, { event: () => undefined }, clock)
+  clock.pass(HOUR_MS - 1)
+  expect(backups.isOverdue).toBe(false)
+  clock.pass(1)
+  expect(backups.isOverdue).toBe(true)
+  await backups.create()
+  clock.pass(nextDue() + HOUR_MS - 1 - clock.wall())
+  expect(backups.isOverdue).toBe(false)
+  clock.pass(1)
+  expect(backups.isOverdue).toBe(true)
 })

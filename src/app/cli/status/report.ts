@@ -37,16 +37,46 @@ const NAMES_MAX = '500'
 const HIDDEN = 'Only an administrator can see its problems'
 const CANNOT_WRITE = 'Failing: writes are rejected, and database names can fail'
 
+// A server of 0.4.0 counts these two problems in its overview, but does not describe them.
+const OLD_DISK_FULL: Unvalidated<ClusterProblemJson> = {
+  code: 'disk_full',
+  severity: 'error',
+  message: "The server's disk is full.",
+  advice: 'Free space on its host. For the usage',
+  command: 'df -h',
+}
+const OLD_ZONE_BROKEN: Unvalidated<ClusterProblemJson> = {
+  code: 'zone_broken',
+  severity: 'warning',
+  message: 'A zone file has errors.',
+  advice: "Find the errors on the server's host",
+  command: 'cairn server --check-config',
+}
+
 export async function fetchStatusReport(url: string): Promise<StatusReport> {
   const me = asObject<Me>(await getCairnApi(url, 'me'))
   const [overview, cluster] = await Promise.all([
     getCairnApi(url, 'overview', { limit: NAMES_MAX }).then(asObject<OverviewResponse>),
     me.isAdmin === true ? getCairnApi(url, 'cluster') : undefined,
   ])
+  return buildStatusReport(me, overview, cluster)
+}
+
+/** Combines the server's responses. `cluster` is undefined unless the user is an administrator. */
+export function buildStatusReport(
+  me: Unvalidated<Me>,
+  overview: Unvalidated<OverviewResponse>,
+  cluster: unknown,
+): StatusReport {
   const health = asObject<ClusterHealthJson>(asObject<ClusterResponse>(cluster).health)
-  const problems = asObjects<ClusterProblemJson>(health.problems ?? overview.problems)
   const count = (...codes: readonly ProblemJson['code'][]): number =>
     codes.reduce((sum, code) => sum + Number(asObject(overview.counts)[code] ?? 0), 0)
+  const isOld = overview.problems === undefined
+  const problems: StatusReport['problems'] = [
+    ...asObjects<ClusterProblemJson>(health.problems ?? overview.problems),
+    ...(isOld && count('disk_full') > 0 ? [OLD_DISK_FULL] : []),
+    ...(isOld && count('broken_zone') > 0 ? [OLD_ZONE_BROKEN] : []),
+  ]
   const services = {
     total: Number(overview.services) + Number(overview.removed ?? 0),
     down: count('no_instance', 'no_healthy'),
@@ -60,7 +90,6 @@ export async function fetchStatusReport(url: string): Promise<StatusReport> {
   const isError =
     cannotWrite || services.down > 0 || problems.some(({ severity }) => severity === 'error')
   const verdict = asString(health.verdict) || (cannotWrite ? CANNOT_WRITE : HIDDEN)
-  const isOld = overview.problems === undefined
   return {
     status: isError ? 'error' : problems.length + names.length > 0 ? 'warning' : 'ok',
     verdict: isOld ? `${verdict}. Servers before 0.5.0 report only some problems.` : verdict,

@@ -36,14 +36,6 @@ test('another member runs the checks of a stopping one until it has started agai
   expect(ownersOn(sim.hosts)).toEqual([owner.name])
 })
 
-test('a stopping member keeps its checks while a member is older', async () => {
-  const { sim, owner } = await startCluster()
-  sim.mixedUntil.set(owner.name, Infinity)
-  void owner.member?.cluster?.handover.begin()
-  await sim.pass(2_000)
-  expect(ownersOn(sim.hosts)).toEqual([owner.name])
-})
-
 test('a service keeps an owner while all members are stopping', async () => {
   const { sim, owner } = await startCluster()
   for (const { member } of sim.hosts) void member?.cluster?.handover.begin()

@@ -356,12 +356,13 @@ export class ClusterInvariants {
     }
     ghost.seconds++
     const text = `${describe(client)} died at ${diedAt.toFixed(1)} s`
-    if (ghost.isGone && ++ghost.back > this.#lag && dead > (client.isGrpc ? 95 : 35)) {
-      this.#fail('returns', `${text}, but reappeared on ${host.name}`)
-    }
     const isReturning = ({ returnedAt }: ClusterClient): boolean =>
       now - (seconds(returnedAt) ?? -Infinity) <= BOUND.wave.quiet + this.#lag
     const isInWave = client.isGrpc && this.#sim.clients.some(isReturning)
+    // A member that was cut off has missed the wave, and gets the instance back from the others.
+    if (ghost.isGone && !isInWave && ++ghost.back > this.#lag && dead > (client.isGrpc ? 95 : 35)) {
+      this.#fail('returns', `${text}, but reappeared on ${host.name}`)
+    }
     if (Math.min(dead, ghost.seconds) > (isInWave ? BOUND.wave : BOUND).ghost)
       this.#fail('ghost', `${text}, but is still listed on ${host.name}`)
   }

@@ -64,7 +64,7 @@ interface RunningCheck {
   readonly startedAt: Millis
   readonly at: Millis
   readonly freeSlot: () => void
-  readonly isRepeat: boolean
+  isRepeat: boolean
   endsAt: number
 }
 
@@ -371,9 +371,12 @@ export class ProbeDriver implements Disposable {
   #isStartable(target: ProbeTarget, now: Millis): boolean {
     if (target.isCancelled || !this.#claim(target, now)) return false
     const { registry, switches, rng } = this.#deps
+    const running = this.#running.get(target)
     // The saved health would overwrite a result, and history and webhooks start after the load.
     if (registry.load.isLoading) this.#schedule.addAt(target, now + rng.f64() * RETRY_MS)
-    else if (!switches.current.healthCheckEnabled || this.#running.has(target)) {
+    else if (!switches.current.healthCheckEnabled || running !== undefined) {
+      // A repeated check that takes the place of a due check must count like that check.
+      if (running !== undefined) running.isRepeat = false
       this.#scheduleNext(target, now)
     } else if (this.#startup.isReadyFor(target.check)) return true
     else this.#schedule.addAt(target, now + STARTUP_POLL_MS)

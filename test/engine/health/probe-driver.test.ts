@@ -1,7 +1,9 @@
 import { describe, expect, test } from 'vitest'
+import type { MemberName } from '../../../src/core/cluster/ids.ts'
 import { newWriteId } from '../../../src/core/store/ids.ts'
 import { connectionId, parseWeight } from '../../../src/core/registry/ids.ts'
 import { encodeInstanceRecord, instanceRecordKey } from '../../../src/core/registry/records.ts'
+import { millis } from '../../../src/kernel/brand.ts'
 import { SeededRng } from '../../../src/kernel/rng.ts'
 import { instance, ref } from '../../core/registry/build.ts'
 import { LOST, REFUSED, HEALTHY_TARGET, type ProbeBehavior } from '../../sim/prober.ts'
@@ -257,4 +259,19 @@ describe('when this server may be partitioned', () => {
     expect(results?.[1]).toMatchObject({ outcome: 'passed', error: '', tookMs: 1 })
     expect(nextInMs).toBeLessThanOrEqual(7_000)
   })
+})
+
+test("a peer's requests for second opinions do not displace a member's own checks", async () => {
+  const built = await withOne()
+  const [self, peer] = ['a', 'b'] as [MemberName, MemberName]
+  const request = JSON.stringify({ requests: [instanceRecordKey(ORDERS, ONE.key)] })
+  built.prober.targets.set(AT, LOST)
+  built.member.probes.joinCluster({
+    self,
+    others: [peer],
+    handle: (_topic, receive) => void built.clock.every(millis(10), () => receive(request, peer)),
+    notify: () => {},
+  })
+  built.clock.pass(25_000)
+  expect(isHealthy(built)).toBe(false)
 })

@@ -109,7 +109,6 @@ describe.skipIf(!hasOpenssl)('non-members are rejected without affecting members
     ['no certificate', 'certificate', () => ({})],
     ['a certificate from another CA', 'certificate', () => ({ ...untrustedIdentity('b') })],
     ['a valid certificate for another name', 'name', (all) => ({ ...all.identityOf('stranger') })],
-    ["the local member's name", 'name', (all) => ({ ...all.identityOf('a') })],
     [
       'another protocol',
       'certificate',
@@ -121,6 +120,12 @@ describe.skipIf(!hasOpenssl)('non-members are rejected without affecting members
     const socket = dial(all, { ALPNProtocols: [PEER_PROTOCOL], ...options(all) })
     await closed(socket)
     expect(all.members[0]?.read().refused).toMatchObject({ [cause]: 1 })
+    await expectDelivery(all)
+  })
+
+  test("the local member's name, whose holder learns only which process runs here", async () => {
+    await using all = await RealPeers.start(['a', 'b'])
+    await closed(dial(all, { ALPNProtocols: [PEER_PROTOCOL], ...all.identityOf('a') }))
     await expectDelivery(all)
   })
 

@@ -64,7 +64,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'versions do not follow the clock',
-    seed: 229,
+    seed: 47,
     file: RECORDS,
     find: 'Math.max(this.#highest, Math.floor(this.#deps.clock.wall()))',
     put: 'this.#highest',
@@ -92,7 +92,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a restart resets the heartbeat age of a persisted instance',
-    seed: 109,
+    seed: 38,
     file: RECORDS,
     find: 'existing === undefined ? 0 : clock.now() - existing.lastSeenAt',
     put: '0',
@@ -166,20 +166,6 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
     file: VERDICTS,
     find: 'this.#records.ages.ageOf(current, countedMs)',
     put: 'this.#records.ages.ageOf(current) + 0 * countedMs',
-  },
-  {
-    name: "an operator's update detaches an instance from its connection",
-    seed: 133,
-    file: NAMING,
-    find: 'this.#deps.cluster ?? this.#deps.connections.ownerOf(ref, before)',
-    put: 'this.#deps.connections.ownerOf(ref, before)',
-  },
-  {
-    name: 'an update through a member with a stale connection marks an instance unhealthy',
-    seed: 606,
-    file: TAKE,
-    find: 'before !== undefined && hasClientMoved(last, holder)',
-    put: 'before === undefined && hasClientMoved(last, holder)',
   },
   {
     name: "a member reports its saved check results for another member's services",

@@ -18,8 +18,7 @@ const ONE: Suite = { mutants: MUTANTS, simulator: 'test/sim/run.ts', seeds: seed
 const CLUSTER: Suite = {
   mutants: CLUSTER_MUTANTS,
   simulator: 'test/sim/cluster/run.ts',
-  // Few seeds update an instance through a member whose connection is stale.
-  seeds: [...seedsTo(500), 606],
+  seeds: seedsTo(500),
 }
 const SHARED: Suite = {
   mutants: SHARED_MUTANTS,

@@ -11,7 +11,6 @@ const MEMBERS = 'src/core/cluster/members.ts'
 const RECORD = 'src/core/distro/record.ts'
 const TAKE = 'src/core/distro/merge-record.ts'
 const CONNECTIONS = 'src/engine/naming/connections.ts'
-const NAMING = 'src/engine/naming/naming.ts'
 const HEALTH = 'src/engine/health/lease-expiry.ts'
 const ACCESS = 'src/engine/auth/authorizer.ts'
 

@@ -4,19 +4,16 @@ import { existsSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { CertificateKeyPair } from '../../../adapters/certificates/authority.ts'
 import { CairnError } from '../../../kernel/errors.ts'
-import { asObject, parseJson } from '../../../kernel/json.ts'
 import {
   findAuthority,
   missingCaKey,
   readIfPresent,
   readMemberAuthority,
 } from '../../cluster/member-certificates.ts'
-import { formatJson } from '../format-output.ts'
 import { PRIVATE_FILE_MODE, PUBLIC_FILE_MODE, writeOwnedFile } from '../../owned-files.ts'
 import type { ClusterHost } from './cluster-host.ts'
-import { parseClusterPlan, clusterPlanToJson, type ClusterPlan } from './plan.ts'
 
-function pathOf(settingsFile: string, name: 'ca.key' | 'ca.crt' | 'members.json'): string {
+function pathOf(settingsFile: string, name: 'ca.key' | 'ca.crt'): string {
   return join(dirname(settingsFile), 'cluster', name)
 }
 
@@ -34,17 +31,6 @@ export function deleteAuthority({ home, paths }: Pick<ClusterHost, 'home' | 'pat
   // If the settings file is in the data directory, these are the files of the new CA.
   if (pathOf(home.file, 'ca.key') === paths.caKey) return
   for (const name of ['ca.key', 'ca.crt'] as const) rmSync(pathOf(home.file, name), { force: true })
-}
-
-export function savePlan(settingsFile: string, plan: ClusterPlan): void {
-  const text = formatJson(clusterPlanToJson(plan))
-  writeOwnedFile(pathOf(settingsFile, 'members.json'), text, PUBLIC_FILE_MODE)
-}
-
-/** Returns the plan of the last member files. Undefined unless this host ran `init` with a list. */
-export function readPlan(settingsFile: string): ClusterPlan | undefined {
-  const text = readIfPresent(pathOf(settingsFile, 'members.json'))
-  return text === undefined ? undefined : parseClusterPlan(asObject(parseJson(text)))
 }
 
 /**

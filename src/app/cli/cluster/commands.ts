@@ -1,26 +1,22 @@
 import { unreachable } from '../../../kernel/assert.ts'
-import { CairnError } from '../../../kernel/errors.ts'
-import { managedMember } from '../../cluster/member-paths.ts'
 import type { CommandContext } from '../command-types.ts'
 import { readUtf8File } from '../config/files.ts'
-import { addMember, removeMember, renewMemberFiles, shareCaKey } from './add-remove.ts'
-import { hasAuthority } from './ca-files.ts'
+import { addMember, reissueAfterRemoval, renewMemberFiles } from './member-files/add-renew.ts'
 import { describeHost, type ClusterHost } from './cluster-host.ts'
 import { findEtcd } from './find-etcd.ts'
 import { setFloatingAddress } from './float.ts'
 import { formCluster } from './form-cluster.ts'
-import { distributeFiles, initCluster, joinWithFile } from './init.ts'
-import { isForLocalHost } from './join.ts'
+import { initWithList, joinWithFile } from './member-files/init.ts'
 import { superviseKeepalived } from './keepalived.ts'
-import { readMemberFile } from './member-file.ts'
+import { readMemberFile } from './member-files/member-file.ts'
+import { removeMember } from './remove-member.ts'
+import { shareCaKey } from './share-ca.ts'
 import { dropOldCa, trustNewCa } from './replace-ca.ts'
 import { rescue } from './rescue.ts'
-import { localSourceAddresses } from './source-addresses.ts'
 import { showOwner, showClusterStatus } from './status.ts'
 import { syncSharedSettings } from './sync.ts'
 import { joinWithToken, printTokens } from './token-join.ts'
-import { disableStockEtcd } from './units.ts'
-import type { ClusterArgs, InitialMembers } from './usage.ts'
+import type { ClusterArgs } from './usage.ts'
 
 /** The subcommands that work on this host's files and on etcd, instead of calling the server. */
 type LocalArgs = Exclude<ClusterArgs, { readonly verb: 'status' | 'owner' | 'sync' | 'keepalived' }>
@@ -66,7 +62,7 @@ function runLocally(args: LocalArgs, host: ClusterHost): Promise<void> {
     case 'add':
       return addMember({ ...args.member, isWitness: args.isWitness }, host)
     case 'remove':
-      return removeMember(args.name, host)
+      return removeMember(args.name, host, reissueAfterRemoval)
     case 'renew':
       return renewMemberFiles(args.sources, args.witness, host)
     case 'float':
@@ -80,18 +76,4 @@ function runLocally(args: LocalArgs, host: ClusterHost): Promise<void> {
     default:
       return unreachable(args)
   }
-}
-
-async function initWithList(members: InitialMembers, host: ClusterHost): Promise<void> {
-  const { home, settings } = host
-  if (managedMember(settings) !== undefined && !hasAuthority(home.file)) {
-    const advice = 'add members with `cairn cluster token NAME`'
-    throw new CairnError('already_exists', `this server is already in a cluster; ${advice}`)
-  }
-  const { servers, witness } = members
-  const voters = witness === undefined ? servers : [...servers, witness]
-  const sources = await localSourceAddresses(voters, home)
-  const files = await initCluster(members, home.file, new Date(), sources)
-  if (files.some((file) => isForLocalHost(file, home))) await disableStockEtcd(host)
-  distributeFiles(files, host)
 }

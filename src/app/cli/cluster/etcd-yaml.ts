@@ -1,6 +1,6 @@
 import { clientUrl, peerUrl, type MemberPaths } from '../../cluster/member-paths.ts'
 import type { MemberSetting } from '../../settings/sections/cluster.ts'
-import type { MemberFile } from './member-file.ts'
+import type { MemberFile } from './plan.ts'
 
 const HEADER =
   '# etcd settings for cairn-etcd.service. `cairn cluster` changes only the name, the URLs and\n' +

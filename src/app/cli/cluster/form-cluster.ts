@@ -20,9 +20,8 @@ import {
 import { awaitServer, ownName, printChanges, type ClusterHost } from './cluster-host.ts'
 import { becomeMember, etcdFile, installMemberFiles } from './join.ts'
 import { forceNewCluster } from './force-new-cluster.ts'
-import type { MemberFile } from './member-file.ts'
-import { newPlan } from './plan.ts'
-import { sourceHosts } from './source-addresses.ts'
+import { newPlan, type MemberFile } from './plan.ts'
+import { sourceHosts } from './source-hosts.ts'
 import { disableStockEtcd, hasUnits, printStartCommands, systemctl } from './units.ts'
 
 /**

@@ -15,7 +15,7 @@ import {
   writeOwnedFile,
   replaceFile,
 } from '../../owned-files.ts'
-import type { MemberFile } from './member-file.ts'
+import type { MemberFile } from './plan.ts'
 
 /** The local host's Cairn installation, as the `cairn cluster` commands need it. */
 export interface LocalInstall {

@@ -1,6 +1,6 @@
-import { invalid, type CairnError } from '../../../kernel/errors.ts'
+import type { CertificateKeyPair } from '../../../adapters/certificates/authority.ts'
 import type { ClusterMember } from '../../cluster/member-list.ts'
-import { parseMemberSetting, type MemberSetting } from '../../settings/sections/cluster.ts'
+import type { MemberSetting } from '../../settings/sections/cluster.ts'
 
 /** The membership of a cluster as member files describe it. */
 export interface ClusterPlan {
@@ -23,6 +23,17 @@ export interface ClusterPlan {
    * certificate.
    */
   readonly sources: readonly MemberSetting[]
+}
+
+/** Everything that a host needs to join a cluster, including its private key. */
+export interface MemberFile extends CertificateKeyPair, ClusterPlan {
+  readonly name: string
+  /** etcd's initial cluster state. `existing` means that the member joins a running cluster. */
+  readonly state: 'new' | 'existing'
+  /** The CA certificate in PEM format. */
+  readonly ca: string
+  /** The CA key. A server whose file lacks it fetches it from another member. */
+  readonly caKey?: string | undefined
 }
 
 export function newPlan(
@@ -54,54 +65,4 @@ export function planOf(
     added: list.filter((member) => !isFounder(member)).map(({ name }) => name),
     sources: saved?.sources ?? [],
   }
-}
-
-/** Converts a cluster plan to its JSON form. */
-export function clusterPlanToJson({ members, voters, token, added, sources }: ClusterPlan): object {
-  const lists = { members: textsOf(members), voters: textsOf(voters), sources: textsOf(sources) }
-  return { ...lists, added, token }
-}
-
-/** Reads a cluster plan from JSON. Throws `invalid_argument` if a field is missing. */
-export function parseClusterPlan(parsed: Readonly<Record<string, unknown>>): ClusterPlan {
-  const { members, voters, token, added = [], sources = [] } = parsed
-  if (typeof token !== 'string') throw missingFieldError('token')
-  return {
-    members: parseMemberList(members, 'members'),
-    voters: parseMemberList(voters, 'voters'),
-    token,
-    added: Array.isArray(added) ? added.map(String) : [],
-    sources: parseMemberList(sources, 'sources'),
-  }
-}
-
-export function missingFieldError(name: string): CairnError {
-  return invalid(`the field ${name} is missing`)
-}
-
-function parseMemberList(items: unknown, name: string): readonly MemberSetting[] {
-  if (!Array.isArray(items)) throw missingFieldError(name)
-  return items.map((item) => {
-    const member = parseMemberSetting(String(item))
-    if (member === undefined) throw invalid(`invalid member ${String(item)}`)
-    return member
-  })
-}
-
-/**
- * Returns a copy of `plan` with the addresses in `more` added to `sources`, the additional IP
- * addresses from which members connect to their peers. Drops duplicates, addresses of unknown
- * members, and each member's primary address.
- */
-export function withSources(plan: ClusterPlan, more: readonly MemberSetting[]): ClusterPlan {
-  const all = new Map([...plan.sources, ...more].map((source) => [source.text, source]))
-  const hosts = new Map(plan.voters.map(({ name, host }) => [name, host]))
-  const sources = [...all.values()].filter(({ name, host }) => {
-    return hosts.has(name) && hosts.get(name) !== host
-  })
-  return { ...plan, sources }
-}
-
-function textsOf(members: readonly MemberSetting[]): readonly string[] {
-  return members.map(({ text }) => text)
 }

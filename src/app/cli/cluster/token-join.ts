@@ -37,8 +37,7 @@ import { backUpLocalData, discardLocalData, moveEtcdData } from './discard-local
 import { issueOwnCertificate, listenedAddresses, withPeerPort } from './form-cluster.ts'
 import { installSharedSettings } from './install-shared-settings.ts'
 import { becomeMember, requireLocalAddress } from './join.ts'
-import type { MemberFile } from './member-file.ts'
-import { planOf } from './plan.ts'
+import { planOf, type MemberFile } from './plan.ts'
 import { disableStockEtcd, hasUnits, printStartCommands, systemctl } from './units.ts'
 import type { TokenJoinArgs } from './usage.ts'
 

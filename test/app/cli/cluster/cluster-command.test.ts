@@ -13,25 +13,25 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { readCommand } from '../../../../src/app/cli/parse-command.ts'
-import { initCluster, issueMemberFiles } from '../../../../src/app/cli/cluster/init.ts'
+import { initCluster, issueMemberFiles } from '../../../../src/app/cli/cluster/member-files/init.ts'
 import { becomeMember, type LocalInstall } from '../../../../src/app/cli/cluster/join.ts'
 import {
   readMemberFile,
   formatMemberFile,
-  type MemberFile,
-} from '../../../../src/app/cli/cluster/member-file.ts'
+} from '../../../../src/app/cli/cluster/member-files/member-file.ts'
 import { parseClusterCommand, type InitialMembers } from '../../../../src/app/cli/cluster/usage.ts'
 import {
   parseMemberSetting,
   type MemberSetting,
 } from '../../../../src/app/settings/sections/cluster.ts'
-import { planOf, withSources, type ClusterPlan } from '../../../../src/app/cli/cluster/plan.ts'
-import { checkSourceAddresses } from '../../../../src/app/cli/cluster/source-addresses.ts'
+import { planOf, type ClusterPlan, type MemberFile } from '../../../../src/app/cli/cluster/plan.ts'
+import { checkSourceAddresses } from '../../../../src/app/cli/cluster/member-files/source-addresses.ts'
 import { listDirectory } from '../../../../src/app/settings/files.ts'
 import { parseCommandLine } from '../../../../src/app/cli/argv.ts'
 import { parseMembers } from '../../../../src/app/cluster/member-list.ts'
 import { memberPaths } from '../../../../src/app/cluster/member-paths.ts'
-import { readPlan, requireAuthority } from '../../../../src/app/cli/cluster/ca-files.ts'
+import { readPlan, withSources } from '../../../../src/app/cli/cluster/member-files/saved-plan.ts'
+import { requireAuthority } from '../../../../src/app/cli/cluster/ca-files.ts'
 
 const NOW = new Date()
 const THREE = ['a=10.0.0.1', 'b=10.0.0.2', 'c=10.0.0.3']

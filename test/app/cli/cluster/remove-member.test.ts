@@ -2,9 +2,10 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { createAuthority } from '../../../../src/adapters/certificates/authority.ts'
-import { removeMember } from '../../../../src/app/cli/cluster/add-remove.ts'
+import { removeMember } from '../../../../src/app/cli/cluster/remove-member.ts'
+import { reissueAfterRemoval } from '../../../../src/app/cli/cluster/member-files/add-renew.ts'
 import { describeHost, type ClusterHost } from '../../../../src/app/cli/cluster/cluster-host.ts'
-import { initCluster } from '../../../../src/app/cli/cluster/init.ts'
+import { initCluster } from '../../../../src/app/cli/cluster/member-files/init.ts'
 import { becomeMember } from '../../../../src/app/cli/cluster/join.ts'
 import { parseMembers } from '../../../../src/app/cluster/member-list.ts'
 import { MemberStore } from '../../../../src/app/cluster/member-store.ts'
@@ -49,7 +50,10 @@ async function newMember(): Promise<ClusterHost> {
 
 test('of two simultaneous removals, the one that would leave no server fails', async () => {
   const host = await newMember()
-  const results = await Promise.allSettled([removeMember('b', host), removeMember('a', host)])
+  const results = await Promise.allSettled([
+    removeMember('b', host, reissueAfterRemoval),
+    removeMember('a', host, reissueAfterRemoval),
+  ])
   expect(results).toMatchObject([
     { status: 'fulfilled' },
     { reason: { message: 'a is the last server of the cluster' } },
@@ -63,7 +67,7 @@ test('a removal on the host that wrote the member files keeps a CA replacement g
   writeFileSync(host.paths.ca, bundle)
   writeFileSync(host.paths.nextCaKey, next.key)
 
-  await removeMember('b', host)
+  await removeMember('b', host, reissueAfterRemoval)
   expect(readFileSync(host.paths.ca, 'utf8')).toBe(bundle)
   expect(existsSync(host.paths.nextCaKey)).toBe(true)
 })

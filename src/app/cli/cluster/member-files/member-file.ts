@@ -1,20 +1,9 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
-import type { CertificateKeyPair } from '../../../adapters/certificates/authority.ts'
-import { asObject, parseJson } from '../../../kernel/json.ts'
-import { invalid, errorMessage } from '../../../kernel/errors.ts'
-import { formatJson } from '../format-output.ts'
-import { missingFieldError, parseClusterPlan, clusterPlanToJson, type ClusterPlan } from './plan.ts'
-
-/** Everything that a host needs to join a cluster, including its private key. */
-export interface MemberFile extends CertificateKeyPair, ClusterPlan {
-  readonly name: string
-  /** etcd's initial cluster state. `existing` means that the member joins a running cluster. */
-  readonly state: 'new' | 'existing'
-  /** The CA certificate in PEM format. */
-  readonly ca: string
-  /** The CA key. A server whose file lacks it fetches it from another member. */
-  readonly caKey?: string | undefined
-}
+import { asObject, parseJson } from '../../../../kernel/json.ts'
+import { invalid, errorMessage } from '../../../../kernel/errors.ts'
+import { formatJson } from '../../format-output.ts'
+import { missingFieldError, parseClusterPlan, clusterPlanToJson } from './saved-plan.ts'
+import type { MemberFile } from '../plan.ts'
 
 const VERSION = 1
 

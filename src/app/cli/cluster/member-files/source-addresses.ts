@@ -1,13 +1,13 @@
 import { X509Certificate } from 'node:crypto'
-import { invalid } from '../../../kernel/errors.ts'
+import { invalid } from '../../../../kernel/errors.ts'
 import {
   formatMemberSetting,
   parseMemberSetting,
   type MemberSetting,
-} from '../../settings/sections/cluster.ts'
-import { sourceAddressTo } from '../services/local-address.ts'
-import type { LocalInstall } from './join.ts'
-import type { MemberFile } from './member-file.ts'
+} from '../../../settings/sections/cluster.ts'
+import type { LocalInstall } from '../join.ts'
+import type { MemberFile } from '../plan.ts'
+import { sourceHosts } from '../source-hosts.ts'
 
 /**
  * Returns the source IP addresses that this host's routing table selects for reaching the other
@@ -46,15 +46,4 @@ async function sourcesOf(
 ): Promise<readonly MemberSetting[]> {
   const hosts = await sourceHosts(members.filter((member) => member.name !== name))
   return hosts.flatMap((host) => parseMemberSetting(formatMemberSetting(name, host)) ?? [])
-}
-
-/** Returns the addresses from which this host connects to `others`. */
-export async function sourceHosts(others: readonly MemberSetting[]): Promise<readonly string[]> {
-  const addresses = new Set(await Promise.all(others.map(({ host }) => sourceTo(host))))
-  return [...addresses].filter((address) => address !== undefined)
-}
-
-/** Returns the local source address used to reach `host`, or undefined if there is no route yet. */
-function sourceTo(host: string): Promise<string | undefined> {
-  return sourceAddressTo(host).catch(() => undefined)
 }

@@ -4,18 +4,18 @@ import {
   createAuthority,
   issueCertificate,
   type CertificateKeyPair,
-} from '../../../adapters/certificates/authority.ts'
-import { hasMemberStarted } from '../../../adapters/etcd/raft-status.ts'
-import { CairnError } from '../../../kernel/errors.ts'
-import { requireSettledCa } from '../../cluster/member-certificates.ts'
-import { rejoinAdvice } from '../../cluster/member-list.ts'
-import { clientUrl, managedMember } from '../../cluster/member-paths.ts'
-import type { MemberSetting } from '../../settings/sections/cluster.ts'
-import { hasAuthority, saveAuthority, savePlan } from './ca-files.ts'
-import { PRIVATE_FILE_MODE, writeOwnedFile } from '../../owned-files.ts'
-import { printChanges, type ClusterHost } from './cluster-host.ts'
-import { backUpLocalData, discardLocalData } from './discard-local-data.ts'
-import { sharedSettingsNotice } from './install-shared-settings.ts'
+} from '../../../../adapters/certificates/authority.ts'
+import { hasMemberStarted } from '../../../../adapters/etcd/raft-status.ts'
+import { CairnError } from '../../../../kernel/errors.ts'
+import { requireSettledCa } from '../../../cluster/member-certificates.ts'
+import { rejoinAdvice } from '../../../cluster/member-list.ts'
+import { clientUrl, managedMember } from '../../../cluster/member-paths.ts'
+import type { MemberSetting } from '../../../settings/sections/cluster.ts'
+import { hasAuthority, saveAuthority } from '../ca-files.ts'
+import { PRIVATE_FILE_MODE, writeOwnedFile } from '../../../owned-files.ts'
+import { printChanges, type ClusterHost } from '../cluster-host.ts'
+import { backUpLocalData, discardLocalData } from '../discard-local-data.ts'
+import { sharedSettingsNotice } from '../install-shared-settings.ts'
 import {
   becomeMember,
   etcdFile,
@@ -23,12 +23,28 @@ import {
   isForLocalHost,
   isServer,
   localMember,
-} from './join.ts'
-import { formatMemberFile, type MemberFile } from './member-file.ts'
-import { newPlan, withSources, type ClusterPlan } from './plan.ts'
-import { checkSourceAddresses } from './source-addresses.ts'
-import { disableStockEtcd, hasUnits, printStartCommands } from './units.ts'
-import type { InitialMembers } from './usage.ts'
+} from '../join.ts'
+import { formatMemberFile } from './member-file.ts'
+import { newPlan, type ClusterPlan, type MemberFile } from '../plan.ts'
+import { savePlan, withSources } from './saved-plan.ts'
+import { checkSourceAddresses, localSourceAddresses } from './source-addresses.ts'
+import { disableStockEtcd, hasUnits, printStartCommands } from '../units.ts'
+import type { InitialMembers } from '../usage.ts'
+
+/** Runs `cairn cluster init` with a list of members. */
+export async function initWithList(members: InitialMembers, host: ClusterHost): Promise<void> {
+  const { home, settings } = host
+  if (managedMember(settings) !== undefined && !hasAuthority(home.file)) {
+    const advice = 'add members with `cairn cluster token NAME`'
+    throw new CairnError('already_exists', `this server is already in a cluster; ${advice}`)
+  }
+  const { servers, witness } = members
+  const voters = witness === undefined ? servers : [...servers, witness]
+  const sources = await localSourceAddresses(voters, home)
+  const files = await initCluster(members, home.file, new Date(), sources)
+  if (files.some((file) => isForLocalHost(file, home))) await disableStockEtcd(host)
+  distributeFiles(files, host)
+}
 
 /**
  * Creates a cluster CA and saves it beside the settings file. Returns one file per member, to be

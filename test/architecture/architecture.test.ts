@@ -14,6 +14,7 @@ import {
   documentedCodes,
 } from './documents.ts'
 import { checkCycles, checkImports, checkOrder, checkPackages } from './imports.ts'
+import { readSources } from './tree.ts'
 import { strip } from './strip.ts'
 import {
   checkClocks,
@@ -42,6 +43,13 @@ describe('the architecture', () => {
     ['operators never have to open src', checkManual],
   ])('%s', (_, check) => {
     expect(check(ROOT)).toEqual([])
+  })
+
+  test('only the dispatcher imports the member-file commands', () => {
+    const importers = readSources(ROOT, ['src']).filter(({ text }) =>
+      text.includes('/member-files/'),
+    )
+    expect(importers.map(({ path }) => path)).toEqual(['src/app/cli/cluster/commands.ts'])
   })
 
   test('layers import in one direction', () => {

@@ -86,6 +86,16 @@ export function signCertificate(
   return sign(authority, subject, key, { notBefore, notAfter })
 }
 
+/** Issues a member certificate for another host's public key, valid for three years. */
+export function certifyPublicKey(
+  authority: CertificateKeyPair,
+  subject: CertificateSubject,
+  publicKey: string,
+  now: Date,
+): Promise<string> {
+  return signCertificate(authority, subject, publicKey, validity(now, MEMBER_DAYS).notAfter)
+}
+
 /** Returns a certificate that is valid as server and client for both peer and etcd connections. */
 async function sign(
   authority: CertificateKeyPair,
@@ -94,7 +104,7 @@ async function sign(
   period: ReturnType<typeof validity>,
 ): Promise<string> {
   const issuer = new X509Certificate(authority.cert)
-  const { publicKey } = await importKeys(key)
+  const publicKey = await importPublicKey(key)
   const cert = await X509CertificateGenerator.create({
     subject: [{ CN: [subject.name] }],
     issuer: issuer.subjectName,
@@ -134,9 +144,13 @@ function pemOf(cert: X509Certificate): string {
 
 async function importKeys(pem: string): Promise<Record<'privateKey' | 'publicKey', CryptoKey>> {
   const pkcs8 = new Uint8Array(createPrivateKey(pem).export({ format: 'der', type: 'pkcs8' }))
-  const spki = new Uint8Array(createPublicKey(pem).export({ format: 'der', type: 'spki' }))
   return {
     privateKey: await crypto.subtle.importKey('pkcs8', pkcs8, ALGORITHM, false, ['sign']),
-    publicKey: await crypto.subtle.importKey('spki', spki, ALGORITHM, true, ['verify']),
+    publicKey: await importPublicKey(pem),
   }
+}
+
+function importPublicKey(pem: string): Promise<CryptoKey> {
+  const spki = new Uint8Array(createPublicKey(pem).export({ format: 'der', type: 'spki' }))
+  return crypto.subtle.importKey('spki', spki, ALGORITHM, true, ['verify'])
 }

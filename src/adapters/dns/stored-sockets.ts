@@ -59,6 +59,11 @@ export class StoredSockets {
     })
   }
 
+  /** Returns whether the previous process had bound exactly this address. */
+  hasAddress(address: string): boolean {
+    return this.#passed.some((socket) => socket.address === address)
+  }
+
   /** Discards the waiting sockets for which `isNeeded` returns false. */
   retain(isNeeded: (socket: KeptSocket) => boolean): void {
     const unneeded = this.#waiting.filter((socket) => !isNeeded(socket))

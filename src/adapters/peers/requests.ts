@@ -113,9 +113,13 @@ export async function sendRequest(
 }
 
 function reasonOf(error: unknown): string {
-  return systemErrorCode(error) === 'ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL'
-    ? 'the member runs an older version of Cairn (upgrade it first)'
-    : errorMessage(error)
+  const code = systemErrorCode(error)
+  if (code === 'ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL') {
+    return 'this is no peer port, or the member runs an older version of Cairn (upgrade it first)'
+  }
+  const isPlain =
+    code === 'ERR_SSL_WRONG_VERSION_NUMBER' || code === 'ERR_SSL_PACKET_LENGTH_TOO_LONG'
+  return isPlain ? 'this is no peer port, because it does not use TLS' : errorMessage(error)
 }
 
 /** Reads one line of JSON and discards whatever follows it. */

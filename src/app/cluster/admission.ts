@@ -28,7 +28,10 @@ export async function admitMember(
   const { member, isRetry, tokens = before.tokens } = candidate
   const isSelf = ({ text }: ClusterMember): boolean => isRetry && text === member.text
   const voters = before.members.filter(({ joiningSince }) => joiningSince === undefined)
-  if (voters.some(isSelf)) return before
+  if (voters.some(isSelf)) {
+    await store.save(before, { tokens })
+    return before
+  }
   checkAdmission(before, await store.readRaft(), member, now)
   const joining = { ...member, joiningSince: now }
   const own = before.members.some(isSelf) ? findEtcdMember(before.etcdMembers, member) : undefined
@@ -53,7 +56,7 @@ export function checkAdmission(
 ): void {
   for (const other of members) {
     const { name, text, joiningSince } = other
-    const id = findEtcdMember(etcdMembers, other)?.id
+    const { id, clientUrls } = findEtcdMember(etcdMembers, other) ?? {}
     const { role = 'unreachable', lag = 0 } = raft.members.find((entry) => entry.id === id) ?? {}
     const removal = `\`cairn cluster remove ${name}\``
     if (joiningSince !== undefined) {
@@ -64,6 +67,10 @@ export function checkAdmission(
     if (name === member.name || isUrlOf(member, clientUrl(other))) {
       const message = `${text} is already a member; remove it first with ${removal}`
       throw new CairnError('already_exists', message)
+    }
+    // A server of 0.4.0 takes its vote before its etcd has published a client URL.
+    if (role === 'unreachable' && clientUrls?.length === 0) {
+      throw new CairnError('unavailable', `the etcd of ${name} has not finished its first start`)
     }
     if (role === 'unreachable') {
       const message = `the etcd of ${name} is unreachable: start it, or first run ${removal}`

@@ -14,14 +14,15 @@ import { asObjects, asString } from '../../kernel/json.ts'
 const TOKENS_MAX = 100
 /** How long an expired token is kept, so that its holder is told why it is refused. */
 const EXPIRED_KEPT_MS = 86_400_000
-const TOKEN = /^cairn1\.([a-z\d-]+)\.([\w-]{43})\.([\w-]{43})$/
+const TOKEN = /^cairn1\.([a-z\d-]+)\.([\w-]{43})\.([\w-]{43})(\.witness)?$/
 
-/** Admits one named member. Its text is `cairn1.NAME.PIN.SECRET`. */
+/** Admits one named member. Its text is `cairn1.NAME.PIN.SECRET`, or that and `.witness`. */
 export interface JoinToken {
   readonly name: MemberName
   /** The SHA-256 hash of the CA certificate. */
   readonly pin: string
   readonly secret: string
+  readonly isWitness: boolean
 }
 
 /** What etcd holds of a token. */
@@ -39,17 +40,20 @@ export function createToken(
   authority: CertificateKeyPair,
   name: string,
   expiresAt: number,
+  isWitness = false,
 ): { readonly text: string; readonly stored: StoredToken } {
   const secret = randomBytes(32).toString('base64url')
-  const digest = digestOf(authority, { name, expiresAt }, secret)
-  const text = `cairn1.${name}.${pinOf(new X509Certificate(authority.cert))}.${secret}`
+  const digest = digestOf(authority, { name, expiresAt }, { secret, isWitness })
+  const pin = pinOf(new X509Certificate(authority.cert))
+  const text = `cairn1.${name}.${pin}.${secret}${isWitness ? '.witness' : ''}`
   return { text, stored: { name, expiresAt, digest, usedBy: '' } }
 }
 
 /** Parses a token. The error does not repeat the text, which may be a mistyped secret. */
 export function parseToken(text: string): JoinToken {
-  const [, name, pin = '', secret = ''] = TOKEN.exec(text.trim()) ?? []
-  if (name !== undefined) return { name: parseMemberName(name), pin, secret }
+  const [, name, pin = '', secret = '', role] = TOKEN.exec(text.trim()) ?? []
+  const isWitness = role !== undefined
+  if (name !== undefined) return { name: parseMemberName(name), pin, secret, isWitness }
   throw invalid('the token is incomplete or not from `cairn cluster token`')
 }
 
@@ -75,17 +79,19 @@ export interface TokenClaim {
   readonly name: string
   readonly secret: string
   readonly keyHash: string
+  readonly isWitness?: boolean
 }
 
 /** Returns the stored token that a claim is valid for. Throws `permission_denied` otherwise. */
 export function verifyToken(
   authority: CertificateKeyPair,
   tokens: readonly StoredToken[],
-  { name, secret, keyHash }: TokenClaim,
+  claim: TokenClaim,
   now: number,
 ): StoredToken {
+  const { name, keyHash } = claim
   const token = tokens.find((candidate) => candidate.name === name)
-  if (token === undefined || !isSame(token.digest, digestOf(authority, token, secret))) {
+  if (token === undefined || !isSame(token.digest, digestOf(authority, token, claim))) {
     throw refusal('is unknown to this cluster, or a newer one has replaced it')
   }
   if (token.usedBy !== '' && token.usedBy !== keyHash) throw refusal('was used by another host')
@@ -110,10 +116,12 @@ function refusal(reason: string): CairnError {
 function digestOf(
   authority: CertificateKeyPair,
   { name, expiresAt }: Pick<StoredToken, 'name' | 'expiresAt'>,
-  secret: string,
+  { secret, isWitness = false }: Pick<TokenClaim, 'secret' | 'isWitness'>,
 ): string {
   const { d = '' } = createPrivateKey(authority.key).export({ format: 'jwk' })
-  const text = JSON.stringify(['cairn join token', name, expiresAt, secret])
+  // The digest covers the role, so no release accepts a witness's token for the CA key.
+  const purpose = isWitness ? 'cairn witness token' : 'cairn join token'
+  const text = JSON.stringify([purpose, name, expiresAt, secret])
   return createHmac('sha256', d).update(text).digest('base64url')
 }
 

@@ -3,8 +3,8 @@ import { formatAddress } from '../../kernel/address.ts'
 import type { MemberSetting } from '../settings/sections/cluster.ts'
 import type { Settings } from '../settings/settings.ts'
 
-const CLIENT_PORT = 2379
-const PEER_PORT = 2380
+export const CLIENT_PORT = 2379
+export const RAFT_PORT = 2380
 
 /** The settings that identify a member and its files. */
 export type MemberSettings = Pick<Settings, 'server' | 'cluster'>
@@ -67,7 +67,7 @@ export function clientUrl({ host }: Pick<MemberSetting, 'host'>): string {
 }
 
 export function peerUrl({ host }: Pick<MemberSetting, 'host'>): string {
-  return `https://${formatAddress(host, PEER_PORT)}`
+  return `https://${formatAddress(host, RAFT_PORT)}`
 }
 
 /** Returns true if `url` is the client or peer URL of a member's etcd, in any spelling. */

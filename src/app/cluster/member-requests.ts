@@ -11,10 +11,10 @@ import { clientUrl, type MemberPaths } from './member-paths.ts'
 
 /** The size limit of a verified member's reply, which may include zone files. */
 export const REPLY_BYTES_MAX: number = 32 * 2 ** 20
-const PROBE_MS = 3_000
+export const PROBE_MS = 3_000
 
 /** The requests that only a member may send. `ClusterRequests` answers them. */
-type MemberRequest = { readonly kind: 'status' | 'ca-key' }
+type MemberRequest = { readonly kind: 'status' | 'ca-key' | 'probe' }
 
 /** Sends a request to a member's peer port over mutual TLS. */
 export function askMember(
@@ -63,7 +63,7 @@ export function readNextIdentity(paths: MemberPaths): PeerIdentity | undefined {
   return { ca: readIdentity(paths).ca, cert, key }
 }
 
-async function succeeds(attempt: () => Promise<unknown>): Promise<boolean> {
+export async function succeeds(attempt: () => Promise<unknown>): Promise<boolean> {
   try {
     await attempt()
     return true

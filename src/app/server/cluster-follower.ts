@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs'
 import { EtcdClient } from '../../adapters/etcd/client.ts'
 import { MEMBER_PROMOTE } from '../../adapters/etcd/proto/cluster.ts'
+import type { PeerIdentity } from '../../adapters/peers/identity.ts'
 import type { PeerNetwork } from '../../adapters/peers/peer-network.ts'
 import type { EngineClock, Telemetry } from '../../engine/ports.ts'
 import { millis, type Millis } from '../../kernel/brand.ts'
@@ -17,6 +18,7 @@ import {
 } from '../cluster/member-list.ts'
 import { memberPaths, type MemberPaths, type MemberSettings } from '../cluster/member-paths.ts'
 import { MemberStore, type MemberSnapshot } from '../cluster/member-store.ts'
+import { askForClosedPorts, findClosedPorts } from '../cluster/reachability.ts'
 import { CertificateKeeper } from './cluster-certificates.ts'
 import { ClusterRequests, type ClusterRequestsDeps } from './cluster-requests.ts'
 import type { SharedStore } from './etcd-store.ts'
@@ -33,6 +35,8 @@ export interface ClusterFollowerDeps extends Pick<
   readonly peers: PeerNetwork
   readonly clock: EngineClock
   readonly telemetry: Pick<Telemetry, 'event'>
+  /** Returns the certificates in use. */
+  identity(): PeerIdentity
   /** Applies the member list of `shared` and the certificate files to all connections. */
   apply(): void
   onRemoved(): void
@@ -62,6 +66,7 @@ export class ClusterFollower implements Disposable {
       ...deps,
       paths: this.#paths,
       store: this.#store,
+      cluster: settings.cluster,
       members,
     })
     peers.answerRequests((request, caller) => requests.answer(request, caller))
@@ -166,10 +171,20 @@ export class ClusterFollower implements Disposable {
       const isResponsible = member.isWitness || member.name === settings.server.name
       // A learner without a name has not started, but etcd may count it as caught up.
       if (entry?.isLearner !== true || entry.name === '' || !isResponsible) continue
+      if (!(await this.#isReachable(member, members))) continue
       using client = new EtcdClient(shared.access())
       await client.call(MEMBER_PROMOTE, entry.id)
       telemetry.event('info', 'etcd_member_promoted', { member: member.name })
     }
+  }
+
+  /** Returns true if a server other than `member` can connect to all its ports. */
+  async #isReachable(member: ClusterMember, members: readonly ClusterMember[]): Promise<boolean> {
+    const identity = this.#deps.identity()
+    const closed = member.isWitness
+      ? await findClosedPorts(identity, member)
+      : await askForClosedPorts(identity, members)
+    return closed.length === 0 && !this.#timers.disposed
   }
 }
 

@@ -1,8 +1,10 @@
-import { createHash } from 'node:crypto'
+import { createHash, type X509Certificate } from 'node:crypto'
+import type { CertificateKeyPair } from '../../adapters/certificates/authority.ts'
 import type { Caller } from '../../adapters/peers/requests.ts'
 import type { EngineClock, Telemetry } from '../../engine/ports.ts'
+import { parseIpAddress } from '../../kernel/address.ts'
 import { CairnError, errorMessage, invalid } from '../../kernel/errors.ts'
-import { asString, type JsonObject } from '../../kernel/json.ts'
+import { asString, asStrings, type JsonObject } from '../../kernel/json.ts'
 import { admitMember } from '../cluster/admission.ts'
 import { verifyToken } from '../cluster/join-token.ts'
 import {
@@ -16,7 +18,12 @@ import {
 import { findEtcdMember, membersToJson, type ClusterMember } from '../cluster/member-list.ts'
 import type { MemberPaths } from '../cluster/member-paths.ts'
 import type { MemberStore } from '../cluster/member-store.ts'
-import { parseMemberSetting } from '../settings/sections/cluster.ts'
+import { findClosedPorts } from '../cluster/reachability.ts'
+import {
+  parseMemberSetting,
+  type ClusterSection,
+  type MemberSetting,
+} from '../settings/sections/cluster.ts'
 
 /** Maximum number of refused tokens per address and minute. Further attempts are not examined. */
 const REFUSALS_MAX = 5
@@ -24,6 +31,7 @@ const REFUSAL_WINDOW_MS = 60_000
 
 export interface ClusterRequestsDeps {
   readonly paths: MemberPaths
+  readonly cluster: Pick<ClusterSection, 'floatingAddress' | 'floatingRouterId'>
   readonly store: MemberStore
   readonly clock: Pick<EngineClock, 'now' | 'wall'>
   readonly telemetry: Pick<Telemetry, 'event'>
@@ -58,7 +66,12 @@ export class ClusterRequests {
     const member = this.#deps.members().find((candidate) => candidate.name === name)
     if (member === undefined || certificate === undefined) throw denial()
     const authority = readMemberAuthority(paths)
-    if (kind === 'status') return { isReady: this.#deps.isReady(), hasCaKey: Boolean(authority) }
+    if (kind === 'status') {
+      const { floatingAddress: floating, floatingRouterId: routerId } = this.#deps.cluster
+      return { isReady: this.#deps.isReady(), hasCaKey: Boolean(authority), floating, routerId }
+    }
+    // The target is the caller's entry in the member list, never an address from the request.
+    if (kind === 'probe') return { closedPorts: await findClosedPorts(readIdentity(paths), member) }
     if (kind !== 'ca-key') throw invalid('unknown request')
     if (member.isWitness) throw denial()
     if (authority === undefined) throw missingCaKey()
@@ -106,21 +119,43 @@ export class ClusterRequests {
     if (authority === undefined) throw missingCaKey()
     const publicKey = certificate.publicKey.export({ format: 'der', type: 'spki' })
     const keyHash = createHash('sha256').update(publicKey).digest('base64url')
-    const claim = { name: member.name, secret: asString(request['secret']), keyHash }
+    const isWitness = request['isWitness'] === true
+    const claim = { name: member.name, secret: asString(request['secret']), keyHash, isWitness }
     const before = await store.read()
     const token = verifyToken(authority, before.tokens, claim, clock.wall())
     requireSettledCa(paths)
-    const isRetry = token.usedBy !== ''
-    const settings = await this.#deps.sharedSettings()
+    // A witness renews its certificate by joining again. Without its data, its etcd cannot start.
+    const isRenewal =
+      isWitness &&
+      request['hasEtcdData'] === true &&
+      before.members.some((other) => other.isWitness && other.text === member.text)
+    const isRetry = token.usedBy !== '' || isRenewal
+    const sources = [address, ...asStrings(request['addresses'])]
+    const granted = isWitness
+      ? { cert: await this.#certifyWitness(authority, member, sources, certificate) }
+      : { caKey: authority.key, settings: await this.#deps.sharedSettings() }
     const tokens = before.tokens.map((other) => {
       return other === token ? { ...token, usedBy: keyHash } : other
     })
-    const candidate = { member: { ...member, isWitness: false }, isRetry, tokens }
+    const candidate = { member: { ...member, isWitness }, isRetry, tokens }
     const { members, etcdMembers } = await admitMember(store, before, candidate, clock.wall())
     const etcdId = findEtcdMember(etcdMembers, member)?.id
     if (etcdId === undefined) throw new CairnError('unavailable', 'the member list has changed')
     telemetry.event('info', 'cluster_join_admitted', { member: member.text, address, key: keyHash })
-    return { caKey: authority.key, members: membersToJson(members), etcdId, settings }
+    return { ...granted, members: membersToJson(members), etcdId }
+  }
+
+  /** Signs the key of a witness. etcd accepts its connections only from the certified addresses. */
+  async #certifyWitness(
+    authority: CertificateKeyPair,
+    { name, host }: MemberSetting,
+    sources: readonly string[],
+    { publicKey }: X509Certificate,
+  ): Promise<string> {
+    const { certifyPublicKey } = await import('../../adapters/certificates/authority.ts')
+    const hosts = [host, ...sources.flatMap((source) => parseIpAddress(source) ?? [])]
+    const pem = publicKey.export({ format: 'pem', type: 'spki' })
+    return certifyPublicKey(authority, { name, hosts }, pem, new Date(this.#deps.clock.wall()))
   }
 }
 

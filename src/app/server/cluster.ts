@@ -179,6 +179,7 @@ export class ClusterSubsystem implements Disposable {
       peers,
       sharedSettings,
       isReady: () => this.#isReady,
+      identity: () => peerIdentity(this.#options),
       apply: () => {
         shared.reload()
         this.reload()

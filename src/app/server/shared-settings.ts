@@ -26,7 +26,8 @@ interface SharedSettingsDeps {
   readonly engine: Pick<Engine, 'cluster' | 'audit'>
 }
 
-type RunningSettings = Pick<SharedBundle, 'values' | 'contents'>
+type RunningSettings = Pick<SharedBundle, 'values' | 'contents'> &
+  Required<Pick<SharedBundle, 'unshared'>>
 
 /**
  * Describes the settings and zones in effect on this member that must be the same on all members.
@@ -127,13 +128,19 @@ export class SharedSettingsSource {
     }
     const shared = (texts: Digests): Digests =>
       Object.fromEntries(Object.entries(texts).filter(([key]) => !isExempt(key, omitted)))
-    const { values, contents } = this.#running
-    return format.packBundle({ values: shared(values), contents: shared(contents), zones, omitted })
+    const { values, contents, unshared } = this.#running
+    return format.packBundle({
+      values: shared(values),
+      contents: shared(contents),
+      zones,
+      omitted,
+      unshared,
+    })
   }
 }
 
 /**
- * Reads the shared settings that differ from their defaults. A file that has become unreadable
+ * Reads the settings that differ from their defaults. A file that has become unreadable
  * keeps its `previous` contents, as it does for the server itself.
  */
 function readRunning(
@@ -147,7 +154,9 @@ function readRunning(
     if (shared.rule === 'value') values[key] = formatted
     else contents[key] = readNamedFile(formatted) ?? previous[key] ?? ''
   }
-  return { values, contents }
+  const own = rows.filter((row) => !row.shared && !row.isSecret && row.origin !== 'default')
+  const unshared = Object.fromEntries(own.map(({ key, formatted }) => [key, formatted]))
+  return { values, contents, unshared }
 }
 
 /** Returns in base64 the file whose path is the given TOML string, or undefined if unreadable. */

@@ -42,14 +42,22 @@ export function connectSystemd(options: SystemdOptions): Systemd | undefined {
   const sockets = new StoredSockets(passedDescriptors(process.env, process.pid), notify)
   checkReceiveBuffer(settings.dns.receiveBufferBytes, log)
   const onSlowStart = (): void => {
-    // The only member of a cluster leaves resolvers nothing to switch to.
-    if (currentCluster(settings).members.length !== 1) sockets.retain(() => false)
+    if (canResolversSwitch(settings, sockets)) sockets.retain(() => false)
     // A new member waits for a quorum, and `systemctl start` must return before the operator can
     // start the other members.
     if (!isStorageOpen()) status.ready('Waiting for etcd')
   }
   if (settings.cluster.etcd.length > 0) setTimeout(onSlowStart, MEMBER_START_MS).unref()
   return { notifySocket, status, sockets }
+}
+
+/**
+ * Returns false if resolvers may know no other member: in a cluster of one, and during the restart
+ * that sets up the floating address.
+ */
+export function canResolversSwitch(settings: Settings, sockets: StoredSockets): boolean {
+  const { members, floatingAddress } = currentCluster(settings)
+  return members.length !== 1 && (floatingAddress === '' || sockets.hasAddress(floatingAddress))
 }
 
 /** Opens the notification socket. Logs the first failure to open it or to send a message. */

@@ -18,6 +18,8 @@ export interface SharedBundle {
   readonly zones: readonly BundledZone[]
   /** The settings and zones that the receiver leaves alone, written as in `cluster.may_differ`. */
   readonly omitted: readonly string[]
+  /** The sender's other settings, in TOML syntax. The receiver only displays them. */
+  readonly unshared?: Readonly<Record<string, string>>
 }
 
 export interface BundledZone {
@@ -58,7 +60,13 @@ export function unpackBundle(packed: string): SharedBundle {
   const [values, contents] = [asTexts(json.values), asTexts(json.contents)]
   const key = Object.keys({ ...values, ...contents }).find((name) => !SETTING_KEY.test(name))
   if (key !== undefined) throw invalid(`${JSON.stringify(key)} is not a setting`)
-  return { values, contents, zones, omitted: asStrings(json.omitted) }
+  return {
+    values,
+    contents,
+    zones,
+    omitted: asStrings(json.omitted),
+    unshared: asTexts(json.unshared),
+  }
 }
 
 const SETTING_KEY = /^[a-z]+(?:\.[a-z\d_-]+){1,2}$/

@@ -116,7 +116,7 @@ function remedyFor(
   if (subject === ETCD && host !== undefined && !servers.some((server) => server.host === host)) {
     return {
       advice: `If ${member} is a witness, run this on a server, and follow its output`,
-      command: `cairn cluster renew --witness ${member}=${host.includes(':') ? `[${host}]` : host}`,
+      command: `cairn cluster token --witness ${member}`,
     }
   }
   const ca = servers.find(({ name }) => name === member)?.report?.ca ?? 'external'

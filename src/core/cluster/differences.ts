@@ -29,7 +29,11 @@ export interface Difference {
  * section, or a zone. The final dot of a zone is optional.
  */
 export function isExempt(subject: string, mayDiffer: readonly string[]): boolean {
-  const parent = subject.slice(0, subject.lastIndexOf('.'))
+  // A router ID belongs to its address.
+  const parent =
+    subject === 'cluster.floating_router_id'
+      ? 'cluster.floating_address'
+      : subject.slice(0, subject.lastIndexOf('.'))
   return mayDiffer.includes(subject) || mayDiffer.includes(parent)
 }
 

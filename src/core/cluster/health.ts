@@ -306,12 +306,15 @@ function findEtcdMemberProblem(
   if (member.role === 'candidate' && raft.leader === undefined) return undefined
   // `findCertificateProblems` reports the cause.
   if (member.isCertificateExpired === true) return undefined
-  const state = member.role === 'candidate' ? 'cannot reach the leader' : 'is unreachable'
+  const state =
+    member.role === 'candidate' ? 'cannot reach the leader' : `is unreachable at ${member.host}`
   return {
     ...problem,
     code: 'etcd_down',
     message: `etcd on ${name} ${state}.`,
-    advice: `If its data is lost, remove ${name} and join it again. Otherwise, on ${name}`,
+    advice:
+      'Check that the members can connect to its ports, usually 2379 and 2380. ' +
+      `If its data is lost, remove ${name} and join it again. Otherwise, on ${name}`,
     command: 'systemctl restart cairn-etcd',
   }
 }

@@ -70,7 +70,8 @@ function refusalOf(text: string, b: ClusterMember, applied: number | undefined):
     { ...b, id: b.host, isLearner, status: applied === undefined ? undefined : statusAt(applied) },
   ])
   try {
-    checkAdmission({ members: [A, b], etcdMembers: [ETCD_A, ETCD_B] }, raft, member(text), NOW)
+    const etcdMembers = [ETCD_A, { ...ETCD_B, clientUrls: [`https://${b.host}:2379`] }]
+    checkAdmission({ members: [A, b], etcdMembers }, raft, member(text), NOW)
     return 'admitted'
   } catch (error) {
     return `${(error as { code: string }).code}: ${(error as Error).message}`
@@ -91,4 +92,11 @@ test.each<[string, string, ClusterMember, number | undefined, RegExp]>([
   ['a recent join of the same name', 'b=10.0.0.3', RECENT, 10, /^admitted/],
 ])('the admission of a member considers %s', (_, text, b, applied, expected) => {
   expect(refusalOf(text, b, applied)).toMatch(expected)
+})
+
+test('a join waits for a voter whose etcd has not published its URL yet', () => {
+  const list = { members: [B], etcdMembers: [ETCD_B] }
+  expect(() => checkAdmission(list, buildRaftView([]), member('c=10.0.0.3'), NOW)).toThrow(
+    expect.objectContaining({ code: 'unavailable' }),
+  )
 })

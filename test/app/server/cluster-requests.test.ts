@@ -1,5 +1,8 @@
 import { X509Certificate } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
 import {
   createAuthority,
@@ -20,6 +23,8 @@ import { ClusterRequests } from '../../../src/app/server/cluster-requests.ts'
 import { resolveSettings } from '../../../src/app/settings/read.ts'
 import type { Settings } from '../../../src/app/settings/settings.ts'
 import { millis } from '../../../src/kernel/brand.ts'
+import { askForClosedPorts } from '../../../src/app/cluster/reachability.ts'
+import { invalid } from '../../../src/kernel/errors.ts'
 import { newTempDir } from '../../contracts/temp-dir.ts'
 import { freeHttpPort } from '../../support/free-port.ts'
 import { CA, EXPIRED, GOOD, issue } from '../../support/tls-fixture.ts'
@@ -53,13 +58,20 @@ async function listen(
 ) {
   const { paths } = await newMember(GOOD, trusted)
   const [kinds, events]: [unknown[], string[]] = [[], []]
+  const etcdMembers = MEMBERS.map(({ name: id, host }) => ({
+    id,
+    peerUrls: [],
+    clientUrls: [`https://${host}:2379`],
+  }))
   const store = {
-    read: async () => ({ tokens, members: MEMBERS, etcdMembers: [] }),
-    readRaft: async () => ({ members: [] }),
+    read: async () => ({ tokens, members: MEMBERS, etcdMembers }),
+    save: async () => undefined,
+    readRaft: async () => ({ members: [{ id: 'b', role: 'leader' }] }),
   }
   const time = { ms: 59_999 }
   const requests = new ClusterRequests({
     paths,
+    cluster: { floatingAddress: '', floatingRouterId: 0 },
     store: store as unknown as MemberStore,
     clock: { now: () => millis(time.ms), wall: () => new SystemClock().wall() },
     telemetry: { event: (_level, name) => void events.push(name) },
@@ -120,6 +132,55 @@ test("a valid token for a current member's name is refused, and that is logged",
   const request = { kind: 'join', member: 'b=127.0.0.4', secret: parseToken(text).secret }
   await expect(ask(OTHER_CA, request)).rejects.toThrow('is already a member')
   expect(events).toEqual(['cluster_join_refused'])
+})
+
+test.each([true, false])('a token is valid only for its role (witness: %s)', async (isWitness) => {
+  const { text, stored } = createToken(CA, 'c', Number.MAX_SAFE_INTEGER, isWitness)
+  const { ask } = await listen(CA.cert, GOOD, [stored])
+  expect(parseToken(text).isWitness).toBe(isWitness)
+  const request = { kind: 'join', member: 'c=127.0.0.4', secret: parseToken(text).secret }
+  await expect(ask(OTHER_CA, { ...request, isWitness: !isWitness })).rejects.toThrow('is unknown')
+})
+
+test('a witness that still has its data gets a certificate for its key, and no secret', async () => {
+  const { text, stored } = createToken(CA, 'w', Number.MAX_SAFE_INTEGER, true)
+  const { ask } = await listen(CA.cert, GOOD, [stored])
+  const request = { kind: 'join', member: 'w=127.0.0.3', ...parseToken(text) }
+  await expect(ask(OTHER_CA, request)).rejects.toMatchObject({ code: 'already_exists' })
+  const reply = await ask(OTHER_CA, {
+    ...request,
+    hasEtcdData: true,
+    addresses: ['127.0.0.9', 'b'],
+  })
+  expect(Object.keys(reply)).toEqual(['cert', 'members', 'etcdId'])
+  const cert = new X509Certificate(String(reply['cert']))
+  expect(cert.publicKey.equals(new X509Certificate(OTHER_CA.cert).publicKey)).toBe(true)
+  expect([cert.checkIP('127.0.0.9'), cert.checkHost('b')]).toEqual(['127.0.0.9', undefined])
+})
+
+test('a joining member takes the result of a probe, and needs none from 0.4.0', async () => {
+  const { server, listener } = await listen(CA.cert, await issue('a'))
+  const members = parseMembers([{ text: `a=127.0.0.1:${server.port}` }])
+  const identity = { ca: CA.cert, ...(await issue('b')) }
+  listener.requests.handler = async () => ({ closedPorts: [2380] })
+  expect(await askForClosedPorts(identity, members)).toEqual([2380])
+  listener.requests.handler = () => Promise.reject(invalid('unknown request'))
+  expect(await askForClosedPorts(identity, members)).toEqual([])
+  listener.requests.handler = undefined
+  await expect(askForClosedPorts(identity, members)).rejects.toThrow('no other server responds')
+})
+
+test('a join through the HTTP port says which port to use', async () => {
+  await using http = createServer().listen(0, '127.0.0.1')
+  await once(http, 'listening')
+  const server = { host: '127.0.0.1', port: (http.address() as AddressInfo).port }
+  const { settings } = await newMember()
+  const host = describeHost({ settings, rows: [], file: 'cairn.toml' }, () => undefined)
+  const { text: token } = createToken(CA, 'c', Infinity)
+  const args = { server, token, tokenFile: undefined, address: undefined, discard: false }
+  await expect(joinWithToken({ verb: 'join-token', ...args }, host)).rejects.toThrow(
+    /no peer port.*\n.*7848/,
+  )
 })
 
 test('an oversized request is not examined', async () => {

@@ -279,7 +279,6 @@ async function upgrade(): Promise<void> {
     site.do(name, 'dpkg -i /new.deb; cairn cluster status --wait')
     logStep(`${name} is upgraded`)
   }
-  site.do('a', 'cairn cluster share-ca')
   await site.waitUntilHealthy()
   const samples = await samplesSince(start)
   const roles = samples.filter(({ name }) => name === 'db.nacos')
@@ -293,16 +292,13 @@ async function upgrade(): Promise<void> {
   expectNone('lost instances and failed requests', others, start, (sample) => {
     return !isRight(sample) && !NO_ANSWER.has(sample.result)
   })
-  // Older members have a single checker, so the name has no address while that member restarts.
   const host = roles.filter(({ source }) => source === 'dnsmasq')
-  const failed = host.filter((sample) => !isRight(sample))
-  expect(true, `failed lookups of db.nacos with dnsmasq: ${failed.length} of ${host.length}`)
+  expectNone('failed lookups of db.nacos with dnsmasq', host, start)
 }
 
 async function setUp(memberImage: string): Promise<void> {
   await site.bootMembers(memberImage)
-  if (chosen.has('upgrade')) await site.formWithMemberFiles()
-  else site.formWithTokens()
+  site.formWithTokens()
   logStep('the cluster runs')
   await site.addDatabases()
   await site.addWebHosts()

@@ -103,6 +103,8 @@ s.connect('/run/haproxy/admin.sock'); s.send(b'show servers state\\n'); print(s.
   for (const name of hosts) assert.match(machines.do(name, 'getent hosts orders.nacos'), /^10\.9/)
   const services = 'set -a; . /etc/cairn/register.env; cairn services'
   retry(() => assert.match(machines.do('floating', services), /^orders /m), 60_000)
+  const doctor = 'cairn doctor --server 10.0.0.2'
+  retry(() => assert.match(machines.run('floating', doctor).stdout, /only 2 of 3 members/), 30_000)
   machines.do('a', 'kill -CONT "$(cat /run/cairn.pid)"')
   for (const name of hosts) machines.destroy(name)
   retry(() => machines.do('b', 'cairn cluster status --strict'), 60_000)

@@ -12,7 +12,7 @@ type Host = keyof typeof ADDRESSES
 
 using machines = new Machines()
 const installed = machines.install()
-const blocks = PAGES.flatMap(readBlocks)
+const blocks = [...PAGES, '../reference/member-files.md'].flatMap(readBlocks)
 const unused = new Set(blocks)
 let writes = 0
 
@@ -73,6 +73,19 @@ function doorsOpenToD(): string {
   )
 }
 
+/** Joins d while it accepts no Raft connections. It still catches up over those that it opens. */
+function expectNoVoteBehindFirewall(): void {
+  const chain =
+    'chain input { type filter hook input priority 0; iif != lo tcp dport 2380 reject; }'
+  machines.do('d', `nft 'table inet closed { ${chain}; }'`)
+  const { stderr } = machines.run('d', machines.do('a', 'cairn cluster token d'))
+  assert.match(stderr, /no member can connect to 10\.0\.0\.4 on port 2380, so d has no vote/)
+  machines.do('d', 'cairn health --wait 60')
+  assert.match(machines.do('a', 'cairn cluster status'), /etcd on d does not vote yet/)
+  machines.do('d', 'systemctl stop cairn cairn-etcd; nft delete table inet closed')
+  logStep('a host behind a firewall gets no vote')
+}
+
 add(...NAMES)
 for (const name of NAMES) machines.do(name, 'systemctl enable --now cairn')
 register(machines, 'a', 'before', '10.9.0.1')
@@ -83,6 +96,7 @@ expectCluster('c', 'a', 'b')
 followClientsPage(machines, installed)
 
 add('d', 'e')
+expectNoVoteBehindFirewall()
 assert.match(follow('Grow or shrink'), /5 voting members and tolerates the loss of 2/)
 assert.match(follow('Grow or shrink'), /3 voting members[^]*e has held the CA key/)
 machines.destroy('e')
@@ -130,8 +144,11 @@ machines.do('a', 'cairn cluster remove c')
 retry(() => assert.notEqual(machines.run('c', 'systemctl is-active cairn').status, 0), 30_000)
 assert.match(machines.run('c', 'cairn server').stderr, /c was removed .* `cairn cluster token c`/)
 add('w')
+machines.do('w', 'systemctl enable --now cairn; cairn health --wait 60')
 follow('Two servers and a witness')
 retry(() => assert.match(machines.do('a', 'cairn cluster status'), /^w .* follower /m), 60_000)
+machines.do('w', '! systemctl is-active cairn && ! test -e /var/lib/cairn/cluster/ca.key')
+assert.match(machines.run('w', 'cairn cluster token x').stderr, /a witness cannot admit members/)
 const certificate = machines.do('w', 'cat /var/lib/cairn/cluster/member.crt')
 follow('Two servers and a witness')
 assert.notEqual(machines.do('w', 'cat /var/lib/cairn/cluster/member.crt'), certificate)
@@ -143,7 +160,7 @@ replace('a', 'c')
 add('b')
 machines.do('a', 'systemctl enable --now cairn')
 register(machines, 'a', 'before', '10.9.0.1')
-follow('Member files instead of tokens')
+follow('Form a cluster from files')
 expectCluster('b', 'a', 'c')
 
 for (const name of ['b', 'c'] as const) machines.destroy(name)

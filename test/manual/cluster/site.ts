@@ -99,20 +99,6 @@ export class Site implements AsyncDisposable {
     this.do('c', second)
   }
 
-  /** Forms the cluster as the manual of 0.3.0 describes. */
-  async formWithMemberFiles(): Promise<void> {
-    this.do('a', `cairn cluster init a=${HOSTS.a} b=${HOSTS.b} c=${HOSTS.c}`)
-    for (const name of ['b', 'c']) {
-      for (const file of [`root/${name}.cairn-member.json`, 'etc/cairn/conf.d/10-network.toml']) {
-        copyFileSync(this.#pathOn('a', file), this.#pathOn(name, file))
-      }
-      this.do(name, `cairn cluster join ${name}.cairn-member.json`)
-    }
-    for (const name of NAMES) this.do(name, 'systemctl restart --no-block cairn')
-    await sleep(5_000)
-    for (const name of NAMES) this.do(name, 'cairn health --wait 120')
-  }
-
   async addDatabases(): Promise<void> {
     for (const [name, address] of Object.entries(DATABASES)) {
       await this.machines.add(name, address)

@@ -25,7 +25,7 @@ const RETRY_DELAY_MS = 500
 /** Longer than an election, and than the 5 s for which etcd refuses a change after another. */
 const RETRY_MS = 20_000
 /** How long a command waits for a server, which may have to copy gigabytes first. */
-const START_MS = 600_000
+export const START_MS = 600_000
 /** After this time, a command says what it is waiting for. */
 const SILENT_MS = 10_000
 

@@ -52,7 +52,7 @@ function runLocally(args: LocalArgs, host: ClusterHost): Promise<void> {
     case 'init':
       return initWithList(args.members, host)
     case 'token':
-      return printTokens(args.names, args.lifetimeMs, host)
+      return printTokens(args, host)
     case 'join-token':
       return joinWithToken(args, host)
     case 'join': {

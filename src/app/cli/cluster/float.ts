@@ -11,10 +11,10 @@ import { formatTomlString } from '../../settings/value-types.ts'
 import { awaitServer, retry, type ClusterHost } from './cluster-host.ts'
 import { findInterface, withFullPrefix } from './keepalived-config.ts'
 import { ADDRESS_FILE, requireKeepalived } from './keepalived.ts'
+import { findRouterId } from './router-id.ts'
 import { hasUnits, systemctl } from './units.ts'
 
 const UNIT = 'cairn-keepalived'
-const KEY = 'cluster.floating_address'
 
 /**
  * Runs `cairn cluster float`, which sets this member's floating address, or removes it if `address`
@@ -24,7 +24,7 @@ export async function setFloatingAddress(address: string, host: ClusterHost): Pr
   const { settings, home, print } = host
   if (address !== '') requireUsable(address, host)
   const isChanged = settings.cluster.floatingAddress !== address
-  if (isChanged) saveSetting(address, host)
+  if (isChanged) saveSettings(address, address === '' ? 0 : await findRouterId(address, host), host)
   if (!hasUnits(host)) {
     print('To apply it, restart the server.')
     if (address === '') return
@@ -55,12 +55,18 @@ function requireUsable(address: string, { settings }: ClusterHost): void {
   requireKeepalived()
 }
 
-function saveSetting(address: string, { home, print }: ClusterHost): void {
-  const value = address === '' ? undefined : formatTomlString(address)
-  for (const [path, text] of planSettingEdits(home.file, 'cluster.toml', { [KEY]: value })) {
+function saveSettings(address: string, routerId: number, { home, print }: ClusterHost): void {
+  const edits = {
+    'cluster.floating_router_id': routerId === 0 ? undefined : String(routerId),
+    'cluster.floating_address': address === '' ? undefined : formatTomlString(address),
+  }
+  for (const [path, text] of planSettingEdits(home.file, 'cluster.toml', edits)) {
     if (existsSync(path)) replaceFile(path, text)
     else writeOwnedFile(path, text, statSync(home.file).mode & 0o777, home.file)
-    print(value === undefined ? `${KEY} removed from ${path}` : `${KEY} = ${value} in ${path}`)
+    print(`Changed ${path}`)
+  }
+  for (const [key, value] of Object.entries(edits)) {
+    if (value !== undefined) print(`  ${key} = ${value}`)
   }
 }
 

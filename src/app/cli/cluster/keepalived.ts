@@ -20,8 +20,12 @@ const CONFIG_FILE = 'keepalived.conf'
 /** Holds the arguments with which the unit's `ip address delete` cleans up. */
 export const ADDRESS_FILE = 'address'
 
+export function hasKeepalived(): boolean {
+  return existsSync(KEEPALIVED)
+}
+
 export function requireKeepalived(): void {
-  if (existsSync(KEEPALIVED)) return
+  if (hasKeepalived()) return
   const advice = 'run `apt install keepalived` or `dnf install keepalived`'
   throw new CairnError('not_found', `keepalived is not installed: ${advice}`)
 }
@@ -46,7 +50,7 @@ export async function superviseKeepalived(
   }
   mkdirSync(directory, { recursive: true })
   setPriority(SILENT_PRIORITY)
-  const config = formatKeepalivedConfig(address, interfaceName, pathOf('priority'))
+  const config = formatKeepalivedConfig(settings.cluster, interfaceName, pathOf('priority'))
   writeFileSync(pathOf(CONFIG_FILE), config)
   writeFileSync(pathOf(ADDRESS_FILE), `${withFullPrefix(address)} dev ${interfaceName}\n`)
   const signal = waitForSignal()

@@ -2,7 +2,7 @@ import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { createAuthority, createKey } from '../../../adapters/certificates/authority.ts'
 import { sendRequest } from '../../../adapters/peers/requests.ts'
 import { formatAddress } from '../../../kernel/address.ts'
-import { CairnError, invalid } from '../../../kernel/errors.ts'
+import { CairnError, errorMessage, invalid } from '../../../kernel/errors.ts'
 import { asString, type JsonObject } from '../../../kernel/json.ts'
 import {
   createToken,
@@ -14,55 +14,53 @@ import {
 import {
   findAuthority,
   parseCertificates,
-  readIdentity,
   readIfPresent,
   requireSettledCa,
 } from '../../cluster/member-certificates.ts'
-import { describeTolerance, parseMembers, type ClusterMember } from '../../cluster/member-list.ts'
-import { clientUrl, managedMember } from '../../cluster/member-paths.ts'
-import { reachesEtcd, REPLY_BYTES_MAX } from '../../cluster/member-requests.ts'
+import { describeTolerance, parseMembers } from '../../cluster/member-list.ts'
+import { managedMember } from '../../cluster/member-paths.ts'
+import { REPLY_BYTES_MAX } from '../../cluster/member-requests.ts'
 import { PRIVATE_FILE_MODE, PUBLIC_FILE_MODE, writeOwnedFile } from '../../owned-files.ts'
 import { formatMemberSetting, type MemberSetting } from '../../settings/sections/cluster.ts'
 import { sourceAddressTo } from '../services/local-address.ts'
+import { awaitVote } from './await-vote.ts'
 import { requireAuthority } from './ca-files.ts'
-import {
-  awaitServer,
-  connect,
-  connectTo,
-  printChanges,
-  retry,
-  type ClusterHost,
-} from './cluster-host.ts'
+import { connect, ownName, printChanges, retry, type ClusterHost } from './cluster-host.ts'
 import { backUpLocalData, discardLocalData, moveEtcdData } from './discard-local-data.ts'
 import { issueOwnCertificate, listenedAddresses, withPeerPort } from './form-cluster.ts'
 import { installSharedSettings } from './install-shared-settings.ts'
+import { adviseOnSettings } from './join-advice.ts'
 import { becomeMember, requireLocalAddress } from './join.ts'
 import { planOf, type MemberFile } from './plan.ts'
 import { disableStockEtcd, hasUnits, printStartCommands, systemctl } from './units.ts'
-import type { TokenJoinArgs } from './usage.ts'
+import type { TokenArgs, TokenJoinArgs } from './usage.ts'
 
 /** The size limit of the reply from a server that is not verified yet. */
 const CA_BYTES_MAX = 65_536
 /** How long a join waits for its turn. An abandoned join delays it by one minute. */
 const TURN_MS = 180_000
+/** The number of a witness's addresses that fit in a request. */
+const ADDRESSES_MAX = 64
 
 /** Runs `cairn cluster token`, which prints one `cairn cluster join` command for each name. */
 export async function printTokens(
-  names: readonly string[],
-  lifetimeMs: number,
+  { names, witness, lifetimeMs }: TokenArgs,
   host: ClusterHost,
 ): Promise<void> {
   using cluster = connect(host)
   requireSettledCa(host.paths)
-  const authority = requireAuthority(host)
   const self = managedMember(host.settings)
   if (self === undefined) throw new CairnError('not_found', 'a witness cannot admit members')
+  const authority = requireAuthority(host)
   const expiry = new Date(Date.now() + lifetimeMs)
-  const created = names.map((name) => createToken(authority, name, expiry.getTime()))
+  const created = names.map((name) =>
+    createToken(authority, name, expiry.getTime(), name === witness),
+  )
   await retry(host, async () => {
     const list = await cluster.store.read()
-    for (const { name, joiningSince } of list.members) {
+    for (const { name, joiningSince, isWitness } of list.members) {
       if (!names.includes(name) || joiningSince !== undefined) continue
+      if (isWitness && name === witness) continue
       const advice = `to replace it, first run \`cairn cluster remove ${name}\``
       throw new CairnError('already_exists', `${name} is already a member; ${advice}`)
     }
@@ -80,6 +78,8 @@ export async function printTokens(
 export async function joinWithToken(args: TokenJoinArgs, host: ClusterHost): Promise<void> {
   const { settings, paths } = host
   const token = parseToken(args.tokenFile === undefined ? args.token : readToken(args.tokenFile))
+  const { isWitness } = token
+  if (isWitness) requireNoServerSettings(host)
   const ca = await fetchPinnedCa(args.server, token)
   const address = args.address ?? (await chooseAddress(args.server, host))
   const self = withPeerPort({ name: token.name, host: address }, host)
@@ -87,23 +87,26 @@ export async function joinWithToken(args: TokenJoinArgs, host: ClusterHost): Pro
   const hasCa = parseCertificates(readIfPresent(paths.ca) ?? '').some((installed) => {
     return pinOf(installed) === token.pin
   })
-  const hasClusterData = hasCa && managedMember(settings) !== undefined
+  const hasClusterData = hasCa && (isWitness || managedMember(settings) !== undefined)
   // Before the token is used, so that a refusal changes nothing.
   if (!hasClusterData) await backUpLocalData(host, args.discard)
   if (!hasCa && !existsSync(paths.joinKey)) {
     writeOwnedFile(paths.joinKey, createKey(), PRIVATE_FILE_MODE)
   }
   const key = readIfPresent(paths.joinKey) ?? readFileSync(paths.key, 'utf8')
-  const reply = await requestAdmission(args.server, { ca, key, token, self }, host)
+  const hasEtcdData = hasCa && existsSync(paths.etcd) && ownName(host) === self.name
+  const applicant = { ca, key, token, self, hasEtcdData }
+  const reply = await requestAdmission(args.server, applicant, host)
   const members = parseMembers(reply['members'])
   const etcdId = asString(reply['etcdId'])
   // Both steps may refuse the reply, and the server must then keep running with its data.
-  const file = await memberFileOf(reply, { ca, key, token, self }, host)
-  const copied = installSharedSettings(asString(reply['settings']), host.local)
-  if (copied.length > 0) host.print('Copied from the cluster:')
-  for (const line of copied) host.print(`  ${line}`)
+  const file = await memberFileOf(reply, applicant, host)
+  if (!isWitness) copySettings(asString(reply['settings']), host)
   await disableStockEtcd(host)
-  const isResumed = hasClusterData && readIfPresent(paths.etcdId) === etcdId
+  const isVoter = members.some((each) => each.name === self.name && each.joiningSince === undefined)
+  // A witness that joined with a member file has not recorded its ID.
+  const isRenewal = isWitness && isVoter && hasEtcdData
+  const isResumed = isRenewal || (hasClusterData && readIfPresent(paths.etcdId) === etcdId)
   if (!isResumed) {
     if (hasUnits(host)) await systemctl('stop', 'cairn', 'cairn-etcd')
     if (hasClusterData) moveEtcdData(host.home.dataDir)
@@ -113,10 +116,32 @@ export async function joinWithToken(args: TokenJoinArgs, host: ClusterHost): Pro
   writeOwnedFile(paths.etcdId, etcdId, PUBLIC_FILE_MODE)
   printChanges(host, file, becomeMember(file, host.home))
   rmSync(paths.joinKey, { force: true })
-  if (!hasUnits(host)) return printStartCommands(host, true)
-  await systemctl('enable', 'cairn')
-  await systemctl('--no-block', 'start', 'cairn-etcd', 'cairn')
-  host.print(describeTolerance(await awaitVote(self, members, host)))
+  if (isWitness) rmSync(paths.caKey, { force: true })
+  if (isRenewal) host.print('Renewed its certificate. A running etcd needs no restart.')
+  if (!hasUnits(host)) return printStartCommands(host, !isWitness)
+  await startUnits(isWitness)
+  host.print(describeTolerance(await awaitVote({ ...self, isWitness }, members, host)))
+}
+
+/** Throws if other commands would take this host for a server of the cluster. */
+function requireNoServerSettings({ settings }: ClusterHost): void {
+  if (settings.cluster.etcd.length === 0) return
+  const advice = 'to make it a witness, first delete its [cluster] settings'
+  throw new CairnError('conflict', `this host is set up as a server of a cluster; ${advice}`)
+}
+
+function copySettings(packed: string, { local, print }: ClusterHost): void {
+  const copied = installSharedSettings(packed, local)
+  if (copied.length > 0) print('Copied from the cluster:')
+  for (const line of copied) print(`  ${line}`)
+  for (const line of adviseOnSettings(packed, local.rows)) print(line)
+}
+
+async function startUnits(isWitness: boolean): Promise<void> {
+  // The package starts a standalone server, which would answer without the cluster's data.
+  if (isWitness) await systemctl('disable', '--now', 'cairn')
+  await systemctl('enable', isWitness ? 'cairn-etcd' : 'cairn')
+  await systemctl('--no-block', 'start', 'cairn-etcd', ...(isWitness ? [] : ['cairn']))
 }
 
 function readToken(path: string): string {
@@ -128,7 +153,12 @@ type Server = TokenJoinArgs['server']
 /** Returns the CA certificate that the token pins. No secret is sent to get it. */
 async function fetchPinnedCa(server: Server, { pin }: JoinToken): Promise<string> {
   const target = { ...server, rejectUnauthorized: false }
-  const reply = await sendRequest(target, { kind: 'ca' }, CA_BYTES_MAX)
+  const reply = await sendRequest(target, { kind: 'ca' }, CA_BYTES_MAX).catch((error: unknown) => {
+    const advice =
+      'Use the address that `cairn cluster token` printed: that of a running member, not the ' +
+      'floating address, with its peer port (7848 by default)'
+    throw new CairnError('unavailable', `${errorMessage(error)}\n${advice}`, { cause: error })
+  })
   const ca = parseCertificates(asString(reply['ca'])).find((offered) => pinOf(offered) === pin)
   if (ca === undefined) throw impostor(server, 'it has another CA')
   return ca.toString()
@@ -151,16 +181,22 @@ interface Applicant {
   readonly key: string
   readonly token: JoinToken
   readonly self: MemberSetting
+  /** True if the host has run an etcd under this name in this cluster. */
+  readonly hasEtcdData: boolean
 }
 
 async function requestAdmission(
   server: Server,
-  { ca, key, token, self }: Applicant,
+  { ca, key, token, self, hasEtcdData }: Applicant,
   host: ClusterHost,
 ): Promise<JsonObject> {
   // The self-signed certificate only proves, in the handshake, that this host holds the key.
   const target = { ...server, ca, ...(await createAuthority(new Date(), key)) }
-  const request = { kind: 'join', member: self.text, secret: token.secret }
+  const addresses = host.home.addresses
+    .filter((own) => !own.startsWith('fe80:'))
+    .slice(0, ADDRESSES_MAX)
+  const witness = token.isWitness ? { isWitness: true, hasEtcdData, addresses } : {}
+  const request = { kind: 'join', member: self.text, secret: token.secret, ...witness }
   try {
     return await retry(host, () => sendRequest(target, request, REPLY_BYTES_MAX), TURN_MS)
   } catch (error) {
@@ -171,36 +207,15 @@ async function requestAdmission(
 
 async function memberFileOf(
   reply: JsonObject,
-  { ca, key, self }: Applicant,
+  { ca, key, self, token }: Applicant,
   host: ClusterHost,
 ): Promise<MemberFile> {
+  const members = parseMembers(reply['members'])
+  const common = { name: self.name, state: 'existing', ...planOf(members, undefined), ca } as const
+  if (token.isWitness) return { ...common, key, cert: asString(reply['cert']) }
   const authority = findAuthority(ca, asString(reply['caKey']))
   if (authority === undefined) throw invalid("the server did not send the key of the token's CA")
-  const members = parseMembers(reply['members'])
   const others = members.filter(({ name }) => name !== self.name)
   const identity = await issueOwnCertificate(authority, key, self, others, host)
-  const plan = planOf(members, undefined)
-  return { name: self.name, state: 'existing', ...plan, ca, caKey: authority.key, ...identity }
-}
-
-/** Waits until this member votes and serves. Returns the member list. */
-async function awaitVote(
-  self: MemberSetting,
-  known: readonly ClusterMember[],
-  host: ClusterHost,
-): Promise<readonly ClusterMember[]> {
-  using cluster = connectTo(host.paths, known.map(clientUrl))
-  return await awaitServer(host, self, async () => {
-    const { members } = await cluster.store.read()
-    const own = members.find(({ name }) => name === self.name)
-    if (own === undefined) {
-      throw new CairnError('conflict', 'another join or a removal ended this join; repeat it')
-    }
-    if (!(await reachesEtcd(readIdentity(host.paths), self))) {
-      throw new CairnError('unavailable', 'etcd does not answer; see `journalctl -u cairn-etcd`')
-    }
-    if (own.joiningSince === undefined) return members
-    const ports = 'members must reach each other on ports 2379, 2380 and 7848'
-    throw new CairnError('unavailable', `this member has no vote yet; ${ports}`)
-  })
+  return { ...common, caKey: authority.key, ...identity }
 }

@@ -60,6 +60,7 @@ export const CLUSTER_USAGE: CommandUsage = {
   token NAME ...
             print a join command for each new member
               --expires DURATION     default 1h, at most 7d
+              --witness NAME         admit a host that runs only etcd, or renew its certificate
   join ADDRESS --token TOKEN
             make this host a member through the member at ADDRESS, and start it
               --token-file FILE      read the token from FILE, or from standard input with -
@@ -106,7 +107,7 @@ export const CLUSTER_USAGE: CommandUsage = {
 export type ClusterArgs =
   | { readonly verb: 'init'; readonly members: InitialMembers }
   | { readonly verb: 'init-alone'; readonly member: MemberSetting | undefined }
-  | { readonly verb: 'token'; readonly names: readonly string[]; readonly lifetimeMs: number }
+  | TokenArgs
   | TokenJoinArgs
   | { readonly verb: 'float'; /** Empty for `off`. */ readonly address: string }
   | { readonly verb: 'keepalived'; readonly directory: string }
@@ -134,6 +135,14 @@ export type ClusterArgs =
       readonly witness: MemberSetting | undefined
     }
   | { readonly verb: 'rescue'; readonly discard: boolean }
+
+export interface TokenArgs {
+  readonly verb: 'token'
+  /** The new members, including the witness. */
+  readonly names: readonly string[]
+  readonly witness: string | undefined
+  readonly lifetimeMs: number
+}
 
 export interface TokenJoinArgs {
   readonly verb: 'join-token'
@@ -174,7 +183,7 @@ export function parseClusterCommand(
     if (verb === 'renew') return { verb, sources: members, witness }
     return verb === 'init' ? parseInit(members, witness) : parseAdd(members, witness)
   }
-  if (verb === 'token') return parseTokenRequest(positionals, flags.get('expires'))
+  if (verb === 'token') return parseTokenRequest(positionals, flags)
   const [first, ...more] = positionals
   const discard = flags.get('discard') === 'true'
   if (verb === 'status' || verb === 'rescue' || verb === 'share-ca') {
@@ -216,9 +225,11 @@ function parseFloatCommand(text: string): ClusterArgs | string {
 }
 
 function parseTokenRequest(
-  names: readonly string[],
-  expires: string | undefined,
+  servers: readonly string[],
+  flags: ReadonlyMap<string, string>,
 ): ClusterArgs | string {
+  const [witness, expires] = [flags.get('witness'), flags.get('expires')]
+  const names = servers.concat(witness ?? [])
   if (names.length === 0) return 'usage: cairn cluster token NAME ...'
   const bad = names.find((name) => tryParse(() => parseMemberName(name)) === undefined)
   if (bad !== undefined) return `invalid name ${bad}: use letters a-z, digits and hyphens`
@@ -226,7 +237,7 @@ function parseTokenRequest(
   if (lifetimeMs <= 0 || lifetimeMs > TOKEN_LIFETIME_MAX_MS) {
     return '--expires must be a duration of at most 7d, such as 30m'
   }
-  return { verb: 'token', names: [...new Set(names)], lifetimeMs }
+  return { verb: 'token', names: [...new Set(names)], witness, lifetimeMs }
 }
 
 function parseJoin(

@@ -1,5 +1,7 @@
+import type { Me } from '../../../api/administration.ts'
 import type { ClusterHealthJson, ClusterResponse, MemberJson } from '../../../api/cluster.ts'
 import { asObject, asObjects, asString, isObject, type Unvalidated } from '../../../kernel/json.ts'
+import { queryDns, type DnsAddress } from './dns-query.ts'
 import { fail, ok, warn, type Finding } from './finding.ts'
 import { checkExpiry } from './port-checks.ts'
 
@@ -46,4 +48,16 @@ function checkOlderCluster(members: readonly Unvalidated<MemberJson>[]): readonl
     findings.push(warn('members', message, 'Finish the upgrade.'))
   }
   return findings.length > 0 ? findings : [ok('members', `version ${versions.join()}`)]
+}
+
+/** Compares the number of live members in DNS with the size of the cluster, which needs no key. */
+export async function checkLiveMembers(
+  server: DnsAddress,
+  zone: string,
+  { members: total, isAdmin }: Unvalidated<Me> = {},
+): Promise<readonly Finding[]> {
+  if (isAdmin === true || typeof total !== 'number' || total < 2) return []
+  const live = (await queryDns(server, { name: `_members.${zone}`, type: 'SRV' })).records.length
+  if (live === 0 || live >= total) return []
+  return [fail('members', `only ${live} of ${total} members are up`, SEE_STATUS)]
 }

@@ -12,6 +12,7 @@ import { findServer } from './find-server.ts'
 import { fail, skip, type Finding } from './finding.ts'
 import { readHostConfig } from './host-config.ts'
 import { checkFailover, checkLookup } from './lookup-checks.ts'
+import { checkLiveMembers } from './member-checks.ts'
 import { checkCertificate, checkGrpc, GRPC_OFF, type HttpAddress } from './port-checks.ts'
 import { checkHost, checkOutside, checkResolvers, type DnsSetup } from './resolver-checks.ts'
 import { checkServer, checkStatus, getJson } from './server-checks.ts'
@@ -81,6 +82,7 @@ async function checkDns(
   if (udp.status === 'ok') {
     const own = await probeName(server, `_members.${zone}`)
     members = own.response.records.map(({ data }) => ({ ...server, host: data }))
+    findings.push(...(await checkLiveMembers(server, zone, me)))
     probe = name === undefined ? undefined : await probeName(server, name)
     if (probe !== undefined) findings.push(checkName(probe, zone))
     if (name !== undefined && me !== undefined) findings.push(...(await checkStatus(url, name)))

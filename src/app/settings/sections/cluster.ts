@@ -5,6 +5,7 @@ import { millis, type Millis } from '../../../kernel/brand.ts'
 import {
   BOOLEAN,
   duration,
+  integer,
   OPTIONAL_NAME,
   OPTIONAL_PATH,
   formatTomlString,
@@ -36,6 +37,8 @@ export interface ClusterSection {
   readonly rebalance: boolean
   /** The address that keepalived moves between the members, or empty if there is none. */
   readonly floatingAddress: string
+  /** The VRRP router ID, or 0 for the last byte of the floating address. */
+  readonly floatingRouterId: number
 }
 
 export interface MemberSetting {
@@ -131,6 +134,10 @@ export function describeCluster(define: DefineSetting): ClusterSection {
     }),
     floatingAddress: define('cluster.floating_address', FLOATING_ADDRESS, '', {
       doc: "Unused address in the members' subnet that one member holds for DNS (keepalived).",
+      mustMatch: 'value',
+    }),
+    floatingRouterId: define('cluster.floating_router_id', integer(0, 255), 0, {
+      doc: "VRRP router ID, unique among the clusters on a link. 0: the address's last byte.",
       mustMatch: 'value',
     }),
   }

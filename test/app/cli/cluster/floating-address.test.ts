@@ -4,7 +4,13 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { findInterface } from '../../../../src/app/cli/cluster/keepalived-config.ts'
+import {
+  findInterface,
+  formatKeepalivedConfig,
+} from '../../../../src/app/cli/cluster/keepalived-config.ts'
+import { StoredSockets } from '../../../../src/adapters/dns/stored-sockets.ts'
+import { chooseRouterId } from '../../../../src/app/cli/cluster/router-id.ts'
+import { canResolversSwitch } from '../../../../src/app/server/systemd.ts'
 import { ServerPriority } from '../../../../src/app/cli/cluster/server-priority.ts'
 import { floatingSocketPath } from '../../../../src/app/cluster/floating-address.ts'
 import { FloatingAddress } from '../../../../src/app/server/floating-address.ts'
@@ -115,3 +121,39 @@ test("the supervisor applies the server's priority only while DNS answers", asyn
   await start()
   await reaches(floatingPriority(condition))
 })
+
+test('addresses that differ in one byte get different router IDs', () => {
+  for (const pattern of ['10.N.0.53', '10.0.N.53', '10.0.0.N']) {
+    const ids = Array.from({ length: 255 }, (_, n) =>
+      chooseRouterId(pattern.replace('N', `${n}`), []),
+    )
+    expect([new Set(ids).size, Math.min(...ids), Math.max(...ids)]).toEqual([255, 1, 255])
+  }
+})
+
+test.each([
+  ['has a stored ID', { floating: ADDRESS, routerId: 7 }, 7],
+  ['has had the address since 0.4.0', { floating: ADDRESS, routerId: 0 }, 53],
+  ['runs 0.4.0', { isReady: true }, 53],
+  ['has another address', { floating: '192.0.2.54', routerId: 7 }, chooseRouterId(ADDRESS, [])],
+])('the router ID suits a member that %s', (_, status, expected) => {
+  const floatingRouterId = chooseRouterId(ADDRESS, [{ floating: '', routerId: 0 }, status])
+  const config = formatKeepalivedConfig({ floatingAddress: ADDRESS, floatingRouterId }, 'eth0', 'p')
+  expect(config).toContain(`virtual_router_id ${expected}\n`)
+})
+
+test.each([
+  ['10.0.0.1', false],
+  [ADDRESS, true],
+])(
+  'a slow start gives up waiting queries only if the address was set up before (%s)',
+  (bound, expected) => {
+    const { settings } = settingsOf(`[cluster]\nmembers = ["a=10.0.0.1", "b=10.0.0.2"]
+    floating_address = "${ADDRESS}"`)
+    const sockets = new StoredSockets(
+      [{ fd: -1, name: `dns-0-batch-53-${bound}` }],
+      () => undefined,
+    )
+    expect(canResolversSwitch(settings, sockets)).toBe(expected)
+  },
+)

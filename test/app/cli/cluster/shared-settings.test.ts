@@ -9,6 +9,7 @@ import {
   installSharedSettings,
   sharedSettingsNotice,
 } from '../../../../src/app/cli/cluster/install-shared-settings.ts'
+import { adviseOnSettings } from '../../../../src/app/cli/cluster/join-advice.ts'
 import { zoneTableSettings } from '../../../../src/app/server/dns/settings.ts'
 import { SharedSettingsSource } from '../../../../src/app/server/shared-settings.ts'
 import { listDirectory, readSettingsFiles } from '../../../../src/app/settings/files.ts'
@@ -209,4 +210,19 @@ test('the notice for member files names what they lack', () => {
   expect(sharedSettingsNotice(new Host().local.rows, 'a')).toBeUndefined()
   const a = new Host({ 'cairn.toml': 'forward = ["10.0.0.2"]\n', 'zones/a.test.zone': ZONE })
   expect(sharedSettingsNotice(a.local.rows, 'a')).toMatch(/dns.forward, zone files\n.* sync a$/)
+})
+
+test('a joining host learns which settings it lacks, and that it needs keepalived', async () => {
+  const a = new Host({
+    'cairn.toml': 'workers = 7\nport = 53\nttl = "9s"\n[cluster]\nfloating_address = "192.0.2.53"',
+    'conf.d/network.toml': '[server]\nname = "a"\nlisten = ["0.0.0.0"]',
+  })
+  const packed = await (await a.start()).pack()
+  const { rows } = new Host({ 'cairn.toml': 'port = 53' }).local
+  expect(adviseOnSettings(packed, rows, true).slice(1)).toEqual([
+    '  server.listen = ["0.0.0.0"]',
+    '  dns.workers = 7',
+  ])
+  expect(adviseOnSettings(packed, rows, false).at(-1)).toContain('cairn cluster float 192.0.2.53')
+  expect(adviseOnSettings(await packBundle(EMPTY), rows, false)).toEqual([])
 })

@@ -41,7 +41,7 @@ export function createCommandContext(
     urls.length > 1 ? new ServerList(localServerFirst(urls, addKey), addKey) : undefined
   const [zone = ''] = settings.dns.zone
   const hasSettings = file !== undefined || mistakes.length > 0
-  let isWarned = mistakes.length === 0
+  let isWarned = mistakes.every(({ isInSecretFile }) => isInSecretFile === true)
   return {
     ...io,
     zone,
@@ -67,6 +67,6 @@ export function createCommandContext(
   }
 }
 
-function isUnrelatedToAddress({ what }: SettingsError): boolean {
-  return UNRELATED_SECTION.test(what)
+function isUnrelatedToAddress({ what, isInSecretFile }: SettingsError): boolean {
+  return isInSecretFile === true || UNRELATED_SECTION.test(what)
 }

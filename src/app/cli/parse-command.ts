@@ -152,7 +152,14 @@ function loadSettings(
   const { file, dropIns, errors } = readSettingsFiles(context, path)
   const loaded = {
     ...resolveSettings(
-      { file, dropIns, env: context.env, flags, baseDir: context.baseDir },
+      {
+        file,
+        dropIns,
+        env: context.env,
+        flags,
+        baseDir: context.baseDir,
+        readFile: (name) => context.readFile(name),
+      },
       context.host,
     ),
     file: file?.path,

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import type { SettingType, RawSetting } from './value-types.ts'
+import { ok, type SettingType, type RawSetting } from './value-types.ts'
 import { closestName } from '../../kernel/edit-distance.ts'
 import { isShortName } from '../../kernel/short-name.ts'
 import { crossValidate } from './cross-validation.ts'
@@ -12,6 +12,7 @@ import { describeSettings } from './settings.ts'
 import type { HostFacts, MatchRule, SettingOptions } from './define-setting.ts'
 import type { Settings } from './settings.ts'
 import type { SettingsError, TomlFile } from './toml.ts'
+import { readSecretReference } from './secret-files.ts'
 import { isServiceLink } from './service-links.ts'
 
 /**
@@ -35,6 +36,8 @@ export interface SettingSources {
   readonly flags: readonly SettingFlag[]
   /** The directory for relative paths in the sources, unless it is the working directory. */
   readonly baseDir?: string
+  /** Reads a file that a secret setting refers to. Returns undefined if it does not exist. */
+  readonly readFile?: (path: string) => string | undefined
 }
 
 /** The effective value and origin of one setting, as `--print-config` shows it. */
@@ -133,7 +136,13 @@ class SettingsResolver {
         this.errors.push({ where, what: `${written}: not valid UTF-8${adviceOn(raw)}` })
         continue
       }
-      const parsed = kind.parse(raw)
+      const read =
+        options.secret === true ? readSecretReference(raw, this.#sources.readFile) : ok(raw)
+      if (!read.ok) {
+        this.errors.push({ where, what: `${written}: ${read.problem}`, isInSecretFile: true })
+        continue
+      }
+      const parsed = kind.parse(read.value)
       if (parsed.ok) [value, origin] = [this.#located(parsed.value, kind, options), where]
       else this.errors.push({ where, what: `${written}: ${redact(parsed.problem, kind, options)}` })
     }

@@ -18,6 +18,8 @@ export interface SettingsError {
   readonly where: string
   /** The error message. */
   readonly what: string
+  /** True for a secret's own file, which ordinary users are not meant to read. */
+  readonly isInSecretFile?: boolean
 }
 
 /**

@@ -8,6 +8,7 @@ import { zoneNameOf } from '../../../adapters/dns/zone-files.ts'
 import { isZoneFile } from '../../../adapters/dns/zone-watcher.ts'
 import { isExempt } from '../../../core/cluster/differences.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
+import { readIfPresent } from '../../cluster/member-certificates.ts'
 import { readHostFacts } from '../../host-facts.ts'
 import {
   PRIVATE_FILE_MODE,
@@ -19,6 +20,7 @@ import { readNamedFile } from '../../server/shared-settings.ts'
 import { planSettingEdits, type SettingChanges } from '../../settings/edit.ts'
 import { DEFAULT_FILE, listDirectory, listDropIns } from '../../settings/files.ts'
 import { resolveSettings, type EffectiveSetting, type SettingsResult } from '../../settings/read.ts'
+import { formatSecretReference } from '../../settings/secret-files.ts'
 import { unpackBundle, type SharedBundle } from '../../settings/shared-bundle.ts'
 import { parseToml } from '../../settings/toml.ts'
 import type { LocalSettings } from '../command-types.ts'
@@ -52,8 +54,8 @@ export function installSharedSettings(packed: string, local: LocalSettings): rea
   const isKept: IsKept = (subject) => isExempt(subject, omitted)
   const pathOf = (key: string): string => join(settings.server.dataDir, FILES_DIRECTORY, key)
   const edits = planEdits(bundle, rows, isKept, pathOf)
-  const texts = planSettingEdits(file, DROP_IN, edits)
-  const after = validate(file, texts, edits, bundle)
+  const after = validate(file, planSettingEdits(file, DROP_IN, edits), edits, bundle)
+  const texts = planSettingEdits(file, DROP_IN, storeSecrets(edits, after, pathOf))
   const lines: string[] = []
   for (const [key, base64] of Object.entries(bundle.contents)) {
     if (edits[key] === undefined) continue
@@ -61,13 +63,28 @@ export function installSharedSettings(packed: string, local: LocalSettings): rea
   }
   for (const [path, text] of texts) {
     if (existsSync(path)) replaceFile(path, text)
-    // The drop-in may hold secrets, so it has the same readers as the main file.
     else writeOwnedFile(path, text, statSync(file).mode & 0o777, file)
   }
   for (const key of Object.keys(edits)) {
     lines.push(...describeChange(key, rows, after), ...warnOfLoopbackUpstreams(key, after))
   }
   return [...lines, ...installZones(bundle, findZonesDir(local), isKept)]
+}
+
+/** Writes each secret value to a private file, and returns edits that refer to those files. */
+function storeSecrets(
+  edits: SettingChanges,
+  rows: readonly EffectiveSetting[],
+  pathOf: (key: string) => string,
+): SettingChanges {
+  const references = rows
+    .filter(({ key, isSecret }) => isSecret && edits[key] !== undefined)
+    .map(({ key }) => {
+      // The sender's own text: if that is a reference, root must not copy the file that it names.
+      writeOwnedFile(pathOf(key), `${edits[key]}\n`, PRIVATE_FILE_MODE)
+      return [key, formatSecretReference(pathOf(key))] as const
+    })
+  return { ...edits, ...Object.fromEntries(references) }
 }
 
 /** Returns the server's zone directory, whatever the working directory of the command is. */
@@ -155,7 +172,10 @@ function resolveFiles(file: string, texts: ReadonlyMap<string, string>): Setting
     if ('what' in parsed) throw invalid(`${parsed.where} ${parsed.what}`)
     return parsed
   })
-  return resolveSettings({ file: main, dropIns: others, env: {}, flags: [] }, readHostFacts())
+  return resolveSettings(
+    { file: main, dropIns: others, env: {}, flags: [], readFile: readIfPresent },
+    readHostFacts(),
+  )
 }
 
 function describeChange(
@@ -171,10 +191,7 @@ function describeChange(
   if (row.origin === 'default') {
     return [`${key} reset to its default${row.isSecret ? '' : `   (was ${old?.formatted})`}`]
   }
-  if (row.isSecret) {
-    const isPublic = (statSync(path).mode & 0o004) !== 0
-    return [`${key} = (secret) in ${path}${isPublic ? ', which all local users can read' : ''}`]
-  }
+  if (row.isSecret) return [`${key} = (secret), in a private file that ${path} names`]
   const was = old === undefined || old.origin === 'default' ? '' : `   (was ${old.formatted})`
   return [`${key} = ${row.formatted} in ${path}${was}`]
 }

@@ -205,7 +205,11 @@ async function uploadAll(
 function socketsOf(path: string): readonly BoundSocket[] {
   const file = parseToml(path, readUtf8File(path))
   const loaded = 'what' in file ? undefined : resolveSettings({ file, env: {}, flags: [] }, HOST)
-  const mistakes = 'what' in file ? [file] : (loaded?.mistakes ?? [])
+  // The files of secrets are on the remote hosts.
+  const mistakes =
+    'what' in file
+      ? [file]
+      : (loaded?.mistakes ?? []).filter((each) => each.isInSecretFile !== true)
   if (loaded === undefined || mistakes.length > 0) {
     throw new CairnError('invalid_argument', formatSettingsErrors(mistakes).trim())
   }

@@ -10,6 +10,7 @@ import {
   sharedSettingsNotice,
 } from '../../../../src/app/cli/cluster/install-shared-settings.ts'
 import { adviseOnSettings } from '../../../../src/app/cli/cluster/join-advice.ts'
+import { readIfPresent } from '../../../../src/app/cluster/member-certificates.ts'
 import { zoneTableSettings } from '../../../../src/app/server/dns/settings.ts'
 import { SharedSettingsSource } from '../../../../src/app/server/shared-settings.ts'
 import { listDirectory, readSettingsFiles } from '../../../../src/app/settings/files.ts'
@@ -42,7 +43,10 @@ class Host {
       file,
     )
     const host = { name: 'vm1', cores: 2 }
-    const { settings, rows, mistakes } = resolveSettings({ ...files, env: {}, flags: [] }, host)
+    const { settings, rows, mistakes } = resolveSettings(
+      { ...files, env: {}, flags: [], readFile: readIfPresent },
+      host,
+    )
     expect([...files.errors, ...mistakes]).toEqual([])
     return { settings, rows, file }
   }
@@ -125,7 +129,35 @@ test.each([
   expect(/Warning: .* at (.*)\.\n/.exec(printed)?.[1]).toBe(upstream)
 })
 
-test('copied secrets are as private as the main settings file', async () => {
+test.each([
+  ['dns.cookie_secret', 'cookie_secret = ["SECRET"]'],
+  ['dns.tsig_keys', 'tsig_keys = { transfer = "SECRET" }'],
+  ['notify.team.url', '[notify.team]\nurl = "https://hooks.example/SECRET"'],
+])('%s arrives only in a private file, and can be changed and passed on', async (key, text) => {
+  const [b, c] = [new Host(), new Host()]
+  for (const secret of ['ab'.repeat(16), 'cd'.repeat(16)]) {
+    const a = new Host({ 'cairn.toml': text.replace('SECRET', secret) })
+    await b.copyFrom(a)
+    expect(b.read('cairn.toml')).not.toContain(secret)
+    expect(statSync(join(b.dir, 'data/shared-files', key)).mode & 0o777).toBe(0o600)
+    await c.copyFrom(b)
+    await expectMatch(a, c)
+  }
+})
+
+test.each([
+  [undefined, 'does not exist'],
+  ['hunter2', 'must hold a TOML value'],
+  ['"hunter2"', 'not a valid value'],
+])("a secret's file with the text %s is an error that does not quote it", (text, expected) => {
+  const env = { CAIRN_DNS_COOKIE_SECRET: 'file:/secret' }
+  const sources = { file: undefined, env, flags: [], readFile: () => text }
+  const [mistake] = resolveSettings(sources, { name: 'a', cores: 1 }).mistakes
+  expect(mistake?.what).toContain(expected)
+  expect(mistake?.what).not.toContain('hunter2')
+})
+
+test('a new drop-in is as private as the main settings file', async () => {
   const b = new Host({ 'conf.d/other.toml': '' })
   chmodSync(join(b.dir, 'cairn.toml'), 0o640)
   await b.copyFrom(new Host({ 'cairn.toml': '[notify.team]\nurl = "https://hooks.example/s"\n' }))

@@ -135,7 +135,7 @@ class ClusterBench {
     this.hasFailed ||= short + empty > 0 || (lists > 0 && failed === lists)
     const lines = [
       `${name}: ${secondsSince(startedAt)} s${note && `; ${note}`}`,
-      `CPU ${perMember(cpu, 1)} s; RSS ${perMember(members.map(({ rssMib }) => rssMib))} MiB; connections ${perMember(await this.#connections())}`,
+      `CPU ${perMember(cpu, 1)} s; RSS ${perMember(members.map(({ rssMib }) => rssMib))} MiB, peak ${perMember(members.map(({ peakMib }) => peakMib))}; connections ${perMember(await this.#connections())}`,
       `${connects} connects, ${redirects} redirects, ${refusals} refusals, slowest registration ${Math.round(slowestMs)} ms`,
       `${lists} lists: ${short} short, ${empty} empty, ${failed} failed; expiries logged so far ${perMember(members.map((member) => member.countLogged('instance_expired')))}`,
     ]

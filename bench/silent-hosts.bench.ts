@@ -28,14 +28,7 @@ async function declare(member: BenchMember, service: number, port: number): Prom
     { length: PER_SERVICE },
     (_, n) => `127.${1 + (n % 2)}.${service}.${n + 1}:${port}`,
   )
-  const body = new URLSearchParams({ definition: JSON.stringify({ instances }) })
-  const path = `/cairn/v1/service/definition?serviceName=s${service}`
-  await until(async () => {
-    const response = await member.request(path, { method: 'PUT', body })
-    const text = await response.text()
-    if (!response.ok && !text.includes('"late"')) throw new Error(text)
-    return response.ok
-  })
+  await member.declare(`s${service}`, { instances })
 }
 
 /** Waits until every member's DNS table has at least, or at most, a number of healthy instances. */

@@ -8,8 +8,8 @@ interface Listener extends Disposable {
 }
 
 /**
- * Starts a process that accepts connections on all addresses. `wrapper` is a command prefix such as
- * nsenter.
+ * Starts a process that passes TCP and HTTP checks on all addresses. `wrapper` is a command prefix
+ * such as nsenter.
  */
 export async function startListener(...wrapper: readonly string[]): Promise<Listener> {
   const [program, ...args] = [...wrapper, process.execPath, fileURLToPath(import.meta.url)]
@@ -21,7 +21,7 @@ export async function startListener(...wrapper: readonly string[]): Promise<List
 if (import.meta.main) {
   const server = createServer((socket) => {
     socket.on('error', () => {})
-    socket.resume()
+    socket.once('data', () => socket.end('HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n'))
   })
   await once(server.listen(0, '0.0.0.0', 4_096), 'listening')
   console.log((server.address() as AddressInfo).port)

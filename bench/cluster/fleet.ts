@@ -22,6 +22,10 @@ export function serviceName(index: number): string {
   return `order-service-${index}`
 }
 
+export function instanceAddress(index: number): string {
+  return `127.${1 + (index >> 16)}.${(index >> 8) & 255}.${index & 255}`
+}
+
 function registration(index: number): Buffer {
   const service = Math.floor(index / INSTANCES_PER_SERVICE)
   const metadata = {
@@ -31,8 +35,7 @@ function registration(index: number): Buffer {
     zone: `zone-${index % 3}`,
     'startup.time': `${1_798_000_000_000 + index}`,
   }
-  const ip = `127.${1 + (index >> 16)}.${(index >> 8) & 255}.${index & 255}`
-  const request = register(serviceName(service), 1, { ip, metadata })
+  const request = register(serviceName(service), 1, { ip: instanceAddress(index), metadata })
   return encodeGrpcFrame('InstanceRequest', JSON.stringify(request))
 }
 
@@ -77,6 +80,15 @@ export class FleetClient {
       await this.#redo()
       if (performance.now() - this.#answeredAt >= IDLE_MS) await this.#checkHealth()
     }
+  }
+
+  /** Ends the connection as a killed process does, and starts again after `downMs`. */
+  async restart(downMs: number): Promise<void> {
+    this.#isSwitching = true
+    await this.#connection?.close()
+    await sleep(downMs)
+    this.#isSwitching = false
+    await this.#switchServer(undefined)
   }
 
   async #redo(): Promise<void> {

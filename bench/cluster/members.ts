@@ -1,6 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { BenchProcess, readCpu, readRss, run, sleep } from '../process.ts'
+import { until } from '../checks/fixture.ts'
 
 const HTTP_PORT = 8848
 const READY_WITHIN_MS = 300_000
@@ -13,7 +14,9 @@ export class BenchMember {
   readonly directory: string
   /** True from the moment when the server is ready until it is stopped. */
   isUp = false
+  etcd: BenchProcess | undefined
   #server: BenchProcess | undefined
+  #endedPeakMib = 0
   #endedCpuSeconds = 0
 
   constructor(name: string, host: string, directory: string) {
@@ -35,9 +38,27 @@ export class BenchMember {
     return this.#server ? (readRss(this.#server.pid) * 1e6) / 2 ** 20 : 0
   }
 
+  /** The highest resident memory of any of the member's server processes so far. */
+  get peakMib(): number {
+    const status = this.#server ? readFileSync(`/proc/${this.#server.pid}/status`, 'utf8') : ''
+    return Math.max(this.#endedPeakMib, Number(/^VmHWM:\s+(\d+)/m.exec(status)?.[1] ?? 0) / 1_024)
+  }
+
   request(path: string, init: RequestInit = {}): Promise<Response> {
     const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS)
     return fetch(`http://${this.host}:${HTTP_PORT}${path}`, { ...init, signal })
+  }
+
+  /** Applies the definition of a service, in the form of a service file's table. */
+  async declare(service: string, definition: object): Promise<void> {
+    const body = new URLSearchParams({ definition: JSON.stringify(definition) })
+    const path = `/cairn/v1/service/definition?serviceName=${service}`
+    await until(async () => {
+      const response = await this.request(path, { method: 'PUT', body })
+      const text = await response.text()
+      if (!response.ok && !text.includes('"late"')) throw new Error(text)
+      return response.ok
+    })
   }
 
   /** Returns the sum of the series that match `pattern`, or NaN if the server does not respond. */
@@ -69,10 +90,12 @@ export class BenchMember {
     if (server === undefined) return 0
     const startedAt = performance.now()
     let cpuSeconds = this.cpuSeconds
+    this.#endedPeakMib = this.peakMib
     this.isUp = false
     process.kill(server.pid, signal)
     while (server.isRunning) {
       cpuSeconds = Math.max(cpuSeconds, this.cpuSeconds)
+      this.#endedPeakMib = this.peakMib
       await sleep(50)
     }
     this.#server = undefined
@@ -116,7 +139,9 @@ export async function startMembers(
   }
   for (const member of members) {
     const command = ['etcd', '--config-file', join(member.directory, 'etcd.yaml')]
-    stack.use(await BenchProcess.start({ name: 'etcd', command, isReady: async () => true }))
+    member.etcd = stack.use(
+      await BenchProcess.start({ name: 'etcd', command, isReady: async () => true }),
+    )
     stack.defer(async () => void (await member.stop('SIGKILL')))
   }
   await Promise.all(members.map((member) => member.start(program)))

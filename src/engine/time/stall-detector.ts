@@ -21,10 +21,7 @@ export class StallDetector {
   readonly #listeners: StallListener[] = []
   #last = 0
   #tickedAt: number
-  /**
-   * Time of the timer tick before the last one. All network data that had arrived by this time has
-   * been read.
-   */
+  /** Time of the timer tick before the last one. */
   #readAt: number
   /**
    * Offset of the wall clock from the monotonic clock. It jumps when a frozen host's clock is
@@ -72,12 +69,18 @@ export class StallDetector {
     return this.#pausedMs(now) > REQUEST_WAIT_MAX_MS ? now - this.#tickedAt : undefined
   }
 
+  /** All data that open connections had received by this time has been read. */
+  get readAt(): number {
+    return this.#readAt
+  }
+
   /**
    * Returns a test for whether the client of a request that has just been read has given it up. A
-   * client that leaves at once has not: it merely does not wait for the response.
+   * client that leaves at once has not: it merely does not wait for the response. `backlogMs` is
+   * how long the request may have waited before its connection was accepted.
    */
-  watchRequest(hasLeft: () => boolean): () => boolean {
-    const dueAt = this.#readAt + REQUEST_WAIT_MAX_MS
+  watchRequest(hasLeft: () => boolean, backlogMs = 0): () => boolean {
+    const dueAt = this.#readAt - backlogMs + REQUEST_WAIT_MAX_MS
     return () => hasLeft() && this.#clock.now() > dueAt
   }
 

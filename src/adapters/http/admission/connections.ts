@@ -53,6 +53,8 @@ export interface HttpConnection {
    * the connection was opened or its last response was sent after that stall.
    */
   freshAfter: number
+  /** How long the client may have waited to be accepted. 0 once it has had a response. */
+  backlogMs: number
 }
 
 /**
@@ -87,7 +89,7 @@ export class HttpConnections {
    * connection and returns the name of that limit. `madeAfter` identifies the last server process
    * stall that ended before the client sent any data.
    */
-  add(socket: Socket, madeAfter: number): 'connections' | 'client' | undefined {
+  add(socket: Socket, madeAfter: number, backlogMs = 0): 'connections' | 'client' | undefined {
     const client = clientNetworkOf(socket.remoteAddress ?? '')
     const reached = this.#limitReached(client, socket)
     if (reached !== undefined) this.#closeIdle(reached === 'client' ? client : undefined)
@@ -105,6 +107,7 @@ export class HttpConnections {
       response: undefined,
       respondsAfter: madeAfter,
       freshAfter: madeAfter,
+      backlogMs,
     }
     this.#bySocket.set(socket, connection)
     this.#others.add(connection)
@@ -123,6 +126,7 @@ export class HttpConnections {
       connection.inFlight--
       this.#touch(connection)
       connection.response = undefined
+      connection.backlogMs = 0
       if (!connection.isPipelined) connection.freshAfter = connection.respondsAfter
     })
   }

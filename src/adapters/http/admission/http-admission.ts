@@ -99,7 +99,7 @@ export class HttpAdmission {
    * for this connection, pass its result as `madeAfter`.
    */
   admit(socket: Socket, madeAfter: number = this.accept()): void {
-    const limit = this.#connections.add(socket, madeAfter)
+    const limit = this.#connections.add(socket, madeAfter, this.#backlog.waitedMs)
     if (limit !== undefined) this.recordRejection(limit)
     const connection = this.#connections.find(socket)
     if (connection !== undefined) this.#pipeline.attach(connection)
@@ -128,9 +128,9 @@ export class HttpAdmission {
     return this.#ages.get(request) ?? NEVER_STALE
   }
 
-  #watch({ freshAfter, socket }: HttpConnection, response: ServerResponse): RequestAge {
+  #watch({ freshAfter, backlogMs, socket }: HttpConnection, response: ServerResponse): RequestAge {
     const hasLeft = (): boolean => !socket.readable && !response.writableEnded
-    return { sentAfter: freshAfter, isAbandoned: this.#stalls.watchRequest(hasLeft) }
+    return { sentAfter: freshAfter, isAbandoned: this.#stalls.watchRequest(hasLeft, backlogMs) }
   }
 
   /**
